@@ -1,5 +1,5 @@
-//! The RPC server next to a bare HTTP server: requests per second, events for many subscribers, and metrics of a large
-//! cluster.
+//! The RPC server next to a bare HTTP server: requests per second, events for many subscribers, and
+//! metrics of a large cluster.
 //!
 //!     cargo bench --bench rpc
 
@@ -17,7 +17,9 @@ use rumormill_node::chain::{BlockId, ChainSpec};
 use rumormill_node::net::NodeClient;
 use rumormill_node::proto::{Event, NodeEvent};
 use rumormill_scenario::state::RunInfo;
-use rumormill_scenario::{Backend, NodeAction, NodeClients, NodeFactory, Preset, SimulationBackend, system_time};
+use rumormill_scenario::{
+    Backend, NodeAction, NodeClients, NodeFactory, Preset, SimulationBackend, system_time,
+};
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
@@ -31,7 +33,8 @@ const EVENTS: usize = 20;
 async fn requests(address: SocketAddr, method: &str) -> usize {
     let body = format!("{{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"{method}\",\"params\":[]}}");
     let request = format!(
-        "POST / HTTP/1.1\r\nHost: {address}\r\nContent-Type: application/json\r\nContent-Length: {}\r\n\r\n{body}",
+        "POST / HTTP/1.1\r\nHost: {address}\r\nContent-Type: application/json\r\nContent-Length: \
+         {}\r\n\r\n{body}",
         body.len()
     );
     let end = Instant::now() + Duration::from_secs(1);
@@ -69,10 +72,15 @@ async fn read_response(stream: &mut BufReader<TcpStream>) -> String {
     String::from_utf8(body).unwrap()
 }
 
-fn serve(run: std::sync::Arc<LiveRun>, nodes: NodeClients, directory: &std::path::Path) -> RpcServer {
+fn serve(
+    run: std::sync::Arc<LiveRun>,
+    nodes: NodeClients,
+    directory: &std::path::Path,
+) -> RpcServer {
     let listen = ListenAddress { address: ([127, 0, 0, 1], 0).into(), any_port: true };
     let context = Context { run, nodes, commands: None, set_log_level: None, is_readonly: false };
-    RpcServer::start(listen.bind().unwrap(), None, RpcDirectory::of_node(directory), context).unwrap()
+    RpcServer::start(listen.bind().unwrap(), None, RpcDirectory::of_node(directory), context)
+        .unwrap()
 }
 
 fn run(names: u32) -> std::sync::Arc<LiveRun> {
@@ -106,12 +114,14 @@ async fn compare_requests() {
     let mut stream = BufReader::new(TcpStream::connect(server.address()).await.unwrap());
     let body = "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"chain_tip\"}";
     let request = format!(
-        "POST / HTTP/1.1\r\nHost: {}\r\nContent-Type: application/json\r\nContent-Length: {}\r\n\r\n{body}",
+        "POST / HTTP/1.1\r\nHost: {}\r\nContent-Type: application/json\r\nContent-Length: \
+         {}\r\n\r\n{body}",
         server.address(),
         body.len()
     );
     stream.write_all(request.as_bytes()).await.unwrap();
-    let answer: serde_json::Value = serde_json::from_str(&read_response(&mut stream).await).unwrap();
+    let answer: serde_json::Value =
+        serde_json::from_str(&read_response(&mut stream).await).unwrap();
 
     // The same answer from a server that does nothing else.
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -119,7 +129,10 @@ async fn compare_requests() {
     let bare = tokio::spawn(serve_bare(listener, answer.to_string().into()));
     let mut ratios = Vec::new();
     for _ in 0..ROUNDS {
-        let (bare, own) = (requests(bare_address, "chain_tip").await, requests(server.address(), "chain_tip").await);
+        let (bare, own) = (
+            requests(bare_address, "chain_tip").await,
+            requests(server.address(), "chain_tip").await,
+        );
         println!("requests per second: {own}, bare server {bare}");
         ratios.push(own as f64 / bare as f64);
     }
@@ -188,13 +201,22 @@ async fn scrape_metrics() {
         backend.run_until(Duration::from_secs(second), &mut || true);
         let mut stream = BufReader::new(TcpStream::connect(server.address()).await.unwrap());
         let start = Instant::now();
-        stream.write_all(format!("GET /metrics HTTP/1.1\r\nHost: {}\r\n\r\n", server.address()).as_bytes()).await.unwrap();
+        stream
+            .write_all(
+                format!("GET /metrics HTTP/1.1\r\nHost: {}\r\n\r\n", server.address()).as_bytes(),
+            )
+            .await
+            .unwrap();
         let text = read_response(&mut stream).await;
         times.push(start.elapsed());
         assert!(text.contains("node=\"n99\""));
     }
     times.sort_unstable();
-    println!("metrics of {NODES} nodes: median {:?}, highest {:?}", times[times.len() / 2], times[times.len() - 1]);
+    println!(
+        "metrics of {NODES} nodes: median {:?}, highest {:?}",
+        times[times.len() / 2],
+        times[times.len() - 1]
+    );
     server.stop();
 }
 

@@ -2,8 +2,9 @@
 //
 //     cargo run --example epidemic -- cluster mesh-16
 //
-// *Push*: nodes that know the rumor send it. *Pull*: the others ask for it. *Push-pull*: both. All run at the same time. The page
-// Logs shows the round in which each node learned the rumor. To count the nodes of each round:
+// *Push*: nodes that know the rumor send it. *Pull*: the others ask for it. *Push-pull*: both. All
+// run at the same time. The page Logs shows the round in which each node learned the rumor. To
+// count the nodes of each round:
 //
 //     cargo run --example epidemic -- cluster thousand --headless --duration 20s | grep -o 'push.* round .*' | sort | uniq -c
 
@@ -92,11 +93,10 @@ fn epidemic(name: &'static str, pushes: bool, pulls: bool) -> impl Fn() -> Epide
 }
 
 fn protocols() -> ProtocolFactories {
-    ProtocolFactories::default().with(epidemic("push", true, false)).with(epidemic("pull", false, true)).with(epidemic(
-        "push-pull",
-        true,
-        true,
-    ))
+    ProtocolFactories::default()
+        .with(epidemic("push", true, false))
+        .with(epidemic("pull", false, true))
+        .with(epidemic("push-pull", true, true))
 }
 
 fn main() -> ExitCode {

@@ -4,7 +4,8 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, fs};
 
-/// Sets the commit of a build that has no other way to know it. If it is empty, the commit is unknown.
+/// Sets the commit of a build that has no other way to know it. If it is empty, the commit is
+/// unknown.
 const COMMIT_VARIABLE: &str = "RUMORMILL_COMMIT";
 /// Digits of an abbreviated commit.
 const DIGITS: usize = 8;
@@ -17,11 +18,12 @@ fn main() {
     println!("cargo::rustc-env=COMMIT={}", commit(&package).unwrap_or_default());
 }
 
-/// The presets are in `presets` at the top of the repository. A package cannot contain files from outside its folder, so
-/// `cargo package` copies them through the link `scenario/presets`. A checkout does not need that link: without support for
-/// symbolic links, it is a text file.
+/// The presets are in `presets` at the top of the repository. A package cannot contain files from
+/// outside its folder, so `cargo package` copies them through the link `scenario/presets`. A
+/// checkout does not need that link: without support for symbolic links, it is a text file.
 ///
-/// The path is relative to the package, because Cargo keeps the output of this script when a checkout moves.
+/// The path is relative to the package, because Cargo keeps the output of this script when a
+/// checkout moves.
 fn presets(package: &Path) -> &'static str {
     if package.join("presets").is_dir() { "/presets" } else { "/../presets" }
 }
@@ -29,12 +31,16 @@ fn presets(package: &Path) -> &'static str {
 fn commit(package: &Path) -> Option<String> {
     let commit = match env::var(COMMIT_VARIABLE) {
         Ok(commit) => commit,
-        // Only `cargo package` writes this file. The folder around a package belongs to another project.
+        // Only `cargo package` writes this file. The folder around a package belongs to another
+        // project.
         Err(_) if package.join("Cargo.toml.orig").exists() => commit_of_package(package)?,
         Err(_) => commit_of_checkout(package.parent()?)?,
     };
     if !commit.bytes().all(|byte| byte.is_ascii_hexdigit()) {
-        println!("cargo::error={COMMIT_VARIABLE} must be the hexadecimal id of a commit, and is {commit:?}");
+        println!(
+            "cargo::error={COMMIT_VARIABLE} must be the hexadecimal id of a commit, and is \
+             {commit:?}"
+        );
         return None;
     }
     Some(commit.chars().take(DIGITS).collect())
@@ -50,22 +56,37 @@ fn commit_of_package(package: &Path) -> Option<String> {
 /// Asks git, and has Cargo run this script again when `HEAD` moves.
 fn commit_of_checkout(root: &Path) -> Option<String> {
     let commit = git(root, &["rev-parse", "--verify", "HEAD"])?;
-    let path_of = |name: &str| git(root, &["rev-parse", "--git-path", name]).map(|path| root.join(path));
-    // A packed branch has no file until its next commit, so the nearest folder is watched in its place.
+    let path_of =
+        |name: &str| git(root, &["rev-parse", "--git-path", name]).map(|path| root.join(path));
+    // A packed branch has no file until its next commit, so the nearest folder is watched in its
+    // place.
     let branch = git(root, &["symbolic-ref", "HEAD"]).and_then(|branch| path_of(&branch));
-    let branch = branch.and_then(|path| path.ancestors().find(|path| path.exists()).map(Path::to_owned));
-    // The reftable format has no files for references. A linked worktree has its own tables beside the shared ones.
-    let shared_tables = git(root, &["rev-parse", "--git-common-dir"]).map(|shared| root.join(shared).join("reftable"));
+    let branch =
+        branch.and_then(|path| path.ancestors().find(|path| path.exists()).map(Path::to_owned));
+    // The reftable format has no files for references. A linked worktree has its own tables beside
+    // the shared ones.
+    let shared_tables = git(root, &["rev-parse", "--git-common-dir"])
+        .map(|shared| root.join(shared).join("reftable"));
     // Cargo would run the script in every build for a path that does not exist.
-    for path in [path_of("HEAD"), branch, path_of("reftable"), shared_tables].into_iter().flatten().filter(|path| path.exists()) {
+    for path in [path_of("HEAD"), branch, path_of("reftable"), shared_tables]
+        .into_iter()
+        .flatten()
+        .filter(|path| path.exists())
+    {
         println!("cargo::rerun-if-changed={}", path.display());
     }
     Some(commit)
 }
 
-/// The output of a git command. Naming the repository keeps git from finding an enclosing one, which belongs to another project.
+/// The output of a git command. Naming the repository keeps git from finding an enclosing one,
+/// which belongs to another project.
 fn git(root: &Path, arguments: &[&str]) -> Option<String> {
-    let output = Command::new("git").current_dir(root).arg("--git-dir=.git").args(arguments).output().ok()?;
+    let output = Command::new("git")
+        .current_dir(root)
+        .arg("--git-dir=.git")
+        .args(arguments)
+        .output()
+        .ok()?;
     let text = String::from_utf8(output.stdout).ok()?;
     output.status.success().then(|| text.trim_end().to_owned())
 }

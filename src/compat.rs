@@ -15,12 +15,15 @@ pub mod log {
 
 #[deprecated(since = "0.1.1", note = "use `session`, where `RunState` is `LiveRun`")]
 pub mod run_state {
-    pub use crate::session::{EventLine, LiveRun as RunState, RunClock, SNAPSHOT_INTERVAL, SnapshotSlot};
+    pub use crate::session::{
+        EventLine, LiveRun as RunState, RunClock, SNAPSHOT_INTERVAL, SnapshotSlot,
+    };
 }
 
 #[deprecated(
     since = "0.1.1",
-    note = "use the crate `rumormill-scenario`, where `PeerCommand` is `NodeCommand`, and `Event::NAMES` for `EVENTS`"
+    note = "use the crate `rumormill-scenario`, where `PeerCommand` is `NodeCommand`, and \
+            `Event::NAMES` for `EVENTS`"
 )]
 pub mod scenario {
     pub use rumormill_scenario::{NodeCommand as PeerCommand, node_command as peer_command, *};
@@ -29,7 +32,10 @@ pub mod scenario {
     pub const EVENTS: &[&str] = rumormill_node::proto::Event::NAMES;
 }
 
-#[deprecated(since = "0.1.1", note = "use `state` and `recording` of the crate `rumormill-scenario`, and `session::log`")]
+#[deprecated(
+    since = "0.1.1",
+    note = "use `state` and `recording` of the crate `rumormill-scenario`, and `session::log`"
+)]
 pub mod telemetry {
     pub use crate::session::log;
     pub use rumormill_scenario::telemetry::*;
@@ -61,12 +67,13 @@ pub(crate) mod moved_from_client {
 pub(crate) mod moved_from_watch {
     #[deprecated(since = "0.1.1", note = "use `rumormill_scenario::class`")]
     pub use rumormill_scenario::class::{
-        Aggregator, Class, ClassReport, Collector, Follower, MAX_NAME, Members, Reporter, SourceName, is_in_name,
+        Aggregator, Class, ClassReport, Collector, Follower, MAX_NAME, Members, Reporter,
+        SourceName, is_in_name,
     };
 }
 
-/// What [`cli::compare`](crate::cli::compare) re-exports: its items from the time when reports were untyped, or had no
-/// figures of protocols.
+/// What [`cli::compare`](crate::cli::compare) re-exports: its items from the time when reports were
+/// untyped, or had no figures of protocols.
 pub(crate) mod moved_from_compare {
     use crate::error::CliError;
     use crate::study::compare::{self, Format, style};
@@ -90,7 +97,10 @@ pub(crate) mod moved_from_compare {
         }
 
         fn to_column(&self) -> compare::Column {
-            compare::Column { name: self.name.clone(), reports: self.reports.iter().cloned().map(FullReport::from).collect() }
+            compare::Column {
+                name: self.name.clone(),
+                reports: self.reports.iter().cloned().map(FullReport::from).collect(),
+            }
         }
     }
 
@@ -101,7 +111,10 @@ pub(crate) mod moved_from_compare {
 
     /// Only some figures of the runs.
     pub fn figures_side_by_side(columns: &[Runs], shown: &[Figure]) -> String {
-        compare::figures_side_by_side(&columns.iter().map(Runs::to_column).collect::<Vec<_>>(), shown)
+        compare::figures_side_by_side(
+            &columns.iter().map(Runs::to_column).collect::<Vec<_>>(),
+            shown,
+        )
     }
 
     const POINTERS: [(Figure, &str); 19] = [
@@ -146,13 +159,21 @@ pub(crate) mod moved_from_compare {
     }
 
     fn typed(columns: &[Column]) -> Vec<Runs> {
-        let reports = |runs: &[Value]| runs.iter().map(|run| RunReport::deserialize(run).unwrap_or_default()).collect();
-        columns.iter().map(|column| Runs { name: column.name.clone(), reports: reports(&column.runs) }).collect()
+        let reports = |runs: &[Value]| {
+            runs.iter().map(|run| RunReport::deserialize(run).unwrap_or_default()).collect()
+        };
+        columns
+            .iter()
+            .map(|column| Runs { name: column.name.clone(), reports: reports(&column.runs) })
+            .collect()
     }
 
     #[deprecated(since = "0.1.1", note = "use `Runs::read`")]
     pub fn read(path: &Path) -> Result<Column, CliError> {
-        Runs::read(path).map(|Runs { name, reports }| Column { name, runs: reports.iter().map(|run| json!(run)).collect() })
+        Runs::read(path).map(|Runs { name, reports }| Column {
+            name,
+            runs: reports.iter().map(|run| json!(run)).collect(),
+        })
     }
 
     #[deprecated(since = "0.1.1", note = "use `side_by_side`")]
@@ -162,7 +183,10 @@ pub(crate) mod moved_from_compare {
 
     #[deprecated(since = "0.1.1", note = "use `figures_side_by_side`")]
     pub fn selected_figures(columns: &[Column], pointers: &[&str]) -> String {
-        let shown = POINTERS.into_iter().filter(|(_, pointer)| pointers.contains(pointer)).map(|(figure, _)| figure);
+        let shown = POINTERS
+            .into_iter()
+            .filter(|(_, pointer)| pointers.contains(pointer))
+            .map(|(figure, _)| figure);
         figures_side_by_side(&typed(columns), &shown.collect::<Vec<_>>())
     }
 }
@@ -173,8 +197,14 @@ mod commands {
     use rumormill_scenario::state::model::{HostCommand, Snapshot, UserCommand, answer_text};
 
     impl crate::watch::NodeCommands {
-        /// Carries out a command of the dashboard on the node that it is about. Returns a message for the user.
-        pub async fn run(&self, command: &UserCommand, aggregator: &Aggregator, snapshot: &Snapshot) -> Option<String> {
+        /// Carries out a command of the dashboard on the node that it is about. Returns a message
+        /// for the user.
+        pub async fn run(
+            &self,
+            command: &UserCommand,
+            aggregator: &Aggregator,
+            snapshot: &Snapshot,
+        ) -> Option<String> {
             let HostCommand::Node(index, request) = command.clone().into() else { return None };
             Some(answer_text(&self.perform(index, &request, aggregator, snapshot).await))
         }

@@ -1,7 +1,8 @@
 //! Rumormill: a peer-to-peer blockchain playground in a terminal.
 //!
-//! [`cli`] has the arguments and a thin file for each subcommand. Those that show a run do so in a [`session`], which connects the
-//! run with the dashboard, the log, a recording and the [`rpc`] server. A program with custom protocols calls [`cli::main_with`].
+//! [`cli`] has the arguments and a thin file for each subcommand. Those that show a run do so in a
+//! [`session`], which connects the run with the dashboard, the log, a recording and the [`rpc`]
+//! server. A program with custom protocols calls [`cli::main_with`].
 
 #![forbid(unsafe_code)]
 

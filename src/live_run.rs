@@ -1,10 +1,13 @@
-//! The state of a run while it lasts. One thread folds what happens into it; the dashboard and the RPC server read it.
+//! The state of a run while it lasts. One thread folds what happens into it; the dashboard and the
+//! RPC server read it.
 
 use rumormill_node::proto::{EventSink, NodeEvent, Time};
 use rumormill_node::util::lock;
 use rumormill_scenario::measure::{LoadMeter, SpeedMeter};
 use rumormill_scenario::state::diagnosis::Assessment;
-use rumormill_scenario::state::model::{Abilities, Host, HostReport, LogLevel, RunSnapshot, Snapshot};
+use rumormill_scenario::state::model::{
+    Abilities, Host, HostReport, LogLevel, RunSnapshot, Snapshot,
+};
 use rumormill_scenario::state::{EventFold, EventQueue, Incident, Record, RunEvent, RunInfo};
 use rumormill_scenario::{clock_lead, system_time};
 use serde_json::value::RawValue;
@@ -16,8 +19,8 @@ use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 use tokio::sync::broadcast;
 
-/// Interval between the snapshots that a dashboard draws: four a second look live and cost little. Without new events, RPC answers
-/// within this time show the same snapshot.
+/// Interval between the snapshots that a dashboard draws: four a second look live and cost little.
+/// Without new events, RPC answers within this time show the same snapshot.
 pub const SNAPSHOT_INTERVAL: Duration = Duration::from_millis(250);
 /// How long events of a run in virtual time are collected. It may produce many.
 const VIRTUAL_BATCH: Duration = Duration::from_millis(20);
@@ -25,29 +28,35 @@ const VIRTUAL_BATCH: Duration = Duration::from_millis(20);
 const SUBSCRIBER_EVENTS: usize = 8_192;
 /// Time services correct less than this in small steps.
 const SMALL_CORRECTION: Duration = Duration::from_secs(1);
-/// Capacity of the queue of a run in virtual time: several times the events of one slice at full speed.
+/// Capacity of the queue of a run in virtual time: several times the events of one slice at full
+/// speed.
 const VIRTUAL_CAPACITY: usize = 1 << 18;
 
 /// The clock of a run.
 #[derive(Clone, Default)]
 pub struct RunClock {
-    /// The time that a runner or a replay has set, in microseconds since the Unix epoch; `None`: the system's clock.
+    /// The time that a runner or a replay has set, in microseconds since the Unix epoch; `None`:
+    /// the system's clock.
     virtual_time: Option<Arc<AtomicU64>>,
     /// How far the run was behind its clock at most since this was last read, in microseconds.
     lag: Arc<AtomicU64>,
 }
 
 impl RunClock {
-    /// A clock that moves only with [`Self::set`]. A cluster has one on sockets too, where its runner follows real time.
+    /// A clock that moves only with [`Self::set`]. A cluster has one on sockets too, where its
+    /// runner follows real time.
     pub fn starting_at(start: Time) -> Self {
         Self { virtual_time: Some(Arc::new(AtomicU64::new(start.0))), lag: Arc::default() }
     }
 
     pub fn now(&self) -> Time {
-        self.virtual_time.as_ref().map_or_else(system_time, |time| Time(time.load(Ordering::Acquire)))
+        self.virtual_time
+            .as_ref()
+            .map_or_else(system_time, |time| Time(time.load(Ordering::Acquire)))
     }
 
-    /// How far real time is ahead of the system clock, because that was set back. Small corrections do not count.
+    /// How far real time is ahead of the system clock, because that was set back. Small corrections
+    /// do not count.
     pub fn lead(&self) -> Duration {
         let lead = if self.virtual_time.is_some() { Duration::ZERO } else { clock_lead() };
         if lead < SMALL_CORRECTION { Duration::ZERO } else { lead }
@@ -66,7 +75,11 @@ impl RunClock {
 
     /// A queue that is large enough for the events of such a run.
     pub fn queue(&self) -> Arc<EventQueue> {
-        if self.virtual_time.is_some() { EventQueue::with_capacity(VIRTUAL_CAPACITY) } else { EventQueue::new() }
+        if self.virtual_time.is_some() {
+            EventQueue::with_capacity(VIRTUAL_CAPACITY)
+        } else {
+            EventQueue::new()
+        }
     }
 }
 
@@ -109,7 +122,8 @@ pub struct LiveRun {
     drawn: OnceLock<RunSlot>,
     /// Set if another program draws it.
     drawn_elsewhere: OnceLock<SnapshotSlot>,
-    /// The nodes that a cluster doesn't start with. Events can't tell them from those that it is about to start.
+    /// The nodes that a cluster doesn't start with. Events can't tell them from those that it is
+    /// about to start.
     late_nodes: OnceLock<BTreeSet<u32>>,
     /// Where the node or the cluster keeps its data, if it does.
     directory: OnceLock<PathBuf>,
@@ -118,10 +132,17 @@ pub struct LiveRun {
 
 impl LiveRun {
     /// Starts the thread that follows the run until [`LiveRun::close`].
-    pub fn start(run: RunInfo, clock: RunClock, has_subscribers: bool) -> std::io::Result<Arc<Self>> {
+    pub fn start(
+        run: RunInfo,
+        clock: RunClock,
+        has_subscribers: bool,
+    ) -> std::io::Result<Arc<Self>> {
         let queue = clock.queue();
         let fold = EventFold::new(&run, Arc::clone(&queue));
-        let state = Folded { fold: if has_subscribers { fold.keeping_current() } else { fold }, snapshot: None };
+        let state = Folded {
+            fold: if has_subscribers { fold.keeping_current() } else { fold },
+            snapshot: None,
+        };
         let live = Arc::new(Self {
             run,
             queue,
@@ -135,7 +156,8 @@ impl LiveRun {
             thread: Mutex::default(),
         });
         let follower = Arc::clone(&live);
-        let thread = thread::Builder::new().name("run state".into()).spawn(move || follower.follow())?;
+        let thread =
+            thread::Builder::new().name("run state".into()).spawn(move || follower.follow())?;
         *lock(&live.thread) = Some(thread);
         Ok(live)
     }
@@ -202,12 +224,14 @@ impl LiveRun {
         self.control(self.clock.now(), RunEvent::Log { level, node: None, target, text });
     }
 
-    /// Blocks while more than a quarter of the queue is filled, so that virtual time does not get ahead.
+    /// Blocks while more than a quarter of the queue is filled, so that virtual time does not get
+    /// ahead.
     pub fn wait_for_room(&self, cancelled: &AtomicBool) {
         self.queue.wait_for_room(4, cancelled);
     }
 
-    /// Begins to make snapshots for a dashboard, with the title of `run`. The first one already shows the start.
+    /// Begins to make snapshots for a dashboard, with the title of `run`. The first one already
+    /// shows the start.
     pub fn draw(&self, run: &RunInfo, controls: Abilities, log_level: LogLevel) -> SnapshotSlot {
         self.process().fold.state.base.controls = controls;
         let first = Arc::clone(&lock(&self.draw_run(run, log_level)).snapshot);
@@ -233,26 +257,36 @@ impl LiveRun {
 
     fn follow(&self) {
         let (mut load, mut speed) = (LoadMeter::default(), SpeedMeter::default());
-        let (mut drawn, mut drawn_time, mut lag) = (Instant::now(), self.clock.now(), Duration::ZERO);
+        let (mut drawn, mut drawn_time, mut lag) =
+            (Instant::now(), self.clock.now(), Duration::ZERO);
         let is_virtual = self.clock.virtual_time.is_some();
         loop {
             // Read before the queue is drained, so that nothing from before the end is missed.
             let last = self.queue.is_closed();
             let slot = self.drawn.get();
-            let has_events = self.queue.wait(if slot.is_some() { SNAPSHOT_INTERVAL } else { Duration::MAX });
+            let has_events =
+                self.queue.wait(if slot.is_some() { SNAPSHOT_INTERVAL } else { Duration::MAX });
             if has_events && self.subscribers.receiver_count() == 0 && !last {
                 let batch = if is_virtual { VIRTUAL_BATCH } else { SNAPSHOT_INTERVAL };
                 let started = Instant::now();
                 self.queue.wait_for_batch(batch);
-                // A run in real time has no clock to measure against. A late wake-up of this thread shows the same load.
-                lag = lag.max(if is_virtual { self.clock.take_lag() } else { started.elapsed().saturating_sub(batch) });
+                // A run in real time has no clock to measure against. A late wake-up of this thread
+                // shows the same load.
+                lag = lag.max(if is_virtual {
+                    self.clock.take_lag()
+                } else {
+                    started.elapsed().saturating_sub(batch)
+                });
             }
             let mut state = self.process();
             let interval = drawn.elapsed();
-            if let Some(slot) = slot.filter(|_| last || interval + VIRTUAL_BATCH >= SNAPSHOT_INTERVAL) {
+            if let Some(slot) =
+                slot.filter(|_| last || interval + VIRTUAL_BATCH >= SNAPSHOT_INTERVAL)
+            {
                 let now = self.clock.now();
                 let state = &mut state.fold.state;
-                state.base.clock.measured_percent = speed.add_at(state.base.clock.live_speed(), interval, now.since(drawn_time));
+                state.base.clock.measured_percent =
+                    speed.add_at(state.base.clock.live_speed(), interval, now.since(drawn_time));
                 state.base.load = load.read(std::mem::take(&mut lag));
                 let latest = state.run_snapshot(now);
                 if let Some(slot) = self.drawn_elsewhere.get() {
@@ -290,20 +324,31 @@ impl LiveRun {
         EventLine { node, name: line.name(), json: line.to_json(self.run.start).into() }
     }
 
-    /// Returns the lines that describe the current state, the header of a recording first, and all lines that follow.
+    /// Returns the lines that describe the current state, the header of a recording first, and all
+    /// lines that follow.
     pub fn subscribe(&self) -> (Vec<EventLine>, broadcast::Receiver<EventLine>) {
         self.subscribe_with(false)
     }
 
-    /// The same, and if the run is that of a single node and it is `with_history`, its history between the two.
-    pub(crate) fn subscribe_with(&self, with_history: bool) -> (Vec<EventLine>, broadcast::Receiver<EventLine>) {
+    /// The same, and if the run is that of a single node and it is `with_history`, its history
+    /// between the two.
+    pub(crate) fn subscribe_with(
+        &self,
+        with_history: bool,
+    ) -> (Vec<EventLine>, broadcast::Receiver<EventLine>) {
         let mut state = self.process();
         let header = EventLine { node: None, name: "", json: self.run.to_json().into() };
-        let mut lines: Vec<_> = std::iter::once(header).chain(state.fold.current().map(|line| self.event_line(line))).collect();
+        let mut lines: Vec<_> = std::iter::once(header)
+            .chain(state.fold.current().map(|line| self.event_line(line)))
+            .collect();
         let at = self.clock.now();
         let history = with_history.then(|| state.fold.state.history(at)).flatten();
         let json = history.map(|history| Record::history_json(self.run.start, at, &history));
-        lines.extend(json.map(|json| EventLine { node: Some(0), name: "history", json: json.into() }));
+        lines.extend(json.map(|json| EventLine {
+            node: Some(0),
+            name: "history",
+            json: json.into(),
+        }));
         (lines, self.subscribers.subscribe())
     }
 
@@ -334,7 +379,9 @@ impl LiveRun {
 
     pub(crate) fn assessed(&self) -> Assessed {
         let mut state = self.process();
-        if let Some((_, assessed)) = state.snapshot.as_ref().filter(|(at, _)| at.elapsed() < SNAPSHOT_INTERVAL) {
+        if let Some((_, assessed)) =
+            state.snapshot.as_ref().filter(|(at, _)| at.elapsed() < SNAPSHOT_INTERVAL)
+        {
             return assessed.clone();
         }
         let snapshot = state.fold.state.snapshot(self.clock.now());
@@ -343,7 +390,8 @@ impl LiveRun {
         assessed
     }
 
-    /// Processes the last events. Returns the last state that the dashboard has shown, if there is one.
+    /// Processes the last events. Returns the last state that the dashboard has shown, if there is
+    /// one.
     pub fn close(&self) -> Option<Arc<Snapshot>> {
         self.queue.close();
         if let Some(thread) = lock(&self.thread).take() {
@@ -363,7 +411,8 @@ mod tests {
     fn subscribers_never_get_captured_messages() {
         let run = LiveRun::start(RunInfo::default(), RunClock::default(), true).unwrap();
         let (_, mut early) = run.subscribe();
-        let captured = ConversationReader::new(0, "peer".to_owned()).accept(Ok(Vec::new())).unwrap();
+        let captured =
+            ConversationReader::new(0, "peer".to_owned()).accept(Ok(Vec::new())).unwrap();
         run.control(Time(0), captured);
         run.control(Time(0), RunEvent::End);
 

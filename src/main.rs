@@ -40,7 +40,11 @@ mod tests {
         let most = before + (FRAME * FRAMES / 10 / 1024) as u64;
         let began = Instant::now();
         while resident() > most {
-            assert!(began.elapsed() < Duration::from_secs(60), "{} KiB instead of {before}", resident());
+            assert!(
+                began.elapsed() < Duration::from_secs(60),
+                "{} KiB instead of {before}",
+                resident()
+            );
             std::thread::sleep(Duration::from_millis(100));
         }
         assert_eq!(kept.len(), 2 * FRAMES);

@@ -3,7 +3,8 @@
 use std::io;
 use std::path::PathBuf;
 
-/// Linux needs `/proc` for this. Without it, the name by which the program was started leads to the same file.
+/// Linux needs `/proc` for this. Without it, the name by which the program was started leads to the
+/// same file.
 pub(crate) fn own_path() -> io::Result<PathBuf> {
     let error = match std::env::current_exe() {
         Ok(path) => return Ok(path),
@@ -15,5 +16,8 @@ pub(crate) fn own_path() -> io::Result<PathBuf> {
         return std::path::absolute(name);
     }
     let directories = std::env::var_os("PATH").unwrap_or_default();
-    std::env::split_paths(&directories).map(|directory| directory.join(&name)).find(|path| path.is_file()).ok_or(error)
+    std::env::split_paths(&directories)
+        .map(|directory| directory.join(&name))
+        .find(|path| path.is_file())
+        .ok_or(error)
 }

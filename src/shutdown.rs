@@ -1,4 +1,5 @@
-//! The shutdown of a run: triggered by a signal, the dashboard, a closed pipe or a timeout, and observed by all threads.
+//! The shutdown of a run: triggered by a signal, the dashboard, a closed pipe or a timeout, and
+//! observed by all threads.
 
 use crate::output::{stream, write_stderr};
 use rumormill_scenario::preset::gallery::Choice;
@@ -49,7 +50,12 @@ pub(crate) struct Shutdown {
 
 impl Shutdown {
     pub(crate) fn new() -> Self {
-        Self { reason: watch::Sender::new(None), flag: Arc::default(), failure: Arc::default(), earlier_runs: Arc::default() }
+        Self {
+            reason: watch::Sender::new(None),
+            flag: Arc::default(),
+            failure: Arc::default(),
+            earlier_runs: Arc::default(),
+        }
     }
 
     pub(crate) fn trigger(&self, reason: Reason) {
@@ -59,7 +65,8 @@ impl Shutdown {
         }
         self.reason.send_modify(|current| {
             // A run that reaches its end while it is being left doesn't end the program.
-            let calls_off_switch = matches!(current, Some(Reason::Switch(_))) && reason != Reason::TimeUp;
+            let calls_off_switch =
+                matches!(current, Some(Reason::Switch(_))) && reason != Reason::TimeUp;
             if current.is_none() || calls_off_switch {
                 *current = Some(reason);
             }
@@ -81,7 +88,8 @@ impl Shutdown {
         next
     }
 
-    /// The number of switches so far, by which a thread that outlasts the shutdown can tell that its run is gone.
+    /// The number of switches so far, by which a thread that outlasts the shutdown can tell that
+    /// its run is gone.
     pub(crate) fn earlier_runs(&self) -> u64 {
         self.earlier_runs.load(Ordering::Relaxed)
     }
@@ -115,7 +123,8 @@ impl Shutdown {
     }
 }
 
-/// Makes a panic end the run, which would continue incompletely otherwise. A panic that is caught is only logged.
+/// Makes a panic end the run, which would continue incompletely otherwise. A panic that is caught
+/// is only logged.
 pub(crate) fn install_panic_hook(shutdown: Shutdown) {
     std::panic::set_hook(Box::new(move |info| {
         if rumormill_node::util::is_panic_caught() {
@@ -124,7 +133,8 @@ pub(crate) fn install_panic_hook(shutdown: Shutdown) {
         shutdown.fail(Reason::Panic, format!("panic: {}", describe(info)));
         rumormill_ui::restore_terminal();
         write_stderr(format_args!(
-            "error: rumormill panicked ({}). This is a bug: please report it, with what you did, as CONTRIBUTING.md describes",
+            "error: rumormill panicked ({}). This is a bug: please report it, with what you did, \
+             as CONTRIBUTING.md describes",
             describe(info)
         ));
         if std::env::var_os("RUST_BACKTRACE").is_some_and(|value| value != "0") {
@@ -136,7 +146,10 @@ pub(crate) fn install_panic_hook(shutdown: Shutdown) {
 /// The message and the location.
 fn describe(info: &PanicHookInfo<'_>) -> String {
     let message = info.payload_as_str().unwrap_or("no message");
-    let location = info.location().map(|location| format!(" at {}:{}", location.file(), location.line())).unwrap_or_default();
+    let location = info
+        .location()
+        .map(|location| format!(" at {}:{}", location.file(), location.line()))
+        .unwrap_or_default();
     format!("{message}{location}")
 }
 
@@ -170,13 +183,16 @@ mod tests {
         assert_eq!(shutdown.reason(), Some(Reason::Signal));
     }
 
-    /// Runs the test below in its own process, because the hook is global and other tests panic on purpose.
+    /// Runs the test below in its own process, because the hook is global and other tests panic on
+    /// purpose.
     #[test]
     fn uncaught_panic_ends_the_run() {
         let program = std::env::args_os().next().unwrap();
-        let arguments = ["shutdown::tests::hook_in_own_process", "--exact", "--ignored", "--nocapture"];
+        let arguments =
+            ["shutdown::tests::hook_in_own_process", "--exact", "--ignored", "--nocapture"];
         let output = std::process::Command::new(program).args(arguments).output().unwrap();
-        let (out, err) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
+        let (out, err) =
+            (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
         assert!(output.status.success() && out.contains("1 passed"), "{out}{err}");
         assert_eq!(err.matches("rumormill panicked").count(), 1, "{err}");
         assert!(err.contains("not caught") && !err.contains("caught in time"), "{err}");

@@ -1,4 +1,5 @@
-//! A saved address book, and a node that starts with it. No limit of the state machine may be exceeded.
+//! A saved address book, and a node that starts with it. No limit of the state machine may be
+//! exceeded.
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
@@ -13,7 +14,8 @@ fuzz_target!(|data: &[u8]| {
     let (Some(saved), _) = AddressFile::in_directory(directory.path()).load() else { return };
     let spec = Arc::new(ChainSpec::lab());
     let mut now = Time::from_millis(spec.genesis_time + 1_000_000);
-    let mut state = State::new(Config::default(), KeyPair::from_seed([1; 32]), Ledger::new(spec), 1, now);
+    let mut state =
+        State::new(Config::default(), KeyPair::from_seed([1; 32]), Ledger::new(spec), 1, now);
     state.restore_addresses(&saved, now);
     state.start(now, &mut Vec::new());
     for _ in 0..20 {

@@ -1,4 +1,5 @@
-//! The events that a member of a class sends to the dashboard, and the names and orders that it gets.
+//! The events that a member of a class sends to the dashboard, and the names and orders that it
+//! gets.
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
@@ -9,12 +10,15 @@ use rumormill_scenario::state::RunInfo;
 use rumormill_scenario::system_time;
 use std::sync::{Arc, LazyLock};
 
-static RUN: LazyLock<Arc<LiveRun>> = LazyLock::new(|| LiveRun::start(RunInfo::default(), RunClock::default(), true).unwrap());
+static RUN: LazyLock<Arc<LiveRun>> =
+    LazyLock::new(|| LiveRun::start(RunInfo::default(), RunClock::default(), true).unwrap());
 
 fuzz_target!(|data: &[u8]| {
     let aggregator = Aggregator::new(|_| {}, 1, system_time);
     let member = NodeId([1; 32]);
-    String::from_utf8_lossy(data).lines().for_each(|line| aggregator.on_line(&SourceName::Member(member), line));
+    String::from_utf8_lossy(data)
+        .lines()
+        .for_each(|line| aggregator.on_line(&SourceName::Member(member), line));
     let mut reporter = Reporter::new(RUN.clone(), None, |_| {});
     reporter.on_names(member, data);
     reporter.on_orders(system_time(), NodeId([2; 32]), data);

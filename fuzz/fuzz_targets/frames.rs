@@ -1,4 +1,5 @@
-//! Frames as they arrive from a connection, in pieces of any length. What is decoded must encode to something that decodes again.
+//! Frames as they arrive from a connection, in pieces of any length. What is decoded must encode to
+//! something that decodes again.
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;

@@ -10,9 +10,12 @@ use std::sync::LazyLock;
 use tokio::io::AsyncWriteExt;
 use tokio::runtime::{Builder, Runtime};
 
-static RUNTIME: LazyLock<Runtime> = LazyLock::new(|| Builder::new_current_thread().enable_time().build().unwrap());
-static CREDENTIALS: LazyLock<[Credentials; 3]> =
-    LazyLock::new(|| Transport::OVER_TCP.map(|transport| Credentials::new(transport, &KeyPair::from_seed([1; 32])).unwrap()));
+static RUNTIME: LazyLock<Runtime> =
+    LazyLock::new(|| Builder::new_current_thread().enable_time().build().unwrap());
+static CREDENTIALS: LazyLock<[Credentials; 3]> = LazyLock::new(|| {
+    Transport::OVER_TCP
+        .map(|transport| Credentials::new(transport, &KeyPair::from_seed([1; 32])).unwrap())
+});
 
 fuzz_target!(|data: &[u8]| {
     let Some((control, bytes)) = data.split_first() else { return };

@@ -1,4 +1,5 @@
-//! The bytes of a terminal, with pauses between them. Whatever they are, two presses of Ctrl-C must arrive afterwards.
+//! The bytes of a terminal, with pauses between them. Whatever they are, two presses of Ctrl-C must
+//! arrive afterwards.
 #![no_main]
 
 // These are private to their crate.
@@ -30,6 +31,7 @@ fuzz_target!(|data: &[u8]| {
     splitter.note_silence(PAUSE);
     splitter.feed(b"\x03\x03");
     splitter.note_silence(PAUSE);
-    let control_c = Event::Gesture(Input::Key(Key { code: KeyCode::Char('c'), control: true }).into());
+    let control_c =
+        Event::Gesture(Input::Key(Key { code: KeyCode::Char('c'), control: true }).into());
     assert!(splitter.take().ends_with(&[control_c.clone(), control_c]));
 });

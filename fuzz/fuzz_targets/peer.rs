@@ -3,7 +3,9 @@
 
 use libfuzzer_sys::fuzz_target;
 use rumormill_node::chain::{ChainSpec, KeyPair, Ledger};
-use rumormill_node::proto::{Config, ConnectionId, Direction, Input, NodeBehavior, Output, State, Time};
+use rumormill_node::proto::{
+    Config, ConnectionId, Direction, Input, NodeBehavior, Output, State, Time,
+};
 use rumormill_node::wire::{Capabilities, Hello, Message, decode};
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,11 +26,17 @@ impl Node {
             inputs.extend(outputs.into_iter().filter_map(|output| match output {
                 Output::Validate(job) => Some(Input::Validated(Arc::new(job.run()))),
                 Output::CheckTransactions { request, transactions } => {
-                    let check =
-                        |transaction: rumormill_node::chain::Transaction| (transaction, transaction.verify(self.spec.chain));
-                    Some(Input::TransactionsChecked { request, results: transactions.into_iter().map(check).collect() })
+                    let check = |transaction: rumormill_node::chain::Transaction| {
+                        (transaction, transaction.verify(self.spec.chain))
+                    };
+                    Some(Input::TransactionsChecked {
+                        request,
+                        results: transactions.into_iter().map(check).collect(),
+                    })
                 }
-                Output::Store(batch) => Some(Input::Stored(batch.blocks.iter().map(|block| block.id()).collect())),
+                Output::Store(batch) => {
+                    Some(Input::Stored(batch.blocks.iter().map(|block| block.id()).collect()))
+                }
                 Output::SaveAddresses(_) => Some(Input::AddressesSaved(Ok(()))),
                 Output::Load { request, .. } => Some(Input::Loaded { request, blocks: Vec::new() }),
                 _ => None,
@@ -56,14 +64,24 @@ impl Node {
             time: self.now.as_millis(),
             nonce: 1,
         };
-        self.handle(Input::Received { connection, message: Arc::new(Message::Handshake { hello }), bytes: 200 });
+        self.handle(Input::Received {
+            connection,
+            message: Arc::new(Message::Handshake { hello }),
+            bytes: 200,
+        });
     }
 }
 
 fuzz_target!(|data: &[u8]| {
     let spec = Arc::new(ChainSpec::lab());
     let now = Time::from_millis(spec.genesis_time + 1_000_000);
-    let state = State::new(Config::default(), KeyPair::from_seed([1; 32]), Ledger::new(Arc::clone(&spec)), 1, now);
+    let state = State::new(
+        Config::default(),
+        KeyPair::from_seed([1; 32]),
+        Ledger::new(Arc::clone(&spec)),
+        1,
+        now,
+    );
     let mut node = Node { state, now, spec };
     node.state.start(now, &mut Vec::new());
     (0..2).for_each(|number| node.connect(number));

@@ -9,12 +9,28 @@ use rumormill_scenario::{NodeClients, system_time};
 use std::sync::{Arc, LazyLock};
 use tokio::runtime::{Builder, Runtime};
 
-static RUNTIME: LazyLock<Runtime> = LazyLock::new(|| Builder::new_current_thread().enable_time().build().unwrap());
+static RUNTIME: LazyLock<Runtime> =
+    LazyLock::new(|| Builder::new_current_thread().enable_time().build().unwrap());
 static CALLER: LazyLock<Caller> = LazyLock::new(|| {
-    let run = RunInfo { nodes: vec!["a".to_owned()], start: system_time(), speed_percent: 100, ..RunInfo::default() };
+    let run = RunInfo {
+        nodes: vec!["a".to_owned()],
+        start: system_time(),
+        speed_percent: 100,
+        ..RunInfo::default()
+    };
     let run = LiveRun::start(run, RunClock::default(), true).unwrap();
-    let context = Context { run, nodes: NodeClients::default(), commands: None, set_log_level: None, is_readonly: false };
-    Caller { methods: Arc::new(Methods::new(Arc::new(context))), access: Access::Write, session: None }
+    let context = Context {
+        run,
+        nodes: NodeClients::default(),
+        commands: None,
+        set_log_level: None,
+        is_readonly: false,
+    };
+    Caller {
+        methods: Arc::new(Methods::new(Arc::new(context))),
+        access: Access::Write,
+        session: None,
+    }
 });
 
 fuzz_target!(|data: &[u8]| {

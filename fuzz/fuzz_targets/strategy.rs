@@ -6,9 +6,10 @@ use rumormill_scenario::run::FaultScheduler;
 use rumormill_scenario::{Backend, NodeFactory, Plan, Preset, SimulationBackend};
 use std::time::Duration;
 
-const PRESET: &str = "title = \"Strategy\"\nabout = \"\"\nseed = 1\nengine = \"simulation\"\nduration = \"1m\"\n\
-    nodes = { count = 3, mining = { nodes = \"all\", block_time = \"1s\", tries_per_second = 20 } }\ntopology = { kind = \"ring\" }\n\
-    [[adversary]]\nnodes = \"n0\"\nbehavior = \"selfish-mining\"\n";
+const PRESET: &str = "title = \"Strategy\"\nabout = \"\"\nseed = 1\nengine = \
+                      \"simulation\"\nduration = \"1m\"\nnodes = { count = 3, mining = { nodes = \
+                      \"all\", block_time = \"1s\", tries_per_second = 20 } }\ntopology = { kind \
+                      = \"ring\" }\n[[adversary]]\nnodes = \"n0\"\nbehavior = \"selfish-mining\"\n";
 
 fuzz_target!(|data: &[u8]| {
     let Ok(table) = std::str::from_utf8(data) else { return };

@@ -9,7 +9,8 @@ use tokio::runtime::{Builder, Runtime};
 
 const REQUEST: &[u8] = b"GET / HTTP/1.1\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: 0\r\n\r\n";
 
-static RUNTIME: LazyLock<Runtime> = LazyLock::new(|| Builder::new_current_thread().build().unwrap());
+static RUNTIME: LazyLock<Runtime> =
+    LazyLock::new(|| Builder::new_current_thread().build().unwrap());
 
 fuzz_target!(|data: &[u8]| {
     let Some((control, bytes)) = data.split_first() else { return };

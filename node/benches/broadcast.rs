@@ -1,7 +1,8 @@
-//! How long a message takes from one node to 100 direct peers, next to bare TCP: `cargo bench --bench broadcast`
+//! How long a message takes from one node to 100 direct peers, next to bare TCP:
+//! `cargo bench --bench broadcast`
 //!
-//! All nodes run in this process, and connect over loopback with Noise. The time is from the call that publishes 1 KiB until the last
-//! peer has reported the message.
+//! All nodes run in this process, and connect over loopback with Noise. The time is from the call
+//! that publishes 1 KiB until the last peer has reported the message.
 
 #![allow(clippy::disallowed_methods, reason = "benchmarks use the real clock")]
 
@@ -19,7 +20,8 @@ use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
 const PEERS: usize = 100;
 const BYTES: usize = 1_024;
 const MESSAGES: usize = 500;
-/// Most peers get only an announcement at first. Once they have requested a message, they get the next ones in full.
+/// Most peers get only an announcement at first. Once they have requested a message, they get the
+/// next ones in full.
 const WARM_UP: usize = 5;
 /// Keeps the messages below the rate that a node accepts from one peer.
 const PAUSE: Duration = Duration::from_millis(10);
@@ -33,7 +35,10 @@ async fn main() {
     let (median, slow) = percentiles(between_nodes(messages).await);
     let (bare, _) = percentiles(over_bare_tcp(messages).await);
     let ratio = median.as_secs_f64() / bare.as_secs_f64();
-    println!("{BYTES} bytes to {PEERS} peers: median {median:.2?}, p99 {slow:.2?}; bare TCP {bare:.2?}; ratio {ratio:.1}");
+    println!(
+        "{BYTES} bytes to {PEERS} peers: median {median:.2?}, p99 {slow:.2?}; bare TCP \
+         {bare:.2?}; ratio {ratio:.1}"
+    );
 }
 
 async fn between_nodes(messages: usize) -> Vec<Duration> {
@@ -47,8 +52,10 @@ async fn between_nodes(messages: usize) -> Vec<Duration> {
     let spec = Arc::new(ChainSpec::lab());
     let workers = Workers::new(2);
     // With slots to spare, the hub has no reason to look for idle peers.
-    let config = Config { discovery: Discovery::FIXED, max_inbound: 2 * PEERS, ..Config::default() };
-    let builder = || Node::builder(Arc::clone(&spec)).config(config.clone()).workers(workers.clone());
+    let config =
+        Config { discovery: Discovery::FIXED, max_inbound: 2 * PEERS, ..Config::default() };
+    let builder =
+        || Node::builder(Arc::clone(&spec)).config(config.clone()).workers(workers.clone());
     let hub = builder().listen((Ipv4Addr::LOCALHOST, 0)).spawn().await.expect("the hub starts");
 
     let mut peers = Vec::new();
@@ -75,7 +82,8 @@ async fn over_bare_tcp(messages: usize) -> Vec<Duration> {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.expect("loopback");
     let mut streams = Vec::new();
     for _ in 0..PEERS {
-        let mut peer = TcpStream::connect(listener.local_addr().expect("bound")).await.expect("loopback");
+        let mut peer =
+            TcpStream::connect(listener.local_addr().expect("bound")).await.expect("loopback");
         let (stream, _) = listener.accept().await.expect("loopback");
         stream.set_nodelay(true).expect("nodelay");
         streams.push(stream);
@@ -83,7 +91,9 @@ async fn over_bare_tcp(messages: usize) -> Vec<Duration> {
         let arrived = arrived.clone();
         tokio::spawn(async move {
             let mut buffer = [0; BYTES];
-            while peer.read_exact(&mut buffer).await.is_ok() && arrived.send(Instant::now()).is_ok() {}
+            while peer.read_exact(&mut buffer).await.is_ok() && arrived.send(Instant::now()).is_ok()
+            {
+            }
         });
     }
 

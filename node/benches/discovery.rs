@@ -1,7 +1,8 @@
-//! Kademlia lookups in a simulated network: rounds, cost and success: `cargo bench --bench discovery -- [nodes] [lookups]`
+//! Kademlia lookups in a simulated network: rounds, cost and success:
+//! `cargo bench --bench discovery -- [nodes] [lookups]`
 //!
-//! Nodes fill their tables only by joining and refreshing. [`CONCURRENT`] lookups run at a time, each from another node, because
-//! the simulation of all other traffic takes longer than a lookup.
+//! Nodes fill their tables only by joining and refreshing. [`CONCURRENT`] lookups run at a time,
+//! each from another node, because the simulation of all other traffic takes longer than a lookup.
 
 #![allow(clippy::disallowed_methods, reason = "benchmarks use the real clock")]
 
@@ -25,12 +26,19 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(10);
 /// Timeout of a lookup, in virtual time.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Creates nodes that join one after the other. Each knows two earlier ones, and finds the others by lookups.
+/// Creates nodes that join one after the other. Each knows two earlier ones, and finds the others
+/// by lookups.
 fn join(nodes: usize, seed: &mut u64) -> Simulation {
     let mut sim = Simulation::new(Arc::new(ChainSpec::lab()), 1);
-    sim.set_links(LinkConditions { latency: Duration::from_millis(50), ..LinkConditions::default() });
+    sim.set_links(LinkConditions {
+        latency: Duration::from_millis(50),
+        ..LinkConditions::default()
+    });
     for index in 0..nodes {
-        let known: Vec<_> = (0..2).filter(|_| index > 0).map(|_| Simulation::address(random(seed, index))).collect();
+        let known: Vec<_> = (0..2)
+            .filter(|_| index > 0)
+            .map(|_| Simulation::address(random(seed, index)))
+            .collect();
         let discovery = Discovery { exchange: false, ..Discovery::default() };
         let config = Config { bootstrap: known, discovery, max_outbound: 4, ..Config::default() };
         sim.add(config, keys(index), Box::new(MemoryStore::new())).expect("memory holds it");
@@ -53,7 +61,10 @@ fn main() {
     let known = sim.nodes().filter(|node| node.own_address().is_some()).count();
     let table = sim.nodes().map(|node| node.routing_table_len()).sum::<usize>() / nodes;
     let (took, virtual_time, messages) = (start.elapsed(), sim.elapsed(), sim.delivered());
-    println!("{nodes} nodes joined in {virtual_time:.0?} of virtual time ({took:.1?} real, {messages} messages)");
+    println!(
+        "{nodes} nodes joined in {virtual_time:.0?} of virtual time ({took:.1?} real, {messages} \
+         messages)"
+    );
     println!("nodes in a table, on average: {table}; nodes that know their own address: {known}");
 
     let mut rounds: BTreeMap<usize, usize> = BTreeMap::new();
@@ -74,7 +85,9 @@ fn main() {
             sim.run_for(CHECK_INTERVAL);
             pending.retain(|&from, &mut to| {
                 let ended = sim.node(from).and_then(|node| node.looked_up());
-                let Some(ended) = ended.filter(|ended| ended.target == keys(to).node_id()) else { return true };
+                let Some(ended) = ended.filter(|ended| ended.target == keys(to).node_id()) else {
+                    return true;
+                };
                 waited.push(sim.now().since(start));
                 asked += ended.asked;
                 if ended.found == Some(Simulation::address(to)) {
@@ -98,6 +111,12 @@ fn main() {
         within += count;
         println!("  in {round:>2} rounds: {count:>5}   up to here {:>5.1} %", percent(within));
     }
-    let at = |share: usize| waited.get(waited.len().saturating_sub(1) * share / 100).copied().unwrap_or_default();
-    println!("virtual time of a lookup, 50 ms one way: median {:.0?}, 99th percentile {:.0?}", at(50), at(99));
+    let at = |share: usize| {
+        waited.get(waited.len().saturating_sub(1) * share / 100).copied().unwrap_or_default()
+    };
+    println!(
+        "virtual time of a lookup, 50 ms one way: median {:.0?}, 99th percentile {:.0?}",
+        at(50),
+        at(99)
+    );
 }

@@ -1,11 +1,15 @@
-//! Accepting and refusing connections at a node on loopback: `cargo bench --bench handshakes -- [rate|memory|refusals|flood]`
+//! Accepting and refusing connections at a node on loopback:
+//! `cargo bench --bench handshakes -- [rate|memory|refusals|flood]`
 //!
-//! * `rate`: complete handshakes (TCP or UDP, transport, node) per second, next to Noise handshakes in memory on as many threads. Clients run on the
-//!   same cores. Rounds alternate; compare the ratio of the medians, by the clock and by processor time of both sides.
-//! * `memory`: resident memory of the node for each of 5,000 idle connections. The client is another process, and each transport has its own
-//!   node process, because memory freed by one would hide what the next takes.
-//! * `refusals`: connections per second that a full node, and one with a limit per address, refuse; and connections per second that each evict
-//!   another peer, which costs the transport's handshake and two rankings of all peers.
+//! * `rate`: complete handshakes (TCP or UDP, transport, node) per second, next to Noise handshakes
+//!   in memory on as many threads. Clients run on the same cores. Rounds alternate; compare the
+//!   ratio of the medians, by the clock and by processor time of both sides.
+//! * `memory`: resident memory of the node for each of 5,000 idle connections. The client is
+//!   another process, and each transport has its own node process, because memory freed by one
+//!   would hide what the next takes.
+//! * `refusals`: connections per second that a full node, and one with a limit per address, refuse;
+//!   and connections per second that each evict another peer, which costs the transport's handshake
+//!   and two rankings of all peers.
 //! * `flood`: 20,000 connections at a limit of 50.
 
 #![allow(clippy::disallowed_methods, reason = "benchmarks use the real clock")]
@@ -66,15 +70,25 @@ async fn start(transport: Transport, max_inbound: usize, admission: Option<Admis
     // Clients do not answer pings.
     let long = Duration::from_secs(3_600);
     let timing = Timing { ping: long, pong: long, ..Timing::LAB };
-    let (mut builder, _) = Lab::on(ChainSpec::lab(), 1).node(1, Config { max_inbound, timing, ..Config::default() });
+    let (mut builder, _) =
+        Lab::on(ChainSpec::lab(), 1).node(1, Config { max_inbound, timing, ..Config::default() });
     if let Some(admission) = admission {
         builder = builder.behavior(with_admission(admission));
     }
-    builder.event_sink(1, Arc::new(|_| ())).transport(transport).spawn().await.expect("a node starts")
+    builder
+        .event_sink(1, Arc::new(|_| ()))
+        .transport(transport)
+        .spawn()
+        .await
+        .expect("a node starts")
 }
 
 /// Runs `task` this many times, some of them concurrently. Returns how long that took.
-async fn repeat<F, T>(total: usize, concurrent: usize, task: impl Fn() -> F + Clone + Send + 'static) -> Duration
+async fn repeat<F, T>(
+    total: usize,
+    concurrent: usize,
+    task: impl Fn() -> F + Clone + Send + 'static,
+) -> Duration
 where
     F: Future<Output = T> + Send,
     T: Send,
@@ -85,7 +99,10 @@ where
     for _ in 0..concurrent {
         let (left, task) = (Arc::clone(&left), task.clone());
         tasks.spawn(async move {
-            while left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1)).is_ok() {
+            while left
+                .fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1))
+                .is_ok()
+            {
                 task().await;
             }
         });
@@ -112,15 +129,23 @@ async fn noise_in_memory(credentials: &(Credentials, Credentials)) {
 }
 
 fn rate() {
-    println!("\ncomplete handshakes, {ROUND} in each of {ROUNDS} rounds, {CONCURRENT} clients, all on two threads");
-    print!("{:<12}{:>14}{:>22}{:>10}", "transport", "at a node, /s", "Noise in memory, /s", "ratio");
+    println!(
+        "\ncomplete handshakes, {ROUND} in each of {ROUNDS} rounds, {CONCURRENT} clients, all on \
+         two threads"
+    );
+    print!(
+        "{:<12}{:>14}{:>22}{:>10}",
+        "transport", "at a node, /s", "Noise in memory, /s", "ratio"
+    );
     println!("{:>16}{:>16}{:>10}", "processor, us", "in memory, us", "ratio");
     for &transport in Transport::VARIANTS {
         let runtime = runtime();
         let (noise, complete) = runtime.block_on(async {
             let node = start(transport, usize::MAX, None).await;
             let address = node.address().unwrap();
-            let credentials = |number| Credentials::new(Transport::Noise, &KeyPair::from_seed([number; 32])).unwrap();
+            let credentials = |number| {
+                Credentials::new(Transport::Noise, &KeyPair::from_seed([number; 32])).unwrap()
+            };
             let credentials = Arc::new((credentials(2), credentials(3)));
             let spec = Arc::new(ChainSpec::lab());
             let (mut noise, mut complete) = ((Vec::new(), Vec::new()), (Vec::new(), Vec::new()));
@@ -137,7 +162,8 @@ fn rate() {
                 let clients: Vec<_> = (0..ROUND).map(|_| client(transport, &spec)).collect();
                 let (clients, next) = (Arc::new(clients), Arc::new(AtomicUsize::new(0)));
                 let connect = move || {
-                    let (clients, index) = (Arc::clone(&clients), next.fetch_add(1, Ordering::Relaxed));
+                    let (clients, index) =
+                        (Arc::clone(&clients), next.fetch_add(1, Ordering::Relaxed));
                     async move { assert!(clients[index].connect(address).await.is_some()) }
                 };
                 let processor = processor_time();
@@ -149,7 +175,13 @@ fn rate() {
         });
         let rate = |seconds: f64| ROUND as f64 / seconds;
         let each = |seconds: f64| seconds * 1e6 / ROUND as f64;
-        print!("{:<12}{:>14.0}{:>22.0}{:>10.2}", transport, rate(complete.0), rate(noise.0), noise.0 / complete.0);
+        print!(
+            "{:<12}{:>14.0}{:>22.0}{:>10.2}",
+            transport,
+            rate(complete.0),
+            rate(noise.0),
+            noise.0 / complete.0
+        );
         println!("{:>16.0}{:>16.0}{:>10.2}", each(complete.1), each(noise.1), noise.1 / complete.1);
     }
 }
@@ -166,7 +198,13 @@ fn memory() {
     println!("\nresident memory of the node for each of {OPEN} idle peers");
     for transport in Transport::VARIANTS {
         let program = std::env::current_exe().unwrap();
-        assert!(Command::new(program).args(["node", &transport.to_string()]).status().unwrap().success());
+        assert!(
+            Command::new(program)
+                .args(["node", &transport.to_string()])
+                .status()
+                .unwrap()
+                .success()
+        );
     }
 }
 
@@ -212,7 +250,8 @@ fn client_process(transport: Transport, node: SocketAddr, count: usize) {
         }
         println!("connected");
         std::io::stdout().flush().unwrap();
-        let _ = tokio::task::spawn_blocking(|| std::io::stdin().read_line(&mut String::new())).await;
+        let _ =
+            tokio::task::spawn_blocking(|| std::io::stdin().read_line(&mut String::new())).await;
         drop(connections);
     });
 }
@@ -221,10 +260,15 @@ fn client_process(transport: Transport, node: SocketAddr, count: usize) {
 const ACCEPTED: Duration = Duration::from_millis(100);
 
 fn refusals() {
-    println!("\nrefused connections, {CONNECTIONS} in all, {CONCURRENT} at a time, clients on the same two threads");
+    println!(
+        "\nrefused connections, {CONNECTIONS} in all, {CONCURRENT} at a time, clients on the same \
+         two threads"
+    );
     let full = Admission { full: true, ..Admission::default() };
     let per_ip = Admission { per_ip: Some(0), ..Admission::default() };
-    for (name, admission, answer) in [("node is full", full, &b"refused:f\n"[..]), ("address limit", per_ip, b"")] {
+    for (name, admission, answer) in
+        [("node is full", full, &b"refused:f\n"[..]), ("address limit", per_ip, b"")]
+    {
         let runtime = runtime();
         let took = runtime.block_on(async {
             let node = start(Transport::Noise, LIMIT, Some(admission)).await;
@@ -232,7 +276,8 @@ fn refusals() {
             let connect = move || async move {
                 let mut stream = TcpStream::connect(address).await.unwrap();
                 let mut received = Vec::new();
-                // A full node accepts a few connections, to name other nodes to them. They end here.
+                // A full node accepts a few connections, to name other nodes to them. They end
+                // here.
                 let read = tokio::time::timeout(ACCEPTED, stream.read_to_end(&mut received)).await;
                 assert!(read.is_err() || received == answer, "{received:?}");
             };
@@ -255,7 +300,8 @@ fn evictions() {
         let spec = Arc::new(ChainSpec::lab());
         let mut connections = Vec::new();
         for _ in 0..SLOTS {
-            connections.push(client(Transport::Noise, &spec).connect(address).await.expect("a slot"));
+            connections
+                .push(client(Transport::Noise, &spec).connect(address).await.expect("a slot"));
         }
         tokio::time::sleep(EVICTION_AGE).await;
         let clients: Vec<_> = (0..EVICTIONS).map(|_| client(Transport::Noise, &spec)).collect();
@@ -269,7 +315,10 @@ fn evictions() {
     });
     let each = processor.as_secs_f64() * 1e6 / EVICTIONS as f64;
     let rate = EVICTIONS as f64 / took.as_secs_f64();
-    println!("{:<24}{rate:>10.0} /s one at a time, {each:.0} us of processor time each, both sides", "eviction");
+    println!(
+        "{:<24}{rate:>10.0} /s one at a time, {each:.0} us of processor time each, both sides",
+        "eviction"
+    );
 }
 
 fn flood() {
@@ -278,7 +327,8 @@ fn flood() {
         let node = start(Transport::Noise, LIMIT, None).await;
         let address = node.address().unwrap();
         let spec = Arc::new(ChainSpec::lab());
-        let (connections, refused) = (Arc::new(Mutex::new(Vec::new())), Arc::new(AtomicUsize::new(0)));
+        let (connections, refused) =
+            (Arc::new(Mutex::new(Vec::new())), Arc::new(AtomicUsize::new(0)));
         let (open, count) = (Arc::clone(&connections), Arc::clone(&refused));
         let connect = move || {
             let (spec, open, count) = (Arc::clone(&spec), Arc::clone(&open), Arc::clone(&count));
@@ -295,24 +345,35 @@ fn flood() {
         node.stop().await.unwrap();
         (took, connected, refused.load(Ordering::Relaxed))
     });
-    println!("\n{CONNECTIONS} connections at a limit of {LIMIT}: {connected} accepted, {refused} refused, in {took:.1?}");
+    println!(
+        "\n{CONNECTIONS} connections at a limit of {LIMIT}: {connected} accepted, {refused} \
+         refused, in {took:.1?}"
+    );
     assert_eq!((connected, refused), (LIMIT, CONNECTIONS - LIMIT));
 }
 
 fn main() {
-    let arguments: Vec<_> = std::env::args().skip(1).filter(|argument| !argument.starts_with("--")).collect();
+    let arguments: Vec<_> =
+        std::env::args().skip(1).filter(|argument| !argument.starts_with("--")).collect();
     if let [role, transport, node, count] = &arguments[..]
         && role == "connect"
     {
-        return client_process(transport.parse().unwrap(), node.parse().unwrap(), count.parse().unwrap());
+        return client_process(
+            transport.parse().unwrap(),
+            node.parse().unwrap(),
+            count.parse().unwrap(),
+        );
     }
     if let [role, transport] = &arguments[..]
         && role == "node"
     {
         return node_process(transport.parse().unwrap());
     }
-    let selected = |name: &str| arguments.is_empty() || arguments.iter().any(|argument| argument == name);
-    for (name, run) in [("rate", rate as fn()), ("memory", memory), ("refusals", refusals), ("flood", flood)] {
+    let selected =
+        |name: &str| arguments.is_empty() || arguments.iter().any(|argument| argument == name);
+    for (name, run) in
+        [("rate", rate as fn()), ("memory", memory), ("refusals", refusals), ("flood", flood)]
+    {
         if selected(name) {
             run();
         }

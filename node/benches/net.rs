@@ -1,19 +1,25 @@
-//! Throughput of one connection over loopback TCP, with Noise and without encryption: `cargo bench --bench net`
+//! Throughput of one connection over loopback TCP, with Noise and without encryption:
+//! `cargo bench --bench net`
 //!
-//! Rounds with and without Noise alternate, so that other load affects both. Compare the ratio of the medians.
+//! Rounds with and without Noise alternate, so that other load affects both. Compare the ratio of
+//! the medians.
 
 #![allow(clippy::disallowed_methods, reason = "benchmarks use the real clock")]
 
 use bytes::{Bytes, BytesMut};
 use criterion::{Criterion, Throughput, criterion_group, criterion_main};
-use rumormill_node::chain::{AccountId, Block, ChainId, ChainSpec, KeyPair, Signature, Transaction, Transfer};
+use rumormill_node::chain::{
+    AccountId, Block, ChainId, ChainSpec, KeyPair, Signature, Transaction, Transfer,
+};
 use rumormill_node::net::Transport;
 use rumormill_node::net::connection::Connection;
 use rumormill_node::net::connection_handle::ConnectionHandle;
 use rumormill_node::net::inbox::{InboxReceiver, Item, QueuedItem, inbox};
 use rumormill_node::net::limits::MAX_RECORD_PLAIN;
 use rumormill_node::net::secure::{Channel, Credentials, secure};
-use rumormill_node::proto::{CloseReason, ConnectionId, Direction, DisconnectReason, Input, Priority, Timing};
+use rumormill_node::proto::{
+    CloseReason, ConnectionId, Direction, DisconnectReason, Input, Priority, Timing,
+};
 use rumormill_node::wire::{Capabilities, Message, MessageKind, block_payload, encode};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -27,7 +33,8 @@ const ROUND: usize = 128 << 20;
 const BLOCK: usize = 5_000;
 /// Rounds of each kind for the ratio.
 const ROUNDS: usize = 15;
-/// Maximum number of bytes that wait in the outbox: less than its limit, so that nothing is dropped.
+/// Maximum number of bytes that wait in the outbox: less than its limit, so that nothing is
+/// dropped.
 const MAX_QUEUED: usize = 4 << 20;
 
 /// A connection in one direction.
@@ -42,9 +49,13 @@ async fn channels<S>(transport: Transport, near: &mut S, far: &mut S) -> (Channe
 where
     S: AsyncRead + AsyncWrite + Unpin,
 {
-    let credentials = |number| Credentials::new(transport, &KeyPair::from_seed([number; 32])).unwrap();
+    let credentials =
+        |number| Credentials::new(transport, &KeyPair::from_seed([number; 32])).unwrap();
     let (alice, bob) = (credentials(1), credentials(2));
-    let (one, two) = tokio::join!(secure(near, &alice, Direction::Outbound), secure(far, &bob, Direction::Inbound));
+    let (one, two) = tokio::join!(
+        secure(near, &alice, Direction::Outbound),
+        secure(far, &bob, Direction::Inbound)
+    );
     (one.unwrap().channel, two.unwrap().channel)
 }
 
@@ -62,7 +73,11 @@ async fn connect(transport: Transport) -> Pipe {
     Pipe { sender, receiver, inbox }
 }
 
-fn spawn(stream: TcpStream, channel: Channel, direction: Direction) -> (Arc<ConnectionHandle>, InboxReceiver) {
+fn spawn(
+    stream: TcpStream,
+    channel: Channel,
+    direction: Direction,
+) -> (Arc<ConnectionHandle>, InboxReceiver) {
     let (sender, receiver) = inbox();
     let handle = Arc::new(ConnectionHandle::default());
     handle.limits.on_sent(MessageKind::HandshakeAck);
@@ -106,7 +121,8 @@ impl Pipe {
         let mut items = Vec::new();
         while received < count {
             assert!(self.inbox.recv_many(&mut items, 1_000).await > 0, "the connection ended");
-            let is_chunk = |item: &QueuedItem| matches!(item.item, Item::Input(Input::ReceivedChunk { .. }));
+            let is_chunk =
+                |item: &QueuedItem| matches!(item.item, Item::Input(Input::ReceivedChunk { .. }));
             received += items.iter().filter(|item| !is_chunk(item)).count();
             items.clear();
         }
@@ -120,10 +136,18 @@ impl Pipe {
     }
 }
 
-/// Returns blocks and pings, and unknown frames, which are not decoded and so show the transport alone.
+/// Returns blocks and pings, and unknown frames, which are not decoded and so show the transport
+/// alone.
 fn frames() -> Vec<(&'static str, Bytes)> {
     let (genesis, _) = ChainSpec::lab().genesis();
-    let transfer = Transfer { chain: ChainId(1), from: AccountId([1; 32]), to: AccountId([2; 32]), amount: 3, fee: 4, nonce: 5 };
+    let transfer = Transfer {
+        chain: ChainId(1),
+        from: AccountId([1; 32]),
+        to: AccountId([2; 32]),
+        amount: 3,
+        fee: 4,
+        nonce: 5,
+    };
     let transaction = Transaction { transfer, signature: Signature([6; 64]) };
     let block = Block { header: genesis.header, transactions: vec![transaction; BLOCK] };
     let mut unknown = vec![0xee; 1 << 18];
@@ -132,7 +156,10 @@ fn frames() -> Vec<(&'static str, Bytes)> {
     vec![
         ("blocks of 780 KB", encode(&Message::Block { block: Arc::new(block) })),
         ("256 KiB, not decoded", Bytes::from(unknown)),
-        ("1 KiB transactions", encode(&Message::Transactions { transactions: vec![transaction; 6] })),
+        (
+            "1 KiB transactions",
+            encode(&Message::Transactions { transactions: vec![transaction; 6] }),
+        ),
         ("pings of 21 bytes", encode(&Message::Ping { nonce: 1, time: 2 })),
     ]
 }

@@ -1,9 +1,11 @@
-//! Messages of each kind that the state machine handles per second, on one thread and without a driver:
-//! `cargo bench --bench node`
+//! Messages of each kind that the state machine handles per second, on one thread and without a
+//! driver: `cargo bench --bench node`
 
 use criterion::{BatchSize, Criterion, Throughput, criterion_group, criterion_main};
 use rumormill_node::chain::{AccountId, ChainSpec, KeyPair, Ledger, Transaction, Transfer, TxId};
-use rumormill_node::proto::{Command, Config, ConnectionId, Direction, Input, NodeBehavior, Output, State, Time};
+use rumormill_node::proto::{
+    Command, Config, ConnectionId, Direction, Input, NodeBehavior, Output, State, Time,
+};
 use rumormill_node::wire::{Capabilities, Hello, Message, encoded_len};
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -25,14 +27,25 @@ impl Fixture {
         let spec = Arc::new(ChainSpec::lab());
         let now = Time::from_millis(spec.genesis_time + 1_000_000);
         let genesis = spec.genesis_id();
-        let node = State::new(Config::default(), KeyPair::from_seed([1; 32]), Ledger::new(Arc::clone(&spec)), 1, now);
+        let node = State::new(
+            Config::default(),
+            KeyPair::from_seed([1; 32]),
+            Ledger::new(Arc::clone(&spec)),
+            1,
+            now,
+        );
         let mut fixture = Self { node, now, out: Vec::new() };
         fixture.node.start(now, &mut fixture.out);
         for n in 0..PEERS {
             let connection = ConnectionId(n);
             let peer = KeyPair::from_seed([n as u8 + 2; 32]).node_id();
             let address = SocketAddr::from(([127, 0, 0, 1], 10_000 + n as u16));
-            fixture.handle(Input::Connected { connection, address, direction: Direction::Inbound, peer });
+            fixture.handle(Input::Connected {
+                connection,
+                address,
+                direction: Direction::Inbound,
+                peer,
+            });
             let hello = Hello {
                 version_lowest: 1,
                 version_highest: 1,
@@ -70,8 +83,17 @@ impl Fixture {
 fn transfers(count: u64) -> Vec<Transaction> {
     let faucet = ChainSpec::lab_faucet();
     let chain = ChainSpec::lab().chain;
-    let sign =
-        |nonce| Transfer { chain, from: faucet.account_id(), to: AccountId([7; 32]), amount: 1, fee: 1, nonce }.sign(&faucet);
+    let sign = |nonce| {
+        Transfer {
+            chain,
+            from: faucet.account_id(),
+            to: AccountId([7; 32]),
+            amount: 1,
+            fee: 1,
+            nonce,
+        }
+        .sign(&faucet)
+    };
     (0..count).map(sign).collect()
 }
 
@@ -84,7 +106,10 @@ fn id(n: u64) -> TxId {
 
 fn kinds(c: &mut Criterion) {
     let mut group = c.benchmark_group("handle");
-    group.throughput(Throughput::Elements(BATCH)).sample_size(20).measurement_time(Duration::from_secs(3));
+    group
+        .throughput(Throughput::Elements(BATCH))
+        .sample_size(20)
+        .measurement_time(Duration::from_secs(3));
 
     let known = transfers(64);
     let steady = || {
@@ -110,21 +135,37 @@ fn kinds(c: &mut Criterion) {
         });
     };
     let ids: Vec<TxId> = known.iter().map(Transaction::id).collect();
-    same("announce, known (1 id)", ids.iter().map(|id| Arc::new(Message::Announce { ids: vec![*id] })).collect());
+    same(
+        "announce, known (1 id)",
+        ids.iter().map(|id| Arc::new(Message::Announce { ids: vec![*id] })).collect(),
+    );
     same(
         "transaction, duplicate",
-        known.iter().map(|known| Arc::new(Message::Transactions { transactions: vec![*known] })).collect(),
+        known
+            .iter()
+            .map(|known| Arc::new(Message::Transactions { transactions: vec![*known] }))
+            .collect(),
     );
     same("ping", vec![Arc::new(Message::Ping { nonce: 1, time: 1 })]);
     same("pong, unrequested", vec![Arc::new(Message::Pong { nonce: 1, time: 1 })]);
-    same("get-data (1 id)", ids.iter().map(|id| Arc::new(Message::GetData { ids: vec![*id] })).collect());
-    same("get-headers", vec![Arc::new(Message::GetHeaders { locator: vec![ChainSpec::lab().genesis_id()] })]);
+    same(
+        "get-data (1 id)",
+        ids.iter().map(|id| Arc::new(Message::GetData { ids: vec![*id] })).collect(),
+    );
+    same(
+        "get-headers",
+        vec![Arc::new(Message::GetHeaders { locator: vec![ChainSpec::lab().genesis_id()] })],
+    );
     let (genesis, _) = ChainSpec::lab().genesis();
-    same("headers, known", vec![Arc::new(Message::Headers { answer: false, headers: vec![genesis.header] })]);
+    same(
+        "headers, known",
+        vec![Arc::new(Message::Headers { answer: false, headers: vec![genesis.header] })],
+    );
     same("new-block, known", vec![Arc::new(Message::NewBlock { block: Arc::new(genesis) })]);
 
     group.bench_function("announce, new (1 id)", |b| {
-        let messages: Vec<_> = (0..BATCH).map(|n| Arc::new(Message::Announce { ids: vec![id(n)] })).collect();
+        let messages: Vec<_> =
+            (0..BATCH).map(|n| Arc::new(Message::Announce { ids: vec![id(n)] })).collect();
         b.iter_batched_ref(
             Fixture::new,
             |fixture| {

@@ -1,7 +1,9 @@
-//! How long a block takes to reach 100 nodes over TCP, next to a single hop over bare TCP: `cargo bench --bench propagation`
+//! How long a block takes to reach 100 nodes over TCP, next to a single hop over bare TCP:
+//! `cargo bench --bench propagation`
 //!
-//! One node mines a block of six transactions (1 KiB) every half second or so. Each of the other 99 nodes is connected to four
-//! earlier ones. The benchmark measures the time from the miner's new tip to the last node's.
+//! One node mines a block of six transactions (1 KiB) every half second or so. Each of the other 99
+//! nodes is connected to four earlier ones. The benchmark measures the time from the miner's new
+//! tip to the last node's.
 
 #![allow(clippy::disallowed_methods, reason = "benchmarks use the real clock")]
 
@@ -36,14 +38,18 @@ fn main() {
     // `cargo test --benches` only checks that the benchmark runs.
     let blocks = if std::env::args().any(|argument| argument == "--test") { 2 } else { BLOCKS };
     for threads in [1, 2] {
-        let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(threads).enable_all().build();
+        let runtime = tokio::runtime::Builder::new_multi_thread()
+            .worker_threads(threads)
+            .enable_all()
+            .build();
         let hop = bare_hop();
         let runtime = runtime.expect("a runtime starts");
         report(threads, hop, runtime.block_on(propagate(threads, blocks)));
     }
 }
 
-/// Returns half of the median round trip of [`BYTES`] over bare loopback TCP, with blocking calls on two threads.
+/// Returns half of the median round trip of [`BYTES`] over bare loopback TCP, with blocking calls
+/// on two threads.
 fn bare_hop() -> Duration {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).expect("loopback");
     let address = listener.local_addr().expect("bound");
@@ -74,7 +80,8 @@ fn bare_hop() -> Duration {
 }
 
 async fn propagate(threads: usize, blocks: usize) -> Vec<Duration> {
-    let mut allocation: Vec<_> = (0..NODES).map(|index| (keys(index).account_id(), 1_000_000)).collect();
+    let mut allocation: Vec<_> =
+        (0..NODES).map(|index| (keys(index).account_id(), 1_000_000)).collect();
     allocation.sort_unstable();
     let spec = Arc::new(ChainSpec { allocation, ..ChainSpec::lab() }.with_miners(500, 2_000));
     let stats = Arc::new(Mutex::new(Stats::default()));
@@ -84,7 +91,9 @@ async fn propagate(threads: usize, blocks: usize) -> Vec<Duration> {
         let mut stats = shared.lock().expect("no panic");
         match event.event {
             Event::TipChanged { id, .. } => stats.tips.entry(id).or_default().push(now),
-            Event::BlockMined { id, transactions, .. } if transactions == TRANSACTIONS => stats.mined.push(id),
+            Event::BlockMined { id, transactions, .. } if transactions == TRANSACTIONS => {
+                stats.mined.push(id)
+            }
             _ => {}
         }
     });
@@ -124,7 +133,11 @@ async fn propagate(threads: usize, blocks: usize) -> Vec<Duration> {
         if last_tips != Some(tips) {
             last_tips = Some(tips);
             for to in 1..=TRANSACTIONS {
-                nodes[0].command(Command::Transfer { to: keys(to).account_id(), amount: 1, fee: 1 });
+                nodes[0].command(Command::Transfer {
+                    to: keys(to).account_id(),
+                    amount: 1,
+                    fee: 1,
+                });
             }
         }
     }
@@ -132,15 +145,19 @@ async fn propagate(threads: usize, blocks: usize) -> Vec<Duration> {
     let mut stopping: tokio::task::JoinSet<_> = nodes.into_iter().map(Node::stop).collect();
     while stopping.join_next().await.is_some() {}
     let stats = stats.lock().expect("no panic");
-    let complete = stats.mined.iter().filter_map(|id| stats.tips.get(id)).filter(|tips| tips.len() == NODES);
-    complete.filter_map(|tips| Some(tips.iter().max()?.duration_since(*tips.iter().min()?))).collect()
+    let complete =
+        stats.mined.iter().filter_map(|id| stats.tips.get(id)).filter(|tips| tips.len() == NODES);
+    complete
+        .filter_map(|tips| Some(tips.iter().max()?.duration_since(*tips.iter().min()?)))
+        .collect()
 }
 
 fn report(threads: usize, hop: Duration, mut times: Vec<Duration>) {
     times.sort_unstable();
     let at = |percent: usize| times.get(times.len() * percent / 100).copied().unwrap_or_default();
     println!(
-        "{BYTES} bytes to {NODES} nodes, {threads} runtime thread(s): p50 {:?}, p90 {:?}, max {:?} of {} blocks; bare TCP hop {hop:?}; p50 is {:.0} hops",
+        "{BYTES} bytes to {NODES} nodes, {threads} runtime thread(s): p50 {:?}, p90 {:?}, max \
+         {:?} of {} blocks; bare TCP hop {hop:?}; p50 is {:.0} hops",
         at(50),
         at(90),
         times.last().copied().unwrap_or_default(),

@@ -15,7 +15,8 @@ const MESSAGES: Load = Load { item: Item::Message(1_024), per_second: 10, sender
 fn report(name: &str, network: &mut Network, load: Load) {
     let outcome = network.measure(load, MEASURED);
     println!(
-        "{name:<48} median {} ms, p95 {} ms, shortest paths {} ms; {} bytes for each delivery; {} missed",
+        "{name:<48} median {} ms, p95 {} ms, shortest paths {} ms; {} bytes for each delivery; {} \
+         missed",
         outcome.median.as_millis(),
         outcome.p95.as_millis(),
         outcome.shortest.as_millis(),
@@ -45,13 +46,25 @@ fn grid(width: usize, delay: Duration) -> Vec<Link> {
 
 fn main() {
     let lab = Config::default();
-    run("25 nodes in a grid, 100 ms", Network::new(grid(5, Duration::from_millis(100)), &lab), MESSAGES);
+    run(
+        "25 nodes in a grid, 100 ms",
+        Network::new(grid(5, Duration::from_millis(100)), &lab),
+        MESSAGES,
+    );
     if std::env::args().any(|argument| argument == "--test") {
         return;
     }
-    run("25 nodes in a full mesh, 100 ms", Network::new(random_links(25, 24, 100..=100), &lab), MESSAGES);
+    run(
+        "25 nodes in a full mesh, 100 ms",
+        Network::new(random_links(25, 24, 100..=100), &lab),
+        MESSAGES,
+    );
 
-    let mut large = run("1,000 nodes, 10 to 50 ms", Network::new(random_links(1_000, 4, 10..=50), &lab), MESSAGES);
+    let mut large = run(
+        "1,000 nodes, 10 to 50 ms",
+        Network::new(random_links(1_000, 4, 10..=50), &lab),
+        MESSAGES,
+    );
     for node in (5..1_000).step_by(10) {
         large.kill(node);
     }
@@ -63,9 +76,15 @@ fn main() {
     run("50 nodes, 10 to 110 ms, payments", Network::new(links.clone(), &lab), payments);
     run("the same with public timing", Network::new(links.clone(), &public), payments);
 
-    for (name, sender) in [("10 kB over 1 Mbit/s, 20 a second", None), ("the same from one node", Some(25))] {
+    for (name, sender) in
+        [("10 kB over 1 Mbit/s, 20 a second", None), ("the same from one node", Some(25))]
+    {
         let mut slow = Network::new(links.clone(), &lab);
-        slow.change_links(|latency| LinkConditions { latency, bandwidth: Some(125_000), ..LinkConditions::default() });
+        slow.change_links(|latency| LinkConditions {
+            latency,
+            bandwidth: Some(125_000),
+            ..LinkConditions::default()
+        });
         run(name, slow, Load { item: Item::Message(10_000), per_second: 20, sender });
     }
 }

@@ -1,7 +1,8 @@
-//! Speed and memory of the simulation, and the cost of a message: `cargo bench --bench sim -- [nodes] [seconds] [threads]`
+//! Speed and memory of the simulation, and the cost of a message:
+//! `cargo bench --bench sim -- [nodes] [seconds] [threads]`
 //!
-//! Each size runs without transactions and with five per second. Without arguments it runs several sizes, and the setting of SimBlock.
-//! `seconds` are virtual time. By default all cores are used.
+//! Each size runs without transactions and with five per second. Without arguments it runs several
+//! sizes, and the setting of SimBlock. `seconds` are virtual time. By default all cores are used.
 //! `cargo bench --bench sim -- simblock [blocks]` runs only that setting.
 
 #![allow(clippy::disallowed_methods, reason = "benchmarks use the real clock")]
@@ -25,15 +26,21 @@ const MINERS: usize = 10;
 const TRIES: u64 = 50;
 
 fn build(nodes: usize, timing: Timing) -> Simulation {
-    let mut allocation: Vec<_> = (0..nodes).map(|index| (keys(index).account_id(), 1_000_000)).collect();
+    let mut allocation: Vec<_> =
+        (0..nodes).map(|index| (keys(index).account_id(), 1_000_000)).collect();
     allocation.sort_unstable();
     let spec = ChainSpec { allocation, ..ChainSpec::lab() };
-    let spec = Arc::new(spec.with_miners(BLOCK_TIME.as_millis() as u64, MINERS.min(nodes) as u64 * TRIES));
+    let spec =
+        Arc::new(spec.with_miners(BLOCK_TIME.as_millis() as u64, MINERS.min(nodes) as u64 * TRIES));
     let mut sim = Simulation::new(spec, 1);
-    sim.set_links(LinkConditions { latency: Duration::from_millis(50), ..LinkConditions::default() });
+    sim.set_links(LinkConditions {
+        latency: Duration::from_millis(50),
+        ..LinkConditions::default()
+    });
     let mut seed = 0x1234_5678_9abc_def0;
     for index in 0..nodes {
-        let mut peers: Vec<_> = (0..DIALS).filter(|_| index > 0).map(|_| random(&mut seed, index)).collect();
+        let mut peers: Vec<_> =
+            (0..DIALS).filter(|_| index > 0).map(|_| random(&mut seed, index)).collect();
         peers.sort_unstable();
         peers.dedup();
         let config = Config {
@@ -51,7 +58,13 @@ fn build(nodes: usize, timing: Timing) -> Simulation {
 }
 
 /// Returns the cost of a message in seconds.
-fn run(nodes: usize, timing: Timing, load: u32, virtual_time: Duration, threads: Option<usize>) -> f64 {
+fn run(
+    nodes: usize,
+    timing: Timing,
+    load: u32,
+    virtual_time: Duration,
+    threads: Option<usize>,
+) -> f64 {
     let began = Instant::now();
     let mut sim = build(nodes, timing);
     if let Some(threads) = threads {
@@ -65,7 +78,8 @@ fn run(nodes: usize, timing: Timing, load: u32, virtual_time: Duration, threads:
     let end = sim.elapsed() + virtual_time;
     while sim.elapsed() < end {
         if load > 0 {
-            let (from, to) = (random(&mut seed, nodes), keys(random(&mut seed, nodes)).account_id());
+            let (from, to) =
+                (random(&mut seed, nodes), keys(random(&mut seed, nodes)).account_id());
             sim.command(from, Command::Transfer { to, amount: 1, fee: 1 });
         }
         sim.run_for(gap);
@@ -74,7 +88,9 @@ fn run(nodes: usize, timing: Timing, load: u32, virtual_time: Duration, threads:
     let took = processor_time().zip(processor).map_or(wall, |(after, before)| after - before);
     let cost = took.as_secs_f64() / messages as f64;
     println!(
-        "{nodes} nodes, {} intervals, {load} transactions per second: start {started:.1?}; {virtual_time:?} in {took:.2?} of processor time, {wall:.2?} on the clock, {:.1} x real time; {messages} messages at {:.2} us; all at height {} or more; {} MiB; trace {}",
+        "{nodes} nodes, {} intervals, {load} transactions per second: start {started:.1?}; \
+         {virtual_time:?} in {took:.2?} of processor time, {wall:.2?} on the clock, {:.1} x real \
+         time; {messages} messages at {:.2} us; all at height {} or more; {} MiB; trace {}",
         if timing == Timing::LAB { "lab" } else { "public" },
         virtual_time.as_secs_f64() / wall.as_secs_f64(),
         cost * 1e6,
@@ -88,7 +104,8 @@ fn run(nodes: usize, timing: Timing, load: u32, virtual_time: Duration, threads:
 /// Blocks in a run of the setting of SimBlock, on average.
 const BLOCKS: u32 = 100;
 
-/// A setting of SimBlock (<https://github.com/dsg-titech/simblock>): every node mines and has about 17 links.
+/// A setting of SimBlock (<https://github.com/dsg-titech/simblock>): every node mines and has about
+/// 17 links.
 fn simblock(blocks: u32) {
     const NODES: usize = 600;
     const LINKS: usize = 17;
@@ -104,9 +121,14 @@ fn simblock(blocks: u32) {
     };
     let mut sim = Simulation::new(Arc::new(spec), 1);
     let bandwidth = Some(25_000_000 / 8);
-    sim.set_links(LinkConditions { latency: Duration::from_millis(80), bandwidth, ..LinkConditions::default() });
+    sim.set_links(LinkConditions {
+        latency: Duration::from_millis(80),
+        bandwidth,
+        ..LinkConditions::default()
+    });
     sim.set_block_padding(535_000);
-    // Circles through all nodes in random order. Each gives a node two links, except the last, which has only every other link.
+    // Circles through all nodes in random order. Each gives a node two links, except the last,
+    // which has only every other link.
     let mut peers = vec![BTreeSet::new(); NODES];
     let mut seed = 0x1234_5678_9abc_def0;
     for circle in 0..LINKS.div_ceil(2) {
@@ -129,9 +151,11 @@ fn simblock(blocks: u32) {
         sim.add(config, keys(index), Box::new(MemoryStore::new())).expect("memory holds it");
     }
     sim.run_for(BLOCK_TIME * blocks);
-    let took = processor_time().zip(processor).map_or(Duration::ZERO, |(after, before)| after - before);
+    let took =
+        processor_time().zip(processor).map_or(Duration::ZERO, |(after, before)| after - before);
     println!(
-        "setting of SimBlock: {:?} with {} blocks in {took:.1?} of processor time; {} messages at {:.2} us; trace {}",
+        "setting of SimBlock: {:?} with {} blocks in {took:.1?} of processor time; {} messages at \
+         {:.2} us; trace {}",
         sim.elapsed(),
         sim.nodes().map(|node| node.ledger().tip().height).max().unwrap_or(0),
         sim.delivered(),
@@ -153,7 +177,11 @@ fn main() {
         return simblock(numbers.first().map_or(BLOCKS, |blocks| *blocks as u32));
     }
     if let Some(nodes) = numbers.first().map(|nodes| *nodes as usize) {
-        let seconds = Duration::from_secs(numbers.get(1).copied().unwrap_or(if nodes > 2_000 { 30 } else { 60 }));
+        let seconds = Duration::from_secs(numbers.get(1).copied().unwrap_or(if nodes > 2_000 {
+            30
+        } else {
+            60
+        }));
         let threads = numbers.get(2).map(|threads| *threads as usize);
         for timing in [Timing::LAB, Timing::PUBLIC] {
             for load in TRANSACTIONS_PER_SECOND {

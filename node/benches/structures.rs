@@ -1,6 +1,11 @@
-//! The data structures that every message passes, next to what the standard library offers: `cargo bench --bench structures`
+//! The data structures that every message passes, next to what the standard library offers:
+//! `cargo bench --bench structures`
 
-#![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "benchmarks use the real clock")]
+#![allow(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    reason = "benchmarks use the real clock"
+)]
 
 use rumormill_node::chain::Hash256;
 use rumormill_node::proto::{Outbox, Pacer, Priority, Time};
@@ -24,7 +29,8 @@ fn id(number: u64) -> Hash256 {
 
 /// Runs an operation and its reference alternately, and prints the medians in millions per second.
 fn compare(name: &str, mut operation: impl FnMut(u64), mut reference: impl FnMut(u64)) {
-    let operations = if std::env::args().any(|argument| argument == "--test") { 1_000 } else { OPERATIONS };
+    let operations =
+        if std::env::args().any(|argument| argument == "--test") { 1_000 } else { OPERATIONS };
     let time = |run: &mut dyn FnMut(u64), round: usize| {
         let first = round as u64 * operations;
         let start = Instant::now();
@@ -40,7 +46,10 @@ fn compare(name: &str, mut operation: impl FnMut(u64), mut reference: impl FnMut
         rates.sort_unstable_by(f64::total_cmp);
         rates[ROUNDS / 2]
     });
-    println!("{name:<16} {rate:>7.1} M/s, reference {reference:>7.1} M/s, ratio {:.2}", rate / reference);
+    println!(
+        "{name:<16} {rate:>7.1} M/s, reference {reference:>7.1} M/s, ratio {:.2}",
+        rate / reference
+    );
 }
 
 fn main() {
@@ -92,13 +101,17 @@ fn main() {
 
     let (mut outbox, mut heap) = (Outbox::new(), BinaryHeap::new());
     for number in 0..500 {
-        outbox.push(number, 100, Priority::ALL[number as usize % 4], Time(0)).expect("there is room");
+        outbox
+            .push(number, 100, Priority::ALL[number as usize % 4], Time(0))
+            .expect("there is room");
         heap.push((number % 4, u64::MAX - number));
     }
     compare(
         "priority queue",
         |number| {
-            outbox.push(number, 100, Priority::ALL[number as usize % 4], Time(0)).expect("there is room");
+            outbox
+                .push(number, 100, Priority::ALL[number as usize % 4], Time(0))
+                .expect("there is room");
             black_box(outbox.pop(usize::MAX));
         },
         |number| {

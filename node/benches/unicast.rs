@@ -1,4 +1,5 @@
-//! How long a message to a peer takes until its receipt arrives, next to a ping-pong over bare TCP: `cargo bench --bench unicast`
+//! How long a message to a peer takes until its receipt arrives, next to a ping-pong over bare TCP:
+//! `cargo bench --bench unicast`
 
 #![allow(clippy::disallowed_methods, reason = "benchmarks use the real clock")]
 
@@ -60,10 +61,18 @@ fn median(mut times: Vec<Duration>) -> Duration {
 
 async fn receipts(count: usize) -> Duration {
     let (times, mut measured) = unbounded_channel();
-    let receiver = Node::builder(ChainSpec::lab()).listen((Ipv4Addr::LOCALHOST, 0)).protocol(Receiver).spawn().await;
+    let receiver = Node::builder(ChainSpec::lab())
+        .listen((Ipv4Addr::LOCALHOST, 0))
+        .protocol(Receiver)
+        .spawn()
+        .await;
     let receiver = receiver.expect("it starts");
     let sender = Sender { to: None, sent: Instant::now(), times };
-    let sender = Node::builder(ChainSpec::lab()).bootstrap(receiver.address()).protocol(sender).spawn().await;
+    let sender = Node::builder(ChainSpec::lab())
+        .bootstrap(receiver.address())
+        .protocol(sender)
+        .spawn()
+        .await;
     let mut times = Vec::new();
     while times.len() < count {
         times.push(measured.recv().await.expect("the sender runs"));
@@ -82,7 +91,9 @@ async fn bare(count: usize) -> Duration {
         let (mut stream, _) = listener.accept().await.expect("a connection");
         stream.set_nodelay(true).expect("an option");
         let mut buffer = [0; BYTES];
-        while stream.read_exact(&mut buffer).await.is_ok() && stream.write_all(&buffer).await.is_ok() {}
+        while stream.read_exact(&mut buffer).await.is_ok()
+            && stream.write_all(&buffer).await.is_ok()
+        {}
     });
     let mut stream = TcpStream::connect(address).await.expect("loopback");
     stream.set_nodelay(true).expect("an option");
@@ -100,11 +111,21 @@ async fn bare(count: usize) -> Duration {
 
 fn main() {
     let count = if std::env::args().any(|argument| argument == "--test") { 10 } else { MESSAGES };
-    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().expect("a runtime starts");
-    let mut rounds: Vec<_> =
-        (0..ROUNDS).map(|_| runtime.block_on(async { (receipts(count).await, bare(count).await) })).collect();
-    rounds.sort_unstable_by_key(|(receipt, bare)| receipt.as_nanos() * 1_000 / bare.as_nanos().max(1));
+    let runtime = tokio::runtime::Builder::new_multi_thread()
+        .worker_threads(2)
+        .enable_all()
+        .build()
+        .expect("a runtime starts");
+    let mut rounds: Vec<_> = (0..ROUNDS)
+        .map(|_| runtime.block_on(async { (receipts(count).await, bare(count).await) }))
+        .collect();
+    rounds.sort_unstable_by_key(|(receipt, bare)| {
+        receipt.as_nanos() * 1_000 / bare.as_nanos().max(1)
+    });
     let (receipt, bare) = rounds[ROUNDS / 2];
     let ratio = receipt.as_secs_f64() / bare.as_secs_f64();
-    println!("message with a receipt {receipt:.1?}, ping-pong over bare TCP {bare:.1?}, ratio {ratio:.1}, target 5");
+    println!(
+        "message with a receipt {receipt:.1?}, ping-pong over bare TCP {bare:.1?}, ratio \
+         {ratio:.1}, target 5"
+    );
 }

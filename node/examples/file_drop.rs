@@ -1,4 +1,5 @@
-// Sends a file to another node, which checks it. After a disconnect, the transfer continues where it was. In two terminals:
+// Sends a file to another node, which checks it. After a disconnect, the transfer continues where
+// it was. In two terminals:
 //
 //     cargo run --release --example file_drop -- receive 9000 inbox
 //     cargo run --release --example file_drop -- send film.mp4 127.0.0.1:9000
@@ -42,7 +43,8 @@ struct Sender {
 
 impl Sender {
     fn new(path: &Path) -> io::Result<Self> {
-        let (file, name) = (File::open(path)?, path.file_name().unwrap_or_default().to_string_lossy());
+        let (file, name) =
+            (File::open(path)?, path.file_name().unwrap_or_default().to_string_lossy());
         let size = file.metadata()?.len();
         let offer = [&hash(path)?[..], &size.to_le_bytes(), name.as_bytes()].concat();
         Ok(Self { file, size, offer, next: 0, unconfirmed: 0, receiver: None })
@@ -73,7 +75,8 @@ impl Protocol for Sender {
         match (kind, data.first_chunk()) {
             // How much of the file the peer has.
             ("have", Some(offset)) => {
-                (self.next, self.unconfirmed, self.receiver) = (u64::from_le_bytes(*offset), 0, Some(from));
+                (self.next, self.unconfirmed, self.receiver) =
+                    (u64::from_le_bytes(*offset), 0, Some(from));
                 if let Err(error) = self.send_parts(cx, from) {
                     cx.report(format!("cannot read the file: {error}"));
                 }
@@ -115,7 +118,10 @@ impl Receiver {
         }
         let Some((path, size, expected)) = &self.current else { return Ok(None) };
         if path.exists() {
-            return Ok(Some((if hash(path)? == *expected { "done" } else { "exists" }, Vec::new())));
+            return Ok(Some((
+                if hash(path)? == *expected { "done" } else { "exists" },
+                Vec::new(),
+            )));
         }
         let part = path.with_added_extension("part");
         let mut file = OpenOptions::new().create(true).append(true).open(&part)?;
@@ -159,19 +165,29 @@ impl Protocol for Receiver {
 /// Starts a node that receives files. Returns its address.
 async fn receive(port: u16, directory: PathBuf) -> Result<(SocketAddr, Node), Box<dyn Error>> {
     let receiver = Receiver { directory, current: None };
-    let node = Node::builder(ChainSpec::lab()).listen(([127, 0, 0, 1], port)).protocol(receiver).spawn().await?;
+    let node = Node::builder(ChainSpec::lab())
+        .listen(([127, 0, 0, 1], port))
+        .protocol(receiver)
+        .spawn()
+        .await?;
     Ok((node.address().ok_or("the node does not listen")?, node))
 }
 
 /// Sends a file, and returns when the receiver has checked it.
 async fn send(file: &Path, to: SocketAddr) -> Result<(), Box<dyn Error>> {
-    let node = Node::builder(ChainSpec::lab()).bootstrap([to]).protocol(Sender::new(file)?).spawn().await?;
+    let node = Node::builder(ChainSpec::lab())
+        .bootstrap([to])
+        .protocol(Sender::new(file)?)
+        .spawn()
+        .await?;
     let mut events = node.events();
     let result = loop {
         match events.next().await {
             Some(Event::Custom { text, .. }) if text == "done" => break Ok(()),
             Some(Event::Custom { text, .. }) => break Err(text.into()),
-            Some(Event::DialFailed { address, reason, .. }) => eprintln!("no receiver at {address}: {reason}; trying again"),
+            Some(Event::DialFailed { address, reason, .. }) => {
+                eprintln!("no receiver at {address}: {reason}; trying again")
+            }
             Some(_) => {}
             None => break Err("the node has stopped".into()),
         }

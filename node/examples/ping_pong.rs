@@ -26,9 +26,17 @@ impl Protocol for PingPong {
 
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn std::error::Error>> {
-    let alice = Node::builder(ChainSpec::lab()).listen(([127, 0, 0, 1], 0)).protocol(PingPong).spawn().await?;
+    let alice = Node::builder(ChainSpec::lab())
+        .listen(([127, 0, 0, 1], 0))
+        .protocol(PingPong)
+        .spawn()
+        .await?;
     let mut events = alice.events();
-    let bob = Node::builder(ChainSpec::lab()).bootstrap(alice.address()).protocol(PingPong).spawn().await?;
+    let bob = Node::builder(ChainSpec::lab())
+        .bootstrap(alice.address())
+        .protocol(PingPong)
+        .spawn()
+        .await?;
     while let Some(event) = events.next().await {
         if let Event::Custom { text, .. } = event {
             println!("{text}");

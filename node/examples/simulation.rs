@@ -1,4 +1,5 @@
-// A hundred nodes in the simulator. Run it with `cargo run --example simulation --no-default-features`.
+// A hundred nodes in the simulator. Run it with
+// `cargo run --example simulation --no-default-features`.
 
 use rumormill_node::chain::{ChainSpec, KeyPair};
 use rumormill_node::link::LinkConditions;
@@ -17,7 +18,10 @@ const RATE: u64 = 50;
 fn main() -> Result<(), Box<dyn Error>> {
     let spec = ChainSpec::lab().with_miners(5_000, RATE * MINERS as u64);
     let mut simulation = Simulation::new(Arc::new(spec), 1);
-    simulation.set_links(LinkConditions { latency: Duration::from_millis(50), ..LinkConditions::default() });
+    simulation.set_links(LinkConditions {
+        latency: Duration::from_millis(50),
+        ..LinkConditions::default()
+    });
     for node in 0..NODES {
         let config = Config {
             // Each node knows one other, and finds the rest by itself.
@@ -30,11 +34,18 @@ fn main() -> Result<(), Box<dyn Error>> {
     }
 
     simulation.run_for(Duration::from_secs(60));
-    let height = simulation.nodes().map(|node| node.ledger().tip().height).max().unwrap_or_default();
+    let height =
+        simulation.nodes().map(|node| node.ledger().tip().height).max().unwrap_or_default();
     let peers = simulation.nodes().map(|node| node.ready_peers().len()).sum::<usize>() / NODES;
-    println!("{NODES} nodes with {peers} peers each mined {height} blocks in a minute of virtual time");
+    println!(
+        "{NODES} nodes with {peers} peers each mined {height} blocks in a minute of virtual time"
+    );
 
-    let agreed = simulation.run_until(Duration::from_secs(60), Duration::from_millis(100), Simulation::agrees);
+    let agreed = simulation.run_until(
+        Duration::from_secs(60),
+        Duration::from_millis(100),
+        Simulation::agrees,
+    );
     println!("all nodes have the same tip: {agreed}");
     if agreed && height > 0 { Ok(()) } else { Err("the nodes do not agree".into()) }
 }

@@ -1,7 +1,7 @@
 //! A peer-to-peer blockchain node as a library.
 //!
-//! A node connects to peers, synchronizes a chain of blocks, mines, and relays transactions. Its core is a deterministic state
-//! machine without I/O, which runs over TCP or in a simulation.
+//! A node connects to peers, synchronizes a chain of blocks, mines, and relays transactions. Its
+//! core is a deterministic state machine without I/O, which runs over TCP or in a simulation.
 //!
 //! # Example
 //!

@@ -1,17 +1,21 @@
-//! Simulated link conditions: latency, jitter, loss, bandwidth and more, separately for each direction.
+//! Simulated link conditions: latency, jitter, loss, bandwidth and more, separately for each
+//! direction.
 //!
-//! Both drivers use a [`Shaper`], so a preset behaves the same on TCP and in the simulation. Nodes communicate over TCP, so lost,
-//! reordered and duplicated packets only delay data: a lost packet costs a retransmission timeout, a reordered one delays the
-//! data after it, a duplicated one uses bandwidth twice. A corrupted packet makes decryption fail and ends the connection.
+//! Both drivers use a [`Shaper`], so a preset behaves the same on TCP and in the simulation. Nodes
+//! communicate over TCP, so lost, reordered and duplicated packets only delay data: a lost packet
+//! costs a retransmission timeout, a reordered one delays the data after it, a duplicated one uses
+//! bandwidth twice. A corrupted packet makes decryption fail and ends the connection.
 //!
-//! A datagram is a single packet that nobody repeats, so it is really lost, overtaken or delivered twice.
+//! A datagram is a single packet that nobody repeats, so it is really lost, overtaken or delivered
+//! twice.
 
 use crate::proto::Time;
 use rand::rngs::Xoshiro128PlusPlus;
 use rand::{RngExt, SeedableRng};
 use std::time::Duration;
 
-/// Denominator of probabilities, which are integers so that results do not depend on floating point.
+/// Denominator of probabilities, which are integers so that results do not depend on floating
+/// point.
 pub const MILLION: u32 = 1_000_000;
 
 /// Conditions of one direction of a link. The default has no effect.
@@ -54,10 +58,11 @@ const MAX_RETRANSMISSIONS: u32 = 6;
 /// Packets of a message whose loss is simulated: as many as the largest message has.
 const MAX_SIMULATED_PACKETS: u64 = 12_000;
 
-/// How long a datagram may wait for a link with limited bandwidth. Later ones are dropped, as by a router whose queue is full.
+/// How long a datagram may wait for a link with limited bandwidth. Later ones are dropped, as by a
+/// router whose queue is full.
 pub(crate) const DATAGRAM_QUEUE: Duration = Duration::from_secs(1);
-/// Longest additional delay of a reordered datagram, unless four times the latency is longer. Later ones have to overtake it, also if
-/// they are sent at the usual intervals of a protocol.
+/// Longest additional delay of a reordered datagram, unless four times the latency is longer. Later
+/// ones have to overtake it, also if they are sent at the usual intervals of a protocol.
 const DATAGRAM_REORDERING: Duration = Duration::from_millis(200);
 
 /// The outcome of a transmission.
@@ -83,7 +88,8 @@ pub struct Packets {
 pub struct Shaper {
     /// The conditions of later transmissions.
     pub conditions: LinkConditions,
-    /// A simulation has thousands of links, and this generator takes 16 bytes. Nobody gains anything by predicting it.
+    /// A simulation has thousands of links, and this generator takes 16 bytes. Nobody gains
+    /// anything by predicting it.
     rng: Xoshiro128PlusPlus,
     /// When the next transmission can start.
     free: Time,
@@ -98,7 +104,14 @@ impl Shaper {
     /// Creates a shaper with random numbers from `seed`.
     pub fn new(conditions: LinkConditions, seed: u64) -> Self {
         let rng = Xoshiro128PlusPlus::seed_from_u64(seed);
-        Self { conditions, rng, free: Time(0), last_arrival: Time(0), first_arrival: Time::MAX, packets: Packets::default() }
+        Self {
+            conditions,
+            rng,
+            free: Time(0),
+            last_arrival: Time(0),
+            first_arrival: Time::MAX,
+            packets: Packets::default(),
+        }
     }
 
     /// When the next transmission can start.
@@ -111,7 +124,8 @@ impl Shaper {
         self.packets
     }
 
-    /// Transmits a message of `bytes` at `now`. The caller must not transmit while the link is [cut](LinkConditions::cut).
+    /// Transmits a message of `bytes` at `now`. The caller must not transmit while the link is
+    /// [cut](LinkConditions::cut).
     pub fn transmit(&mut self, now: Time, bytes: usize) -> Transmission {
         let conditions = self.conditions;
         let bytes = bytes as u64;
@@ -119,14 +133,21 @@ impl Shaper {
         let start = self.free.max(now);
         let mut delay = self.losses(packets);
         let duplicated = self.happens(conditions.duplicate, packets);
-        let sent = start + transmission_time(bytes.saturating_mul(if duplicated { 2 } else { 1 }), conditions.bandwidth);
+        let sent = start
+            + transmission_time(
+                bytes.saturating_mul(if duplicated { 2 } else { 1 }),
+                conditions.bandwidth,
+            );
         delay = delay.saturating_add(self.up_to(conditions.jitter));
         if self.happens(conditions.reorder, packets) {
-            delay = delay.saturating_add(conditions.jitter.max(conditions.latency / 4).max(Duration::from_millis(1)));
+            delay = delay.saturating_add(
+                conditions.jitter.max(conditions.latency / 4).max(Duration::from_millis(1)),
+            );
         }
         let corrupted = self.happens(conditions.corrupt, packets);
         let arrives = (sent + conditions.latency + delay).max(self.last_arrival);
-        (self.free, self.last_arrival, self.first_arrival) = (sent, arrives, self.first_arrival.min(arrives));
+        (self.free, self.last_arrival, self.first_arrival) =
+            (sent, arrives, self.first_arrival.min(arrives));
         Transmission { arrives, corrupted }
     }
 
@@ -140,12 +161,16 @@ impl Shaper {
         if bandwidth.is_some() {
             self.free = sent;
         }
-        self.datagram_copies().map(|delay| Some((sent + latency + delay? + self.up_to(jitter)).max(self.first_arrival)))
+        self.datagram_copies().map(|delay| {
+            Some((sent + latency + delay? + self.up_to(jitter)).max(self.first_arrival))
+        })
     }
 
-    /// Decides whether a datagram is lost, duplicated or reordered. Returns the additional delay of each copy that arrives.
+    /// Decides whether a datagram is lost, duplicated or reordered. Returns the additional delay of
+    /// each copy that arrives.
     pub(crate) fn datagram_copies(&mut self) -> [Option<Duration>; 2] {
-        let LinkConditions { latency, loss, reorder, duplicate, corrupt, cut, .. } = self.conditions;
+        let LinkConditions { latency, loss, reorder, duplicate, corrupt, cut, .. } =
+            self.conditions;
         // The receiver cannot decrypt a corrupted one, and drops it.
         let is_lost = cut || self.happens(loss, 1) || self.happens(corrupt, 1);
         if loss > 0 {
@@ -154,17 +179,26 @@ impl Shaper {
         }
         [!is_lost, !is_lost && self.happens(duplicate, 1)].map(|arrives| {
             let is_reordered = arrives && self.happens(reorder, 1);
-            let longest = if is_reordered { DATAGRAM_REORDERING.max(latency.saturating_mul(4)) } else { Duration::ZERO };
+            let longest = if is_reordered {
+                DATAGRAM_REORDERING.max(latency.saturating_mul(4))
+            } else {
+                Duration::ZERO
+            };
             arrives.then(|| self.up_to(longest))
         })
     }
 
     /// A random duration. Uses no random number if there is no choice.
     fn up_to(&mut self, most: Duration) -> Duration {
-        if most.is_zero() { most } else { Duration::from_micros(self.rng.random_range(0..=most.as_micros() as u64)) }
+        if most.is_zero() {
+            most
+        } else {
+            Duration::from_micros(self.rng.random_range(0..=most.as_micros() as u64))
+        }
     }
 
-    /// Loses packets, and returns the delay that they cause. TCP retransmits after a timeout that doubles each time.
+    /// Loses packets, and returns the delay that they cause. TCP retransmits after a timeout that
+    /// doubles each time.
     fn losses(&mut self, packets: u64) -> Duration {
         if self.conditions.loss == 0 {
             return Duration::ZERO;
@@ -186,13 +220,14 @@ impl Shaper {
         delay
     }
 
-    /// Whether an event with this probability (in a million) happens to any of the packets. Uses no random number if it cannot
-    /// happen.
+    /// Whether an event with this probability (in a million) happens to any of the packets. Uses no
+    /// random number if it cannot happen.
     fn happens(&mut self, probability: u32, packets: u64) -> bool {
         if probability == 0 {
             return false;
         }
-        // The union bound is precise enough for probabilities of a few percent, and needs no floating point.
+        // The union bound is precise enough for probabilities of a few percent, and needs no
+        // floating point.
         let probability = u64::from(probability).saturating_mul(packets).min(u64::from(MILLION));
         self.rng.random_range(0..u64::from(MILLION)) < probability
     }
@@ -223,7 +258,11 @@ mod tests {
 
     #[test]
     fn bandwidth_delays_the_next_transmission_and_latency_does_not() {
-        let mut shaper = shaper(LinkConditions { latency: 50 * MS, bandwidth: Some(1_000_000), ..Default::default() });
+        let mut shaper = shaper(LinkConditions {
+            latency: 50 * MS,
+            bandwidth: Some(1_000_000),
+            ..Default::default()
+        });
         let first = shaper.transmit(Time(0), 100_000);
         assert_eq!((shaper.free(), first.arrives), (Time(100_000), Time(150_000)));
         let second = shaper.transmit(Time(10), 100_000);
@@ -232,7 +271,12 @@ mod tests {
 
     #[test]
     fn transmissions_arrive_in_order() {
-        let mut shaper = shaper(LinkConditions { latency: 10 * MS, jitter: 30 * MS, loss: 100_000, ..Default::default() });
+        let mut shaper = shaper(LinkConditions {
+            latency: 10 * MS,
+            jitter: 30 * MS,
+            loss: 100_000,
+            ..Default::default()
+        });
         let mut last = Time(0);
         for n in 0..1_000 {
             let transmission = shaper.transmit(Time(n * 1_000), 100);
@@ -243,7 +287,8 @@ mod tests {
 
     #[test]
     fn lost_packet_costs_a_timeout() {
-        let mut shaper = shaper(LinkConditions { latency: 10 * MS, loss: 100_000, ..Default::default() });
+        let mut shaper =
+            shaper(LinkConditions { latency: 10 * MS, loss: 100_000, ..Default::default() });
         for n in 0..10_000u64 {
             let start = Time(n * 100_000_000);
             let lost = shaper.packets().lost;
@@ -270,14 +315,21 @@ mod tests {
                 assert_eq!(sent, messages * (bytes as u64).div_ceil(PACKET) + lost);
                 let measured = lost * u64::from(MILLION) / sent;
                 let expected = u64::from(loss / 10 * 9)..u64::from(loss / 10 * 11);
-                assert!(expected.contains(&measured), "{measured} of a million instead of {loss}, {bytes} bytes each");
+                assert!(
+                    expected.contains(&measured),
+                    "{measured} of a million instead of {loss}, {bytes} bytes each"
+                );
             }
         }
     }
 
     #[test]
     fn packets_are_counted_only_while_the_link_has_losses() {
-        let mut shaper = shaper(LinkConditions { latency: 10 * MS, bandwidth: Some(1_000_000), ..Default::default() });
+        let mut shaper = shaper(LinkConditions {
+            latency: 10 * MS,
+            bandwidth: Some(1_000_000),
+            ..Default::default()
+        });
         shaper.transmit(Time(0), 5_000);
         assert_eq!(shaper.packets(), Packets::default());
         shaper.conditions = LinkConditions { loss: 1, ..Default::default() };
@@ -290,7 +342,12 @@ mod tests {
     #[test]
     fn same_seed_gives_the_same_transmissions() {
         let run = |seed| {
-            let conditions = LinkConditions { jitter: 30 * MS, loss: 50_000, corrupt: 10_000, ..Default::default() };
+            let conditions = LinkConditions {
+                jitter: 30 * MS,
+                loss: 50_000,
+                corrupt: 10_000,
+                ..Default::default()
+            };
             let mut shaper = Shaper::new(conditions, seed);
             (0..100).map(|n| shaper.transmit(Time(n), 5_000)).collect::<Vec<_>>()
         };

@@ -1,7 +1,8 @@
 //! Stable sorts that share one copy of the algorithm.
 //!
-//! The standard library compiles its sort again for each type and each closure, about 15 kB every time. These methods sort
-//! positions instead, and compare through a `dyn` function. That is slower and allocates, so hot paths keep `sort_unstable`.
+//! The standard library compiles its sort again for each type and each closure, about 15 kB every
+//! time. These methods sort positions instead, and compare through a `dyn` function. That is slower
+//! and allocates, so hot paths keep `sort_unstable`.
 
 use std::cmp::Ordering;
 
@@ -26,7 +27,8 @@ impl<T> SharedSort<T> for [T] {
     }
 
     fn shared_sort_by(&mut self, mut compare: impl FnMut(&T, &T) -> Ordering) {
-        let order = sorted_positions(self.len(), &mut |first, second| compare(&self[first], &self[second]));
+        let order =
+            sorted_positions(self.len(), &mut |first, second| compare(&self[first], &self[second]));
         rearrange(order, &mut |first, second| self.swap(first, second));
     }
 
@@ -36,7 +38,8 @@ impl<T> SharedSort<T> for [T] {
             keys.push(key(item));
         }
 
-        let order = sorted_positions(keys.len(), &mut |first, second| keys[first].cmp(&keys[second]));
+        let order =
+            sorted_positions(keys.len(), &mut |first, second| keys[first].cmp(&keys[second]));
         rearrange(order, &mut |first, second| self.swap(first, second));
     }
 }
@@ -47,7 +50,8 @@ fn sorted_positions(len: usize, compare: &mut dyn FnMut(usize, usize) -> Orderin
     positions
 }
 
-/// Moves the item at `order[position]` to `position`, by following each cycle of the permutation once.
+/// Moves the item at `order[position]` to `position`, by following each cycle of the permutation
+/// once.
 fn rearrange(mut order: Vec<usize>, swap: &mut dyn FnMut(usize, usize)) {
     for start in 0..order.len() {
         let mut position = start;

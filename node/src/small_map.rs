@@ -1,7 +1,7 @@
 //! An ordered map for few entries.
 //!
-//! Simulations run measurably faster with it than with `BTreeMap`, and each pair of key and value types compiles to a fraction of
-//! the code. `docs/internals/decisions.md` has the figures.
+//! Simulations run measurably faster with it than with `BTreeMap`, and each pair of key and value
+//! types compiles to a fraction of the code. `docs/internals/decisions.md` has the figures.
 
 use crate::shared_sort::SharedSort;
 use serde::de::{MapAccess, Visitor};
@@ -15,8 +15,9 @@ use std::{fmt, slice, vec};
 pub type Iter<'a, K, V> = Zip<slice::Iter<'a, K>, slice::Iter<'a, V>>;
 pub type IterMut<'a, K, V> = Zip<slice::Iter<'a, K>, slice::IterMut<'a, V>>;
 
-/// An ordered map as two sorted lists. To insert or remove an entry moves those after it, so it is for at most a few thousand entries,
-/// for keys that ascend, or for a map that is collected at once.
+/// An ordered map as two sorted lists. To insert or remove an entry moves those after it, so it is
+/// for at most a few thousand entries, for keys that ascend, or for a map that is collected at
+/// once.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SmallMap<K, V> {
     keys: Vec<K>,
@@ -90,7 +91,8 @@ impl<K: Ord, V> SmallMap<K, V> {
     }
 
     fn insert_at(&mut self, place: usize, key: K, value: V) {
-        // Values can be large, and each of thousands of nodes has several maps. So they grow by a quarter, where `Vec` would double.
+        // Values can be large, and each of thousands of nodes has several maps. So they grow by a
+        // quarter, where `Vec` would double.
         if self.values.len() == self.values.capacity() {
             self.values.reserve_exact(self.values.len() / 4 + 2);
         }
@@ -178,7 +180,10 @@ impl<K: Ord, V> From<Vec<(K, V)>> for SmallMap<K, V> {
     fn from(mut entries: Vec<(K, V)>) -> Self {
         entries.shared_sort_by(|first, second| first.0.cmp(&second.0));
 
-        let mut map = Self { keys: Vec::with_capacity(entries.len()), values: Vec::with_capacity(entries.len()) };
+        let mut map = Self {
+            keys: Vec::with_capacity(entries.len()),
+            values: Vec::with_capacity(entries.len()),
+        };
         map.extend(entries);
         map
     }

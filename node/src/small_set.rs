@@ -1,11 +1,12 @@
-//! An ordered set for few items. Like [`SmallMap`](crate::small_map::SmallMap), it compiles to much less code than a B-tree.
+//! An ordered set for few items. Like [`SmallMap`](crate::small_map::SmallMap), it compiles to much
+//! less code than a B-tree.
 
 use crate::shared_sort::SharedSort;
 use std::ops::Deref;
 use std::{slice, vec};
 
-/// An ordered set as a sorted list. To insert or remove an item moves those after it, so it is for at most a few thousand items, or
-/// for a set that is collected at once.
+/// An ordered set as a sorted list. To insert or remove an item moves those after it, so it is for
+/// at most a few thousand items, or for a set that is collected at once.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SmallSet<T>(Vec<T>);
 

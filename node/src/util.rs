@@ -1,4 +1,5 @@
-//! Token buckets, bounded collections, throttled warnings, text from untrusted sources, and tools for threads that may panic.
+//! Token buckets, bounded collections, throttled warnings, text from untrusted sources, and tools
+//! for threads that may panic.
 
 use crate::proto::Time;
 use std::borrow::Cow;
@@ -11,7 +12,8 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-/// For hashes that are stored or compared between runs. Rust does not promise to keep the algorithm of its `DefaultHasher`.
+/// For hashes that are stored or compared between runs. Rust does not promise to keep the algorithm
+/// of its `DefaultHasher`.
 pub type FixedHasher = siphasher::sip::SipHasher13;
 
 /// Capacity and refill rate of a [`TokenBucket`]: `count` tokens in each `per`.
@@ -39,8 +41,8 @@ impl TokenBucket {
         Self { used: rate.burst, refilled: now }
     }
 
-    /// Adds the tokens earned since the last call. Only the time of whole tokens is used up, so frequent calls do not lower the
-    /// rate.
+    /// Adds the tokens earned since the last call. Only the time of whole tokens is used up, so
+    /// frequent calls do not lower the rate.
     fn refill(&mut self, rate: &Rate, now: Time) {
         let (count, per) = (rate.count.max(1), (rate.per.as_micros() as u64).max(1));
         // After so long that the product is too large, the bucket is full.
@@ -119,8 +121,8 @@ impl<K: Hash + Eq + Copy, V> RecentMap<K, V> {
 /// Ids in a generation of [`RecentIds`].
 const GENERATION: usize = 32_768;
 
-/// The latest ids: at least the last 32,768. When the young generation is full, the old one is forgotten. Stores 8 bytes of each
-/// id.
+/// The latest ids: at least the last 32,768. When the young generation is full, the old one is
+/// forgotten. Stores 8 bytes of each id.
 #[derive(Clone, Default)]
 #[allow(clippy::disallowed_types, reason = "never iterated")]
 pub struct RecentIds {
@@ -169,7 +171,8 @@ pub(crate) struct LogThrottle {
 }
 
 impl LogThrottle {
-    /// Returns `None` if the warning is to be suppressed now, else a suffix with the number of suppressed ones.
+    /// Returns `None` if the warning is to be suppressed now, else a suffix with the number of
+    /// suppressed ones.
     pub(crate) fn check(&mut self, now: Time) -> Option<String> {
         if self.last.is_some_and(|last| now.since(last) < WARNING_INTERVAL) {
             self.suppressed = self.suppressed.saturating_add(1);
@@ -183,27 +186,32 @@ impl LogThrottle {
     }
 }
 
-/// The seed of one of many generators that start with the same `seed`. The bits of the golden ratio spread neighboring numbers over
-/// the whole range.
+/// The seed of one of many generators that start with the same `seed`. The bits of the golden ratio
+/// spread neighboring numbers over the whole range.
 pub const fn derived_seed(seed: u64, number: u64) -> u64 {
     seed ^ number.wrapping_add(1).wrapping_mul(0x9e37_79b9_7f4a_7c15)
 }
 
-/// Whether a character from an untrusted source must not reach a terminal. Control characters move the cursor and begin escape
-/// sequences, marks of the direction of writing reorder a line, and invisible characters make different texts look the same.
+/// Whether a character from an untrusted source must not reach a terminal. Control characters move
+/// the cursor and begin escape sequences, marks of the direction of writing reorder a line, and
+/// invisible characters make different texts look the same.
 ///
 /// The joiners U+200C and U+200D are printable, because some scripts and emoji need them.
 pub fn is_unprintable(character: char) -> bool {
-    let changes_direction =
-        matches!(character, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+    let changes_direction = matches!(character, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
     let breaks_line = matches!(character, '\u{2028}' | '\u{2029}');
     let is_invisible = matches!(character, '\u{200b}' | '\u{2060}'..='\u{2065}' | '\u{206a}'..='\u{206f}' | '\u{feff}');
     character.is_control() || changes_direction || breaks_line || is_invisible
 }
 
-/// Replaces the [unprintable](is_unprintable) characters of a text from an untrusted source, which makes it a single line.
+/// Replaces the [unprintable](is_unprintable) characters of a text from an untrusted source, which
+/// makes it a single line.
 pub fn sanitize(text: &str) -> String {
-    if is_printable_ascii(text) { text.to_owned() } else { text.replace(is_unprintable, "\u{fffd}") }
+    if is_printable_ascii(text) {
+        text.to_owned()
+    } else {
+        text.replace(is_unprintable, "\u{fffd}")
+    }
 }
 
 /// Nearly all texts are, and their bytes are checked much faster than their characters.
@@ -211,8 +219,8 @@ fn is_printable_ascii(text: &str) -> bool {
     text.bytes().all(|byte| matches!(byte, b' '..=b'~'))
 }
 
-/// Makes whole output safe for a terminal: writes [unprintable](is_unprintable) characters as `\u001b`, except for tabs and the ends
-/// of lines. JSON has the same value afterwards.
+/// Makes whole output safe for a terminal: writes [unprintable](is_unprintable) characters as
+/// `\u001b`, except for tabs and the ends of lines. JSON has the same value afterwards.
 pub fn escape_unprintable(text: &str) -> Cow<'_, str> {
     if is_printable_ascii(text) {
         return text.into();
@@ -232,12 +240,14 @@ thread_local! {
     static CATCHING: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Whether [`catch_panic`] catches a panic of this thread. A panic hook that ends the process must ignore such panics.
+/// Whether [`catch_panic`] catches a panic of this thread. A panic hook that ends the process must
+/// ignore such panics.
 pub fn is_panic_caught() -> bool {
     CATCHING.get()
 }
 
-/// Runs a closure. Returns `None` if it panicked; the caller must not use what the closure left half done.
+/// Runs a closure. Returns `None` if it panicked; the caller must not use what the closure left
+/// half done.
 pub fn catch_panic<T>(work: impl FnOnce() -> T) -> Option<T> {
     let outer = CATCHING.replace(true);
     let result = catch_unwind(AssertUnwindSafe(work));
@@ -267,7 +277,10 @@ mod tests {
         assert!(!bucket.take(1, &SLOW, now));
         assert!(bucket.take(1, &SLOW, Time(1_077)));
         assert!(!bucket.take(1, &SLOW, Time(2_076)));
-        assert!(bucket.take(50, &SLOW, Time(u64::MAX)), "it holds at most one burst, and the time does not overflow");
+        assert!(
+            bucket.take(50, &SLOW, Time(u64::MAX)),
+            "it holds at most one burst, and the time does not overflow"
+        );
         assert!(!bucket.take(1, &SLOW, Time(u64::MAX)));
     }
 
@@ -309,7 +322,10 @@ mod tests {
 
     #[test]
     fn control_characters_are_replaced() {
-        assert_eq!(sanitize("n0\u{1b}[2J\r\n\u{202e}ü漢"), "n0\u{fffd}[2J\u{fffd}\u{fffd}\u{fffd}ü漢");
+        assert_eq!(
+            sanitize("n0\u{1b}[2J\r\n\u{202e}ü漢"),
+            "n0\u{fffd}[2J\u{fffd}\u{fffd}\u{fffd}ü漢"
+        );
         assert_eq!(sanitize("\u{9b}\u{61c}\u{200b}\u{2028}\u{2060}\u{feff}"), "\u{fffd}".repeat(6));
         assert_eq!(sanitize("می\u{200c}روم"), "می\u{200c}روم");
     }
@@ -324,7 +340,10 @@ mod tests {
     fn panic_is_marked_as_caught_only_inside_the_closure() {
         assert!(!is_panic_caught());
         assert_eq!(catch_panic(|| catch_panic(|| panic!("expected")).map(|()| 1)), Some(None));
-        assert!(catch_panic(|| catch_panic(|| ()).is_some() && is_panic_caught()).unwrap(), "also after a nested call");
+        assert!(
+            catch_panic(|| catch_panic(|| ()).is_some() && is_panic_caught()).unwrap(),
+            "also after a nested call"
+        );
         assert!(!is_panic_caught());
         let other_thread = catch_panic(|| std::thread::spawn(is_panic_caught).join().unwrap());
         assert_eq!(other_thread, Some(false));

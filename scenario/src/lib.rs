@@ -12,13 +12,15 @@
 //! # Ok::<(), rumormill_scenario::PresetError>(())
 //! ```
 //!
-//! A [`Preset`] describes nodes, links, faults and expectations. A [`Scenario`] plays it, and lets you choose another [`Backend`] or
-//! duration, or follow the events. The [`RunResult`] contains the verdict and everything that was measured.
+//! A [`Preset`] describes nodes, links, faults and expectations. A [`Scenario`] plays it, and lets
+//! you choose another [`Backend`] or duration, or follow the events. The [`RunResult`] contains the
+//! verdict and everything that was measured.
 //!
 //! # Test a protocol
 //!
-//! [`ProtocolTest`] runs your [`Protocol`](rumormill_node::Protocol) on simulated nodes, while the preset `chaos` partitions, kills and
-//! pauses them. In this one, the first node picks a number, and all nodes must agree on it:
+//! [`ProtocolTest`] runs your [`Protocol`](rumormill_node::Protocol) on simulated nodes, while the
+//! preset `chaos` partitions, kills and pauses them. In this one, the first node picks a number,
+//! and all nodes must agree on it:
 //!
 //! ```
 //! use rumormill_node::{NodeId, Protocol, ProtocolContext};
@@ -58,8 +60,8 @@
 //! # all_nodes_learn_the_same_number();
 //! ```
 //!
-//! Remove `&& cx.stored("number").is_none()`, and the first node picks another number after a crash. The test then fails, and names
-//! the seed:
+//! Remove `&& cx.stored("number").is_none()`, and the first node picks another number after a
+//! crash. The test then fails, and names the seed:
 //!
 //! ```text
 //! seed 2 of chaos fails: the number is 107 on n1 at 349ms, but 51 on n1 at 10s 44ms
@@ -69,7 +71,8 @@
 //!
 //! # Modules
 //!
-//! Each module uses only those above it in this table. What a program needs to run a preset is also at the root.
+//! Each module uses only those above it in this table. What a program needs to run a preset is also
+//! at the root.
 //!
 //! | Module | Contents |
 //! |---|---|
@@ -88,7 +91,8 @@
 //!
 //! Without the feature `tcp` there are only simulations, and the crate compiles to WebAssembly.
 //!
-//! Items that this documentation hides are for Rumormill's own crates, and may change in any version.
+//! Items that this documentation hides are for Rumormill's own crates, and may change in any
+//! version.
 
 #![forbid(unsafe_code)]
 
@@ -111,17 +115,21 @@ pub mod values;
 pub use compat::*;
 pub use measure::Outcome;
 pub use preset::{
-    Adversaries, AttackKind, BUILT_IN, Chain, DEFAULT, Expectation, Group, LinkRule, Links, Mining, Moment, NetworkProfile,
-    Nodes, Payment, Plan, Preset, PresetError, Profile, Relay, SHARED_TABLES, Scene, Seal, Settings, SharedKey, SyncMode,
-    TrafficRate, TransactionRelay, Tuning, What, preset_change, read_fault, schema,
+    Adversaries, AttackKind, BUILT_IN, Chain, DEFAULT, Expectation, Group, LinkRule, Links, Mining,
+    Moment, NetworkProfile, Nodes, Payment, Plan, Preset, PresetError, Profile, Relay,
+    SHARED_TABLES, Scene, Seal, Settings, SharedKey, SyncMode, TrafficRate, TransactionRelay,
+    Tuning, What, preset_change, read_fault, schema,
 };
 pub use protocol_test::ProtocolTest;
 pub use run::{
-    Action, Backend, CommandRequest, NodeAction, NodeCommand, NodeFactory, NodePlan, Readers, RunListener, RunResult,
-    RunSettings, SavePreset, SavedNetwork, Scenario, ScenarioRunner, SimulationBackend, clock_lead, genesis_spec, node_command,
-    node_keys, node_seed, preset_with_faults, save_preset, supported_controls, system_time,
+    Action, Backend, CommandRequest, NodeAction, NodeCommand, NodeFactory, NodePlan, Readers,
+    RunListener, RunResult, RunSettings, SavePreset, SavedNetwork, Scenario, ScenarioRunner,
+    SimulationBackend, clock_lead, genesis_spec, node_command, node_keys, node_seed,
+    preset_with_faults, save_preset, supported_controls, system_time,
 };
 #[cfg(feature = "tcp")]
-pub use run::{CHILD_COMMAND, NodeClients, RunDirectory, SocketBackend, read_setup, reorg, run_child};
+pub use run::{
+    CHILD_COMMAND, NodeClients, RunDirectory, SocketBackend, read_setup, reorg, run_child,
+};
 pub use topology::{NetworkFile, Region, Topology};
 pub use values::{PEER_FORMAT, PeerAddress, Selection, Speed, format_duration};

@@ -9,8 +9,9 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 /// Simulates a protocol with many seeds of a preset, and panics at the first one that fails.
 ///
 /// A run fails if the protocol violates an [`agree`](rumormill_node::ProtocolContext::agree), calls
-/// [`fail`](rumormill_node::ProtocolContext::fail) or panics, or if it misses an expectation of the preset. The runs are those of
-/// `rumormill cluster --seed`, so a failure can be watched and shrunk there. The [first page](crate#test-a-protocol) has an example.
+/// [`fail`](rumormill_node::ProtocolContext::fail) or panics, or if it misses an expectation of the
+/// preset. The runs are those of `rumormill cluster --seed`, so a failure can be watched and shrunk
+/// there. The [first page](crate#test-a-protocol) has an example.
 #[derive(Clone)]
 #[must_use = "nothing is tested before `run` is called"]
 pub struct ProtocolTest {
@@ -20,13 +21,18 @@ pub struct ProtocolTest {
 }
 
 impl ProtocolTest {
-    /// A test with the preset `chaos`, which picks the nodes, the link conditions and the faults at random. `create` is called
-    /// whenever a node starts or restarts.
+    /// A test with the preset `chaos`, which picks the nodes, the link conditions and the faults at
+    /// random. `create` is called whenever a node starts or restarts.
     pub fn new<P: Protocol + 'static>(create: impl Fn() -> P + Send + Sync + 'static) -> Self {
-        Self { protocols: ProtocolFactories::default().with(create), preset: "chaos".to_owned(), changes: Vec::new() }
+        Self {
+            protocols: ProtocolFactories::default().with(create),
+            preset: "chaos".to_owned(),
+            changes: Vec::new(),
+        }
     }
 
-    /// Uses another built-in preset, or the path of a preset file. It is simulated, whatever its engine.
+    /// Uses another built-in preset, or the path of a preset file. It is simulated, whatever its
+    /// engine.
     pub fn preset(self, name: &str) -> Self {
         Self { preset: name.to_owned(), ..self }
     }
@@ -40,8 +46,8 @@ impl ProtocolTest {
     /// Runs these seeds, one after the other.
     ///
     /// # Panics
-    /// If a run fails, with its seed, the reason and the values that the seed drew. Also if the preset is invalid, or if there is
-    /// no seed.
+    /// If a run fails, with its seed, the reason and the values that the seed drew. Also if the
+    /// preset is invalid, or if there is no seed.
     #[track_caller]
     pub fn run(&self, seeds: impl IntoIterator<Item = u64>) {
         if let Err(failure) = self.first_failure(&mut seeds.into_iter()) {
@@ -50,8 +56,13 @@ impl ProtocolTest {
     }
 
     fn first_failure(&self, seeds: &mut dyn Iterator<Item = u64>) -> Result<(), String> {
-        let changes = self.changes.iter().map(|change| preset_change(change)).collect::<Result<Vec<_>, _>>()?;
-        let preset = Preset::find_with(&self.preset, &changes).map_err(|error| error.to_string())?;
+        let changes = self
+            .changes
+            .iter()
+            .map(|change| preset_change(change))
+            .collect::<Result<Vec<_>, _>>()?;
+        let preset =
+            Preset::find_with(&self.preset, &changes).map_err(|error| error.to_string())?;
         if let Some(error) = preset.rejected_by(EngineKind::Simulation) {
             return Err(error.to_string());
         }
@@ -77,7 +88,11 @@ impl ProtocolTest {
         // Tests run in parallel already, and only their own thread's output is captured.
         simulation.set_threads(1);
 
-        let settings = RunSettings { duration: Some(plan.default_duration()), reports_memory: false, ..RunSettings::default() };
+        let settings = RunSettings {
+            duration: Some(plan.default_duration()),
+            reports_memory: false,
+            ..RunSettings::default()
+        };
         let result = Scenario::new(&mut simulation, &plan).settings(settings).run();
         let outcome = &result.outcome;
 
@@ -138,7 +153,10 @@ mod tests {
     #[test]
     fn violation_fails_the_test_with_a_seed_that_repeats_it() {
         let text = failure(&test(claims_its_start), 1..=20);
-        assert!(text.contains("of chaos fails: the start of n") && text.contains("drawn: nodes.count"), "{text}");
+        assert!(
+            text.contains("of chaos fails: the start of n") && text.contains("drawn: nodes.count"),
+            "{text}"
+        );
 
         let seed = text.split(' ').nth(1).unwrap().parse().unwrap();
         assert_eq!(failure(&test(claims_its_start), [seed]), text);
@@ -148,12 +166,18 @@ mod tests {
     #[test]
     fn fail_a_panic_and_a_missed_expectation_fail_the_test() {
         let text = failure(&test(|cx| cx.fail("no quorum", "two votes")), [7]);
-        assert!(text.starts_with("seed 7 of chaos fails: n0 at 0s: no quorum\ntwo votes"), "{text}");
+        assert!(
+            text.starts_with("seed 7 of chaos fails: n0 at 0s: no quorum\ntwo votes"),
+            "{text}"
+        );
 
         let text = failure(&test(|_| panic!("a bug")), [8]);
         assert!(text.starts_with("seed 8 of chaos fails: the protocol panicked"), "{text}");
 
-        let text = failure(&test(|_| {}).preset("hello").set("expect=[{what='same-value',name='term'}]"), [9]);
+        let text = failure(
+            &test(|_| {}).preset("hello").set("expect=[{what='same-value',name='term'}]"),
+            [9],
+        );
         assert!(text.starts_with("seed 9 of hello fails") && text.contains("term"), "{text}");
     }
 

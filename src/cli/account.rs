@@ -1,6 +1,7 @@
 //! `rumormill balance` and `history`.
 //!
-//! Scripts read their standard output, so what is not in a block goes to standard error unless the user asks for it.
+//! Scripts read their standard output, so what is not in a block goes to standard error unless the
+//! user asks for it.
 
 use super::remote::{RemoteArguments, with_client};
 use crate::error::CliError;
@@ -25,7 +26,8 @@ const NOTES: usize = 10;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct AccountArguments {
-    /// The account or its first 8 digits, or a peer's name or address [default: the wallet's account]
+    /// The account or its first 8 digits, or a peer's name or address [default: the wallet's
+    /// account]
     #[arg(value_name = "ACCOUNT")]
     account: Option<Receiver>,
     /// Print JSON
@@ -63,32 +65,42 @@ pub(super) fn balance(arguments: &AccountArguments) -> Result<ExitCode, CliError
             && io::stderr().is_terminal()
         {
             let node = shell::quote(node);
-            write_stderr(format_args!("that is your wallet's balance. `rumormill status {node}` shows the node's own"));
+            write_stderr(format_args!(
+                "that is your wallet's balance. `rumormill status {node}` shows the node's own"
+            ));
         }
         if account.pending_in > 0 || account.pending_out > 0 {
             let [incoming, outgoing] = [account.pending_in, account.pending_out].map(format::coins);
-            write_stderr(format_args!("pending: +{incoming} and -{outgoing}, which are in no block yet"));
+            write_stderr(format_args!(
+                "pending: +{incoming} and -{outgoing}, which are in no block yet"
+            ));
         }
         let recently = system_time().as_millis().saturating_sub(RECENT.as_millis() as u64);
         let mut failed = client.chain_payments(&id).await?;
         for payment in failed.iter().filter(|payment| payment.kept && payment.state == "replaced") {
-            let rival = failed.iter().find(|rival| rival.waiting && payment.rival.as_ref() == Some(&rival.transfer.id));
+            let rival = failed
+                .iter()
+                .find(|rival| rival.waiting && payment.rival.as_ref() == Some(&rival.transfer.id));
             if rival.is_some_and(|rival| are_different(&payment.transfer, &rival.transfer)) {
                 let description = sanitize(&payment.description);
                 write_stderr(format_args!(
-                    "warning: {description}. That is a different payment, and only one of them can be mined"
+                    "warning: {description}. That is a different payment, and only one of them \
+                     can be mined"
                 ));
             }
         }
         // The other replaced payments were bumped, or the user has cancelled them.
         failed.retain(|payment| !payment.waiting && payment.state != "replaced");
-        failed.retain(|payment| payment.replacement_fee.is_some() || payment.since.is_some_and(|since| since > recently));
+        failed.retain(|payment| {
+            payment.replacement_fee.is_some() || payment.since.is_some_and(|since| since > recently)
+        });
         print_notes(failed);
         Ok(ExitCode::SUCCESS)
     })
 }
 
-/// An account as it was before the entries of its history that have been read. Once it is empty, older blocks needn't be searched.
+/// An account as it was before the entries of its history that have been read. Once it is empty,
+/// older blocks needn't be searched.
 #[derive(Debug, PartialEq, Eq)]
 struct Unexplained {
     balance: i128,
@@ -115,27 +127,38 @@ impl Unexplained {
 }
 
 /// Prints the whole history, as it arrives.
-pub(super) fn history(HistoryArguments { all, account: arguments }: &HistoryArguments) -> Result<ExitCode, CliError> {
+pub(super) fn history(
+    HistoryArguments { all, account: arguments }: &HistoryArguments,
+) -> Result<ExitCode, CliError> {
     let typed = Receiver::or_wallet(arguments.account.as_ref(), &arguments.file)?;
     with_client(arguments.remote.node.as_deref(), &arguments.remote.token, async |client| {
         warn_of_lag(&client).await?;
         let id = typed.find(&client).await?;
         let unconfirmed = client.chain_payments(&id).await?;
         for payment in unconfirmed.iter().filter(|_| *all) {
-            write_stdout(&if arguments.json { format!("{}\n", json!(payment)) } else { unconfirmed_line(payment, &id) });
+            write_stdout(&if arguments.json {
+                format!("{}\n", json!(payment))
+            } else {
+                unconfirmed_line(payment, &id)
+            });
         }
         let shows_ids = *all || io::stdout().is_terminal();
 
         let earlier = Unexplained::of(&client.chain_account(&id).await?);
         let mut part = client.chain_history(&id, None).await?;
         let mut unexplained = Unexplained::of(&client.chain_account(&id).await?);
-        // Otherwise a block has changed the account, and the first page may or may not include that one.
+        // Otherwise a block has changed the account, and the first page may or may not include that
+        // one.
         let may_stop_early = unexplained == earlier;
 
         let mut first_block = 0;
         loop {
             for entry in &part.entries {
-                write_stdout(&if arguments.json { format!("{}\n", json!(entry)) } else { confirmed_line(entry, &id, shows_ids) });
+                write_stdout(&if arguments.json {
+                    format!("{}\n", json!(entry))
+                } else {
+                    confirmed_line(entry, &id, shows_ids)
+                });
                 unexplained.subtract(entry);
             }
             first_block = first_block.max(part.first_block);
@@ -150,8 +173,9 @@ pub(super) fn history(HistoryArguments { all, account: arguments }: &HistoryArgu
         }
         if first_block > 1 {
             write_stderr(format_args!(
-                "warning: this history begins at block {first_block}. The node has dropped older blocks, or is still downloading them \
-                 after a snapshot or a loss. For older entries, use --node with a node that has all blocks"
+                "warning: this history begins at block {first_block}. The node has dropped older \
+                 blocks, or is still downloading them after a snapshot or a loss. For older \
+                 entries, use --node with a node that has all blocks"
             ));
         }
         Ok(ExitCode::SUCCESS)
@@ -164,22 +188,36 @@ fn print_notes(mut payments: Vec<PaymentInfo>) {
     // Versions that have failed together are one payment.
     let mut seen = SmallSet::new();
     payments.retain(|PaymentInfo { transfer, state, .. }| {
-        seen.insert((transfer.from.clone(), transfer.nonce, transfer.to.clone(), transfer.amount, state.clone()))
+        seen.insert((
+            transfer.from.clone(),
+            transfer.nonce,
+            transfer.to.clone(),
+            transfer.amount,
+            state.clone(),
+        ))
     });
     for payment in payments.iter().take(NOTES) {
         let warning = if payment.waiting || payment.state == "replaced" { "" } else { "warning: " };
         write_stderr(format_args!("{warning}{}", sanitize(&payment.description)));
     }
     if payments.len() > NOTES {
-        write_stderr(format_args!("and {} more, which `rumormill history --all` lists", payments.len() - NOTES));
+        write_stderr(format_args!(
+            "and {} more, which `rumormill history --all` lists",
+            payments.len() - NOTES
+        ));
     }
 }
 
 fn confirmed_line(entry: &HistoryEntry, own: &AccountId, shows_id: bool) -> String {
-    let account = if entry.other_account.is_empty() { "reward of a block" } else { &entry.other_account };
+    let account =
+        if entry.other_account.is_empty() { "reward of a block" } else { &entry.other_account };
     let id = if shows_id && entry.kind != "mined" && !entry.id.is_empty() {
         let is_cancellation = entry.amount == 0 && entry.other_account == own.to_string();
-        format!(", payment {}{}", id_prefix(&entry.id), if is_cancellation { ", a cancellation" } else { "" })
+        format!(
+            ", payment {}{}",
+            id_prefix(&entry.id),
+            if is_cancellation { ", a cancellation" } else { "" }
+        )
     } else {
         String::new()
     };
@@ -192,12 +230,29 @@ fn unconfirmed_line(payment: &PaymentInfo, account: &AccountId) -> String {
         true => ("sent", &transfer.to, transfer.fee),
         false => ("received", &transfer.from, 0),
     };
-    let rival = payment.rival.as_ref().map(|rival| format!(", its rival is {}", id_prefix(rival))).unwrap_or_default();
-    line(&payment.state, kind, (transfer.amount, fee), other, &format!(", payment {}{rival}", id_prefix(&transfer.id)))
+    let rival = payment
+        .rival
+        .as_ref()
+        .map(|rival| format!(", its rival is {}", id_prefix(rival)))
+        .unwrap_or_default();
+    line(
+        &payment.state,
+        kind,
+        (transfer.amount, fee),
+        other,
+        &format!(", payment {}{rival}", id_prefix(&transfer.id)),
+    )
 }
 
-/// A line of the history. `place` is the height of a block, or the state of a payment that is in none.
-fn line(place: &str, kind: &str, (amount, fee): (u64, u64), account: &str, details: &str) -> String {
+/// A line of the history. `place` is the height of a block, or the state of a payment that is in
+/// none.
+fn line(
+    place: &str,
+    kind: &str,
+    (amount, fee): (u64, u64),
+    account: &str,
+    details: &str,
+) -> String {
     let sign = match (amount, kind) {
         (0, _) => "",
         (_, "sent") => "-",
@@ -213,7 +268,15 @@ mod tests {
     use super::*;
 
     fn entry(kind: &str, amount: u64, fee: u64) -> HistoryEntry {
-        HistoryEntry { height: 1, time: 0, kind: kind.to_owned(), amount, fee, other_account: String::new(), id: String::new() }
+        HistoryEntry {
+            height: 1,
+            time: 0,
+            kind: kind.to_owned(),
+            amount,
+            fee,
+            other_account: String::new(),
+            id: String::new(),
+        }
     }
 
     #[test]

@@ -36,16 +36,19 @@ use tokio::runtime::Handle;
 #[command(help_template = help::EXAMPLES_FIRST, before_help = EXAMPLES, after_long_help = DETAILS)]
 #[command(mut_args = |argument| help::shorten(argument, &SHORT_HELP))]
 pub(super) struct ClusterArguments {
-    /// A built-in preset (see `rumormill preset list`) or a preset file [default: the one in --data-dir, or ring-8]
+    /// A built-in preset (see `rumormill preset list`) or a preset file [default: the one in
+    /// --data-dir, or ring-8]
     #[arg(value_name = "PRESET")]
     preset: Option<String>,
     /// Keep the cluster in this directory, and resume it from there. The nodes run on sockets
     #[arg(long, value_name = "DIR", conflicts_with_all = ["seeds", "shrink"])]
     data_dir: Option<PathBuf>,
-    /// The first node's port; the others count up from it [default: the same as last time, or any free ports]
+    /// The first node's port; the others count up from it [default: the same as last time, or any
+    /// free ports]
     #[arg(long, value_name = "PORT", value_parser = first_port, conflicts_with_all = ["seeds", "shrink"])]
     port: Option<u16>,
-    /// Run the nodes in a simulation (virtual time, reproducible) or on real sockets [default: the preset's engine]
+    /// Run the nodes in a simulation (virtual time, reproducible) or on real sockets [default: the
+    /// preset's engine]
     #[arg(long, value_name = "ENGINE", value_parser = engine)]
     engine: Option<EngineKind>,
     /// Transport for nodes on sockets [default: the preset's transport]
@@ -64,7 +67,8 @@ pub(super) struct ClusterArguments {
     /// Random seed for keys, links and traffic [default: the preset's seed]
     #[arg(long, value_name = "N", value_parser = values::run_seed, allow_negative_numbers = true)]
     seed: Option<u64>,
-    /// Run once per seed, such as 1..5 or 1,5,9, and print the mean results instead of the dashboard
+    /// Run once per seed, such as 1..5 or 1,5,9, and print the mean results instead of the
+    /// dashboard
     #[arg(long, value_name = "SEEDS", conflicts_with_all = ["seed", "record", "keep"])]
     seeds: Option<Seeds>,
     /// Number of seeds to run in parallel, with --seeds or --shrink [default: one per core]
@@ -73,13 +77,15 @@ pub(super) struct ClusterArguments {
     /// With --seeds, stop at the first seed that fails
     #[arg(long, requires = "seeds")]
     fail_fast: bool,
-    /// Find the first seed that fails, remove as many faults as possible, and save the result as a preset (simulation only)
+    /// Find the first seed that fails, remove as many faults as possible, and save the result as a
+    /// preset (simulation only)
     #[arg(long, conflicts_with_all = ["record", "junit", "report", "arrivals", "keep", "rpc", "rpc_listen", "processes", "json"])]
     shrink: bool,
     /// Stop after this long, such as 30s or 5m, and exit with 1 if an expectation is missed
     #[arg(long, value_name = "TIME", value_parser = values::duration, allow_hyphen_values = true)]
     duration: Option<Duration>,
-    /// Speed of virtual time (simulation only): a factor such as 10x, or max [default: the preset's on the dashboard, max without]
+    /// Speed of virtual time (simulation only): a factor such as 10x, or max [default: the preset's
+    /// on the dashboard, max without]
     #[arg(long, value_name = "SPEED", allow_hyphen_values = true)]
     speed: Option<Speed>,
     /// Record the run to this file, for `rumormill replay`
@@ -88,12 +94,12 @@ pub(super) struct ClusterArguments {
     /// Leave the nodes running if an expectation is missed
     #[arg(long)]
     keep: bool,
-    /// Serve JSON-RPC on this port, or on any free one. A cluster on sockets with a dashboard or --data-dir does so by
-    /// default, on --port + 1000 or a free port
+    /// Serve JSON-RPC on this port, or on any free one. A cluster on sockets with a dashboard or
+    /// --data-dir does so by default, on --port + 1000 or a free port
     #[arg(long, value_name = "PORT", num_args = 0..=1, default_missing_value = "0", require_equals = true)]
     rpc: Option<u16>,
-    /// Address of the JSON-RPC server, on port 9080 unless --rpc or --port says otherwise. If other machines can reach it, every
-    /// request needs the token [default: 127.0.0.1]
+    /// Address of the JSON-RPC server, on port 9080 unless --rpc or --port says otherwise. If other
+    /// machines can reach it, every request needs the token [default: 127.0.0.1]
     #[arg(long, value_name = "ADDR", value_parser = values::listen_address, conflicts_with = "seeds")]
     rpc_listen: Option<IpAddr>,
     /// Do not serve JSON-RPC
@@ -102,7 +108,8 @@ pub(super) struct ClusterArguments {
     /// Do not allow faults from the dashboard
     #[arg(long)]
     readonly: bool,
-    /// Print only a demo's notes, the dashboard's events and a summary, instead of showing the dashboard
+    /// Print only a demo's notes, the dashboard's events and a summary, instead of showing the
+    /// dashboard
     #[arg(long, conflicts_with_all = ["json", "log_time", "seeds", "shrink"])]
     brief: bool,
     #[command(flatten)]
@@ -156,10 +163,14 @@ fn engine(text: &str) -> Result<EngineKind, String> {
 }
 
 fn first_port(text: &str) -> Result<u16, &'static str> {
-    text.parse().ok().filter(|port| *port > 0).ok_or("write a port from 1 to 65535, or omit --port to use any free ones")
+    text.parse()
+        .ok()
+        .filter(|port| *port > 0)
+        .ok_or("write a port from 1 to 65535, or omit --port to use any free ones")
 }
 
-/// The file of `cluster --junit`. It is taken from the bare words, because another argument may be invalid.
+/// The file of `cluster --junit`. It is taken from the bare words, because another argument may be
+/// invalid.
 pub(super) fn junit_file() -> Option<PathBuf> {
     let mut words = std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned());
     if words.next()? != "cluster" {
@@ -180,7 +191,11 @@ enum Mode<'a> {
     Shrink,
 }
 
-pub(super) fn run(arguments: &ClusterArguments, protocols: ProtocolFactories, shutdown: &Shutdown) -> Result<ExitCode, CliError> {
+pub(super) fn run(
+    arguments: &ClusterArguments,
+    protocols: ProtocolFactories,
+    shutdown: &Shutdown,
+) -> Result<ExitCode, CliError> {
     let protocols = arguments.protocols(protocols, shutdown)?;
     let preset = arguments.checked_preset(&protocols)?;
 
@@ -199,10 +214,15 @@ pub(super) fn run(arguments: &ClusterArguments, protocols: ProtocolFactories, sh
         }
         Mode::Seeds(seeds) => {
             signals::listen(shutdown.clone())?;
-            let cluster = ServerlessCluster { name: preset.name.clone(), process: std::process::id(), has_several_seeds: true };
+            let cluster = ServerlessCluster {
+                name: preset.name.clone(),
+                process: std::process::id(),
+                has_several_seeds: true,
+            };
             let _listing = if preset.engine == EngineKind::Sockets { cluster.list() } else { None };
 
-            let search = SeedSearch { seeds, jobs: arguments.jobs, stops_at_failure: arguments.fail_fast };
+            let search =
+                SeedSearch { seeds, jobs: arguments.jobs, stops_at_failure: arguments.fail_fast };
             study::seeds::run(&settings, &preset, search, shutdown)
         }
         Mode::Shrink => {
@@ -215,11 +235,15 @@ pub(super) fn run(arguments: &ClusterArguments, protocols: ProtocolFactories, sh
 impl ClusterArguments {
     /// Those of `rumormill cluster` alone.
     pub(super) fn by_default() -> Result<Self, CliError> {
-        let matches = Self::augment_args(clap::Command::new("cluster")).try_get_matches_from(["cluster"]);
-        matches.and_then(|matches| Self::from_arg_matches(&matches)).map_err(|error| CliError::Usage(error.to_string()))
+        let matches =
+            Self::augment_args(clap::Command::new("cluster")).try_get_matches_from(["cluster"]);
+        matches
+            .and_then(|matches| Self::from_arg_matches(&matches))
+            .map_err(|error| CliError::Usage(error.to_string()))
     }
 
-    /// Those for a preset from the picker. It keeps the look and the restrictions, but nothing that was about the previous preset.
+    /// Those for a preset from the picker. It keeps the look and the restrictions, but nothing that
+    /// was about the previous preset.
     pub(super) fn switched_to(&self, preset: &str) -> Result<Self, CliError> {
         Ok(Self {
             preset: Some(preset.to_owned()),
@@ -239,17 +263,23 @@ impl ClusterArguments {
     }
 
     /// The protocols that are compiled into the program, and those of `--protocol`.
-    fn protocols(&self, compiled: ProtocolFactories, shutdown: &Shutdown) -> Result<Protocols, CliError> {
+    fn protocols(
+        &self,
+        compiled: ProtocolFactories,
+        shutdown: &Shutdown,
+    ) -> Result<Protocols, CliError> {
         let mut protocols = Protocols::new(compiled, &self.programs, shutdown);
         protocols.is_watched = self.shows_messages();
         if self.processes && !protocols.is_empty() {
-            let error = "--processes: custom protocols run only with all nodes in one process. Omit --processes";
+            let error = "--processes: custom protocols run only with all nodes in one process. \
+                         Omit --processes";
             return Err(CliError::Usage(error.to_owned()));
         }
         Ok(protocols)
     }
 
-    /// The preset with all changes from the arguments. Fails unless it suits the protocols, the files and the other arguments.
+    /// The preset with all changes from the arguments. Fails unless it suits the protocols, the
+    /// files and the other arguments.
     fn checked_preset(&self, protocols: &Protocols) -> Result<Preset, CliError> {
         let mut preset = self.find_preset()?;
         if let Some(seed) = self.seed {
@@ -273,7 +303,8 @@ impl ClusterArguments {
         if let (None, Some(path)) = (&self.preset, &self.data_dir)
             && let Some(description) = Description::read(path)?
         {
-            // The command may have created the cluster from the default preset, with changes that apply only to that.
+            // The command may have created the cluster from the default preset, with changes that
+            // apply only to that.
             let stored = description.preset(path, &self.set);
             if stored.is_ok() || self.set.is_empty() || description.name != DEFAULT {
                 return stored;
@@ -281,7 +312,8 @@ impl ClusterArguments {
         }
 
         let name = self.preset.as_deref().unwrap_or(DEFAULT);
-        let preset = Preset::find_with(name, &self.set).map_err(|error| guesses::with_tip(error.into(), "cluster", name))?;
+        let preset = Preset::find_with(name, &self.set)
+            .map_err(|error| guesses::with_tip(error.into(), "cluster", name))?;
         check_story(&preset).map_err(|error| CliError::Usage(format!("PRESET: {error}")))?;
         print_remarks(&preset);
         Ok(preset)
@@ -290,7 +322,12 @@ impl ClusterArguments {
     fn preset_arguments(&self) -> PresetArguments {
         let name = self.preset.as_deref().unwrap_or(DEFAULT);
         let is_built_in = BUILT_IN.iter().any(|(built_in, _)| *built_in == name);
-        PresetArguments { is_built_in, set: self.set.clone(), seed: self.seed, transport: self.transport }
+        PresetArguments {
+            is_built_in,
+            set: self.set.clone(),
+            seed: self.seed,
+            transport: self.transport,
+        }
     }
 
     fn settings<'a>(
@@ -324,39 +361,60 @@ impl ClusterArguments {
 
     fn shrink<'a>(&'a self, preset: &'a Preset, protocols: &'a Protocols) -> Shrink<'a> {
         let seeds = self.seeds.as_ref().map_or(std::slice::from_ref(&preset.seed), Seeds::all);
-        Shrink { preset, seeds, duration: self.duration, jobs: self.jobs, protocols, search_command: self.without_shrink() }
+        Shrink {
+            preset,
+            seeds,
+            duration: self.duration,
+            jobs: self.jobs,
+            protocols,
+            search_command: self.without_shrink(),
+        }
     }
 
     /// The user's command, as one that only runs its seeds.
     fn without_shrink(&self) -> String {
         let words = std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned());
         let words: Vec<_> = words.filter(|word| word != "--shrink").collect();
-        let headless = if self.seeds.is_none() && self.display.format().is_none() { " --headless" } else { "" };
+        let headless = if self.seeds.is_none() && self.display.format().is_none() {
+            " --headless"
+        } else {
+            ""
+        };
         format!("rumormill {}{headless}", shell::join(&words))
     }
 
     fn server(&self, preset: &Preset) -> Option<ClusterServer> {
         let has_default = preset.engine == EngineKind::Sockets && self.wants_default_server();
-        self.requested_server().map(ClusterServer::Requested).or(has_default.then_some(ClusterServer::Default))
+        self.requested_server()
+            .map(ClusterServer::Requested)
+            .or(has_default.then_some(ClusterServer::Default))
     }
 
-    /// Others must know the port of a server that is open to them, so it gets the one that a node's would have.
+    /// Others must know the port of a server that is open to them, so it gets the one that a node's
+    /// would have.
     fn requested_server(&self) -> Option<SocketAddr> {
         const FIRST_PORT: u16 = 8080;
-        let Some(ip) = self.rpc_listen else { return self.rpc.map(|port| SocketAddr::from((Ipv4Addr::LOCALHOST, port))) };
+        let Some(ip) = self.rpc_listen else {
+            return self.rpc.map(|port| SocketAddr::from((Ipv4Addr::LOCALHOST, port)));
+        };
         let usual = self.port.unwrap_or(FIRST_PORT).checked_add(PORT_OFFSET).unwrap_or(0);
         Some(SocketAddr::new(ip, self.rpc.unwrap_or(usual)))
     }
 
     fn wants_default_server(&self) -> bool {
-        let has_user = self.data_dir.is_some() || self.session().has_dashboard() && self.seeds.is_none();
+        let has_user =
+            self.data_dir.is_some() || self.session().has_dashboard() && self.seeds.is_none();
         cfg!(feature = "rpc") && has_user && !self.no_rpc && !self.readonly
     }
 
     /// Whether anybody can see the messages of custom protocols.
     fn shows_messages(&self) -> bool {
         let is_followed = match self.mode() {
-            Mode::Once => self.session().shows_messages() || self.requested_server().is_some() || self.wants_default_server(),
+            Mode::Once => {
+                self.session().shows_messages()
+                    || self.requested_server().is_some()
+                    || self.wants_default_server()
+            }
             Mode::Seeds(_) | Mode::Shrink => false,
         };
         is_followed || self.reports.is_page()
@@ -365,17 +423,22 @@ impl ClusterArguments {
     /// Rejects arguments that the preset or the engine does not support.
     fn check(&self, preset: &Preset) -> Result<(), CliError> {
         let error = if self.data_dir.is_some() && preset.engine == EngineKind::Simulation {
-            "--data-dir: a simulation can't be resumed; it repeats from its seed instead. Omit --engine or --data-dir".to_owned()
+            "--data-dir: a simulation can't be resumed; it repeats from its seed instead. Omit \
+             --engine or --data-dir"
+                .to_owned()
         } else if let Some(error) = preset.rejected_by(preset.engine) {
             format!("{}: {error}", if self.data_dir.is_some() { "--data-dir" } else { "--engine" })
         } else if self.port.is_some() && preset.engine == EngineKind::Simulation {
             "--port: a simulation has no sockets. Use --engine sockets, or omit --port".to_owned()
         } else if self.processes && preset.engine == EngineKind::Simulation {
-            "--processes: a simulation runs in one process. Use --engine sockets, or omit --processes".to_owned()
+            "--processes: a simulation runs in one process. Use --engine sockets, or omit \
+             --processes"
+                .to_owned()
         } else if self.shrink && preset.engine == EngineKind::Sockets {
             "--shrink: only a simulation repeats a failure. Use --engine simulation".to_owned()
         } else if self.transport.is_some() && preset.engine == EngineKind::Simulation {
-            "--transport: a simulation has no sockets. Use --engine sockets, or omit --transport".to_owned()
+            "--transport: a simulation has no sockets. Use --engine sockets, or omit --transport"
+                .to_owned()
         } else if self.speed.is_some() && preset.engine == EngineKind::Sockets {
             let fix = match preset.rejected_by(EngineKind::Simulation) {
                 None => "Use --engine simulation, or omit --speed",

@@ -39,7 +39,8 @@ pub(super) fn completions(arguments: &CompletionArguments) -> ExitCode {
 /// Writes a manual page for the program and each subcommand.
 pub(super) fn manual(arguments: &ManArguments) -> Result<ExitCode, CliError> {
     let directory = &arguments.directory;
-    let written = std::fs::create_dir_all(directory).and_then(|()| clap_mangen::generate_to(Arguments::command(), directory));
+    let written = std::fs::create_dir_all(directory)
+        .and_then(|()| clap_mangen::generate_to(Arguments::command(), directory));
     written.map_err(|error| CliError::Runtime(format!("DIR {}: {error}", directory.display())))?;
     write_stderr(format_args!("wrote manual pages to {}", directory.display()));
     Ok(ExitCode::SUCCESS)

@@ -8,7 +8,8 @@ use clap::error::{ContextKind, ContextValue, ErrorKind};
 use rumormill_scenario::BUILT_IN;
 use rumormill_scenario::values::toml_errors::nearest;
 
-/// What people type who know other tools: the commands, the words, and the tip. A word in capitals stands for any of that [`shape`].
+/// What people type who know other tools: the commands, the words, and the tip. A word in capitals
+/// stands for any of that [`shape`].
 #[rustfmt::skip]
 const GUESSES: &[(&str, &str, &str)] = &[
     ("rumormill", "start run up serve launch init new NUMBER --port -p", "start a node with `rumormill node 8080`, or a whole network with `rumormill cluster`"),
@@ -97,7 +98,9 @@ pub(super) fn improve(error: &mut clap::Error, program: &mut Command, words: &[S
         tip = tip.or_else(|| elsewhere(program, &guess));
     }
 
-    for kind in [ContextKind::SuggestedArg, ContextKind::SuggestedSubcommand, ContextKind::Suggested] {
+    for kind in
+        [ContextKind::SuggestedArg, ContextKind::SuggestedSubcommand, ContextKind::Suggested]
+    {
         error.remove(kind);
     }
     if let Some(tip) = tip {
@@ -109,7 +112,8 @@ pub(super) fn improve(error: &mut clap::Error, program: &mut Command, words: &[S
     }
 }
 
-/// Adds the tip for a word that the parser has accepted, and that has then turned out to name nothing.
+/// Adds the tip for a word that the parser has accepted, and that has then turned out to name
+/// nothing.
 pub(super) fn with_tip(error: CliError, command: &str, guess: &str) -> CliError {
     match listed(command, guess).or_else(|| listed(command, shape(guess))) {
         Some(tip) => CliError::Usage(format!("{error}\n\n  tip: {tip}")),
@@ -117,13 +121,16 @@ pub(super) fn with_tip(error: CliError, command: &str, guess: &str) -> CliError 
     }
 }
 
-/// The word that clap didn't expect. The wrong value of an option is no guess, because its parser says what it wants.
+/// The word that clap didn't expect. The wrong value of an option is no guess, because its parser
+/// says what it wants.
 fn guess_in(error: &clap::Error) -> Option<String> {
     let argument = error.get(ContextKind::InvalidArg).map(ToString::to_string);
     let kind = match error.kind() {
         ErrorKind::InvalidSubcommand => ContextKind::InvalidSubcommand,
         ErrorKind::UnknownArgument | ErrorKind::TooManyValues => ContextKind::InvalidArg,
-        ErrorKind::ValueValidation if argument.is_some_and(|name| !name.starts_with('-')) => ContextKind::InvalidValue,
+        ErrorKind::ValueValidation if argument.is_some_and(|name| !name.starts_with('-')) => {
+            ContextKind::InvalidValue
+        }
         _ => return None,
     };
     error.get(kind).map(ToString::to_string)
@@ -142,7 +149,9 @@ fn command_path<'a>(program: &'a Command, words: &[String]) -> Vec<&'a Command> 
 }
 
 fn listed(command: &str, word: &str) -> Option<String> {
-    let row = GUESSES.iter().find(|(commands, words, _)| includes(commands, command) && includes(words, word));
+    let row = GUESSES
+        .iter()
+        .find(|(commands, words, _)| includes(commands, command) && includes(words, word));
     row.map(|(.., tip)| (*tip).to_owned())
 }
 
@@ -174,7 +183,11 @@ fn subcommands(command: &Command) -> Vec<&str> {
 }
 
 fn options(command: &Command) -> Vec<&str> {
-    command.get_arguments().filter(|option| !option.is_hide_set()).filter_map(clap::Arg::get_long).collect()
+    command
+        .get_arguments()
+        .filter(|option| !option.is_hide_set())
+        .filter_map(clap::Arg::get_long)
+        .collect()
 }
 
 /// The option or the subcommand that is a slip of the finger away, or that begins with the guess.
@@ -183,7 +196,8 @@ fn misspelled(command: &Command, guess: &str) -> Option<String> {
     let is_option = guess.starts_with('-');
     let names = if is_option { options(command) } else { subcommands(command) };
 
-    let completed = names.iter().copied().find(|name| letters.len() >= MIN_PREFIX && name.starts_with(letters));
+    let completed =
+        names.iter().copied().find(|name| letters.len() >= MIN_PREFIX && name.starts_with(letters));
     let meant = completed.or_else(|| nearest(letters, names))?;
     // Clap takes no word after `--` for a subcommand.
     if meant == guess {
@@ -195,7 +209,10 @@ fn misspelled(command: &Command, guess: &str) -> Option<String> {
 /// Names the commands that do have an option.
 fn elsewhere(program: &Command, guess: &str) -> Option<String> {
     let long = guess.strip_prefix("--")?;
-    let owners: Vec<&str> =
-        program.get_subcommands().filter(|inner| options(inner).contains(&long)).map(Command::get_name).collect();
+    let owners: Vec<&str> = program
+        .get_subcommands()
+        .filter(|inner| options(inner).contains(&long))
+        .map(Command::get_name)
+        .collect();
     (!owners.is_empty()).then(|| format!("`{guess}` is an option of `{}`", owners.join("`, `")))
 }

@@ -15,16 +15,23 @@ pub(super) const GROUPS: [(&str, &[&str]); 4] = [
 const NAME_COLUMNS: usize = 13;
 
 /// A page that gives the purpose of a command, then its examples, and then its options.
-pub(super) const EXAMPLES_FIRST: &str = "{about-with-newline}\n{before-help}{usage-heading} {usage}\n\n{all-args}{after-help}";
+pub(super) const EXAMPLES_FIRST: &str =
+    "{about-with-newline}\n{before-help}{usage-heading} {usage}\n\n{all-args}{after-help}";
 
-/// Moves the examples of a command and its subcommands above their options. Manual pages keep them at the end.
+/// Moves the examples of a command and its subcommands above their options. Manual pages keep them
+/// at the end.
 fn put_examples_first(command: Command) -> Command {
     let command = command.mut_subcommands(put_examples_first);
-    let Some(text) = command.get_after_help().map(ToString::to_string).filter(|text| text.starts_with("Example")) else {
+    let Some(text) = command
+        .get_after_help()
+        .map(ToString::to_string)
+        .filter(|text| text.starts_with("Example"))
+    else {
         return command;
     };
 
-    let (examples, remarks) = text.split_once("\n\n").map_or((text.as_str(), None), |(first, rest)| (first, Some(rest)));
+    let (examples, remarks) =
+        text.split_once("\n\n").map_or((text.as_str(), None), |(first, rest)| (first, Some(rest)));
     let command = command.help_template(EXAMPLES_FIRST).before_help(examples.to_owned());
     match remarks {
         Some(remarks) => command.after_help(remarks.to_owned()),
@@ -35,23 +42,27 @@ fn put_examples_first(command: Command) -> Command {
 /// Lists the subcommands in groups. Clap has only one heading for them.
 pub(super) fn group_commands(program: Command) -> Command {
     let program = put_examples_first(program);
-    let (heading, literal) = (*program.get_styles().get_header(), *program.get_styles().get_literal());
+    let (heading, literal) =
+        (*program.get_styles().get_header(), *program.get_styles().get_literal());
     let mut template = "{about-with-newline}\n{before-help}{usage-heading} {usage}\n\n".to_owned();
     for (title, names) in GROUPS {
         let mut rows = String::new();
         // A build without a feature lacks some of them.
         for command in names.iter().filter_map(|name| program.find_subcommand(name)) {
             let about = command.get_about().map(ToString::to_string).unwrap_or_default();
-            let _ = writeln!(rows, "  {literal}{:NAME_COLUMNS$}{literal:#}{about}", command.get_name());
+            let _ =
+                writeln!(rows, "  {literal}{:NAME_COLUMNS$}{literal:#}{about}", command.get_name());
         }
         if !rows.is_empty() {
             let _ = writeln!(template, "{heading}{title}:{heading:#}\n{rows}");
         }
     }
-    program.help_template(format!("{template}{heading}Options:{heading:#}\n{{options}}{{after-help}}"))
+    program
+        .help_template(format!("{template}{heading}Options:{heading:#}\n{{options}}{{after-help}}"))
 }
 
-/// Shows an argument in `-h` only if it has one of these short texts. `--help` keeps all arguments with their whole texts.
+/// Shows an argument in `-h` only if it has one of these short texts. `--help` keeps all arguments
+/// with their whole texts.
 pub(super) fn shorten(argument: Arg, texts: &[(&str, &'static str)]) -> Arg {
     let text = texts.iter().find(|(id, _)| argument.get_id() == id).map(|(_, text)| *text);
     match text.zip(argument.get_help().cloned()) {

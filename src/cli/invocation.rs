@@ -14,7 +14,8 @@ pub(super) fn detect() -> Option<String> {
         return None;
     }
 
-    // `cargo test` passes the same variables on to the programs that its tests start, along with their paths.
+    // `cargo test` passes the same variables on to the programs that its tests start, along with
+    // their paths.
     let is_cargo_run = env::var_os("CARGO_PKG_NAME").is_some_and(|package| package == NAME)
         && env::var_os(format!("CARGO_BIN_EXE_{NAME}")).is_none();
     if is_cargo_run {
@@ -28,5 +29,6 @@ pub(super) fn detect() -> Option<String> {
 
 fn is_installed() -> bool {
     let file = format!("{NAME}{}", env::consts::EXE_SUFFIX);
-    env::split_paths(&env::var_os("PATH").unwrap_or_default()).any(|directory| directory.join(&file).is_file())
+    env::split_paths(&env::var_os("PATH").unwrap_or_default())
+        .any(|directory| directory.join(&file).is_file())
 }

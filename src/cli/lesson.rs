@@ -1,4 +1,5 @@
-//! `rumormill lesson`: plays the lessons of the documentation. Their pages are the only source of the texts and commands.
+//! `rumormill lesson`: plays the lessons of the documentation. Their pages are the only source of
+//! the texts and commands.
 
 use crate::error::CliError;
 use crate::output::{wrap, write_stdout};
@@ -25,13 +26,15 @@ pub(super) struct LessonArguments {
     /// Just compute the numbers, skipping the prediction and the dashboard
     #[arg(long)]
     headless: bool,
-    /// Colors of the dashboard: default (asks the terminal), dark, light, high-contrast, color-blind or mono
+    /// Colors of the dashboard: default (asks the terminal), dark, light, high-contrast,
+    /// color-blind or mono
     #[arg(long, value_name = "NAME")]
     theme: Option<ThemeName>,
     /// Try another setting in the second run, such as links.latency=200ms; can be repeated
     #[arg(long, value_name = "KEY=VALUE", requires = "lesson", value_parser = checked_change)]
     set: Vec<String>,
-    /// Only show the dashboard. The lesson runs it in a child process, so that a signal ends the lesson itself as usual
+    /// Only show the dashboard. The lesson runs it in a child process, so that a signal ends the
+    /// lesson itself as usual
     #[arg(long, hide = true, requires = "lesson")]
     dashboard: bool,
     /// What that dashboard shows beside the answer
@@ -40,7 +43,9 @@ pub(super) struct LessonArguments {
 }
 
 fn number(text: &str) -> Result<usize, String> {
-    text.parse().map_err(|_| format!("choose a number from 0 to {}. `rumormill lesson` lists them", lessons::ALL.len()))
+    text.parse().map_err(|_| {
+        format!("choose a number from 0 to {}. `rumormill lesson` lists them", lessons::ALL.len())
+    })
 }
 
 fn checked_change(text: &str) -> Result<String, String> {
@@ -63,13 +68,18 @@ A lesson takes a few minutes. Lesson 0 explains what a block is.";
 
 pub(super) fn run(arguments: &LessonArguments, shutdown: Shutdown) -> Result<ExitCode, CliError> {
     let Some(number) = arguments.lesson else {
-        let lessons = lessons::numbered().filter_map(|(number, page)| Some((number, Lesson::parse(page)?)));
-        let lines = lessons.map(|(number, lesson)| format!("{number:>2}  {}\n{}\n", lesson.title, text(lesson.question, "    ")));
+        let lessons =
+            lessons::numbered().filter_map(|(number, page)| Some((number, Lesson::parse(page)?)));
+        let lines = lessons.map(|(number, lesson)| {
+            format!("{number:>2}  {}\n{}\n", lesson.title, text(lesson.question, "    "))
+        });
         let list = lines.collect::<Vec<_>>().join("\n");
         write_stdout(&format!("{list}\n`{} lesson 0` plays the first one.\n", shell::program()));
         return Ok(ExitCode::SUCCESS);
     };
-    let unknown = || CliError::Usage(format!("there is no lesson {number}: choose 0 to {}", lessons::ALL.len()));
+    let unknown = || {
+        CliError::Usage(format!("there is no lesson {number}: choose 0 to {}", lessons::ALL.len()))
+    };
     let lesson = Lesson::find(number).ok_or_else(unknown)?;
     let tried: Vec<&str> = arguments.set.iter().flat_map(|change| ["--set", change]).collect();
     // A mistake in a setting is reported before anybody makes a prediction.
@@ -77,14 +87,20 @@ pub(super) fn run(arguments: &LessonArguments, shutdown: Shutdown) -> Result<Exi
     if arguments.dashboard {
         runs.prediction = arguments.prediction.clone().unwrap_or_default();
         signals::listen(shutdown.clone())?;
-        // The lesson goes on in the process that has started this one, so nothing else can take its place.
+        // The lesson goes on in the process that has started this one, so nothing else can take its
+        // place.
         let options = configured_options(arguments.theme)?;
-        return session::lesson::show(runs, options, Switching::Unsupported, &shutdown).map(Reason::exit_code);
+        return session::lesson::show(runs, options, Switching::Unsupported, &shutdown)
+            .map(Reason::exit_code);
     }
 
     let title = lesson.title;
     let introduction = text(lesson.introduction, "");
-    let question = if tried.is_empty() { text(lesson.question, "") } else { format!("What changes with {}?", runs.change) };
+    let question = if tried.is_empty() {
+        text(lesson.question, "")
+    } else {
+        format!("What changes with {}?", runs.change)
+    };
     write_stdout(&format!("Lesson {number}: {title}\n\n{introduction}\n\n{question}\n\n"));
 
     let failed = |error: io::Error| CliError::Runtime(format!("cannot play the lesson: {error}"));
@@ -92,10 +108,14 @@ pub(super) fn run(arguments: &LessonArguments, shutdown: Shutdown) -> Result<Exi
     if !arguments.headless && io::stdin().is_terminal() && io::stdout().is_terminal() {
         write_stdout(&prompt(lesson.hint, columns()));
         Blocking(io::stdin().lock()).read_line(&mut prediction).map_err(failed)?;
-        let theme = arguments.theme.iter().flat_map(|theme| ["--theme".to_owned(), theme.to_string()]);
+        let theme =
+            arguments.theme.iter().flat_map(|theme| ["--theme".to_owned(), theme.to_string()]);
         let mut program = this_program().map_err(failed)?;
         program.args(["lesson", &number.to_string(), "--dashboard"]).args(&tried).args(theme);
-        program.arg(format!("--prediction={}", prediction.replace(char::is_control, " ").trim())).status().map_err(failed)?;
+        program
+            .arg(format!("--prediction={}", prediction.replace(char::is_control, " ").trim()))
+            .status()
+            .map_err(failed)?;
     }
     let directory = tempfile::tempdir().map_err(failed)?;
     let changed = lesson.commands.iter().rposition(|command| command.starts_with("cluster "));
@@ -107,24 +127,40 @@ pub(super) fn run(arguments: &LessonArguments, shutdown: Shutdown) -> Result<Exi
         write_stdout(&format!("$ rumormill {}\n", shell::join(&words)));
         match &words[..] {
             ["compare", reports @ ..] => {
-                let reports = reports.iter().map(|report| Column::read(&directory.path().join(report)));
-                let table = figures_side_by_side(&reports.collect::<Result<Vec<_>, _>>()?, lesson.figures);
+                let reports =
+                    reports.iter().map(|report| Column::read(&directory.path().join(report)));
+                let table =
+                    figures_side_by_side(&reports.collect::<Result<Vec<_>, _>>()?, lesson.figures);
                 write_stdout(&format!("\n{table}"));
             }
             _ => execute(&words, directory.path())?,
         }
     }
     let prediction = prediction.trim();
-    let prediction = if prediction.is_empty() { String::new() } else { format!("You predicted: {prediction}\n\n") };
+    let prediction = if prediction.is_empty() {
+        String::new()
+    } else {
+        format!("You predicted: {prediction}\n\n")
+    };
     write_stdout(&format!("\n{prediction}"));
     // The answer is about the setting of the lesson.
     if tried.is_empty() {
         let setting = lesson.setting_to_try().map(shell::quote);
-        let command = setting.map(|setting| format!("\n    {} lesson {number} --set {setting}\n", shell::program()));
-        write_stdout(&format!("{}\n\n{}\n{}", text(lesson.answer, ""), text(lesson.next, ""), command.unwrap_or_default()));
+        let command = setting
+            .map(|setting| format!("\n    {} lesson {number} --set {setting}\n", shell::program()));
+        write_stdout(&format!(
+            "{}\n\n{}\n{}",
+            text(lesson.answer, ""),
+            text(lesson.next, ""),
+            command.unwrap_or_default()
+        ));
     }
     if let Some(sequel) = runs.sequel {
-        write_stdout(&format!("\nNext lesson: {}\n\n    {}\n", sequel.summary().unwrap_or_default(), sequel.command()));
+        write_stdout(&format!(
+            "\nNext lesson: {}\n\n    {}\n",
+            sequel.summary().unwrap_or_default(),
+            sequel.command()
+        ));
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -136,11 +172,16 @@ fn this_program() -> io::Result<Command> {
 /// Runs a command of a lesson.
 fn execute(words: &[&str], directory: &Path) -> Result<(), CliError> {
     let command = shell::join(words);
-    let output = this_program().and_then(|mut program| program.args(words).current_dir(directory).stdin(Stdio::null()).output());
-    let output = output.map_err(|error| CliError::Runtime(format!("cannot run `rumormill {command}`: {error}")))?;
+    let output = this_program().and_then(|mut program| {
+        program.args(words).current_dir(directory).stdin(Stdio::null()).output()
+    });
+    let output = output
+        .map_err(|error| CliError::Runtime(format!("cannot run `rumormill {command}`: {error}")))?;
 
-    // A changed setting often misses an expectation of the preset. That's the point of a lesson, so it isn't reported as a failure.
-    let has_report = words.windows(2).any(|pair| pair[0] == "--report" && directory.join(pair[1]).exists());
+    // A changed setting often misses an expectation of the preset. That's the point of a lesson, so
+    // it isn't reported as a failure.
+    let has_report =
+        words.windows(2).any(|pair| pair[0] == "--report" && directory.join(pair[1]).exists());
     if !has_report || !matches!(output.status.code(), Some(0 | 1)) {
         let _ = Blocking(io::stderr()).write_all(&output.stderr);
         return Err(CliError::Runtime(format!("`rumormill {command}` didn't finish")));
@@ -149,7 +190,8 @@ fn execute(words: &[&str], directory: &Path) -> Result<(), CliError> {
 }
 
 fn prompt(hint: &str, columns: usize) -> String {
-    let request = "Type your prediction and press Enter. The dashboard then shows the run before and after the change, and the answer. Press Ctrl-C to leave it.";
+    let request = "Type your prediction and press Enter. The dashboard then shows the run before \
+                   and after the change, and the answer. Press Ctrl-C to leave it.";
     format!("{}\n{}\n> ", wrapped(request, "", columns), wrapped(hint, "", columns))
 }
 
@@ -168,7 +210,11 @@ fn wrapped(markdown: &str, indent: &str, columns: usize) -> String {
         if !lines.is_empty() {
             lines.push(String::new());
         }
-        lines.extend(wrap(paragraph, columns.saturating_sub(indent.len())).iter().map(|line| format!("{indent}{line}")));
+        lines.extend(
+            wrap(paragraph, columns.saturating_sub(indent.len()))
+                .iter()
+                .map(|line| format!("{indent}{line}")),
+        );
     }
     lines.join("\n")
 }
@@ -187,15 +233,17 @@ mod tests {
             assert!(!lesson.watched().iter().any(|word| word == "--seeds"), "{lesson:?}");
             let table = lesson.table();
             assert_eq!(table[0][1..], ["before", "after"]);
-            assert!(
-                table[1..].iter().all(|row| row.len() == 1 || row[1..3].iter().all(|cell| cell.starts_with(char::is_numeric)))
-            );
+            assert!(table[1..].iter().all(|row| row.len() == 1
+                || row[1..3].iter().all(|cell| cell.starts_with(char::is_numeric))));
             let runs = lesson.runs(&[]).unwrap_or_else(|error| panic!("{error}"));
             let original = Preset::find(&runs.after.name).unwrap();
             for preset in [&runs.before, &runs.after] {
                 check_story(preset).unwrap();
                 assert!(!preset.stage.is_empty(), "{lesson:?}");
-                assert!(preset.story != original.story, "these notes are about the preset: {lesson:?}");
+                assert!(
+                    preset.story != original.story,
+                    "these notes are about the preset: {lesson:?}"
+                );
             }
             for part in [lesson.introduction, lesson.question, lesson.hint, lesson.answer] {
                 let text = text(part, "");
@@ -213,7 +261,10 @@ mod tests {
 
     #[test]
     fn links_become_text() {
-        assert_eq!(text("See [one](a.md) and\n[two](b.md).\n\nEnd", "  "), "  See one and two.\n\n  End");
+        assert_eq!(
+            text("See [one](a.md) and\n[two](b.md).\n\nEnd", "  "),
+            "  See one and two.\n\n  End"
+        );
         assert_eq!(text("One\r\nparagraph.\r\n\r\nEnd", ""), "One paragraph.\n\nEnd");
     }
 }

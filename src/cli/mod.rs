@@ -1,4 +1,5 @@
-//! The command line. Each subcommand has a file with its arguments and its help, which calls the folder that does the work.
+//! The command line. Each subcommand has a file with its arguments and its help, which calls the
+//! folder that does the work.
 
 #[cfg(feature = "wallet")]
 mod account;
@@ -84,13 +85,15 @@ Exit codes:
 /// The version, with the commit if the build knew it: `0.1.1 (abcd1234)`.
 fn version() -> String {
     let version = env!("CARGO_PKG_VERSION");
-    rumormill_scenario::report::COMMIT.map_or_else(|| version.to_owned(), |commit| format!("{version} ({commit})"))
+    rumormill_scenario::report::COMMIT
+        .map_or_else(|| version.to_owned(), |commit| format!("{version} ({commit})"))
 }
 
 /// A peer-to-peer blockchain playground for your terminal.
 ///
-/// Run a single node or a whole cluster, with real networking, mining, gossip and sync, and watch what every peer does on a live
-/// dashboard. If you're new here, run `rumormill` without arguments, and pick something to watch.
+/// Run a single node or a whole cluster, with real networking, mining, gossip and sync, and watch
+/// what every peer does on a live dashboard. If you're new here, run `rumormill` without arguments,
+/// and pick something to watch.
 #[derive(Debug, Parser)]
 #[command(name = "rumormill", version = version(), propagate_version = true, after_help = EXAMPLES)]
 pub struct Arguments {
@@ -102,35 +105,36 @@ pub struct Arguments {
 enum Subcommand {
     /// Run a single node
     ///
-    /// The node connects to the peers that you give it, finds more through them, mines, and saves its chain to disk. A dashboard
-    /// shows what it's doing.
+    /// The node connects to the peers that you give it, finds more through them, mines, and saves
+    /// its chain to disk. A dashboard shows what it's doing.
     // Boxed because it is far larger than the others.
     Node(Box<node::NodeArguments>),
     /// Run a cluster of nodes, or play a demo
     ///
-    /// A preset describes the nodes, their links and the faults to inject. The cluster runs on real sockets, or in a simulation
-    /// that repeats exactly from its seed.
+    /// A preset describes the nodes, their links and the faults to inject. The cluster runs on real
+    /// sockets, or in a simulation that repeats exactly from its seed.
     Cluster(cluster::ClusterArguments),
     /// Run a preset with many settings and seeds, and compare the results
     ///
-    /// Use a sweep to find out what a setting changes. It runs every combination of values with every seed, and writes one CSV
-    /// row for each run.
+    /// Use a sweep to find out what a setting changes. It runs every combination of values with
+    /// every seed, and writes one CSV row for each run.
     Sweep(sweep::SweepArguments),
     /// Print a summary of a node
     ///
-    /// Shows whether the node is in sync, who its peers are, and what's wrong, if anything. If the node is down, it shows when
-    /// and how it ended.
+    /// Shows whether the node is in sync, who its peers are, and what's wrong, if anything. If the
+    /// node is down, it shows when and how it ended.
     #[cfg(feature = "rpc")]
     Status(status::StatusArguments),
     /// Stop a node or a cluster
     ///
-    /// It shuts down as it does on Ctrl-C. The command returns once its ports and its data directory are free.
+    /// It shuts down as it does on Ctrl-C. The command returns once its ports and its data
+    /// directory are free.
     #[cfg(feature = "rpc")]
     Stop(stop::StopArguments),
     /// Watch your running nodes on one dashboard
     ///
-    /// The nodes can be on this machine or on others. With --listen, anyone on your network can join, such as the students in a
-    /// class.
+    /// The nodes can be on this machine or on others. With --listen, anyone on your network can
+    /// join, such as the students in a class.
     #[cfg(feature = "rpc")]
     Watch(watch::WatchArguments),
     /// Call a JSON-RPC method on a running node
@@ -166,7 +170,8 @@ enum Subcommand {
     Store(store::StoreCommand),
     /// Take a short lesson
     ///
-    /// Each lesson asks for your prediction, runs a network before and after one change, and explains the difference.
+    /// Each lesson asks for your prediction, runs a network before and after one change, and
+    /// explains the difference.
     Lesson(lesson::LessonArguments),
     /// Serve the browser version of the playground
     #[cfg(feature = "rpc")]
@@ -231,12 +236,14 @@ fn parse() -> Result<ArgMatches, clap::Error> {
     let mut program = help::group_commands(paths::expand_arguments(Arguments::command()));
     let parsed = program.try_get_matches_from_mut(std::env::args_os());
     let matches = parsed.map_err(|mut error| {
-        let words: Vec<String> = std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned()).collect();
+        let words: Vec<String> =
+            std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned()).collect();
         guesses::improve(&mut error, &mut program, &words);
         error
     })?;
 
-    oversized::check(&program, &matches).map_err(|text| clap::Error::raw(ErrorKind::ValueValidation, text + "\n"))?;
+    oversized::check(&program, &matches)
+        .map_err(|text| clap::Error::raw(ErrorKind::ValueValidation, text + "\n"))?;
     Ok(matches)
 }
 
@@ -274,14 +281,20 @@ fn parse_or_exit() -> ArgMatches {
     })
 }
 
-fn run(matches: &ArgMatches, protocols: ProtocolFactories, shutdown: Shutdown) -> Result<ExitCode, CliError> {
+fn run(
+    matches: &ArgMatches,
+    protocols: ProtocolFactories,
+    shutdown: Shutdown,
+) -> Result<ExitCode, CliError> {
     let arguments = Arguments::from_arg_matches(matches).unwrap_or_else(|error| error.exit());
     match arguments.subcommand {
         Subcommand::Node(arguments) => {
             let matches = matches.subcommand().map_or(matches, |(_, matches)| matches);
             node::run(*arguments, matches, protocols, shutdown)
         }
-        Subcommand::Cluster(arguments) => playlist::start_with_cluster(&arguments, &protocols, &shutdown),
+        Subcommand::Cluster(arguments) => {
+            playlist::start_with_cluster(&arguments, &protocols, &shutdown)
+        }
         Subcommand::Sweep(arguments) => sweep::run(&arguments, protocols, &shutdown),
         #[cfg(feature = "rpc")]
         Subcommand::Status(arguments) => status::run(&arguments),

@@ -73,9 +73,14 @@ Configuration:
   (PEER, --dns-seed) replaces the one that it overrides. Every switch has an
   opposite, such as --mine or --no-ephemeral, for overriding a file.";
 
-/// Lets a PEER be a name. A file or a variable outlives the nodes that run now, so those take only addresses.
+/// Lets a PEER be a name. A file or a variable outlives the nodes that run now, so those take only
+/// addresses.
 fn accept_names(argument: Arg) -> Arg {
-    if argument.get_id() == "peers" { argument.value_parser(lookup::peer_address) } else { argument }
+    if argument.get_id() == "peers" {
+        argument.value_parser(lookup::peer_address)
+    } else {
+        argument
+    }
 }
 
 pub(super) fn run(
@@ -85,7 +90,8 @@ pub(super) fn run(
     shutdown: Shutdown,
 ) -> Result<ExitCode, CliError> {
     let print_config = arguments.config.print_config;
-    let configuration = Configuration::load(arguments.config, matches, std::env::vars_os(), default_data_dir)?;
+    let configuration =
+        Configuration::load(arguments.config, matches, std::env::vars_os(), default_data_dir)?;
     if print_config {
         if let Some(warning) = configuration.warning() {
             write_stderr(format_args!("warning: {warning}"));
@@ -99,7 +105,8 @@ pub(super) fn run(
     }
 
     let protocols = Protocols::new(protocols, &arguments.programs, &shutdown);
-    let for_node = NodeProtocols { factories: protocols.for_run(None), situation: &arguments.situation };
+    let for_node =
+        NodeProtocols { factories: protocols.for_run(None), situation: &arguments.situation };
     let result = node::run(&configuration, &arguments.run, for_node, &shutdown);
     if !arguments.run.display.prints_warnings() {
         protocols.print_warnings();
@@ -107,7 +114,8 @@ pub(super) fn run(
     protocols.check().and(result)
 }
 
-/// The first data directory for a port. Nodes on any free port have several, and share the configuration in the first.
+/// The first data directory for a port. Nodes on any free port have several, and share the
+/// configuration in the first.
 fn default_data_dir(network: Option<&NetworkName>, port: u16) -> Option<PathBuf> {
     data_directories(network, port).ok()?.into_iter().next()
 }

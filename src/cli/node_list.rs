@@ -28,7 +28,11 @@ pub(super) async fn print(nodes: &[String]) -> ExitCode {
         }
     }
     if let Some(first) = nodes.first() {
-        text.push_str(&format!("\nFor details, name one: {} status {}\n", shell::program(), shell::quote(&sanitize(first))));
+        text.push_str(&format!(
+            "\nFor details, name one: {} status {}\n",
+            shell::program(),
+            shell::quote(&sanitize(first))
+        ));
     }
 
     write_stdout(&text);

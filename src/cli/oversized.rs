@@ -1,12 +1,15 @@
-//! Deals with arguments that are far too long, as when a script passes a file's content instead of its name.
+//! Deals with arguments that are far too long, as when a script passes a file's content instead of
+//! its name.
 
 use clap::{ArgMatches, Command};
 use rumormill_scenario::values::format::exact;
 
 /// In bytes. No path on Linux or macOS is longer.
 const MAX_LENGTH: usize = 4_096;
-/// The values that name something. Others may be long for a reason, such as a list of seeds or the data of a call.
-const NAMES: [&str; 9] = ["NODE", "PEER", "HOST", "HOST:PORT", "PRESET", "FILE", "DIR", "DIRECTORY", "DIR|PID"];
+/// The values that name something. Others may be long for a reason, such as a list of seeds or the
+/// data of a call.
+const NAMES: [&str; 9] =
+    ["NODE", "PEER", "HOST", "HOST:PORT", "PRESET", "FILE", "DIR", "DIRECTORY", "DIR|PID"];
 /// Bytes that are kept at each end of a line that is cut.
 const KEPT: usize = 160;
 

@@ -20,14 +20,18 @@ pub(super) fn starts_with_picker() -> bool {
 /// What a bare `rumormill` ends with if it can't show the picker.
 pub(super) fn without_terminal() -> String {
     format!(
-        "Nothing was started, because the menu of demos, clusters and lessons needs a terminal.\n\
-         Next, run it in a terminal, or read a demo as text: {} cluster partition-heal --brief",
+        "Nothing was started, because the menu of demos, clusters and lessons needs a \
+         terminal.\nNext, run it in a terminal, or read a demo as text: {} cluster partition-heal \
+         --brief",
         shell::program()
     )
 }
 
 /// A bare `rumormill`, which has no run until the user picks one.
-pub(super) fn start_with_picker(protocols: &ProtocolFactories, shutdown: &Shutdown) -> Result<ExitCode, CliError> {
+pub(super) fn start_with_picker(
+    protocols: &ProtocolFactories,
+    shutdown: &Shutdown,
+) -> Result<ExitCode, CliError> {
     let arguments = ClusterArguments::by_default()?;
     signals::listen(shutdown.clone())?;
     let reason = display::pick_first_run(arguments.display.dashboard_options()?, shutdown)?;
@@ -56,7 +60,9 @@ fn go_on(
         && let Some(choice) = shutdown.begin_next_run()
     {
         result = match choice {
-            Choice::Preset(name) => first.switched_to(name).and_then(|next| cluster::run(&next, protocols.clone(), shutdown)),
+            Choice::Preset(name) => first
+                .switched_to(name)
+                .and_then(|next| cluster::run(&next, protocols.clone(), shutdown)),
             Choice::Lesson(number) => play_lesson(number, &first.display, shutdown),
         };
     }
@@ -68,9 +74,16 @@ fn go_on(
     result
 }
 
-/// Only its dashboard, because `rumormill lesson` asks for the prediction and prints its table outside of that.
-fn play_lesson(number: usize, display: &DisplayArguments, shutdown: &Shutdown) -> Result<ExitCode, CliError> {
-    let lesson = Lesson::find(number).ok_or_else(|| CliError::Usage(format!("there is no lesson {number}")))?;
+/// Only its dashboard, because `rumormill lesson` asks for the prediction and prints its table
+/// outside of that.
+fn play_lesson(
+    number: usize,
+    display: &DisplayArguments,
+    shutdown: &Shutdown,
+) -> Result<ExitCode, CliError> {
+    let lesson = Lesson::find(number)
+        .ok_or_else(|| CliError::Usage(format!("there is no lesson {number}")))?;
     let options = display.dashboard_options()?;
-    session::lesson::show(lesson.runs(&[])?, options, Switching::Allowed, shutdown).map(Reason::exit_code)
+    session::lesson::show(lesson.runs(&[])?, options, Switching::Allowed, shutdown)
+        .map(Reason::exit_code)
 }

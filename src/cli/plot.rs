@@ -49,7 +49,10 @@ pub(super) fn run(arguments: &PlotArguments) -> Result<ExitCode, CliError> {
             check_room_for_node(path)?;
             DataDirectory::open(path)?
         }
-        None => DataDirectory::open_first(&data_directories(arguments.network.as_ref(), arguments.port)?)?,
+        None => DataDirectory::open_first(&data_directories(
+            arguments.network.as_ref(),
+            arguments.port,
+        )?)?,
     };
     let miner = identity::load_or_create(&directory.key_file())?.account_id();
     let path = arguments.file.clone().unwrap_or_else(|| default_path(directory.path()));
@@ -71,7 +74,8 @@ pub(super) fn run(arguments: &PlotArguments) -> Result<ExitCode, CliError> {
     while plot.runs() < runs {
         let next = plot.runs()..runs.min(plot.runs() + thread_count() as u64);
         let computed: Vec<Option<Plot>> = std::thread::scope(|scope| {
-            let threads: Vec<_> = next.map(|run| scope.spawn(move || compute_run(miner, run))).collect();
+            let threads: Vec<_> =
+                next.map(|run| scope.spawn(move || compute_run(miner, run))).collect();
             threads.into_iter().map(|thread| thread.join().ok()).collect()
         });
         for run in computed.into_iter().flatten() {
@@ -92,7 +96,8 @@ fn check_room(path: &Path, size: u64) -> Result<(), CliError> {
 
     match free_space(path) {
         Some(free) if needed > free => Err(CliError::Runtime(format!(
-            "the plot needs another {}, but its disk has only {} free. Choose a smaller --size, or another disk with --file",
+            "the plot needs another {}, but its disk has only {} free. Choose a smaller --size, \
+             or another disk with --file",
             format::bytes(needed),
             format::bytes(free)
         ))),
@@ -115,7 +120,8 @@ const fn free_space(_: &Path) -> Option<u64> {
 
 fn disk_error(path: &Path, error: &std::io::Error) -> String {
     format!(
-        "cannot write to {}: {error}. The part that was written is usable. Choose a smaller --size or free some space",
+        "cannot write to {}: {error}. The part that was written is usable. Choose a smaller \
+         --size or free some space",
         path.display()
     )
 }

@@ -18,14 +18,16 @@ pub(super) enum PresetCommand {
     #[command(after_help = "Examples:\n  rumormill preset list")]
     List,
     /// Print a preset's TOML, to use as a template for your own
-    #[command(after_help = "Examples:\n  rumormill preset show ring-8\n  rumormill preset show partition-heal > mine.toml")]
+    #[command(after_help = "Examples:\n  rumormill preset show ring-8\n  rumormill preset show \
+                            partition-heal > mine.toml")]
     Show {
         /// A built-in preset or a preset file
         #[arg(value_name = "PRESET")]
         preset: String,
     },
     /// Check presets for errors, and exit with 2 if there are any
-    #[command(after_help = "Examples:\n  rumormill preset check mine.toml\n  rumormill preset check presets/*.toml")]
+    #[command(after_help = "Examples:\n  rumormill preset check mine.toml\n  rumormill preset \
+                            check presets/*.toml")]
     Check {
         /// Preset files or built-in presets
         #[arg(value_name = "PRESET", required = true)]
@@ -95,17 +97,28 @@ pub(super) fn run(command: &PresetCommand) -> Result<ExitCode, CliError> {
 }
 
 #[cfg(feature = "export")]
-fn export(preset: &Preset, target: Target, out: Option<&Path>, force: bool) -> Result<(), ExportError> {
+fn export(
+    preset: &Preset,
+    target: Target,
+    out: Option<&Path>,
+    force: bool,
+) -> Result<(), ExportError> {
     let files = export::files(preset, target)?;
     let is_network = matches!(target, Target::Graphml | Target::Csv);
     match out {
         Some(directory) => {
             export::write(&files, directory, force)?;
-            let count = if files.len() == 1 { "a file".to_owned() } else { format!("{} files", files.len()) };
+            let count = if files.len() == 1 {
+                "a file".to_owned()
+            } else {
+                format!("{} files", files.len())
+            };
             write_stderr(format_args!("wrote {count} to {}", directory.display()));
         }
         None if is_network => files.values().for_each(|text| write_document(text)),
-        None => files.iter().for_each(|(name, text)| write_document(&format!("# {name}\n{text}---\n"))),
+        None => {
+            files.iter().for_each(|(name, text)| write_document(&format!("# {name}\n{text}---\n")))
+        }
     }
     if let Some(notice) = export::growth_notice(preset, target) {
         write_stderr(format_args!("{notice}"));
@@ -141,7 +154,8 @@ fn list_in_groups(columns: usize) -> String {
         lines.push(String::new());
     }
 
-    let advice = "Run `rumormill` to pick one, or start it with `rumormill cluster NAME` or `rumormill lesson NUMBER`.";
+    let advice = "Run `rumormill` to pick one, or start it with `rumormill cluster NAME` or \
+                  `rumormill lesson NUMBER`.";
     lines.extend(wrap(&shell::runnable(advice), columns));
     lines.join("\n") + "\n"
 }
@@ -151,9 +165,22 @@ fn list() -> Result<String, PresetError> {
     let mut rows = vec![["NAME", "NODES", "ENGINE", "SHOWS"].map(str::to_owned).to_vec()];
     for ((name, _), summary) in BUILT_IN.iter().zip(SUMMARIES) {
         let preset = Preset::find(name)?;
-        let summary = if *name == DEFAULT { format!("{summary} (the default)") } else { (*summary).to_owned() };
-        let summary = if DEMOS.iter().any(|(demo, _)| demo == name) { format!("Demo: {summary}") } else { summary };
-        rows.push(vec![(*name).to_owned(), preset.nodes.count.to_string(), preset.engine.into_str().to_owned(), summary]);
+        let summary = if *name == DEFAULT {
+            format!("{summary} (the default)")
+        } else {
+            (*summary).to_owned()
+        };
+        let summary = if DEMOS.iter().any(|(demo, _)| demo == name) {
+            format!("Demo: {summary}")
+        } else {
+            summary
+        };
+        rows.push(vec![
+            (*name).to_owned(),
+            preset.nodes.count.to_string(),
+            preset.engine.into_str().to_owned(),
+            summary,
+        ]);
     }
     Ok(align(&rows, |column| column == 1))
 }
@@ -162,7 +189,9 @@ fn list() -> Result<String, PresetError> {
 pub(super) fn print_remarks(preset: &Preset) {
     if let Some(file) = preset.topology.file() {
         let name = file.without_directory();
-        file.columns().iter().for_each(|column| write_stderr(format_args!("{}: {column}", name.path().display())));
+        file.columns()
+            .iter()
+            .for_each(|column| write_stderr(format_args!("{}: {column}", name.path().display())));
     }
     preset.warnings.iter().for_each(|warning| write_stderr(format_args!("{warning}\n")));
 }
@@ -170,10 +199,16 @@ pub(super) fn print_remarks(preset: &Preset) {
 /// Rejects stories that open a view which the dashboard does not have.
 pub(super) fn check_story(preset: &Preset) -> Result<(), String> {
     let names = rumormill_ui::view_names();
-    let view = preset.scenes().filter_map(|scene| scene.view.as_deref()).find(|view| names.clone().all(|name| name != *view));
+    let view = preset
+        .scenes()
+        .filter_map(|scene| scene.view.as_deref())
+        .find(|view| names.clone().all(|name| name != *view));
     let Some(view) = view else { return Ok(()) };
     let names = names.collect::<Vec<_>>().join(", ");
-    Err(format!("the timeline opens the view {view:?}, which the dashboard does not have: choose one of {names}"))
+    Err(format!(
+        "the timeline opens the view {view:?}, which the dashboard does not have: choose one of \
+         {names}"
+    ))
 }
 
 /// Prints a line for each valid preset, and all errors of the others.
@@ -200,7 +235,9 @@ fn check(presets: &[String]) -> ExitCode {
 
 /// The number of nodes, links and so on, in one line.
 fn summary(preset: &Preset) -> String {
-    let count = |number: usize, one, many| (number > 0).then(|| format!("{number} {}", if number == 1 { one } else { many }));
+    let count = |number: usize, one, many| {
+        (number > 0).then(|| format!("{number} {}", if number == 1 { one } else { many }))
+    };
     let parts = [
         Some(format!("{} nodes", preset.nodes.count)),
         count(preset.edges().len(), "link", "links"),
@@ -223,7 +260,8 @@ mod tests {
         assert_eq!(list.lines().count(), 1 + BUILT_IN.len());
         assert!(list.contains("ring-8") && list.contains("in a ring. (the default)"), "{list}");
         assert_eq!(list.lines().filter(|line| line.contains("Demo: ")).count(), 13);
-        let columns: Vec<_> = list.lines().map(|line| line.find("simulation").or(line.find("sockets"))).collect();
+        let columns: Vec<_> =
+            list.lines().map(|line| line.find("simulation").or(line.find("sockets"))).collect();
         assert!(columns[1..].iter().all(|column| *column == columns[1]), "{list}");
     }
 
@@ -241,20 +279,32 @@ mod tests {
     #[test]
     fn summary_counts_links_and_expectations() {
         let summary = summary(&Preset::find("partition-heal").unwrap());
-        assert_eq!(summary, "Partition and heal: 12 nodes, 24 links, simulation, 3m, 1 timeline entry, 5 expectations");
+        assert_eq!(
+            summary,
+            "Partition and heal: 12 nodes, 24 links, simulation, 3m, 1 timeline entry, 5 \
+             expectations"
+        );
     }
 
     #[cfg(feature = "export")]
     #[test]
     fn network_of_a_large_preset_is_one_file() {
         let preset = Preset::find("thousand").unwrap();
-        for (target, name) in [(Target::Graphml, "thousand.graphml"), (Target::Csv, "thousand.csv")] {
+        for (target, name) in [(Target::Graphml, "thousand.graphml"), (Target::Csv, "thousand.csv")]
+        {
             let files = export::files(&preset, target).unwrap();
-            let network = rumormill_scenario::topology::formats::Network::parse(name, &files[name]).unwrap();
+            let network =
+                rumormill_scenario::topology::formats::Network::parse(name, &files[name]).unwrap();
             assert_eq!((files.len(), network.nodes.len()), (1, 1_000));
-            assert_eq!(network.links.iter().map(|link| link.ends).collect::<Vec<_>>(), preset.edges());
+            assert_eq!(
+                network.links.iter().map(|link| link.ends).collect::<Vec<_>>(),
+                preset.edges()
+            );
         }
         let omitted = export::omitted(&preset, true);
-        assert!(omitted.contains(&"expectations") && !omitted.contains(&"link conditions"), "{omitted:?}");
+        assert!(
+            omitted.contains(&"expectations") && !omitted.contains(&"link conditions"),
+            "{omitted:?}"
+        );
     }
 }

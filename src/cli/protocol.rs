@@ -10,7 +10,8 @@ use std::process::ExitCode;
 
 #[derive(Debug, clap::Subcommand)]
 pub(super) enum ProtocolCommand {
-    /// Create a Python protocol in the current directory, along with a preset and the module that it imports
+    /// Create a Python protocol in the current directory, along with a preset and the module that
+    /// it imports
     #[command(after_help = EXAMPLES)]
     New {
         /// Name of the protocol and of its files: letters, digits, '-' and '_'
@@ -56,11 +57,14 @@ macro_rules! files {
     };
 }
 
-const MODULE: (&str, &str) = ("rumormill.py", include_str!("../../examples/protocols/rumormill.py"));
-/// Python imports these for the module or the examples, and would get a script of the same name instead.
-const IMPORTED: &str = "rumormill annotationlib ast bisect collections contextlib copy copyreg dataclasses dis enum functools hashlib \
-    importlib inspect json keyword linecache math opcode operator random re reprlib textwrap token tokenize traceback types typing \
-    warnings weakref zlib";
+const MODULE: (&str, &str) =
+    ("rumormill.py", include_str!("../../examples/protocols/rumormill.py"));
+/// Python imports these for the module or the examples, and would get a script of the same name
+/// instead.
+const IMPORTED: &str = "rumormill annotationlib ast bisect collections contextlib copy copyreg \
+                        dataclasses dis enum functools hashlib importlib inspect json keyword \
+                        linecache math opcode operator random re reprlib textwrap token tokenize \
+                        traceback types typing warnings weakref zlib";
 
 impl Example {
     /// How the names of its files end, and their contents.
@@ -90,13 +94,21 @@ fn name(text: &str) -> Result<String, String> {
     Ok(text.to_owned())
 }
 
-pub(super) fn run(ProtocolCommand::New { name, from }: &ProtocolCommand) -> Result<ExitCode, CliError> {
+pub(super) fn run(
+    ProtocolCommand::New { name, from }: &ProtocolCommand,
+) -> Result<ExitCode, CliError> {
     let own = from.files().iter().map(|(ending, text)| (format!("{name}{ending}"), *text));
     let mut files: Vec<_> = own.chain([(MODULE.0.to_owned(), MODULE.1)]).collect();
     files.retain(|(path, text)| !fs::read(path).is_ok_and(|old| old == text.as_bytes()));
     if let Some((path, _)) = files.iter().find(|(path, _)| fs::symlink_metadata(path).is_ok()) {
-        let fix = if path == MODULE.0 { "Rename it, or go to another directory" } else { "Choose another NAME" };
-        return Err(CliError::Usage(format!("{path} exists and has other content, so nothing was written. {fix}")));
+        let fix = if path == MODULE.0 {
+            "Rename it, or go to another directory"
+        } else {
+            "Choose another NAME"
+        };
+        return Err(CliError::Usage(format!(
+            "{path} exists and has other content, so nothing was written. {fix}"
+        )));
     }
     for (path, text) in &files {
         let failed = |error| CliError::Runtime(format!("cannot write {path}: {error}"));
@@ -106,12 +118,16 @@ pub(super) fn run(ProtocolCommand::New { name, from }: &ProtocolCommand) -> Resu
         write_stdout(&format!("wrote {path}\n"));
     }
     let python = if cfg!(windows) { "py" } else { "python3" };
-    write_stdout(&format!("\nRun it with:\n  {} cluster {name}.toml --protocol \"{python} {name}.py\"\n", shell::program()));
+    write_stdout(&format!(
+        "\nRun it with:\n  {} cluster {name}.toml --protocol \"{python} {name}.py\"\n",
+        shell::program()
+    ));
 
     let names_other_example = Example::from_str(name, false).is_ok_and(|named| named != *from);
     if *from == Example::Start && names_other_example {
         write_stderr(format_args!(
-            "\nnote: this is the small starter protocol. For the {name} example, run `rumormill protocol new my-{name} --from {name}`"
+            "\nnote: this is the small starter protocol. For the {name} example, run `rumormill \
+             protocol new my-{name} --from {name}`"
         ));
     }
     Ok(ExitCode::SUCCESS)

@@ -1,8 +1,8 @@
 //! `rumormill status --wait`: waits until a node, or every running node of a cluster, is usable.
 //!
-//! The server judges whether a node has caught up, as it does for `/ready`. Unlike that page, the wait accepts a node that is alone or
-//! has paused its sync, and insists on the blocks that a node was first seen to lack. Later blocks don't count, because a busy network
-//! is never at rest.
+//! The server judges whether a node has caught up, as it does for `/ready`. Unlike that page, the
+//! wait accepts a node that is alone or has paused its sync, and insists on the blocks that a node
+//! was first seen to lack. Later blocks don't count, because a busy network is never at rest.
 
 use crate::error::CliError;
 use crate::lookup::unreachable;
@@ -22,7 +22,11 @@ const FIRST_PEER: Duration = Duration::from_secs(2);
 const REASONS: usize = 3;
 
 /// Connects to a node or a cluster once it is usable.
-pub(super) async fn wait(node: Option<&str>, token: Option<String>, limit: Duration) -> Result<Client, CliError> {
+pub(super) async fn wait(
+    node: Option<&str>,
+    token: Option<String>,
+    limit: Duration,
+) -> Result<Client, CliError> {
     let mut reason = "the node does not answer".to_owned();
     let waiting = async {
         loop {
@@ -41,7 +45,11 @@ pub(super) async fn wait(node: Option<&str>, token: Option<String>, limit: Durat
 
     match timeout(limit, waiting).await {
         Ok(result) => Ok(result?),
-        Err(_) => Err(CliError::Runtime(format!("--wait: gave up after {}: {}", format::duration(limit), sanitize(&reason)))),
+        Err(_) => Err(CliError::Runtime(format!(
+            "--wait: gave up after {}: {}",
+            format::duration(limit),
+            sanitize(&reason)
+        ))),
     }
 }
 
@@ -55,7 +63,8 @@ async fn until_usable(client: &Client, reason: &mut String) -> Result<(), Client
         }
 
         if reasons.len() > REASONS {
-            let others = format::plural((reasons.len() - REASONS) as u64, "more node", "more nodes");
+            let others =
+                format::plural((reasons.len() - REASONS) as u64, "more node", "more nodes");
             reasons.truncate(REASONS);
             reasons.push(others);
         }
@@ -81,7 +90,8 @@ impl Wait {
         }
 
         // Any of these may have the longest chain, so nobody's goal is known before they run.
-        let mut reasons: Vec<String> = nodes.iter().filter(|node| !node.is_running()).map(describe).collect();
+        let mut reasons: Vec<String> =
+            nodes.iter().filter(|node| !node.is_running()).map(describe).collect();
         if !reasons.is_empty() {
             return reasons;
         }
@@ -99,7 +109,9 @@ impl Wait {
             return false;
         }
 
-        let goal = *self.goals.get_or_insert_with(node.name.clone(), || node.height.saturating_add(node.missing));
+        let goal = *self
+            .goals
+            .get_or_insert_with(node.name.clone(), || node.height.saturating_add(node.missing));
         if node.missing > 0 && node.height < goal {
             return false;
         }
@@ -120,7 +132,9 @@ fn describe(node: &Readiness) -> String {
     match (&node.failure, node.catch_up) {
         (Some(failure), _) => format!("{name} ({failure})"),
         // The summary doesn't mention a lag this small.
-        (None, CatchUp::InSync) => format!("{name} ({} behind)", format::plural(node.missing, "block", "blocks")),
+        (None, CatchUp::InSync) => {
+            format!("{name} ({} behind)", format::plural(node.missing, "block", "blocks"))
+        }
         (None, _) => format!("{name} ({})", node.summary),
     }
 }

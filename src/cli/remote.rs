@@ -1,4 +1,5 @@
-//! What the commands for a running node share: its address and token, and the runtime for a request.
+//! What the commands for a running node share: its address and token, and the runtime for a
+//! request.
 
 use crate::error::CliError;
 use crate::lookup::unreachable;
@@ -9,7 +10,8 @@ use std::path::PathBuf;
 
 #[derive(Clone, Debug, clap::Args)]
 pub(super) struct RemoteArguments {
-    /// Node to use: a local port, HOST:PORT, a data directory or a name [default: the only one that's running]
+    /// Node to use: a local port, HOST:PORT, a data directory or a name [default: the only one
+    /// that's running]
     #[arg(long, value_name = "NODE")]
     pub node: Option<String>,
     #[command(flatten)]
@@ -18,7 +20,8 @@ pub(super) struct RemoteArguments {
 
 #[derive(Clone, Debug, clap::Args)]
 pub(super) struct TokenArguments {
-    /// File containing the token, for a node on another machine or one run by another user [default: RUMORMILL_RPC_TOKEN]
+    /// File containing the token, for a node on another machine or one run by another user
+    /// [default: RUMORMILL_RPC_TOKEN]
     #[arg(long, value_name = "FILE")]
     pub token_file: Option<PathBuf>,
 }
@@ -27,7 +30,9 @@ impl TokenArguments {
     pub(super) fn read(&self) -> Result<Option<String>, CliError> {
         let Some(path) = &self.token_file else { return Ok(token_variable()) };
         let token = read_line(path);
-        token.map(Some).map_err(|error| CliError::Usage(format!("--token-file {}: {error}", path.display())))
+        token
+            .map(Some)
+            .map_err(|error| CliError::Usage(format!("--token-file {}: {error}", path.display())))
     }
 }
 
@@ -35,7 +40,9 @@ impl From<ClientError> for CliError {
     fn from(error: ClientError) -> Self {
         let text = unreachable::explain(&error);
         match error {
-            ClientError::SeveralNodes(_) | ClientError::NotANode { .. } | ClientError::NotAMember { .. } => Self::Usage(text),
+            ClientError::SeveralNodes(_)
+            | ClientError::NotANode { .. }
+            | ClientError::NotAMember { .. } => Self::Usage(text),
             _ => Self::Runtime(text),
         }
     }

@@ -25,7 +25,8 @@ use std::time::Duration;
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct StatusArguments {
-    /// Node to use: a local port, HOST:PORT, a data directory or a name [default: the only one that's running, or else a list]
+    /// Node to use: a local port, HOST:PORT, a data directory or a name [default: the only one
+    /// that's running, or else a list]
     #[arg(value_name = "NODE", group = "which")]
     node: Option<String>,
     /// The time, in `status NODE --wait TIME`
@@ -37,7 +38,8 @@ pub(super) struct StatusArguments {
     /// Print JSON
     #[arg(long)]
     json: bool,
-    /// Wait up to this long for the node, or all of a cluster's running nodes, to answer and catch up [default: 1m]
+    /// Wait up to this long for the node, or all of a cluster's running nodes, to answer and catch
+    /// up [default: 1m]
     #[arg(long, value_name = "TIME", value_parser = values::duration, num_args = 0..=1, require_equals = true)]
     #[expect(clippy::option_option, reason = "clap's type for an option whose value is optional")]
     wait: Option<Option<Duration>>,
@@ -70,14 +72,18 @@ const SMALL_SCREEN: usize = 21;
 impl StatusArguments {
     /// The node, and how long to wait for it.
     fn node_and_wait(&self) -> Result<(Option<&str>, Option<Duration>), CliError> {
-        let mut words: Vec<&str> = self.node.iter().chain(&self.second_word).map(String::as_str).collect();
+        let mut words: Vec<&str> =
+            self.node.iter().chain(&self.second_word).map(String::as_str).collect();
         let wait = match self.wait {
             Some(None) => Some(wait_time::take(&mut words)?),
             wait => wait.flatten(),
         };
 
         if let [_, extra] = words[..] {
-            let error = format!("unexpected argument {extra:?}: name one node, and write a time with its unit, as in --wait=30s");
+            let error = format!(
+                "unexpected argument {extra:?}: name one node, and write a time with its unit, as \
+                 in --wait=30s"
+            );
             return Err(CliError::Usage(error));
         }
         Ok((words.pop().or(self.node_option.as_deref()), wait))
@@ -96,7 +102,9 @@ pub(super) fn run(arguments: &StatusArguments) -> Result<ExitCode, CliError> {
             Some(limit) => readiness::wait(node, token, limit).await?,
             None => match Client::connect(node, token).await {
                 Ok(client) => client,
-                Err(ClientError::SeveralNodes(nodes)) if node.is_none() && !arguments.json => return list(nodes).await,
+                Err(ClientError::SeveralNodes(nodes)) if node.is_none() && !arguments.json => {
+                    return list(nodes).await;
+                }
                 Err(error) => return stopped::explain(error, node, arguments.json),
             },
         };
@@ -117,7 +125,8 @@ pub(super) fn run(arguments: &StatusArguments) -> Result<ExitCode, CliError> {
     })
 }
 
-/// Lists several nodes. Without a terminal it also fails, because a script that expects one node's report mustn't take the list for that.
+/// Lists several nodes. Without a terminal it also fails, because a script that expects one node's
+/// report mustn't take the list for that.
 async fn list(nodes: Vec<String>) -> Result<ExitCode, CliError> {
     let exit_code = node_list::print(&nodes).await;
     if io::stdout().is_terminal() {
@@ -136,7 +145,8 @@ fn print_report(report: &str, status: &NodeStatus, node: Option<&str>) {
     if io::stdout().is_terminal() {
         write_stdout(&format!("\n{}\n", verdict(status)));
     } else if !io::stderr().is_terminal() {
-        // Somebody may be reading both streams in a log. At a terminal, a user who filters the report wants no more.
+        // Somebody may be reading both streams in a log. At a terminal, a user who filters the
+        // report wants no more.
         let words: Vec<&str> = ["watch"].into_iter().chain(node).collect();
         write_stderr(format_args!(
             "\nStatus of {}\nNext, follow it live: {} {}",
@@ -147,17 +157,28 @@ fn print_report(report: &str, status: &NodeStatus, node: Option<&str>) {
     }
 }
 
-/// The result of `node_status`, followed by that of `net_peers`, the user's other nodes, and the node's use of resources.
+/// The result of `node_status`, followed by that of `net_peers`, the user's other nodes, and the
+/// node's use of resources.
 async fn json_report(mut status: Value, client: &Client, others: &OtherNodes) -> String {
     if let Some(fields) = status.as_object_mut() {
         fields.insert("connections".to_owned(), client.net_peers_json().await.unwrap_or_default());
-        fields.insert("down_nodes".to_owned(), others.crashed.iter().map(stopped::to_json).collect());
+        fields
+            .insert("down_nodes".to_owned(), others.crashed.iter().map(stopped::to_json).collect());
 
         let overview = client.node_overview().await.ok();
-        fields.insert("bytes_sent".to_owned(), overview.as_ref().and_then(|overview| overview.bytes_sent).into());
-        fields.insert("disk_bytes".to_owned(), overview.and_then(|overview| overview.disk_bytes).into());
+        fields.insert(
+            "bytes_sent".to_owned(),
+            overview.as_ref().and_then(|overview| overview.bytes_sent).into(),
+        );
+        fields.insert(
+            "disk_bytes".to_owned(),
+            overview.and_then(|overview| overview.disk_bytes).into(),
+        );
 
-        let running = others.running.iter().map(|other| json!({ "name": other.name, "text": other.to_string() }));
+        let running = others
+            .running
+            .iter()
+            .map(|other| json!({ "name": other.name, "text": other.to_string() }));
         fields.insert("other_nodes".to_owned(), running.collect());
     }
     format!("{status:#}\n")
@@ -181,8 +202,13 @@ async fn report(status: &NodeStatus, client: &Client, others: &OtherNodes) -> St
             missing.push(vec![sanitize(&peer.label), sanitize(&absence(peer, own, client).await)]);
         }
         section("missing peers", align(&missing, |_| false));
-        let time = |millis| time_zone::LOCAL.date_and_time(Time::from_millis(millis), system_time());
-        let events: Vec<_> = events.iter().take(EVENTS).map(|event| vec![time(event.time), sanitize(&event.text)]).collect();
+        let time =
+            |millis| time_zone::LOCAL.date_and_time(Time::from_millis(millis), system_time());
+        let events: Vec<_> = events
+            .iter()
+            .take(EVENTS)
+            .map(|event| vec![time(event.time), sanitize(&event.text)])
+            .collect();
         section("last events", align(&events, |column| column == 0));
     }
     section("problems", status.problems.iter().map(|problem| sanitize(problem) + "\n").collect());
@@ -195,39 +221,60 @@ async fn report(status: &NodeStatus, client: &Client, others: &OtherNodes) -> St
 fn peer_table(peers: &[PeerInfo]) -> String {
     let unknown = || "?".to_owned();
     let row = |peer: &PeerInfo| {
-        let ping = peer.rtt_ms.and_then(|millis| Duration::try_from_secs_f64(millis / 1_000.0).ok());
+        let ping =
+            peer.rtt_ms.and_then(|millis| Duration::try_from_secs_f64(millis / 1_000.0).ok());
         vec![
             sanitize(&peer.label),
             sanitize(&peer.address),
             seconds(peer.connected),
-            format!("{}{}", if peer.height_is_lower_bound { ">=" } else { "" }, format::exact(peer.height)),
-            peer.silent.map_or_else(|| ping.map_or_else(unknown, format::millis), |time| format!("silent {}", seconds(time))),
+            format!(
+                "{}{}",
+                if peer.height_is_lower_bound { ">=" } else { "" },
+                format::exact(peer.height)
+            ),
+            peer.silent.map_or_else(
+                || ping.map_or_else(unknown, format::millis),
+                |time| format!("silent {}", seconds(time)),
+            ),
             format!("{:+}", peer.reputation.round() as i32),
             peer.rate_in.map_or_else(unknown, format::bytes),
             peer.rate_out.map_or_else(unknown, format::bytes),
             sanitize(peer.trouble.as_deref().unwrap_or_default()),
         ]
     };
-    let titles = ["name", "address", "connected", "height", "ping", "reputation", "in/s", "out/s", ""].map(str::to_owned);
-    let rows: Vec<_> = [titles.to_vec()].into_iter().chain(peers.iter().filter(|peer| peer.ready).map(row)).collect();
+    let titles =
+        ["name", "address", "connected", "height", "ping", "reputation", "in/s", "out/s", ""]
+            .map(str::to_owned);
+    let rows: Vec<_> = [titles.to_vec()]
+        .into_iter()
+        .chain(peers.iter().filter(|peer| peer.ready).map(row))
+        .collect();
     if rows.len() > 1 { align(&rows, |column| (2..8).contains(&column)) } else { String::new() }
 }
 
 /// Why a peer is missing, and when it is dialed again.
 async fn absence(peer: &MissingPeer, own: &Overview, client: &Client) -> String {
     let state = match peer.state.as_str() {
-        "left" => format!("{} {} ago", peer.ended_by.unwrap_or(EndedBy::Network).verb(), seconds(peer.age)),
+        "left" => format!(
+            "{} {} ago",
+            peer.ended_by.unwrap_or(EndedBy::Network).verb(),
+            seconds(peer.age)
+        ),
         "refused" => "not reached".to_owned(),
         state => state.to_owned(),
     };
     let other = if peer.has_other_chain { overview_at(&peer.address, client).await } else { None };
     let reason = other.and_then(|other| mismatch(own, &other)).or(peer.reason.clone());
     let reason = reason.map(|reason| format!(": {reason}")).unwrap_or_default();
-    let next = peer.next_attempt.map(|left| format!("; next attempt in {}", seconds(left.max(1)))).unwrap_or_default();
+    let next = peer
+        .next_attempt
+        .map(|left| format!("; next attempt in {}", seconds(left.max(1))))
+        .unwrap_or_default();
     format!("{state}{reason}{next}")
 }
 
-/// Asks the user's node at an address, if the node of `client` is on this machine too. Peers do not tell the names of their networks.
+/// Asks the user's node at an address, if the node of `client` is on this machine too. Peers do not
+/// tell the names of their networks.
 async fn overview_at(address: &str, client: &Client) -> Option<Overview> {
     let servers = lookup::find(&Query::node(address)).servers();
     let is_own_node = servers.iter().any(|server| server.endpoint.node.as_deref() == Some(address));
@@ -239,10 +286,12 @@ async fn overview_at(address: &str, client: &Client) -> Option<Overview> {
 
 /// `it has --network monday, this node no --network`
 fn mismatch(own: &Overview, other: &Overview) -> Option<String> {
-    let settings = [("--network", &other.network, &own.network), ("--chain", &other.chain, &own.chain)];
+    let settings =
+        [("--network", &other.network, &own.network), ("--chain", &other.chain, &own.chain)];
     let (flag, theirs, ours) = settings.into_iter().find(|(_, theirs, ours)| theirs != ours)?;
-    let [theirs, ours] =
-        [theirs, ours].map(|value| value.as_ref().map_or_else(|| format!("no {flag}"), |value| format!("{flag} {value}")));
+    let [theirs, ours] = [theirs, ours].map(|value| {
+        value.as_ref().map_or_else(|| format!("no {flag}"), |value| format!("{flag} {value}"))
+    });
     Some(format!("it has {theirs}, this node {ours}"))
 }
 
@@ -251,7 +300,8 @@ fn seconds(count: u64) -> String {
 }
 
 fn sync_line(sync: &SyncStatus) -> String {
-    let left = sync.seconds_left.map(|left| format!(", {} left", seconds(left))).unwrap_or_default();
+    let left =
+        sync.seconds_left.map(|left| format!(", {} left", seconds(left))).unwrap_or_default();
     format!("{}{left}", sync.summary.as_deref().unwrap_or_default())
 }
 
@@ -277,9 +327,14 @@ fn describe(status: &NodeStatus, overview: Option<&Overview>, rpc: &str) -> Stri
         // Writing to a string cannot fail.
         let _ = writeln!(text, "{label:<10} {}", sanitize(&value));
     };
-    line("up", overview.and_then(|overview| overview.uptime).map_or_else(|| "unknown".to_owned(), seconds));
+    line(
+        "up",
+        overview.and_then(|overview| overview.uptime).map_or_else(|| "unknown".to_owned(), seconds),
+    );
     line("address", status.address.clone());
-    for (label, value) in overview.into_iter().flat_map(|it| [("transport", &it.transport), ("network", &it.network)]) {
+    for (label, value) in
+        overview.into_iter().flat_map(|it| [("transport", &it.transport), ("network", &it.network)])
+    {
         value.iter().for_each(|value| line(label, value.clone()));
     }
     let external = status.external_address.as_deref().unwrap_or_default();
@@ -288,10 +343,12 @@ fn describe(status: &NodeStatus, overview: Option<&Overview>, rpc: &str) -> Stri
         match status.reachability.as_deref() {
             Some("reachable") => format!("reachable at {external}"),
             Some("behind-router") => format!("behind a router or firewall, seen as {external}"),
-            Some("blocked") => format!("blocked, seen as {external}: check the firewall and --listen"),
-            Some("wrong-family") => {
-                "its peers use the IP version on which it does not listen: use --listen :: for both".to_owned()
+            Some("blocked") => {
+                format!("blocked, seen as {external}: check the firewall and --listen")
             }
+            Some("wrong-family") => "its peers use the IP version on which it does not listen: \
+                                     use --listen :: for both"
+                .to_owned(),
             _ => "unknown: no peer has tested whether the node can be dialed".to_owned(),
         },
     );
@@ -303,11 +360,18 @@ fn describe(status: &NodeStatus, overview: Option<&Overview>, rpc: &str) -> Stri
     line("tip", format!("block {} {tip}{}", status.height, age.unwrap_or_default()));
     status.final_height.into_iter().for_each(|height| line("final", format!("block {height}")));
     line("sync", sync_line(&status.sync));
-    let punched = if status.punched_peers > 0 { format!(", {} by hole punching", status.punched_peers) } else { String::new() };
+    let punched = if status.punched_peers > 0 {
+        format!(", {} by hole punching", status.punched_peers)
+    } else {
+        String::new()
+    };
     line("peers", format!("{} of {}{punched}", status.peers, status.max_peers));
     line("bans", status.bans.to_string());
     line("mempool", format::plural(status.mempool, "transaction", "transactions"));
-    line("mining", status.mining.map_or_else(|| "no".to_owned(), |tries| format!("{tries} hashes per second")));
+    line(
+        "mining",
+        status.mining.map_or_else(|| "no".to_owned(), |tries| format!("{tries} hashes per second")),
+    );
     line("balance", format!("{} coins", format::coins(status.balance)));
     if let Some(bytes) = overview.and_then(|overview| overview.bytes_sent) {
         line("sent", format!("{} since the start", format::bytes(bytes)));

@@ -30,7 +30,8 @@ const MAX_ANSWER: u64 = 4_096;
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct StopArguments {
-    /// Node or cluster to stop: a local port, a data directory or a name [default: the only one that's running]
+    /// Node or cluster to stop: a local port, a data directory or a name [default: the only one
+    /// that's running]
     #[arg(value_name = "NODE", group = "which")]
     node: Option<String>,
     /// Same as NODE, for consistency with the other commands
@@ -61,20 +62,29 @@ pub(super) fn run(arguments: &StopArguments) -> Result<ExitCode, CliError> {
         unsaved = target.request_stop()?.or(unsaved);
     }
     // The processes of a killed cluster's nodes outlive it for a moment.
-    let nodes = ClusterPath::of(&target.directory).map(|cluster| cluster.node_directories()).unwrap_or_default();
+    let nodes = ClusterPath::of(&target.directory)
+        .map(|cluster| cluster.node_directories())
+        .unwrap_or_default();
     target.wait_for_end(&|| !nodes.iter().any(|node| is_in_use(node)))?;
 
     let name = sanitize(&target.name);
     if let Some(reason) = unsaved {
-        return Err(CliError::Runtime(format!("{name} has stopped, but couldn't save everything: {reason}")));
+        return Err(CliError::Runtime(format!(
+            "{name} has stopped, but couldn't save everything: {reason}"
+        )));
     }
     if let Some(lost) = &target.lost {
         let lost = sanitize(&lost.to_string_lossy());
         write_stderr(format_args!(
-            "warning: its data directory was deleted or moved while it ran, so it couldn't save to {lost}"
+            "warning: its data directory was deleted or moved while it ran, so it couldn't save \
+             to {lost}"
         ));
     }
-    write_stdout(&if was_running { format!("{name} has stopped\n") } else { format!("{name} isn't running\n") });
+    write_stdout(&if was_running {
+        format!("{name} has stopped\n")
+    } else {
+        format!("{name} isn't running\n")
+    });
     Ok(ExitCode::SUCCESS)
 }
 
@@ -89,13 +99,20 @@ struct Target {
 
 impl Target {
     fn of(local: &Local) -> Option<Self> {
-        Some(Self { name: local.name()?, directory: local.locked_directory()?.to_owned(), lost: local.lost_directory() })
+        Some(Self {
+            name: local.name()?,
+            directory: local.locked_directory()?.to_owned(),
+            lost: local.lost_directory(),
+        })
     }
 
     fn find(node: Option<&str>) -> Result<Self, CliError> {
         match node {
             Some(node) => Self::named(node),
-            None => Ok(Self::only_running(lookup::find(&Query::Any).all())?.ok_or(ClientError::NoNode)?),
+            None => {
+                Ok(Self::only_running(lookup::find(&Query::Any).all())?
+                    .ok_or(ClientError::NoNode)?)
+            }
         }
     }
 
@@ -113,7 +130,11 @@ impl Target {
     }
 
     fn by_lock(node: &str) -> Result<Self, CliError> {
-        let in_directory = |directory: &Path| Self { name: node.to_owned(), directory: directory.to_owned(), lost: None };
+        let in_directory = |directory: &Path| Self {
+            name: node.to_owned(),
+            directory: directory.to_owned(),
+            lost: None,
+        };
         if let Some(ClusterPath { directory, member }) = Query::cluster(node) {
             if member.is_none() || !is_in_use(&directory) {
                 return Ok(in_directory(&directory));
@@ -127,9 +148,12 @@ impl Target {
             return Ok(Self { name: node.to_owned(), ..running });
         }
 
-        // A node that has stopped may have left its name or its port to one that can't be stopped from here.
+        // A node that has stopped may have left its name or its port to one that can't be stopped
+        // from here.
         let error = match connect(node)? {
-            Ok(client) if client.member.is_some() => return Err(part_of_cluster(node, &client.endpoint.name())),
+            Ok(client) if client.member.is_some() => {
+                return Err(part_of_cluster(node, &client.endpoint.name()));
+            }
             Ok(_) | Err(ClientError::Token { .. }) => {
                 return Err(CliError::Runtime(sanitize(&format!(
                     "{node} isn't one of your nodes on this machine. Stop it where it runs"
@@ -146,14 +170,18 @@ impl Target {
     fn only_running(found: &[Local]) -> Result<Option<Self>, ClientError> {
         // The directory of a node that has ended may be in use by something else.
         let alive = found.iter().filter(|local| local.stopped().is_none());
-        let mut running: Vec<Self> = alive.filter_map(Self::of).filter(|target| is_in_use(&target.directory)).collect();
+        let mut running: Vec<Self> =
+            alive.filter_map(Self::of).filter(|target| is_in_use(&target.directory)).collect();
         if running.len() > 1 {
-            return Err(ClientError::SeveralNodes(running.into_iter().map(|target| target.name).collect()));
+            return Err(ClientError::SeveralNodes(
+                running.into_iter().map(|target| target.name).collect(),
+            ));
         }
         Ok(running.pop())
     }
 
-    /// The steps are described in [`crate::session::stop_request`]. Returns why something isn't saved, if that is so.
+    /// The steps are described in [`crate::session::stop_request`]. Returns why something isn't
+    /// saved, if that is so.
     fn request_stop(&self) -> Result<Option<String>, CliError> {
         let path = self.directory.join(STOP_FILE);
         let request = match create_request(&path) {
@@ -161,12 +189,18 @@ impl Target {
             // A temporary directory goes with its process.
             Err(_) if !is_in_use(&self.directory) => return Ok(None),
             // The process has just taken the request of another command.
-            Err(error) if error.kind() == ErrorKind::NotFound && !path.is_symlink() => return Ok(None),
-            Err(error) => return Err(self.failure(&format!("cannot create {}: {error}", path.display()))),
+            Err(error) if error.kind() == ErrorKind::NotFound && !path.is_symlink() => {
+                return Ok(None);
+            }
+            Err(error) => {
+                return Err(self.failure(&format!("cannot create {}: {error}", path.display())));
+            }
         };
 
-        let is_answered = wait_until(ANSWER_TIMEOUT, &|| !path.exists() || !is_in_use(&self.directory));
-        // It is gone unless the process hasn't answered, or has ended first. That counts as having stopped already.
+        let is_answered =
+            wait_until(ANSWER_TIMEOUT, &|| !path.exists() || !is_in_use(&self.directory));
+        // It is gone unless the process hasn't answered, or has ended first. That counts as having
+        // stopped already.
         let _ = fs::remove_file(&path);
         if !is_answered {
             return Err(self.failure("it doesn't respond, so it's frozen or of an earlier release"));
@@ -185,14 +219,23 @@ impl Target {
         if wait_until(END_TIMEOUT, has_ended) {
             return Ok(());
         }
-        Err(self.failure(&format!("it's still shutting down after {}", format::duration(END_TIMEOUT))))
+        Err(self
+            .failure(&format!("it's still shutting down after {}", format::duration(END_TIMEOUT))))
     }
 
     fn failure(&self, reason: &str) -> CliError {
         let listed = || Some(AddressFile::read(&self.directory)?.process()?.to_string());
-        let id = if self.lost.is_some() { listed() } else { read_line(&self.directory.join(LOCK_FILE)).ok() };
+        let id = if self.lost.is_some() {
+            listed()
+        } else {
+            read_line(&self.directory.join(LOCK_FILE)).ok()
+        };
         let process = id.map(|id| format!(". Its process id is {id}"));
-        CliError::Runtime(sanitize(&format!("cannot stop {}: {reason}{}", self.name, process.unwrap_or_default())))
+        CliError::Runtime(sanitize(&format!(
+            "cannot stop {}: {reason}{}",
+            self.name,
+            process.unwrap_or_default()
+        )))
     }
 }
 
@@ -204,7 +247,8 @@ fn create_request(path: &Path) -> io::Result<File> {
         request => request?,
     };
 
-    // Root's request is for the node's user to lock and answer, whatever the umask. Some file systems have no permissions.
+    // Root's request is for the node's user to lock and answer, whatever the umask. Some file
+    // systems have no permissions.
     #[cfg(unix)]
     let _ = request.set_permissions(std::os::unix::fs::PermissionsExt::from_mode(0o666));
     Ok(request)
@@ -228,7 +272,8 @@ fn part_of_cluster(node: &str, cluster: &str) -> CliError {
     let stop = shell::join(&["rumormill", "stop", cluster]);
     let kill = shell::join(&["rumormill", "rpc", "lab_kill", "--node", node]);
     CliError::Usage(sanitize(&format!(
-        "{node} is part of a cluster. Stop all of it with `{stop}`, or kill this node with `{kill}`"
+        "{node} is part of a cluster. Stop all of it with `{stop}`, or kill this node with \
+         `{kill}`"
     )))
 }
 

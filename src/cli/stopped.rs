@@ -22,8 +22,13 @@ use std::process::ExitCode;
 /// The number of log lines that are listed.
 const LOG_LINES: usize = 10;
 
-/// Reports on a node that couldn't be reached, if it has ended and is one of the user's or is named by its directory. Otherwise returns the error.
-pub(super) fn explain(error: ClientError, node: Option<&str>, is_json: bool) -> Result<ExitCode, CliError> {
+/// Reports on a node that couldn't be reached, if it has ended and is one of the user's or is named
+/// by its directory. Otherwise returns the error.
+pub(super) fn explain(
+    error: ClientError,
+    node: Option<&str>,
+    is_json: bool,
+) -> Result<ExitCode, CliError> {
     if let Some(cluster) = node.and_then(Query::cluster) {
         if !lookup::is_in_use(&cluster.directory) {
             write_stdout(&stopped_cluster(&cluster.directory, is_json)?);
@@ -33,27 +38,41 @@ pub(super) fn explain(error: ClientError, node: Option<&str>, is_json: bool) -> 
     }
 
     if let ClientError::Unreachable { node, is_refused: false, .. } = &error
-        && let Some(silence) = lookup::find(&Query::node(node)).on_roster().as_ref().and_then(unreachable::silence)
+        && let Some(silence) =
+            lookup::find(&Query::node(node)).on_roster().as_ref().and_then(unreachable::silence)
     {
-        return Err(CliError::Runtime(format!("{error}. Its process exists, but has given no sign of life {silence}")));
+        return Err(CliError::Runtime(format!(
+            "{error}. Its process exists, but has given no sign of life {silence}"
+        )));
     }
 
-    let answered = if let ClientError::SeveralNodes(names) = &error { names.as_slice() } else { &[] };
+    let answered =
+        if let ClientError::SeveralNodes(names) = &error { names.as_slice() } else { &[] };
     let OtherNodes { mut crashed, running } = OtherNodes::beside_all(answered);
     let stopped = match (&error, node) {
-        (ClientError::Unreachable { is_refused: true, .. } | ClientError::NotANode { .. }, Some(node)) => find(node),
+        (
+            ClientError::Unreachable { is_refused: true, .. } | ClientError::NotANode { .. },
+            Some(node),
+        ) => find(node),
         (ClientError::NoNode, _) if crashed.len() == 1 => crashed.pop(),
         _ => None,
     };
 
     if let Some(stopped) = stopped {
-        write_stdout(&if is_json { format!("{:#}\n", to_json(&stopped)) } else { describe(&stopped) });
+        write_stdout(&if is_json {
+            format!("{:#}\n", to_json(&stopped))
+        } else {
+            describe(&stopped)
+        });
         if node.is_none() && !running.is_empty() {
             return Err(error.into());
         }
         return Ok(ExitCode::FAILURE);
     }
-    if let (ClientError::Unreachable { is_refused: true, .. } | ClientError::NotANode { .. }, Some(node)) = (&error, node)
+    if let (
+        ClientError::Unreachable { is_refused: true, .. } | ClientError::NotANode { .. },
+        Some(node),
+    ) = (&error, node)
         && !matches!(Query::node(node), Query::Address(_))
         && let Some(report) = unlisted(Path::new(node), is_json)?
     {
@@ -66,7 +85,8 @@ pub(super) fn explain(error: ClientError, node: Option<&str>, is_json: bool) -> 
 
     let mut text = unreachable::explain(&error);
     if !crashed.is_empty() {
-        let list: Vec<String> = crashed.iter().map(|node| format!("{} {}", node.entry.label(), ending(node))).collect();
+        let list: Vec<String> =
+            crashed.iter().map(|node| format!("{} {}", node.entry.label(), ending(node))).collect();
         text.push_str(&sanitize(&format!(". Down: {}", list.join("; "))));
     }
     if answered.is_empty() {
@@ -79,13 +99,19 @@ pub(super) fn explain(error: ClientError, node: Option<&str>, is_json: bool) -> 
     Err(CliError::Usage(text))
 }
 
-/// What its directory tells about a node that isn't on the user's roster, such as a service. Only the roster has a name and an address.
+/// What its directory tells about a node that isn't on the user's roster, such as a service. Only
+/// the roster has a name and an address.
 fn unlisted(directory: &Path, is_json: bool) -> Result<Option<String>, CliError> {
     if journal::is_forbidden(directory) {
-        let text = format!("you lack the permission to read {}. Ask as its owner, or with sudo", directory.display());
+        let text = format!(
+            "you lack the permission to read {}. Ask as its owner, or with sudo",
+            directory.display()
+        );
         return Err(CliError::Runtime(sanitize(&text)));
     }
-    let Some(Ending { at, reason, is_clean }) = Ending::in_directory(directory) else { return Ok(None) };
+    let Some(Ending { at, reason, is_clean }) = Ending::in_directory(directory) else {
+        return Ok(None);
+    };
     let id = identity::load(&directory.join(KEY_FILE)).ok().flatten().map(|keys| keys.node_id());
     let absolute = std::path::absolute(directory).unwrap_or_else(|_| directory.to_owned());
 
@@ -105,7 +131,8 @@ fn unlisted(directory: &Path, is_json: bool) -> Result<Option<String>, CliError>
     }
 
     let state = if is_clean { "" } else { "down: " };
-    let mut lines = vec![format!("{} · {state}{}", directory.display(), dated(&reason, at)), String::new()];
+    let mut lines =
+        vec![format!("{} · {state}{}", directory.display(), dated(&reason, at)), String::new()];
     lines.extend(id.map(|id| format!("id         {id}")));
     lines.push(format!("directory  {}", absolute.display()));
     lines.extend(last_log_lines(directory));
@@ -128,7 +155,8 @@ fn stopped_cluster(directory: &Path, is_json: bool) -> Result<String, CliError> 
     }
 
     if is_json {
-        let nodes: Vec<Value> = nodes.iter().map(|(name, port)| json!({ "name": name, "port": port })).collect();
+        let nodes: Vec<Value> =
+            nodes.iter().map(|(name, port)| json!({ "name": name, "port": port })).collect();
         let status = json!({
             "state": "down",
             "healthy": false,
@@ -145,7 +173,10 @@ fn stopped_cluster(directory: &Path, is_json: bool) -> Result<String, CliError> 
         format!("cluster · {HEALTH}"),
         String::new(),
         format!("preset     {}, seed {}", preset.name, preset.seed),
-        format!("nodes      {}", if nodes.is_empty() { "none has started".to_owned() } else { nodes.join(", ") }),
+        format!(
+            "nodes      {}",
+            if nodes.is_empty() { "none has started".to_owned() } else { nodes.join(", ") }
+        ),
         format!("directory  {}", absolute.display()),
         String::new(),
     ];
@@ -154,9 +185,14 @@ fn stopped_cluster(directory: &Path, is_json: bool) -> Result<String, CliError> 
 
 /// `status NODE --dismiss`
 pub(super) fn dismiss(node: &str) -> Result<ExitCode, CliError> {
-    let stopped = find(node).ok_or_else(|| CliError::Runtime(format!("--dismiss: {node:?} is not one of your stopped nodes")))?;
+    let stopped = find(node).ok_or_else(|| {
+        CliError::Runtime(format!("--dismiss: {node:?} is not one of your stopped nodes"))
+    })?;
     stopped.entry.remove().map_err(|error| CliError::Runtime(format!("--dismiss: {error}")))?;
-    write_stdout(&format!("{} is hidden until it starts again; its data stays\n", sanitize(&stopped.entry.label())));
+    write_stdout(&format!(
+        "{} is hidden until it starts again; its data stays\n",
+        sanitize(&stopped.entry.label())
+    ));
     Ok(ExitCode::SUCCESS)
 }
 
@@ -166,14 +202,19 @@ fn find(node: &str) -> Option<Stopped> {
 
 /// A row for each of the user's nodes that has crashed lately.
 pub(super) fn table(nodes: &[Stopped]) -> String {
-    let rows: Vec<_> = nodes.iter().map(|node| vec![sanitize(&node.entry.label()), ending(node)]).collect();
+    let rows: Vec<_> =
+        nodes.iter().map(|node| vec![sanitize(&node.entry.label()), ending(node)]).collect();
     align(&rows, |_| false)
 }
 
 /// `crashed or was killed at 14:32:07, 3m 02s ago`
 fn dated(reason: &str, at: Time) -> String {
     let now = system_time();
-    format!("{reason} at {}, {} ago", time_zone::LOCAL.date_and_time(at, now), format::duration(now.since(at)))
+    format!(
+        "{reason} at {}, {} ago",
+        time_zone::LOCAL.date_and_time(at, now),
+        format::duration(now.since(at))
+    )
 }
 
 fn ending(node: &Stopped) -> String {
@@ -183,7 +224,8 @@ fn ending(node: &Stopped) -> String {
 /// With a gap and a title before them, if there are any.
 fn last_log_lines(directory: &Path) -> Vec<String> {
     let log = log::last_lines(directory);
-    let mut lines = if log.is_empty() { Vec::new() } else { vec![String::new(), "last log lines".to_owned()] };
+    let mut lines =
+        if log.is_empty() { Vec::new() } else { vec![String::new(), "last log lines".to_owned()] };
     for (at, _, text) in &log[log.len().saturating_sub(LOG_LINES)..] {
         lines.push(format!("  {}  {text}", time_zone::LOCAL.date_and_time(*at, system_time())));
     }

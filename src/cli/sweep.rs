@@ -29,8 +29,8 @@ pub(super) struct SweepArguments {
     /// Name of a built-in preset (see `rumormill preset list`), or path of a preset file
     #[arg(value_name = "PRESET")]
     preset: String,
-    /// Values of a key of the preset: a list such as links.latency=50ms,200ms, or a range such as links.latency=50ms..200ms/4 for four
-    /// values. Repeat it for more keys: all combinations run
+    /// Values of a key of the preset: a list such as links.latency=50ms,200ms, or a range such as
+    /// links.latency=50ms..200ms/4 for four values. Repeat it for more keys: all combinations run
     #[arg(long, value_name = "KEY=VALUES")]
     vary: Vec<Vary>,
     /// Run each setting once for each seed, such as 1..20 or 1,5,9 [default: the preset's seed]
@@ -45,12 +45,14 @@ pub(super) struct SweepArguments {
     /// File for the results, with one row per run. Runs that it already contains are skipped
     #[arg(long, value_name = "FILE", default_value = "runs.csv")]
     out: PathBuf,
-    /// Write an HTML report that says what the varied keys changed, with a chart for each figure that moved
+    /// Write an HTML report that says what the varied keys changed, with a chart for each figure
+    /// that moved
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
     #[command(flatten)]
     force: Force,
-    /// Run only one part of the sweep, such as 3/16. Give each machine a different part and its own --out
+    /// Run only one part of the sweep, such as 3/16. Give each machine a different part and its own
+    /// --out
     #[arg(long, value_name = "I/N", default_value = "1/1", hide_default_value = true)]
     shard: Shard,
     /// Number of runs to do in parallel [default: one for each core]
@@ -98,7 +100,8 @@ fn gist(warning: &str) -> Option<&str> {
     warning.lines().next()
 }
 
-/// Names the cause if the preset is another kind of file, or if `--set` has the values that were meant for `--vary`.
+/// Names the cause if the preset is another kind of file, or if `--set` has the values that were
+/// meant for `--vary`.
 fn explain(arguments: &SweepArguments, error: CliError) -> CliError {
     let preset = &arguments.preset;
     if Preset::find_with(preset, &[]).is_err() {
@@ -111,18 +114,27 @@ fn explain(arguments: &SweepArguments, error: CliError) -> CliError {
         let Ok(vary) = typed.parse::<Vary>() else { continue };
         let is_valid = Preset::find_with(preset, std::slice::from_ref(change)).is_ok();
         if vary.values.len() > 1 && !is_valid && Study::new(preset, &[], &[vary], None).is_ok() {
-            return CliError::Usage(format!("--set takes one value. To try several, use --vary {}", shell::quote(&typed)));
+            return CliError::Usage(format!(
+                "--set takes one value. To try several, use --vary {}",
+                shell::quote(&typed)
+            ));
         }
     }
     error
 }
 
-pub(super) fn run(arguments: &SweepArguments, protocols: ProtocolFactories, shutdown: &Shutdown) -> Result<ExitCode, CliError> {
-    let study = Study::new(&arguments.preset, &arguments.set, &arguments.vary, arguments.seeds.clone());
+pub(super) fn run(
+    arguments: &SweepArguments,
+    protocols: ProtocolFactories,
+    shutdown: &Shutdown,
+) -> Result<ExitCode, CliError> {
+    let study =
+        Study::new(&arguments.preset, &arguments.set, &arguments.vary, arguments.seeds.clone());
     let mut study = study.map_err(|error| explain(arguments, error))?;
     let presets = study.presets_by_network();
     presets.iter().for_each(|preset| print_remarks(preset));
-    let mut printed: BTreeSet<_> = presets.iter().flat_map(|preset| &preset.warnings).map(|warning| gist(warning)).collect();
+    let mut printed: BTreeSet<_> =
+        presets.iter().flat_map(|preset| &preset.warnings).map(|warning| gist(warning)).collect();
     for warning in study.settings.iter().flat_map(|setting| &setting.preset.warnings) {
         if printed.insert(gist(warning)) {
             write_stderr(format_args!("{warning}\n"));
@@ -137,8 +149,13 @@ pub(super) fn run(arguments: &SweepArguments, protocols: ProtocolFactories, shut
         return print_job(arguments, &study);
     }
     let programs = Files::default().reads(arguments.programs.files());
-    let inputs = presets.iter().fold(programs, |files, preset| files.reads_preset(&arguments.preset, preset));
-    inputs.writes("--out", Some(&arguments.out)).replaces("--report", arguments.report.as_deref()).check(arguments.force)?;
+    let inputs = presets
+        .iter()
+        .fold(programs, |files, preset| files.reads_preset(&arguments.preset, preset));
+    inputs
+        .writes("--out", Some(&arguments.out))
+        .replaces("--report", arguments.report.as_deref())
+        .check(arguments.force)?;
     signals::listen(shutdown.clone())?;
     let protocols = Protocols::new(protocols, &arguments.programs, shutdown);
     if !study.add_protocols(&protocols, &shutdown.flag)? || shutdown.is_triggered() {
@@ -148,8 +165,17 @@ pub(super) fn run(arguments: &SweepArguments, protocols: ProtocolFactories, shut
     if let Some((header, first_row)) = results::peek(out) {
         study.adopt_columns(header, &first_row);
     }
-    let command_line = &std::env::args_os().map(|word| word.to_string_lossy().into_owned()).collect::<Vec<_>>();
-    let sweep = Sweep { study: &study, preset, out, page: report.as_deref(), shard: *shard, jobs: *jobs, command_line };
+    let command_line =
+        &std::env::args_os().map(|word| word.to_string_lossy().into_owned()).collect::<Vec<_>>();
+    let sweep = Sweep {
+        study: &study,
+        preset,
+        out,
+        page: report.as_deref(),
+        shard: *shard,
+        jobs: *jobs,
+        command_line,
+    };
     let end = sweep.run(&protocols, &shutdown.flag)?;
     Ok(match shutdown.reason() {
         Some(Reason::Signal) if !end.is_complete => ExitCode::from(INTERRUPTED),
@@ -163,27 +189,39 @@ pub(super) fn run(arguments: &SweepArguments, protocols: ProtocolFactories, shut
 fn print_job(arguments: &SweepArguments, study: &Study) -> Result<ExitCode, CliError> {
     let text = Preset::text(&arguments.preset)?;
     if let Some(vary) = arguments.vary.iter().find(|vary| vary.key == "topology.file") {
-        return Err(CliError::Usage(format!("--vary {}: the Job has one network. Use --shard on each machine", vary.text)));
+        return Err(CliError::Usage(format!(
+            "--vary {}: the Job has one network. Use --shard on each machine",
+            vary.text
+        )));
     }
     let vary = arguments.vary.iter().flat_map(|vary| ["--vary".to_owned(), vary.text.clone()]);
     let set = arguments.set.iter().flat_map(|set| ["--set".to_owned(), set.clone()]);
     let seeds = ["--seeds".to_owned(), study.seeds.to_string()];
-    let protocols = arguments.programs.commands().flat_map(|command| ["--protocol".to_owned(), command.to_owned()]);
+    let protocols = arguments
+        .programs
+        .commands()
+        .flat_map(|command| ["--protocol".to_owned(), command.to_owned()]);
     let options = vary.chain(set).chain(seeds).chain(protocols).collect();
 
     let has_programs = !arguments.programs.protocol.is_empty();
-    let files = has_programs.then(|| crate::export::ProgramFiles::read(&arguments.programs.files())).transpose()?;
-    let manifests = crate::export::job_manifests(&study.base, &text, options, arguments.pods, files.as_ref())?;
+    let files = has_programs
+        .then(|| crate::export::ProgramFiles::read(&arguments.programs.files()))
+        .transpose()?;
+    let manifests =
+        crate::export::job_manifests(&study.base, &text, options, arguments.pods, files.as_ref())?;
     if let Some(files) = &files {
         write_stderr(format_args!("{}", files.notice()));
     }
     crate::output::write_document(&manifests.text);
     if manifests.is_large {
-        crate::output::write_stderr(format_args!("the Job is too large for a plain `kubectl apply`: add --server-side"));
+        crate::output::write_stderr(format_args!(
+            "the Job is too large for a plain `kubectl apply`: add --server-side"
+        ));
     }
     let pod = manifests.results_pod;
     write_stderr(format_args!(
-        "once the Job has ended, get its results with\n  kubectl exec {pod} -- sh -c 'cat runs-*.csv' > sweep.csv"
+        "once the Job has ended, get its results with\n  kubectl exec {pod} -- sh -c 'cat \
+         runs-*.csv' > sweep.csv"
     ));
     Ok(ExitCode::SUCCESS)
 }

@@ -13,7 +13,12 @@ fn help_lists_each_command_once() {
     let mut program = help::group_commands(Arguments::command());
     let page = program.render_help().to_string();
     for command in Arguments::command().get_subcommands().filter(|command| !command.is_hide_set()) {
-        assert_eq!(page.matches(&format!("\n  {} ", command.get_name())).count(), 1, "{}:\n{page}", command.get_name());
+        assert_eq!(
+            page.matches(&format!("\n  {} ", command.get_name())).count(),
+            1,
+            "{}:\n{page}",
+            command.get_name()
+        );
     }
 }
 
@@ -30,10 +35,16 @@ fn examples_come_before_the_options() {
 #[test]
 fn short_help_fits_on_a_screen_and_begins_with_examples() {
     let help = |command, flag| {
-        Arguments::command().term_width(80).try_get_matches_from(["rumormill", command, flag]).unwrap_err().to_string()
+        Arguments::command()
+            .term_width(80)
+            .try_get_matches_from(["rumormill", command, flag])
+            .unwrap_err()
+            .to_string()
     };
     let commands = [("node", "--max-inbound"), ("cluster", "--fail-fast"), ("watch", "--topology")];
-    for (command, rare) in commands.into_iter().filter(|(command, _)| *command != "watch" || cfg!(feature = "rpc")) {
+    for (command, rare) in
+        commands.into_iter().filter(|(command, _)| *command != "watch" || cfg!(feature = "rpc"))
+    {
         let short = help(command, "-h");
         assert!(short.lines().count() < 24, "{short}");
         assert!(short.lines().all(|line| line.len() <= 80), "{short}");
@@ -57,16 +68,22 @@ fn values<T: Clone + Send + Sync + 'static>(matches: &ArgMatches, name: &str) ->
     matches.try_get_many(name).ok().flatten().into_iter().flatten().cloned().collect()
 }
 
-/// Parses a command line, and loads its preset with all changes unless that is a file of the reader. Returns whether it has loaded one.
+/// Parses a command line, and loads its preset with all changes unless that is a file of the
+/// reader. Returns whether it has loaded one.
 fn accept(line: &str) -> Result<bool, Box<dyn std::error::Error>> {
     let words = shell_words::split(line)?.into_iter().map(filled);
-    let matches = match paths::expand_arguments(Arguments::command()).no_binary_name(true).try_get_matches_from(words) {
+    let matches = match paths::expand_arguments(Arguments::command())
+        .no_binary_name(true)
+        .try_get_matches_from(words)
+    {
         Err(help) if !help.use_stderr() => return Ok(false),
         parsed => parsed?,
     };
     let (command, matches) = matches.subcommand().unwrap();
     let matches = matches.subcommand().map_or(matches, |(_, inner)| inner);
-    let Some(preset) = values::<String>(matches, "preset").pop().filter(|name| !name.ends_with(".toml")) else {
+    let Some(preset) =
+        values::<String>(matches, "preset").pop().filter(|name| !name.ends_with(".toml"))
+    else {
         return Ok(false);
     };
     if command == "sweep" {
@@ -79,15 +96,22 @@ fn accept(line: &str) -> Result<bool, Box<dyn std::error::Error>> {
 
 #[test]
 fn commands_in_the_guide_and_lessons_of_every_release_are_accepted() {
-    let read =
-        |path: &str| std::fs::read_to_string(format!("{}/tests/fixtures/released/{path}", env!("CARGO_MANIFEST_DIR"))).unwrap();
+    let read = |path: &str| {
+        std::fs::read_to_string(format!(
+            "{}/tests/fixtures/released/{path}",
+            env!("CARGO_MANIFEST_DIR")
+        ))
+        .unwrap()
+    };
     // Most commands are in several releases.
     let mut accepted = std::collections::BTreeMap::new();
     for release in read("releases.txt").lines() {
         let mut has_preset = false;
         for line in read(&format!("{release}/guide-commands.txt")).lines() {
             let result = accepted.entry(line.to_owned()).or_insert_with(|| accept(line));
-            has_preset |= result.as_ref().unwrap_or_else(|error| panic!("{release}: rumormill {line}\n{error}"));
+            has_preset |= result
+                .as_ref()
+                .unwrap_or_else(|error| panic!("{release}: rumormill {line}\n{error}"));
         }
         assert!(has_preset, "{release}");
     }

@@ -1,7 +1,8 @@
 //! Reads the time of `status --wait` even if a space has taken the place of the `=`.
 //!
-//! The time is optional, so the word after `--wait` is a NODE to the parser, as in `status --wait 8081`. If that word is meant as a time,
-//! the command would wait a minute for a node called `30s`.
+//! The time is optional, so the word after `--wait` is a NODE to the parser, as in
+//! `status --wait 8081`. If that word is meant as a time, the command would wait a minute for a
+//! node called `30s`.
 
 use crate::config::values;
 use crate::error::CliError;
@@ -26,9 +27,12 @@ pub(super) fn take(words: &mut Vec<&str>) -> Result<Duration, CliError> {
     }
 
     match words.as_slice() {
-        [word] if word.parse::<u16>().is_ok_and(|port| port < USUAL_PORTS) && !appears(word) => Err(CliError::Usage(format!(
-            "--wait: none of your nodes has port {word}. For a time, write --wait={word}s; to wait for that port, add --wait=1m"
-        ))),
+        [word] if word.parse::<u16>().is_ok_and(|port| port < USUAL_PORTS) && !appears(word) => {
+            Err(CliError::Usage(format!(
+                "--wait: none of your nodes has port {word}. For a time, write --wait={word}s; to \
+                 wait for that port, add --wait=1m"
+            )))
+        }
         _ => Ok(DEFAULT),
     }
 }

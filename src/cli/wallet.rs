@@ -1,4 +1,5 @@
-//! `rumormill wallet`, `pay`, `faucet`, `bump` and `cancel`: payments of the user, apart from those of nodes.
+//! `rumormill wallet`, `pay`, `faucet`, `bump` and `cancel`: payments of the user, apart from those
+//! of nodes.
 
 use super::remote::{RemoteArguments, with_client};
 use crate::config::values::coins;
@@ -7,8 +8,8 @@ use crate::output::{write_stderr, write_stdout};
 use crate::rpc::client::Client;
 use crate::rpc::{AccountInfo, PaymentInfo};
 use crate::wallet::{
-    self, MAX_CONFIRMATIONS, Receiver, SMALLEST, TypedId, WalletFile, are_different, confirm, is_interactive, note_twin,
-    parse_id, parse_transfer, wait_for_block, warn_of_fee, warn_of_lag,
+    self, MAX_CONFIRMATIONS, Receiver, SMALLEST, TypedId, WalletFile, are_different, confirm,
+    is_interactive, note_twin, parse_id, parse_transfer, wait_for_block, warn_of_fee, warn_of_lag,
 };
 use rumormill_node::chain::{ChainId, ChainSpec, Transfer, TxId};
 use rumormill_scenario::values::format::{self, id_prefix};
@@ -93,7 +94,8 @@ Both commands replace the payment with one that has the same nonce and a higher 
 --wait, bump succeeds if any version that pays the receiver is confirmed, and cancel if a cancellation is.
 You can replace payments made by your wallet, the faucet or the node.")]
 pub(super) struct ReplaceArguments {
-    /// The id of any version of the payment, as `pay` and `history --all` print it; the first 8 digits are enough
+    /// The id of any version of the payment, as `pay` and `history --all` print it; the first 8
+    /// digits are enough
     #[arg(value_name = "PAYMENT")]
     id: TypedId,
     /// The new fee [default: a tenth more, the minimum for a replacement]
@@ -101,7 +103,8 @@ pub(super) struct ReplaceArguments {
     fee: Option<u64>,
     #[command(flatten)]
     wait: WaitArgument,
-    /// Do not ask for confirmation about a high fee, a node that is behind, or bumping a cancelled payment
+    /// Do not ask for confirmation about a high fee, a node that is behind, or bumping a cancelled
+    /// payment
     #[arg(long, short)]
     yes: bool,
     #[command(flatten)]
@@ -112,7 +115,8 @@ pub(super) struct ReplaceArguments {
 
 #[derive(Debug, clap::Args)]
 struct WaitArgument {
-    /// Wait until the payment is in a block; with N, until it has that many confirmations, its own block included
+    /// Wait until the payment is in a block; with N, until it has that many confirmations, its own
+    /// block included
     #[arg(
         long = "wait",
         value_name = "N",
@@ -126,7 +130,13 @@ struct WaitArgument {
 
 impl WaitArgument {
     /// Prints the id of a payment that the node has accepted, and waits if the user wants to.
-    async fn finish(&self, client: Client, remote: &RemoteArguments, id: TxId, goal: &Transfer) -> Result<ExitCode, CliError> {
+    async fn finish(
+        &self,
+        client: Client,
+        remote: &RemoteArguments,
+        id: TxId,
+        goal: &Transfer,
+    ) -> Result<ExitCode, CliError> {
         write_stdout(&format!("{id}\n"));
         if self.confirmations.is_some() {
             let what = if goal.is_cancellation() { "cancellation" } else { "payment" };
@@ -136,22 +146,40 @@ impl WaitArgument {
         Ok(ExitCode::SUCCESS)
     }
 
-    /// Waits until the nonce of a payment is used. Returns the id of the transaction that has used it.
+    /// Waits until the nonce of a payment is used. Returns the id of the transaction that has used
+    /// it.
     ///
     /// # Errors
     /// If that transaction does not pay the same as `goal`.
-    async fn wait(&self, client: Client, remote: &RemoteArguments, id: TxId, goal: &Transfer) -> Result<String, CliError> {
-        let winner = wait_for_block(client, remote.token.read()?, &id, self.confirmations.unwrap_or(1)).await?;
+    async fn wait(
+        &self,
+        client: Client,
+        remote: &RemoteArguments,
+        id: TxId,
+        goal: &Transfer,
+    ) -> Result<String, CliError> {
+        let winner =
+            wait_for_block(client, remote.token.read()?, &id, self.confirmations.unwrap_or(1))
+                .await?;
         let (done, failed) = match goal.is_cancellation() {
             true => ("cancelled the payment".to_owned(), "the payment was not cancelled"),
-            false => (format!("paid {} coins", format::coins(goal.amount)), "the payment was not made"),
+            false => {
+                (format!("paid {} coins", format::coins(goal.amount)), "the payment was not made")
+            }
         };
         if !parse_transfer(goal.chain, &winner.transfer)?.pays_the_same(goal) {
-            return Err(CliError::Runtime(format!("{failed}, because another one has its nonce: {}", winner.description)));
+            return Err(CliError::Runtime(format!(
+                "{failed}, because another one has its nonce: {}",
+                winner.description
+            )));
         }
         let version = match winner.transfer.id == id.to_string() {
             true => String::new(),
-            false => format!(", as {} with a fee of {}", id_prefix(&winner.transfer.id), format::coins(winner.transfer.fee)),
+            false => format!(
+                ", as {} with a fee of {}",
+                id_prefix(&winner.transfer.id),
+                format::coins(winner.transfer.fee)
+            ),
         };
         write_stderr(format_args!("{done} in block {}{version}", winner.height));
         Ok(winner.transfer.id)
@@ -168,7 +196,8 @@ fn faucet_amount(text: &str) -> Result<u64, String> {
 
 /// Reads an amount, with advice for a user who has put a recipient in its place.
 fn amount(text: &str, advice: &str) -> Result<u64, String> {
-    let is_recipient = text.parse::<TypedId>().is_ok() || text.starts_with(|first: char| first.is_alphabetic() || first == ':');
+    let is_recipient = text.parse::<TypedId>().is_ok()
+        || text.starts_with(|first: char| first.is_alphabetic() || first == ':');
     coins(text).map_err(|error| if is_recipient { format!("{error}; {advice}") } else { error })
 }
 
@@ -186,8 +215,8 @@ pub(super) fn pay(arguments: &PayArguments) -> Result<ExitCode, CliError> {
     let name = if let Receiver::Name(name) = &arguments.to { Some(name) } else { None };
     if let Some(name) = name.filter(|_| !is_interactive()) {
         return Err(CliError::Usage(format!(
-            "{name:?} is not an account: write its hexadecimal digits. A peer's name works only on a terminal, where you can confirm \
-             its account"
+            "{name:?} is not an account: write its hexadecimal digits. A peer's name works only \
+             on a terminal, where you can confirm its account"
         )));
     }
     let keys = arguments.file.keys()?;
@@ -199,13 +228,15 @@ pub(super) fn pay(arguments: &PayArguments) -> Result<ExitCode, CliError> {
         if name.is_some() || !yes && is_interactive() {
             let AccountInfo { balance, next_nonce, .. } = client.chain_account(&to).await?;
             let remark = match name {
-                Some(name) => {
-                    Some(format!("claims to be {name}, as any peer can: compare it with the id in its `rumormill status`"))
-                }
+                Some(name) => Some(format!(
+                    "claims to be {name}, as any peer can: compare it with the id in its \
+                     `rumormill status`"
+                )),
                 // One wrong digit leads to an account whose key nobody has.
-                None if balance == 0 && next_nonce == 0 => {
-                    Some("is new to this chain: it has no coins, and has never made a payment".to_owned())
-                }
+                None if balance == 0 && next_nonce == 0 => Some(
+                    "is new to this chain: it has no coins, and has never made a payment"
+                        .to_owned(),
+                ),
                 None => (is_behind || is_expensive).then(|| "is the receiver".to_owned()),
             };
             if let Some(remark) = remark {
@@ -225,10 +256,13 @@ pub(super) fn faucet(arguments: &FaucetArguments) -> Result<ExitCode, CliError> 
         let keys = ChainSpec::lab_faucet();
         if client.chain_account(&keys.account_id()).await?.balance == 0 {
             return Err(CliError::Runtime(
-                "the faucet has no coins on this chain: use `rumormill pay` from another account".to_owned(),
+                "the faucet has no coins on this chain: use `rumormill pay` from another account"
+                    .to_owned(),
             ));
         }
-        let paid = wallet::pay(&client, &keys, to.account(&client).await?, arguments.amount, SMALLEST).await?;
+        let paid =
+            wallet::pay(&client, &keys, to.account(&client).await?, arguments.amount, SMALLEST)
+                .await?;
         arguments.wait.finish(client, &arguments.remote, paid.id(), &paid.transfer).await
     })
 }
@@ -242,14 +276,18 @@ pub(super) enum Replacement {
     Cancel,
 }
 
-pub(super) fn replace(arguments: &ReplaceArguments, replacement: Replacement) -> Result<ExitCode, CliError> {
+pub(super) fn replace(
+    arguments: &ReplaceArguments,
+    replacement: Replacement,
+) -> Result<ExitCode, CliError> {
     with_client(arguments.remote.node.as_deref(), &arguments.remote.token, async |client| {
         let is_behind = warn_of_lag(&client).await?;
         let id = arguments.id.payment(&client).await?;
         let (named, holder) = versions(&client, &id).await?;
         let chain = ChainId(client.chain_account(&parse_id(&named.transfer.from)?).await?.chain);
         let has_lost = are_different(&named.transfer, &holder.transfer);
-        let (named, current) = (parse_transfer(chain, &named.transfer)?, parse_transfer(chain, &holder.transfer)?);
+        let (named, current) =
+            (parse_transfer(chain, &named.transfer)?, parse_transfer(chain, &holder.transfer)?);
         let goal = match replacement {
             Replacement::Bump => named,
             Replacement::Cancel => named.cancellation(),
@@ -257,22 +295,29 @@ pub(super) fn replace(arguments: &ReplaceArguments, replacement: Replacement) ->
         let submitted = match holder.replacement_fee {
             None => Err(CliError::Runtime(format!("it is too late: {}", holder.description))),
             Some(_) if has_lost => Err(CliError::Runtime(format!(
-                "a different payment has taken the place of {}, and would be lost: {}. To replace that one, name it",
+                "a different payment has taken the place of {}, and would be lost: {}. To replace \
+                 that one, name it",
                 id.short(),
                 holder.description
             ))),
             Some(lowest) => {
                 let transfer = Transfer { fee: arguments.fee.unwrap_or(lowest), ..goal };
-                let is_expensive = transfer.fee > lowest && warn_of_fee(&client, &goal.from, named.amount, transfer.fee).await?;
+                let is_expensive = transfer.fee > lowest
+                    && warn_of_fee(&client, &goal.from, named.amount, transfer.fee).await?;
                 let pays_again = current.is_cancellation() && !goal.is_cancellation();
                 if pays_again {
                     let (id, amount) = (id.short(), format::coins(goal.amount));
                     write_stderr(format_args!(
-                        "warning: {id} was cancelled. A bump withdraws the cancellation, and pays the {amount} coins"
+                        "warning: {id} was cancelled. A bump withdraws the cancellation, and pays \
+                         the {amount} coins"
                     ));
                 }
                 if (is_behind || is_expensive || pays_again) && !arguments.yes && is_interactive() {
-                    confirm(&format!("Replace {}, with a fee of {} coins?", id.short(), format::coins(transfer.fee)))?;
+                    confirm(&format!(
+                        "Replace {}, with a fee of {} coins?",
+                        id.short(),
+                        format::coins(transfer.fee)
+                    ))?;
                 }
                 submit_replacement(&client, &arguments.file, &holder, transfer).await
             }
@@ -281,9 +326,17 @@ pub(super) fn replace(arguments: &ReplaceArguments, replacement: Replacement) ->
         match submitted {
             Ok(new) => arguments.wait.finish(client, &arguments.remote, new, &goal).await,
             // A block has used the nonce, perhaps just now, and perhaps for what the user wants.
-            Err(_) if waits && versions(&client, &id).await.is_ok_and(|(_, holder)| holder.replacement_fee.is_none()) => {
+            Err(_)
+                if waits
+                    && versions(&client, &id)
+                        .await
+                        .is_ok_and(|(_, holder)| holder.replacement_fee.is_none()) =>
+            {
                 write_stderr(format_args!("it is too late to replace {}", id.short()));
-                write_stdout(&format!("{}\n", arguments.wait.wait(client, &arguments.remote, id, &goal).await?));
+                write_stdout(&format!(
+                    "{}\n",
+                    arguments.wait.wait(client, &arguments.remote, id, &goal).await?
+                ));
                 Ok(ExitCode::SUCCESS)
             }
             Err(error) => Err(error),
@@ -295,7 +348,8 @@ pub(super) fn replace(arguments: &ReplaceArguments, replacement: Replacement) ->
 async fn versions(client: &Client, id: &TxId) -> Result<(PaymentInfo, PaymentInfo), CliError> {
     let named = client.chain_payment(&id.to_string()).await?.ok_or_else(|| {
         CliError::Runtime(format!(
-            "the node does not know the payment {}, or is of version 0.1.0: use --node with the node that it was sent through",
+            "the node does not know the payment {}, or is of version 0.1.0: use --node with the \
+             node that it was sent through",
             id.short()
         ))
     })?;
@@ -304,8 +358,14 @@ async fn versions(client: &Client, id: &TxId) -> Result<(PaymentInfo, PaymentInf
 }
 
 /// Replaces `old` by a transfer, unless it is that transfer. Returns the id of the transfer.
-async fn submit_replacement(client: &Client, file: &WalletFile, old: &PaymentInfo, transfer: Transfer) -> Result<TxId, CliError> {
-    let (old_id, old) = (parse_id::<TxId>(&old.transfer.id)?, parse_transfer(transfer.chain, &old.transfer)?);
+async fn submit_replacement(
+    client: &Client,
+    file: &WalletFile,
+    old: &PaymentInfo,
+    transfer: Transfer,
+) -> Result<TxId, CliError> {
+    let (old_id, old) =
+        (parse_id::<TxId>(&old.transfer.id)?, parse_transfer(transfer.chain, &old.transfer)?);
     if old == transfer {
         write_stderr(format_args!("the node already has this very payment"));
         return Ok(old_id);
@@ -322,17 +382,26 @@ async fn submit_replacement(client: &Client, file: &WalletFile, old: &PaymentInf
 }
 
 /// Submits a replacement with the key of its payer, which is the node, the faucet or the wallet.
-async fn sign_as_payer(client: &Client, file: &WalletFile, transfer: Transfer) -> Result<TxId, CliError> {
+async fn sign_as_payer(
+    client: &Client,
+    file: &WalletFile,
+    transfer: Transfer,
+) -> Result<TxId, CliError> {
     let from = transfer.from;
     if client.node_status().await?.id == from.to_string() {
-        let id = client.node_pay(&transfer.to, transfer.amount, transfer.fee, Some(transfer.nonce)).await?;
+        let id = client
+            .node_pay(&transfer.to, transfer.amount, transfer.fee, Some(transfer.nonce))
+            .await?;
         return Ok(TxId(id.0));
     }
     let keys = match ChainSpec::lab_faucet() {
         faucet if faucet.account_id() == from => faucet,
         _ if file.account()? == from => file.keys()?,
         _ => {
-            return Err(CliError::Runtime(format!("its payer {} is not the account of this wallet: use --wallet", from.short())));
+            return Err(CliError::Runtime(format!(
+                "its payer {} is not the account of this wallet: use --wallet",
+                from.short()
+            )));
         }
     };
     wallet::replace(client, &keys, transfer).await

@@ -20,21 +20,24 @@ use std::process::ExitCode;
 #[command(help_template = help::EXAMPLES_FIRST, before_help = EXAMPLES, after_long_help = DETAILS)]
 #[command(mut_args = |argument| help::shorten(argument, &SHORT_HELP))]
 pub(super) struct WatchArguments {
-    /// Nodes to show: local ports, HOST:PORT, data directories or names [default: all your nodes on this machine, including any
-    /// that crashed or that you start later; failing that, your cluster]
+    /// Nodes to show: local ports, HOST:PORT, data directories or names [default: all your nodes on
+    /// this machine, including any that crashed or that you start later; failing that, your
+    /// cluster]
     #[arg(value_name = "NODE")]
     nodes: Vec<String>,
-    /// Run a node that others can join with `rumormill node --join`, and show everyone who does. The default port is 8080
+    /// Run a node that others can join with `rumormill node --join`, and show everyone who does.
+    /// The default port is 8080
     #[arg(long, value_name = "PORT", value_parser = values::port, num_args = 0..=1, default_missing_value = "8080")]
     listen: Option<u16>,
     /// The name of that node
     #[arg(long, value_name = "NAME", default_value = "dashboard", requires = "listen")]
     name: NodeName,
-    /// How the members are linked: free (they find their peers themselves), line, ring, star, mesh or random. `:topology ring` on the
-    /// dashboard changes it
+    /// How the members are linked: free (they find their peers themselves), line, ring, star, mesh
+    /// or random. `:topology ring` on the dashboard changes it
     #[arg(long, value_name = "NAME", default_value = "free", value_parser = topology, requires = "listen")]
     topology: ClassTopology,
-    /// Directory containing the browser page, for members who don't have this program [default: as for `rumormill web`]
+    /// Directory containing the browser page, for members who don't have this program [default: as
+    /// for `rumormill web`]
     #[arg(long, value_name = "DIRECTORY", requires = "listen")]
     page: Option<PathBuf>,
     /// Let pages from this origin join too, such as `https://class.example.org`; can be repeated
@@ -43,8 +46,8 @@ pub(super) struct WatchArguments {
     /// Record all nodes to a new file, for `rumormill replay`
     #[arg(long, value_name = "FILE")]
     record: Option<PathBuf>,
-    /// Write a report of the class at the end: JSON, HTML with charts if the name ends with .html, or a line for each member if it
-    /// ends with .csv
+    /// Write a report of the class at the end: JSON, HTML with charts if the name ends with .html,
+    /// or a line for each member if it ends with .csv
     #[arg(long, value_name = "FILE", requires = "listen")]
     report: Option<PathBuf>,
     #[command(flatten)]
@@ -89,12 +92,15 @@ fn origin(text: &str) -> Result<String, &'static str> {
         .or_else(|| text.strip_prefix("http://").map(|host| (host, ":80")))
         .unwrap_or_default();
     if host.is_empty() || !host.chars().all(|c| c.is_ascii_alphanumeric() || ".-:[]".contains(c)) {
-        return Err("write the scheme and the host of the page without a path, as in https://class.example.org");
+        return Err(
+            "write the scheme and the host of the page without a path, as in https://class.example.org",
+        );
     }
     Ok(text.strip_suffix(port).unwrap_or(text).to_owned())
 }
 
-/// Checks what the user calls a node. One that doesn't run has no server to ask for its name, so it is followed by its port.
+/// Checks what the user calls a node. One that doesn't run has no server to ask for its name, so it
+/// is followed by its port.
 fn source_of(node: &str) -> Result<String, CliError> {
     match lookup::check_name(node) {
         Ok(()) => Ok(node.to_owned()),
@@ -109,7 +115,8 @@ fn source_of(node: &str) -> Result<String, CliError> {
 pub(super) fn run(arguments: &WatchArguments, shutdown: Shutdown) -> Result<ExitCode, CliError> {
     arguments.display.check()?;
     let token = arguments.token.read()?;
-    let nodes = arguments.nodes.iter().map(|node| source_of(node)).collect::<Result<Vec<_>, _>>()?;
+    let nodes =
+        arguments.nodes.iter().map(|node| source_of(node)).collect::<Result<Vec<_>, _>>()?;
     let watch = Watch {
         nodes: &nodes,
         token,
@@ -138,9 +145,14 @@ mod tests {
 
     #[test]
     fn origin_is_written_as_browsers_send_it() {
-        assert_eq!(origin("https://class.example.org:443/").as_deref(), Ok("https://class.example.org"));
+        assert_eq!(
+            origin("https://class.example.org:443/").as_deref(),
+            Ok("https://class.example.org")
+        );
         assert_eq!(origin("http://10.0.0.5:8000").as_deref(), Ok("http://10.0.0.5:8000"));
-        for wrong in ["class.example.org", "https://", "https://*", "https://example.org/class", "null"] {
+        for wrong in
+            ["class.example.org", "https://", "https://*", "https://example.org/class", "null"]
+        {
             assert!(origin(wrong).is_err(), "{wrong}");
         }
     }

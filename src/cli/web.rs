@@ -18,7 +18,8 @@ pub(super) struct WebArguments {
     /// Address to listen on; 0.0.0.0:8000 lets others on your network open the page
     #[arg(long, value_name = "ADDRESS", value_parser = address, default_value = "127.0.0.1:8000")]
     listen: SocketAddr,
-    /// Directory containing the page's files [default: `web` beside this program, or `dist/web` in a checkout]
+    /// Directory containing the page's files [default: `web` beside this program, or `dist/web` in
+    /// a checkout]
     #[arg(long, value_name = "DIRECTORY")]
     directory: Option<PathBuf>,
 }
@@ -33,7 +34,10 @@ Examples:
 In a checkout, run scripts/web first to build the page. It simulates its network in the browser; this command only serves the files.";
 
 fn address(text: &str) -> Result<SocketAddr, &'static str> {
-    text.parse().map_err(|_| "write an IP address and a port, as in 127.0.0.1:8000, or 0.0.0.0:8000 to let other machines in")
+    text.parse().map_err(|_| {
+        "write an IP address and a port, as in 127.0.0.1:8000, or 0.0.0.0:8000 to let other \
+         machines in"
+    })
 }
 
 pub(super) fn run(arguments: &WebArguments, shutdown: Shutdown) -> Result<ExitCode, CliError> {
@@ -43,13 +47,23 @@ pub(super) fn run(arguments: &WebArguments, shutdown: Shutdown) -> Result<ExitCo
     signals::listen(shutdown.clone())?;
     let listener = bind_tcp(arguments.listen).and_then(TcpListener::from_std);
     let failed = |error| {
-        CliError::Runtime(format!("cannot listen on {}: {error}. Choose another address with --listen", arguments.listen))
+        CliError::Runtime(format!(
+            "cannot listen on {}: {error}. Choose another address with --listen",
+            arguments.listen
+        ))
     };
     let listener = listener.map_err(failed)?;
     let address = listener.local_addr().map_err(failed)?;
     // No browser can open the address that stands for all.
-    let elsewhere = if address.ip().is_unspecified() { ", or that port of this machine from another one" } else { "" };
-    write_stdout(&format!("open http://{} in a browser{elsewhere}. Press Ctrl-C to stop the server\n", reachable(address)));
+    let elsewhere = if address.ip().is_unspecified() {
+        ", or that port of this machine from another one"
+    } else {
+        ""
+    };
+    write_stdout(&format!(
+        "open http://{} in a browser{elsewhere}. Press Ctrl-C to stop the server\n",
+        reachable(address)
+    ));
     runtime.spawn(page::serve(listener, site));
     runtime.block_on(shutdown.wait());
     Ok(shutdown.reason().map_or(ExitCode::SUCCESS, Reason::exit_code))

@@ -76,7 +76,8 @@ pub(super) struct Layers {
 }
 
 impl Layers {
-    /// Merges all layers. `matches` contains the given arguments, and `default_data_dir` returns the data directory for a network and a port.
+    /// Merges all layers. `matches` contains the given arguments, and `default_data_dir` returns
+    /// the data directory for a network and a port.
     pub(super) fn read(
         arguments: &Settings,
         matches: &ArgMatches,
@@ -85,13 +86,18 @@ impl Layers {
         default_data_dir: impl Fn(Option<&NetworkName>, u16) -> Option<PathBuf>,
     ) -> Self {
         let entries = read_arguments(json!(arguments), matches);
-        let mut layers = Self { entries, file: None, file_errors: Report::default(), errors: Vec::new() };
+        let mut layers =
+            Self { entries, file: None, file_errors: Report::default(), errors: Vec::new() };
         let config_variable = layers.read_variables(variables);
-        let given = config.map(|path| ("--config", path)).or(config_variable.map(|path| (CONFIG_VARIABLE, path)));
+        let given = config
+            .map(|path| ("--config", path))
+            .or(config_variable.map(|path| (CONFIG_VARIABLE, path)));
         let result = match given {
             Some((name, path)) => match layers.read_file(&path) {
                 Ok(true) => Ok(()),
-                Ok(false) => Err(format!("{name}: there is no file {:?}", path.display().to_string())),
+                Ok(false) => {
+                    Err(format!("{name}: there is no file {:?}", path.display().to_string()))
+                }
                 Err(error) => Err(format!("{name}: {error}")),
             },
             // An invalid variable may be the one that names the data directory.
@@ -129,10 +135,13 @@ impl Layers {
     /// The values of the keys that presets have too.
     pub(super) fn tuning(&self) -> Result<Tuning, serde_json::Error> {
         let given = self.entries.iter().filter(|entry| !entry.value.is_null());
-        Tuning::from_values(given.filter_map(|entry| Some((entry.key.shared?, entry.value.clone()))))
+        Tuning::from_values(
+            given.filter_map(|entry| Some((entry.key.shared?, entry.value.clone()))),
+        )
     }
 
-    /// Reports an error at the key in the file, or as a sentence if the value does not come from there.
+    /// Reports an error at the key in the file, or as a sentence if the value does not come from
+    /// there.
     pub(super) fn error(&mut self, key: &str, problem: String, fix: &str) {
         match self.entry(key).and_then(|entry| entry.span.clone()) {
             Some(span) => self.file_errors.add(Diagnostic::new(span, problem).label(fix)),
@@ -140,18 +149,22 @@ impl Layers {
         }
     }
 
-    /// Fails if there are errors, with all of them as text: those in the file in its order, then the others.
+    /// Fails if there are errors, with all of them as text: those in the file in its order, then
+    /// the others.
     pub(super) fn check(mut self) -> Result<Self, CliError> {
         if self.errors.is_empty() && self.file_errors.is_empty() {
             return Ok(self);
         }
         let count = self.file_errors.count_distinct() + self.errors.len();
-        let mut mistakes = self.file.map_or_else(Vec::new, |file| self.file_errors.render(&file.path, &file.text));
+        let mut mistakes =
+            self.file.map_or_else(Vec::new, |file| self.file_errors.render(&file.path, &file.text));
         mistakes.extend(self.errors.iter().map(|error| format!("error: {error}")));
         Err(CliError::Usage(match (count, self.errors.into_iter().next()) {
             (1, Some(error)) => error,
             (1, None) => format!("the configuration has a mistake:\n\n{}", mistakes.concat()),
-            (count, _) => format!("the configuration has {count} mistakes:\n\n{}", mistakes.join("\n\n")),
+            (count, _) => {
+                format!("the configuration has {count} mistakes:\n\n{}", mistakes.join("\n\n"))
+            }
         }))
     }
 
@@ -169,7 +182,8 @@ impl Layers {
         }
     }
 
-    /// The setting as the user wrote it: `--no-mine`, `RUMORMILL_MINE=false` or `mine = false (node.toml:3)`.
+    /// The setting as the user wrote it: `--no-mine`, `RUMORMILL_MINE=false` or
+    /// `mine = false (node.toml:3)`.
     pub(super) fn describe(&self, name: &str) -> String {
         let Some(entry) = self.entry(name) else { return name.to_owned() };
         let (value, source) = (entry.key.to_toml(&entry.value), self.describe_source(entry));
@@ -181,11 +195,15 @@ impl Layers {
     }
 
     /// Reads `RUMORMILL_PORT` and the like. Returns the file that `RUMORMILL_CONFIG` names.
-    fn read_variables(&mut self, variables: impl Iterator<Item = (OsString, OsString)>) -> Option<PathBuf> {
+    fn read_variables(
+        &mut self,
+        variables: impl Iterator<Item = (OsString, OsString)>,
+    ) -> Option<PathBuf> {
         let mut config = None;
         let variables = variables.map(|(name, value)| (name.to_string_lossy().into_owned(), value));
-        let mut variables: Vec<_> =
-            variables.filter(|(name, _)| name.starts_with(PREFIX) && !SECRETS.contains(&&**name)).collect();
+        let mut variables: Vec<_> = variables
+            .filter(|(name, _)| name.starts_with(PREFIX) && !SECRETS.contains(&&**name))
+            .collect();
         // Errors in a stable order.
         variables.shared_sort();
         for (name, value) in variables {
@@ -197,13 +215,16 @@ impl Layers {
                 config = Some(paths::expand(value.into()));
                 continue;
             }
-            let Some(entry) = self.entries.iter_mut().find(|entry| entry.key.variable() == name) else {
+            let Some(entry) = self.entries.iter_mut().find(|entry| entry.key.variable() == name)
+            else {
                 self.errors.push(self.unknown_variable(&name));
                 continue;
             };
             match parse_variable(&entry.key, &value.to_string_lossy()) {
                 Ok(value) => entry.set(value, Source::Environment, None),
-                Err(error) => self.errors.push(format!("{name}: {error}\n = {}", entry.key.help().0)),
+                Err(error) => {
+                    self.errors.push(format!("{name}: {error}\n = {}", entry.key.help().0))
+                }
             }
         }
         config
@@ -214,7 +235,9 @@ impl Layers {
         let names = self.entries.iter().map(|entry| entry.key.name()).chain(["config"]);
         let hint = match nearest(&name[PREFIX.len()..].to_ascii_lowercase(), names) {
             Some(similar) => format!("did you mean {PREFIX}{}?", similar.to_ascii_uppercase()),
-            None => "unset it. Only the keys that `rumormill node --print-config` lists have variables".to_owned(),
+            None => "unset it. Only the keys that `rumormill node --print-config` lists have \
+                     variables"
+                .to_owned(),
         };
         format!("unknown variable {}: {hint}", name.escape_debug())
     }
@@ -227,23 +250,31 @@ impl Layers {
         if self.is_ephemeral() {
             return Ok(());
         }
-        let port = self.entry("port").and_then(|entry| u16::deserialize(&entry.value).ok()).unwrap_or_default();
+        let port = self
+            .entry("port")
+            .and_then(|entry| u16::deserialize(&entry.value).ok())
+            .unwrap_or_default();
         let network = self.text("network").and_then(|name| name.parse().ok());
         let data_dir = self.text("data_dir").map(PathBuf::from);
-        let Some(data_dir) = data_dir.or_else(|| default_data_dir(network.as_ref(), port)) else { return Ok(()) };
+        let Some(data_dir) = data_dir.or_else(|| default_data_dir(network.as_ref(), port)) else {
+            return Ok(());
+        };
         if !self.read_file(&data_dir.join(FILE_NAME))? {
             return Ok(());
         }
         match self.entry("data_dir") {
             Some(Setting { value, source: Source::File, .. }) => {
-                let same = value.as_str().is_some_and(|other| absolute(other).ok() == absolute(&data_dir).ok());
+                let same = value
+                    .as_str()
+                    .is_some_and(|other| absolute(other).ok() == absolute(&data_dir).ok());
                 if !same {
-                    let problem = format!("`data_dir` is not {}, where this file is", data_dir.display());
+                    let problem =
+                        format!("`data_dir` is not {}, where this file is", data_dir.display());
                     self.error("data_dir", problem, "remove it, or use this file with --config");
                 }
             }
-            // The file belongs to the data next to it, whatever port it sets. Only nodes on any free port share a file, but not a
-            // directory.
+            // The file belongs to the data next to it, whatever port it sets. Only nodes on any
+            // free port share a file, but not a directory.
             Some(Setting { value: Value::Null, .. }) if port != 0 && !self.is_ephemeral() => {
                 self.set("data_dir", data_dir.to_string_lossy().into(), Source::File);
             }
@@ -269,8 +300,9 @@ impl Layers {
                 // `fan_out` in the table `relay` sets `relay_fan_out`.
                 (Some(table), true) => {
                     let DeValue::Table(keys) = value.into_inner() else { continue };
-                    let named =
-                        keys.into_iter().map(|(key, value)| (key.span(), SharedKey::name_of(table, key.get_ref()), value));
+                    let named = keys.into_iter().map(|(key, value)| {
+                        (key.span(), SharedKey::name_of(table, key.get_ref()), value)
+                    });
                     values.extend(named.map(|(key, name, value)| (key, name, value, Some(table))));
                 }
                 _ => values.push((name.span(), name.get_ref().to_string(), value, None)),
@@ -282,10 +314,15 @@ impl Layers {
                 let problem = format!("unknown key `{written}`");
                 let shared = self.entries.iter().filter_map(|entry| entry.key.shared);
                 self.file_errors.add(match table {
-                    Some(table) => {
-                        Diagnostic::unknown(key, problem, written, shared.filter(|key| key.table == table).map(|key| key.key))
-                    }
-                    None if value.get_ref().is_table() && nearest(written, SHARED_TABLES).is_none() => {
+                    Some(table) => Diagnostic::unknown(
+                        key,
+                        problem,
+                        written,
+                        shared.filter(|key| key.table == table).map(|key| key.key),
+                    ),
+                    None if value.get_ref().is_table()
+                        && nearest(written, SHARED_TABLES).is_none() =>
+                    {
                         let tables = format!("the only tables are {}", SHARED_TABLES.join(", "));
                         Diagnostic::new(key, problem)
                             .label("put a node's keys at the top of the file, outside any table")
@@ -312,13 +349,16 @@ impl Layers {
                         && let Some(written) = value.as_str()
                     {
                         let base = if name == "data_dir" { path.parent() } else { None };
-                        value = paths::expand_in(base.unwrap_or(Path::new("")), Path::new(written)).to_string_lossy().into();
+                        value = paths::expand_in(base.unwrap_or(Path::new("")), Path::new(written))
+                            .to_string_lossy()
+                            .into();
                     }
                     entry.set(value, Source::File, Some(key));
                 }
                 Err(error) => {
                     let span = error.span().unwrap_or(span);
-                    let problem = format!("`{name}`: {}", mistakes::advice(&entry.key.argument, &texts));
+                    let problem =
+                        format!("`{name}`: {}", mistakes::advice(&entry.key.argument, &texts));
                     self.file_errors.add(Diagnostic::new(span, problem).note(entry.key.help().0));
                 }
             }
@@ -333,7 +373,9 @@ impl Layers {
 /// The items of a value, as they would be written on the command line.
 fn argument_texts(value: &DeValue<'_>) -> Vec<String> {
     match value {
-        DeValue::Array(items) => items.iter().flat_map(|item| argument_texts(item.get_ref())).collect(),
+        DeValue::Array(items) => {
+            items.iter().flat_map(|item| argument_texts(item.get_ref())).collect()
+        }
         DeValue::String(text) => vec![text.to_string()],
         DeValue::Table(_) | DeValue::Datetime(_) => Vec::new(),
         other => vec![describe(other)],
@@ -342,14 +384,20 @@ fn argument_texts(value: &DeValue<'_>) -> Vec<String> {
 
 /// The arguments, and the defaults of those that are not given.
 fn read_arguments(mut values: Value, matches: &ArgMatches) -> Vec<Setting> {
-    let is_given = |argument: &str| matches.value_source(argument) == Some(ValueSource::CommandLine);
+    let is_given =
+        |argument: &str| matches.value_source(argument) == Some(ValueSource::CommandLine);
     let entry = |key: Key| {
         let value = match key.shared {
-            Some(shared) => matches.get_one(key.name()).cloned().or_else(|| shared.default()).unwrap_or_default(),
+            Some(shared) => matches
+                .get_one(key.name())
+                .cloned()
+                .or_else(|| shared.default())
+                .unwrap_or_default(),
             None => values[key.name()].take(),
         };
         let is_off = value.is_boolean() && is_given(&format!("no_{}", key.name()));
-        let source = if is_off || is_given(key.name()) { Source::Argument } else { Source::Default };
+        let source =
+            if is_off || is_given(key.name()) { Source::Argument } else { Source::Default };
         Setting { key, value: if is_off { false.into() } else { value }, source, span: None }
     };
     Key::all().into_iter().map(entry).collect()
@@ -360,7 +408,9 @@ pub(crate) fn read_file(path: &Path) -> Result<Option<String>, String> {
     match read_text(path, MAX_FILE_SIZE) {
         Ok(text) => Ok(Some(text)),
         // A data directory that is a file is reported when it is opened.
-        Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => Ok(None),
+        Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => {
+            Ok(None)
+        }
         Err(error) => Err(format!("cannot read {}: {error}", path.display())),
     }
 }
@@ -379,7 +429,10 @@ pub(super) fn parse_variable(key: &Key, text: &str) -> Result<Value, String> {
         None if paths::is_text_with_path(&key.argument) => Ok(paths::expand_text(text).into()),
         None => parse_own_variable(key.name(), text).map_err(|_| {
             let items = text.split(|c| Some(c) == key.argument.get_value_delimiter());
-            mistakes::advice(&key.argument, &items.map(|item| item.trim().to_owned()).collect::<Vec<_>>())
+            mistakes::advice(
+                &key.argument,
+                &items.map(|item| item.trim().to_owned()).collect::<Vec<_>>(),
+            )
         }),
     }
 }
@@ -393,7 +446,9 @@ fn parse_own_variable(key: &str, text: &str) -> Result<Value, serde_json::Error>
         Value::Array(_) => text.split(',').map(str::trim).collect(),
         // Without a default, the type shows only when the value is read.
         Value::Null => {
-            let as_number = |error| text.parse::<u64>().map_or(Err(error), |number| parse(key, Value::from(number)));
+            let as_number = |error| {
+                text.parse::<u64>().map_or(Err(error), |number| parse(key, Value::from(number)))
+            };
             return parse(key, Value::from(text)).or_else(as_number);
         }
         _ => text.into(),

@@ -1,10 +1,11 @@
-//! Says what is wrong with a value in `node.toml` or in a variable. Serde would name Rust's types, so the words are those of the
-//! corresponding argument.
+//! Says what is wrong with a value in `node.toml` or in a variable. Serde would name Rust's types,
+//! so the words are those of the corresponding argument.
 
 use clap::{Arg, ArgAction, Command};
 use std::error::Error;
 
-/// How to correct a value that was rejected. `texts` are its items, as they would be written on the command line.
+/// How to correct a value that was rejected. `texts` are its items, as they would be written on the
+/// command line.
 pub(super) fn advice(argument: &Arg, texts: &[String]) -> String {
     if matches!(argument.get_action(), ArgAction::SetTrue) {
         return "write true or false".to_owned();
@@ -21,7 +22,9 @@ pub(super) fn advice(argument: &Arg, texts: &[String]) -> String {
     // The argument would accept it, so only its type is wrong.
     let advice = match argument.get_action() {
         ArgAction::Append => "write an array of strings, in brackets and quotation marks",
-        _ if argument.is_allow_negative_numbers_set() => "write an integer, without quotation marks",
+        _ if argument.is_allow_negative_numbers_set() => {
+            "write an integer, without quotation marks"
+        }
         _ => "write a string, in quotation marks",
     };
     advice.to_owned()
@@ -29,9 +32,15 @@ pub(super) fn advice(argument: &Arg, texts: &[String]) -> String {
 
 /// Why the argument rejects this text, if it does.
 fn objection(argument: &Arg, text: &str) -> Option<String> {
-    let command = Command::new("").no_binary_name(true).arg(Arg::new("value").value_parser(argument.get_value_parser().clone()));
+    let command = Command::new("")
+        .no_binary_name(true)
+        .arg(Arg::new("value").value_parser(argument.get_value_parser().clone()));
     let error = command.try_get_matches_from(["--", text]).err()?;
     let reason = error.source()?;
     // In a list, it is not obvious which item is meant.
-    Some(if matches!(argument.get_action(), ArgAction::Append) { format!("{text:?}: {reason}") } else { reason.to_string() })
+    Some(if matches!(argument.get_action(), ArgAction::Append) {
+        format!("{text:?}: {reason}")
+    } else {
+        reason.to_string()
+    })
 }

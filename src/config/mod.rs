@@ -1,7 +1,9 @@
-//! The user's configuration. For a node it has layers: arguments override variables, which override `node.toml`.
+//! The user's configuration. For a node it has layers: arguments override variables, which override
+//! `node.toml`.
 //!
-//! [`settings`] defines all keys of a node in one struct, and [`layers`] reads and merges them, keeping the source of each value for
-//! errors. [`preferences`] are the settings of the dashboard in `config.toml`, and [`values`] parses the values of arguments.
+//! [`settings`] defines all keys of a node in one struct, and [`layers`] reads and merges them,
+//! keeping the source of each value for errors. [`preferences`] are the settings of the dashboard
+//! in `config.toml`, and [`values`] parses the values of arguments.
 
 mod layers;
 mod mistakes;
@@ -35,7 +37,8 @@ use values::{MaxPerIp, Number};
 /// Peers and DNS seeds that a node takes: it keeps trying all of them.
 const MAX_NAMES: usize = 100;
 
-/// Payments per second that a node's limits should allow for. Unlike a preset, it can't know how busy its network will be.
+/// Payments per second that a node's limits should allow for. Unlike a preset, it can't know how
+/// busy its network will be.
 const ASSUMED_PAYMENTS: f64 = 10.0;
 
 const PRINTED_HEADER: &str = "\
@@ -83,9 +86,18 @@ impl Configuration {
         variables: impl Iterator<Item = (OsString, OsString)>,
         default_data_dir: impl Fn(Option<&NetworkName>, u16) -> Option<PathBuf>,
     ) -> Result<Self, CliError> {
-        let mut layers = Layers::read(&arguments.settings, matches, arguments.config, variables, &default_data_dir).check()?;
-        let mut settings = Settings::deserialize(layers.values()).map_err(|error| CliError::Usage(error.to_string()))?;
-        // In a lab all nodes may share one address. On the Internet, the limit prevents that one host takes all slots.
+        let mut layers = Layers::read(
+            &arguments.settings,
+            matches,
+            arguments.config,
+            variables,
+            &default_data_dir,
+        )
+        .check()?;
+        let mut settings = Settings::deserialize(layers.values())
+            .map_err(|error| CliError::Usage(error.to_string()))?;
+        // In a lab all nodes may share one address. On the Internet, the limit prevents that one
+        // host takes all slots.
         let default = MaxPerIp((settings.profile == NetworkProfile::Public).then_some(4));
         let max_per_ip = *settings.max_per_ip.get_or_insert(default);
         layers.set("max_per_ip", json!(max_per_ip), Source::Profile);
@@ -97,8 +109,15 @@ impl Configuration {
         let tuning = layers.tuning().map_err(|error| CliError::Usage(error.to_string()))?;
         check(&mut settings, &tuning, &mut layers);
         let default_data_dir = default_data_dir(settings.network.as_ref(), settings.port);
-        let has_value_after_rpc = layers.source("rpc") == Source::Argument && is_followed_by_positional(matches, "rpc");
-        Ok(Self { layers: layers.check()?, settings, tuning, default_data_dir, has_value_after_rpc })
+        let has_value_after_rpc =
+            layers.source("rpc") == Source::Argument && is_followed_by_positional(matches, "rpc");
+        Ok(Self {
+            layers: layers.check()?,
+            settings,
+            tuning,
+            default_data_dir,
+            has_value_after_rpc,
+        })
     }
 
     /// The configuration of the protocol.
@@ -110,14 +129,16 @@ impl Configuration {
 
     /// What is valid, but probably not intended.
     pub(crate) fn warning(&self) -> Option<String> {
-        let warnings: Vec<_> =
-            [self.settings.warning(), self.limit_warning(), self.rpc_warning()].into_iter().flatten().collect();
+        let warnings: Vec<_> = [self.settings.warning(), self.limit_warning(), self.rpc_warning()]
+            .into_iter()
+            .flatten()
+            .collect();
         (!warnings.is_empty()).then(|| warnings.join(". "))
     }
 
     fn rpc_warning(&self) -> Option<String> {
-        let text =
-            "--rpc takes no value, so what follows it is the node's own port or a peer. For the server's port, use --rpc-port";
+        let text = "--rpc takes no value, so what follows it is the node's own port or a peer. \
+                    For the server's port, use --rpc-port";
         self.has_value_after_rpc.then(|| text.to_owned())
     }
 
@@ -128,7 +149,8 @@ impl Configuration {
 
         let setting = self.layers.describe(&SharedKey::name_of("relay", limit.key));
         Some(format!(
-            "{setting} is so low that honest peers may be banned. For {ASSUMED_PAYMENTS} payments a second, raise it to {}",
+            "{setting} is so low that honest peers may be banned. For {ASSUMED_PAYMENTS} payments \
+             a second, raise it to {}",
             limit.needed
         ))
     }
@@ -139,7 +161,8 @@ impl Configuration {
         let unused = self.settings.conflicts();
         let mut text = PRINTED_HEADER.to_owned();
         for entry in &self.layers.entries {
-            let (name, mut value, mut is_active) = (entry.key.name(), entry.value.clone(), !entry.value.is_null());
+            let (name, mut value, mut is_active) =
+                (entry.key.name(), entry.value.clone(), !entry.value.is_null());
             let mut comment = self.layers.describe_source(entry);
             if !is_active {
                 comment = format!("default: {}", entry.key.help().1);
@@ -150,8 +173,17 @@ impl Configuration {
             }
             if name == "data_dir" {
                 // Absolute, so that the printed file means the same wherever it is saved.
-                let data_dir = self.settings.data_dir.as_ref().map(|path| absolute(path).unwrap_or_else(|_| path.into()));
-                value = json!(data_dir.as_ref().or(self.default_data_dir.as_ref()).map(|path| path.to_string_lossy()));
+                let data_dir = self
+                    .settings
+                    .data_dir
+                    .as_ref()
+                    .map(|path| absolute(path).unwrap_or_else(|_| path.into()));
+                value = json!(
+                    data_dir
+                        .as_ref()
+                        .or(self.default_data_dir.as_ref())
+                        .map(|path| path.to_string_lossy())
+                );
             }
             let value = if value.is_null() { String::new() } else { entry.key.to_toml(&value) };
             let line = format!("{}{name} = {value}", if is_active { "" } else { "# " });
@@ -165,7 +197,10 @@ fn is_followed_by_positional(matches: &ArgMatches, switch: &str) -> bool {
     let Some(position) = matches.index_of(switch) else { return false };
     ["port", "peers"].into_iter().any(|id| {
         let is_given = matches.value_source(id) == Some(ValueSource::CommandLine);
-        is_given && matches.indices_of(id).is_some_and(|mut indices| indices.any(|index| index == position + 1))
+        is_given
+            && matches
+                .indices_of(id)
+                .is_some_and(|mut indices| indices.any(|index| index == position + 1))
     })
 }
 
@@ -178,7 +213,11 @@ fn check(settings: &mut Settings, tuning: &Tuning, layers: &mut Layers) {
     }
     for (key, count) in [("peers", settings.peers.len()), ("dns_seeds", settings.dns_seeds.len())] {
         if count > MAX_NAMES {
-            layers.error(key, format!("`{key}` has {count} entries"), &format!("{MAX_NAMES} are allowed"));
+            layers.error(
+                key,
+                format!("`{key}` has {count} entries"),
+                &format!("{MAX_NAMES} are allowed"),
+            );
         }
     }
     for Conflict { key, with, unused, reason, fix } in settings.conflicts() {
@@ -186,7 +225,8 @@ fn check(settings: &mut Settings, tuning: &Tuning, layers: &mut Layers) {
         if unused && (source <= Source::Profile || source < other) {
             continue;
         }
-        let problem = format!("{} cannot be used with {}", layers.describe(key), layers.describe(with));
+        let problem =
+            format!("{} cannot be used with {}", layers.describe(key), layers.describe(with));
         layers.error(key, problem, &format!("{reason}; {fix}"));
     }
 
@@ -197,7 +237,10 @@ fn check(settings: &mut Settings, tuning: &Tuning, layers: &mut Layers) {
             layers.set("min_peers", json!(max_peers), Source::Default);
             return;
         }
-        let problem = format!("{} is more than the maximum number of connections", layers.describe("min_peers"));
+        let problem = format!(
+            "{} is more than the maximum number of connections",
+            layers.describe("min_peers")
+        );
         let (inbound, outbound) = (layers.describe("max_inbound"), layers.describe("max_outbound"));
         layers.error("min_peers", problem, &format!("{inbound} and {outbound} allow {max_peers}"));
     }

@@ -15,7 +15,8 @@ const MAX_LENGTH: usize = 32;
 /// Set in the chain numbers of networks, so that none is the number of a built-in chain.
 const NETWORK_BIT: u32 = 1 << 31;
 
-/// The name of a network. It is part of a path, so it has no capitals, which some file systems do not tell apart.
+/// The name of a network. It is part of a path, so it has no capitals, which some file systems do
+/// not tell apart.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 pub(crate) struct NetworkName(#[serde(deserialize_with = "checked::<NetworkName, _>")] String);
 
@@ -37,18 +38,26 @@ impl fmt::Display for NetworkName {
     }
 }
 
-/// The chain of a network. Its number follows from the name, and is part of the genesis block and of every signature. So nodes of
-/// different networks refuse each other, and a payment is valid in one of them only.
+/// The chain of a network. Its number follows from the name, and is part of the genesis block and
+/// of every signature. So nodes of different networks refuse each other, and a payment is valid in
+/// one of them only.
 pub(crate) fn chain_spec(chain: ChainName, network: Option<&NetworkName>) -> ChainSpec {
     let spec = chain.spec();
     let Some(NetworkName(name)) = network else { return spec };
     let hash = Sha256::new().chain_update(spec.chain.0.to_le_bytes()).chain_update(name).finalize();
-    ChainSpec { chain: ChainId(u32::from_le_bytes([hash[0], hash[1], hash[2], hash[3]]) | NETWORK_BIT), ..spec }
+    ChainSpec {
+        chain: ChainId(u32::from_le_bytes([hash[0], hash[1], hash[2], hash[3]]) | NETWORK_BIT),
+        ..spec
+    }
 }
 
 /// The default data directories of the node on a port. Nodes on any free port have several.
-pub(crate) fn data_directories(network: Option<&NetworkName>, port: u16) -> Result<Vec<PathBuf>, StoreError> {
-    let folder = network.map_or_else(|| DEFAULT_FOLDER.to_owned(), |NetworkName(name)| format!("network-{name}"));
+pub(crate) fn data_directories(
+    network: Option<&NetworkName>,
+    port: u16,
+) -> Result<Vec<PathBuf>, StoreError> {
+    let folder = network
+        .map_or_else(|| DEFAULT_FOLDER.to_owned(), |NetworkName(name)| format!("network-{name}"));
     directory::default_paths(&folder, port)
 }
 

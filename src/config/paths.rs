@@ -27,7 +27,8 @@ pub(crate) fn expand_text(text: &str) -> String {
     expand(text.into()).to_string_lossy().into_owned()
 }
 
-/// Makes every path argument of a command and its subcommands expand `~`, so that a new argument cannot forget to.
+/// Makes every path argument of a command and its subcommands expand `~`, so that a new argument
+/// cannot forget to.
 pub(crate) fn expand_arguments(command: Command) -> Command {
     command.mut_args(expand_argument).mut_subcommands(expand_arguments)
 }

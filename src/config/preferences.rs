@@ -16,7 +16,8 @@ const FRAME_RATES: std::ops::RangeInclusive<u64> = 1..=60;
 
 type Value<'a> = Spanned<DeValue<'a>>;
 
-/// Applies `rumormill/config.toml` in the platform's configuration directory, such as `~/.config`, to the defaults if it exists.
+/// Applies `rumormill/config.toml` in the platform's configuration directory, such as `~/.config`,
+/// to the defaults if it exists.
 pub(crate) fn load(defaults: Options) -> Result<Options, CliError> {
     let Ok(base) = etcetera::choose_base_strategy() else { return Ok(defaults) };
     let path = base.config_dir().join("rumormill").join("config.toml");
@@ -32,14 +33,20 @@ fn parse(path: &Path, text: &str, mut options: Options) -> Result<Options, Strin
     let mut report = Report::default();
     for (name, value) in document.into_inner() {
         let set = match &**name.get_ref() {
-            "theme" => set(&mut options.theme, value.get_ref().as_str().map(str::parse::<ThemeName>), "a name in quotes"),
+            "theme" => set(
+                &mut options.theme,
+                value.get_ref().as_str().map(str::parse::<ThemeName>),
+                "a name in quotes",
+            ),
             "ascii" => {
                 let glyphs = |ascii| Ok(if ascii { GlyphSet::Ascii } else { GlyphSet::Unicode });
                 set(&mut options.glyphs, value.get_ref().as_bool().map(glyphs), "true or false")
             }
             "mouse" => set(&mut options.mouse, value.get_ref().as_bool().map(Ok), "true or false"),
             "frame_rate" => {
-                let rate = whole(value.get_ref()).filter(|rate| FRAME_RATES.contains(rate)).map(|rate| Ok(rate as u32));
+                let rate = whole(value.get_ref())
+                    .filter(|rate| FRAME_RATES.contains(rate))
+                    .map(|rate| Ok(rate as u32));
                 set(&mut options.frame_rate, rate, "a number of frames a second from 1 to 60")
             }
             "columns" => {
@@ -54,22 +61,37 @@ fn parse(path: &Path, text: &str, mut options: Options) -> Result<Options, Strin
                     read_keys(action, keys, &mut options.keys, &report);
                 }
                 options.keys.resolve_conflicts();
-                if let Some((key, actions)) = options.keys.conflict().filter(|_| report.is_empty()) {
-                    let entry = entries.iter().find(|(action, _)| actions.contains(action.get_ref()));
-                    let span = entry.map_or_else(|| name.span(), |(action, keys)| action.span().start..keys.span().end);
+                if let Some((key, actions)) = options.keys.conflict().filter(|_| report.is_empty())
+                {
+                    let entry =
+                        entries.iter().find(|(action, _)| actions.contains(action.get_ref()));
+                    let span = entry.map_or_else(
+                        || name.span(),
+                        |(action, keys)| action.span().start..keys.span().end,
+                    );
                     let conflict = format!("{key} is both {} and {}", actions[0], actions[1]);
-                    report.add(Diagnostic::new(span, conflict).label("choose another key for one of them"));
+                    report.add(
+                        Diagnostic::new(span, conflict).label("choose another key for one of them"),
+                    );
                 }
                 Ok(())
             }
             other => {
-                report.add(Diagnostic::unknown(name.span(), format!("unknown key `{other}`"), other, KEYS));
+                report.add(Diagnostic::unknown(
+                    name.span(),
+                    format!("unknown key `{other}`"),
+                    other,
+                    KEYS,
+                ));
                 Ok(())
             }
         };
         if let Err(problem) = set {
             let found = describe(value.get_ref());
-            report.add(Diagnostic::new(value.span(), format!("`{}` is {found}", name.get_ref())).label(problem));
+            report.add(
+                Diagnostic::new(value.span(), format!("`{}` is {found}", name.get_ref()))
+                    .label(problem),
+            );
         }
     }
     report.add_syntax(text, &syntax_errors);
@@ -90,10 +112,16 @@ fn set<T>(option: &mut T, value: Option<Result<T, String>>, expected: &str) -> R
 /// The entries of a table.
 fn entries<'a, 'b>(value: &'b Value<'a>, report: &Report) -> Vec<(Spanned<String>, &'b Value<'a>)> {
     let Some(table) = value.get_ref().as_table() else {
-        report.add(Diagnostic::new(value.span(), "this is not a table").label("write it as [columns] or [keys]"));
+        report.add(
+            Diagnostic::new(value.span(), "this is not a table")
+                .label("write it as [columns] or [keys]"),
+        );
         return Vec::new();
     };
-    table.iter().map(|(name, value)| (Spanned::new(name.span(), name.get_ref().to_string()), value)).collect()
+    table
+        .iter()
+        .map(|(name, value)| (Spanned::new(name.span(), name.get_ref().to_string()), value))
+        .collect()
 }
 
 /// The texts of a list, or a single text.
@@ -103,18 +131,31 @@ fn texts(value: &Value<'_>, report: &Report) -> Vec<(Span, String)> {
     let text = |item: &Value<'_>| {
         let text = item.get_ref().as_str().map(|text| (item.span(), text.to_owned()));
         if text.is_none() {
-            report.add(Diagnostic::new(item.span(), format!("{} is not a string", describe(item.get_ref()))));
+            report.add(Diagnostic::new(
+                item.span(),
+                format!("{} is not a string", describe(item.get_ref())),
+            ));
         }
         text
     };
     items.iter().filter_map(text).collect()
 }
 
-fn read_columns(table: &Spanned<String>, columns: &Value<'_>, options: &mut Options, report: &Report) {
+fn read_columns(
+    table: &Spanned<String>,
+    columns: &Value<'_>,
+    options: &mut Options,
+    report: &Report,
+) {
     let (tables, name) = (tables(), table.get_ref());
     let Some(titles) = tables.get(name.as_str()) else {
         let names = tables.keys().copied();
-        return report.add(Diagnostic::unknown(table.span(), format!("there is no table `{name}`"), name, names));
+        return report.add(Diagnostic::unknown(
+            table.span(),
+            format!("there is no table `{name}`"),
+            name,
+            names,
+        ));
     };
     let columns = texts(columns, report);
     for (span, column) in columns.iter().filter(|(_, column)| !has_column(name, column)) {
@@ -125,13 +166,20 @@ fn read_columns(table: &Spanned<String>, columns: &Value<'_>, options: &mut Opti
 }
 
 fn read_keys(action: &Spanned<String>, keys: &Value<'_>, map: &mut KeyMap, report: &Report) {
-    let parse = |(span, key): (Span, String)| key.parse().map_err(|error: String| report.add(Diagnostic::new(span, error))).ok();
+    let parse = |(span, key): (Span, String)| {
+        key.parse().map_err(|error: String| report.add(Diagnostic::new(span, error))).ok()
+    };
     let parsed: Vec<Key> = texts(keys, report).into_iter().filter_map(parse).collect();
     let name = action.get_ref();
     if !map.set(name, &parsed) {
         let actions = KeyMap::actions();
         let names = actions.iter().map(String::as_str);
-        report.add(Diagnostic::unknown(action.span(), format!("there is no action `{name}`"), name, names));
+        report.add(Diagnostic::unknown(
+            action.span(),
+            format!("there is no action `{name}`"),
+            name,
+            names,
+        ));
     }
 }
 
@@ -146,11 +194,14 @@ mod tests {
     #[test]
     fn all_settings_are_read() {
         let options = read(
-            "theme = 'light'\nascii = true\nmouse = false\nframe_rate = 30\n\
-             [columns]\nnodes = ['tip', 'lag']\n[keys]\nkill = 'K'\nhelp = ['F1', '?']\n",
+            "theme = 'light'\nascii = true\nmouse = false\nframe_rate = 30\n[columns]\nnodes = \
+             ['tip', 'lag']\n[keys]\nkill = 'K'\nhelp = ['F1', '?']\n",
         );
         let options = options.unwrap();
-        assert_eq!((options.theme, options.glyphs, options.mouse), (ThemeName::Light, GlyphSet::Ascii, false));
+        assert_eq!(
+            (options.theme, options.glyphs, options.mouse),
+            (ThemeName::Light, GlyphSet::Ascii, false)
+        );
         assert_eq!(options.frame_rate, 30);
         assert_eq!(options.columns["nodes"], ["tip", "lag"]);
         assert!(read("").is_ok());
@@ -161,7 +212,8 @@ mod tests {
         let page = include_str!("../../docs/reference/configuration.md");
         let (_, section) = page.split_once("## Dashboard").unwrap();
         let (_, example) = section.split_once("```toml\n").unwrap();
-        let options = read(example.split_once("```").unwrap().0).unwrap_or_else(|error| panic!("{error}"));
+        let options =
+            read(example.split_once("```").unwrap().0).unwrap_or_else(|error| panic!("{error}"));
         assert_eq!(options.theme, ThemeName::Light);
     }
 
@@ -172,8 +224,8 @@ mod tests {
 
     #[test]
     fn all_mistakes_are_reported_with_their_place() {
-        let text = "tehme = 'light'\ntheme = 'pink'\nmouse = 1\nframe_rate = 0\ncolumns = 3\n\
-                    [keys]\nkil = 'K'\nrestart = 'Hyper-x'\nhelp = 5\n";
+        let text = "tehme = 'light'\ntheme = 'pink'\nmouse = 1\nframe_rate = 0\ncolumns = \
+                    3\n[keys]\nkil = 'K'\nrestart = 'Hyper-x'\nhelp = 5\n";
         let error = read(text).unwrap_err();
         let wanted = [
             "config.toml:1:1",
@@ -194,9 +246,15 @@ mod tests {
             assert!(error.contains(part), "{part} is missing:\n{error}");
         }
         let error = read("[columns]\nnodes = ['heigth']\nnode = []\n").unwrap_err();
-        assert!(error.contains("did you mean `height`?") && error.contains("did you mean `nodes`?"), "{error}");
+        assert!(
+            error.contains("did you mean `height`?") && error.contains("did you mean `nodes`?"),
+            "{error}"
+        );
         let error = read("[keys]\nhelp = 'F1'\nkill = 'r'\nrestart = 'r'\n").unwrap_err();
-        assert!(error.contains("r is both kill and restart") && error.contains("config.toml:3:1"), "{error}");
+        assert!(
+            error.contains("r is both kill and restart") && error.contains("config.toml:3:1"),
+            "{error}"
+        );
         assert!(read("theme = ").unwrap_err().contains("invalid TOML"));
     }
 }

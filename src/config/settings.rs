@@ -1,12 +1,17 @@
-//! The configuration of a node: each field of [`Settings`] and each [`SharedKey`] is a key of `node.toml`, an argument and a variable.
+//! The configuration of a node: each field of [`Settings`] and each [`SharedKey`] is a key of
+//! `node.toml`, an argument and a variable.
 
 use super::NetworkName;
-use super::values::{self, ChainName, DnsSeed, MaxPerIp, NodeName, Number, OuterAddress, PeerAddress};
+use super::values::{
+    self, ChainName, DnsSeed, MaxPerIp, NodeName, Number, OuterAddress, PeerAddress,
+};
 use crate::rpc::{ListenAddress, PORT_OFFSET};
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Arg, ArgMatches, Args, Command, FromArgMatches};
 use rumormill_node::net::Transport;
-use rumormill_node::proto::{AddressScope, Bandwidth, Config, Discovery, HostPeer, Mining, NatTraversal, Timing};
+use rumormill_node::proto::{
+    AddressScope, Bandwidth, Config, Discovery, HostPeer, Mining, NatTraversal, Timing,
+};
 use rumormill_node::small_set::SmallSet;
 use rumormill_scenario::limits::MAX_TRIES;
 use rumormill_scenario::{NetworkProfile, SharedKey};
@@ -21,12 +26,13 @@ pub(super) const PREFIX: &str = "RUMORMILL_";
 /// Each connection of a node takes about 100 kB and an open file.
 type Peers = Number<0, 10_000>;
 
-// The doc comments are the help of the arguments and the text in docs/reference/configuration.md. Of a switch and its opposite, `--help`
-// shows the one that changes the default.
+// The doc comments are the help of the arguments and the text in docs/reference/configuration.md.
+// Of a switch and its opposite, `--help` shows the one that changes the default.
 #[derive(Debug, Args, Deserialize, Serialize)]
 #[serde(default)]
 pub(crate) struct Settings {
-    /// lab (short timeouts, for a local network) or public (long timeouts and only public addresses, for the Internet)
+    /// lab (short timeouts, for a local network) or public (long timeouts and only public
+    /// addresses, for the Internet)
     #[arg(long, value_name = "NAME", default_value = "lab")]
     pub profile: NetworkProfile,
 
@@ -34,11 +40,13 @@ pub(crate) struct Settings {
     #[arg(value_name = "PORT", value_parser = values::port, allow_negative_numbers = true, default_value = "8080")]
     pub port: u16,
 
-    /// Peers to dial, as host:port or a local port, up to 100. The node keeps trying any that it can't reach
+    /// Peers to dial, as host:port or a local port, up to 100. The node keeps trying any that it
+    /// can't reach
     #[arg(value_name = "PEER", value_delimiter = ',')]
     pub peers: Vec<PeerAddress>,
 
-    /// Join the class of a `rumormill watch --listen` at this host:port. Unless --listen is set, other machines can then connect
+    /// Join the class of a `rumormill watch --listen` at this host:port. Unless --listen is set,
+    /// other machines can then connect
     #[arg(long, value_name = "PEER")]
     pub join: Option<PeerAddress>,
 
@@ -70,7 +78,8 @@ pub(crate) struct Settings {
     #[arg(long, value_name = "N", allow_negative_numbers = true, default_value = "1")]
     pub miner_threads: Number<1, 64>,
 
-    /// Chain to run: lab (proof of work), space (proof of space), clock (a lottery) or tristream (three streams of blocks)
+    /// Chain to run: lab (proof of work), space (proof of space), clock (a lottery) or tristream
+    /// (three streams of blocks)
     #[arg(long, value_name = "NAME", default_value = "lab")]
     pub chain: ChainName,
 
@@ -82,7 +91,8 @@ pub(crate) struct Settings {
     #[arg(long, value_name = "FILE")]
     pub plot: Option<String>,
 
-    /// Directory for the node's chain, key and node.toml. In a configuration file, the path is relative to that file
+    /// Directory for the node's chain, key and node.toml. In a configuration file, the path is
+    /// relative to that file
     #[arg(long, value_name = "DIR")]
     pub data_dir: Option<String>,
 
@@ -163,7 +173,8 @@ pub(crate) struct Settings {
     #[arg(long, value_name = "PORT", value_parser = values::port, allow_negative_numbers = true)]
     pub rpc_port: Option<u16>,
 
-    /// Address of the JSON-RPC server. If other machines can reach it, every request needs the token
+    /// Address of the JSON-RPC server. If other machines can reach it, every request needs the
+    /// token
     #[arg(long, value_name = "ADDR", value_parser = values::listen_address, default_value = "127.0.0.1")]
     pub rpc_listen: IpAddr,
 
@@ -175,7 +186,8 @@ pub(crate) struct Settings {
     #[arg(long, value_name = "N", allow_negative_numbers = true, default_value = "8")]
     pub max_outbound: Peers,
 
-    /// Connections that the node tries to keep, up to 10000. The default is capped by the two limits above
+    /// Connections that the node tries to keep, up to 10000. The default is capped by the two
+    /// limits above
     #[arg(long, value_name = "N", allow_negative_numbers = true, default_value = "3")]
     pub min_peers: Peers,
 
@@ -226,11 +238,15 @@ impl Settings {
         self.profile == NetworkProfile::Lab
     }
 
-    /// Where the JSON-RPC server listens, if it does. Without the server, only a port that the user chose leads to an error.
+    /// Where the JSON-RPC server listens, if it does. Without the server, only a port that the user
+    /// chose leads to an error.
     pub(crate) fn rpc_address(&self) -> Option<ListenAddress> {
         let default = if self.port == 0 { Some(0) } else { self.port.checked_add(PORT_OFFSET) };
         let port = self.rpc_port.or(default).unwrap_or(0);
-        let listen = ListenAddress { address: SocketAddr::new(self.rpc_listen, port), any_port: self.rpc_port.is_none() };
+        let listen = ListenAddress {
+            address: SocketAddr::new(self.rpc_listen, port),
+            any_port: self.rpc_port.is_none(),
+        };
         (self.rpc && (cfg!(feature = "rpc") || self.rpc_port.is_some())).then_some(listen)
     }
 
@@ -245,7 +261,9 @@ impl Settings {
         let (mut bootstrap, mut pinned, mut hosts) = (Vec::new(), Vec::new(), Vec::new());
         for peer in self.given_peers() {
             match peer.socket_address() {
-                None => hosts.push(HostPeer { host: peer.host.clone(), port: peer.port, node: peer.id }),
+                None => {
+                    hosts.push(HostPeer { host: peer.host.clone(), port: peer.port, node: peer.id })
+                }
                 Some(address) => {
                     bootstrap.push(address);
                     pinned.extend(peer.id.map(|id| (address, id)));
@@ -288,29 +306,43 @@ impl Settings {
                 true => NatTraversal::Punching,
                 false => NatTraversal::Checks,
             },
-            announce: self.announce.as_ref().map(|OuterAddress(address)| (address.host.clone(), address.port)),
+            announce: self
+                .announce
+                .as_ref()
+                .map(|OuterAddress(address)| (address.host.clone(), address.port)),
             ..Config::default()
         }
     }
 
     /// Valid combinations that are probably mistakes.
     pub(crate) fn warning(&self) -> Option<String> {
-        [self.loopback_warning(), self.slots_warning()].into_iter().flatten().reduce(|first, second| format!("{first}. {second}"))
+        [self.loopback_warning(), self.slots_warning()]
+            .into_iter()
+            .flatten()
+            .reduce(|first, second| format!("{first}. {second}"))
     }
 
     fn slots_warning(&self) -> Option<String> {
-        let given = self.given_peers().map(|peer| (&peer.host, peer.port)).collect::<SmallSet<_>>().len() as u64;
+        let given =
+            self.given_peers().map(|peer| (&peer.host, peer.port)).collect::<SmallSet<_>>().len()
+                as u64;
         let slots = self.max_outbound.0;
-        (given > slots)
-            .then(|| format!("--max-outbound is {slots}, which leaves no room for all given peers. Raise it to {given}"))
+        (given > slots).then(|| {
+            format!(
+                "--max-outbound is {slots}, which leaves no room for all given peers. Raise it to \
+                 {given}"
+            )
+        })
     }
 
     fn loopback_warning(&self) -> Option<String> {
         let is_public = (self.profile == NetworkProfile::Public).then_some("the profile is public");
-        let intent = is_public.or(self.announce.as_ref().map(|_| "the node announces an outer address"));
+        let intent =
+            is_public.or(self.announce.as_ref().map(|_| "the node announces an outer address"));
         intent.filter(|_| self.listen.is_loopback()).map(|intent| {
             format!(
-                "{intent}, but only this machine can reach {}. Use --listen 0.0.0.0 to accept connections from others",
+                "{intent}, but only this machine can reach {}. Use --listen 0.0.0.0 to accept \
+                 connections from others",
                 self.listen
             )
         })
@@ -325,7 +357,13 @@ impl Settings {
         let unused_plot = self.plot.is_some() && self.chain != ChainName::Space;
         let other_chain = self.network.is_some() && self.join.is_some();
         let conflicts = [
-            (other_chain, false, ["network", "join"], "a class has the chain of its dashboard", "omit --network"),
+            (
+                other_chain,
+                false,
+                ["network", "join"],
+                "a class has the chain of its dashboard",
+                "omit --network",
+            ),
             (!self.mine, true, ["tries", "mine"], "nothing is mined", "use --mine"),
             (unused_peers, true, ["peers", "bootstrap"], "they are not dialed", "use --bootstrap"),
             (
@@ -335,13 +373,45 @@ impl Settings {
                 "they are not looked up",
                 "use --no-fixed-peers",
             ),
-            (unused_plot, true, ["plot", "chain"], "its blocks need no proofs of space", "use --chain space"),
-            (self.ephemeral, true, ["data_dir", "ephemeral"], "nothing is stored", "use --no-ephemeral"),
-            (readable, false, ["transport", "profile"], "on the Internet anyone could read and change the traffic", encrypt),
-            (unreachable, false, ["upnp", "listen"], "a gateway cannot forward to a loopback address", "use --listen 0.0.0.0"),
+            (
+                unused_plot,
+                true,
+                ["plot", "chain"],
+                "its blocks need no proofs of space",
+                "use --chain space",
+            ),
+            (
+                self.ephemeral,
+                true,
+                ["data_dir", "ephemeral"],
+                "nothing is stored",
+                "use --no-ephemeral",
+            ),
+            (
+                readable,
+                false,
+                ["transport", "profile"],
+                "on the Internet anyone could read and change the traffic",
+                encrypt,
+            ),
+            (
+                unreachable,
+                false,
+                ["upnp", "listen"],
+                "a gateway cannot forward to a loopback address",
+                "use --listen 0.0.0.0",
+            ),
         ];
         let applicable = conflicts.into_iter().filter(|(applies, ..)| *applies);
-        applicable.map(|(_, unused, [key, with], reason, fix)| Conflict { key, with, unused, reason, fix }).collect()
+        applicable
+            .map(|(_, unused, [key, with], reason, fix)| Conflict {
+                key,
+                with,
+                unused,
+                reason,
+                fix,
+            })
+            .collect()
     }
 }
 
@@ -349,13 +419,15 @@ impl Settings {
 pub(crate) struct Conflict {
     pub key: &'static str,
     pub with: &'static str,
-    /// The first key only has no effect. That is allowed if the second one comes from a source with higher precedence.
+    /// The first key only has no effect. That is allowed if the second one comes from a source with
+    /// higher precedence.
     pub unused: bool,
     pub reason: &'static str,
     pub fix: &'static str,
 }
 
-/// The arguments for the keys that presets have too. [`Layers`](super::layers::Layers) takes their values from the matches.
+/// The arguments for the keys that presets have too. [`Layers`](super::layers::Layers) takes their
+/// values from the matches.
 #[derive(Debug)]
 pub(super) struct SharedArguments;
 
@@ -381,8 +453,14 @@ impl FromArgMatches for SharedArguments {
 
 fn argument(key: SharedKey) -> Arg {
     let (name, (meaning, default)) = (key.name(), key.help());
-    let argument = Arg::new(name.clone()).long(name.replace('_', "-")).value_name(key.placeholder()).allow_negative_numbers(true);
-    let argument = argument.help(format!("{meaning} [default: {default}]")).help_heading("Protocol").hide_short_help(true);
+    let argument = Arg::new(name.clone())
+        .long(name.replace('_', "-"))
+        .value_name(key.placeholder())
+        .allow_negative_numbers(true);
+    let argument = argument
+        .help(format!("{meaning} [default: {default}]"))
+        .help_heading("Protocol")
+        .hide_short_help(true);
     match key.choices() {
         Some(names) => argument.value_parser(PossibleValuesParser::new(names).map(Value::from)),
         None => argument.value_parser(move |text: &str| key.parse(text)),
@@ -402,8 +480,12 @@ impl Key {
     pub(super) fn all() -> Vec<Self> {
         let command = Settings::augment_args(Command::new("node"));
         let is_key = |argument: &&Arg| !argument.get_id().as_str().starts_with("no_");
-        let own = command.get_arguments().filter(is_key).map(|argument| Self { argument: argument.clone(), shared: None });
-        own.chain(SharedKey::all().map(|key| Self { argument: argument(key), shared: Some(key) })).collect()
+        let own = command
+            .get_arguments()
+            .filter(is_key)
+            .map(|argument| Self { argument: argument.clone(), shared: None });
+        own.chain(SharedKey::all().map(|key| Self { argument: argument(key), shared: Some(key) }))
+            .collect()
     }
 
     pub(super) fn name(&self) -> &str {
@@ -448,13 +530,16 @@ impl Key {
 /// A value as `node.toml` has it, in one line.
 fn to_toml(value: &Value) -> String {
     match value {
-        Value::Array(items) => format!("[{}]", items.iter().map(to_toml).collect::<Vec<_>>().join(", ")),
+        Value::Array(items) => {
+            format!("[{}]", items.iter().map(to_toml).collect::<Vec<_>>().join(", "))
+        }
         // JSON's escapes are also TOML's, but TOML does not allow a plain DEL.
         value => value.to_string().replace('\u{7f}', "\\u007f"),
     }
 }
 
-/// The tables of all keys in `docs/reference/configuration.md`: a node's own keys and, after an empty line, those that presets have too.
+/// The tables of all keys in `docs/reference/configuration.md`: a node's own keys and, after an
+/// empty line, those that presets have too.
 pub fn configuration_table() -> String {
     let mut own = "| Key | Default | Description |\n|---|---|---|\n".to_owned();
     let mut shared = "| Key | Default | Public | Description |\n|---|---|---|---|\n".to_owned();
@@ -464,7 +549,9 @@ pub fn configuration_table() -> String {
         let _ = match key.shared {
             None => writeln!(own, "| `{}` | {default} | {description} |", key.name()),
             Some(SharedKey { table, key, .. }) => {
-                let both = default.strip_suffix(" with the public profile").and_then(|both| both.split_once(", or "));
+                let both = default
+                    .strip_suffix(" with the public profile")
+                    .and_then(|both| both.split_once(", or "));
                 let (lab, public) = both.unwrap_or((&default, ""));
                 writeln!(shared, "| `{table}.{key}` | {lab} | {public} | {description} |")
             }

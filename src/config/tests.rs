@@ -20,13 +20,19 @@ use std::time::Duration;
 
 fn parse_arguments(words: &[&str]) -> (ConfigArguments, ArgMatches) {
     let command = ConfigArguments::augment_args(Command::new("node")).no_binary_name(true);
-    let matches = command.try_get_matches_from(words).unwrap_or_else(|error| panic!("{words:?}: {error}"));
+    let matches =
+        command.try_get_matches_from(words).unwrap_or_else(|error| panic!("{words:?}: {error}"));
     (ConfigArguments::from_arg_matches(&matches).unwrap(), matches)
 }
 
 /// Loads a configuration. The default data directories are in `home`.
-fn load_in(home: &Path, words: &[&str], variables: &[(&str, &str)]) -> Result<Configuration, String> {
-    let variables = variables.iter().map(|(name, value)| (OsString::from(name), OsString::from(value)));
+fn load_in(
+    home: &Path,
+    words: &[&str],
+    variables: &[(&str, &str)],
+) -> Result<Configuration, String> {
+    let variables =
+        variables.iter().map(|(name, value)| (OsString::from(name), OsString::from(value)));
     let data_dir = |_: Option<&NetworkName>, port: u16| Some(home.join(port.to_string()));
     let (arguments, matches) = parse_arguments(words);
     Configuration::load(arguments, &matches, variables, data_dir).map_err(|error| {
@@ -40,12 +46,17 @@ fn load(words: &[&str], variables: &[(&str, &str)]) -> Result<Configuration, Str
 }
 
 /// Loads a configuration with `--config mine.toml`.
-fn load_file(text: &str, words: &[&str], variables: &[(&str, &str)]) -> Result<Configuration, String> {
+fn load_file(
+    text: &str,
+    words: &[&str],
+    variables: &[(&str, &str)],
+) -> Result<Configuration, String> {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("mine.toml");
     std::fs::write(&path, text).unwrap();
     let path = path.to_str().unwrap();
-    load(&[&["--config", path], words].concat(), variables).map_err(|error| error.replace(path, "mine.toml"))
+    load(&[&["--config", path], words].concat(), variables)
+        .map_err(|error| error.replace(path, "mine.toml"))
 }
 
 fn name(settings: &Settings) -> Option<&str> {
@@ -55,7 +66,8 @@ fn name(settings: &Settings) -> Option<&str> {
 /// The line of a key in the printed configuration.
 fn printed_line(configuration: &Configuration, key: &str) -> String {
     let text = configuration.print();
-    let line = text.lines().find(|line| line.trim_start_matches("# ").starts_with(&format!("{key} =")));
+    let line =
+        text.lines().find(|line| line.trim_start_matches("# ").starts_with(&format!("{key} =")));
     line.unwrap_or_else(|| panic!("no {key} in {text}")).to_owned()
 }
 
@@ -82,14 +94,26 @@ fn described_defaults_are_those_of_the_profiles() {
     let default = |name: &str| keys.iter().find(|key| key.name() == name).unwrap().help().1;
     let profile = |name| load(&["--profile", name], &[]).unwrap().protocol();
     let (lab, public) = (profile("lab"), profile("public"));
-    let limit = |value: Option<u64>, unit| value.map_or("unlimited".to_owned(), |value| format!("{}{unit}", value >> 20));
-    let per_ip = |config: &Config| config.max_per_ip.map_or("unlimited".to_owned(), |limit| limit.to_string());
+    let limit = |value: Option<u64>, unit| {
+        value.map_or("unlimited".to_owned(), |value| format!("{}{unit}", value >> 20))
+    };
+    let per_ip = |config: &Config| {
+        config.max_per_ip.map_or("unlimited".to_owned(), |limit| limit.to_string())
+    };
     let delay = |config: &Config| humantime::format_duration(config.timing.announce).to_string();
     for (key, lab, public) in [
         ("max_per_ip", per_ip(&lab), per_ip(&public)),
         ("relay_delay", delay(&lab), delay(&public)),
-        ("relay_bandwidth", limit(lab.bandwidth.total, " MiB/s"), limit(public.bandwidth.total, " MiB/s")),
-        ("relay_peer_bandwidth", limit(lab.bandwidth.peer, " MiB/s"), limit(public.bandwidth.peer, " MiB/s")),
+        (
+            "relay_bandwidth",
+            limit(lab.bandwidth.total, " MiB/s"),
+            limit(public.bandwidth.total, " MiB/s"),
+        ),
+        (
+            "relay_peer_bandwidth",
+            limit(lab.bandwidth.peer, " MiB/s"),
+            limit(public.bandwidth.peer, " MiB/s"),
+        ),
     ] {
         let expected = match key {
             "max_per_ip" | "relay_delay" => format!("{lab}, or {public} with the public profile"),
@@ -105,18 +129,28 @@ fn described_defaults_are_those_of_the_profiles() {
 fn described_limits_are_those_of_the_values() {
     let mut checked = 0;
     // The limits of these are numbers of items and letters.
-    for key in Key::all().into_iter().filter(|key| !["peers", "dns_seeds", "name"].contains(&key.name())) {
+    for key in
+        Key::all().into_iter().filter(|key| !["peers", "dns_seeds", "name"].contains(&key.name()))
+    {
         let description = key.help().0;
-        let number = |text: &str| text.split(|letter: char| !letter.is_ascii_digit()).next()?.parse::<u64>().ok();
+        let number = |text: &str| {
+            text.split(|letter: char| !letter.is_ascii_digit()).next()?.parse::<u64>().ok()
+        };
         let Some(highest) = description.split(" to ").skip(1).find_map(number) else { continue };
         let result = |value: u64| {
             let room = [("RUMORMILL_MAX_INBOUND", "10000"), ("RUMORMILL_MAX_OUTBOUND", "10000")];
             let (variable, value) = (key.variable(), value.to_string());
             let others = room.into_iter().filter(|(name, _)| *name != variable);
-            load(&[], &others.chain([(variable.as_str(), value.as_str())]).collect::<Vec<_>>()).map(|_| ())
+            load(&[], &others.chain([(variable.as_str(), value.as_str())]).collect::<Vec<_>>())
+                .map(|_| ())
         };
         assert_eq!(result(highest), Ok(()), "{description}");
-        assert!(result(highest + 1).is_err(), "{} can be {}, but: {description}", key.name(), highest + 1);
+        assert!(
+            result(highest + 1).is_err(),
+            "{} can be {}, but: {description}",
+            key.name(),
+            highest + 1
+        );
         checked += 1;
     }
     assert!(checked >= 7, "{checked}");
@@ -127,7 +161,11 @@ fn fan_out_stays_chosen_or_automatic_in_the_printed_file() {
     for (arguments, is_chosen) in [(&[][..], false), (&["--relay-fan-out", "3"], true)] {
         let printed = load(arguments, &[]).unwrap().print();
         let config = load_file(&printed, &[], &[]).unwrap().protocol();
-        assert_eq!((config.relay.fan_out, config.has_explicit_fan_out), (3, is_chosen), "{printed}");
+        assert_eq!(
+            (config.relay.fan_out, config.has_explicit_fan_out),
+            (3, is_chosen),
+            "{printed}"
+        );
     }
 }
 
@@ -135,21 +173,34 @@ fn fan_out_stays_chosen_or_automatic_in_the_printed_file() {
 fn relay_has_a_table_in_the_file() {
     let file = "port = 1\n[relay]\nfan_out = 5\ntransactions = \"push\"\ndelay = \"50ms\"\n";
     let config = load_file(file, &["--relay-mesh", "4"], &[]).unwrap().protocol();
-    assert_eq!(config.relay, Relay { fan_out: 5, push_transactions: true, mesh: 4, ..Relay::default() });
+    assert_eq!(
+        config.relay,
+        Relay { fan_out: 5, push_transactions: true, mesh: 4, ..Relay::default() }
+    );
     assert_eq!(config.timing.announce, Duration::from_millis(50));
     assert!(config.has_explicit_delay);
     assert!(!load(&["--profile", "public"], &[]).unwrap().protocol().has_explicit_delay);
     let error = load_file("[relay]\nfanout = 5", &[], &[]).err().unwrap().to_string();
-    assert!(error.contains("mine.toml:2:1") && error.contains("did you mean `fan_out`?"), "{error}");
+    assert!(
+        error.contains("mine.toml:2:1") && error.contains("did you mean `fan_out`?"),
+        "{error}"
+    );
 }
 
 #[test]
 fn argument_overrides_variable_and_variable_overrides_file() {
     let file = "max_inbound = 10\n\nmax_outbound = 11\nmin_peers = 4\n";
-    let variables = [("RUMORMILL_MAX_INBOUND", "20"), ("RUMORMILL_MAX_OUTBOUND", "21"), ("RUMORMILL_PASSPHRASE", "secret")];
+    let variables = [
+        ("RUMORMILL_MAX_INBOUND", "20"),
+        ("RUMORMILL_MAX_OUTBOUND", "21"),
+        ("RUMORMILL_PASSPHRASE", "secret"),
+    ];
     let merged = load_file(file, &["--max-inbound", "30"], &variables).unwrap();
     let settings = &merged.settings;
-    assert_eq!((settings.max_inbound.0, settings.max_outbound.0, settings.min_peers.0), (30, 21, 4));
+    assert_eq!(
+        (settings.max_inbound.0, settings.max_outbound.0, settings.min_peers.0),
+        (30, 21, 4)
+    );
     for (key, source) in [
         ("max_inbound", "# --max-inbound"),
         ("max_outbound", "# RUMORMILL_MAX_OUTBOUND"),
@@ -166,11 +217,17 @@ fn argument_overrides_variable_and_variable_overrides_file() {
 fn profile_changes_defaults() {
     let public = load(&["--profile", "public"], &[]).unwrap().settings;
     let config = public.protocol();
-    assert_eq!((config.timing, config.address_scope, config.max_per_ip), (Timing::PUBLIC, AddressScope::Routable, Some(4)));
+    assert_eq!(
+        (config.timing, config.address_scope, config.max_per_ip),
+        (Timing::PUBLIC, AddressScope::Routable, Some(4))
+    );
     assert!(public.warning().unwrap().contains("--listen 0.0.0.0"));
     let lab = load(&[], &[]).unwrap().settings;
     let config = lab.protocol();
-    assert_eq!((config.timing, config.address_scope, config.max_per_ip), (Timing::LAB, AddressScope::Any, None));
+    assert_eq!(
+        (config.timing, config.address_scope, config.max_per_ip),
+        (Timing::LAB, AddressScope::Any, None)
+    );
     assert_eq!(lab.warning(), None);
     let file = "profile = \"public\"\nmax_per_ip = \"unlimited\"\nlisten = \"0.0.0.0\"";
     let changed = load_file(file, &[], &[]).unwrap().settings;
@@ -190,7 +247,8 @@ fn printed_configuration_has_the_mode_in_the_table_of_the_synchronization() {
 
 #[test]
 fn node_that_joins_a_class_accepts_connections_unless_told_otherwise() {
-    let listen = |words: &[&str]| load(words, &[]).unwrap().settings.listen_address().ip().to_string();
+    let listen =
+        |words: &[&str]| load(words, &[]).unwrap().settings.listen_address().ip().to_string();
     assert_eq!(listen(&["--join", "10.0.0.1:8080"]), "0.0.0.0");
     assert_eq!(listen(&["--join", "10.0.0.1:8080", "--listen", "127.0.0.1"]), "127.0.0.1");
     assert_eq!(listen(&[]), "127.0.0.1");
@@ -198,20 +256,27 @@ fn node_that_joins_a_class_accepts_connections_unless_told_otherwise() {
 
 #[test]
 fn every_argument_reaches_the_node() {
-    let words = "--mine --tries 7 --data-dir /d --name alice --dns-seed a.example --dns-seed b.example:1,c.example --no-peer-exchange \
-                 --no-kademlia --listen 0.0.0.0 --upnp --max-inbound 5 --max-outbound 6 --min-peers 2 --max-per-ip 3 --transport plain \
+    let words = "--mine --tries 7 --data-dir /d --name alice --dns-seed a.example --dns-seed \
+                 b.example:1,c.example --no-peer-exchange --no-kademlia --listen 0.0.0.0 --upnp \
+                 --max-inbound 5 --max-outbound 6 --min-peers 2 --max-per-ip 3 --transport plain \
                  9000 127.0.0.1:1 127.0.0.1:2,[::1]:3";
     let words: Vec<&str> = words.split_whitespace().collect();
     let settings = load(&words, &[]).unwrap().settings;
     assert_eq!(settings.listen_address(), "0.0.0.0:9000".parse().unwrap());
-    assert_eq!(settings.peers.iter().map(ToString::to_string).collect::<Vec<_>>(), ["127.0.0.1:1", "127.0.0.1:2", "[::1]:3"]);
+    assert_eq!(
+        settings.peers.iter().map(ToString::to_string).collect::<Vec<_>>(),
+        ["127.0.0.1:1", "127.0.0.1:2", "[::1]:3"]
+    );
     assert_eq!((settings.data_dir.as_deref(), name(&settings)), (Some("/d"), Some("alice")));
     assert_eq!((settings.upnp, settings.transport), (true, Transport::Plain));
     let config = settings.protocol();
     assert_eq!(config.mining.map(|mining| mining.tries_per_second), Some(7));
     assert_eq!(config.discovery.dns_seeds, ["a.example", "b.example:1", "c.example"]);
     assert!(!config.discovery.exchange && !config.discovery.kademlia);
-    assert_eq!((config.max_inbound, config.max_outbound, config.min_peers, config.max_per_ip), (5, 6, 2, Some(3)));
+    assert_eq!(
+        (config.max_inbound, config.max_outbound, config.min_peers, config.max_per_ip),
+        (5, 6, 2, Some(3))
+    );
     assert_eq!(load(&["--no-mine"], &[]).unwrap().settings.protocol().mining, None);
 }
 
@@ -223,8 +288,14 @@ fn discovery_methods_can_be_disabled_in_every_source() {
     };
     assert_eq!(discovery("", &[], &[]), (true, true, true));
     assert_eq!(discovery("", &["--no-bootstrap"], &[]), (false, true, true));
-    assert_eq!(discovery("bootstrap = false", &["--no-peer-exchange"], &[("RUMORMILL_KADEMLIA", "off")]), (false, false, false));
-    assert_eq!(discovery("kademlia = false", &["--bootstrap"], &[("RUMORMILL_BOOTSTRAP", "off")]), (true, true, false));
+    assert_eq!(
+        discovery("bootstrap = false", &["--no-peer-exchange"], &[("RUMORMILL_KADEMLIA", "off")]),
+        (false, false, false)
+    );
+    assert_eq!(
+        discovery("kademlia = false", &["--bootstrap"], &[("RUMORMILL_BOOTSTRAP", "off")]),
+        (true, true, false)
+    );
     // The peers of an overridden source have no effect.
     let disabled = load_file("peers = [\"127.0.0.1:1\"]", &["--no-bootstrap"], &[]).unwrap();
     let line = printed_line(&disabled, "peers");
@@ -233,7 +304,10 @@ fn discovery_methods_can_be_disabled_in_every_source() {
 
 #[test]
 fn last_switch_counts() {
-    let settings = load_file("mine = false\nephemeral = true\n", &["--mine", "--no-ephemeral"], &[]).unwrap().settings;
+    let settings =
+        load_file("mine = false\nephemeral = true\n", &["--mine", "--no-ephemeral"], &[])
+            .unwrap()
+            .settings;
     assert!(settings.mine && !settings.ephemeral);
     assert!(load(&["--no-mine", "--mine"], &[]).unwrap().settings.mine);
     assert!(!load(&["--mine", "--no-mine"], &[]).unwrap().settings.mine);
@@ -241,8 +315,13 @@ fn last_switch_counts() {
 
 #[test]
 fn all_mistakes_are_reported_at_once() {
-    let file = "max_inbond = 3\nport = 70000\nlisten = 5\npeers = [\"127.0.0.1:1\", \"here\"]\ntransport = \"nois\"\nmine = 1\n";
-    let variables = [("RUMORMILL_MAX_OUTBOUND", "-1"), ("RUMORMILL_DNS_SEED", "x"), ("RUMORMILL_UPNP", "perhaps")];
+    let file = "max_inbond = 3\nport = 70000\nlisten = 5\npeers = [\"127.0.0.1:1\", \
+                \"here\"]\ntransport = \"nois\"\nmine = 1\n";
+    let variables = [
+        ("RUMORMILL_MAX_OUTBOUND", "-1"),
+        ("RUMORMILL_DNS_SEED", "x"),
+        ("RUMORMILL_UPNP", "perhaps"),
+    ];
     let error = load_file(file, &[], &variables).unwrap_err();
     let expected = [
         "the configuration has 9 mistakes:",
@@ -288,28 +367,69 @@ fn invalid_files_are_rejected() {
     assert_eq!(load_file("\u{feff}port = 7000", &[], &[]).unwrap().settings.port, 7_000);
     let peers: Vec<String> = (1..=101).map(|port| format!("127.0.0.1:{port}")).collect();
     let error = load_file(&format!("peers = {peers:?}"), &[], &[]).unwrap_err();
-    assert!(error.contains("`peers` has 101 entries") && error.contains("100 are allowed"), "{error}");
+    assert!(
+        error.contains("`peers` has 101 entries") && error.contains("100 are allowed"),
+        "{error}"
+    );
     let error = load_file(&format!("# {}", "x".repeat(300_000)), &[], &[]).unwrap_err();
     assert!(error.starts_with("--config: cannot read mine.toml: it is longer"), "{error}");
 }
 
 #[test]
 fn conflicting_values_are_rejected() {
-    let assert_rejected = |file: &str, words: &[&str], variables: &[(&str, &str)], expected: &[&str]| {
-        let error = load_file(file, words, variables).map(|configuration| configuration.print()).unwrap_err();
-        for words in expected {
-            assert!(error.contains(words), "{words:?} is not in:\n{error}");
-        }
-    };
-    assert_rejected("", &["--no-mine", "--tries", "5"], &[], &["--tries cannot be used with --no-mine"]);
-    assert_rejected("", &["--network", "a", "--join", "host:1"], &[], &["--network cannot be used with --join"]);
-    assert_rejected("", &["--plot", "x"], &[], &["--plot cannot be used with chain = \"lab\" (default)", "use --chain space"]);
+    let assert_rejected =
+        |file: &str, words: &[&str], variables: &[(&str, &str)], expected: &[&str]| {
+            let error = load_file(file, words, variables)
+                .map(|configuration| configuration.print())
+                .unwrap_err();
+            for words in expected {
+                assert!(error.contains(words), "{words:?} is not in:\n{error}");
+            }
+        };
+    assert_rejected(
+        "",
+        &["--no-mine", "--tries", "5"],
+        &[],
+        &["--tries cannot be used with --no-mine"],
+    );
+    assert_rejected(
+        "",
+        &["--network", "a", "--join", "host:1"],
+        &[],
+        &["--network cannot be used with --join"],
+    );
+    assert_rejected(
+        "",
+        &["--plot", "x"],
+        &[],
+        &["--plot cannot be used with chain = \"lab\" (default)", "use --chain space"],
+    );
     assert_rejected("mine = false\ntries = 5", &[], &[], &["mine.toml:2:1", "use --mine"]);
-    assert_rejected("mine = false", &["--tries", "5"], &[], &["--tries cannot be used with mine = false (mine.toml:1)"]);
-    assert_rejected("peers = [\"127.0.0.1:1\"]\nbootstrap = false", &[], &[], &["mine.toml:1:1", "use --bootstrap"]);
-    assert_rejected("", &["--no-bootstrap", "1", "127.0.0.1:1"], &[], &["PEER cannot be used with --no-bootstrap"]);
+    assert_rejected(
+        "mine = false",
+        &["--tries", "5"],
+        &[],
+        &["--tries cannot be used with mine = false (mine.toml:1)"],
+    );
+    assert_rejected(
+        "peers = [\"127.0.0.1:1\"]\nbootstrap = false",
+        &[],
+        &[],
+        &["mine.toml:1:1", "use --bootstrap"],
+    );
+    assert_rejected(
+        "",
+        &["--no-bootstrap", "1", "127.0.0.1:1"],
+        &[],
+        &["PEER cannot be used with --no-bootstrap"],
+    );
     let ephemeral = [("RUMORMILL_EPHEMERAL", "1")];
-    assert_rejected("", &["--data-dir", "x"], &ephemeral, &["--data-dir cannot be used with RUMORMILL_EPHEMERAL=true"]);
+    assert_rejected(
+        "",
+        &["--data-dir", "x"],
+        &ephemeral,
+        &["--data-dir cannot be used with RUMORMILL_EPHEMERAL=true"],
+    );
     let public = "profile = \"public\"";
     assert_rejected(
         public,
@@ -317,14 +437,27 @@ fn conflicting_values_are_rejected() {
         &[],
         &["--transport cannot be used", "noise, tls or quic", "--profile lab"],
     );
-    assert_rejected("upnp = true", &[], &[], &["mine.toml:1:1", "listen = \"127.0.0.1\"", "--listen 0.0.0.0"]);
+    assert_rejected(
+        "upnp = true",
+        &[],
+        &[],
+        &["mine.toml:1:1", "listen = \"127.0.0.1\"", "--listen 0.0.0.0"],
+    );
     let outbound = [("RUMORMILL_MAX_OUTBOUND", "5")];
-    assert_rejected("min_peers = 9\nmax_inbound = 3", &[], &outbound, &["mine.toml:1:1", "RUMORMILL_MAX_OUTBOUND=5 allow 8"]);
+    assert_rejected(
+        "min_peers = 9\nmax_inbound = 3",
+        &[],
+        &outbound,
+        &["mine.toml:1:1", "RUMORMILL_MAX_OUTBOUND=5 allow 8"],
+    );
     // A source may disable what a source with lower precedence sets.
     assert!(load_file("tries = 5", &["--no-mine"], &[]).is_ok());
     assert!(load_file("data_dir = \"x\"", &["--ephemeral"], &[]).is_ok());
     // The default is reduced.
-    assert_eq!(load(&["--max-inbound", "1", "--max-outbound", "1"], &[]).unwrap().settings.min_peers.0, 2);
+    assert_eq!(
+        load(&["--max-inbound", "1", "--max-outbound", "1"], &[]).unwrap().settings.min_peers.0,
+        2
+    );
 }
 
 #[test]
@@ -363,9 +496,17 @@ fn named_file_replaces_the_one_in_the_data_directory() {
     let variables = [("RUMORMILL_CONFIG", named.to_str().unwrap())];
     let settings = load_in(home.path(), &["9000"], &variables).unwrap().settings;
     assert_eq!(name(&settings), Some("named"));
-    assert_eq!(settings.data_dir.as_deref(), home.path().join("data").to_str(), "relative to the file");
+    assert_eq!(
+        settings.data_dir.as_deref(),
+        home.path().join("data").to_str(),
+        "relative to the file"
+    );
     for (words, variables, expected) in [
-        (&["--config", "/no/such.toml"][..], &variables[..], "--config: there is no file \"/no/such.toml\""),
+        (
+            &["--config", "/no/such.toml"][..],
+            &variables[..],
+            "--config: there is no file \"/no/such.toml\"",
+        ),
         (&[], &[("RUMORMILL_CONFIG", "/no/such.toml")], "RUMORMILL_CONFIG: there is no file"),
         (&[], &[("RUMORMILL_CONFIG", "")], "RUMORMILL_CONFIG: there is no file \"\""),
     ] {
@@ -389,12 +530,18 @@ fn any_settings() -> impl Strategy<Value = Vec<(&'static str, &'static str, SetB
     let values: [(&str, &'static [&'static str]); 29] = [
         ("profile", &["lab", "public"]),
         ("port", &["0", "8081", "65535"]),
-        ("peers", &["", "127.0.0.1:1", "[::1]:80,host-1.example:9", "10.0.0.1:65535,10.0.0.2:1,a:1"]),
+        (
+            "peers",
+            &["", "127.0.0.1:1", "[::1]:80,host-1.example:9", "10.0.0.1:65535,10.0.0.2:1,a:1"],
+        ),
         ("listen", &["127.0.0.1", "0.0.0.0", "::", "::1", "192.168.1.2"]),
         ("transport", &["noise", "tls", "plain"]),
         ("mine", flag),
         ("tries", &["1", "10000000"]),
-        ("data_dir", &["/tmp/a place", "/tmp/\"quoted\"", "/tmp/ümlaut\\x", "/tmp/line\nend # x\u{7f}", "/"]),
+        (
+            "data_dir",
+            &["/tmp/a place", "/tmp/\"quoted\"", "/tmp/ümlaut\\x", "/tmp/line\nend # x\u{7f}", "/"],
+        ),
         ("ephemeral", flag),
         ("name", &["alice", "a-b_c.d", "0"]),
         ("bootstrap", flag),
@@ -417,7 +564,9 @@ fn any_settings() -> impl Strategy<Value = Vec<(&'static str, &'static str, SetB
         ("reputation_ban_after", &["60"]),
         ("timing_ping", &["1500ms", "1m 2s"]),
     ];
-    let set_by = || select(vec![SetBy::Default, SetBy::Default, SetBy::File, SetBy::Variable, SetBy::Argument]);
+    let set_by = || {
+        select(vec![SetBy::Default, SetBy::Default, SetBy::File, SetBy::Variable, SetBy::Argument])
+    };
     Vec::from(values.map(|(key, values)| (Just(key), select(values), set_by())))
 }
 
@@ -427,7 +576,18 @@ fn effect(configuration: &Configuration) -> String {
     let peers = settings.bootstrap.then_some(&settings.peers);
     let data_dir = (!settings.ephemeral).then_some(&settings.data_dir);
     let config = configuration.protocol();
-    format!("{:?}", (config, settings.listen_address(), peers, data_dir, settings.transport, &settings.name, settings.upnp))
+    format!(
+        "{:?}",
+        (
+            config,
+            settings.listen_address(),
+            peers,
+            data_dir,
+            settings.transport,
+            &settings.name,
+            settings.upnp
+        )
+    )
 }
 
 proptest! {
@@ -500,7 +660,10 @@ fn accepted_settings_never_panic() {
             }
         }
         for table in SHARED_TABLES {
-            text.push_str(&format!("[{table}]\n{}", random_table(&schema()["properties"][table], &mut rng)));
+            text.push_str(&format!(
+                "[{table}]\n{}",
+                random_table(&schema()["properties"][table], &mut rng)
+            ));
         }
         let Ok(configuration) = load_file(&text, &[], &[]) else { continue };
         let result = std::panic::catch_unwind(AssertUnwindSafe(|| {
@@ -509,7 +672,11 @@ fn accepted_settings_never_panic() {
             for node in 0..4_u8 {
                 let mut config = configuration.protocol();
                 config.bootstrap = if node > 0 { vec![Simulation::address(0)] } else { Vec::new() };
-                let place = simulation.add_stopped(config, KeyPair::from_seed([node + 1; 32]), Box::new(MemoryStore::new()));
+                let place = simulation.add_stopped(
+                    config,
+                    KeyPair::from_seed([node + 1; 32]),
+                    Box::new(MemoryStore::new()),
+                );
                 simulation.set_network(place, node.into());
                 // The last node has to request the blocks of the others.
                 simulation.run_for(Duration::from_secs(if node == 3 { 20 } else { 0 }));
@@ -525,9 +692,16 @@ fn accepted_settings_never_panic() {
 
 #[test]
 fn every_key_can_be_set_by_a_variable() {
-    let values = [("RPC_PORT", "9081"), ("MAX_PER_IP", "5"), ("NAME", "7"), ("RELAY_DELAY", "1s"), ("JOIN", "127.0.0.1:1")];
+    let values = [
+        ("RPC_PORT", "9081"),
+        ("MAX_PER_IP", "5"),
+        ("NAME", "7"),
+        ("RELAY_DELAY", "1s"),
+        ("JOIN", "127.0.0.1:1"),
+    ];
     for (name, value) in values {
-        load(&[], &[(&format!("RUMORMILL_{name}"), value)]).unwrap_or_else(|error| panic!("{name}: {error}"));
+        load(&[], &[(&format!("RUMORMILL_{name}"), value)])
+            .unwrap_or_else(|error| panic!("{name}: {error}"));
     }
     assert_eq!(load(&[], &[("RUMORMILL_RPC_PORT", "9081")]).unwrap().settings.rpc_port, Some(9081));
 }
@@ -538,45 +712,72 @@ fn errors_do_not_name_the_types_of_rust() {
         for value in ["-1", "70000", "1.5", "true", "'x y'", "[true]", "{ a = 1 }", "2026-01-01"] {
             let in_file = load_file(&format!("{} = {value}", key.name()), &[], &[]).err();
             for error in in_file.into_iter().chain(load(&[], &[(&key.variable(), value)]).err()) {
-                let jargon = ["u64", "u16", "variant", "invalid type", "sequence", "struct", "enum"];
+                let jargon =
+                    ["u64", "u16", "variant", "invalid type", "sequence", "struct", "enum"];
                 assert!(!jargon.iter().any(|word| error.contains(word)), "{error}");
             }
         }
     }
-    for (text, advice) in
-        [("tries = '5'", "without quotation marks"), ("chain = 'spcae'", "one of lab, space"), ("port = -1", "to 65535")]
-    {
+    for (text, advice) in [
+        ("tries = '5'", "without quotation marks"),
+        ("chain = 'spcae'", "one of lab, space"),
+        ("port = -1", "to 65535"),
+    ] {
         assert!(load_file(text, &[], &[]).unwrap_err().contains(advice), "{text}");
     }
 }
 
 #[test]
 fn given_peers_that_do_not_fit_are_a_warning() {
-    let warning = |slots| load(&["8080", "8081", "8082", "8082", "--max-outbound", slots], &[]).unwrap().settings.warning();
+    let warning = |slots| {
+        load(&["8080", "8081", "8082", "8082", "--max-outbound", slots], &[])
+            .unwrap()
+            .settings
+            .warning()
+    };
     assert_eq!(warning("2"), None);
     assert!(warning("1").is_some_and(|text| text.contains("Raise it to 2")));
 }
 
 #[test]
 fn limits_reach_the_node_and_tight_ones_are_a_warning() {
-    let arguments = ["--relay-message-rate", "200", "--relay-seen-time", "20s", "--discovery-max-addresses", "50"];
+    let arguments = [
+        "--relay-message-rate",
+        "200",
+        "--relay-seen-time",
+        "20s",
+        "--discovery-max-addresses",
+        "50",
+    ];
     let configuration = load(&arguments, &[("RUMORMILL_DISCOVERY_MAX_PER_SUBNET", "3")]).unwrap();
     let limits = configuration.protocol().limits;
     assert_eq!(
-        (limits.message_rate, limits.seen_time.as_secs(), limits.addresses, limits.addresses_per_subnet),
+        (
+            limits.message_rate,
+            limits.seen_time.as_secs(),
+            limits.addresses,
+            limits.addresses_per_subnet
+        ),
         (200, 20, 50, 3)
     );
     assert_eq!(configuration.warning(), None);
 
     let warning = load(&["--relay-message-rate", "5"], &[]).unwrap().warning().unwrap();
-    assert!(warning.starts_with("--relay-message-rate") && warning.contains("honest peers may be banned"), "{warning}");
+    assert!(
+        warning.starts_with("--relay-message-rate")
+            && warning.contains("honest peers may be banned"),
+        "{warning}"
+    );
 }
 
 #[test]
 fn value_after_the_rpc_switch_gets_a_warning() {
     let warning = |arguments: &[&str]| load(arguments, &[]).unwrap().warning();
     for arguments in [&["8080", "--rpc", "9000"][..], &["--rpc", "9000"]] {
-        assert!(warning(arguments).is_some_and(|text| text.contains("use --rpc-port")), "{arguments:?}");
+        assert!(
+            warning(arguments).is_some_and(|text| text.contains("use --rpc-port")),
+            "{arguments:?}"
+        );
     }
     for arguments in [&["8080", "9000", "--rpc"][..], &["--rpc"], &["8080", "--no-rpc", "9000"]] {
         assert_eq!(warning(arguments), None, "{arguments:?}");

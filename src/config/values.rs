@@ -1,4 +1,5 @@
-//! Types and parsers of the values of arguments. clap adds the argument and the value to each error.
+//! Types and parsers of the values of arguments. clap adds the argument and the value to each
+//! error.
 
 use rumormill_node::chain::limits::{COIN, DEFAULT_TRIES_PER_SECOND};
 use rumormill_node::chain::{ChainId, ChainSpec, SealKind, Stream};
@@ -15,8 +16,11 @@ use std::num::NonZeroUsize;
 use std::str::FromStr;
 use std::time::Duration;
 
-/// Deserializes a string that the parser of the argument accepts, so that files and variables accept the same values.
-pub(super) fn checked<'de, T: FromStr<Err = String>, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
+/// Deserializes a string that the parser of the argument accepts, so that files and variables
+/// accept the same values.
+pub(super) fn checked<'de, T: FromStr<Err = String>, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<String, D::Error> {
     let text = String::deserialize(deserializer)?;
     text.parse::<T>().map_err(|error| de::Error::custom(format_args!("{text:?}: {error}")))?;
     Ok(text)
@@ -25,9 +29,11 @@ pub(super) fn checked<'de, T: FromStr<Err = String>, D: Deserializer<'de>>(deser
 /// A port to listen on; 0 lets the system choose a free one.
 pub(crate) fn port(text: &str) -> Result<u16, String> {
     text.parse().map_err(|_| {
-        let is_number = !text.is_empty() && text.trim_start_matches(['-', '+']).bytes().all(|byte| byte.is_ascii_digit());
+        let is_number = !text.is_empty()
+            && text.trim_start_matches(['-', '+']).bytes().all(|byte| byte.is_ascii_digit());
         let error = if text.contains(':') {
-            "this looks like a peer. The port to listen on comes first, then the peers, as in `node 8081 127.0.0.1:8080`"
+            "this looks like a peer. The port to listen on comes first, then the peers, as in \
+             `node 8081 127.0.0.1:8080`"
         } else if is_number {
             "out of range: choose a port from 1 to 65535, or 0 for any free one"
         } else {
@@ -51,7 +57,8 @@ impl FromStr for DnsSeed {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        const FORMAT: &str = "write a host name with or without a port, as in seed.example.org or seed.example.org:8080";
+        const FORMAT: &str = "write a host name with or without a port, as in seed.example.org or \
+                              seed.example.org:8080";
         if text.is_empty() {
             return Err(format!("empty: {FORMAT}"));
         }
@@ -75,12 +82,17 @@ impl FromStr for OuterAddress {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        const FORMAT: &str = "write the outer host and port, as in 203.0.113.7:9000 or home.example.org:9000";
+        const FORMAT: &str =
+            "write the outer host and port, as in 203.0.113.7:9000 or home.example.org:9000";
         if text.contains('@') || !text.contains(':') {
             return Err(format!("expected host:port: {FORMAT}"));
         }
-        let address = text.parse::<PeerAddress>().map_err(|error| error.replace(PEER_FORMAT, FORMAT))?;
-        if address.socket_address().is_some_and(|address| address.ip().is_unspecified() || address.ip().is_multicast()) {
+        let address =
+            text.parse::<PeerAddress>().map_err(|error| error.replace(PEER_FORMAT, FORMAT))?;
+        if address
+            .socket_address()
+            .is_some_and(|address| address.ip().is_unspecified() || address.ip().is_multicast())
+        {
             return Err(format!("nobody can dial {}: {FORMAT}", address.host));
         }
         Ok(Self(address))
@@ -116,11 +128,14 @@ impl FromStr for NodeName {
 
 /// An IP address to listen on, without a port.
 pub(crate) fn listen_address(text: &str) -> Result<IpAddr, String> {
-    const FORMAT: &str = "write an address of this machine, as in 127.0.0.1, 0.0.0.0 (all IPv4) or :: (all)";
+    const FORMAT: &str =
+        "write an address of this machine, as in 127.0.0.1, 0.0.0.0 (all IPv4) or :: (all)";
     let address = text.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).unwrap_or(text);
     let without_interface = address.split('%').next().unwrap_or(address);
     if without_interface.parse::<Ipv6Addr>().is_ok_and(|address| address.is_unicast_link_local()) {
-        return Err("a link-local address belongs to one interface: write :: to listen on all addresses".to_owned());
+        return Err("a link-local address belongs to one interface: write :: to listen on all \
+                    addresses"
+            .to_owned());
     }
     address.parse().map_err(|_| match text.parse::<SocketAddr>() {
         Ok(_) => format!("write the address without a port, which is the first argument; {FORMAT}"),
@@ -149,7 +164,8 @@ impl<const MIN: u64, const MAX: u64> FromStr for Number<MIN, MAX> {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let number = text.parse::<u64>().map_err(|_| format!("write an integer from {MIN} to {MAX}"))?;
+        let number =
+            text.parse::<u64>().map_err(|_| format!("write an integer from {MIN} to {MAX}"))?;
         number.try_into()
     }
 }
@@ -172,7 +188,9 @@ impl FromStr for MaxPerIp {
         if text == UNLIMITED {
             return Ok(Self(None));
         }
-        let Number(limit) = text.parse::<Number<1, MAX_CONNECTIONS>>().map_err(|error| format!("{error}, or {UNLIMITED}"))?;
+        let Number(limit) = text
+            .parse::<Number<1, MAX_CONNECTIONS>>()
+            .map_err(|error| format!("{error}, or {UNLIMITED}"))?;
         Ok(Self(usize::try_from(limit).ok()))
     }
 }
@@ -214,12 +232,15 @@ pub(crate) fn duration(text: &str) -> Result<Duration, String> {
 
 /// A moment of a run, such as `1:10`.
 pub(crate) fn moment(text: &str) -> Result<Duration, String> {
-    parse_moment(text).ok_or_else(|| "write a time since the start of the run, as in 1:10 or 70s".to_owned())
+    parse_moment(text)
+        .ok_or_else(|| "write a time since the start of the run, as in 1:10 or 70s".to_owned())
 }
 
 /// A size of a file, such as `100MB`.
 pub(crate) fn file_size(text: &str) -> Result<u64, String> {
-    parse_size(text).filter(|size| *size > 0).ok_or_else(|| "write a size such as 100MB or 2GiB".to_owned())
+    parse_size(text)
+        .filter(|size| *size > 0)
+        .ok_or_else(|| "write a size such as 100MB or 2GiB".to_owned())
 }
 
 /// The chains that single nodes can be on. Nodes on different ones cannot be peers.
@@ -241,8 +262,15 @@ impl ChainName {
         let (lab, tries) = (ChainSpec::lab(), DEFAULT_TRIES_PER_SECOND);
         match self {
             Self::Lab => lab,
-            Self::Space => ChainSpec { chain: ChainId(2), seal: SealKind::Space, initial_difficulty: tries, ..lab },
-            Self::Clock => ChainSpec { chain: ChainId(3), seal: SealKind::Clock, initial_difficulty: 1, ..lab },
+            Self::Space => ChainSpec {
+                chain: ChainId(2),
+                seal: SealKind::Space,
+                initial_difficulty: tries,
+                ..lab
+            },
+            Self::Clock => {
+                ChainSpec { chain: ChainId(3), seal: SealKind::Clock, initial_difficulty: 1, ..lab }
+            }
             Self::Tristream => {
                 // The streams share the hashes of the first miner.
                 let stream = |block_time_ms: u64, max_transactions, reward| Stream {
@@ -254,7 +282,13 @@ impl ChainName {
                 };
                 let Stream { block_time_ms, initial_difficulty, .. } = stream(10_000, 10_000, 50);
                 let more_streams = vec![stream(1_000, 5_000, 25), stream(100, 1_000, 0)];
-                ChainSpec { chain: ChainId(4), block_time_ms, initial_difficulty, more_streams, ..lab }
+                ChainSpec {
+                    chain: ChainId(4),
+                    block_time_ms,
+                    initial_difficulty,
+                    more_streams,
+                    ..lab
+                }
             }
         }
     }
@@ -262,7 +296,8 @@ impl ChainName {
 
 /// The speed of a replay.
 pub(crate) fn replay_speed(text: &str) -> Result<Speed, String> {
-    let speed = text.parse().ok().filter(|speed: &Speed| (SPEEDS.0..=SPEEDS.1).contains(&speed.percent()));
+    let speed =
+        text.parse().ok().filter(|speed: &Speed| (SPEEDS.0..=SPEEDS.1).contains(&speed.percent()));
     speed.ok_or_else(|| "write a factor from 0.1x to 100x, as in 0.5x or 10x".to_owned())
 }
 
@@ -281,7 +316,10 @@ mod tests {
     use std::net::Ipv6Addr;
 
     /// Checks that each text is rejected with an error that contains the words next to it.
-    fn assert_errors<T: std::fmt::Debug>(parse: impl Fn(&str) -> Result<T, String>, cases: &[(&str, &str)]) {
+    fn assert_errors<T: std::fmt::Debug>(
+        parse: impl Fn(&str) -> Result<T, String>,
+        cases: &[(&str, &str)],
+    ) {
         for (text, words) in cases {
             let error = parse(text).unwrap_err();
             assert!(error.contains(words), "{text}: {error}");
@@ -305,9 +343,11 @@ mod tests {
 
     #[test]
     fn peer_is_a_host_and_a_port() {
-        for (text, shown) in
-            [("127.0.0.1:8080", "127.0.0.1:8080"), ("[::1]:8080", "[::1]:8080"), ("node-1.example:8080", "node-1.example:8080")]
-        {
+        for (text, shown) in [
+            ("127.0.0.1:8080", "127.0.0.1:8080"),
+            ("[::1]:8080", "[::1]:8080"),
+            ("node-1.example:8080", "node-1.example:8080"),
+        ] {
             assert_eq!(text.parse::<PeerAddress>().unwrap().to_string(), shown);
         }
         assert_eq!("8080".parse::<PeerAddress>().unwrap().to_string(), "127.0.0.1:8080");
@@ -318,8 +358,12 @@ mod tests {
     #[test]
     fn outer_address_has_a_host_that_can_be_dialed() {
         assert_eq!("home.example.org:9000".parse::<OuterAddress>().unwrap().0.port, 9_000);
-        let errors =
-            [("9000", "host:port"), ("home.example.org", "host:port"), ("0.0.0.0:9000", "nobody can dial"), ("a:0", "range")];
+        let errors = [
+            ("9000", "host:port"),
+            ("home.example.org", "host:port"),
+            ("0.0.0.0:9000", "nobody can dial"),
+            ("a:0", "range"),
+        ];
         assert_errors(str::parse::<OuterAddress>, &errors);
     }
 
@@ -372,18 +416,35 @@ mod tests {
     fn other_values_are_checked() {
         assert_eq!(listen_address("::").unwrap(), IpAddr::from(Ipv6Addr::UNSPECIFIED));
         assert_eq!(listen_address("[::1]").unwrap(), IpAddr::from(Ipv6Addr::LOCALHOST));
-        assert_errors(listen_address, &[("127.0.0.1:8080", "first argument"), ("lo", "not an address")]);
+        assert_errors(
+            listen_address,
+            &[("127.0.0.1:8080", "first argument"), ("lo", "not an address")],
+        );
         assert_eq!(tries("2000").unwrap().0, 2_000);
-        assert_errors(tries, &[("0", "--no-mine"), ("99999999", "out of range"), ("fast", "integer from 1 to")]);
+        assert_errors(
+            tries,
+            &[("0", "--no-mine"), ("99999999", "out of range"), ("fast", "integer from 1 to")],
+        );
         assert_eq!("unlimited".parse(), Ok(MaxPerIp(None)));
         assert_eq!("4".parse(), Ok(MaxPerIp(Some(4))));
-        assert_errors(str::parse::<MaxPerIp>, &[("0", "from 1 to 1000, or unlimited"), ("none", "or unlimited")]);
+        assert_errors(
+            str::parse::<MaxPerIp>,
+            &[("0", "from 1 to 1000, or unlimited"), ("none", "or unlimited")],
+        );
         assert_eq!("alice-1".parse::<NodeName>().unwrap().0, "alice-1");
-        assert_errors(str::parse::<NodeName>, &[("", "1 to 16"), ("seventeen-letters", "1 to 16"), ("a b", "are allowed")]);
+        assert_errors(
+            str::parse::<NodeName>,
+            &[("", "1 to 16"), ("seventeen-letters", "1 to 16"), ("a b", "are allowed")],
+        );
         assert_eq!(duration("1m 30s").unwrap(), Duration::from_secs(90));
         assert_errors(
             duration,
-            &[("0s", "longer than 0"), ("-5s", "must not be negative"), ("30", "not a duration"), ("1,5s", "with a point")],
+            &[
+                ("0s", "longer than 0"),
+                ("-5s", "must not be negative"),
+                ("30", "not a duration"),
+                ("1,5s", "with a point"),
+            ],
         );
         assert_eq!(run_seed("18446744073709551615"), Ok(u64::MAX));
         assert_errors(run_seed, &[("abc", "integer from 0 to 18446744073709551615")]);
@@ -391,7 +452,9 @@ mod tests {
 
     #[test]
     fn replay_speed_is_a_factor_in_range() {
-        for (text, percent) in [("1", 100), ("2x", 200), ("0.1x", 10), ("100x", 10_000), (".5x", 50)] {
+        for (text, percent) in
+            [("1", 100), ("2x", 200), ("0.1x", 10), ("100x", 10_000), (".5x", 50)]
+        {
             assert_eq!(replay_speed(text).unwrap().percent(), percent, "{text}");
         }
         let invalid = ["", "x", "-1x", "fast", "nan", "0", "0.05x", "101x", "2xx", "1.2.3", "max"];

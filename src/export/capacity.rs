@@ -1,6 +1,7 @@
 //! How much memory and disk an exported node gets, and how long that lasts while its chain grows.
 //!
-//! The sizes are those of `scripts/benchmark --only chain`, rounded up. They are for empty blocks, because an export has no traffic.
+//! The sizes are those of `scripts/benchmark --only chain`, rounded up. They are for empty blocks,
+//! because an export has no traffic.
 
 use rumormill_node::chain::ChainSpec;
 use rumormill_scenario::values::format::{bytes, plural};
@@ -10,10 +11,12 @@ const DAY_MS: u64 = 86_400_000;
 
 /// The days that the limits should last.
 const WANTED_DAYS: u64 = 180;
-/// The highest memory limit, which only a fast chain reaches. Few clusters would give every pod more.
+/// The highest memory limit, which only a fast chain reaches. Few clusters would give every pod
+/// more.
 const MOST_MEMORY: u64 = 4 * GIB;
 
-/// While a node joins from a snapshot, it holds each header twice. The base is enough for a full mempool.
+/// While a node joins from a snapshot, it holds each header twice. The base is enough for a full
+/// mempool.
 const MEMORY: Growth = Growth { base: 128 << 20, per_block: 550 };
 /// The base is mostly a week of logs.
 const DISK: Growth = Growth { base: 256 << 20, per_block: 750 };
@@ -42,27 +45,39 @@ pub(super) struct Capacity {
 
 impl Capacity {
     pub(super) fn of(spec: &ChainSpec) -> Self {
-        let blocks_per_day: u64 = spec.streams().map(|(_, stream)| DAY_MS / stream.block_time_ms).sum();
+        let blocks_per_day: u64 =
+            spec.streams().map(|(_, stream)| DAY_MS / stream.block_time_ms).sum();
         let blocks = (blocks_per_day * WANTED_DAYS).min(MEMORY.blocks_in(MOST_MEMORY));
-        Self { memory_gib: MEMORY.gibibytes_for(blocks), disk_gib: DISK.gibibytes_for(blocks), blocks_per_day }
+        Self {
+            memory_gib: MEMORY.gibibytes_for(blocks),
+            disk_gib: DISK.gibibytes_for(blocks),
+            blocks_per_day,
+        }
     }
 
     /// The days until the memory or the disk runs out.
     fn days(&self) -> u64 {
-        MEMORY.blocks_in(self.memory_gib * GIB).min(DISK.blocks_in(self.disk_gib * GIB)) / self.blocks_per_day
+        MEMORY.blocks_in(self.memory_gib * GIB).min(DISK.blocks_in(self.disk_gib * GIB))
+            / self.blocks_per_day
     }
 
     /// Says how long the limits last.
     pub(super) fn lifetime(&self) -> String {
         let Self { memory_gib, disk_gib, .. } = self;
         let days = plural(self.days(), "day", "days");
-        format!("each node gets {memory_gib} GiB of memory and {disk_gib} GiB of disk, which last about {days} on this chain")
+        format!(
+            "each node gets {memory_gib} GiB of memory and {disk_gib} GiB of disk, which last \
+             about {days} on this chain"
+        )
     }
 
     /// Says how fast a node without limits grows.
     pub(super) fn daily_growth(&self) -> String {
         let memory = bytes(self.blocks_per_day * MEMORY.per_block);
         let disk = bytes(self.blocks_per_day * DISK.per_block);
-        format!("the nodes have no limits: allow each one {memory} of memory and {disk} of disk for every day on this chain")
+        format!(
+            "the nodes have no limits: allow each one {memory} of memory and {disk} of disk for \
+             every day on this chain"
+        )
     }
 }

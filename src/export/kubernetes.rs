@@ -1,7 +1,11 @@
-//! Kubernetes manifests: a StatefulSet with stable names and what belongs to it, and a Job for a study.
+//! Kubernetes manifests: a StatefulSet with stable names and what belongs to it, and a Job for a
+//! study.
 
 use super::capacity::Capacity;
-use super::{ExportError, IMAGE, PORT, PYTHON_IMAGE, ProgramFiles, RPC_PORT, USER, chain_of, node_files, project_name, yaml};
+use super::{
+    ExportError, IMAGE, PORT, PYTHON_IMAGE, ProgramFiles, RPC_PORT, USER, chain_of, node_files,
+    project_name, yaml,
+};
 use crate::rpc::TOKEN_VARIABLE;
 use rumormill_scenario::{NetworkFile, Preset};
 use serde_json::{Value, json};
@@ -18,25 +22,35 @@ const EXECUTABLE: u32 = 0o755;
 /// Largest preset of a study: a `ConfigMap` can have 1 MiB.
 const MAX_PRESET: usize = 1_000_000;
 
-/// Largest content of a `ConfigMap` for `kubectl apply`, which copies each object as JSON into an annotation of at most 256 KiB.
+/// Largest content of a `ConfigMap` for `kubectl apply`, which copies each object as JSON into an
+/// annotation of at most 256 KiB.
 const MAX_APPLIED: usize = 250_000;
 
-/// The probes that a starting node may miss, which take an hour. It answers none until it has read its chain. The longest one that
-/// fits into its memory takes ten minutes with only the CPU that the pod requests, and a volume can be slower than that.
+/// The probes that a starting node may miss, which take an hour. It answers none until it has read
+/// its chain. The longest one that fits into its memory takes ten minutes with only the CPU that
+/// the pod requests, and a volume can be slower than that.
 const STARTUP_PROBES: u32 = 360;
 
-/// Longest part of a sweep's name that comes from its preset. With what is added to it, a name fits into a label's 63 characters.
+/// Longest part of a sweep's name that comes from its preset. With what is added to it, a name fits
+/// into a label's 63 characters.
 const MAX_SWEEP_PREFIX: usize = 40;
 
 /// The first line of manifests that are too large for `kubectl apply`.
-pub const SERVER_SIDE: &str = "# Too large for a plain `kubectl apply`: use `kubectl apply --server-side --filename FILE`.\n";
+pub const SERVER_SIDE: &str =
+    "# Too large for a plain `kubectl apply`: use `kubectl apply --server-side --filename FILE`.\n";
 
 fn labels(instance: &str) -> Value {
     json!({ "app.kubernetes.io/instance": instance, "app.kubernetes.io/name": "rumormill" })
 }
 
 /// A manifest. `field` is the name of its content.
-fn object(version: &str, kind: &str, name: &str, instance: &str, (field, content): (&str, Value)) -> Value {
+fn object(
+    version: &str,
+    kind: &str,
+    name: &str,
+    instance: &str,
+    (field, content): (&str, Value),
+) -> Value {
     json!({ "apiVersion": version, "kind": kind, "metadata": { "name": name, "labels": labels(instance) }, field: content })
 }
 
@@ -60,7 +74,8 @@ pub(super) fn files(preset: &Preset, token: &str) -> Result<BTreeMap<String, Str
     let name = &project_name(preset);
     // Each pod reads the file that is named after it.
     let configs = (0..).zip(node_files(preset, |node| format!("{name}-{node}.{name}"))?);
-    let configs = split(configs.map(|(node, text): (u32, _)| (format!("{name}-{node}.toml"), text)));
+    let configs =
+        split(configs.map(|(node, text): (u32, _)| (format!("{name}-{node}.toml"), text)));
     let suffix = |part: usize| if part == 0 { String::new() } else { format!("-{}", part + 1) };
     let maps: Vec<_> = (0..configs.len()).map(|part| format!("{name}{}", suffix(part))).collect();
     let service = json!({
@@ -87,7 +102,10 @@ pub(super) fn files(preset: &Preset, token: &str) -> Result<BTreeMap<String, Str
         Ok((file.to_owned(), yaml(&object(version, kind, name, name, content))?))
     };
     let config = |(part, files): (usize, _)| {
-        Ok((format!("config{}.yaml", suffix(part)), yaml(&object("v1", "ConfigMap", &maps[part], name, ("data", json!(files))))?))
+        Ok((
+            format!("config{}.yaml", suffix(part)),
+            yaml(&object("v1", "ConfigMap", &maps[part], name, ("data", json!(files))))?,
+        ))
     };
     manifests.into_iter().map(file).chain(configs.iter().enumerate().map(config)).collect()
 }
@@ -109,8 +127,15 @@ fn split(files: impl Iterator<Item = (String, String)>) -> Vec<BTreeMap<String, 
 }
 
 /// `maps` are the names of the ConfigMaps with the files of the nodes.
-fn stateful_set(replicas: u32, name: &str, maps: &[String], capacity: &Capacity, token: &str) -> Value {
-    let sources: Vec<_> = maps.iter().map(|name| json!({ "configMap": { "name": name } })).collect();
+fn stateful_set(
+    replicas: u32,
+    name: &str,
+    maps: &[String],
+    capacity: &Capacity,
+    token: &str,
+) -> Value {
+    let sources: Vec<_> =
+        maps.iter().map(|name| json!({ "configMap": { "name": name } })).collect();
     let volume = match maps {
         [only] => json!({ "name": "config", "configMap": { "name": only } }),
         _ => json!({ "name": "config", "projected": { "sources": sources } }),
@@ -157,7 +182,8 @@ fn stateful_set(replicas: u32, name: &str, maps: &[String], capacity: &Capacity,
             "spec": {
                 "terminationGracePeriodSeconds": 15,
                 "automountServiceAccountToken": false,
-                // Service links set variables such as RUMORMILL_PORT, which the node would read as settings.
+                // Service links set variables such as RUMORMILL_PORT, which the node would read as
+                // settings.
                 "enableServiceLinks": false,
                 "securityContext": pod_security(),
                 "containers": [container],
@@ -171,18 +197,27 @@ fn stateful_set(replicas: u32, name: &str, maps: &[String], capacity: &Capacity,
 /// The file with the network, which has to fit into the ConfigMap beside the preset.
 fn read_network(path: &Path, most: usize) -> Result<String, ExportError> {
     let problem = |reason: String| ExportError::Format(format!("{}: {reason}", path.display()));
-    let content = std::fs::read(path).map_err(|error| problem(format!("cannot read the network: {error}")))?;
+    let content = std::fs::read(path)
+        .map_err(|error| problem(format!("cannot read the network: {error}")))?;
     if content.len() > most {
         let size = content.len();
         return Err(problem(format!(
-            "the network has {size} bytes, and {most} fit into a ConfigMap. Leave out unused columns, or use --shard on each machine"
+            "the network has {size} bytes, and {most} fit into a ConfigMap. Leave out unused \
+             columns, or use --shard on each machine"
         )));
     }
-    String::from_utf8(content).map_err(|_| problem("save the network as UTF-8, which a ConfigMap needs".to_owned()))
+    String::from_utf8(content)
+        .map_err(|_| problem("save the network as UTF-8, which a ConfigMap needs".to_owned()))
 }
 
-/// The manifests of a Job with `pods` pods. `text` is the file of the preset, and `options` are those of `rumormill sweep`.
-pub fn sweep_job(preset: &Preset, text: &str, options: Vec<String>, pods: u32) -> Result<String, ExportError> {
+/// The manifests of a Job with `pods` pods. `text` is the file of the preset, and `options` are
+/// those of `rumormill sweep`.
+pub fn sweep_job(
+    preset: &Preset,
+    text: &str,
+    options: Vec<String>,
+    pods: u32,
+) -> Result<String, ExportError> {
     job_manifests(preset, text, options, pods, None).map(|job| job.text)
 }
 
@@ -204,11 +239,15 @@ pub(crate) fn job_manifests(
 ) -> Result<JobManifests, ExportError> {
     let bytes = text.len() + programs.map_or(0, ProgramFiles::bytes);
     if bytes > MAX_PRESET {
-        let subject = if programs.is_some() { "the preset and the programs have" } else { "the preset has" };
-        return Err(ExportError::Format(format!("{subject} {bytes} bytes, and a ConfigMap can have {MAX_PRESET}")));
+        let subject =
+            if programs.is_some() { "the preset and the programs have" } else { "the preset has" };
+        return Err(ExportError::Format(format!(
+            "{subject} {bytes} bytes, and a ConfigMap can have {MAX_PRESET}"
+        )));
     }
     let file = format!("{}.toml", preset.name);
-    let (mut data, mut files, mut network) = (json!({ "preset": text }), vec![json!({ "key": "preset", "path": file })], None);
+    let (mut data, mut files, mut network) =
+        (json!({ "preset": text }), vec![json!({ "key": "preset", "path": file })], None);
     if let Some(path) = preset.topology.file().map(NetworkFile::path) {
         let content = read_network(path, MAX_PRESET - bytes)?;
         let name = path.file_name().unwrap_or_default().to_string_lossy();
@@ -299,8 +338,8 @@ pub(crate) fn job_manifests(
     Ok(JobManifests { text: advice.to_owned() + &texts.join("---\n"), is_large, results_pod: pod })
 }
 
-/// The name of a sweep's objects, which ends with a hash of what it runs. So another sweep of the preset gets its own objects, while
-/// the same one finds its results again.
+/// The name of a sweep's objects, which ends with a hash of what it runs. So another sweep of the
+/// preset gets its own objects, while the same one finds its results again.
 fn sweep_name(preset: &Preset, content: &Value) -> String {
     let mut prefix = project_name(preset);
     prefix.truncate(MAX_SWEEP_PREFIX);
@@ -312,7 +351,8 @@ fn short_hash(text: &str) -> String {
     format!("{:08x}", u32::from_be_bytes([hash[0], hash[1], hash[2], hash[3]]))
 }
 
-/// Gives a pod Python, the directory with the programs, and room for what they write to standard error.
+/// Gives a pod Python, the directory with the programs, and room for what they write to standard
+/// error.
 fn prepare_for_programs(pod: &mut Value) {
     let container = &mut pod["containers"][0];
     container["image"] = PYTHON_IMAGE.into();
@@ -333,9 +373,15 @@ mod tests {
     fn large_manifests_can_be_applied() {
         let mesh = Preset::find_with("mesh-16", &["nodes.count=200".to_owned()]).unwrap();
         let files = files(&mesh, "token").unwrap();
-        let configs: Vec<_> = files.iter().filter(|(name, _)| name.starts_with("config")).map(|(_, text)| text).collect();
+        let configs: Vec<_> = files
+            .iter()
+            .filter(|(name, _)| name.starts_with("config"))
+            .map(|(_, text)| text)
+            .collect();
         // As JSON, a line has no indentation, but an escaped line feed and escaped quotes.
-        let size = |text: &str| text.lines().map(|line| json!(line.trim()).to_string().len()).sum::<usize>();
+        let size = |text: &str| {
+            text.lines().map(|line| json!(line.trim()).to_string().len()).sum::<usize>()
+        };
         assert!(configs.len() > 1 && configs.iter().all(|text| size(text) < 256 << 10));
         assert_eq!(configs.iter().map(|text| text.matches(".toml:").count()).sum::<usize>(), 200);
         assert_eq!(files["stateful-set.yaml"].matches("configMap:").count(), configs.len());
@@ -346,8 +392,9 @@ mod tests {
     #[test]
     fn new_token_replaces_the_pods() {
         let capacity = Capacity::of(&rumormill_node::chain::ChainSpec::lab());
-        let [first, same, other] = ["first secret", "first secret", "other secret"]
-            .map(|token| stateful_set(1, "name", &["name".to_owned()], &capacity, token)["template"].to_string());
+        let [first, same, other] = ["first secret", "first secret", "other secret"].map(|token| {
+            stateful_set(1, "name", &["name".to_owned()], &capacity, token)["template"].to_string()
+        });
 
         assert_eq!(first, same);
         assert_ne!(first, other);
@@ -375,20 +422,32 @@ mod tests {
         let network = directory.path().join("network.csv");
         std::fs::write(&network, "source,target\na,b\n").unwrap();
         let start = "title = \"T\"\nabout = \"A\"\nseed = 1\n[nodes]\n[topology]\n";
-        let preset = Preset::parse("mine", &format!("{start}file = {:?}", network.to_string_lossy())).unwrap();
+        let preset =
+            Preset::parse("mine", &format!("{start}file = {:?}", network.to_string_lossy()))
+                .unwrap();
         let text = sweep_job(&preset, "title = \"a\"\n", Vec::new(), 1).unwrap();
-        for part in ["    source,target\n    a,b\n", "key: network\n", "path: network.csv\n", "--set=topology.file=network.csv\n"]
-        {
+        for part in [
+            "    source,target\n    a,b\n",
+            "key: network\n",
+            "path: network.csv\n",
+            "--set=topology.file=network.csv\n",
+        ] {
             assert!(text.contains(part), "{part}: {text}");
         }
-        assert!(sweep_job(&preset, &"#".repeat(MAX_PRESET + 1), Vec::new(), 1).unwrap_err().to_string().contains("ConfigMap"));
+        assert!(
+            sweep_job(&preset, &"#".repeat(MAX_PRESET + 1), Vec::new(), 1)
+                .unwrap_err()
+                .to_string()
+                .contains("ConfigMap")
+        );
     }
 
     #[test]
     fn sweeps_share_their_objects_only_if_they_are_the_same() {
         let preset = Preset { name: "x".repeat(100), ..Preset::find("hello").unwrap() };
         let names = |text: &str, seeds: &str, pods: u32| {
-            let job = sweep_job(&preset, text, vec!["--seeds".to_owned(), seeds.to_owned()], pods).unwrap();
+            let job = sweep_job(&preset, text, vec!["--seeds".to_owned(), seeds.to_owned()], pods)
+                .unwrap();
             let names = job.lines().filter_map(|line| line.strip_prefix("  name: "));
             names.map(str::to_owned).collect::<Vec<_>>()
         };
@@ -396,7 +455,11 @@ mod tests {
         let first = names("seed = 1", "1..10", 2);
         assert!(first.len() == 4 && first.iter().all(|name| name.len() <= 63), "{first:?}");
         assert_eq!(names("seed = 1", "1..10", 2), first);
-        for other in [names("seed = 2", "1..10", 2), names("seed = 1", "1..20", 2), names("seed = 1", "1..10", 3)] {
+        for other in [
+            names("seed = 2", "1..10", 2),
+            names("seed = 1", "1..20", 2),
+            names("seed = 1", "1..10", 3),
+        ] {
             assert!(other.iter().all(|name| !first.contains(name)), "{other:?}");
         }
     }
@@ -409,6 +472,9 @@ mod tests {
         let probe = &container["startupProbe"];
 
         assert_eq!(probe["httpGet"], container["livenessProbe"]["httpGet"]);
-        assert_eq!(probe["periodSeconds"].as_u64().unwrap() * probe["failureThreshold"].as_u64().unwrap(), 3_600);
+        assert_eq!(
+            probe["periodSeconds"].as_u64().unwrap() * probe["failureThreshold"].as_u64().unwrap(),
+            3_600
+        );
     }
 }

@@ -1,7 +1,7 @@
 //! Writes the files that run the nodes of a preset in containers, and those of a Job for a study.
 //!
-//! The nodes connect along the preset's topology. Link conditions, traffic, faults, adversaries and expectations are not part of the
-//! files: on real machines, other tools provide them.
+//! The nodes connect along the preset's topology. Link conditions, traffic, faults, adversaries and
+//! expectations are not part of the files: on real machines, other tools provide them.
 
 mod capacity;
 mod kubernetes;
@@ -95,10 +95,12 @@ struct NodeFile {
     profile: NetworkProfile,
 }
 
-/// Longest name of a project: a StatefulSet adds the number of a pod and a hash, and labels have at most 63 characters.
+/// Longest name of a project: a StatefulSet adds the number of a pod and a hash, and labels have at
+/// most 63 characters.
 const MAX_NAME: usize = 45;
 
-/// The name of what is exported: lower-case letters, digits and hyphens, as Kubernetes and Compose require.
+/// The name of what is exported: lower-case letters, digits and hyphens, as Kubernetes and Compose
+/// require.
 fn project_name(preset: &Preset) -> String {
     let valid = |c: char| if c.is_ascii_alphanumeric() { c.to_ascii_lowercase() } else { '-' };
     let name: String = format!("rumormill-{}", preset.name).chars().map(valid).collect();
@@ -116,7 +118,8 @@ fn chain_of(preset: &Preset) -> ChainName {
     }
 }
 
-/// Says how long the exported nodes can run while their chain grows; `None` if the target has no nodes.
+/// Says how long the exported nodes can run while their chain grows; `None` if the target has no
+/// nodes.
 pub(crate) fn growth_notice(preset: &Preset, target: Target) -> Option<String> {
     let capacity = Capacity::of(&chain_of(preset).spec());
     match target {
@@ -126,17 +129,25 @@ pub(crate) fn growth_notice(preset: &Preset, target: Target) -> Option<String> {
     }
 }
 
-/// The commands that start the nodes of an export in a directory, and watch them; `None` if the target has no nodes.
+/// The commands that start the nodes of an export in a directory, and watch them; `None` if the
+/// target has no nodes.
 pub(crate) fn next_steps(preset: &Preset, target: Target, directory: &Path) -> Option<String> {
     let path = |path: &Path| shell::quote(&path.to_string_lossy()).to_string();
-    let watch = format!("env $(cat {}) {} watch", path(&directory.join(TOKEN_FILE)), shell::program());
+    let watch =
+        format!("env $(cat {}) {} watch", path(&directory.join(TOKEN_FILE)), shell::program());
     let name = project_name(preset);
 
     let (title, commands) = match target {
         Target::Compose => {
             let last = u32::from(RPC_PORT) + preset.nodes.count.saturating_sub(1);
-            let start = format!("docker compose --file {} up --detach", path(&directory.join(COMPOSE_FILE)));
-            ("Start the nodes, and watch them", vec![start, format!("{watch} 127.0.0.1:{{{RPC_PORT}..{last}}}")])
+            let start = format!(
+                "docker compose --file {} up --detach",
+                path(&directory.join(COMPOSE_FILE))
+            );
+            (
+                "Start the nodes, and watch them",
+                vec![start, format!("{watch} 127.0.0.1:{{{RPC_PORT}..{last}}}")],
+            )
         }
         Target::Kubernetes => {
             let commands = vec![
@@ -145,30 +156,40 @@ pub(crate) fn next_steps(preset: &Preset, target: Target, directory: &Path) -> O
                 format!("kubectl port-forward {name}-0 {RPC_PORT} &"),
                 format!("{watch} 127.0.0.1:{RPC_PORT}"),
             ];
-            ("Put your image into stateful-set.yaml. Then start the nodes, and watch the first one", commands)
+            (
+                "Put your image into stateful-set.yaml. Then start the nodes, and watch the first \
+                 one",
+                commands,
+            )
         }
         Target::Graphml | Target::Csv => return None,
     };
     Some(format!("{title}:\n  {}", commands.join("\n  ")))
 }
 
-/// A simulation has slower miners. All of them speed up by the same factor, so that they keep their shares.
+/// A simulation has slower miners. All of them speed up by the same factor, so that they keep their
+/// shares.
 fn real_hash_rate(preset: &Preset, rate: u64) -> u64 {
     let average = preset.nodes.mining.as_ref().map_or(1, |mining| mining.tries_per_second);
-    (rate.saturating_mul(Mining::DEFAULT_TRIES) / average.clamp(1, Mining::DEFAULT_TRIES)).min(MAX_TRIES)
+    (rate.saturating_mul(Mining::DEFAULT_TRIES) / average.clamp(1, Mining::DEFAULT_TRIES))
+        .min(MAX_TRIES)
 }
 
 /// The nodes of a preset. `host` returns the name with which others reach a node.
 fn node_files(preset: &Preset, host: impl Fn(u32) -> String) -> Result<Vec<String>, ExportError> {
     let edges = preset.edges();
     let file = |node: u32| {
-        // Each node dials its neighbors, so that one that is replaced does not wait until they find it.
-        let neighbors = edges.iter().filter_map(|(a, b)| [(a, b), (b, a)].into_iter().find(|(own, _)| **own == node));
+        // Each node dials its neighbors, so that one that is replaced does not wait until they find
+        // it.
+        let neighbors = edges
+            .iter()
+            .filter_map(|(a, b)| [(a, b), (b, a)].into_iter().find(|(own, _)| **own == node));
         let peers = neighbors.map(|(_, other)| format!("{}:{PORT}", host(*other))).collect();
         let links = edges.iter().filter(|(a, b)| *a == node || *b == node).count() as u64;
         let hash_rate = preset.hash_rate(node);
         let settings = preset.settings(node);
-        let (exchange, kademlia) = (settings.peer_exchange.unwrap_or(false), settings.kademlia.unwrap_or(false));
+        let (exchange, kademlia) =
+            (settings.peer_exchange.unwrap_or(false), settings.kademlia.unwrap_or(false));
         let mut tuning = preset.tuning();
         tuning.sync.mode = settings.sync.or(tuning.sync.mode);
         toml::to_string(&NodeFile {
@@ -193,7 +214,9 @@ fn node_files(preset: &Preset, host: impl Fn(u32) -> String) -> Result<Vec<Strin
         })
         .map(|text| text + &tuning.to_toml())
     };
-    (0..preset.nodes.count).map(|node| file(node).map_err(|error| ExportError::Format(error.to_string()))).collect()
+    (0..preset.nodes.count)
+        .map(|node| file(node).map_err(|error| ExportError::Format(error.to_string())))
+        .collect()
 }
 
 /// The files for a target, by name.
@@ -206,8 +229,14 @@ pub fn files(preset: &Preset, target: Target) -> Result<BTreeMap<String, String>
     let mut files = match target {
         Target::Compose => compose_files(preset)?,
         Target::Kubernetes => kubernetes::files(preset, &token)?,
-        Target::Graphml => return Ok([(format!("{}.graphml", preset.name), preset.to_network().to_graphml())].into()),
-        Target::Csv => return Ok([(format!("{}.csv", preset.name), preset.to_network().to_csv())].into()),
+        Target::Graphml => {
+            return Ok(
+                [(format!("{}.graphml", preset.name), preset.to_network().to_graphml())].into()
+            );
+        }
+        Target::Csv => {
+            return Ok([(format!("{}.csv", preset.name), preset.to_network().to_csv())].into());
+        }
     };
     files.insert(TOKEN_FILE.to_owned(), format!("{TOKEN_VARIABLE}={token}\n"));
     Ok(files)
@@ -217,7 +246,8 @@ pub fn files(preset: &Preset, target: Target) -> Result<BTreeMap<String, String>
 fn compose_files(preset: &Preset) -> Result<BTreeMap<String, String>, ExportError> {
     let name = |node: u32| format!("n{node}");
     let service = |node: u32| {
-        let ports = [PORT, RPC_PORT].map(|port| format!("127.0.0.1:{}:{port}", u32::from(port) + node));
+        let ports =
+            [PORT, RPC_PORT].map(|port| format!("127.0.0.1:{}:{port}", u32::from(port) + node));
         json!({
             "image": IMAGE,
             "command": ["node", "--headless", "--config", "/config/node.toml"],
@@ -243,15 +273,25 @@ fn compose_files(preset: &Preset) -> Result<BTreeMap<String, String>, ExportErro
     let nodes = 0..preset.nodes.count;
     let services: BTreeMap<_, _> = nodes.clone().map(|node| (name(node), service(node))).collect();
     let volumes: BTreeMap<_, _> = nodes.map(|node| (name(node), json!({}))).collect();
-    // Volumes are named after the project and their keys, so changing either would leave the data of an earlier export behind.
+    // Volumes are named after the project and their keys, so changing either would leave the data
+    // of an earlier export behind.
     let project = json!({ "name": project_name(preset), "services": services, "volumes": volumes });
-    let configs = (0..).zip(node_files(preset, name)?).map(|(node, text)| (format!("config/{}.toml", name(node)), text));
+    let configs = (0..)
+        .zip(node_files(preset, name)?)
+        .map(|(node, text)| (format!("config/{}.toml", name(node)), text));
     Ok(std::iter::once((COMPOSE_FILE.to_owned(), yaml(&project)?)).chain(configs).collect())
 }
 
-/// Writes files to a directory, which is created if necessary. Replaces existing files only with `force`.
-pub fn write(files: &BTreeMap<String, String>, directory: &Path, force: bool) -> Result<(), ExportError> {
-    if let Some(existing) = files.keys().map(|name| directory.join(name)).find(|path| !force && path.exists()) {
+/// Writes files to a directory, which is created if necessary. Replaces existing files only with
+/// `force`.
+pub fn write(
+    files: &BTreeMap<String, String>,
+    directory: &Path,
+    force: bool,
+) -> Result<(), ExportError> {
+    if let Some(existing) =
+        files.keys().map(|name| directory.join(name)).find(|path| !force && path.exists())
+    {
         return Err(ExportError::Exists(existing));
     }
     for (name, text) in files {
@@ -264,7 +304,9 @@ pub fn write(files: &BTreeMap<String, String>, directory: &Path, force: bool) ->
             // The user in a container reads the other files, whatever the umask is.
             false => crate::output::file::write(&path, text)
                 .and_then(|()| make_readable(&path, 0o644))
-                .and_then(|()| if parent == directory { Ok(()) } else { make_readable(parent, 0o755) }),
+                .and_then(
+                    |()| if parent == directory { Ok(()) } else { make_readable(parent, 0o755) },
+                ),
         });
         written.map_err(|reason| ExportError::Write { path, reason })?;
     }

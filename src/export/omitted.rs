@@ -1,7 +1,7 @@
 //! Names the parts of a preset that an export leaves out.
 //!
-//! Every key that the preset sets counts as left out, unless the export is known to keep it. So a new setting is named without any
-//! change here.
+//! Every key that the preset sets counts as left out, unless the export is known to keep it. So a
+//! new setting is named without any change here.
 
 use super::chain_of;
 use rumormill_node::chain::limits::COIN;
@@ -11,14 +11,31 @@ use rumormill_scenario::{Plan, Preset, SHARED_TABLES};
 use toml::{Table, Value};
 
 /// Keys that say how a run is shown and measured, and not what its nodes do.
-const PRESENTATION: &[&str] =
-    &["title", "about", "headline", "speed", "stage", "main_panel", "seed", "engine", "duration", "measure_from"];
+const PRESENTATION: &[&str] = &[
+    "title",
+    "about",
+    "headline",
+    "speed",
+    "stage",
+    "main_panel",
+    "seed",
+    "engine",
+    "duration",
+    "measure_from",
+];
 
-/// What all exports keep. The conditions of links can also come from the topology, so they are compared link by link.
-const COMMON: &[&str] = &["topology", "links", "nodes.count", "nodes.name", "nodes.mining.nodes", "nodes.hash_power"];
+/// What all exports keep. The conditions of links can also come from the topology, so they are
+/// compared link by link.
+const COMMON: &[&str] =
+    &["topology", "links", "nodes.count", "nodes.name", "nodes.mining.nodes", "nodes.hash_power"];
 
-const IN_NETWORKS: &[&str] =
-    &["nodes.names", "nodes.bandwidth", "nodes.download", "nodes.mining.tries_per_second", "relay.bandwidth"];
+const IN_NETWORKS: &[&str] = &[
+    "nodes.names",
+    "nodes.bandwidth",
+    "nodes.download",
+    "nodes.mining.tries_per_second",
+    "relay.bandwidth",
+];
 
 const IN_CONTAINERS: &[&str] = &[
     "nodes.max_inbound",
@@ -39,9 +56,14 @@ const WHOLE: [(&str, &str); 5] = [
     ("params", "params"),
 ];
 
-/// What the preset has and the files do not contain. Those of a network have its link conditions, except rare ones.
+/// What the preset has and the files do not contain. Those of a network have its link conditions,
+/// except rare ones.
 pub fn omitted(preset: &Preset, is_network: bool) -> Vec<&'static str> {
-    let own = if is_network { IN_NETWORKS.to_vec() } else { [IN_CONTAINERS, &SHARED_TABLES, &kept_of_chain(preset)].concat() };
+    let own = if is_network {
+        IN_NETWORKS.to_vec()
+    } else {
+        [IN_CONTAINERS, &SHARED_TABLES, &kept_of_chain(preset)].concat()
+    };
     let kept = [PRESENTATION, COMMON, &own].concat();
 
     let mut names = omitted_conditions(preset, is_network);
@@ -64,7 +86,8 @@ fn omitted_conditions(preset: &Preset, is_network: bool) -> Vec<&'static str> {
     parts.into_iter().filter(|(has_part, _)| *has_part).map(|(_, name)| name).collect()
 }
 
-/// The chain of a single node has fixed rules, so it keeps those values of the preset that are the same.
+/// The chain of a single node has fixed rules, so it keeps those values of the preset that are the
+/// same.
 fn kept_of_chain(preset: &Preset) -> Vec<&'static str> {
     let spec = chain_of(preset).spec();
     let mut kept = Vec::new();

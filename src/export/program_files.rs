@@ -1,4 +1,5 @@
-//! The files of protocol programs that a Job takes along: those that the commands name, and the Python modules that these import.
+//! The files of protocol programs that a Job takes along: those that the commands name, and the
+//! Python modules that these import.
 
 use super::{ExportError, PYTHON_IMAGE};
 use rumormill_scenario::values::is_system_file;
@@ -13,7 +14,10 @@ impl ProgramFiles {
     pub(crate) fn read(named: &[PathBuf]) -> Result<Self, ExportError> {
         let mut files = BTreeMap::new();
         // Each with the folder in which Python looks for its imports, which is that of the script.
-        let mut open: Vec<_> = named.iter().map(|path| (path.clone(), path.parent().unwrap_or(Path::new("")))).collect();
+        let mut open: Vec<_> = named
+            .iter()
+            .map(|path| (path.clone(), path.parent().unwrap_or(Path::new(""))))
+            .collect();
         while let Some((path, root)) = open.pop() {
             let name = relative_name(&path)?;
             if files.contains_key(&name) {
@@ -21,7 +25,9 @@ impl ProgramFiles {
             }
 
             let text = fs::read_to_string(&path).map_err(|error| {
-                ExportError::Format(format!("--protocol: the Job can only carry text files, and can't read {name}: {error}"))
+                ExportError::Format(format!(
+                    "--protocol: the Job can only carry text files, and can't read {name}: {error}"
+                ))
             })?;
             if is_python(&path) {
                 let modules = imports(&text).flat_map(|module| module_files(&root.join(module)));
@@ -40,7 +46,10 @@ impl ProgramFiles {
     pub(crate) fn notice(&self) -> String {
         let names: Vec<_> = self.0.keys().map(String::as_str).collect();
         let carried = if names.is_empty() { "no files".to_owned() } else { names.join(", ") };
-        format!("the Job carries {carried}. Anything else that the program needs must be in the image {PYTHON_IMAGE}")
+        format!(
+            "the Job carries {carried}. Anything else that the program needs must be in the image \
+             {PYTHON_IMAGE}"
+        )
     }
 }
 
@@ -52,8 +61,9 @@ fn relative_name(path: &Path) -> Result<String, ExportError> {
             Component::Normal(part) => parts.push(part.to_string_lossy()),
             _ => {
                 return Err(ExportError::Format(format!(
-                    "--protocol: a pod wouldn't have {}. Name files by their paths within the current directory, and the \
-                     interpreter without a path, as in \"python3 raft.py\"",
+                    "--protocol: a pod wouldn't have {}. Name files by their paths within the \
+                     current directory, and the interpreter without a path, as in \"python3 \
+                     raft.py\"",
                     path.display()
                 )));
             }
@@ -73,7 +83,9 @@ fn imports(text: &str) -> impl Iterator<Item = &str> {
         ("from", rest) => rest.split_whitespace().next(),
         _ => None,
     });
-    let names = lists.flat_map(|list| list.split(',')).filter_map(|module| module.trim_start().split(|c| !is_in_name(c)).next());
+    let names = lists
+        .flat_map(|list| list.split(','))
+        .filter_map(|module| module.trim_start().split(|c| !is_in_name(c)).next());
     names.filter(|name| !name.is_empty())
 }
 
@@ -83,7 +95,8 @@ fn is_in_name(character: char) -> bool {
 
 /// The file of a module, or all files of a package. There are none if it is installed elsewhere.
 fn module_files(module: &Path) -> Vec<PathBuf> {
-    let mut files: Vec<_> = Some(module.with_extension("py")).filter(|file| file.is_file()).into_iter().collect();
+    let mut files: Vec<_> =
+        Some(module.with_extension("py")).filter(|file| file.is_file()).into_iter().collect();
     let mut folders = vec![module.to_owned()];
     while let Some(folder) = folders.pop() {
         for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
@@ -107,14 +120,19 @@ mod tests {
 
     #[test]
     fn imports_are_found_in_their_usual_forms() {
-        let text = "import a, b.c as d\nfrom e.f import g, h\n    import i  # j\nfrom . import k\nimportant = 1";
+        let text = "import a, b.c as d\nfrom e.f import g, h\n    import i  # j\nfrom . import \
+                    k\nimportant = 1";
         assert_eq!(imports(text).collect::<Vec<_>>(), ["a", "b", "e", "i"]);
     }
 
     #[test]
     fn files_must_be_within_the_current_directory() {
         assert_eq!(relative_name(Path::new("./lib/a.py")).unwrap(), "lib/a.py");
-        assert!(["../a.py", "/usr/bin/python3"].iter().all(|path| relative_name(Path::new(path)).is_err()));
+        assert!(
+            ["../a.py", "/usr/bin/python3"]
+                .iter()
+                .all(|path| relative_name(Path::new(path)).is_err())
+        );
     }
 
     #[test]

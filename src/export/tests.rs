@@ -11,8 +11,16 @@ fn every_node_dials_its_neighbors() {
         files.keys().collect::<Vec<_>>(),
         ["compose.yaml", "config/n0.toml", "config/n1.toml", "config/n2.toml", "token.env"]
     );
-    assert!(files["config/n1.toml"].contains("peers = [\"n0:8080\", \"n2:8080\"]\n"), "{}", files["config/n1.toml"]);
-    assert!(files["config/n2.toml"].contains("peers = [\"n1:8080\"]\n"), "{}", files["config/n2.toml"]);
+    assert!(
+        files["config/n1.toml"].contains("peers = [\"n0:8080\", \"n2:8080\"]\n"),
+        "{}",
+        files["config/n1.toml"]
+    );
+    assert!(
+        files["config/n2.toml"].contains("peers = [\"n1:8080\"]\n"),
+        "{}",
+        files["config/n2.toml"]
+    );
     assert!(files["config/n0.toml"].contains("mine = true"));
     assert!(files["config/n1.toml"].contains("mine = false"));
 }
@@ -40,7 +48,8 @@ fn volumes_keep_the_names_that_releases_gave_them() {
 
 #[test]
 fn commands_cover_all_nodes_and_quote_the_directory() {
-    let steps = next_steps(&Preset::find("ring-8").unwrap(), Target::Compose, Path::new("my ring")).unwrap();
+    let steps = next_steps(&Preset::find("ring-8").unwrap(), Target::Compose, Path::new("my ring"))
+        .unwrap();
     assert!(steps.contains("docker compose --file 'my ring"), "{steps}");
     assert!(steps.ends_with("token.env') rumormill watch 127.0.0.1:{9080..9087}"), "{steps}");
 }
@@ -52,24 +61,37 @@ fn pods_find_each_other_by_stable_names() {
     assert!(files["config.yaml"].contains("rumormill-hello-1.rumormill-hello:8080"));
     assert!(files["stateful-set.yaml"].contains("replicas: 3\n"));
     let token = files["token.env"].trim().strip_prefix("RUMORMILL_RPC_TOKEN=").unwrap();
-    assert!(token.len() == 64 && files["secret.yaml"].contains(token), "all pods have the same token");
+    assert!(
+        token.len() == 64 && files["secret.yaml"].contains(token),
+        "all pods have the same token"
+    );
 }
 
 #[test]
 fn limits_of_pods_follow_from_the_growth_of_their_chain() {
     for (name, memory, disk, days) in [("ring-8", 3, 3, 182), ("tristream", 4, 6, 7)] {
         let set = &exported(name, Target::Kubernetes)["stateful-set.yaml"];
-        assert!(set.contains(&format!("memory: {memory}Gi")) && set.contains(&format!("storage: {disk}Gi")), "{set}");
+        assert!(
+            set.contains(&format!("memory: {memory}Gi"))
+                && set.contains(&format!("storage: {disk}Gi")),
+            "{set}"
+        );
 
         let notice = growth_notice(&Preset::find(name).unwrap(), Target::Kubernetes).unwrap();
         assert!(
-            notice.contains(&format!("{memory} GiB of memory and {disk} GiB of disk, which last about {days} days")),
+            notice.contains(&format!(
+                "{memory} GiB of memory and {disk} GiB of disk, which last about {days} days"
+            )),
             "{notice}"
         );
     }
 
     let preset = Preset::find("ring-8").unwrap();
-    assert!(growth_notice(&preset, Target::Compose).unwrap().contains("12 MB of memory and 16 MB of disk"));
+    assert!(
+        growth_notice(&preset, Target::Compose)
+            .unwrap()
+            .contains("12 MB of memory and 16 MB of disk")
+    );
     assert_eq!(growth_notice(&preset, Target::Csv), None);
 }
 
@@ -79,11 +101,19 @@ fn large_presets_are_rejected_and_missing_parts_are_named() {
     assert!(error.to_string().contains("1000 nodes"), "{error}");
     let churn = Preset::find("churn").unwrap();
     assert!(omitted(&churn, false).contains(&"the timeline"));
-    let text = "title = \"T\"\nabout = \"A\"\nseed = 1\nengine = \"simulation\"\ntopology = { kind = \"line\" }\n\
-                nodes = { count = 2, bandwidth = \"1 MB/s\", download = \"1 MB/s\", uploads = \"sequential\" }\n\
-                chain = { padding = \"1 MB\", validation_time = \"1s\" }\ntraffic = { transactions_per_second = 1 }\n";
+    let text = "title = \"T\"\nabout = \"A\"\nseed = 1\nengine = \"simulation\"\ntopology = { \
+                kind = \"line\" }\nnodes = { count = 2, bandwidth = \"1 MB/s\", download = \"1 \
+                MB/s\", uploads = \"sequential\" }\nchain = { padding = \"1 MB\", validation_time \
+                = \"1s\" }\ntraffic = { transactions_per_second = 1 }\n";
     let preset = Preset::parse("mine", text).unwrap_or_else(|error| panic!("{error}"));
-    let expected = ["chain.padding", "chain.validation_time", "nodes.bandwidth", "nodes.download", "nodes.uploads", "traffic"];
+    let expected = [
+        "chain.padding",
+        "chain.validation_time",
+        "nodes.bandwidth",
+        "nodes.download",
+        "nodes.uploads",
+        "traffic",
+    ];
     assert_eq!(omitted(&preset, false), expected);
 }
 
@@ -95,7 +125,10 @@ fn chain_profile_and_sync_mode_are_kept() {
         ("eclipse", "profile = \"public\""),
         ("snapshot-join", "mode = \"snapshot\""),
     ] {
-        assert!(exported(preset, Target::Compose).values().any(|file| file.contains(line)), "{preset}");
+        assert!(
+            exported(preset, Target::Compose).values().any(|file| file.contains(line)),
+            "{preset}"
+        );
     }
 }
 
@@ -120,7 +153,11 @@ fn every_changed_setting_is_exported_or_named() {
     ] {
         let (changed_files, mut new_names) = result(&[change.to_owned()]);
         new_names.retain(|name| !names.contains(name));
-        assert_eq!((new_names, changed_files == files), (Vec::from_iter(name), name.is_some()), "{change}");
+        assert_eq!(
+            (new_names, changed_files == files),
+            (Vec::from_iter(name), name.is_some()),
+            "{change}"
+        );
     }
 }
 

@@ -33,7 +33,8 @@ impl ClusterPath {
             return None;
         }
         let parent = path.parent()?;
-        has_cluster(parent).then(|| Self { directory: parent.to_owned(), member: Some(name.to_owned()) })
+        has_cluster(parent)
+            .then(|| Self { directory: parent.to_owned(), member: Some(name.to_owned()) })
     }
 
     /// Whether the cluster keeps files of its own at this path, or may come to.
@@ -41,7 +42,8 @@ impl ClusterPath {
         self.member.as_deref().is_none_or(|name| node_index(name).is_some())
     }
 
-    /// What the cluster calls the member. That differs from the name of its directory if the preset names its nodes.
+    /// What the cluster calls the member. That differs from the name of its directory if the preset
+    /// names its nodes.
     #[cfg(feature = "rpc")]
     pub(super) fn member_name(&self) -> Option<String> {
         let member = self.member.as_ref()?;
@@ -81,12 +83,14 @@ pub(crate) fn node_directories(cluster: &Path) -> Vec<PathBuf> {
     found.into_iter().map(|(_, path)| path).collect()
 }
 
-/// Any file can have the name of a description. One that can't be read counts only beside nodes without keys, which only a cluster has.
+/// Any file can have the name of a description. One that can't be read counts only beside nodes
+/// without keys, which only a cluster has.
 fn has_cluster(directory: &Path) -> bool {
     if directory.as_os_str().is_empty() || !directory.join(DESCRIPTION_FILE).is_file() {
         return false;
     }
-    Description::read(directory).is_ok() || node_directories(directory).iter().any(|node| !node.join(KEY_FILE).exists())
+    Description::read(directory).is_ok()
+        || node_directories(directory).iter().any(|node| !node.join(KEY_FILE).exists())
 }
 
 /// 2 for `n2`.
@@ -100,12 +104,14 @@ mod tests {
     use super::*;
     use std::fs;
 
-    const PRESET: &str = "title = ''\nabout = ''\nseed = 1\ntopology.kind = 'line'\n\
-                          nodes = { count = 1, group = [{ name = 'users', count = 1, names = ['alice'] }] }";
+    const PRESET: &str = "title = ''\nabout = ''\nseed = 1\ntopology.kind = 'line'\nnodes = { \
+                          count = 1, group = [{ name = 'users', count = 1, names = ['alice'] }] }";
 
     fn cluster() -> tempfile::TempDir {
         let lab = tempfile::tempdir().unwrap();
-        Description::new(lab.path(), "lab".to_owned(), PRESET.to_owned(), Default::default(), 1).write(lab.path()).unwrap();
+        Description::new(lab.path(), "lab".to_owned(), PRESET.to_owned(), Default::default(), 1)
+            .write(lab.path())
+            .unwrap();
         for name in ["n0", "n1", "n10", "n2", "mine"] {
             fs::create_dir(lab.path().join(name)).unwrap();
         }

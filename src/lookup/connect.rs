@@ -18,8 +18,9 @@ use std::path::Path;
 use tokio::task::JoinHandle;
 
 impl Client {
-    /// Connects to a node: its port on this machine, HOST:PORT, its data directory, its name or its id. Without a name,
-    /// connects to the only node that runs. `token` replaces the one in the data directory.
+    /// Connects to a node: its port on this machine, HOST:PORT, its data directory, its name or its
+    /// id. Without a name, connects to the only node that runs. `token` replaces the one in the
+    /// data directory.
     ///
     /// It fails if stale or copied files lead to the server of another node.
     pub async fn connect(node: Option<&str>, token: Option<String>) -> Result<Self, ClientError> {
@@ -37,9 +38,13 @@ impl Client {
         }
 
         let connected = match query {
-            Query::Address(address) if servers.is_empty() && is_in_serverless_cluster(address) => Err(ConnectError::Other(
-                "it's part of a cluster that is running without an RPC server. Start that cluster with --rpc".to_owned(),
-            )),
+            Query::Address(address) if servers.is_empty() && is_in_serverless_cluster(address) => {
+                Err(ConnectError::Other(
+                    "it's part of a cluster that is running without an RPC server. Start that \
+                     cluster with --rpc"
+                        .to_owned(),
+                ))
+            }
             Query::Address(address) if servers.is_empty() => guess(address, token).await,
             Query::Address(url) if url.is_url => open_url(url, servers, token).await,
             Query::Address(_) => first_to_answer(servers, token).await,
@@ -48,7 +53,8 @@ impl Client {
         connected.map_err(|error| error.about(node))
     }
 
-    /// Connects to the same node again after a restart, which may have given its server another port and token.
+    /// Connects to the same node again after a restart, which may have given its server another
+    /// port and token.
     #[cfg(feature = "wallet")]
     pub(crate) async fn reconnect(&self, token: Option<String>) -> Result<Self, ClientError> {
         let name = self.endpoint.name();
@@ -64,7 +70,8 @@ pub(crate) fn check_name(node: &str) -> Result<(), ClientError> {
     let query = Query::node(node);
     let is_path = Path::new(node).is_dir() || Query::cluster(node).is_some();
     // Only its server can tell the names in a cluster.
-    let may_be_member = Path::new(node).components().count() == 1 && !members::clusters().is_empty();
+    let may_be_member =
+        Path::new(node).components().count() == 1 && !members::clusters().is_empty();
     if matches!(query, Query::Address(_)) || is_path || may_be_member {
         return Ok(());
     }
@@ -73,14 +80,17 @@ pub(crate) fn check_name(node: &str) -> Result<(), ClientError> {
 
 fn is_in_serverless_cluster(node: Address<'_>) -> bool {
     let serverless = ServerlessCluster::all();
-    let invitations = serverless.iter().flat_map(|cluster| InvitationFile::of_process(cluster.process));
+    let invitations =
+        serverless.iter().flat_map(|cluster| InvitationFile::of_process(cluster.process));
     let mut ports = invitations.flat_map(|invitation| invitation.ports);
     ports.any(|port| port == node.port) && node.is_on_this_machine()
 }
 
 fn exactly_one(node: &str, mut servers: Vec<AddressFile>) -> Result<AddressFile, ClientError> {
     if servers.len() > 1 {
-        return Err(ClientError::SeveralNodes(servers.iter().map(|server| server.endpoint.name()).collect()));
+        return Err(ClientError::SeveralNodes(
+            servers.iter().map(|server| server.endpoint.name()).collect(),
+        ));
     }
     servers.pop().ok_or_else(|| ClientError::NotANode { node: node.to_owned() })
 }
@@ -93,12 +103,17 @@ async fn connect_to_only() -> Result<Client, ClientError> {
 
     prefer_requested(&mut clients, |client| &client.endpoint);
     if clients.len() > 1 {
-        return Err(ClientError::SeveralNodes(clients.iter().map(|client| client.endpoint.name()).collect()));
+        return Err(ClientError::SeveralNodes(
+            clients.iter().map(|client| client.endpoint.name()).collect(),
+        ));
     }
     clients.pop().ok_or(ClientError::NoNode)
 }
 
-pub(super) async fn first_to_answer(mut servers: Vec<AddressFile>, token: Option<String>) -> Result<Client, ConnectError> {
+pub(super) async fn first_to_answer(
+    mut servers: Vec<AddressFile>,
+    token: Option<String>,
+) -> Result<Client, ConnectError> {
     for server in &mut servers {
         server.endpoint.token = token.clone().or(server.endpoint.token.take());
     }
@@ -113,8 +128,13 @@ pub(super) async fn first_to_answer(mut servers: Vec<AddressFile>, token: Option
     Err(reason)
 }
 
-/// A node that has crashed leaves its files behind, and an RPC server may have taken its port for peers since.
-async fn open_url(url: Address<'_>, servers: Vec<AddressFile>, token: Option<String>) -> Result<Client, ConnectError> {
+/// A node that has crashed leaves its files behind, and an RPC server may have taken its port for
+/// peers since.
+async fn open_url(
+    url: Address<'_>,
+    servers: Vec<AddressFile>,
+    token: Option<String>,
+) -> Result<Client, ConnectError> {
     let is_peer_port = !servers.iter().any(|server| url.is(&server.endpoint.address));
     match first_to_answer(servers, token.clone()).await {
         Err(error) if is_peer_port => guess(url, token).await.or(Err(error)),
@@ -122,7 +142,8 @@ async fn open_url(url: Address<'_>, servers: Vec<AddressFile>, token: Option<Str
     }
 }
 
-/// A connection that is being opened. Attempts run side by side, so that several servers that hang take no longer than one.
+/// A connection that is being opened. Attempts run side by side, so that several servers that hang
+/// take no longer than one.
 pub(super) struct Attempt(JoinHandle<Result<Client, ConnectError>>);
 
 impl Attempt {
@@ -143,17 +164,20 @@ async fn open(file: AddressFile) -> Result<Client, ConnectError> {
     greeting.client
 }
 
-/// Looks for the server of a node that no file describes, as one of another user or on another machine.
+/// Looks for the server of a node that no file describes, as one of another user or on another
+/// machine.
 ///
-/// A server whose node has the port is the right one. Failing that, one on the port itself or else at the usual distance will do, because
-/// ports can be mapped and a cluster has many nodes, unless it is known to be the server of another node.
+/// A server whose node has the port is the right one. Failing that, one on the port itself or else
+/// at the usual distance will do, because ports can be mapped and a cluster has many nodes, unless
+/// it is known to be the server of another node.
 async fn guess(node: Address<'_>, token: Option<String>) -> Result<Client, ConnectError> {
     let mut ports = if node.is_url { Vec::new() } else { ports_of(node.port).collect() };
     ports.push(node.port);
 
     let mut attempts = Vec::new();
     for port in ports {
-        let endpoint = Endpoint { address: node.with_port(port), token: token.clone(), ..Endpoint::default() };
+        let endpoint =
+            Endpoint { address: node.with_port(port), token: token.clone(), ..Endpoint::default() };
         attempts.push((port, Attempt(tokio::spawn(async { greet(endpoint).await?.client }))));
     }
 
@@ -168,7 +192,8 @@ async fn guess(node: Address<'_>, token: Option<String>) -> Result<Client, Conne
         };
         match owner::check_guess(&node.with_port(port), node.port).and(other) {
             Ok((client, _)) => likely = Some(client),
-            // A port with an RPC server is no node's port for peers, so the server at the usual distance is unrelated.
+            // A port with an RPC server is no node's port for peers, so the server at the usual
+            // distance is unrelated.
             Err(error @ ConnectError::Token { .. }) if port == node.port => return Err(error),
             Err(error) => reason = reason.max(error),
         }
@@ -180,7 +205,8 @@ async fn guess(node: Address<'_>, token: Option<String>) -> Result<Client, Conne
 async fn with_node_port(attempt: Attempt) -> Result<(Client, Option<u16>), ConnectError> {
     let client = attempt.result().await?;
     let address = match client.node_status().await {
-        // A node's port for peers accepts a WebSocket too, for web pages, and closes it at the first request.
+        // A node's port for peers accepts a WebSocket too, for web pages, and closes it at the
+        // first request.
         Err(CallError::Lost) => return Err(ConnectError::NoServer),
         Err(_) => None,
         Ok(status) => status.address.parse::<SocketAddr>().ok(),

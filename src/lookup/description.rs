@@ -1,4 +1,5 @@
-//! The file that describes the cluster in a data directory, whether it runs or not. It is always replaced as a whole.
+//! The file that describes the cluster in a data directory, whether it runs or not. It is always
+//! replaced as a whole.
 
 use crate::error::CliError;
 use crate::rpc::Fingerprint;
@@ -12,7 +13,8 @@ use serde_json::Value;
 use std::io::ErrorKind;
 use std::path::Path;
 
-/// A new field that may be missing keeps the format. Any other change needs a new one, and a migration.
+/// A new field that may be missing keeps the format. Any other change needs a new one, and a
+/// migration.
 const FORMAT: u64 = 1;
 pub(crate) const DESCRIPTION_FILE: &str = "cluster.json";
 
@@ -22,7 +24,8 @@ pub(crate) struct Description {
     format: u64,
     /// The name of the preset.
     pub name: String,
-    /// When the first run began, in Unix milliseconds. The genesis block follows from it and the preset.
+    /// When the first run began, in Unix milliseconds. The genesis block follows from it and the
+    /// preset.
     pub start_ms: u64,
     /// The value of `--port`.
     pub first_port: Option<u16>,
@@ -33,7 +36,8 @@ pub(crate) struct Description {
     /// The directory in which the cluster was created. Earlier releases don't write it.
     #[serde(default)]
     origin: Option<Fingerprint>,
-    /// The values of `--protocol`. They only remind the user: a directory may come from anyone, so nothing in it is ever run.
+    /// The values of `--protocol`. They only remind the user: a directory may come from anyone, so
+    /// nothing in it is ever run.
     #[serde(default)]
     pub protocols: Vec<String>,
     /// What the command that created the cluster asked for. Releases up to 0.1.6 don't write it.
@@ -44,7 +48,8 @@ pub(crate) struct Description {
     pub(super) predates_realms: bool,
 }
 
-/// How a command arrives at its preset. Unlike that preset, it stays the same when a release changes a built-in one.
+/// How a command arrives at its preset. Unlike that preset, it stays the same when a release
+/// changes a built-in one.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct PresetArguments {
     pub is_built_in: bool,
@@ -56,7 +61,13 @@ pub(crate) struct PresetArguments {
 
 impl Description {
     /// That of a cluster whose nodes have yet to start. `preset` is TOML.
-    pub(crate) fn new(directory: &Path, name: String, preset: String, command: PresetArguments, start_ms: u64) -> Self {
+    pub(crate) fn new(
+        directory: &Path,
+        name: String,
+        preset: String,
+        command: PresetArguments,
+        start_ms: u64,
+    ) -> Self {
         let origin = Fingerprint::of(directory);
         Self {
             format: FORMAT,
@@ -72,16 +83,19 @@ impl Description {
         }
     }
 
-    /// What keeps the nodes in this directory apart from those in its copies, which have the same chain, keys and address books.
+    /// What keeps the nodes in this directory apart from those in its copies, which have the same
+    /// chain, keys and address books.
     ///
-    /// No two directories have the same fingerprint, so that is the realm. Only the original needs none, and so it stays open to nodes
-    /// that know no realms. A directory of an earlier release can't prove that it is the original.
+    /// No two directories have the same fingerprint, so that is the realm. Only the original needs
+    /// none, and so it stays open to nodes that know no realms. A directory of an earlier release
+    /// can't prove that it is the original.
     pub(crate) fn realm(&self, directory: &Path) -> Option<String> {
         let own = Fingerprint::of(directory)?;
         (self.origin.as_ref() != Some(&own)).then(|| own.as_str().to_owned())
     }
 
-    /// Whether guests may join without the realm. A directory of 0.1.3 may well be the original, whose guests know no realms.
+    /// Whether guests may join without the realm. A directory of 0.1.3 may well be the original,
+    /// whose guests know no realms.
     pub(crate) fn is_realm_open(&self) -> bool {
         self.origin.is_none()
     }
@@ -90,13 +104,21 @@ impl Description {
     pub(crate) fn read(directory: &Path) -> Result<Option<Self>, CliError> {
         let text = match read_text(&directory.join(DESCRIPTION_FILE), MAX_FILE) {
             Ok(text) => text,
-            Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => return Ok(None),
+            Err(error)
+                if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) =>
+            {
+                return Ok(None);
+            }
             Err(error) => return Err(unusable(directory, error)),
         };
 
-        let value: Value = serde_json::from_str(&text).map_err(|error| unusable(directory, error))?;
+        let value: Value =
+            serde_json::from_str(&text).map_err(|error| unusable(directory, error))?;
         if let Some(format) = value["format"].as_u64().filter(|format| *format != FORMAT) {
-            return Err(unusable(directory, format!("it has format {format}, and this version reads {FORMAT}. Use a newer one")));
+            return Err(unusable(
+                directory,
+                format!("it has format {format}, and this version reads {FORMAT}. Use a newer one"),
+            ));
         }
 
         // Later releases write `null` if they don't know the origin.
@@ -109,8 +131,10 @@ impl Description {
     pub(crate) fn preset(&self, directory: &Path, changes: &[String]) -> Result<Preset, CliError> {
         // The network file is found next to this path.
         let path = directory.join(DESCRIPTION_FILE).display().to_string();
-        let preset = Preset { name: self.name.clone(), ..Preset::parse_with(&path, &self.preset, changes)? };
-        if changes.is_empty() && self.network.as_ref().is_some_and(|network| !network.fits(&preset)) {
+        let preset =
+            Preset { name: self.name.clone(), ..Preset::parse_with(&path, &self.preset, changes)? };
+        if changes.is_empty() && self.network.as_ref().is_some_and(|network| !network.fits(&preset))
+        {
             return Err(unusable(directory, "its nodes and links don't fit its preset"));
         }
         Ok(preset)
@@ -119,10 +143,14 @@ impl Description {
     pub(crate) fn write(&self, directory: &Path) -> Result<(), String> {
         let path = directory.join(DESCRIPTION_FILE);
         let text = serde_json::to_string_pretty(self).map_err(|error| error.to_string())? + "\n";
-        replace_file(&path, text.as_bytes()).map_err(|error| format!("cannot write {}: {error}", path.display()))
+        replace_file(&path, text.as_bytes())
+            .map_err(|error| format!("cannot write {}: {error}", path.display()))
     }
 }
 
 fn unusable(directory: &Path, reason: impl std::fmt::Display) -> CliError {
-    CliError::Runtime(format!("cannot use {}: {reason}", directory.join(DESCRIPTION_FILE).display()))
+    CliError::Runtime(format!(
+        "cannot use {}: {reason}",
+        directory.join(DESCRIPTION_FILE).display()
+    ))
 }

@@ -1,7 +1,8 @@
 //! The file by which a running cluster on sockets lets nodes from other terminals join it.
 //!
-//! The genesis block of a cluster follows from its preset and its start time, which are too long for a command. So the cluster leaves
-//! them in a temporary directory, which is named after its process and locked while it runs.
+//! The genesis block of a cluster follows from its preset and its start time, which are too long
+//! for a command. So the cluster leaves them in a temporary directory, which is named after its
+//! process and locked while it runs.
 
 use crate::rpc::Fingerprint;
 use rumormill_node::store::text_file::read_text;
@@ -13,7 +14,8 @@ use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// Earlier releases look for this name. The file of a [`Description`](super::Description) has it too, with another content.
+/// Earlier releases look for this name. The file of a [`Description`](super::Description) has it
+/// too, with another content.
 const INVITATION_FILE: &str = "cluster.json";
 
 #[derive(Clone, Serialize, Deserialize)]
@@ -26,7 +28,8 @@ pub(crate) struct InvitationFile {
     /// Where all nodes listen.
     #[serde(default)]
     pub(super) ports: BTreeSet<u16>,
-    /// The value of `--cluster` that joins it, quoted for a shell: its data directory, or else its process.
+    /// The value of `--cluster` that joins it, quoted for a shell: its data directory, or else its
+    /// process.
     #[serde(default)]
     argument: String,
     /// That of its data directory. Earlier releases don't write it.
@@ -39,13 +42,26 @@ pub(crate) struct InvitationFile {
 
 impl InvitationFile {
     /// That of this process, before any of its nodes listens. `directory` is absolute.
-    pub(crate) fn new(preset: &Preset, start_ms: u64, directory: Option<&Path>, realm: Option<String>) -> Self {
+    pub(crate) fn new(
+        preset: &Preset,
+        start_ms: u64,
+        directory: Option<&Path>,
+        realm: Option<String>,
+    ) -> Self {
         let argument = match directory {
             Some(path) => shell::quote(&path.to_string_lossy()).into_owned(),
             None => std::process::id().to_string(),
         };
         let fingerprint = directory.and_then(Fingerprint::of);
-        Self { preset: preset.to_toml(), start_ms, port: 0, ports: BTreeSet::new(), argument, fingerprint, realm }
+        Self {
+            preset: preset.to_toml(),
+            start_ms,
+            port: 0,
+            ports: BTreeSet::new(),
+            argument,
+            fingerprint,
+            realm,
+        }
     }
 
     /// Adds the port of a node, and writes the file if that port is new.
@@ -54,7 +70,10 @@ impl InvitationFile {
             self.port = port;
         }
         if self.ports.insert(port) {
-            crate::output::file::write(&run_directory.join(INVITATION_FILE), serde_json::json!(self).to_string())?;
+            crate::output::file::write(
+                &run_directory.join(INVITATION_FILE),
+                serde_json::json!(self).to_string(),
+            )?;
         }
         Ok(())
     }
@@ -79,7 +98,8 @@ impl InvitationFile {
     }
 
     pub(super) fn of_process(process: u32) -> Vec<Self> {
-        let created: Vec<PathBuf> = RunDirectory::of_process(&std::env::temp_dir(), process).collect();
+        let created: Vec<PathBuf> =
+            RunDirectory::of_process(&std::env::temp_dir(), process).collect();
         Self::running(&|directory| created.iter().any(|created| created == directory))
     }
 
@@ -92,7 +112,9 @@ impl InvitationFile {
     pub(super) fn in_directory(directory: &Path) -> Vec<Self> {
         let fingerprint = Fingerprint::of(directory);
         let mut invitations = Self::running(&|_| true);
-        invitations.retain(|invitation| invitation.fingerprint.is_some() && invitation.fingerprint == fingerprint);
+        invitations.retain(|invitation| {
+            invitation.fingerprint.is_some() && invitation.fingerprint == fingerprint
+        });
         invitations
     }
 
@@ -104,7 +126,10 @@ impl InvitationFile {
     }
 
     fn read(run_directory: &Path) -> Option<Self> {
-        serde_json::from_slice(read_text(&run_directory.join(INVITATION_FILE), MAX_FILE).ok()?.as_bytes()).ok()
+        serde_json::from_slice(
+            read_text(&run_directory.join(INVITATION_FILE), MAX_FILE).ok()?.as_bytes(),
+        )
+        .ok()
     }
 }
 

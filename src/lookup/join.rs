@@ -11,7 +11,8 @@ pub(crate) struct JoinPoint {
     pub start_ms: u64,
     /// The realm in which the cluster runs.
     pub realm: Option<String>,
-    /// The realm of its directory. It differs only while 0.1.3 runs the cluster, so it still names this copy after an upgrade.
+    /// The realm of its directory. It differs only while 0.1.3 runs the cluster, so it still names
+    /// this copy after an upgrade.
     pub directory_realm: Option<String>,
     pub is_realm_open: bool,
     /// Where one of its nodes listens, on loopback.
@@ -29,7 +30,8 @@ pub(crate) fn join_point(cluster: &Path) -> Result<JoinPoint, CliError> {
 fn of_process(process: u32) -> Result<JoinPoint, CliError> {
     let Some(invitation) = find(&Query::ClusterProcess(process)).invitations().pop() else {
         return Err(CliError::Usage(format!(
-            "--cluster {process}: this process runs no cluster on sockets. Start one with `rumormill cluster ring-8`; its key i shows the number"
+            "--cluster {process}: this process runs no cluster on sockets. Start one with \
+             `rumormill cluster ring-8`; its key i shows the number"
         )));
     };
     let preset = Preset::parse("cluster", &invitation.preset)
@@ -58,7 +60,10 @@ fn of_process(process: u32) -> Result<JoinPoint, CliError> {
 fn in_directory(path: &Path) -> Result<JoinPoint, CliError> {
     let never_ran = || {
         let start = resume_command(path);
-        CliError::Usage(format!("--cluster {}: no cluster has run in this directory. Start one with `{start}`", path.display()))
+        CliError::Usage(format!(
+            "--cluster {}: no cluster has run in this directory. Start one with `{start}`",
+            path.display()
+        ))
     };
     let description = Description::read(path)?.ok_or_else(never_ran)?;
     let mut stored = description.network.iter().flat_map(|network| network.ports()).flatten();
@@ -86,7 +91,8 @@ fn in_directory(path: &Path) -> Result<JoinPoint, CliError> {
     })
 }
 
-/// The invitation of the directory's cluster, if it runs. Refuses a port of another cluster, whose nodes would turn this one away.
+/// The invitation of the directory's cluster, if it runs. Refuses a port of another cluster, whose
+/// nodes would turn this one away.
 fn running_at(directory: &Path, port: u16) -> Result<Option<InvitationFile>, CliError> {
     let clusters = find(&Query::ClusterPort(port)).invitations();
     if let Some(own) = clusters.iter().find(|cluster| cluster.may_be_in(directory)) {
@@ -95,7 +101,8 @@ fn running_at(directory: &Path, port: u16) -> Result<Option<InvitationFile>, Cli
 
     let Some(other) = clusters.first() else { return Ok(None) };
     Err(CliError::Runtime(format!(
-        "--cluster {}: its port {port} belongs to another cluster. First start this one with `{}`, or join the other with `{}`",
+        "--cluster {}: its port {port} belongs to another cluster. First start this one with \
+         `{}`, or join the other with `{}`",
         directory.display(),
         resume_command(directory),
         other.command()

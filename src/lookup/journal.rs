@@ -1,10 +1,11 @@
 //! The journal on disk, and an empty file that exists only while the node runs.
 //!
-//! If a run finds that file, the previous one did not end cleanly, and was last alive when the file was modified. Neither setting that
-//! time nor removing the file needs free space. The node holds a lock on it, by which others tell a frozen node from a dead one.
+//! If a run finds that file, the previous one did not end cleanly, and was last alive when the file
+//! was modified. Neither setting that time nor removing the file needs free space. The node holds a
+//! lock on it, by which others tell a frozen node from a dead one.
 //!
-//! An incident is saved with the time that the system clock showed, and that never changes: nobody can tell whether the clock was wrong
-//! then, or is wrong now.
+//! An incident is saved with the time that the system clock showed, and that never changes: nobody
+//! can tell whether the clock was wrong then, or is wrong now.
 
 use super::lock_holder;
 use rumormill_node::proto::Time;
@@ -36,7 +37,12 @@ pub(crate) struct JournalFiles {
 
 impl JournalFiles {
     pub(crate) fn new(directory: &Path) -> Self {
-        Self { directory: directory.to_owned(), saved: Vec::new(), times: SmallMap::new(), running: None }
+        Self {
+            directory: directory.to_owned(),
+            saved: Vec::new(),
+            times: SmallMap::new(),
+            running: None,
+        }
     }
 
     /// The saved journal, and the crash with which it ends. All of its times are before `start`.
@@ -68,14 +74,16 @@ impl JournalFiles {
         self.running.take_if(|file| file.set_modified(SystemTime::now()).is_err());
     }
 
-    /// Whether the path now leads to the directory of another node, because this one's was deleted or moved.
+    /// Whether the path now leads to the directory of another node, because this one's was deleted
+    /// or moved.
     fn has_successor(&self) -> bool {
         lock_holder(&self.directory).is_some_and(|process| process != std::process::id())
     }
 
     fn create_running_file(&self) -> Option<File> {
         let file = File::create(self.directory.join(RUNNING_FILE)).ok()?;
-        // Watchers hold the lock for a moment. Without locks in the file system, they go by the node's server alone.
+        // Watchers hold the lock for a moment. Without locks in the file system, they go by the
+        // node's server alone.
         let _ = file.lock();
         Some(file)
     }
@@ -91,7 +99,10 @@ impl JournalFiles {
         let known = std::mem::take(&mut self.times);
         let mut text = String::new();
         for incident in &journal {
-            let at = known.get(&incident.at).copied().unwrap_or(Time(0) + incident.at.since(Time(0) + lead));
+            let at = known
+                .get(&incident.at)
+                .copied()
+                .unwrap_or(Time(0) + incident.at.since(Time(0) + lead));
             self.times.insert(incident.at, at);
             if let Ok(line) = serde_json::to_string(&Incident { at, ..incident.clone() }) {
                 text.extend([&line, "\n"]);
@@ -125,32 +136,45 @@ pub(crate) struct Ending {
 }
 
 impl Ending {
-    /// Reads it from a data directory, whoever has run the node. `None` while its process exists, and without a journal.
+    /// Reads it from a data directory, whoever has run the node. `None` while its process exists,
+    /// and without a journal.
     pub(crate) fn in_directory(directory: &Path) -> Option<Self> {
         Self::of(&inspect(directory))
     }
 
     pub(super) fn of(journal: &[Incident]) -> Option<Self> {
-        let is_about_run =
-            |what: &Happening| what.ending().is_some() || matches!(what, Happening::Started | Happening::Silent { .. });
+        let is_about_run = |what: &Happening| {
+            what.ending().is_some() || matches!(what, Happening::Started | Happening::Silent { .. })
+        };
         let end = journal.iter().rfind(|incident| is_about_run(&incident.what))?;
-        Some(Self { at: end.at, reason: end.what.ending()?, is_clean: end.what == Happening::Stopped })
+        Some(Self {
+            at: end.at,
+            reason: end.what.ending()?,
+            is_clean: end.what == Happening::Stopped,
+        })
     }
 }
 
-/// Whether the user lacks the permission to read the journal in a directory, or to enter that directory.
+/// Whether the user lacks the permission to read the journal in a directory, or to enter that
+/// directory.
 pub(crate) fn is_forbidden(directory: &Path) -> bool {
-    File::open(directory.join(JOURNAL_FILE)).is_err_and(|error| error.kind() == ErrorKind::PermissionDenied)
+    File::open(directory.join(JOURNAL_FILE))
+        .is_err_and(|error| error.kind() == ErrorKind::PermissionDenied)
 }
 
-/// The journal of a node that doesn't answer. It ends with a silence if the node's process still exists, and otherwise with the end
-/// of its last run. Nothing in the directory changes.
+/// The journal of a node that doesn't answer. It ends with a silence if the node's process still
+/// exists, and otherwise with the end of its last run. Nothing in the directory changes.
 pub(super) fn inspect(directory: &Path) -> Vec<Incident> {
     let running = File::open(directory.join(RUNNING_FILE));
-    let is_alive = running.is_ok_and(|file| matches!(file.try_lock_shared(), Err(TryLockError::WouldBlock)));
+    let is_alive =
+        running.is_ok_and(|file| matches!(file.try_lock_shared(), Err(TryLockError::WouldBlock)));
 
     let (mut incidents, _) = read(directory);
-    add_last_beat(&mut incidents, directory, if is_alive { Happening::Silent { time: None } } else { Happening::Crashed });
+    add_last_beat(
+        &mut incidents,
+        directory,
+        if is_alive { Happening::Silent { time: None } } else { Happening::Crashed },
+    );
     incidents
 }
 
@@ -158,18 +182,26 @@ pub(super) fn inspect(directory: &Path) -> Vec<Incident> {
 fn read(directory: &Path) -> (Vec<Incident>, bool) {
     let mut bytes = Vec::new();
     let file = File::open(directory.join(JOURNAL_FILE)).and_then(TextReader::new);
-    let is_complete = match file.and_then(|file| file.take(MAX_FILE as u64 + 1).read_to_end(&mut bytes)) {
-        Ok(length) => length <= MAX_FILE,
-        Err(error) => error.kind() == ErrorKind::NotFound,
-    };
-    (bytes.split(|byte| *byte == b'\n').filter_map(|line| serde_json::from_slice(line).ok()).collect(), is_complete)
+    let is_complete =
+        match file.and_then(|file| file.take(MAX_FILE as u64 + 1).read_to_end(&mut bytes)) {
+            Ok(length) => length <= MAX_FILE,
+            Err(error) => error.kind() == ErrorKind::NotFound,
+        };
+    (
+        bytes
+            .split(|byte| *byte == b'\n')
+            .filter_map(|line| serde_json::from_slice(line).ok())
+            .collect(),
+        is_complete,
+    )
 }
 
 /// Adds an incident at the last sign of life, unless the run has ended cleanly.
 fn add_last_beat(incidents: &mut Vec<Incident>, directory: &Path, what: Happening) {
     if let Ok(alive) = fs::metadata(directory.join(RUNNING_FILE)).and_then(|file| file.modified()) {
         let alive = Time(0) + alive.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-        incidents.push(Incident { at: incidents.last().map_or(alive, |last| last.at.max(alive)), what });
+        incidents
+            .push(Incident { at: incidents.last().map_or(alive, |last| last.at.max(alive)), what });
     }
 }
 
@@ -193,7 +225,10 @@ mod tests {
     }
 
     fn run_at(start: u64) -> Vec<Incident> {
-        vec![Incident { at: Time(start), what: Started }, Incident { at: Time(start + 10), what: Stopped }]
+        vec![
+            Incident { at: Time(start), what: Started },
+            Incident { at: Time(start + 10), what: Stopped },
+        ]
     }
 
     #[test]
@@ -223,7 +258,8 @@ mod tests {
         files.update(run_at(1)[..1].to_vec(), NO_LEAD);
         assert_eq!(last(), Happening::Silent { time: None });
 
-        // Dropping the file would not release the lock while another test's child process is between fork and exec.
+        // Dropping the file would not release the lock while another test's child process is
+        // between fork and exec.
         files.running.as_ref().unwrap().unlock().unwrap();
         assert_eq!(last(), Crashed);
 
@@ -235,7 +271,10 @@ mod tests {
     fn crash_has_the_time_of_the_last_beat() {
         let directory = tempfile::tempdir().unwrap();
         let alive = Duration::from_secs(1_700_000_000);
-        File::create(directory.path().join(RUNNING_FILE)).unwrap().set_modified(SystemTime::UNIX_EPOCH + alive).unwrap();
+        File::create(directory.path().join(RUNNING_FILE))
+            .unwrap()
+            .set_modified(SystemTime::UNIX_EPOCH + alive)
+            .unwrap();
         assert_eq!(saved(directory.path()), [Incident { at: Time(0) + alive, what: Crashed }]);
     }
 

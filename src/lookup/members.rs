@@ -25,8 +25,13 @@ pub(super) fn clusters() -> Vec<AddressFile> {
     servers
 }
 
-/// Connects to the cluster in a directory, or to one of its nodes. `node` is the path as the user wrote it.
-pub(super) async fn connect_by_path(path: &ClusterPath, node: &str, token: Option<String>) -> Result<Client, ClientError> {
+/// Connects to the cluster in a directory, or to one of its nodes. `node` is the path as the user
+/// wrote it.
+pub(super) async fn connect_by_path(
+    path: &ClusterPath,
+    node: &str,
+    token: Option<String>,
+) -> Result<Client, ClientError> {
     let servers = find(&Query::Directory(&path.directory)).servers();
     let has_own_token = servers.iter().any(|server| server.endpoint.token.is_some());
     let token = if path.member.is_some() && has_own_token { None } else { token };
@@ -51,21 +56,27 @@ fn explain(error: ConnectError, directory: &Path) -> ConnectError {
 
     ConnectError::Absent(match error {
         ConnectError::Refused if is_running => {
-            "the cluster is starting or stopping, or its disk is full, or it was started with --no-rpc or --readonly. In that case, \
-             start it again with --rpc"
+            "the cluster is starting or stopping, or its disk is full, or it was started with \
+             --no-rpc or --readonly. In that case, start it again with --rpc"
                 .to_owned()
         }
         ConnectError::Token { .. } => return error,
         _ if is_running => return error,
-        ConnectError::Absent(reason) => format!("the cluster isn't running: {reason}. {}", resume()),
-        // Any program may have taken the port of a killed cluster, so it doesn't matter how the connection has failed.
+        ConnectError::Absent(reason) => {
+            format!("the cluster isn't running: {reason}. {}", resume())
+        }
+        // Any program may have taken the port of a killed cluster, so it doesn't matter how the
+        // connection has failed.
         _ => format!("the cluster isn't running. {}", resume()),
     })
 }
 
-/// Connects to the node of a running cluster that has this name, or listens on this local port. `token` is for clusters whose own one
-/// can't be read.
-pub(super) async fn connect(node: &str, token: Option<&str>) -> Result<Option<Client>, ClientError> {
+/// Connects to the node of a running cluster that has this name, or listens on this local port.
+/// `token` is for clusters whose own one can't be read.
+pub(super) async fn connect(
+    node: &str,
+    token: Option<&str>,
+) -> Result<Option<Client>, ClientError> {
     let mut servers = clusters();
     for server in &mut servers {
         server.endpoint.token = server.endpoint.token.take().or(token.map(str::to_owned));

@@ -1,7 +1,7 @@
 //! Finds this user's nodes and clusters on this machine, running or stopped, for every command.
 //!
-//! A [`Query`] is what the user gave, and [`find`] answers it from the files that processes leave. Other releases read and write the
-//! same files, so their names and formats stay:
+//! A [`Query`] is what the user gave, and [`find`] answers it from the files that processes leave.
+//! Other releases read and write the same files, so their names and formats stay:
 //!
 //! | What | Where | Tells | Lasts |
 //! |---|---|---|---|
@@ -11,8 +11,9 @@
 //! | [`InvitationFile`] | The temporary directory | The chain and the ports of a cluster on sockets | While the cluster runs |
 //! | [`Description`] | A cluster's data directory | The same, and its nodes and links | For good |
 //!
-//! Files outlive a killed process and can be copied, so an address in them is only a claim. `connect` reaches a server and has `owner`
-//! check that claim, and `join` checks the port of a cluster.
+//! Files outlive a killed process and can be copied, so an address in them is only a claim.
+//! `connect` reaches a server and has `owner` check that claim, and `join` checks the port of a
+//! cluster.
 
 mod cluster_path;
 #[cfg(feature = "rpc")]
@@ -84,7 +85,8 @@ pub(crate) fn find(query: &Query) -> Found {
     })
 }
 
-/// Those on the list of running servers or on the roster. A data directory that is on both is one node.
+/// Those on the list of running servers or on the roster. A data directory that is on both is one
+/// node.
 fn known(query: &Query) -> Vec<Local> {
     let mut all = Vec::new();
     for server in AddressFile::listed() {
@@ -99,7 +101,11 @@ fn known(query: &Query) -> Vec<Local> {
     for entry in roster::entries() {
         match all.iter_mut().find(|local| local.directory.as_ref() == Some(&entry.directory)) {
             Some(running) => running.entry = Some(entry),
-            None => all.push(Local { directory: Some(entry.directory.clone()), entry: Some(entry), ..Local::default() }),
+            None => all.push(Local {
+                directory: Some(entry.directory.clone()),
+                entry: Some(entry),
+                ..Local::default()
+            }),
         }
     }
 
@@ -131,7 +137,9 @@ fn at_path(path: &Path) -> Vec<Local> {
 
 /// The running servers whose data directory was deleted from this path.
 fn deleted_from(path: &Path) -> Vec<Local> {
-    let Some(wanted) = std::path::absolute(path).ok().as_deref().map(resolve) else { return Vec::new() };
+    let Some(wanted) = std::path::absolute(path).ok().as_deref().map(resolve) else {
+        return Vec::new();
+    };
     let mut found = known(&Query::Any);
     found.retain(|local| {
         let deleted = local.server.as_ref().and_then(AddressFile::deleted_directory);
@@ -142,14 +150,21 @@ fn deleted_from(path: &Path) -> Vec<Local> {
 
 /// An absolute path without links and `..`, as far as it exists.
 fn resolve(path: &Path) -> PathBuf {
-    let real = path.ancestors().find_map(|part| Some(part.canonicalize().ok()?.join(path.strip_prefix(part).ok()?)));
+    let real = path
+        .ancestors()
+        .find_map(|part| Some(part.canonicalize().ok()?.join(path.strip_prefix(part).ok()?)));
     real.unwrap_or_else(|| path.to_owned())
 }
 
-/// The server comes from the directory itself: it may be another user's, and the lists know only its path, which may have been reused.
+/// The server comes from the directory itself: it may be another user's, and the lists know only
+/// its path, which may have been reused.
 fn in_directory(path: &Path) -> Local {
     let listed = known(&Query::Any).into_iter().find(|local| local.is_in(path));
-    Local { directory: Some(path.to_owned()), server: AddressFile::read(path), ..listed.unwrap_or_default() }
+    Local {
+        directory: Some(path.to_owned()),
+        server: AddressFile::read(path),
+        ..listed.unwrap_or_default()
+    }
 }
 
 fn invited(invitations: Vec<InvitationFile>) -> Vec<Local> {
@@ -161,7 +176,8 @@ fn invited(invitations: Vec<InvitationFile>) -> Vec<Local> {
     invitations.into_iter().map(to_local).collect()
 }
 
-/// The files of the user's running servers at this address. There are several only if containers or machines share the list.
+/// The files of the user's running servers at this address. There are several only if containers or
+/// machines share the list.
 fn servers_at(address: &str) -> Vec<AddressFile> {
     let mut servers = find(&Query::Any).servers();
     servers.retain(|server| server.endpoint.address == address);
@@ -200,13 +216,15 @@ impl Local {
         }
     }
 
-    /// The directory that its process locks: its data directory while it has that, or else that on the list of running servers.
+    /// The directory that its process locks: its data directory while it has that, or else that on
+    /// the list of running servers.
     pub(crate) fn locked_directory(&self) -> Option<&Path> {
         let folder = self.server.as_ref().map(|server| server.folder.as_path());
         if self.lost_directory().is_some() { folder } else { self.directory.as_deref().or(folder) }
     }
 
-    /// Where the data directory of a running server was, if it has been deleted, moved or replaced since.
+    /// Where the data directory of a running server was, if it has been deleted, moved or replaced
+    /// since.
     pub(crate) fn lost_directory(&self) -> Option<PathBuf> {
         let server = self.server.as_ref()?;
         let Some(directory) = &self.directory else { return server.deleted_directory() };
@@ -254,13 +272,16 @@ impl Found {
         self.0.iter().find_map(Local::stopped)
     }
 
-    /// The nodes that have crashed or failed within the last day, and whose ports no other node has taken since.
+    /// The nodes that have crashed or failed within the last day, and whose ports no other node has
+    /// taken since.
     pub(crate) fn crashed(&self, now: Time) -> Vec<Stopped> {
         let servers = self.0.iter().filter_map(|local| local.server.as_ref());
         let taken: Vec<String> = servers.map(|server| server.endpoint.name()).collect();
 
         let mut crashed: Vec<Stopped> = self.0.iter().filter_map(Local::stopped).collect();
-        crashed.retain(|node| !node.is_clean && !node.has_expired(now) && !taken.contains(&node.entry.source()));
+        crashed.retain(|node| {
+            !node.is_clean && !node.has_expired(now) && !taken.contains(&node.entry.source())
+        });
         crashed
     }
 }

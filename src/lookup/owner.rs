@@ -1,10 +1,11 @@
 //! Checks that the server that answers is the one that was asked for.
 //!
-//! An address file counts only if it lies in a directory of the server at that address. Nothing in the directory can prove that: a
-//! copy has the same keys and the same token, and different nodes can share a token. The first of these that knows decides:
+//! An address file counts only if it lies in a directory of the server at that address. Nothing in
+//! the directory can prove that: a copy has the same keys and the same token, and different nodes
+//! can share a token. The first of these that knows decides:
 //!
-//! 1. The server, which greets each client with the [`Fingerprint`]s of its directories. Earlier releases don't, and fingerprints
-//!    from another machine can't be compared.
+//! 1. The server, which greets each client with the [`Fingerprint`]s of its directories. Earlier
+//!    releases don't, and fingerprints from another machine can't be compared.
 //! 2. The user's list of running servers, which has the address and the directory of each.
 //! 3. The lock of the directory, which nobody holds after a kill or in a copy.
 
@@ -17,24 +18,38 @@ use std::io::ErrorKind;
 use std::net::{SocketAddr, UdpSocket};
 use std::path::Path;
 
-/// Checks the server that has answered at the address in a file, with these directories in its greeting.
-pub(super) fn check(file: &AddressFile, directories: Option<&[Fingerprint]>) -> Result<(), ConnectError> {
+/// Checks the server that has answered at the address in a file, with these directories in its
+/// greeting.
+pub(super) fn check(
+    file: &AddressFile,
+    directories: Option<&[Fingerprint]>,
+) -> Result<(), ConnectError> {
     let address = &file.endpoint.address;
     let is_owner = by_greeting(file, directories).or_else(|| by_list(file, &servers_at(address)));
     if is_owner.unwrap_or_else(|| is_in_use(&file.folder)) {
         return Ok(());
     }
 
-    let (own, others): (Vec<_>, Vec<_>) = servers_at(address).into_iter().partition(|listed| listed.folder == file.folder);
-    let owner = others.first().map_or_else(|| "another process".to_owned(), |other| describe(&other.endpoint));
+    let (own, others): (Vec<_>, Vec<_>) =
+        servers_at(address).into_iter().partition(|listed| listed.folder == file.folder);
+    let owner = others
+        .first()
+        .map_or_else(|| "another process".to_owned(), |other| describe(&other.endpoint));
     Err(ConnectError::Absent(if own.is_empty() {
-        format!("its file rpc-address was copied, or is left from a killed run, and {address} belongs to {owner}")
+        format!(
+            "its file rpc-address was copied, or is left from a killed run, and {address} belongs \
+             to {owner}"
+        )
     } else {
-        format!("it runs in another container or on another machine, and here {address} belongs to {owner}")
+        format!(
+            "it runs in another container or on another machine, and here {address} belongs to \
+             {owner}"
+        )
     }))
 }
 
-/// Checks that an address at which the server of the node on `port` is only presumed isn't that of another one of the user's.
+/// Checks that an address at which the server of the node on `port` is only presumed isn't that of
+/// another one of the user's.
 pub(super) fn check_guess(address: &str, port: u16) -> Result<(), ConnectError> {
     let query = Query::node(address);
     let Query::Address(guessed) = query else { return Ok(()) };
@@ -58,7 +73,9 @@ fn by_list(file: &AddressFile, listed: &[AddressFile]) -> Option<bool> {
     for server in listed {
         let directory = server.endpoint.directory.as_ref().unwrap_or(&server.folder);
         let fingerprint = Fingerprint::of(directory);
-        if file.fingerprint.is_some() && [&fingerprint, &server.fingerprint].contains(&&file.fingerprint) {
+        if file.fingerprint.is_some()
+            && [&fingerprint, &server.fingerprint].contains(&&file.fingerprint)
+        {
             return Some(true);
         }
         // A directory that is gone may have been renamed to this one.
@@ -69,7 +86,8 @@ fn by_list(file: &AddressFile, listed: &[AddressFile]) -> Option<bool> {
     verdict
 }
 
-/// Whether a process may be using a data directory. Use it sparingly: a single node can't start during the moment of the test.
+/// Whether a process may be using a data directory. Use it sparingly: a single node can't start
+/// during the moment of the test.
 pub(crate) fn is_in_use(directory: &Path) -> bool {
     match File::open(directory.join(LOCK_FILE)) {
         Ok(lock) => lock.try_lock_shared().is_err(),

@@ -19,9 +19,12 @@ pub(crate) fn peer_address(text: &str) -> Result<PeerAddress, String> {
         [address] => address.parse(),
         [] if text.contains(':') || !text.contains(char::is_alphabetic) => Err(error),
         [] => Err(format!(
-            "the port is missing, and none of your single nodes has this name: {PEER_FORMAT}. To join a cluster, use --cluster"
+            "the port is missing, and none of your single nodes has this name: {PEER_FORMAT}. To \
+             join a cluster, use --cluster"
         )),
-        _ => Err(format!("several of your nodes have this name: choose {}", addresses.join(" or "))),
+        _ => {
+            Err(format!("several of your nodes have this name: choose {}", addresses.join(" or ")))
+        }
     }
 }
 

@@ -7,7 +7,8 @@ use std::net::{SocketAddr, ToSocketAddrs, UdpSocket};
 use std::path::Path;
 
 const LOOPBACK: &str = "127.0.0.1";
-/// The dashboard calls a local node `:8081`, and one that accepts other machines prints its address as `0.0.0.0:8081`.
+/// The dashboard calls a local node `:8081`, and one that accepts other machines prints its address
+/// as `0.0.0.0:8081`.
 const THIS_MACHINE: [&str; 3] = ["", "0.0.0.0", "[::]"];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,13 +35,14 @@ pub(crate) struct Address<'a> {
     /// `None`: any address of this machine.
     host: Option<&'a str>,
     pub port: u16,
-    /// A URL means the RPC server on exactly that port, unless a known node on this machine listens for peers there.
+    /// A URL means the RPC server on exactly that port, unless a known node on this machine listens
+    /// for peers there.
     pub is_url: bool,
 }
 
 impl<'a> Query<'a> {
-    /// Reads a NODE argument. A text that can be several things is an address first, then a directory with an address file, and then
-    /// a name.
+    /// Reads a NODE argument. A text that can be several things is an address first, then a
+    /// directory with an address file, and then a name.
     pub(crate) fn node(text: &'a str) -> Self {
         if let Some(address) = Address::parse(text) {
             Self::Address(address)
@@ -51,7 +53,8 @@ impl<'a> Query<'a> {
         }
     }
 
-    /// The cluster that a NODE argument leads into, if it is a path. That goes before any node with the same name.
+    /// The cluster that a NODE argument leads into, if it is a path. That goes before any node with
+    /// the same name.
     pub(crate) fn cluster(text: &str) -> Option<ClusterPath> {
         if Address::parse(text).is_some() { None } else { ClusterPath::of(Path::new(text)) }
     }
@@ -60,7 +63,8 @@ impl<'a> Query<'a> {
         Self::Address(Address { host: None, port, is_url: false })
     }
 
-    /// Whether it names one of those on the lists. A running server knows better than the roster, which may describe an earlier run.
+    /// Whether it names one of those on the lists. A running server knows better than the roster,
+    /// which may describe an earlier run.
     pub(super) fn matches(&self, local: &Local) -> bool {
         match (self, &local.server, &local.entry) {
             (Self::Any, ..) => true,
@@ -68,10 +72,12 @@ impl<'a> Query<'a> {
                 address.is(&endpoint.address) || address.is_node(local)
             }
             (Self::Address(address), None, _) => address.is_node(local),
-            (Self::Name(name), Some(AddressFile { endpoint, identity, .. }), _) => {
-                identity.as_ref().is_some_and(|identity| is_called(identity, name, &endpoint.name()))
+            (Self::Name(name), Some(AddressFile { endpoint, identity, .. }), _) => identity
+                .as_ref()
+                .is_some_and(|identity| is_called(identity, name, &endpoint.name())),
+            (Self::Name(name), None, Some(entry)) => {
+                is_called(&entry.identity(), name, &entry.source())
             }
-            (Self::Name(name), None, Some(entry)) => is_called(&entry.identity(), name, &entry.source()),
             _ => false,
         }
     }
@@ -84,7 +90,11 @@ impl<'a> Address<'a> {
         let text = url.map_or(text, |rest| rest.trim_end_matches('/'));
 
         let (host, port) = text.rsplit_once(':').unwrap_or(("", text));
-        Some(Self { host: (!THIS_MACHINE.contains(&host)).then_some(host), port: port.parse().ok()?, is_url: url.is_some() })
+        Some(Self {
+            host: (!THIS_MACHINE.contains(&host)).then_some(host),
+            port: port.parse().ok()?,
+            is_url: url.is_some(),
+        })
     }
 
     /// Whether it means an address that a file has.
@@ -101,7 +111,8 @@ impl<'a> Address<'a> {
     /// Whether its host is an address or a name of this machine.
     pub(super) fn is_on_this_machine(&self) -> bool {
         let mut addresses = self.with_port(self.port).to_socket_addrs().unwrap_or_default();
-        addresses.any(|address| address.ip().is_loopback() || is_own_source(address).unwrap_or(false))
+        addresses
+            .any(|address| address.ip().is_loopback() || is_own_source(address).unwrap_or(false))
     }
 
     /// Whether a node listens for peers on its port, at whichever address.
@@ -125,8 +136,8 @@ impl<'a> Address<'a> {
     }
 }
 
-/// Whether the system would send to an address from that same address. No packet is sent. That it can be bound isn't enough, because
-/// some machines allow that for any address.
+/// Whether the system would send to an address from that same address. No packet is sent. That it
+/// can be bound isn't enough, because some machines allow that for any address.
 fn is_own_source(address: SocketAddr) -> io::Result<bool> {
     let socket = UdpSocket::bind(if address.is_ipv4() { "0.0.0.0:0" } else { "[::]:0" })?;
     socket.connect(address)?;
@@ -139,7 +150,10 @@ pub(super) fn is_called(node: &NodeIdentity, text: &str, port: &str) -> bool {
 
 /// The port of an address on loopback, in any way that it is written. Other texts stay as they are.
 pub(super) fn local_name(address: &str) -> &str {
-    ["127.0.0.1:", "localhost:", ":"].into_iter().find_map(|host| address.strip_prefix(host)).unwrap_or(address)
+    ["127.0.0.1:", "localhost:", ":"]
+        .into_iter()
+        .find_map(|host| address.strip_prefix(host))
+        .unwrap_or(address)
 }
 
 #[cfg(test)]
@@ -148,7 +162,10 @@ mod tests {
 
     #[test]
     fn node_is_called_by_all_that_is_printed_for_it() {
-        let alice = NodeIdentity { name: Some("alice".to_owned()), id: format!("08081abc{}", "f".repeat(56)) };
+        let alice = NodeIdentity {
+            name: Some("alice".to_owned()),
+            id: format!("08081abc{}", "f".repeat(56)),
+        };
         for text in ["alice", "08081abc", "8081abcf", "alice#0808", "alice#9000", &alice.id] {
             assert!(is_called(&alice, text, "9000"), "{text}");
         }
@@ -163,8 +180,14 @@ mod tests {
         for text in ["8081", ":8081", "localhost:8081", "127.0.0.1:8081"] {
             assert!(means(text, "127.0.0.1:8081") && !means(text, "127.0.0.1:8082"), "{text}");
         }
-        assert!(means("8081", "10.0.0.5:8081") && means(":8081", "[::1]:8081") && means("[::1]:8081", "[::1]:8081"));
-        assert!(!means("localhost:8081", "10.0.0.5:8081") && !means("10.0.0.6:8081", "10.0.0.5:8081"));
+        assert!(
+            means("8081", "10.0.0.5:8081")
+                && means(":8081", "[::1]:8081")
+                && means("[::1]:8081", "[::1]:8081")
+        );
+        assert!(
+            !means("localhost:8081", "10.0.0.5:8081") && !means("10.0.0.6:8081", "10.0.0.5:8081")
+        );
     }
 
     #[test]

@@ -1,4 +1,5 @@
-//! The list of this user's nodes that have a data directory, by which `watch` and `status` find those that no longer answer.
+//! The list of this user's nodes that have a data directory, by which `watch` and `status` find
+//! those that no longer answer.
 //!
 //! A node adds a small JSON file when it starts. What became of it is in its own journal.
 
@@ -49,7 +50,8 @@ pub(crate) struct Stopped {
 }
 
 impl Entry {
-    /// Lists the node in place of those that had its port or its directory, and removes the entries that have expired.
+    /// Lists the node in place of those that had its port or its directory, and removes the entries
+    /// that have expired.
     pub(crate) fn add(&self, now: Time) -> io::Result<()> {
         let list = list()?;
         create_private(&list)?;
@@ -84,7 +86,9 @@ impl Entry {
 
     /// `carol (8082)`
     pub(crate) fn label(&self) -> String {
-        self.name.as_ref().map_or_else(|| self.source(), |name| format!("{name} ({})", self.source()))
+        self.name
+            .as_ref()
+            .map_or_else(|| self.source(), |name| format!("{name} ({})", self.source()))
     }
 
     pub(super) fn identity(&self) -> NodeIdentity {
@@ -94,7 +98,12 @@ impl Entry {
     /// What its server would say about its run.
     pub(crate) fn run_info(&self) -> RunInfo {
         let name = self.name.clone().unwrap_or_else(|| default_name(&self.id));
-        RunInfo { nodes: vec![name], chain: self.chain.clone(), network: self.network.clone(), ..RunInfo::default() }
+        RunInfo {
+            nodes: vec![name],
+            chain: self.chain.clone(),
+            network: self.network.clone(),
+            ..RunInfo::default()
+        }
     }
 
     /// Its journal, which ends with a silence while its process exists.
@@ -132,5 +141,9 @@ fn read(path: &Path) -> Option<Entry> {
 
 fn list() -> io::Result<PathBuf> {
     let paths = default_paths("nodes", 0).map_err(io::Error::other)?;
-    paths.first().and_then(|path| path.parent()).map(Path::to_owned).ok_or_else(|| io::ErrorKind::NotFound.into())
+    paths
+        .first()
+        .and_then(|path| path.parent())
+        .map(Path::to_owned)
+        .ok_or_else(|| io::ErrorKind::NotFound.into())
 }

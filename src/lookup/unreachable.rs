@@ -1,4 +1,5 @@
-//! The user's nodes and clusters that are running, but that commands can't reach. Without them, a command would claim that nothing runs.
+//! The user's nodes and clusters that are running, but that commands can't reach. Without them, a
+//! command would claim that nothing runs.
 
 use super::{Local, Query, find};
 use crate::output::time_zone;
@@ -31,7 +32,10 @@ impl Unreachable {
     /// `None` unless the node's journal shows that its process stands still.
     pub(crate) fn if_frozen(node: &Local) -> Option<Self> {
         let entry = node.entry.as_ref()?;
-        Some(Self { name: sanitize(&entry.label()), reason: format!("is frozen: no sign of life {}", silence(node)?) })
+        Some(Self {
+            name: sanitize(&entry.label()),
+            reason: format!("is frozen: no sign of life {}", silence(node)?),
+        })
     }
 
     /// For a node or a cluster whose server hasn't answered.
@@ -47,17 +51,20 @@ impl Unreachable {
     }
 
     fn serverless(cluster: &ServerlessCluster) -> Self {
-        let options = if cluster.has_several_seeds { "with --rpc and without --seeds" } else { "with --rpc" };
+        let options =
+            if cluster.has_several_seeds { "with --rpc and without --seeds" } else { "with --rpc" };
         Self {
             name: sanitize(&format!("your cluster {} (process {})", cluster.name, cluster.process)),
             reason: format!(
-                "is running without an RPC server, so commands can't reach it. Stop it with Ctrl-C or SIGTERM, and start it {options}"
+                "is running without an RPC server, so commands can't reach it. Stop it with \
+                 Ctrl-C or SIGTERM, and start it {options}"
             ),
         }
     }
 }
 
-/// How long a node has been frozen: `since 14:32:07, 3m 02s ago`. `None` if it runs, and only its server doesn't answer.
+/// How long a node has been frozen: `since 14:32:07, 3m 02s ago`. `None` if it runs, and only its
+/// server doesn't answer.
 pub(crate) fn silence(node: &Local) -> Option<String> {
     let last = node.entry.as_ref()?.journal().pop()?;
     let now = system_time();
@@ -66,7 +73,11 @@ pub(crate) fn silence(node: &Local) -> Option<String> {
         return None;
     }
 
-    Some(format!("since {}, {} ago", time_zone::LOCAL.date_and_time(last.at, now), format::duration(age)))
+    Some(format!(
+        "since {}, {} ago",
+        time_zone::LOCAL.date_and_time(last.at, now),
+        format::duration(age)
+    ))
 }
 
 /// The text of an error, corrected for whatever is running out of reach.

@@ -1,4 +1,5 @@
-//! Files that replace earlier ones. If that fails, as on a full disk, the earlier one stays as it was.
+//! Files that replace earlier ones. If that fails, as on a full disk, the earlier one stays as it
+//! was.
 
 use super::stream::Stream;
 use rumormill_node::util::escape_unprintable;
@@ -11,13 +12,20 @@ use tempfile::NamedTempFile;
 /// An open file or stream.
 pub(crate) type Output = Box<dyn Write + Send>;
 
-/// Writes a file, or to a device or a pipe. Control characters are escaped as on standard output, because a terminal may show it.
+/// Writes a file, or to a device or a pipe. Control characters are escaped as on standard output,
+/// because a terminal may show it.
 pub(crate) fn write(path: &Path, text: impl AsRef<str>) -> io::Result<()> {
-    write_with(path, |file| unless_closed(file.write_all(escape_unprintable(text.as_ref()).as_bytes()))).map(drop)
+    write_with(path, |file| {
+        unless_closed(file.write_all(escape_unprintable(text.as_ref()).as_bytes()))
+    })
+    .map(drop)
 }
 
 /// The same with a function that writes. Returns the file, to which more can be added.
-pub(crate) fn write_with(path: &Path, write: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> io::Result<Output> {
+pub(crate) fn write_with(
+    path: &Path,
+    write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
+) -> io::Result<Output> {
     if destination::is_stream(path) {
         let mut stream = Stream::open(path)?;
         write(&mut stream)?;
@@ -49,7 +57,10 @@ pub(crate) fn unless_closed(written: io::Result<()>) -> io::Result<()> {
 }
 
 /// Replaces an existing file. Returns the new one.
-pub(crate) fn replace(path: &Path, write: impl FnOnce(&mut File) -> io::Result<()>) -> io::Result<File> {
+pub(crate) fn replace(
+    path: &Path,
+    write: impl FnOnce(&mut File) -> io::Result<()>,
+) -> io::Result<File> {
     Replacement::new(path)?.finish(write)
 }
 
@@ -88,6 +99,10 @@ mod tests {
         let full = |file: &mut File| file.write_all(b"thr").and(Err(ErrorKind::StorageFull.into()));
         assert_eq!(replace(&path, full).unwrap_err().kind(), ErrorKind::StorageFull);
         assert_eq!(std::fs::read_to_string(&path).unwrap(), "two");
-        assert_eq!(std::fs::read_dir(directory.path()).unwrap().count(), 1, "there are no temporary files");
+        assert_eq!(
+            std::fs::read_dir(directory.path()).unwrap().count(),
+            1,
+            "there are no temporary files"
+        );
     }
 }

@@ -1,4 +1,5 @@
-//! Checks before a command begins that its outputs destroy nothing: no input, no other output, and no file that took work to make.
+//! Checks before a command begins that its outputs destroy nothing: no input, no other output, and
+//! no file that took work to make.
 
 use super::mixup::Content;
 use super::report::write_error;
@@ -13,7 +14,8 @@ pub(crate) const ENCRYPTED: &str = "argon2id-chacha20poly1305";
 
 #[derive(Clone, Copy, Debug, Default, clap::Args)]
 pub(crate) struct Force {
-    /// Allow a report to overwrite one of the command's inputs, or a preset, network, recording, sweep, wallet or key
+    /// Allow a report to overwrite one of the command's inputs, or a preset, network, recording,
+    /// sweep, wallet or key
     #[arg(long)]
     force: bool,
 }
@@ -41,7 +43,8 @@ impl<'a> Files<'a> {
     /// The file of a preset with this name or path, and that of its network.
     pub(crate) fn reads_preset(self, name: &str, preset: &Preset) -> Self {
         let is_built_in = rumormill_scenario::BUILT_IN.iter().any(|(known, _)| *known == name);
-        self.reads((!is_built_in).then_some(Path::new(name))).reads(preset.topology.file().map(|file| file.path()))
+        self.reads((!is_built_in).then_some(Path::new(name)))
+            .reads(preset.topology.file().map(|file| file.path()))
     }
 
     /// An output that replaces an existing file.
@@ -60,25 +63,37 @@ impl<'a> Files<'a> {
     /// An output would destroy something, or cannot be written.
     pub(crate) fn check(&self, Force { force }: Force) -> Result<(), CliError> {
         for (position, &Output { option, path, replaces }) in self.outputs.iter().enumerate() {
-            let refusal = |reason: String| Err(CliError::Usage(format!("{option} {}: {reason}", path.display())));
+            let refusal = |reason: String| {
+                Err(CliError::Usage(format!("{option} {}: {reason}", path.display())))
+            };
             if is_stream(path) {
-                // Outputs can share a stream, and destroy nothing in it. A trial would end the reader of a named pipe.
+                // Outputs can share a stream, and destroy nothing in it. A trial would end the
+                // reader of a named pipe.
                 path.metadata().map_err(|error| write_error(option, path, &error))?;
                 continue;
             }
             let place = Place::of(path).filter(|_| !force);
             let is_same = |other: &Path| place.is_some() && Place::of(other) == place;
             if let Some(other) = self.outputs[..position].iter().find(|other| is_same(other.path)) {
-                return refusal(format!("{} writes the same file. Choose another name", other.option));
+                return refusal(format!(
+                    "{} writes the same file. Choose another name",
+                    other.option
+                ));
             }
             if self.inputs.iter().any(|input| is_same(input)) {
                 let fix = if replaces { ", or use --force to replace it" } else { "" };
-                return refusal(format!("this file is an input of the command. Choose another name{fix}"));
+                return refusal(format!(
+                    "this file is an input of the command. Choose another name{fix}"
+                ));
             }
             if replaces {
-                if let Some(content) = place.and_then(|_| Content::of(path)).filter(|content| content.is_valuable()) {
+                if let Some(content) =
+                    place.and_then(|_| Content::of(path)).filter(|content| content.is_valuable())
+                {
                     let content = content.name();
-                    return refusal(format!("this file is {content}. Choose another name, or use --force to replace it"));
+                    return refusal(format!(
+                        "this file is {content}. Choose another name, or use --force to replace it"
+                    ));
                 }
                 check_writable(option, path)?;
             }

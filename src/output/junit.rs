@@ -10,12 +10,16 @@ use std::path::Path;
 /// How much of a file is read to recognize it.
 const BEGINNING: u64 = 64 << 10;
 
-/// Replaces an earlier result with an error, which stays unless this run gets as far as its own. Other files are left alone.
+/// Replaces an earlier result with an error, which stays unless this run gets as far as its own.
+/// Other files are left alone.
 pub(crate) fn void(path: &Path) {
     if !is_earlier_result(path) {
         return;
     }
-    let suite = junit_suite_without_result("cluster", "the run couldn't start, or hasn't finished: see its output");
+    let suite = junit_suite_without_result(
+        "cluster",
+        "the run couldn't start, or hasn't finished: see its output",
+    );
     if file::write(path, junit_of_suites(&[suite])).is_err() {
         // That works on a full disk too. If it doesn't, the run says that it can't write the file.
         let _ = fs::remove_file(path);
@@ -28,5 +32,6 @@ fn is_earlier_result(path: &Path) -> bool {
     }
     let mut bytes = Vec::new();
     let _ = File::open(path).and_then(|file| file.take(BEGINNING).read_to_end(&mut bytes));
-    bytes.starts_with(b"<?xml") && String::from_utf8_lossy(&bytes).contains("<testcase classname=\"rumormill.")
+    bytes.starts_with(b"<?xml")
+        && String::from_utf8_lossy(&bytes).contains("<testcase classname=\"rumormill.")
 }

@@ -1,4 +1,5 @@
-//! Recognizes the files that the program reads and writes, for when one is given in place of another.
+//! Recognizes the files that the program reads and writes, for when one is given in place of
+//! another.
 
 use super::guard::ENCRYPTED;
 use rumormill_node::store::text_file::TextReader;
@@ -32,18 +33,25 @@ impl Content {
     pub(super) fn of(path: &Path) -> Option<Self> {
         let mut bytes = Vec::new();
         // The beginning of a damaged file counts too.
-        let _ = TextReader::new(File::open(path).ok()?).ok()?.take(BEGINNING).read_to_end(&mut bytes);
+        let _ =
+            TextReader::new(File::open(path).ok()?).ok()?.take(BEGINNING).read_to_end(&mut bytes);
         let text = String::from_utf8_lossy(&bytes);
-        let mut lines = text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
+        let mut lines =
+            text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
         let first = lines.clone().next().unwrap_or_default();
-        let columns: Vec<_> = first.split([',', ';', '\t']).map(|name| name.trim_matches('"')).collect();
+        let columns: Vec<_> =
+            first.split([',', ';', '\t']).map(|name| name.trim_matches('"')).collect();
 
         Some(match first {
             _ if bytes.starts_with(RunInfo::HEADER_START) => Self::Recording,
             _ if first.starts_with("rumormill plot") => Self::Plot,
             _ if first.starts_with(ENCRYPTED) => Self::Wallet,
-            _ if first.len() == 64 && first.bytes().all(|digit| digit.is_ascii_hexdigit()) => Self::Key,
-            _ if columns.windows(3).any(|names| names == ["version", "preset_hash", "preset"]) => Self::Sweep,
+            _ if first.len() == 64 && first.bytes().all(|digit| digit.is_ascii_hexdigit()) => {
+                Self::Key
+            }
+            _ if columns.windows(3).any(|names| names == ["version", "preset_hash", "preset"]) => {
+                Self::Sweep
+            }
             // The page of a study contains its preset.
             _ if !first.starts_with('<') && lines.any(is_preset_line) => Self::Preset,
             _ if Network::read(path).is_ok() => Self::Network,
@@ -80,7 +88,9 @@ impl Content {
     const fn advice(self) -> &'static str {
         match self {
             Self::Recording => "`rumormill replay` plays it. ",
-            Self::Sweep => "To see its table again, repeat the `rumormill sweep` command that wrote it. ",
+            Self::Sweep => {
+                "To see its table again, repeat the `rumormill sweep` command that wrote it. "
+            }
             Self::JsonReport => "`rumormill compare` prints its figures. ",
             Self::Page => "A browser opens it. ",
             _ => "",
@@ -124,11 +134,16 @@ impl Wanted {
             Self::Report => "--report",
             Self::Preset => return "`rumormill preset list` shows the built-in presets".to_owned(),
         };
-        format!("To get {}, run `rumormill cluster {preset} {option} run.{}`", self.content().name(), self.extension())
+        format!(
+            "To get {}, run `rumormill cluster {preset} {option} run.{}`",
+            self.content().name(),
+            self.extension()
+        )
     }
 }
 
-/// Says what a path names instead of the wanted file, and how to get that one. `None` if nothing better is known than the reader's error.
+/// Says what a path names instead of the wanted file, and how to get that one. `None` if nothing
+/// better is known than the reader's error.
 pub(crate) fn explain(path: &Path, wanted: Wanted) -> Option<String> {
     let is_built_in = BUILT_IN.iter().any(|(name, _)| Path::new(name) == path);
     let completed = path.with_added_extension(wanted.extension());
@@ -144,6 +159,16 @@ pub(crate) fn explain(path: &Path, wanted: Wanted) -> Option<String> {
         return None;
     };
 
-    let preset = if found == Content::Preset { shell::quote(&path.to_string_lossy()).to_string() } else { "PRESET".to_owned() };
-    Some(format!("this is {}, not {}. {}{}", found.name(), wanted.content().name(), found.advice(), wanted.remedy(&preset)))
+    let preset = if found == Content::Preset {
+        shell::quote(&path.to_string_lossy()).to_string()
+    } else {
+        "PRESET".to_owned()
+    };
+    Some(format!(
+        "this is {}, not {}. {}{}",
+        found.name(),
+        wanted.content().name(),
+        found.advice(),
+        wanted.remedy(&preset)
+    ))
 }

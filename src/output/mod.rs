@@ -1,9 +1,12 @@
-//! What the program writes for its user: standard output and standard error, the progress of long work, and result files.
+//! What the program writes for its user: standard output and standard error, the progress of long
+//! work, and result files.
 //!
-//! A closed pipe or terminal is no error. Output that is lost for another reason, such as a full disk, makes the program exit with 1.
-//! Files replace earlier ones by an atomic rename. Whatever has a reader is a [`stream`], so that no reader can keep the program from ending.
+//! A closed pipe or terminal is no error. Output that is lost for another reason, such as a full
+//! disk, makes the program exit with 1. Files replace earlier ones by an atomic rename. Whatever
+//! has a reader is a [`stream`], so that no reader can keep the program from ending.
 //!
-//! Text from files, peers and servers can contain escape sequences, so both streams get it with its control characters escaped.
+//! Text from files, peers and servers can contain escape sequences, so both streams get it with its
+//! control characters escaped.
 
 pub(crate) mod file;
 pub(crate) mod guard;
@@ -23,7 +26,8 @@ use std::fmt;
 use std::io::{self, ErrorKind, IsTerminal};
 use std::sync::{LazyLock, Mutex};
 
-/// Like `eprintln!`, but does not panic if the terminal was closed. The commands in its advice are made [runnable](shell::runnable).
+/// Like `eprintln!`, but does not panic if the terminal was closed. The commands in its advice are
+/// made [runnable](shell::runnable).
 pub(crate) fn write_stderr(message: fmt::Arguments<'_>) {
     to_stderr(&format!("{}\n", escape_unprintable(&shell::runnable(&message.to_string()))));
 }
@@ -68,7 +72,8 @@ fn write_unchanged(text: &str) {
     check_stdout(to_stdout(text.as_bytes(), Backpressure::Wait));
 }
 
-/// Whether standard output was a terminal when the program started. Systems differ in what they say about a closed one.
+/// Whether standard output was a terminal when the program started. Systems differ in what they say
+/// about a closed one.
 static HAD_TERMINAL: LazyLock<bool> = LazyLock::new(|| io::stdout().is_terminal());
 
 /// Call it at the start, while the window is still open.
@@ -76,7 +81,8 @@ pub(crate) fn note_terminal() {
     LazyLock::force(&HAD_TERMINAL);
 }
 
-/// Reports that standard output could not be written, except to a closed pipe, or to a terminal, which fails only once it's closed.
+/// Reports that standard output could not be written, except to a closed pipe, or to a terminal,
+/// which fails only once it's closed.
 pub(crate) fn check_stdout(result: io::Result<()>) {
     if let Some(error) = result.err().filter(is_lost)
         && !*HAD_TERMINAL
@@ -87,7 +93,9 @@ pub(crate) fn check_stdout(result: io::Result<()>) {
 
 /// Aligns the cells of a table: to the right in the columns for which `is_right` returns true.
 pub(crate) fn align(rows: &[Vec<String>], is_right: impl Fn(usize) -> bool) -> String {
-    let width = |column: usize| rows.iter().map(|row| row[column].chars().count()).max().unwrap_or_default();
+    let width = |column: usize| {
+        rows.iter().map(|row| row[column].chars().count()).max().unwrap_or_default()
+    };
     let line = |row: &Vec<String>| {
         let cells = row.iter().enumerate().map(|(column, cell)| {
             let padding = " ".repeat(width(column) - cell.chars().count());
@@ -103,7 +111,9 @@ pub(crate) fn wrap(paragraph: &str, columns: usize) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
     for word in paragraph.split_whitespace() {
         match lines.last_mut() {
-            Some(line) if line.chars().count() + 1 + word.chars().count() <= columns => line.extend([" ", word]),
+            Some(line) if line.chars().count() + 1 + word.chars().count() <= columns => {
+                line.extend([" ", word])
+            }
             _ => lines.push(word.to_owned()),
         }
     }

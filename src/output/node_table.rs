@@ -7,11 +7,13 @@ use rumormill_scenario::measure::NodeRow;
 use rumormill_scenario::values::format::{bytes, exact};
 
 const TITLES: [&str; 7] = ["node", "height", "peers", "reputation", "received", "sent", ""];
-/// The most lines of a table, including its titles. With more, the summary below it wouldn't fit on the same screen.
+/// The most lines of a table, including its titles. With more, the summary below it wouldn't fit on
+/// the same screen.
 const MAX_LINES: usize = 10;
 const UNKNOWN: &str = "-";
 
-/// Lists the nodes in their order. Of a large network, it lists those that stand out, and sums up the others in its last row.
+/// Lists the nodes in their order. Of a large network, it lists those that stand out, and sums up
+/// the others in its last row.
 pub(crate) fn text(nodes: &[NodeRow]) -> String {
     let room = if nodes.len() < MAX_LINES { nodes.len() } else { MAX_LINES - 2 };
     let listed = most_notable(nodes, room);
@@ -26,7 +28,11 @@ pub(crate) fn text(nodes: &[NodeRow]) -> String {
         }
     }
     if !others.is_empty() {
-        rows.push(cells(format!("{} more", exact(others.len() as u64)), &others, remark_on_several(&others)));
+        rows.push(cells(
+            format!("{} more", exact(others.len() as u64)),
+            &others,
+            remark_on_several(&others),
+        ));
     }
 
     align(&rows, |column| !matches!(TITLES[column], "node" | ""))
@@ -35,7 +41,8 @@ pub(crate) fn text(nodes: &[NodeRow]) -> String {
 /// How much a node stands out, the most first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Interest {
-    /// An honest node that is more than a block away from the others. A single block may just be on its way.
+    /// An honest node that is more than a block away from the others. A single block may just be on
+    /// its way.
     OutOfStep,
     Remarked,
     Distrusted,
@@ -76,7 +83,8 @@ fn interest(node: &NodeRow, usual_height: u64) -> Interest {
 fn cells(name: String, nodes: &[&NodeRow], remark: String) -> Vec<String> {
     let heights = nodes.iter().filter_map(|node| node.height).collect();
     let peers = nodes.iter().filter_map(|node| node.peers).collect();
-    let reputations = nodes.iter().filter_map(|node| Some(node.reputation?.round() as i64)).collect();
+    let reputations =
+        nodes.iter().filter_map(|node| Some(node.reputation?.round() as i64)).collect();
     let received = nodes.iter().filter_map(|node| node.bytes_received).collect();
     let sent = nodes.iter().filter_map(|node| node.bytes_sent).collect();
 
@@ -105,7 +113,8 @@ fn mean_bytes(values: Vec<u64>) -> String {
     sum.checked_div(values.len() as u64).map_or_else(|| UNKNOWN.to_owned(), bytes)
 }
 
-/// Explains the traffic of a row for several nodes, and counts those with the first remark among them.
+/// Explains the traffic of a row for several nodes, and counts those with the first remark among
+/// them.
 fn remark_on_several(nodes: &[&NodeRow]) -> String {
     let remarked = nodes.iter().filter(|node| !node.remark.is_empty());
     let Some(first) = remarked.clone().next() else { return "average traffic".to_owned() };
@@ -141,7 +150,10 @@ mod tests {
 
         let table = text(&nodes(10));
         assert_eq!(table.lines().count(), MAX_LINES);
-        assert_eq!(table.lines().last(), Some("2 more      20  2 to 3          +4    1.0 kB  2.0 kB  average traffic"));
+        assert_eq!(
+            table.lines().last(),
+            Some("2 more      20  2 to 3          +4    1.0 kB  2.0 kB  average traffic")
+        );
     }
 
     #[test]
@@ -155,7 +167,10 @@ mod tests {
         nodes[60].height = Some(19);
         nodes[70].remark = "not running".to_owned();
 
-        assert_eq!(names(&text(&nodes)), ["n0", "n1", "n2", "n3", "n4", "n19", "n50", "n70", "92 more"]);
+        assert_eq!(
+            names(&text(&nodes)),
+            ["n0", "n1", "n2", "n3", "n4", "n19", "n50", "n70", "92 more"]
+        );
     }
 
     #[test]

@@ -30,7 +30,12 @@ pub(crate) struct Progress {
 }
 
 impl Progress {
-    pub(crate) fn new(before: u64, all: u64, interval: Duration, describe: fn(u64, u64, Option<f64>) -> String) -> Self {
+    pub(crate) fn new(
+        before: u64,
+        all: u64,
+        interval: Duration,
+        describe: fn(u64, u64, Option<f64>) -> String,
+    ) -> Self {
         let now = Instant::now();
         Self { start: now, shown: now, interval, before, all, describe }
     }

@@ -4,7 +4,8 @@ use super::guard::{Files, Force};
 use super::{file, write_stderr, write_stdout};
 use crate::error::CliError;
 use rumormill_scenario::report::{
-    ARRIVAL_COLUMNS, FullReport, Report, RunReport, full_html, junit_of_suites, to_csv, to_dot, to_json,
+    ARRIVAL_COLUMNS, FullReport, Report, RunReport, full_html, junit_of_suites, to_csv, to_dot,
+    to_json,
 };
 use rumormill_scenario::state::Format;
 use rumormill_scenario::state::model::Snapshot;
@@ -20,8 +21,8 @@ use std::time::Duration;
 #[derive(Debug, clap::Args)]
 #[command(next_help_heading = "Reports")]
 pub(crate) struct ReportArguments {
-    /// Write a report after the run: JSON, HTML with charts if the name ends with .html, a line for each run if it ends with .csv, or
-    /// the block tree for Graphviz if it ends with .dot
+    /// Write a report after the run: JSON, HTML with charts if the name ends with .html, a line for
+    /// each run if it ends with .csv, or the block tree for Graphviz if it ends with .dot
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
     /// Write the expectations as JUnit XML after the run
@@ -50,15 +51,20 @@ impl ReportArguments {
         self.junit.is_some()
     }
 
-    /// Checks before the run that the files can be written beside the `others` of the command, and warns if the report will not have
-    /// the format that its name suggests.
+    /// Checks before the run that the files can be written beside the `others` of the command, and
+    /// warns if the report will not have the format that its name suggests.
     pub(crate) fn check<'a>(&'a self, others: Files<'a>) -> Result<(), CliError> {
-        let own = [("--report", &self.report), ("--junit", &self.junit), (ARRIVALS, &self.arrivals)];
-        own.into_iter().fold(others, |files, (option, path)| files.replaces(option, path.as_deref())).check(self.force)?;
-        if let Some(path) = self.report.as_deref().filter(|path| ReportFormat::named_by(path).is_none()) {
+        let own =
+            [("--report", &self.report), ("--junit", &self.junit), (ARRIVALS, &self.arrivals)];
+        own.into_iter()
+            .fold(others, |files, (option, path)| files.replaces(option, path.as_deref()))
+            .check(self.force)?;
+        if let Some(path) =
+            self.report.as_deref().filter(|path| ReportFormat::named_by(path).is_none())
+        {
             write_stderr(format_args!(
-                "--report {}: this extension names no format, so the report is JSON. The formats are .json, .html (with charts), \
-                 .csv and .dot (the block tree)",
+                "--report {}: this extension names no format, so the report is JSON. The formats \
+                 are .json, .html (with charts), .csv and .dot (the block tree)",
                 path.display()
             ));
         }
@@ -85,21 +91,23 @@ impl ReportArguments {
 
     /// Writes all files, as far as possible. Returns the first error.
     pub(crate) fn write(&self, report: &Report<'_>) -> Result<(), CliError> {
-        let junit = self
-            .junit
-            .as_ref()
-            .map_or(Ok(()), |path| file::write(path, report.junit()).map_err(|error| write_error("--junit", path, &error)));
+        let junit = self.junit.as_ref().map_or(Ok(()), |path| {
+            file::write(path, report.junit()).map_err(|error| write_error("--junit", path, &error))
+        });
         let data = if self.report.is_some() { self.write_run(&report.full_data()) } else { Ok(()) };
-        data.and(junit).and(self.write_arrivals(&mut None, |mut out| report.write_arrivals(&mut out)))
+        data.and(junit)
+            .and(self.write_arrivals(&mut None, |mut out| report.write_arrivals(&mut out)))
     }
 
     /// Writes the JUnit file of runs with different seeds.
     pub(crate) fn write_junit_suites(&self, suites: &[String]) -> Result<(), CliError> {
         let Some(path) = &self.junit else { return Ok(()) };
-        file::write(path, junit_of_suites(suites)).map_err(|error| write_error("--junit", path, &error))
+        file::write(path, junit_of_suites(suites))
+            .map_err(|error| write_error("--junit", path, &error))
     }
 
-    /// Writes the arrivals of a run, or adds them to those of earlier ones. The caller keeps the file `open` between runs.
+    /// Writes the arrivals of a run, or adds them to those of earlier ones. The caller keeps the
+    /// file `open` between runs.
     pub(crate) fn write_arrivals(
         &self,
         open: &mut Option<file::Output>,
@@ -109,7 +117,11 @@ impl ReportArguments {
         let header = if open.is_none() { format!("{ARRIVAL_COLUMNS}\n") } else { String::new() };
         let write = |file: &mut dyn Write| {
             let mut file = BufWriter::new(file);
-            file::unless_closed(file.write_all(header.as_bytes()).and_then(|()| write_run(&mut file)).and_then(|()| file.flush()))
+            file::unless_closed(
+                file.write_all(header.as_bytes())
+                    .and_then(|()| write_run(&mut file))
+                    .and_then(|()| file.flush()),
+            )
         };
         let written = match open {
             Some(file) => write(file),
@@ -123,17 +135,26 @@ impl ReportArguments {
         self.write_report(std::slice::from_ref(run), || to_json(run))
     }
 
-    /// Writes the reports of runs with different seeds. As JSON they are a list, even if there is only one.
+    /// Writes the reports of runs with different seeds. As JSON they are a list, even if there is
+    /// only one.
     pub(crate) fn write_runs(&self, runs: &[FullReport]) -> Result<(), CliError> {
         self.write_report(runs, || to_json(runs))
     }
 
-    fn write_report(&self, runs: &[FullReport], json: impl FnOnce() -> String) -> Result<(), CliError> {
+    fn write_report(
+        &self,
+        runs: &[FullReport],
+        json: impl FnOnce() -> String,
+    ) -> Result<(), CliError> {
         let Some(path) = &self.report else { return Ok(()) };
         let text = match (ReportFormat::named_by(path), runs) {
             (Some(ReportFormat::Json) | None, _) => json(),
-            (Some(ReportFormat::Html), _) => full_html(&runs.iter().map(|run| (seed_name(run), run)).collect::<Vec<_>>()),
-            (Some(ReportFormat::Dot), _) => to_dot(&runs.iter().map(|report| report.run.clone()).collect::<Vec<_>>()),
+            (Some(ReportFormat::Html), _) => {
+                full_html(&runs.iter().map(|run| (seed_name(run), run)).collect::<Vec<_>>())
+            }
+            (Some(ReportFormat::Dot), _) => {
+                to_dot(&runs.iter().map(|report| report.run.clone()).collect::<Vec<_>>())
+            }
             (Some(ReportFormat::Csv), [run]) if let Some(members) = &run.ranking => to_csv(members),
             (Some(ReportFormat::Csv), _) => to_csv(runs),
         };
@@ -151,8 +172,8 @@ enum ReportFormat {
 const ARRIVALS: &str = "--arrivals";
 
 impl ReportFormat {
-    /// The format that the extension of a file names; `None` for an unknown one. Without an extension it is JSON, also for names such
-    /// as `latency-0.5`.
+    /// The format that the extension of a file names; `None` for an unknown one. Without an
+    /// extension it is JSON, also for names such as `latency-0.5`.
     fn named_by(path: &Path) -> Option<Self> {
         match &*path.extension().unwrap_or_default().to_string_lossy().to_lowercase() {
             "json" => Some(Self::Json),
@@ -173,13 +194,20 @@ pub(crate) fn write_error(name: &str, path: &Path, error: &std::io::Error) -> Cl
     CliError::Runtime(format!("{name} {}: cannot write: {error}", path.display()))
 }
 
-/// Whether a person reads standard output, and gets a summary in place of the lines for scripts. A dashboard has no format.
+/// Whether a person reads standard output, and gets a summary in place of the lines for scripts. A
+/// dashboard has no format.
 pub(crate) fn is_for_people(format: Option<Format>) -> bool {
     format != Some(Format::Json) && io::stdout().is_terminal()
 }
 
-/// Prints the result after the last line of a run, or after its dashboard. The nodes ran for `length`.
-pub(crate) fn print(format: Option<Format>, report: &Report<'_>, length: Duration, recording: Option<&Path>) {
+/// Prints the result after the last line of a run, or after its dashboard. The nodes ran for
+/// `length`.
+pub(crate) fn print(
+    format: Option<Format>,
+    report: &Report<'_>,
+    length: Duration,
+    recording: Option<&Path>,
+) {
     if is_for_people(format) {
         return print_for_people(&report.summary(length), recording);
     }
@@ -187,7 +215,9 @@ pub(crate) fn print(format: Option<Format>, report: &Report<'_>, length: Duratio
     write_stdout(&match format {
         Some(Format::Json) => format!("{}\n", json!(VerdictEvent::new(report))),
         // That the nodes have one tip would read like the opposite of the verdict.
-        _ if report.facts.verdicts.failures().next().is_some() || report.is_chainless() => format!("{}\n", report.text()),
+        _ if report.facts.verdicts.failures().next().is_some() || report.is_chainless() => {
+            format!("{}\n", report.text())
+        }
         _ => format!(
             "{}\n{}{}\n",
             report.text(),
@@ -201,7 +231,8 @@ pub(crate) fn print_for_people(summary: &str, recording: Option<&Path>) {
     write_stdout(&format!("\n{}\n", with_recording(summary, recording)));
 }
 
-/// Prints a summary below a log that nobody has asked for. Unless a terminal shows standard output, that belongs to scripts.
+/// Prints a summary below a log that nobody has asked for. Unless a terminal shows standard output,
+/// that belongs to scripts.
 pub(crate) fn print_after_log(summary: &str, recording: Option<&Path>) {
     if io::stdout().is_terminal() {
         print_for_people(summary, recording);
@@ -225,14 +256,17 @@ pub(crate) fn print_error(details: &str) {
     }
 }
 
-/// Prints a line when the dashboard of a node or of `watch` has closed: `142 blocks; tip 00a4f1c2; recording run.jsonl`.
+/// Prints a line when the dashboard of a node or of `watch` has closed:
+/// `142 blocks; tip 00a4f1c2; recording run.jsonl`.
 pub(crate) fn print_summary(last: &Snapshot, log: Option<&Path>, recording: Option<&Path>) {
     let mut parts = Vec::new();
     // An adversary can have a higher chain that no other node accepts.
     let honest = last.nodes.iter().filter(|node| node.adversary.is_none() && !last.is_chainless);
     if let Some(best) = honest.max_by_key(|node| (node.height, Reverse(node.tip_since))) {
         parts.push(format!("{} block{}", best.height, if best.height == 1 { "" } else { "s" }));
-        parts.extend(Some(short_id(&best.tip)).filter(|tip| !tip.is_empty()).map(|tip| format!("tip {tip}")));
+        parts.extend(
+            Some(short_id(&best.tip)).filter(|tip| !tip.is_empty()).map(|tip| format!("tip {tip}")),
+        );
     }
     parts.extend(log.map(|path| format!("log in {}", path.display())));
     parts.extend(recording.map(|path| format!("recording {}", path.display())));
@@ -242,7 +276,11 @@ pub(crate) fn print_summary(last: &Snapshot, log: Option<&Path>, recording: Opti
 /// A run that met its expectations may end just after a new block, before all nodes have it.
 fn disagreement_note(outcome: &Outcome) -> &'static str {
     let succeeded = outcome.has_verdict && !outcome.has_failed();
-    if succeeded && !outcome.nodes_agree() { " at the end of the run; no expectation depends on it" } else { "" }
+    if succeeded && !outcome.nodes_agree() {
+        " at the end of the run; no expectation depends on it"
+    } else {
+        ""
+    }
 }
 
 /// The last line of a run with `--json`.
@@ -263,7 +301,8 @@ struct VerdictEvent {
 impl VerdictEvent {
     fn new(report: &Report<'_>) -> Self {
         let tips = &report.outcome.tips;
-        let (height, tip) = tips.agreed().map(|(tip, height, _)| (*height, tip.to_string())).unzip();
+        let (height, tip) =
+            tips.agreed().map(|(tip, height, _)| (*height, tip.to_string())).unzip();
         Self {
             report: report.full_data(),
             event: "verdict",
@@ -285,21 +324,32 @@ mod tests {
     #[test]
     fn disagreement_after_met_expectations_is_explained() {
         let groups = vec![(BlockId([1; 32]), 24, vec![1, 2]), (BlockId([2; 32]), 25, vec![0])];
-        let lines = |verdict, count| vec![ExpectationLine { verdict, ..ExpectationLine::default() }; count];
+        let lines =
+            |verdict, count| vec![ExpectationLine { verdict, ..ExpectationLine::default() }; count];
         let outcome = |(met, missed, pending), has_verdict| Outcome {
             elapsed: Duration::from_secs(20),
             has_verdict,
             decided: Vec::new(),
-            lines: [lines(Verdict::Met, met), lines(Verdict::Missed, missed), lines(Verdict::Pending, pending)].concat(),
+            lines: [
+                lines(Verdict::Met, met),
+                lines(Verdict::Missed, missed),
+                lines(Verdict::Pending, pending),
+            ]
+            .concat(),
             tips: TipStatus { groups: groups.clone(), missing: Vec::new() },
             min_height: 1,
             trace_hash: None,
         };
-        assert!(disagreement_note(&outcome((3, 0, 0), true)).contains("no expectation depends on it"));
-        for (counts, has_verdict) in [((0, 0, 0), true), ((3, 1, 0), true), ((3, 0, 1), true), ((3, 0, 0), false)] {
+        assert!(
+            disagreement_note(&outcome((3, 0, 0), true)).contains("no expectation depends on it")
+        );
+        for (counts, has_verdict) in
+            [((0, 0, 0), true), ((3, 1, 0), true), ((3, 0, 1), true), ((3, 0, 0), false)]
+        {
             assert_eq!(disagreement_note(&outcome(counts, has_verdict)), "", "{counts:?}");
         }
-        let agreed = TipStatus { groups: vec![(BlockId([1; 32]), 24, vec![0, 1, 2])], missing: Vec::new() };
+        let agreed =
+            TipStatus { groups: vec![(BlockId([1; 32]), 24, vec![0, 1, 2])], missing: Vec::new() };
         assert_eq!(disagreement_note(&Outcome { tips: agreed, ..outcome((3, 0, 0), true) }), "");
     }
 }

@@ -10,9 +10,12 @@ use std::sync::atomic::{AtomicU64, Ordering};
 /// Bytes of lines that are handed to the stream's thread at a time.
 const BATCH_BYTES: usize = 64 << 10;
 
-/// `None` if the system has no thread to spare. Output is then written directly, so that the user at least gets an error message.
-static STDOUT: LazyLock<Option<Stream>> = LazyLock::new(|| Stream::start(Box::new(|| Ok(Box::new(io::stdout())))).ok());
-static STDERR: LazyLock<Option<Stream>> = LazyLock::new(|| Stream::start(Box::new(|| Ok(Box::new(io::stderr())))).ok());
+/// `None` if the system has no thread to spare. Output is then written directly, so that the user
+/// at least gets an error message.
+static STDOUT: LazyLock<Option<Stream>> =
+    LazyLock::new(|| Stream::start(Box::new(|| Ok(Box::new(io::stdout())))).ok());
+static STDERR: LazyLock<Option<Stream>> =
+    LazyLock::new(|| Stream::start(Box::new(|| Ok(Box::new(io::stderr())))).ok());
 
 /// Lines that never reached [`STDOUT`], because it was congested.
 static DROPPED_LINES: AtomicU64 = AtomicU64::new(0);
@@ -71,7 +74,9 @@ pub(super) fn to_stdout(bytes: &[u8], backpressure: Backpressure) -> io::Result<
 
 /// Ignores errors, since there is no place left to report them.
 pub(super) fn to_stderr(text: &str) {
-    let Some(stream) = &*STDERR else { return drop(Blocking(io::stderr()).write_all(text.as_bytes())) };
+    let Some(stream) = &*STDERR else {
+        return drop(Blocking(io::stderr()).write_all(text.as_bytes()));
+    };
     stream.push(text.as_bytes());
     stream.wait();
 }
@@ -80,9 +85,12 @@ pub(crate) fn is_stdout_congested() -> bool {
     STDOUT.as_ref().is_some_and(Stream::is_congested)
 }
 
-/// Discards all later output to the terminal. Call it if the terminal takes no output, because a write would never return.
+/// Discards all later output to the terminal. Call it if the terminal takes no output, because a
+/// write would never return.
 pub(crate) fn abandon_terminal() {
-    for (stream, is_terminal) in [(&*STDOUT, io::stdout().is_terminal()), (&*STDERR, io::stderr().is_terminal())] {
+    for (stream, is_terminal) in
+        [(&*STDOUT, io::stdout().is_terminal()), (&*STDERR, io::stderr().is_terminal())]
+    {
         if is_terminal && let Some(stream) = stream {
             stream.abandon();
         }
@@ -99,6 +107,9 @@ pub(crate) fn warn_of_dropped_lines() {
     let dropped = DROPPED_LINES.load(Ordering::Relaxed) + abandoned;
     if dropped > 0 {
         let lines = plural(dropped, "line", "lines");
-        to_stderr(&format!("warning: the output is incomplete: dropped {lines} because the reader didn't keep up\n"));
+        to_stderr(&format!(
+            "warning: the output is incomplete: dropped {lines} because the reader didn't keep \
+             up\n"
+        ));
     }
 }

@@ -1,7 +1,9 @@
-//! An output with a reader at its other end, who may be slow or may never read: a pipe, a terminal or a device.
+//! An output with a reader at its other end, who may be slow or may never read: a pipe, a terminal
+//! or a device.
 //!
-//! A blocked write can't be canceled, so a thread does the writing, and the others only wait for that thread. They wait for as long
-//! as the reader takes, until the user asks the program to end. The reader then gets a grace period, and is abandoned after it.
+//! A blocked write can't be canceled, so a thread does the writing, and the others only wait for
+//! that thread. They wait for as long as the reader takes, until the user asks the program to end.
+//! The reader then gets a grace period, and is abandoned after it.
 
 use rumormill_node::util::lock;
 use rumormill_scenario::recording::destination;
@@ -18,9 +20,11 @@ use std::time::{Duration, Instant};
 const GRACE_PERIOD: Duration = Duration::from_secs(1);
 /// How often a wait checks whether the grace period has begun.
 const POLL: Duration = Duration::from_millis(50);
-/// Bytes in one write. A pipe on Linux takes this many whole or not at all, so an abandoned reader isn't left with half a line.
+/// Bytes in one write. A pipe on Linux takes this many whole or not at all, so an abandoned reader
+/// isn't left with half a line.
 const CHUNK_BYTES: usize = 4_096;
-/// A reader that is further behind than this many bytes loses the lines of nodes that can't wait. These are some 40,000 lines.
+/// A reader that is further behind than this many bytes loses the lines of nodes that can't wait.
+/// These are some 40,000 lines.
 const MAX_BACKLOG: usize = 4 << 20;
 
 static IS_HURRIED: AtomicBool = AtomicBool::new(false);
@@ -55,7 +59,8 @@ struct State {
 }
 
 impl Stream {
-    /// Opening a named pipe blocks too, until it has a reader. So that happens in the thread, and the first write returns its error.
+    /// Opening a named pipe blocks too, until it has a reader. So that happens in the thread, and
+    /// the first write returns its error.
     pub(crate) fn open(path: &Path) -> io::Result<Self> {
         let path = path.to_owned();
         Self::start(Box::new(move || Ok(Box::new(destination::open(&path)?))))
@@ -64,7 +69,9 @@ impl Stream {
     pub(super) fn start(open: Opener) -> io::Result<Self> {
         let shared = Arc::new(Shared::default());
         let writer = Arc::clone(&shared);
-        thread::Builder::new().name("output".into()).spawn(move || writer.write_backlog(open().map(Blocking)))?;
+        thread::Builder::new()
+            .name("output".into())
+            .spawn(move || writer.write_backlog(open().map(Blocking)))?;
         Ok(Self(shared))
     }
 
@@ -94,7 +101,8 @@ impl Stream {
             }
 
             let start = Instant::now();
-            state = self.0.emptied.wait_timeout(state, POLL).unwrap_or_else(PoisonError::into_inner).0;
+            state =
+                self.0.emptied.wait_timeout(state, POLL).unwrap_or_else(PoisonError::into_inner).0;
             if IS_HURRIED.load(Ordering::Relaxed) {
                 // A late wake-up on a busy machine isn't the reader's fault.
                 state.grace_used += start.elapsed().min(POLL);
@@ -129,7 +137,10 @@ impl Write for Stream {
         self.check()?;
         match self.abandoned_lines() {
             None => Ok(bytes.len()),
-            Some(_) => Err(io::Error::new(ErrorKind::TimedOut, "you ended the program before the reader had taken everything")),
+            Some(_) => Err(io::Error::new(
+                ErrorKind::TimedOut,
+                "you ended the program before the reader had taken everything",
+            )),
         }
     }
 
@@ -170,7 +181,10 @@ impl Shared {
     /// Blocks until there is a chunk; `None` once the stream is dropped.
     fn next_chunk(&self) -> Option<Arc<[u8]>> {
         let is_idle = |state: &mut State| state.backlog.is_empty() && !state.is_dropped;
-        let state = self.filled.wait_while(lock(&self.state), is_idle).unwrap_or_else(PoisonError::into_inner);
+        let state = self
+            .filled
+            .wait_while(lock(&self.state), is_idle)
+            .unwrap_or_else(PoisonError::into_inner);
         state.backlog.front().cloned()
     }
 }

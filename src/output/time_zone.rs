@@ -8,7 +8,8 @@ use std::time::Duration;
 use time::{OffsetDateTime, UtcOffset};
 
 /// Shows times as the system clock does, even after that was set back.
-pub(crate) const LOCAL: TimeZone = TimeZone(|at| zone_offset(at).saturating_sub(excess(at, *START, clock_lead())));
+pub(crate) const LOCAL: TimeZone =
+    TimeZone(|at| zone_offset(at).saturating_sub(excess(at, *START, clock_lead())));
 
 static START: LazyLock<Time> = LazyLock::new(system_time);
 
@@ -23,7 +24,8 @@ fn zone_offset(at: Time) -> i32 {
     at.and_then(|at| UtcOffset::local_offset_at(at).ok()).map_or(0, UtcOffset::whole_seconds)
 }
 
-/// How many seconds a time is ahead of the system clock. Those from before the `start` of this process were taken by another one.
+/// How many seconds a time is ahead of the system clock. Those from before the `start` of this
+/// process were taken by another one.
 fn excess(at: Time, start: Time, lead: Duration) -> i32 {
     if at < start { 0 } else { lead.as_secs_f64().round() as i32 }
 }

@@ -1,4 +1,5 @@
-//! The answer to a request for a file of the page: compressed, and with a tag by which a browser revalidates its copy.
+//! The answer to a request for a file of the page: compressed, and with a tag by which a browser
+//! revalidates its copy.
 
 use flate2::Compression;
 use flate2::write::GzEncoder;
@@ -14,7 +15,8 @@ use std::sync::Mutex;
 
 type Answer = Response<Full<Bytes>>;
 
-/// The latest version of each file that was asked for with compression. A whole class asks for the program at the same moment.
+/// The latest version of each file that was asked for with compression. A whole class asks for the
+/// program at the same moment.
 #[derive(Debug, Default)]
 pub(super) struct Compressed(Mutex<Vec<CompressedFile>>);
 
@@ -38,7 +40,11 @@ impl Compressed {
         let bytes = Bytes::from(encoder.finish()?);
 
         files.retain(|file| file.path != path);
-        files.push(CompressedFile { path: path.to_owned(), tag: tag.to_owned(), bytes: bytes.clone() });
+        files.push(CompressedFile {
+            path: path.to_owned(),
+            tag: tag.to_owned(),
+            bytes: bytes.clone(),
+        });
         Ok(bytes)
     }
 }
@@ -70,22 +76,35 @@ pub(super) fn respond(request: &Request<()>, directory: &Path, compressed: &Comp
         refusal.headers_mut().insert(header::ALLOW, HeaderValue::from_static("GET, HEAD"));
         return refusal;
     }
-    let name = request.uri().path().strip_prefix('/').filter(|name| !name.is_empty()).unwrap_or("index.html");
+    let name = request
+        .uri()
+        .path()
+        .strip_prefix('/')
+        .filter(|name| !name.is_empty())
+        .unwrap_or("index.html");
     let Some(kind) = content_type(name) else { return error(StatusCode::NOT_FOUND) };
-    file(request, &directory.join(name), kind, compressed).unwrap_or_else(|failure| match failure.kind() {
-        io::ErrorKind::NotFound => error(StatusCode::NOT_FOUND),
-        _ => error(StatusCode::INTERNAL_SERVER_ERROR),
+    file(request, &directory.join(name), kind, compressed).unwrap_or_else(|failure| {
+        match failure.kind() {
+            io::ErrorKind::NotFound => error(StatusCode::NOT_FOUND),
+            _ => error(StatusCode::INTERNAL_SERVER_ERROR),
+        }
     })
 }
 
-fn file(request: &Request<()>, path: &Path, kind: &str, compressed: &Compressed) -> io::Result<Answer> {
+fn file(
+    request: &Request<()>,
+    path: &Path,
+    kind: &str,
+    compressed: &Compressed,
+) -> io::Result<Answer> {
     let content = std::fs::read(path)?;
     let mut hasher = FixedHasher::default();
     content.hash(&mut hasher);
     // A weak tag, because it is the same with and without compression.
     let tag = format!("W/\"{:016x}\"", hasher.finish());
     // The weak comparison of RFC 9110, 8.8.3.2.
-    let is_known = items(request, header::IF_NONE_MATCH).any(|known| known == "*" || known.trim_start_matches("W/") == &tag[2..]);
+    let is_known = items(request, header::IF_NONE_MATCH)
+        .any(|known| known == "*" || known.trim_start_matches("W/") == &tag[2..]);
     let response = Response::builder()
         .header(header::CONTENT_TYPE, kind)
         .header(header::X_CONTENT_TYPE_OPTIONS, "nosniff")
@@ -96,7 +115,9 @@ fn file(request: &Request<()>, path: &Path, kind: &str, compressed: &Compressed)
     let response = if is_known {
         response.status(StatusCode::NOT_MODIFIED).body(Full::default())
     } else if accepts_gzip(request) {
-        response.header(header::CONTENT_ENCODING, "gzip").body(compressed.get(path, &tag, &content)?.into())
+        response
+            .header(header::CONTENT_ENCODING, "gzip")
+            .body(compressed.get(path, &tag, &content)?.into())
     } else {
         response.body(content.into())
     };
@@ -109,12 +130,16 @@ fn items(request: &Request<()>, name: header::HeaderName) -> impl Iterator<Item 
     lines.flat_map(|line| line.split(',')).map(str::trim)
 }
 
-/// RFC 9110, 12.5.3: a coding has a weight, where 0 refuses it, and `*` stands for those that are not named.
+/// RFC 9110, 12.5.3: a coding has a weight, where 0 refuses it, and `*` stands for those that are
+/// not named.
 fn accepts_gzip(request: &Request<()>) -> bool {
     let weight = |names: &[&str]| {
         items(request, header::ACCEPT_ENCODING).find_map(|item| {
             let (coding, weight) = item.split_once(';').unwrap_or((item, "q=1"));
-            let weight = weight.split_once('=').and_then(|(_, weight)| weight.trim().parse::<f32>().ok()).unwrap_or(0.0);
+            let weight = weight
+                .split_once('=')
+                .and_then(|(_, weight)| weight.trim().parse::<f32>().ok())
+                .unwrap_or(0.0);
             names.iter().any(|name| name.eq_ignore_ascii_case(coding.trim())).then_some(weight)
         })
     };
@@ -138,24 +163,47 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let page = directory.path().join("page");
         fs::create_dir_all(page.join("inner")).unwrap();
-        for name in ["index.html", "rumormill_bg.wasm", "secret", "secret.key", ".js", "../outer.js", "inner/more.js"] {
+        for name in [
+            "index.html",
+            "rumormill_bg.wasm",
+            "secret",
+            "secret.key",
+            ".js",
+            "../outer.js",
+            "inner/more.js",
+        ] {
             fs::write(page.join(name), name).unwrap();
         }
-        let get = |path| respond(&Request::get(path).body(()).unwrap(), &page, &Compressed::default());
-        assert_eq!((body(get("/")), body(get("/rumormill_bg.wasm"))), ("index.html".into(), "rumormill_bg.wasm".into()));
-        for path in
-            ["/secret", "/secret.key", "/.js", "/../outer.js", "/%2e%2e/outer.js", "/inner/more.js", "/index.html/", "/none.js"]
-        {
+        let get =
+            |path| respond(&Request::get(path).body(()).unwrap(), &page, &Compressed::default());
+        assert_eq!(
+            (body(get("/")), body(get("/rumormill_bg.wasm"))),
+            ("index.html".into(), "rumormill_bg.wasm".into())
+        );
+        for path in [
+            "/secret",
+            "/secret.key",
+            "/.js",
+            "/../outer.js",
+            "/%2e%2e/outer.js",
+            "/inner/more.js",
+            "/index.html/",
+            "/none.js",
+        ] {
             assert_eq!(get(path).status(), 404, "{path}");
         }
-        assert_eq!(respond(&Request::post("/").body(()).unwrap(), &page, &Compressed::default()).status(), 405);
+        assert_eq!(
+            respond(&Request::post("/").body(()).unwrap(), &page, &Compressed::default()).status(),
+            405
+        );
     }
 
     #[test]
     fn each_version_of_a_file_is_compressed_once() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("page.js");
-        let request = Request::get("/page.js").header(header::ACCEPT_ENCODING, "gzip").body(()).unwrap();
+        let request =
+            Request::get("/page.js").header(header::ACCEPT_ENCODING, "gzip").body(()).unwrap();
         let compressed = Compressed::default();
 
         fs::write(&path, "first").unwrap();
@@ -165,7 +213,10 @@ mod tests {
 
         fs::write(&path, "other").unwrap();
         let changed = body(respond(&request, directory.path(), &compressed));
-        assert_eq!(io::read_to_string(flate2::read::GzDecoder::new(&changed[..])).unwrap(), "other");
+        assert_eq!(
+            io::read_to_string(flate2::read::GzDecoder::new(&changed[..])).unwrap(),
+            "other"
+        );
         assert_eq!(lock(&compressed.0).len(), 1);
     }
 
@@ -174,15 +225,26 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let write = |text: &str| fs::write(directory.path().join("page.js"), text).unwrap();
         let get = |name, value: &str| {
-            respond(&Request::get("/page.js").header(name, value).body(()).unwrap(), directory.path(), &Compressed::default())
+            respond(
+                &Request::get("/page.js").header(name, value).body(()).unwrap(),
+                directory.path(),
+                &Compressed::default(),
+            )
         };
         write("first");
         let answer = get(header::ACCEPT_ENCODING, "br, gzip");
         let tag = answer.headers()[header::ETAG].to_str().unwrap().to_owned();
         assert_eq!(answer.headers()[header::CONTENT_ENCODING], "gzip");
-        assert_eq!(io::read_to_string(flate2::read::GzDecoder::new(&body(answer)[..])).unwrap(), "first");
+        assert_eq!(
+            io::read_to_string(flate2::read::GzDecoder::new(&body(answer)[..])).unwrap(),
+            "first"
+        );
         for accepted in ["gzip;q=1.0", "GZIP ; Q=0.5, br", "x-gzip", "*"] {
-            assert_eq!(get(header::ACCEPT_ENCODING, accepted).headers()[header::CONTENT_ENCODING], "gzip", "{accepted}");
+            assert_eq!(
+                get(header::ACCEPT_ENCODING, accepted).headers()[header::CONTENT_ENCODING],
+                "gzip",
+                "{accepted}"
+            );
         }
         for refused in ["gzip;q=0", "*, gzip;q=0.000", "br", "", "identity, gzip;q=0.1"] {
             assert_eq!(body(get(header::ACCEPT_ENCODING, refused)), "first", "{refused}");

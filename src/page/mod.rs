@@ -1,7 +1,7 @@
 //! The HTTP server of the browser page, for `rumormill web` and for a class.
 //!
-//! It serves the static files of the page under a strict content security policy. The page of a class may also open a WebSocket to
-//! the dashboard's node, and a QR code leads phones to it.
+//! It serves the static files of the page under a strict content security policy. The page of a
+//! class may also open a WebSocket to the dashboard's node, and a QR code leads phones to it.
 
 mod files;
 
@@ -27,10 +27,20 @@ use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 
 /// Without these, a directory is not that of the page.
-const REQUIRED: [&str; 7] = ["index.html", "style.css", "page.js", "screen.js", "worker.js", "rumormill.js", "rumormill_bg.wasm"];
-/// The page loads nothing from elsewhere, and no other page can contain it. `#join=` names the node of a class, which can be anywhere.
-const POLICY: &str = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; worker-src 'self'; connect-src 'self' ws: wss:; \
-     style-src 'self'; img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+const REQUIRED: [&str; 7] = [
+    "index.html",
+    "style.css",
+    "page.js",
+    "screen.js",
+    "worker.js",
+    "rumormill.js",
+    "rumormill_bg.wasm",
+];
+/// The page loads nothing from elsewhere, and no other page can contain it. `#join=` names the node
+/// of a class, which can be anywhere.
+const POLICY: &str = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; worker-src \
+                      'self'; connect-src 'self' ws: wss:; style-src 'self'; img-src 'self' \
+                      data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 /// The page of a class has the port of its node plus this, if it is free.
 const PAGE_PORT: u16 = 1_000;
 /// Connections at the same time. Browsers open up to six each.
@@ -44,11 +54,13 @@ pub(crate) struct Site {
     compressed: Arc<files::Compressed>,
     /// The port of the node that the page may connect to.
     node: Option<u16>,
-    /// Origins under which a proxy may serve the page of a class, such as `https://class.example.org`.
+    /// Origins under which a proxy may serve the page of a class, such as
+    /// `https://class.example.org`.
     origins: Arc<[String]>,
 }
 
-/// Where the page can be: beside this program as in the archives, in `share` as in a wheel, or where `scripts/web` puts it in a checkout.
+/// Where the page can be: beside this program as in the archives, in `share` as in a wheel, or
+/// where `scripts/web` puts it in a checkout.
 fn usual_directories() -> Vec<PathBuf> {
     const IN_CHECKOUT: &str = "dist/web";
 
@@ -71,10 +83,13 @@ fn missing_file(directory: &Path) -> Option<PathBuf> {
 }
 
 impl Site {
-    /// The page in the given directory, or else in the first of the [usual ones](usual_directories) that has it.
+    /// The page in the given directory, or else in the first of the [usual ones](usual_directories)
+    /// that has it.
     pub(crate) fn find(given: Option<PathBuf>) -> Result<Self, CliError> {
         let candidates = given.map_or_else(usual_directories, |directory| vec![directory]);
-        if let Some(directory) = candidates.iter().find(|directory| missing_file(directory).is_none()) {
+        if let Some(directory) =
+            candidates.iter().find(|directory| missing_file(directory).is_none())
+        {
             return Ok(Self {
                 directory: directory.as_path().into(),
                 compressed: Arc::default(),
@@ -83,37 +98,52 @@ impl Site {
             });
         }
 
-        let missing = candidates.first().and_then(|directory| missing_file(directory)).unwrap_or_default();
+        let missing =
+            candidates.first().and_then(|directory| missing_file(directory)).unwrap_or_default();
         Err(CliError::Usage(format!(
-            "{} is missing. The page is built separately, which needs rustup and takes a few minutes. In a checkout of Rumormill, \
-             run:\n\n  scripts/web\n  {} web",
+            "{} is missing. The page is built separately, which needs rustup and takes a few \
+             minutes. In a checkout of Rumormill, run:\n\n  scripts/web\n  {} web",
             missing.display(),
             shell::program()
         )))
     }
 
-    /// The policy for a request to this host. The page of a class may connect only to its node, at the same host. Nodes accept only pages
-    /// from IP addresses and from trusted origins.
+    /// The policy for a request to this host. The page of a class may connect only to its node, at
+    /// the same host. Nodes accept only pages from IP addresses and from trusted origins.
     fn policy(&self, host: Option<&str>) -> HeaderValue {
         let Some(port) = self.node else { return HeaderValue::from_static(POLICY) };
         let host = without_port(host.unwrap_or_default());
-        let is_address = host == "localhost" || host.trim_matches(['[', ']']).parse::<IpAddr>().is_ok();
+        let is_address =
+            host == "localhost" || host.trim_matches(['[', ']']).parse::<IpAddr>().is_ok();
         let direct = is_address.then(|| format!(" ws://{host}:{port}"));
         // A proxy has its own port for the node, which is not known here.
-        let proxied = self.origins.iter().map(|origin| format!(" {}:*", without_port(origin).replacen("http", "ws", 1)));
+        let proxied = self
+            .origins
+            .iter()
+            .map(|origin| format!(" {}:*", without_port(origin).replacen("http", "ws", 1)));
         let node: String = direct.into_iter().chain(proxied).collect();
-        HeaderValue::try_from(POLICY.replace(" ws: wss:", &node)).unwrap_or(HeaderValue::from_static("default-src 'none'"))
+        HeaderValue::try_from(POLICY.replace(" ws: wss:", &node))
+            .unwrap_or(HeaderValue::from_static("default-src 'none'"))
     }
 }
 
 fn without_port(address: &str) -> &str {
-    address.rsplit_once(':').filter(|(_, port)| port.parse::<u16>().is_ok()).map_or(address, |(host, _)| host)
+    address
+        .rsplit_once(':')
+        .filter(|(_, port)| port.parse::<u16>().is_ok())
+        .map_or(address, |(host, _)| host)
 }
 
-/// Serves the page to the members of a class, whose node listens on this port. Returns the port of the page, or why there is none.
-pub(crate) fn serve_class(node: u16, directory: Option<PathBuf>, origins: &[String]) -> Result<u16, CliError> {
+/// Serves the page to the members of a class, whose node listens on this port. Returns the port of
+/// the page, or why there is none.
+pub(crate) fn serve_class(
+    node: u16,
+    directory: Option<PathBuf>,
+    origins: &[String],
+) -> Result<u16, CliError> {
     let site = Site { node: Some(node), origins: origins.into(), ..Site::find(directory)? };
-    let bind = |port| bind_tcp((Ipv4Addr::UNSPECIFIED, port).into()).and_then(TcpListener::from_std);
+    let bind =
+        |port| bind_tcp((Ipv4Addr::UNSPECIFIED, port).into()).and_then(TcpListener::from_std);
     let failed = |error| CliError::Runtime(format!("cannot serve the page for browsers: {error}"));
     let listener = bind(node.saturating_add(PAGE_PORT)).or_else(|_| bind(0)).map_err(failed)?;
     let port = listener.local_addr().map_err(failed)?.port();
@@ -124,9 +154,13 @@ pub(crate) fn serve_class(node: u16, directory: Option<PathBuf>, origins: &[Stri
 /// A QR code as text, with two rows of squares in a line. Its squares are dark on a light ground.
 pub(crate) fn qr_code(text: &str) -> String {
     // It fails for texts of thousands of characters.
-    let Ok(code) = QrCode::with_error_correction_level(text, EcLevel::L) else { return String::new() };
-    let lines = code.render::<Dense1x2>().dark_color(Dense1x2::Light).light_color(Dense1x2::Dark).build();
-    // Half of the margin is enough for cameras, and makes the code fit into a terminal with 24 lines.
+    let Ok(code) = QrCode::with_error_correction_level(text, EcLevel::L) else {
+        return String::new();
+    };
+    let lines =
+        code.render::<Dense1x2>().dark_color(Dense1x2::Light).light_color(Dense1x2::Dark).build();
+    // Half of the margin is enough for cameras, and makes the code fit into a terminal with 24
+    // lines.
     let count = lines.lines().count();
     lines.lines().skip(1).take(count.saturating_sub(2)).collect::<Vec<_>>().join("\n")
 }
@@ -149,9 +183,12 @@ pub(crate) async fn serve(listener: TcpListener, site: Site) {
                 let host = request.headers().get(HOST).and_then(|host| host.to_str().ok());
                 let policy = site.policy(host);
                 let request = request.map(drop);
-                let answer =
-                    tokio::task::spawn_blocking(move || files::respond(&request, &site.directory, &site.compressed)).await;
-                let mut response = answer.unwrap_or_else(|_| files::error(StatusCode::INTERNAL_SERVER_ERROR));
+                let answer = tokio::task::spawn_blocking(move || {
+                    files::respond(&request, &site.directory, &site.compressed)
+                })
+                .await;
+                let mut response =
+                    answer.unwrap_or_else(|_| files::error(StatusCode::INTERNAL_SERVER_ERROR));
                 response.headers_mut().insert(CONTENT_SECURITY_POLICY, policy);
                 Ok::<_, Infallible>(response)
             }
@@ -171,7 +208,9 @@ mod tests {
 
     #[test]
     fn page_has_the_policy_of_the_server() {
-        let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/web/page/index.html")).unwrap();
+        let page =
+            std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/web/page/index.html"))
+                .unwrap();
         // A page cannot forbid by itself that others contain it.
         let policy = POLICY.strip_suffix("; frame-ancestors 'none'").unwrap();
         assert!(page.contains(&format!("content=\"{policy}\"")), "{policy}");
@@ -179,19 +218,36 @@ mod tests {
 
     #[test]
     fn page_of_a_class_connects_to_its_node_only() {
-        let site =
-            Site { directory: Path::new("web").into(), compressed: Arc::default(), node: Some(8080), origins: Arc::default() };
+        let site = Site {
+            directory: Path::new("web").into(),
+            compressed: Arc::default(),
+            node: Some(8080),
+            origins: Arc::default(),
+        };
         for host in ["192.168.1.5:9080", "192.168.1.5", "[fe80::1]:9080", "localhost:9080"] {
             let policy = site.policy(Some(host));
-            let address = format!("connect-src 'self' ws://{}:8080;", host.trim_end_matches(":9080"));
+            let address =
+                format!("connect-src 'self' ws://{}:8080;", host.trim_end_matches(":9080"));
             assert!(policy.to_str().unwrap().contains(&address), "{policy:?}");
         }
         for host in ["example.org:9080", "*", "1.2.3.4; script-src *", ""] {
-            assert!(site.policy(Some(host)).to_str().unwrap().contains("connect-src 'self';"), "{host}");
+            assert!(
+                site.policy(Some(host)).to_str().unwrap().contains("connect-src 'self';"),
+                "{host}"
+            );
         }
-        let site = Site { origins: ["https://example.org:8443", "http://class.lan"].map(str::to_owned).into(), ..site };
+        let site = Site {
+            origins: ["https://example.org:8443", "http://class.lan"].map(str::to_owned).into(),
+            ..site
+        };
         let policy = site.policy(Some("example.org:8443"));
-        assert!(policy.to_str().unwrap().contains("connect-src 'self' wss://example.org:* ws://class.lan:*;"), "{policy:?}");
+        assert!(
+            policy
+                .to_str()
+                .unwrap()
+                .contains("connect-src 'self' wss://example.org:* ws://class.lan:*;"),
+            "{policy:?}"
+        );
     }
 
     #[test]
@@ -199,7 +255,13 @@ mod tests {
         let code = qr_code("http://192.168.100.100:65000/#join=65000");
         let lines: Vec<_> = code.lines().collect();
         assert_eq!(lines.len(), 17, "{code}");
-        assert!(lines.iter().all(|line| line.chars().count() == 37 && line.chars().all(|part| " █▀▄".contains(part))), "{code}");
+        assert!(
+            lines
+                .iter()
+                .all(|line| line.chars().count() == 37
+                    && line.chars().all(|part| " █▀▄".contains(part))),
+            "{code}"
+        );
         // The corner of a code begins with a dark row, seven squares long, after the margin.
         assert!(lines[1].starts_with("████ ▄▄▄▄▄ "), "{code}");
     }
@@ -208,6 +270,9 @@ mod tests {
     fn directory_without_the_page_is_an_error() {
         let directory = tempfile::tempdir().unwrap();
         let error = Site::find(Some(directory.path().into())).unwrap_err().to_string();
-        assert!(error.contains("index.html is missing") && error.contains("scripts/web"), "{error}");
+        assert!(
+            error.contains("index.html is missing") && error.contains("scripts/web"),
+            "{error}"
+        );
     }
 }

@@ -14,7 +14,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-const MESSAGES: Rate = Rate { burst: MESSAGES_PER_SECOND, count: MESSAGES_PER_SECOND, per: Duration::from_secs(1) };
+const MESSAGES: Rate =
+    Rate { burst: MESSAGES_PER_SECOND, count: MESSAGES_PER_SECOND, per: Duration::from_secs(1) };
 
 pub(super) struct Bridge {
     shared: Arc<Shared>,
@@ -60,24 +61,33 @@ impl Bridge {
         }
     }
 
-    fn exchange(&mut self, cx: &mut ProtocolContext<'_>, process: &mut Process, event: &EventLine<'_>) -> Result<(), String> {
+    fn exchange(
+        &mut self,
+        cx: &mut ProtocolContext<'_>,
+        process: &mut Process,
+        event: &EventLine<'_>,
+    ) -> Result<(), String> {
         process.begin_event();
         process.write(event)?;
-        // A program that fails during an event has stored only a part of what its messages rely on, so both wait for `done`.
+        // A program that fails during an event has stored only a part of what its messages rely on,
+        // so both wait for `done`.
         let (mut changes, mut messages) = (Vec::new(), Vec::new());
         for _ in 0..=ACTIONS {
             let line = process.read_line()?;
             let quoted = || quote(String::from_utf8_lossy(&line).trim_end());
             let wrong = |problem: String| format!("it printed {}: {problem}", quoted());
-            let (action, data) = lines::read_action(&line).map_err(|error| match line.trim_ascii_start().starts_with(b"{") {
-                true if lines::has_wrong_id(&line) => {
-                    wrong(format!("{error}. Use an id from an event: names such as n3 are only for display"))
+            let (action, data) = lines::read_action(&line).map_err(|error| {
+                match line.trim_ascii_start().starts_with(b"{") {
+                    true if lines::has_wrong_id(&line) => wrong(format!(
+                        "{error}. Use an id from an event: names such as n3 are only for display"
+                    )),
+                    true => format!("it printed {}, which is no action: {error}", quoted()),
+                    false => format!(
+                        "it printed {:?}. Standard output is for actions in JSON: print anything \
+                         else to standard error",
+                        quoted()
+                    ),
                 }
-                true => format!("it printed {}, which is no action: {error}", quoted()),
-                false => format!(
-                    "it printed {:?}. Standard output is for actions in JSON: print anything else to standard error",
-                    quoted()
-                ),
             })?;
             let data = json::compact(data).map_err(wrong)?;
             match action {
@@ -87,15 +97,22 @@ impl Bridge {
                 }
                 Action::Block { height, id } => {
                     if height.is_some() == id.is_some() {
-                        return Err(wrong("ask for a block with either `height` or `id`".to_owned()));
+                        return Err(wrong(
+                            "ask for a block with either `height` or `id`".to_owned(),
+                        ));
                     }
                     let id = id.or_else(|| cx.ledger().at_height(height?));
-                    process.write(&Answer { answer: id.and_then(|id| BlockFields::find(cx, id)) })?;
+                    process
+                        .write(&Answer { answer: id.and_then(|id| BlockFields::find(cx, id)) })?;
                 }
                 Action::Balance { account } => {
-                    process.write(&Answer { answer: cx.balance(&account.unwrap_or(cx.id().account())) })?;
+                    process.write(&Answer {
+                        answer: cx.balance(&account.unwrap_or(cx.id().account())),
+                    })?;
                 }
-                Action::Send { ref kind, .. } | Action::SendDatagram { ref kind, .. } | Action::Publish { ref kind, .. } => {
+                Action::Send { ref kind, .. }
+                | Action::SendDatagram { ref kind, .. }
+                | Action::Publish { ref kind, .. } => {
                     self.check_message(cx, kind, &data).map_err(wrong)?;
                     messages.push((action, data));
                 }
@@ -103,17 +120,32 @@ impl Bridge {
                 action => self.perform(cx, action, data).map_err(wrong)?,
             }
         }
-        Err(format!("it printed more than {ACTIONS} actions for one event. Look for a loop that does not end"))
+        Err(format!(
+            "it printed more than {ACTIONS} actions for one event. Look for a loop that does not \
+             end"
+        ))
     }
 
     /// Performs an action that has no answer. `data` is its data or its value, as compact JSON.
-    fn perform(&mut self, cx: &mut ProtocolContext<'_>, action: Action, data: String) -> Result<(), String> {
+    fn perform(
+        &mut self,
+        cx: &mut ProtocolContext<'_>,
+        action: Action,
+        data: String,
+    ) -> Result<(), String> {
         match action {
-            Action::Send { to, kind, .. } => self.send(cx, to, &kind, |cx| cx.send(to, &kind, data)),
-            Action::SendDatagram { to, kind, .. } => self.send(cx, to, &kind, |cx| cx.send_datagram(to, &kind, data)),
+            Action::Send { to, kind, .. } => {
+                self.send(cx, to, &kind, |cx| cx.send(to, &kind, data))
+            }
+            Action::SendDatagram { to, kind, .. } => {
+                self.send(cx, to, &kind, |cx| cx.send_datagram(to, &kind, data))
+            }
             Action::Publish { kind, .. } => _ = cx.publish(&kind, data),
             Action::Timer { .. } if self.timers.len() >= TIMERS => {
-                return Err(format!("{TIMERS} timers of this node wait already. Look for a timer that sets more than one other"));
+                return Err(format!(
+                    "{TIMERS} timers of this node wait already. Look for a timer that sets more \
+                     than one other"
+                ));
             }
             Action::Timer { after, name, .. } => {
                 self.last_timer += 1;
@@ -122,7 +154,9 @@ impl Bridge {
                 cx.set_timer(Duration::from_secs_f64(seconds), self.last_timer);
             }
             Action::CancelTimer { name } => {
-                self.timers.extract_if(.., |_, (own, _)| *own == name).for_each(|(timer, _)| cx.cancel_timer(timer));
+                self.timers
+                    .extract_if(.., |_, (own, _)| *own == name)
+                    .for_each(|(timer, _)| cx.cancel_timer(timer));
             }
             Action::Report { text } => cx.report(text),
             Action::Heard { rumor, from } => self.heard(cx, &rumor, from),
@@ -130,14 +164,15 @@ impl Bridge {
             Action::Set { name, .. } => {
                 let value = match &*data {
                     "true" | "false" => ProtocolValue::Text(data),
-                    other => serde_json::from_str(other).map_err(|_| "a value is a number, a string or a boolean")?,
+                    other => serde_json::from_str(other)
+                        .map_err(|_| "a value is a number, a string or a boolean")?,
                 };
                 cx.set_value(&name, value).map_err(|error| error.to_string())?;
             }
             Action::Agree { key, .. } => cx.agree(&key, &json::canonical(&data)),
-            Action::Store { key, .. } => {
-                cx.store(&key, data).map_err(|error| format!("it cannot store {:?}: {error}", quote(&key)))?
-            }
+            Action::Store { key, .. } => cx
+                .store(&key, data)
+                .map_err(|error| format!("it cannot store {:?}: {error}", quote(&key)))?,
             Action::Remove { key } => cx.remove_stored(&key),
             Action::Pay { to, amount, fee } => cx.pay(to, amount, fee.unwrap_or(DEFAULT_FEE)),
             Action::Mine { parent } => cx.request_block(parent),
@@ -149,11 +184,20 @@ impl Bridge {
     }
 
     /// Sends a message with a function that returns whether its receiver is a peer.
-    fn send(&self, cx: &mut ProtocolContext<'_>, to: NodeId, kind: &str, send: impl FnOnce(&mut ProtocolContext<'_>) -> bool) {
+    fn send(
+        &self,
+        cx: &mut ProtocolContext<'_>,
+        to: NodeId,
+        kind: &str,
+        send: impl FnOnce(&mut ProtocolContext<'_>) -> bool,
+    ) {
         if !send(cx) {
             self.shared.warn(cx, "no peer", |cx| {
                 let (from, to) = (cx.name(), self.shared.name_of(cx, to));
-                format!("the message {kind:?} was dropped, because {to} is not a peer of {from}. Further ones get no warning")
+                format!(
+                    "the message {kind:?} was dropped, because {to} is not a peer of {from}. \
+                     Further ones get no warning"
+                )
             });
         }
     }
@@ -165,7 +209,8 @@ impl Bridge {
             self.shared.warn(cx, "rumor from no peer", |cx| {
                 let from = self.shared.name_of(cx, from);
                 format!(
-                    "the rumor {:?} was not counted, because {from} is not a peer of {}. Name the peer that passed it on, not its origin",
+                    "the rumor {:?} was not counted, because {from} is not a peer of {}. Name the \
+                     peer that passed it on, not its origin",
                     quote(rumor),
                     cx.name()
                 )
@@ -174,13 +219,22 @@ impl Bridge {
     }
 
     /// Checks that a message is within the limits.
-    fn check_message(&mut self, cx: &ProtocolContext<'_>, kind: &str, data: &str) -> Result<(), String> {
+    fn check_message(
+        &mut self,
+        cx: &ProtocolContext<'_>,
+        kind: &str,
+        data: &str,
+    ) -> Result<(), String> {
         if kind.len() > MAX_NAME || data.len() > MAX_DATA {
-            return Err(format!("a message has a kind of at most {MAX_NAME} bytes, and data of at most {MAX_DATA} bytes"));
+            return Err(format!(
+                "a message has a kind of at most {MAX_NAME} bytes, and data of at most {MAX_DATA} \
+                 bytes"
+            ));
         }
         if !self.messages.take(1, &MESSAGES, cx.now()) {
             return Err(format!(
-                "this node sends more than {MESSAGES_PER_SECOND} messages a second. Check that it does not pass on the same one again"
+                "this node sends more than {MESSAGES_PER_SECOND} messages a second. Check that it \
+                 does not pass on the same one again"
             ));
         }
         Ok(())
@@ -196,7 +250,10 @@ impl Protocol for Bridge {
         // It fits the integers of every language.
         let seed = cx.random(i32::MAX as usize);
         let params = cx.params().map(|(name, value)| (name.to_owned(), value.clone())).collect();
-        let store = cx.all_stored().map(|(key, value)| (key.to_owned(), json::for_program(value))).collect();
+        let store = cx
+            .all_stored()
+            .map(|(key, value)| (key.to_owned(), json::for_program(value)))
+            .collect();
         self.call(cx, &Event::Start { seed, name: cx.name(), params, store });
     }
 
@@ -212,7 +269,13 @@ impl Protocol for Bridge {
         self.call(cx, &Event::Message { from, kind, data: json::for_program(data) });
     }
 
-    fn on_published(&mut self, cx: &mut ProtocolContext<'_>, origin: NodeId, kind: &str, data: &[u8]) {
+    fn on_published(
+        &mut self,
+        cx: &mut ProtocolContext<'_>,
+        origin: NodeId,
+        kind: &str,
+        data: &[u8],
+    ) {
         self.call(cx, &Event::Published { origin, kind, data: json::for_program(data) });
     }
 
@@ -234,9 +297,23 @@ impl Protocol for Bridge {
         self.call(cx, &Event::Reorg(reorg));
     }
 
-    fn on_payment(&mut self, cx: &mut ProtocolContext<'_>, id: TxId, transfer: &Transfer, status: &PaymentStatus) {
-        let height = if let PaymentStatus::Confirmed { height, .. } = status { Some(*height) } else { None };
-        self.call(cx, &Event::Payment { payment: PaymentFields::new(id, transfer), state: status.into(), height });
+    fn on_payment(
+        &mut self,
+        cx: &mut ProtocolContext<'_>,
+        id: TxId,
+        transfer: &Transfer,
+        status: &PaymentStatus,
+    ) {
+        let height =
+            if let PaymentStatus::Confirmed { height, .. } = status { Some(*height) } else { None };
+        self.call(
+            cx,
+            &Event::Payment {
+                payment: PaymentFields::new(id, transfer),
+                state: status.into(),
+                height,
+            },
+        );
     }
 
     fn on_block_built(&mut self, cx: &mut ProtocolContext<'_>, id: BlockId, height: u64) {

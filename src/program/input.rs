@@ -1,8 +1,10 @@
-//! The standard input of a protocol's program, which tells afterwards whether the program has read its first line.
+//! The standard input of a protocol's program, which tells afterwards whether the program has read
+//! its first line.
 //!
-//! An interpreter that can't parse its script never does. Only Linux lets the writer of a pipe ask what is left in it, so this process
-//! keeps a reading end until the program has answered. While it does, writing to a program that has ended blocks instead of failing,
-//! and so the first line, which can be longer than the pipe, is written by another thread.
+//! An interpreter that can't parse its script never does. Only Linux lets the writer of a pipe ask
+//! what is left in it, so this process keeps a reading end until the program has answered. While it
+//! does, writing to a program that has ended blocks instead of failing, and so the first line,
+//! which can be longer than the pipe, is written by another thread.
 
 use std::io::{self, PipeReader, PipeWriter, Read, Write};
 use std::thread::{self, JoinHandle};
@@ -22,7 +24,8 @@ impl Input {
         Ok((Self { writer, reader: Some(reader.try_clone()?), first_line: None }, reader))
     }
 
-    /// It's no error if the program has ended: its last output says more about that, and the next read returns it.
+    /// It's no error if the program has ended: its last output says more about that, and the next
+    /// read returns it.
     pub(super) fn write(&mut self, line: Vec<u8>) -> io::Result<()> {
         if self.reader.is_some() && self.first_line.is_none() {
             let mut writer = self.writer.try_clone()?;
@@ -45,7 +48,8 @@ impl Input {
         }
     }
 
-    /// Closes the input of a program that has ended. Returns whether it has left some of its first line unread.
+    /// Closes the input of a program that has ended. Returns whether it has left some of its first
+    /// line unread.
     pub(super) fn close_unread(self) -> bool {
         drop(self.writer);
         self.reader.is_some_and(|mut reader| reader.read_exact(&mut [0]).is_ok())

@@ -14,10 +14,13 @@ pub(super) fn compact(json: &RawValue) -> Result<String, String> {
     let (mut rest, mut depth) = (json.get(), 0_usize);
     let mut text = String::with_capacity(rest.len());
     while let Some(first) = rest.chars().next() {
-        let (token, after) = rest.split_at(if first == '"' { string_length(rest) } else { first.len_utf8() });
+        let (token, after) =
+            rest.split_at(if first == '"' { string_length(rest) } else { first.len_utf8() });
         rest = after;
         match first {
-            '[' | '{' if depth == MAX_DEPTH => return Err(format!("data has at most {MAX_DEPTH} levels of arrays and objects")),
+            '[' | '{' if depth == MAX_DEPTH => {
+                return Err(format!("data has at most {MAX_DEPTH} levels of arrays and objects"));
+            }
             '[' | '{' => depth += 1,
             ']' | '}' => depth -= 1,
             _ => {}
@@ -44,13 +47,16 @@ fn string_length(text: &str) -> usize {
     end.map_or(text.len(), |end| end + 1)
 }
 
-/// A text that is the same for equal values: the keys of objects are sorted, and `1.0` is `1`. Expects [`compact`] JSON.
+/// A text that is the same for equal values: the keys of objects are sorted, and `1.0` is `1`.
+/// Expects [`compact`] JSON.
 pub(super) fn canonical(json: &str) -> String {
     let joined = |items: Vec<String>| items.join(",");
     if let Ok(items) = serde_json::from_str::<Vec<&RawValue>>(json) {
         format!("[{}]", joined(items.iter().map(|item| canonical(item.get())).collect()))
     } else if let Ok(fields) = serde_json::from_str::<BTreeMap<String, &RawValue>>(json) {
-        let field = |(key, value): (String, &RawValue)| format!("{}:{}", serde_json::Value::String(key), canonical(value.get()));
+        let field = |(key, value): (String, &RawValue)| {
+            format!("{}:{}", serde_json::Value::String(key), canonical(value.get()))
+        };
         format!("{{{}}}", joined(fields.into_iter().map(field).collect()))
     } else {
         json.strip_suffix(".0").unwrap_or(json).to_owned()
@@ -59,9 +65,12 @@ pub(super) fn canonical(json: &str) -> String {
 
 /// Data for a program. A peer can send bytes that are no JSON, which the program gets as a string.
 pub(super) fn for_program(bytes: &[u8]) -> Box<RawValue> {
-    let json = serde_json::from_slice(bytes).ok().and_then(|json| RawValue::from_string(compact(json).ok()?).ok());
+    let json = serde_json::from_slice(bytes)
+        .ok()
+        .and_then(|json| RawValue::from_string(compact(json).ok()?).ok());
     // A string can always be written.
-    json.or_else(|| serde_json::value::to_raw_value(&String::from_utf8_lossy(bytes)).ok()).unwrap_or_default()
+    json.or_else(|| serde_json::value::to_raw_value(&String::from_utf8_lossy(bytes)).ok())
+        .unwrap_or_default()
 }
 
 #[cfg(test)]
@@ -71,19 +80,28 @@ mod tests {
     #[test]
     fn data_keeps_its_numbers_and_strings() {
         for (sent, received) in [
-            ("[0.1234567890123456789, 1e999,\r\n-0.0, 340282366920938463463374607431768211457]", None),
-            (r#"{"b" : "a \" b\\", "a":"\u00e4\n\ud83d\ude00"}"#, Some(r#"{"b":"a \" b\\","a":"ä\n😀"}"#)),
+            (
+                "[0.1234567890123456789, 1e999,\r\n-0.0, 340282366920938463463374607431768211457]",
+                None,
+            ),
+            (
+                r#"{"b" : "a \" b\\", "a":"\u00e4\n\ud83d\ude00"}"#,
+                Some(r#"{"b":"a \" b\\","a":"ä\n😀"}"#),
+            ),
             (r#"[ "\ud83d" ]"#, None),
             ("no JSON", Some("\"no JSON\"")),
         ] {
-            let received = received.map_or_else(|| sent.split_whitespace().collect(), str::to_owned);
+            let received =
+                received.map_or_else(|| sent.split_whitespace().collect(), str::to_owned);
             assert_eq!(for_program(sent.as_bytes()).get(), received);
         }
     }
 
     #[test]
     fn data_that_is_nested_too_deeply_becomes_a_string() {
-        let first = |depth| for_program(("[".repeat(depth) + &"]".repeat(depth)).as_bytes()).get().chars().next();
+        let first = |depth| {
+            for_program(("[".repeat(depth) + &"]".repeat(depth)).as_bytes()).get().chars().next()
+        };
         assert_eq!([MAX_DEPTH, MAX_DEPTH + 1].map(first), [Some('['), Some('"')]);
     }
 

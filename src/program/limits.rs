@@ -1,4 +1,5 @@
-//! What the program of a protocol may do. A correct one stays far below these limits, and one with an endless loop reaches them in seconds.
+//! What the program of a protocol may do. A correct one stays far below these limits, and one with
+//! an endless loop reaches them in seconds.
 
 use std::time::Duration;
 
@@ -30,7 +31,8 @@ pub(crate) const SHOWN_LINES: usize = 30;
 pub(crate) const TIMERS: usize = 10_000;
 
 /// Range of a timer. With no delay at all, timers that set timers would stop the time.
-pub(crate) const TIMER_RANGE: (Duration, Duration) = (Duration::from_millis(1), Duration::from_secs(365 * 86_400));
+pub(crate) const TIMER_RANGE: (Duration, Duration) =
+    (Duration::from_millis(1), Duration::from_secs(365 * 86_400));
 
 /// Messages that a node sends in one second of the run.
 pub(crate) const MESSAGES_PER_SECOND: u64 = 5_000;
@@ -38,5 +40,6 @@ pub(crate) const MESSAGES_PER_SECOND: u64 = 5_000;
 /// Bytes of the name of a protocol or of a kind of messages, as the wire allows.
 pub(crate) const MAX_NAME: usize = rumormill_node::wire::limits::MAX_TEXT;
 
-/// Different warnings about the programs of a command. One that prints a number in each would otherwise bury the result.
+/// Different warnings about the programs of a command. One that prints a number in each would
+/// otherwise bury the result.
 pub(crate) const WARNINGS: usize = 20;

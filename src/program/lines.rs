@@ -23,7 +23,8 @@ pub(super) struct EventLine<'a> {
     /// The same by the node's clock, if that is skewed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub clock: Option<f64>,
-    /// Only in the first event of a process: for each node, the list would make the start of a large cluster quadratic.
+    /// Only in the first event of a process: for each node, the list would make the start of a
+    /// large cluster quadratic.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub members: Option<Vec<NodeId>>,
     /// Only in the first event, if there is no time limit.
@@ -173,7 +174,8 @@ pub(super) enum Action {
     Done {},
 }
 
-/// Returns an action, and its `data` or `value` as it is written. As a field of the enum, serde would convert the numbers in it.
+/// Returns an action, and its `data` or `value` as it is written. As a field of the enum, serde
+/// would convert the numbers in it.
 pub(super) fn read_action(line: &[u8]) -> serde_json::Result<(Action, &RawValue)> {
     let mut fields: BTreeMap<String, &RawValue> = serde_json::from_slice(line)?;
     let data = fields.iter_mut().find(|(name, _)| matches!(name.as_str(), "data" | "value"));
@@ -183,7 +185,9 @@ pub(super) fn read_action(line: &[u8]) -> serde_json::Result<(Action, &RawValue)
 
 /// The start of a line, for a message.
 pub(super) fn quote(line: &str) -> String {
-    line.char_indices().nth(QUOTED).map_or_else(|| line.to_owned(), |(end, _)| format!("{}…", &line[..end]))
+    line.char_indices()
+        .nth(QUOTED)
+        .map_or_else(|| line.to_owned(), |(end, _)| format!("{}…", &line[..end]))
 }
 
 /// Whether a line has something else where an [`Action`] has an id.
@@ -232,9 +236,13 @@ pub(super) struct BlockFields {
 impl BlockFields {
     pub(super) fn find(cx: &ProtocolContext<'_>, id: BlockId) -> Option<Self> {
         let header = cx.ledger().header(&id)?;
-        let payments = cx
-            .block(&id)
-            .map(|block| block.transactions.iter().map(|paid| PaymentFields::new(paid.id(), &paid.transfer)).collect());
+        let payments = cx.block(&id).map(|block| {
+            block
+                .transactions
+                .iter()
+                .map(|paid| PaymentFields::new(paid.id(), &paid.transfer))
+                .collect()
+        });
         Some(Self {
             id,
             parent: header.parent,

@@ -1,7 +1,8 @@
 //! `--protocol`: custom protocols that are other programs, in any language.
 //!
-//! A run has one process of each program, for all its nodes. A node writes an event and waits until the program is done with it, so no
-//! virtual time passes meanwhile, and a simulation repeats from its seed. `docs/reference/protocol-programs.md` specifies the lines.
+//! A run has one process of each program, for all its nodes. A node writes an event and waits until
+//! the program is done with it, so no virtual time passes meanwhile, and a simulation repeats from
+//! its seed. `docs/reference/protocol-programs.md` specifies the lines.
 //!
 //! | File | Topic |
 //! |---|---|
@@ -61,11 +62,14 @@ impl FromStr for Program {
         let words: Vec<_> = words.iter().map(|word| paths::expand_text(word)).collect();
         let has_extension = |word: &&String| {
             let extension = Path::new(word).extension().and_then(|extension| extension.to_str());
-            !word.starts_with('-') && extension.is_some_and(|extension| extension.chars().all(char::is_alphabetic))
+            !word.starts_with('-')
+                && extension.is_some_and(|extension| extension.chars().all(char::is_alphabetic))
         };
         // The interpreter is the same for many protocols, and its script is not.
         let named = words.iter().skip(1).find(has_extension).or(words.first());
-        let name = named.and_then(|word| Path::new(word).file_stem()?.to_str()).filter(|name| name.len() <= limits::MAX_NAME);
+        let name = named
+            .and_then(|word| Path::new(word).file_stem()?.to_str())
+            .filter(|name| name.len() <= limits::MAX_NAME);
         let name = name.ok_or("write a program with its arguments, as in \"python3 chat.py\"")?;
         Ok(Self { command: command.to_owned(), name: name.to_owned().leak(), words })
     }
@@ -73,11 +77,12 @@ impl FromStr for Program {
 
 #[derive(Debug, Default, clap::Args)]
 pub(crate) struct ProgramArguments {
-    /// Run a program as a custom protocol on each node, such as "python3 chat.py" (see `rumormill protocol --help`); can be repeated
+    /// Run a program as a custom protocol on each node, such as "python3 chat.py" (see
+    /// `rumormill protocol --help`); can be repeated
     #[arg(long, value_name = "COMMAND")]
     pub protocol: Vec<Program>,
-    /// Let a debugger stop protocol programs, by giving them the terminal and unlimited time for each event. Use it with
-    /// --headless
+    /// Let a debugger stop protocol programs, by giving them the terminal and unlimited time for
+    /// each event. Use it with --headless
     #[arg(long, requires = "protocol")]
     pub protocol_debug: bool,
 }
@@ -89,7 +94,8 @@ impl ProgramArguments {
         self.protocol.iter().map(|program| program.command.as_str())
     }
 
-    /// The existing files that the commands name: as a word, as the value of an option, in the command of a shell, or as a module of Python.
+    /// The existing files that the commands name: as a word, as the value of an option, in the
+    /// command of a shell, or as a module of Python.
     pub(crate) fn files(&self) -> Vec<PathBuf> {
         let mut files = Vec::new();
         for Program { words, .. } in &self.protocol {
@@ -114,7 +120,8 @@ pub(crate) struct Protocols {
     is_debugged: bool,
     /// Whether somebody sees their messages.
     pub is_watched: bool,
-    /// Why the whole command has ended: a program cannot be started, or that of a single node has failed.
+    /// Why the whole command has ended: a program cannot be started, or that of a single node has
+    /// failed.
     failure: Arc<OnceLock<String>>,
     /// How a program was killed from outside. Its run then has no result.
     kill: Arc<OnceLock<String>>,
@@ -124,8 +131,13 @@ pub(crate) struct Protocols {
 }
 
 impl Protocols {
-    pub(crate) fn new(compiled: ProtocolFactories, arguments: &ProgramArguments, shutdown: &Shutdown) -> Self {
-        let (programs, is_debugged) = (with_distinct_names(&arguments.protocol), arguments.protocol_debug);
+    pub(crate) fn new(
+        compiled: ProtocolFactories,
+        arguments: &ProgramArguments,
+        shutdown: &Shutdown,
+    ) -> Self {
+        let (programs, is_debugged) =
+            (with_distinct_names(&arguments.protocol), arguments.protocol_debug);
         Self {
             compiled,
             programs,
@@ -180,16 +192,23 @@ impl Protocols {
         self.kill.get()
     }
 
-    /// The protocols of one run, which has its own processes: that of a preset, or of a single node. They start with its first node, and
-    /// end when the result and the nodes are dropped.
+    /// The protocols of one run, which has its own processes: that of a preset, or of a single
+    /// node. They start with its first node, and end when the result and the nodes are dropped.
     pub(crate) fn for_run(&self, preset: Option<&Preset>) -> ProtocolFactories {
         let factories = self.programs.iter().fold(self.compiled.clone(), |factories, program| {
             let cluster = preset.map(|preset| Cluster {
                 seed: preset.seed,
                 names: (0..preset.nodes.count).map(|node| preset.node_name(node)).collect(),
             });
-            let (program, protocols, state) = (program.clone(), self.clone(), Mutex::new(State::NotStarted));
-            let shared = Arc::new(Shared { program, protocols, cluster, state, warnings: Warnings::default() });
+            let (program, protocols, state) =
+                (program.clone(), self.clone(), Mutex::new(State::NotStarted));
+            let shared = Arc::new(Shared {
+                program,
+                protocols,
+                cluster,
+                state,
+                warnings: Warnings::default(),
+            });
             factories.with(move || Bridge::new(Arc::clone(&shared)))
         });
         let mut expectations = preset.into_iter().flat_map(|preset| &preset.expectations);
@@ -204,7 +223,8 @@ impl Protocols {
         self.shutdown.fail(Reason::ProgramFailed, cause);
     }
 
-    /// Whether a signal is ending this process too. A service manager signals all processes at once, and a program can react sooner.
+    /// Whether a signal is ending this process too. A service manager signals all processes at
+    /// once, and a program can react sooner.
     fn is_stopping(&self) -> bool {
         // The task that handles signals may need this thread's share of the runtime.
         tokio::task::block_in_place(|| {
@@ -228,7 +248,8 @@ impl Protocols {
         }
     }
 
-    /// Prints the warnings about programs that have not been printed, for a user who may not see the log.
+    /// Prints the warnings about programs that have not been printed, for a user who may not see
+    /// the log.
     pub(crate) fn print_warnings(&self) {
         for warning in self.warnings.take() {
             crate::output::progress::replace_line("");
@@ -242,7 +263,8 @@ impl Protocols {
         factory.protocols = self.for_run(Some(preset));
         let mut backend = SimulationBackend::new(&factory);
         if !self.programs.is_empty() {
-            // A program handles one event at a time. With several threads, chance would also decide which node warns or fails first.
+            // A program handles one event at a time. With several threads, chance would also decide
+            // which node warns or fails first.
             backend.set_threads(1);
         }
         backend
@@ -250,10 +272,14 @@ impl Protocols {
 
     /// The arguments that name the programs, for a shell. Each follows a space.
     pub(crate) fn arguments(&self) -> String {
-        self.programs.iter().map(|program| format!(" --protocol {}", shell::quote(&program.command))).collect()
+        self.programs
+            .iter()
+            .map(|program| format!(" --protocol {}", shell::quote(&program.command)))
+            .collect()
     }
 
-    /// Identifies the programs, with the contents of the files that their commands name; `None` without programs.
+    /// Identifies the programs, with the contents of the files that their commands name; `None`
+    /// without programs.
     pub(crate) fn hash(&self) -> Option<String> {
         let mut hasher = FixedHasher::default();
         for word in self.programs.iter().flat_map(|program| &program.words) {
@@ -263,16 +289,21 @@ impl Protocols {
     }
 }
 
-/// The programs, with a number behind each name that an earlier one has. They would get each other's messages and stored data.
+/// The programs, with a number behind each name that an earlier one has. They would get each
+/// other's messages and stored data.
 fn with_distinct_names(given: &[Program]) -> Vec<Program> {
     let mut programs: Vec<Program> = Vec::new();
     for mut program in given.iter().cloned() {
         let is_taken = |name: &str| programs.iter().any(|earlier| earlier.name == name);
         if is_taken(program.name) {
             let stem = &program.name[..program.name.floor_char_boundary(limits::MAX_NAME - 8)];
-            let name = (2..).map(|number| format!("{stem}-{number}")).find(|name| !is_taken(name)).unwrap_or_default();
+            let name = (2..)
+                .map(|number| format!("{stem}-{number}"))
+                .find(|name| !is_taken(name))
+                .unwrap_or_default();
             write_stderr(format_args!(
-                "warning: --protocol {:?}: an earlier program has the name {}, so this one is called {name}",
+                "warning: --protocol {:?}: an earlier program has the name {}, so this one is \
+                 called {name}",
                 program.command, program.name
             ));
             program.name = name.leak();
@@ -308,26 +339,50 @@ mod tests {
             ("node examples/chat.js peers.json", "chat"),
             ("./chat 0.5", "chat"),
         ] {
-            assert_eq!(command.parse::<Program>().map(|program| program.name), Ok(name), "{command}");
+            assert_eq!(
+                command.parse::<Program>().map(|program| program.name),
+                Ok(name),
+                "{command}"
+            );
         }
-        assert!(["", " ", "python3 'chat.py"].iter().all(|command| command.parse::<Program>().is_err()));
+        assert!(
+            ["", " ", "python3 'chat.py"].iter().all(|command| command.parse::<Program>().is_err())
+        );
     }
 
     #[test]
     #[ignore = "needs Python; .ci/run runs it"]
     fn broadcast_repeats_on_any_number_of_threads() {
         let run = |threads, rate| {
-            let command = format!("python3 -B '{}/examples/protocols/broadcast.py' {rate}", env!("CARGO_MANIFEST_DIR"));
-            let arguments = ProgramArguments { protocol: vec![command.parse().unwrap()], protocol_debug: false };
-            let protocols = Protocols::new(ProtocolFactories::default(), &arguments, &Shutdown::new());
+            let command = format!(
+                "python3 -B '{}/examples/protocols/broadcast.py' {rate}",
+                env!("CARGO_MANIFEST_DIR")
+            );
+            let arguments = ProgramArguments {
+                protocol: vec![command.parse().unwrap()],
+                protocol_debug: false,
+            };
+            let protocols =
+                Protocols::new(ProtocolFactories::default(), &arguments, &Shutdown::new());
             let mut simulation = Simulation::new(Arc::new(ChainSpec::lab()), 1);
             simulation.set_threads(threads);
-            simulation.set_links(LinkConditions { latency: Duration::from_millis(20), ..LinkConditions::default() });
+            simulation.set_links(LinkConditions {
+                latency: Duration::from_millis(20),
+                ..LinkConditions::default()
+            });
             let factories = protocols.for_run(None);
             for index in 0..100_usize {
-                let bootstrap = [1, 10].into_iter().filter_map(|step| index.checked_sub(step)).map(Simulation::address).collect();
+                let bootstrap = [1, 10]
+                    .into_iter()
+                    .filter_map(|step| index.checked_sub(step))
+                    .map(Simulation::address)
+                    .collect();
                 let config = Config { bootstrap, discovery: Discovery::FIXED, ..Config::default() };
-                simulation.add_stopped(config, node_keys(1, index as u32), Box::new(MemoryStore::new()));
+                simulation.add_stopped(
+                    config,
+                    node_keys(1, index as u32),
+                    Box::new(MemoryStore::new()),
+                );
                 simulation.set_behavior(index, factories.behavior(None));
                 simulation.restart(index).unwrap();
             }

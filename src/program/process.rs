@@ -1,7 +1,8 @@
 //! The child process of a protocol. All errors are sentences about the program.
 //!
-//! The node's own thread writes and reads, which is the fastest way. A watchdog ends a program that takes too long, and so ends the read.
-//! Standard error goes to a file: unlike a pipe, that never blocks the program, and is complete when the program says that it is done.
+//! The node's own thread writes and reads, which is the fastest way. A watchdog ends a program that
+//! takes too long, and so ends the read. Standard error goes to a file: unlike a pipe, that never
+//! blocks the program, and is complete when the program says that it is done.
 
 use super::input::Input;
 use super::limits::{ANSWER, EXIT, FIRST_ANSWER, MAX_LINE, MAX_STDERR};
@@ -13,7 +14,8 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::time::{Duration, Instant};
 
-/// Interval of the watchdog. It counts ticks, so that the time during which this process is suspended does not count.
+/// Interval of the watchdog. It counts ticks, so that the time during which this process is
+/// suspended does not count.
 const TICK: Duration = Duration::from_millis(100);
 
 /// The processes of all runs, for an exit that drops nothing.
@@ -69,13 +71,17 @@ impl Watched {
         let mut child = lock(&self.child).take()?;
         // These fail if the processes have ended by themselves.
         #[cfg(unix)]
-        let _ = rustix::process::kill_process_group(rustix::process::Pid::from_child(&child), rustix::process::Signal::KILL);
+        let _ = rustix::process::kill_process_group(
+            rustix::process::Pid::from_child(&child),
+            rustix::process::Signal::KILL,
+        );
         let _ = child.kill();
         child.wait().ok()
     }
 }
 
-/// Leaves the status to a later `wait`, so that the id of the process, which is also that of its group, stays taken.
+/// Leaves the status to a later `wait`, so that the id of the process, which is also that of its
+/// group, stays taken.
 #[cfg(unix)]
 fn has_exited(child: &mut Child) -> bool {
     use rustix::process::{Pid, WaitId, WaitIdOptions, waitid};
@@ -90,7 +96,9 @@ fn has_exited(child: &mut Child) -> bool {
 
 fn watch(watched: &Weak<Watched>, stderr: &File) {
     while let Some(watched) = watched.upgrade() {
-        let left = watched.ticks_left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1));
+        let left = watched
+            .ticks_left
+            .fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1));
         let floods = stderr.metadata().is_ok_and(|file| file.len() > 2 * MAX_STDERR);
         if floods || left == Ok(1) {
             watched.verdict.get_or_init(|| if floods { Verdict::Floods } else { Verdict::Hangs });
@@ -103,25 +111,41 @@ fn watch(watched: &Weak<Watched>, stderr: &File) {
 }
 
 fn floods() -> String {
-    format!("it wrote more than {} MiB to standard error for one event. Look for a loop that does not end", MAX_STDERR >> 20)
+    format!(
+        "it wrote more than {} MiB to standard error for one event. Look for a loop that does not \
+         end",
+        MAX_STDERR >> 20
+    )
 }
 
 impl Process {
     /// A program that `is_debugged` has no time limit, and may use the terminal.
     pub(super) fn start(words: &[String], is_debugged: bool) -> Result<Self, String> {
-        let no_file = |error| format!("cannot create a file for its standard error: {error}. Set TMPDIR to another directory");
+        let no_file = |error| {
+            format!(
+                "cannot create a file for its standard error: {error}. Set TMPDIR to another \
+                 directory"
+            )
+        };
         // Its name is removed when this function returns.
         let file = tempfile::Builder::new().append(true).tempfile().map_err(no_file)?;
         let (stderr, observed) = (file.reopen().map_err(no_file)?, file.reopen().map_err(no_file)?);
-        let (input, stdin) = Input::new().map_err(|error| format!("cannot create a pipe: {error}"))?;
+        let (input, stdin) =
+            Input::new().map_err(|error| format!("cannot create a pipe: {error}"))?;
 
         let mut command = Command::new(&words[0]);
-        command.args(&words[1..]).stdin(stdin).stdout(Stdio::piped()).stderr(file.as_file().try_clone().map_err(no_file)?);
+        command
+            .args(&words[1..])
+            .stdin(stdin)
+            .stdout(Stdio::piped())
+            .stderr(file.as_file().try_clone().map_err(no_file)?);
         // Otherwise, Python iterates over a set of strings in another order in each run.
         command.env("PYTHONHASHSEED", "0");
-        // Otherwise, it prints in the encoding of the system, which on Windows lacks most characters.
+        // Otherwise, it prints in the encoding of the system, which on Windows lacks most
+        // characters.
         command.env("PYTHONIOENCODING", "utf-8");
-        // Ctrl-C then reaches only this process, which ends the program in order. But only the group of this one can read the terminal.
+        // Ctrl-C then reaches only this process, which ends the program in order. But only the
+        // group of this one can read the terminal.
         #[cfg(unix)]
         if !is_debugged {
             std::os::unix::process::CommandExt::process_group(&mut command, 0);
@@ -130,18 +154,25 @@ impl Process {
         let mut all = lock(&ALL);
         let mut child = command.spawn().map_err(|error| {
             format!(
-                "cannot start {}: {error}. Name an installed program, and a script after it, as in \"python3 chat.py\"",
+                "cannot start {}: {error}. Name an installed program, and a script after it, as \
+                 in \"python3 chat.py\"",
                 words[0]
             )
         })?;
 
         let output = child.stdout.take().ok_or("it has no standard output")?;
-        let watched =
-            Arc::new(Watched { child: Mutex::new(Some(child)), ticks_left: AtomicU32::new(0), verdict: OnceLock::new() });
+        let watched = Arc::new(Watched {
+            child: Mutex::new(Some(child)),
+            ticks_left: AtomicU32::new(0),
+            verdict: OnceLock::new(),
+        });
         let weak = Arc::downgrade(&watched);
         all.retain(|other| other.strong_count() > 0);
         all.push(weak.clone());
-        if let Err(error) = std::thread::Builder::new().name("watchdog".to_owned()).spawn(move || watch(&weak, &observed)) {
+        if let Err(error) = std::thread::Builder::new()
+            .name("watchdog".to_owned())
+            .spawn(move || watch(&weak, &observed))
+        {
             watched.end();
             return Err(format!("cannot start a thread: {error}"));
         }
@@ -171,7 +202,8 @@ impl Process {
         self.limit = self.limit.and(Some(ANSWER));
         let mut new = Vec::new();
         let unreadable = |error: io::Error| format!("cannot read its standard error: {error}");
-        let count = (&self.stderr).take(MAX_STDERR + 1).read_to_end(&mut new).map_err(unreadable)? as u64;
+        let count =
+            (&self.stderr).take(MAX_STDERR + 1).read_to_end(&mut new).map_err(unreadable)? as u64;
         if count > MAX_STDERR {
             return Err(floods());
         }
@@ -196,42 +228,53 @@ impl Process {
         let read = (&mut self.output).take(MAX_LINE as u64).read_until(b'\n', &mut line);
         match line.last() {
             Some(b'\n') if read.is_ok() => Ok(line),
-            _ if line.len() == MAX_LINE => Err(format!("it printed a line of more than {} KiB", MAX_LINE >> 10)),
+            _ if line.len() == MAX_LINE => {
+                Err(format!("it printed a line of more than {} KiB", MAX_LINE >> 10))
+            }
             _ => Err(self.explain_end()),
         }
     }
 
     fn explain_end(&mut self) -> String {
-        // An interpreter closes its output before it exits, and its own status says more than that of the signal.
+        // An interpreter closes its output before it exits, and its own status says more than that
+        // of the signal.
         let closed = Instant::now();
         while closed.elapsed() < EXIT / 2 && self.watched.is_running() {
             std::thread::sleep(EXIT / 200);
         }
-        self.has_ended_by_itself = !self.watched.is_running() && self.watched.verdict.get().is_none();
+        self.has_ended_by_itself =
+            !self.watched.is_running() && self.watched.verdict.get().is_none();
         let status = self.watched.end();
         self.status = status;
         match self.watched.verdict.get() {
             Some(Verdict::Floods) => floods(),
             Some(Verdict::Hangs) => format!(
-                "it did not answer within {} s. It loops or waits, or without the Python module it did not print and flush \
-                 {{\"do\":\"done\"}} with a line feed. For a debugger, --protocol-debug lifts this limit",
+                "it did not answer within {} s. It loops or waits, or without the Python module \
+                 it did not print and flush {{\"do\":\"done\"}} with a line feed. For a debugger, \
+                 --protocol-debug lifts this limit",
                 self.limit.unwrap_or_default().as_secs()
             ),
             None if status.is_some_and(|status| status.success()) => {
-                "it has ended (exit status: 0), but has to read events until its input closes. In Python, run() does that"
+                "it has ended (exit status: 0), but has to read events until its input closes. In \
+                 Python, run() does that"
                     .to_owned()
             }
-            None => format!("it has ended{}", status.map(|status| format!(" ({status})")).unwrap_or_default()),
+            None => format!(
+                "it has ended{}",
+                status.map(|status| format!(" ({status})")).unwrap_or_default()
+            ),
         }
     }
 
-    /// Whether it has ended without reading its first event, as an interpreter does that can't find or parse its script.
+    /// Whether it has ended without reading its first event, as an interpreter does that can't find
+    /// or parse its script.
     pub(super) fn has_never_started(&mut self) -> bool {
         let has_ended = self.status.is_some() || self.watched.verdict.get().is_some();
         has_ended && self.input.take().is_some_and(Input::close_unread)
     }
 
-    /// Whether a signal from outside has ended it, as a scheduler or a lack of memory sends one. A crash has other signals.
+    /// Whether a signal from outside has ended it, as a scheduler or a lack of memory sends one. A
+    /// crash has other signals.
     pub(super) fn was_killed(&self) -> bool {
         /// SIGHUP, SIGINT, SIGKILL and SIGTERM.
         const SIGNALS: [i32; 4] = [1, 2, 9, 15];
@@ -245,7 +288,8 @@ impl Process {
         self.has_ended_by_itself && signal.is_some_and(|signal| SIGNALS.contains(&signal))
     }
 
-    /// Whether it has ended the way programs do on SIGTERM: by the signal, or with the exit code of a handler.
+    /// Whether it has ended the way programs do on SIGTERM: by the signal, or with the exit code of
+    /// a handler.
     pub(super) fn may_have_been_stopped(&self) -> bool {
         const SIGTERM: i32 = 15;
         let Some(status) = self.status else { return false };
@@ -256,14 +300,16 @@ impl Process {
         status.success() || status.code() == Some(128 + SIGTERM)
     }
 
-    /// Ends the program after a failure. Returns the end of what it has written to standard error during the event.
+    /// Ends the program after a failure. Returns the end of what it has written to standard error
+    /// during the event.
     pub(super) fn abort(&mut self) -> String {
         const TAIL: u64 = 16 << 10;
         self.watched.end();
         let (length, mut tail) = (self.stderr.metadata().map_or(0, |file| file.len()), Vec::new());
         let start = SeekFrom::Start(self.stderr_read.max(length.saturating_sub(TAIL)));
         // The message about the failure is of use without it too.
-        let _ = self.stderr.seek(start).and_then(|_| (&self.stderr).take(TAIL).read_to_end(&mut tail));
+        let _ =
+            self.stderr.seek(start).and_then(|_| (&self.stderr).take(TAIL).read_to_end(&mut tail));
         String::from_utf8_lossy(&tail).into_owned()
     }
 }

@@ -52,7 +52,10 @@ impl Shared {
     /// What the dashboard calls a node.
     pub(super) fn name_of(&self, cx: &ProtocolContext<'_>, node: NodeId) -> String {
         let position = cx.members().iter().position(|member| *member == node);
-        self.cluster.as_ref().and_then(|cluster| cluster.names.get(position?).cloned()).unwrap_or_else(|| node.short())
+        self.cluster
+            .as_ref()
+            .and_then(|cluster| cluster.names.get(position?).cloned())
+            .unwrap_or_else(|| node.short())
     }
 
     /// Warns, unless the run has had a warning with this cause. Returns whether it has warned.
@@ -73,7 +76,8 @@ impl Shared {
     pub(super) fn log(&self, cx: &mut ProtocolContext<'_>, stderr: &str) {
         for line in stderr.lines() {
             // The second form is that of Python: `raft.py:7: SyntaxWarning: …`.
-            let warning = line.strip_prefix("warning: ").or(line.contains("Warning: ").then_some(line));
+            let warning =
+                line.strip_prefix("warning: ").or(line.contains("Warning: ").then_some(line));
             if !warning.is_some_and(|text| self.warn(cx, text, |_| text.to_owned())) {
                 cx.report(line);
             }
@@ -82,7 +86,9 @@ impl Shared {
 
     /// The run has no result, whatever happens in it from now on.
     pub(super) fn note_kill(&self, problem: &str) {
-        self.protocols.kill.get_or_init(|| format!("--protocol {:?} was killed from outside: {problem}", self.program.command));
+        self.protocols.kill.get_or_init(|| {
+            format!("--protocol {:?} was killed from outside: {problem}", self.program.command)
+        });
     }
 
     /// Ends the run, with what went wrong, in the program's own words too, and how to repeat it.
@@ -105,17 +111,28 @@ impl Shared {
             self.note_kill(problem);
         } else if self.cluster.is_some() && process.has_never_started() {
             // That says nothing about the protocol, and no other seed would do better.
-            let message = format!("{details}  The program couldn't start: it never read its first event");
+            let message =
+                format!("{details}  The program couldn't start: it never read its first event");
             self.protocols.abort(message.clone(), message);
             return;
         }
 
-        let (after, event) = (seconds(cx.now().since(began)), serde_json::to_string(event).unwrap_or_default());
-        let _ = write!(details, "  node:  {}, {after} s after the start\n  event: {}", cx.name(), quote(&event));
+        let (after, event) =
+            (seconds(cx.now().since(began)), serde_json::to_string(event).unwrap_or_default());
+        let _ = write!(
+            details,
+            "  node:  {}, {after} s after the start\n  event: {}",
+            cx.name(),
+            quote(&event)
+        );
         let summary = quote(exception(&lines).unwrap_or(problem));
         match &self.cluster {
-            Some(Cluster { seed, .. }) => _ = write!(details, "\n  seed:  {seed} (a simulation repeats with --seed {seed})"),
-            None => self.protocols.abort(format!("protocol {}: {summary}", self.program.name), details.clone()),
+            Some(Cluster { seed, .. }) => {
+                _ = write!(details, "\n  seed:  {seed} (a simulation repeats with --seed {seed})")
+            }
+            None => self
+                .protocols
+                .abort(format!("protocol {}: {summary}", self.program.name), details.clone()),
         }
         cx.fail(summary, details);
     }
@@ -124,9 +141,14 @@ impl Shared {
 /// The line with the type and the message of an exception, if the output has one.
 fn exception<'l>(lines: &[&'l str]) -> Option<&'l str> {
     match lines.iter().rposition(|line| line.ends_with("Traceback (most recent call last):")) {
-        Some(traceback) => lines[traceback + 1..].iter().copied().find(|line| !line.starts_with(' ')),
+        Some(traceback) => {
+            lines[traceback + 1..].iter().copied().find(|line| !line.starts_with(' '))
+        }
         // As for a mistake of syntax, or in JavaScript.
-        None => lines.iter().copied().rfind(|line| line.split(' ').next().is_some_and(|word| word.ends_with("Error:"))),
+        None => lines
+            .iter()
+            .copied()
+            .rfind(|line| line.split(' ').next().is_some_and(|word| word.ends_with("Error:"))),
     }
 }
 
@@ -137,9 +159,13 @@ mod tests {
     #[test]
     fn exception_is_found_among_other_output() {
         let found = |text: &'static str| exception(&text.lines().collect::<Vec<_>>());
-        let traceback = "KeyError: printed\nTraceback (most recent call last):\n  File \"a.py\"\nTwoLeaders: n1\nand n2";
+        let traceback = "KeyError: printed\nTraceback (most recent call last):\n  File \
+                         \"a.py\"\nTwoLeaders: n1\nand n2";
         assert_eq!(found(traceback), Some("TwoLeaders: n1"));
-        assert_eq!(found("  File \"a.py\"\n    ^\nSyntaxError: invalid syntax\n\nbye"), Some("SyntaxError: invalid syntax"));
+        assert_eq!(
+            found("  File \"a.py\"\n    ^\nSyntaxError: invalid syntax\n\nbye"),
+            Some("SyntaxError: invalid syntax")
+        );
         assert_eq!(found("no such peer"), None);
     }
 }

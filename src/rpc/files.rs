@@ -15,7 +15,8 @@ use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 
-/// The variable with the token. It replaces the token in the file, so that many nodes can share one.
+/// The variable with the token. It replaces the token in the file, so that many nodes can share
+/// one.
 pub const TOKEN_VARIABLE: &str = "RUMORMILL_RPC_TOKEN";
 const ADDRESS_FILE: &str = "rpc-address";
 pub(crate) const TOKEN_FILE: &str = "rpc-token";
@@ -103,14 +104,18 @@ impl RpcDirectory {
         self.listed.as_deref()
     }
 
-    /// Gives up the directories that have been deleted. Returns whether there were any, so that the files have to be published again.
+    /// Gives up the directories that have been deleted. Returns whether there were any, so that the
+    /// files have to be published again.
     pub(super) fn forget_deleted(&mut self) -> bool {
         let has_lost_data = self.data_lock.take_if(|lock| lock.is_deleted()).is_some();
         if has_lost_data {
             self.deleted = self.data.take();
         }
 
-        let is_unlisted = self.listed.take_if(|path| matches!(path.join(LOCK_FILE).try_exists(), Ok(false))).is_some();
+        let is_unlisted = self
+            .listed
+            .take_if(|path| matches!(path.join(LOCK_FILE).try_exists(), Ok(false)))
+            .is_some();
         has_lost_data || is_unlisted
     }
 
@@ -122,14 +127,21 @@ impl RpcDirectory {
         &self.fingerprints
     }
 
-    /// Chooses the token, which stays the same while the server runs or its file exists. Nothing is written yet.
+    /// Chooses the token, which stays the same while the server runs or its file exists. Nothing is
+    /// written yet.
     pub(super) fn choose_token(&mut self) -> io::Result<String> {
         let shared = token_variable();
         if let Some(short) = shared.as_ref().filter(|token| token.len() < MIN_TOKEN) {
-            let error = format!("{TOKEN_VARIABLE} has {} characters, at least {MIN_TOKEN} are needed", short.len());
+            let error = format!(
+                "{TOKEN_VARIABLE} has {} characters, at least {MIN_TOKEN} are needed",
+                short.len()
+            );
             return Err(io::Error::new(io::ErrorKind::InvalidInput, error));
         }
-        let token = shared.or(self.token.take()).or_else(|| self.saved_token()).map_or_else(new_token, Ok)?;
+        let token = shared
+            .or(self.token.take())
+            .or_else(|| self.saved_token())
+            .map_or_else(new_token, Ok)?;
         Ok(self.token.insert(token).clone())
     }
 
@@ -137,23 +149,34 @@ impl RpcDirectory {
         self.token_file().filter(|path| is_private(path)).and_then(|path| read_line(&path).ok())
     }
 
-    /// Writes the token and the addresses of the server and its node, if it has a single one. Returns the token.
+    /// Writes the token and the addresses of the server and its node, if it has a single one.
+    /// Returns the token.
     ///
-    /// The list and the data directory can be on different disks, so all files are tried before an error is returned.
-    pub(super) fn publish(&mut self, server: SocketAddr, node: Option<SocketAddr>) -> io::Result<String> {
+    /// The list and the data directory can be on different disks, so all files are tried before an
+    /// error is returned.
+    pub(super) fn publish(
+        &mut self,
+        server: SocketAddr,
+        node: Option<SocketAddr>,
+    ) -> io::Result<String> {
         let (token, mut result) = (self.choose_token()?, Ok(()));
         if self.listed.is_none() {
             match create_listed(server.port()) {
                 Ok((path, lock)) => (self.listed, self.lock) = (Some(path), Some(lock)),
                 Err(error) if is_disk_full(&error) => result = Err(error),
-                // A server also works if the list cannot be written, as in a container with a read-only file system.
+                // A server also works if the list cannot be written, as in a container with a
+                // read-only file system.
                 Err(_) => {}
             }
         }
         self.add_fingerprints();
 
         let mut files = Vec::new();
-        files.extend(self.token_file().filter(|_| self.saved_token().as_ref() != Some(&token)).map(|path| (path, token.clone())));
+        files.extend(
+            self.token_file()
+                .filter(|_| self.saved_token().as_ref() != Some(&token))
+                .map(|path| (path, token.clone())),
+        );
         if let (Some(path), Some(data)) = (&self.listed, self.path()) {
             if let Some(deleted) = &self.deleted {
                 files.push((path.join(DELETED_FILE), deleted.display().to_string()));
@@ -168,7 +191,12 @@ impl RpcDirectory {
             }
         }
         // The address comes last, because clients that find it read the other files.
-        files.extend(self.data.iter().chain(&self.listed).map(|path| (path.join(ADDRESS_FILE), reachable(server).to_string())));
+        files.extend(
+            self.data
+                .iter()
+                .chain(&self.listed)
+                .map(|path| (path.join(ADDRESS_FILE), reachable(server).to_string())),
+        );
         for (path, text) in files {
             result = result.and(replace_file(&path, format!("{text}\n").as_bytes()));
         }
@@ -177,7 +205,9 @@ impl RpcDirectory {
 
     /// Earlier ones stay, because a directory that has been renamed since still has the address.
     fn add_fingerprints(&mut self) {
-        for fingerprint in self.data.iter().chain(&self.listed).filter_map(|path| Fingerprint::of(path)) {
+        for fingerprint in
+            self.data.iter().chain(&self.listed).filter_map(|path| Fingerprint::of(path))
+        {
             if !self.fingerprints.contains(&fingerprint) {
                 self.fingerprints.push(fingerprint);
             }
@@ -186,8 +216,9 @@ impl RpcDirectory {
 
     /// Removes the address.
     pub(super) fn remove(&mut self) {
-        // What remains of a killed process is recognized when nobody answers at its address, or another server does.
-        // After a rename or a deletion, the path may lead to the directory of another node.
+        // What remains of a killed process is recognized when nobody answers at its address, or
+        // another server does. After a rename or a deletion, the path may lead to the directory of
+        // another node.
         self.forget_deleted();
         if let Some(path) = self.data.take()
             && Fingerprint::of(&path).is_some_and(|found| self.fingerprints.contains(&found))
@@ -211,20 +242,24 @@ pub fn reachable(mut address: SocketAddr) -> SocketAddr {
     address
 }
 
-/// Creates the directory of the server on this port among those that run, and removes those of killed processes.
+/// Creates the directory of the server on this port among those that run, and removes those of
+/// killed processes.
 pub(super) fn create_listed(port: u16) -> io::Result<(PathBuf, File)> {
     let parent = list().map_err(io::Error::other)?;
     directory::create_private(&parent)?;
-    // Otherwise another server that starts now could take this one for dead before its lock is set, and remove its directory.
+    // Otherwise another server that starts now could take this one for dead before its lock is set,
+    // and remove its directory.
     let starting = File::create(parent.with_extension(LOCK_FILE))?;
     starting.lock()?;
-    for path in std::fs::read_dir(&parent).into_iter().flatten().flatten().map(|entry| entry.path()) {
+    for path in std::fs::read_dir(&parent).into_iter().flatten().flatten().map(|entry| entry.path())
+    {
         if is_dead(&path) {
             // Another process may have done the same.
             let _ = std::fs::remove_dir_all(path);
         }
     }
-    // In containers with a common home directory, several servers can have the same process id and port.
+    // In containers with a common home directory, several servers can have the same process id and
+    // port.
     let mut number = 0;
     let path = loop {
         let path = parent.join(format!("{}-{port}-{number}", std::process::id()));
@@ -266,14 +301,18 @@ fn has_ended(process: i32) -> bool {
 /// Whether only the owner can read a file.
 fn is_private(path: &Path) -> bool {
     #[cfg(unix)]
-    return std::fs::metadata(path).is_ok_and(|metadata| std::os::unix::fs::MetadataExt::mode(&metadata) & 0o077 == 0);
+    return std::fs::metadata(path)
+        .is_ok_and(|metadata| std::os::unix::fs::MetadataExt::mode(&metadata) & 0o077 == 0);
     #[cfg(not(unix))]
     path.exists()
 }
 
 /// The token in [`TOKEN_VARIABLE`].
 pub fn token_variable() -> Option<String> {
-    std::env::var(TOKEN_VARIABLE).ok().map(|token| token.trim().to_owned()).filter(|token| !token.is_empty())
+    std::env::var(TOKEN_VARIABLE)
+        .ok()
+        .map(|token| token.trim().to_owned())
+        .filter(|token| !token.is_empty())
 }
 
 pub fn new_token() -> io::Result<String> {
@@ -319,7 +358,8 @@ impl Endpoint {
         })
     }
 
-    /// The port of its node on this machine, or else its data directory or its address. Only the last changes with a restart.
+    /// The port of its node on this machine, or else its data directory or its address. Only the
+    /// last changes with a restart.
     pub fn name(&self) -> String {
         match (&self.node, &self.directory) {
             (Some(node), _) => node.strip_prefix("127.0.0.1:").unwrap_or(node).to_owned(),
@@ -348,8 +388,15 @@ pub(crate) struct AddressFile {
 impl AddressFile {
     pub(crate) fn read(folder: &Path) -> Option<Self> {
         let endpoint = Endpoint::in_directory(folder)?;
-        let identity = read_line(&folder.join(IDENTITY_FILE)).ok().and_then(|json| serde_json::from_slice(json.as_bytes()).ok());
-        Some(Self { folder: folder.to_owned(), fingerprint: Fingerprint::of(folder), endpoint, identity })
+        let identity = read_line(&folder.join(IDENTITY_FILE))
+            .ok()
+            .and_then(|json| serde_json::from_slice(json.as_bytes()).ok());
+        Some(Self {
+            folder: folder.to_owned(),
+            fingerprint: Fingerprint::of(folder),
+            endpoint,
+            identity,
+        })
     }
 
     /// Those on the list of this user's running servers.
@@ -376,7 +423,8 @@ impl AddressFile {
 /// The directories of the running servers.
 pub(super) fn running() -> Vec<PathBuf> {
     let directories = list().ok().and_then(|path| std::fs::read_dir(path).ok());
-    let mut paths: Vec<_> = directories.into_iter().flatten().flatten().map(|entry| entry.path()).collect();
+    let mut paths: Vec<_> =
+        directories.into_iter().flatten().flatten().map(|entry| entry.path()).collect();
     paths.retain(|path| !is_dead(path));
     paths.shared_sort();
     paths

@@ -5,11 +5,13 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use std::path::Path;
 
-/// The header in which a server greets a client with the fingerprints of the directories that have its address.
+/// The header in which a server greets a client with the fingerprints of the directories that have
+/// its address.
 pub(super) const DIRECTORIES_HEADER: &str = "rumormill-directories";
 const DIGITS: usize = 32;
 
-/// It is the same under every path that leads to the directory. It is a hash, because clients without the token get it too.
+/// It is the same under every path that leads to the directory. It is a hash, because clients
+/// without the token get it too.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Fingerprint(String);
 
@@ -36,7 +38,8 @@ impl Fingerprint {
     }
 }
 
-/// The device and the inode, which also stay when the directory is renamed, or mounted in a container.
+/// The device and the inode, which also stay when the directory is renamed, or mounted in a
+/// container.
 #[cfg(unix)]
 fn place(directory: &Path) -> Option<String> {
     use std::os::unix::fs::MetadataExt;

@@ -1,7 +1,8 @@
 //! JSON-RPC 2.0 over HTTP and WebSocket, and pages for monitoring, for one node or a cluster.
 //!
-//! The `server` passes requests to the `methods`, which read the state of the run or query a node. It leaves its address and token in
-//! files, where the `lookup` of the same user finds them for a [`client`].
+//! The `server` passes requests to the `methods`, which read the state of the run or query a node.
+//! It leaves its address and token in files, where the `lookup` of the same user finds them for a
+//! [`client`].
 //!
 //! Without the cargo feature `rpc` there is neither a server nor a client.
 
@@ -29,7 +30,9 @@ pub use crate::compat::moved_from_rpc::*;
 #[cfg(feature = "rpc")]
 pub use client::is_server;
 pub(crate) use files::{AddressFile, NodeIdentity, TOKEN_FILE};
-pub use files::{Endpoint, RpcDirectory, TOKEN_VARIABLE, new_token, reachable, read_line, token_variable};
+pub use files::{
+    Endpoint, RpcDirectory, TOKEN_VARIABLE, new_token, reachable, read_line, token_variable,
+};
 pub(crate) use fingerprint::Fingerprint;
 pub use limits::PORT_OFFSET;
 #[cfg(feature = "rpc")]
@@ -79,7 +82,8 @@ pub struct Context {
 }
 
 impl Context {
-    /// Reports that a part of the server fails, or works again. A cluster shows it among its log lines.
+    /// Reports that a part of the server fails, or works again. A cluster shows it among its log
+    /// lines.
     #[cfg_attr(not(feature = "rpc"), allow(dead_code, reason = "for the server"))]
     fn report(&self, part: &'static str, error: Option<String>) {
         match self.nodes.get(0).filter(|_| self.commands.is_none()) {
@@ -89,9 +93,12 @@ impl Context {
     }
 }
 
-/// The ports at which the server of a node can be, in the order in which it tries them. Users who cannot read its files look there.
+/// The ports at which the server of a node can be, in the order in which it tries them. Users who
+/// cannot read its files look there.
 pub fn ports_of(node: u16) -> impl Iterator<Item = u16> {
-    std::iter::once(PORT_OFFSET).chain(limits::OTHER_PORT_OFFSETS).filter_map(move |offset| node.checked_add(offset))
+    std::iter::once(PORT_OFFSET)
+        .chain(limits::OTHER_PORT_OFFSETS)
+        .filter_map(move |offset| node.checked_add(offset))
 }
 
 /// Where a server listens.
@@ -106,17 +113,21 @@ impl ListenAddress {
     pub fn bind(&self) -> io::Result<TcpListener> {
         let any = SocketAddr::new(self.address.ip(), 0);
         let listener = match bind_tcp(self.address) {
-            Err(error) if self.any_port && error.kind() == io::ErrorKind::AddrInUse => bind_tcp(any),
+            Err(error) if self.any_port && error.kind() == io::ErrorKind::AddrInUse => {
+                bind_tcp(any)
+            }
             result => result,
         }?;
         TcpListener::from_std(listener)
     }
 
-    /// Listens for the node on this port. If the server's port is in use, it takes another one of [`ports_of`], or else any free one.
+    /// Listens for the node on this port. If the server's port is in use, it takes another one of
+    /// [`ports_of`], or else any free one.
     pub fn bind_for(&self, node: u16) -> io::Result<TcpListener> {
         let others = ports_of(node).filter(|_| node != 0 && self.address.port() != 0);
         for port in std::iter::once(self.address.port()).chain(others) {
-            let listen = Self { address: SocketAddr::new(self.address.ip(), port), any_port: false };
+            let listen =
+                Self { address: SocketAddr::new(self.address.ip(), port), any_port: false };
             match listen.bind() {
                 Err(error) if error.kind() == io::ErrorKind::AddrInUse => {}
                 result => return result,

@@ -1,4 +1,5 @@
-//! Puts a cluster without a server on the list of those that run, so that commands can say why they can't reach it.
+//! Puts a cluster without a server on the list of those that run, so that commands can say why they
+//! can't reach it.
 //!
 //! Its directory there has no address file, so earlier releases ignore it.
 
@@ -27,11 +28,13 @@ pub(crate) struct Listing {
 }
 
 impl ServerlessCluster {
-    /// `None` if the list can't be written, as on a read-only file system. The cluster runs all the same.
+    /// `None` if the list can't be written, as on a read-only file system. The cluster runs all the
+    /// same.
     pub(crate) fn list(&self) -> Option<Listing> {
         let (folder, lock) = create_listed(0).ok()?;
         let listing = Listing { folder, lock: Some(lock) };
-        replace_file(&listing.folder.join(DESCRIPTION_FILE), &serde_json::to_vec(self).ok()?).ok()?;
+        replace_file(&listing.folder.join(DESCRIPTION_FILE), &serde_json::to_vec(self).ok()?)
+            .ok()?;
         Some(listing)
     }
 

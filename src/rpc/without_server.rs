@@ -9,7 +9,12 @@ use tokio::net::TcpListener;
 pub enum RpcServer {}
 
 impl RpcServer {
-    pub fn start(_: TcpListener, _: Option<SocketAddr>, _: RpcDirectory, _: Context) -> io::Result<Self> {
+    pub fn start(
+        _: TcpListener,
+        _: Option<SocketAddr>,
+        _: RpcDirectory,
+        _: Context,
+    ) -> io::Result<Self> {
         Err(io::Error::other("this program was built without it: enable the cargo feature `rpc`"))
     }
 

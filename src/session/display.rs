@@ -18,7 +18,8 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
 use std::thread;
 use std::time::Duration;
 
-/// How long to wait for the dashboard's thread. On a frozen terminal it may never return, and ends with the process.
+/// How long to wait for the dashboard's thread. On a frozen terminal it may never return, and ends
+/// with the process.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Debug, clap::Args)]
@@ -33,19 +34,19 @@ pub(crate) struct DisplayArguments {
     /// Draw with ASCII characters only
     #[arg(long)]
     ascii: bool,
-    /// Colors: default (asks the terminal), dark, light, high-contrast, color-blind or mono [default: the theme in config.toml,
-    /// or mono if NO_COLOR is set]
+    /// Colors: default (asks the terminal), dark, light, high-contrast, color-blind or mono
+    /// [default: the theme in config.toml, or mono if NO_COLOR is set]
     #[arg(long, value_name = "NAME")]
     theme: Option<ThemeName>,
     /// Do not capture the mouse
     #[arg(long)]
     no_mouse: bool,
-    /// Log level, for the log file and printed lines: error, warn, info, debug or trace, or a filter such as
-    /// info,rumormill_node::net=debug
-    /// [default: RUST_LOG for the log, or info]
+    /// Log level, for the log file and printed lines: error, warn, info, debug or trace, or a
+    /// filter such as info,rumormill_node::net=debug [default: RUST_LOG for the log, or info]
     #[arg(long, value_name = "LEVEL", value_parser = log_filter)]
     log_level: Option<String>,
-    /// Timestamps of printed lines: seconds or millis for UTC, or elapsed for the time since the start
+    /// Timestamps of printed lines: seconds or millis for UTC, or elapsed for the time since the
+    /// start
     #[arg(long, value_name = "FORM", default_value = "seconds", hide_possible_values = true)]
     log_time: LineTime,
 }
@@ -53,7 +54,9 @@ pub(crate) struct DisplayArguments {
 fn log_filter(text: &str) -> Result<String, String> {
     match log::parse_filter(text) {
         Ok(_) if !text.is_empty() => Ok(text.to_owned()),
-        _ => Err("choose error, warn, info, debug or trace, or a filter such as info,rumormill_node::net=debug".to_owned()),
+        _ => Err("choose error, warn, info, debug or trace, or a filter such as \
+                  info,rumormill_node::net=debug"
+            .to_owned()),
     }
 }
 
@@ -63,7 +66,8 @@ impl DisplayArguments {
         self.format_with(false)
     }
 
-    /// The same for a command that may read its data from standard input. The dashboard then reads keys from the terminal itself.
+    /// The same for a command that may read its data from standard input. The dashboard then reads
+    /// keys from the terminal itself.
     pub(crate) fn format_with(&self, reads_stdin: bool) -> Option<Format> {
         if self.json {
             Some(Format::Json)
@@ -83,7 +87,8 @@ impl DisplayArguments {
         if self.format().is_none() { self.dashboard_options().map(drop) } else { Ok(()) }
     }
 
-    /// The options of the dashboard: arguments override the user's configuration. Fails if that is invalid.
+    /// The options of the dashboard: arguments override the user's configuration. Fails if that is
+    /// invalid.
     pub(crate) fn dashboard_options(&self) -> Result<Options, CliError> {
         let mut options = configured_options(self.theme)?;
         options.mouse &= !self.no_mouse;
@@ -94,7 +99,12 @@ impl DisplayArguments {
     }
 
     /// Lines for standard output, with the events that a log with `--log-level` contains.
-    pub(crate) fn lines(&self, format: Format, run: &RunInfo, backpressure: Backpressure) -> Lines<Printer> {
+    pub(crate) fn lines(
+        &self,
+        format: Format,
+        run: &RunInfo,
+        backpressure: Backpressure,
+    ) -> Lines<Printer> {
         Lines::new(Printer::new(backpressure), format, Names::of_run(run))
             .with_level(self.line_level())
             .with_time(self.log_time, run.start)
@@ -108,7 +118,8 @@ impl DisplayArguments {
 
     /// Whether warnings are printed as lines. The dashboard has them only in its log.
     pub(crate) fn prints_warnings(&self) -> bool {
-        self.format().is_some_and(|format| format == Format::Json || self.line_level() >= LogLevel::Warn)
+        self.format()
+            .is_some_and(|format| format == Format::Json || self.line_level() >= LogLevel::Warn)
     }
 
     /// The level of the dashboard's log: `--log-level` if it is a single level.
@@ -116,12 +127,15 @@ impl DisplayArguments {
         self.log_level.as_deref().and_then(|level| level.parse().ok()).unwrap_or(LogLevel::Debug)
     }
 
-    /// Opens the log in a node's data directory. A node without one has no log file; dashboard and lines show the same events.
+    /// Opens the log in a node's data directory. A node without one has no log file; dashboard and
+    /// lines show the same events.
     ///
     /// # Errors
     /// The run can go on without a log.
     pub(crate) fn open_log(&self, data_dir: Option<&Path>) -> Result<Option<LogGuard>, LogError> {
-        data_dir.map(|data_dir| log::init(&data_dir.join("logs"), self.log_level.as_deref())).transpose()
+        data_dir
+            .map(|data_dir| log::init(&data_dir.join("logs"), self.log_level.as_deref()))
+            .transpose()
     }
 }
 
@@ -133,24 +147,32 @@ pub(crate) fn configured_options(theme: Option<ThemeName>) -> Result<Options, Cl
     Ok(options)
 }
 
-/// Whether a dashboard can be shown. A command that `reads_stdin` for its data takes the keys from the terminal itself.
+/// Whether a dashboard can be shown. A command that `reads_stdin` for its data takes the keys from
+/// the terminal itself.
 pub(crate) fn has_terminal(reads_stdin: bool) -> bool {
     let is_dumb = std::env::var_os("TERM").is_some_and(|term| term == "dumb");
-    io::stdout().is_terminal() && (reads_stdin || io::stdin().is_terminal()) && is_in_foreground() && !is_dumb
+    io::stdout().is_terminal()
+        && (reads_stdin || io::stdin().is_terminal())
+        && is_in_foreground()
+        && !is_dumb
 }
 
-/// Whether this process may read keys. A terminal stops background jobs (`rumormill node 8080 &`) that try.
+/// Whether this process may read keys. A terminal stops background jobs (`rumormill node 8080 &`)
+/// that try.
 fn is_in_foreground() -> bool {
     #[cfg(unix)]
-    return rustix::termios::tcgetpgrp(io::stdout()).is_ok_and(|group| group == rustix::process::getpgrp());
+    return rustix::termios::tcgetpgrp(io::stdout())
+        .is_ok_and(|group| group == rustix::process::getpgrp());
     #[cfg(not(unix))]
     true
 }
 
-/// A dashboard that has ended for a switch sends this, because the next one takes over the terminal.
+/// A dashboard that has ended for a switch sends this, because the next one takes over the
+/// terminal.
 pub(crate) struct HandOver;
 
-/// Waits until the dashboard has ended, but not longer than [`CLOSE_TIMEOUT`], and restores the terminal unless it is handed over.
+/// Waits until the dashboard has ended, but not longer than [`CLOSE_TIMEOUT`], and restores the
+/// terminal unless it is handed over.
 pub(crate) fn wait_for_dashboard(ended: &Receiver<HandOver>) {
     if ended.recv_timeout(CLOSE_TIMEOUT).is_err() {
         restore_terminal();
@@ -160,15 +182,23 @@ pub(crate) fn wait_for_dashboard(ended: &Receiver<HandOver>) {
 /// Shows only the picker, until the user has chosen or a signal arrives.
 pub(crate) fn pick_first_run(options: Options, shutdown: &Shutdown) -> Result<Reason, CliError> {
     let (guard, ended) = channel();
-    start_dashboard(options, Switching::BeforeFirstRun, RunSlot::default(), shutdown.clone(), guard, drop)
-        .map_err(CliError::thread)?;
+    start_dashboard(
+        options,
+        Switching::BeforeFirstRun,
+        RunSlot::default(),
+        shutdown.clone(),
+        guard,
+        drop,
+    )
+    .map_err(CliError::thread)?;
 
     let reason = start_runtime(1)?.block_on(shutdown.wait());
     wait_for_dashboard(&ended);
     Ok(reason)
 }
 
-/// Restores the terminal, or abandons it if it takes no output for [`CLOSE_TIMEOUT`], as behind a stalled SSH connection.
+/// Restores the terminal, or abandons it if it takes no output for [`CLOSE_TIMEOUT`], as behind a
+/// stalled SSH connection.
 pub(crate) fn restore_terminal() {
     if !io::stdout().is_terminal() {
         return;
@@ -187,7 +217,8 @@ pub(crate) fn restore_terminal() {
     }
 }
 
-/// Starts the thread. When the dashboard ends for any reason, so does the run, because the user could neither see nor quit it.
+/// Starts the thread. When the dashboard ends for any reason, so does the run, because the user
+/// could neither see nor quit it.
 pub(crate) fn start_dashboard(
     options: Options,
     switching: Switching,
@@ -202,16 +233,27 @@ pub(crate) fn start_dashboard(
             let snapshot = lock(&slot).clone();
             (drawn.replace(snapshot.generation) != Some(snapshot.generation)).then_some(snapshot)
         };
-        match rumormill_ui::terminal::serve(options, switching, newer, &shutdown.flag, on_command, signals::suspend) {
+        match rumormill_ui::terminal::serve(
+            options,
+            switching,
+            newer,
+            &shutdown.flag,
+            on_command,
+            signals::suspend,
+        ) {
             Ok(None) => shutdown.trigger(Reason::Quit),
             Ok(Some(choice)) => {
                 shutdown.trigger(Reason::Switch(choice));
                 let _ = guard.send(HandOver);
             }
             // The window was closed, and its SIGHUP hasn't arrived yet.
-            Err(error) if error.kind() == io::ErrorKind::BrokenPipe => shutdown.trigger(Reason::Signal),
+            Err(error) if error.kind() == io::ErrorKind::BrokenPipe => {
+                shutdown.trigger(Reason::Signal)
+            }
             Err(error) => {
-                write_stderr(format_args!("error: the dashboard failed: {error}. Use --headless to run without it"));
+                write_stderr(format_args!(
+                    "error: the dashboard failed: {error}. Use --headless to run without it"
+                ));
                 shutdown.fail(Reason::DashboardFailed, format!("dashboard: {error}"))
             }
         };

@@ -1,4 +1,5 @@
-//! Lets a node from another terminal join a cluster on sockets: the cluster invites, and the node accepts or is advised to.
+//! Lets a node from another terminal join a cluster on sockets: the cluster invites, and the node
+//! accepts or is advised to.
 
 use crate::error::CliError;
 use crate::lookup::{self, InvitationFile, JoinPoint, Query};
@@ -21,7 +22,12 @@ pub(super) struct Invitation {
 
 impl Invitation {
     /// `None` without a temporary directory: the cluster then runs for itself.
-    pub(super) fn new(preset: &Preset, start_ms: u64, data_directory: Option<&Path>, realm: Option<String>) -> Option<Self> {
+    pub(super) fn new(
+        preset: &Preset,
+        start_ms: u64,
+        data_directory: Option<&Path>,
+        realm: Option<String>,
+    ) -> Option<Self> {
         let directory = RunDirectory::create(&std::env::temp_dir()).ok()?;
         directory.remove_abandoned();
         Some(Self { directory, file: InvitationFile::new(preset, start_ms, data_directory, realm) })
@@ -61,9 +67,11 @@ pub(super) struct Cluster {
 
 /// Prepares to join the cluster with this process id or data directory.
 pub(super) fn accept(cluster: &Path) -> Result<Cluster, CliError> {
-    let JoinPoint { preset, start_ms, realm, directory_realm, is_realm_open, port } = lookup::join_point(cluster)?;
+    let JoinPoint { preset, start_ms, realm, directory_realm, is_realm_open, port } =
+        lookup::join_point(cluster)?;
     let factory = NodeFactory::new(&preset, Some(start_ms));
-    let names = (0..).zip(factory.ids.iter()).map(|(index, id)| (*id, preset.node_name(index))).collect();
+    let names =
+        (0..).zip(factory.ids.iter()).map(|(index, id)| (*id, preset.node_name(index))).collect();
     Ok(Cluster {
         spec: Arc::clone(&factory.spec),
         realm,
@@ -75,7 +83,8 @@ pub(super) fn accept(cluster: &Path) -> Result<Cluster, CliError> {
     })
 }
 
-/// Warns in `events` when the node dials a local cluster that it hasn't joined, and names the command that joins it.
+/// Warns in `events` when the node dials a local cluster that it hasn't joined, and names the
+/// command that joins it.
 pub(super) fn advise(events: EventSink) -> EventSink {
     let seen = Mutex::new(BTreeSet::new());
     Arc::new(move |event| {
@@ -87,9 +96,15 @@ pub(super) fn advise(events: EventSink) -> EventSink {
         let events = Arc::clone(&events);
         // The node must not wait for the disk. Without a thread, it only gives no advice.
         let _ = std::thread::Builder::new().name("advice".to_owned()).spawn(move || {
-            let Some(invitation) = lookup::find(&Query::ClusterPort(address.port())).invitations().pop() else { return };
+            let Some(invitation) =
+                lookup::find(&Query::ClusterPort(address.port())).invitations().pop()
+            else {
+                return;
+            };
             let command = invitation.command();
-            let text = format!("{address} belongs to a cluster, which has its own chain. Join it with `{command}`");
+            let text = format!(
+                "{address} belongs to a cluster, which has its own chain. Join it with `{command}`"
+            );
             events(NodeEvent { at: system_time(), node: 0, event: Event::Warning { text } });
         });
     })
@@ -101,7 +116,9 @@ fn mismatched_address(event: &Event) -> Option<SocketAddr> {
         Event::DialFailed { address, reason: DialError::Incompatible(_), .. }
         | Event::Disconnected {
             address,
-            reason: DisconnectReason::WrongChain { .. } | DisconnectReason::Refused { code: ErrorCode::WrongChain, .. },
+            reason:
+                DisconnectReason::WrongChain { .. }
+                | DisconnectReason::Refused { code: ErrorCode::WrongChain, .. },
             ..
         } => Some(*address),
         _ => None,

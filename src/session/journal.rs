@@ -1,7 +1,7 @@
 //! Keeps the journal of a single node in its data directory, and notices when the node has not run.
 //!
-//! A thread wakes up every second, saves the journal if that has changed, and leaves a sign of life. [`crate::lookup::journal`]
-//! describes both.
+//! A thread wakes up every second, saves the journal if that has changed, and leaves a sign of
+//! life. [`crate::lookup::journal`] describes both.
 
 use super::LiveRun;
 use crate::lookup::journal::JournalFiles;
@@ -28,7 +28,8 @@ pub(super) struct JournalWriter {
 }
 
 impl JournalWriter {
-    /// Reports the earlier runs in a data directory, and follows this one. `report` adds a control to the run.
+    /// Reports the earlier runs in a data directory, and follows this one. `report` adds a control
+    /// to the run.
     pub(super) fn start(
         run: Arc<LiveRun>,
         directory: Option<&Path>,
@@ -84,7 +85,8 @@ impl Drop for JournalWriter {
     }
 }
 
-/// Puts the last lines of the previous run into the dashboard's log, if that run didn't end cleanly.
+/// Puts the last lines of the previous run into the dashboard's log, if that run didn't end
+/// cleanly.
 pub(super) fn show_last_lines(run: &LiveRun, lines: Vec<(Time, LogLevel, String)>) {
     let end = run.journal().into_iter().rfind(|incident| incident.what.ending().is_some());
     if end.is_none_or(|end| end.what == Happening::Stopped) {
@@ -93,11 +95,20 @@ pub(super) fn show_last_lines(run: &LiveRun, lines: Vec<(Time, LogLevel, String)
 
     // Later lines were written by a clock that has been set back since.
     for (at, level, text) in lines.into_iter().filter(|(at, ..)| *at < run.info().start) {
-        run.control(at, RunEvent::Log { level, node: Some(0), target: "last run".to_owned(), text: sanitize(&text) });
+        run.control(
+            at,
+            RunEvent::Log {
+                level,
+                node: Some(0),
+                target: "last run".to_owned(),
+                text: sanitize(&text),
+            },
+        );
     }
 }
 
-/// The start of this run, unless the node has reported it. A node that crashes or fails before that has been started too.
+/// The start of this run, unless the node has reported it. A node that crashes or fails before that
+/// has been started too.
 fn missing_start(journal: &[Incident], run: &LiveRun) -> Option<Incident> {
     let at = run.info().start;
     let has_started = journal.iter().any(|incident| incident.at >= at);
@@ -117,8 +128,12 @@ mod tests {
     #[test]
     fn late_beat_is_a_freeze_or_a_sleep() {
         let after = |waited, passed| {
-            Incident::of_late_beat(Time(0), Duration::from_secs(waited), Time(0) + Duration::from_secs(passed))
-                .map(|incident| incident.what)
+            Incident::of_late_beat(
+                Time(0),
+                Duration::from_secs(waited),
+                Time(0) + Duration::from_secs(passed),
+            )
+            .map(|incident| incident.what)
         };
         let time = Duration::from_secs(20);
         assert_eq!(

@@ -16,17 +16,25 @@ use std::sync::{Arc, Mutex, mpsc};
 use std::time::{Duration, Instant};
 
 /// Plays until the user quits.
-pub(crate) fn show(runs: LessonRuns, options: Options, switching: Switching, shutdown: &Shutdown) -> Result<Reason, CliError> {
+pub(crate) fn show(
+    runs: LessonRuns,
+    options: Options,
+    switching: Switching,
+    shutdown: &Shutdown,
+) -> Result<Reason, CliError> {
     let save: SaveRun = Rc::new(|preset, changes| save_preset(preset, changes, Path::new("")));
     let mut simulation = LiveSimulation::start_lesson(runs, save);
-    simulation.on_save_as(Rc::new(|preset, changes, name| save_preset_as(preset, changes, Path::new(""), name)));
+    simulation.on_save_as(Rc::new(|preset, changes, name| {
+        save_preset_as(preset, changes, Path::new(""), name)
+    }));
     let slot: RunSlot = Arc::new(Mutex::new(simulation.run_snapshot(Duration::ZERO)));
 
     let (sender, commands) = mpsc::channel();
     // The lesson may have ended already.
     let on_command = move |command| drop(sender.send(command));
     let (guard, ended) = mpsc::channel();
-    start_dashboard(options, switching, slot.clone(), shutdown.clone(), guard, on_command).map_err(CliError::thread)?;
+    start_dashboard(options, switching, slot.clone(), shutdown.clone(), guard, on_command)
+        .map_err(CliError::thread)?;
 
     let mut shown = Instant::now();
     while !shutdown.is_triggered() {

@@ -1,7 +1,9 @@
-//! Connects a run with all who follow it: the dashboard or printed lines, the [`log`], the RPC server, and a recording.
+//! Connects a run with all who follow it: the dashboard or printed lines, the [`log`], the RPC
+//! server, and a recording.
 //!
-//! A single node, a cluster, `watch` and a replay share this. Each follower has its own bounded queue and thread, so none of them
-//! delays a node; a simulation waits for them instead. A signal, a key, a closed pipe or a panic triggers the one shutdown.
+//! A single node, a cluster, `watch` and a replay share this. Each follower has its own bounded
+//! queue and thread, so none of them delays a node; a simulation waits for them instead. A signal,
+//! a key, a closed pipe or a panic triggers the one shutdown.
 //!
 //! A `node` and a `cluster` run in the same steps, and share a part of most:
 //!
@@ -48,15 +50,17 @@ use printing::Printing;
 use recording::Recording;
 use rumormill_node::proto::{EventSink, Time};
 use rumormill_node::util::lock;
-use rumormill_scenario::state::model::{Answer, Host, HostCommand, HostReport, LogLevel, Snapshot, answer_text};
+use rumormill_scenario::state::model::{
+    Answer, Host, HostCommand, HostReport, LogLevel, Snapshot, answer_text,
+};
 use rumormill_scenario::state::{EventQueue, Format, RunEvent, RunInfo, affects_lines};
 use std::sync::atomic::AtomicBool;
 use std::sync::mpsc::{Receiver, channel};
 use std::sync::{Arc, Mutex};
 use std::thread::{self, JoinHandle};
 
-/// A run in virtual time waits while more than one part in this many of the queue for printed lines is filled, so that the rest can
-/// be printed before the end.
+/// A run in virtual time waits while more than one part in this many of the queue for printed lines
+/// is filled, so that the rest can be printed before the end.
 const LINES_QUEUE_DIVISOR: usize = 64;
 
 /// Where everything that happens in a run goes.
@@ -70,7 +74,8 @@ pub(crate) struct Outputs {
     lines: Option<Arc<EventQueue>>,
     /// The highest level of events in plain lines; `None` if all are printed.
     line_level: Option<LogLevel>,
-    /// For `--brief`, which folds a state of its own, at times that don't depend on the machine's load.
+    /// For `--brief`, which folds a state of its own, at times that don't depend on the machine's
+    /// load.
     brief: Option<Arc<EventQueue>>,
     recording: Mutex<Option<Recording>>,
 }
@@ -82,7 +87,15 @@ impl Outputs {
         let clock = RunClock::default();
         let start = info.start;
         let state = LiveRun::start(info, clock.clone(), true).ok();
-        Self { clock, start, state, lines: None, line_level: None, brief: None, recording: Mutex::default() }
+        Self {
+            clock,
+            start,
+            state,
+            lines: None,
+            line_level: None,
+            brief: None,
+            recording: Mutex::default(),
+        }
     }
 
     /// Sinks for the events of nodes.
@@ -164,7 +177,8 @@ enum DisplayThread {
 }
 
 impl Session {
-    /// Opens everything but the display. `on_recording_failed` gets the reason when a recording ends early.
+    /// Opens everything but the display. `on_recording_failed` gets the reason when a recording
+    /// ends early.
     pub(crate) fn open(
         plan: &SessionPlan<'_>,
         info: RunInfo,
@@ -177,22 +191,36 @@ impl Session {
                 write_stderr(format_args!("warning: {warning}"));
                 on_recording_failed(warning);
             });
-            recording = Some(created.map_err(|error| CliError::Runtime(format!("--record {}: {error}", path.display())))?);
+            recording = Some(created.map_err(|error| {
+                CliError::Runtime(format!("--record {}: {error}", path.display()))
+            })?);
         }
 
         let mut state = None;
         if plan.has_state() {
-            state = Some(LiveRun::start(info.clone(), clock.clone(), plan.has_state_readers).map_err(CliError::thread)?);
+            state = Some(
+                LiveRun::start(info.clone(), clock.clone(), plan.has_state_readers)
+                    .map_err(CliError::thread)?,
+            );
         }
 
         let lines = (plan.format.is_some() && !plan.is_brief).then(|| clock.queue());
         let brief = plan.is_brief.then(|| clock.queue());
         let line_level = (plan.format == Some(Format::Plain)).then(|| plan.display.line_level());
-        let outputs = Outputs { clock, start: info.start, state, lines, line_level, brief, recording: Mutex::new(recording) };
+        let outputs = Outputs {
+            clock,
+            start: info.start,
+            state,
+            lines,
+            line_level,
+            brief,
+            recording: Mutex::new(recording),
+        };
         Ok(Self { info, outputs: Arc::new(outputs), display: None })
     }
 
-    /// Starts the dashboard or prints lines, in threads, so that a slow terminal or pipe does not delay a node.
+    /// Starts the dashboard or prints lines, in threads, so that a slow terminal or pipe does not
+    /// delay a node.
     pub(crate) fn show(
         &mut self,
         plan: &SessionPlan<'_>,
@@ -206,10 +234,13 @@ impl Session {
         }
 
         if let Some((format, queue)) = plan.format.zip(self.outputs.lines.clone()) {
-            let bar_columns = if format == Format::Plain { rumormill_ui::terminal_columns() } else { None };
-            let lines = plan.display.lines(format, &self.info, plan.backpressure).with_bar(bar_columns);
+            let bar_columns =
+                if format == Format::Plain { rumormill_ui::terminal_columns() } else { None };
+            let lines =
+                plan.display.lines(format, &self.info, plan.backpressure).with_bar(bar_columns);
             let clock = self.outputs.clock.clone();
-            let printing = Printing { lines, queue, clock, survives_lost_lines: plan.survives_lost_lines };
+            let printing =
+                Printing { lines, queue, clock, survives_lost_lines: plan.survives_lost_lines };
 
             let info = self.info.clone();
             self.display = Some(start_printing(Box::new(move || printing.run(&info)), shutdown)?);
@@ -217,20 +248,25 @@ impl Session {
             let info = self.info.clone();
             let clock = self.outputs.clock.clone();
             let out = Printer::new(plan.backpressure);
-            self.display = Some(start_printing(Box::new(move || brief::print(&info, &queue, &clock, out)), shutdown)?);
+            self.display = Some(start_printing(
+                Box::new(move || brief::print(&info, &queue, &clock, out)),
+                shutdown,
+            )?);
         } else if let Some(state) = &self.outputs.state {
             let mut options = plan.display.dashboard_options()?;
             options.autoplay = plan.is_unattended;
             let slot = state.draw_run(&self.info, plan.display.log_level());
 
             let (guard, ended) = channel();
-            start_dashboard(options, plan.switching, slot, shutdown, guard, on_command).map_err(CliError::thread)?;
+            start_dashboard(options, plan.switching, slot, shutdown, guard, on_command)
+                .map_err(CliError::thread)?;
             self.display = Some(DisplayThread::Dashboard(ended));
         }
         Ok(())
     }
 
-    /// Ends everything after the last event, and restores the terminal. Returns the last state that the dashboard has shown.
+    /// Ends everything after the last event, and restores the terminal. Returns the last state that
+    /// the dashboard has shown.
     pub(crate) fn close(self, end: Time) -> Option<Arc<Snapshot>> {
         let Outputs { state, lines, recording, .. } = &*self.outputs;
         if let Some(lines) = lines {
@@ -254,7 +290,10 @@ impl Session {
 }
 
 /// The run ends when `print` does, because its reader has left.
-fn start_printing(print: Box<dyn FnOnce() + Send>, shutdown: Shutdown) -> Result<DisplayThread, CliError> {
+fn start_printing(
+    print: Box<dyn FnOnce() + Send>,
+    shutdown: Shutdown,
+) -> Result<DisplayThread, CliError> {
     let thread = thread::Builder::new().name("lines".into()).spawn(move || {
         print();
         shutdown.trigger(Reason::OutputClosed);

@@ -1,6 +1,7 @@
 //! Where other machines on the local network can reach this one.
 //!
-//! The route to the Internet doesn't tell, because it may lead through a VPN, or be missing. So the interfaces are compared.
+//! The route to the Internet doesn't tell, because it may lead through a VPN, or be missing. So the
+//! interfaces are compared.
 
 use crate::timer;
 use if_addrs::{IfAddr, Interface};
@@ -15,10 +16,23 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 const ON_THE_INTERNET: (Ipv4Addr, u16) = (Ipv4Addr::new(192, 0, 2, 1), 9);
 
 /// How the names of VPN interfaces begin, in lower case. Some of them imitate Ethernet.
-const TUNNEL_NAMES: [&str; 11] =
-    ["tun", "tap", "utun", "wg", "zt", "feth", "ham", "tailscale", "zerotier", "openvpn", "wireguard"];
-/// How the hardware addresses of Cisco's, GlobalProtect's, Fortinet's and OpenVPN's adapters begin. Windows names them like any other.
-const TUNNEL_MACS: [&[u8]; 4] = [&[0x00, 0x05, 0x9a], &[0x02, 0x50, 0x41], &[0x00, 0x09, 0x0f], &[0x00, 0xff]];
+const TUNNEL_NAMES: [&str; 11] = [
+    "tun",
+    "tap",
+    "utun",
+    "wg",
+    "zt",
+    "feth",
+    "ham",
+    "tailscale",
+    "zerotier",
+    "openvpn",
+    "wireguard",
+];
+/// How the hardware addresses of Cisco's, GlobalProtect's, Fortinet's and OpenVPN's adapters begin.
+/// Windows names them like any other.
+const TUNNEL_MACS: [&[u8]; 4] =
+    [&[0x00, 0x05, 0x9a], &[0x02, 0x50, 0x41], &[0x00, 0x09, 0x0f], &[0x00, 0xff]];
 
 /// How the names of the networks for containers and virtual machines begin, in lower case.
 const GUEST_NAMES: [&str; 15] = [
@@ -55,7 +69,10 @@ pub(crate) struct AddressWatcher {
 
 impl AddressWatcher {
     pub(crate) fn new() -> Self {
-        Self { current: own_address(), timer: timer::every(CHECK_INTERVAL, Instant::now() + CHECK_INTERVAL) }
+        Self {
+            current: own_address(),
+            timer: timer::every(CHECK_INTERVAL, Instant::now() + CHECK_INTERVAL),
+        }
     }
 
     pub(crate) const fn current(&self) -> Option<IpAddr> {
@@ -93,9 +110,13 @@ struct Rank {
     is_private: bool,
 }
 
-/// The best address of these interfaces, and the first of equally good ones. `routed` is the source of the default route.
+/// The best address of these interfaces, and the first of equally good ones. `routed` is the source
+/// of the default route.
 fn choose(interfaces: &[Interface], routed: Option<IpAddr>) -> Option<IpAddr> {
-    let ranked = interfaces.iter().rev().filter_map(|interface| Some((rank(interface, routed)?, interface.ip())));
+    let ranked = interfaces
+        .iter()
+        .rev()
+        .filter_map(|interface| Some((rank(interface, routed)?, interface.ip())));
     ranked.max_by(|one, other| one.0.cmp(&other.0)).map(|(_, address)| address)
 }
 
@@ -154,7 +175,12 @@ mod tests {
         let netmask = Ipv4Addr::from(u32::MAX << (32 - prefixlen));
         Interface {
             name: name.to_owned(),
-            addr: IfAddr::V4(Ifv4Addr { ip: ip.parse().unwrap(), netmask, prefixlen, broadcast: None }),
+            addr: IfAddr::V4(Ifv4Addr {
+                ip: ip.parse().unwrap(),
+                netmask,
+                prefixlen,
+                broadcast: None,
+            }),
             index: None,
             oper_status: IfOperStatus::Up,
             is_p2p: false,
@@ -169,14 +195,22 @@ mod tests {
         let vpns = [
             Interface { is_p2p: true, ..interface("work", "10.8.0.2/24") },
             Interface { mac_addr: None, ..interface("Mullvad", "10.64.7.3/16") },
-            Interface { mac_addr: Some(MacAddr([0x00, 0x05, 0x9a, 0x3c, 0x7a, 0])), ..interface("Ethernet 2", "10.9.0.2/20") },
+            Interface {
+                mac_addr: Some(MacAddr([0x00, 0x05, 0x9a, 0x3c, 0x7a, 0])),
+                ..interface("Ethernet 2", "10.9.0.2/20")
+            },
             interface("tap0", "10.8.0.2/24"),
             interface("Ethernet 3", "10.8.0.2/32"),
             interface("mesh", "100.101.102.103/10"),
         ];
         let wifi = interface("en0", WIFI);
         for vpn in vpns {
-            assert_eq!(choose(&[vpn.clone(), wifi.clone()], Some(vpn.ip())), Some(wifi.ip()), "{}", vpn.name);
+            assert_eq!(
+                choose(&[vpn.clone(), wifi.clone()], Some(vpn.ip())),
+                Some(wifi.ip()),
+                "{}",
+                vpn.name
+            );
         }
     }
 
@@ -202,7 +236,11 @@ mod tests {
     fn default_route_decides_between_real_networks() {
         for name in ["eth0", "br-lan", "vEthernet (External)"] {
             let routed = interface(name, "10.0.0.2/24");
-            assert_eq!(choose(&[interface("wlan0", WIFI), routed.clone()], Some(routed.ip())), Some(routed.ip()), "{name}");
+            assert_eq!(
+                choose(&[interface("wlan0", WIFI), routed.clone()], Some(routed.ip())),
+                Some(routed.ip()),
+                "{name}"
+            );
         }
     }
 

@@ -24,7 +24,8 @@ impl NodeAccess for OwnNode<'_> {
     }
 
     async fn mine(&mut self, blocks: u32) -> Result<Option<Sent>, String> {
-        let chain = self.0.query(|state| (state.ledger().spec().seal, state.ledger().tip().height)).await;
+        let chain =
+            self.0.query(|state| (state.ledger().spec().seal, state.ledger().tip().height)).await;
         let (seal, above) = chain.map_err(|error| error.to_string())?;
         if seal != SealKind::Work {
             return Err(Refusal::NEEDS_PROOF_OF_WORK.to_string());

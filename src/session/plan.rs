@@ -18,17 +18,20 @@ pub(crate) struct SessionPlan<'a> {
     pub is_brief: bool,
     pub backpressure: Backpressure,
     pub record: Option<&'a Path>,
-    /// Something besides the dashboard reads the state of the run, such as an RPC server or a node's journal.
+    /// Something besides the dashboard reads the state of the run, such as an RPC server or a
+    /// node's journal.
     pub has_state_readers: bool,
     /// The run goes on if its lines cannot be written, as on a full disk.
     pub survives_lost_lines: bool,
-    /// The run has to end without anybody pressing a key, so its dashboard goes on from pauses by itself.
+    /// The run has to end without anybody pressing a key, so its dashboard goes on from pauses by
+    /// itself.
     pub is_unattended: bool,
     pub switching: Switching,
 }
 
 impl<'a> SessionPlan<'a> {
-    /// Looks at the terminal, to choose between a dashboard and printed lines. The flags are off until a run's own plan sets them.
+    /// Looks at the terminal, to choose between a dashboard and printed lines. The flags are off
+    /// until a run's own plan sets them.
     pub(crate) fn new(display: &'a DisplayArguments, record: Option<&'a Path>) -> Self {
         Self {
             display,
@@ -52,7 +55,8 @@ impl<'a> SessionPlan<'a> {
         !self.has_dashboard() && !self.is_brief && !self.display.asks_for_lines()
     }
 
-    /// Whether the log is followed by a summary for people. A reader that has closed the pipe, like `head`, wants no more.
+    /// Whether the log is followed by a summary for people. A reader that has closed the pipe, like
+    /// `head`, wants no more.
     pub(crate) fn ends_with_summary(&self, shutdown: &Shutdown) -> bool {
         self.falls_back_to_log() && shutdown.reason() != Some(Reason::OutputClosed)
     }
@@ -75,14 +79,16 @@ impl<'a> SessionPlan<'a> {
         self.has_state() || self.is_brief || self.record.is_some()
     }
 
-    /// Whether anybody reads the counters of connections and messages. Plain log lines do not contain them.
+    /// Whether anybody reads the counters of connections and messages. Plain log lines do not
+    /// contain them.
     pub(super) fn reads_traffic(&self) -> bool {
         self.format != Some(Format::Plain) || self.records_state()
     }
 
     /// Whether anybody can see the messages of custom protocols.
     pub(crate) fn shows_messages(&self) -> bool {
-        let prints_them = self.format == Some(Format::Plain) && self.display.line_level() == LogLevel::Trace;
+        let prints_them =
+            self.format == Some(Format::Plain) && self.display.line_level() == LogLevel::Trace;
         prints_them || self.records_state()
     }
 }

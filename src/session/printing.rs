@@ -20,7 +20,8 @@ pub(super) struct Printing {
 }
 
 impl Printing {
-    /// Returns once the reader has taken the run's last line, has closed the pipe, or has been abandoned.
+    /// Returns once the reader has taken the run's last line, has closed the pipe, or has been
+    /// abandoned.
     pub(super) fn run(mut self, run: &RunInfo) {
         check_stdout(self.print_all(run));
         count_dropped_lines(self.lines.dropped());

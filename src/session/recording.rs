@@ -20,11 +20,19 @@ pub(super) struct Recording {
 }
 
 impl Recording {
-    /// Compresses the recording if its name ends in `.gz`. `on_failure` gets a warning if it ends early.
-    pub(super) fn create(path: &Path, run: &RunInfo, on_failure: impl FnOnce(&str) + Send + 'static) -> io::Result<Self> {
+    /// Compresses the recording if its name ends in `.gz`. `on_failure` gets a warning if it ends
+    /// early.
+    pub(super) fn create(
+        path: &Path,
+        run: &RunInfo,
+        on_failure: impl FnOnce(&str) + Send + 'static,
+    ) -> io::Result<Self> {
         let is_stream = destination::is_stream(path);
-        let mut out: Box<dyn Write + Send> =
-            if is_stream { Box::new(Stream::open(path)?) } else { Box::new(destination::open(path)?) };
+        let mut out: Box<dyn Write + Send> = if is_stream {
+            Box::new(Stream::open(path)?)
+        } else {
+            Box::new(destination::open(path)?)
+        };
         if path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("gz")) {
             out = Box::new(GzEncoder::new(out, Compression::fast()));
         }

@@ -30,7 +30,8 @@ use std::thread;
 use std::time::{Duration, Instant};
 use tempfile::NamedTempFile;
 
-/// Time between snapshots while seeking: the dashboard shows the progress, and most of the time goes into seeking.
+/// Time between snapshots while seeking: the dashboard shows the progress, and most of the time
+/// goes into seeking.
 const SEEK_INTERVAL: Duration = Duration::from_millis(100);
 /// Time per snapshot for reading ahead: a quarter of a core, for a few seconds.
 const READ_AHEAD: Duration = Duration::from_millis(60);
@@ -51,7 +52,11 @@ pub(crate) struct Replay<'a> {
 }
 
 impl<'a> Replay<'a> {
-    pub(crate) fn open(file: &'a Path, speed: Option<Speed>, at: Duration) -> Result<Self, CliError> {
+    pub(crate) fn open(
+        file: &'a Path,
+        speed: Option<Speed>,
+        at: Duration,
+    ) -> Result<Self, CliError> {
         Ok(Self { file, unpacked: unpack(file)?, speed, at })
     }
 
@@ -66,19 +71,22 @@ impl<'a> Replay<'a> {
         let is_printed = path == Path::new("-");
         let file: Box<dyn Write> = match path {
             _ if is_printed => Box::new(io::stdout()),
-            _ => Box::new(
-                destination::open(path).map_err(|error| CliError::Usage(format!("--shiviz {}: {error}", path.display())))?,
-            ),
+            _ => Box::new(destination::open(path).map_err(|error| {
+                CliError::Usage(format!("--shiviz {}: {error}", path.display()))
+            })?),
         };
         let mut out = BufWriter::new(Blocking(file));
         let exported = shiviz::export(&mut reader, &mut out);
-        let exported = exported.and_then(|count| out.flush().map(|()| count).map_err(RecordingError::Write));
+        let exported =
+            exported.and_then(|count| out.flush().map(|()| count).map_err(RecordingError::Write));
         if exported.is_err() && !is_printed && !destination::is_stream(path) {
             // The file is new, and a part of a log is of no use.
             let _ = std::fs::remove_file(path);
         }
         let count = match exported {
-            Err(RecordingError::Write(error)) if is_lost(&error) => return Err(write_error("--shiviz", path, &error)),
+            Err(RecordingError::Write(error)) if is_lost(&error) => {
+                return Err(write_error("--shiviz", path, &error));
+            }
             // The reader of the pipe needs no more.
             Err(RecordingError::Write(_)) => return Ok(()),
             exported => exported.map_err(failed)?,
@@ -89,7 +97,12 @@ impl<'a> Replay<'a> {
     }
 
     /// Prints the same lines as the recorded run.
-    pub(crate) fn print(&self, display: &DisplayArguments, format: Format, shutdown: &Shutdown) -> Result<Reason, CliError> {
+    pub(crate) fn print(
+        &self,
+        display: &DisplayArguments,
+        format: Format,
+        shutdown: &Shutdown,
+    ) -> Result<Reason, CliError> {
         let failed = |error: RecordingError| recording_error(self.file, &error);
         let mut reader = Reader::open(self.path()).map_err(failed)?;
         let mut lines = display.lines(format, &reader.run, Backpressure::Wait);
@@ -97,7 +110,8 @@ impl<'a> Replay<'a> {
         lines.introduce(&reader.run).map_err(output_error)?;
         let (started, at) = (Instant::now(), self.at);
         let (mut lost, mut complete) = (0, false);
-        // Only the summary needs the state, which takes longer to follow than the lines take to print.
+        // Only the summary needs the state, which takes longer to follow than the lines take to
+        // print.
         let mut state = report::is_for_people(Some(format)).then(|| RunState::new(&reader.run));
         let mut played = start;
         while !lines.is_closed
@@ -109,7 +123,9 @@ impl<'a> Replay<'a> {
                     lines.flush().map_err(output_error)?;
                 }
                 while !lines.is_closed && !shutdown.is_triggered() && Instant::now() < due {
-                    thread::sleep(due.saturating_duration_since(Instant::now()).min(CHECK_INTERVAL));
+                    thread::sleep(
+                        due.saturating_duration_since(Instant::now()).min(CHECK_INTERVAL),
+                    );
                 }
             }
             if shutdown.is_triggered() {
@@ -135,31 +151,44 @@ impl<'a> Replay<'a> {
         }
         if complete && played.since(start) < at {
             let length = format_duration(played.since(start));
-            write_stderr(format_args!("warning: the recording ends at {length}, so choose an earlier moment for --at"));
+            write_stderr(format_args!(
+                "warning: the recording ends at {length}, so choose an earlier moment for --at"
+            ));
         }
         if lost > 0 {
-            write_stderr(format_args!("warning: {lost} events are missing because they arrived too fast to be recorded"));
+            write_stderr(format_args!(
+                "warning: {lost} events are missing because they arrived too fast to be recorded"
+            ));
         }
         warn_of_skipped_lines(&reader);
         if let Some(line) = reader.invalid_line {
-            write_stderr(format_args!("warning: line {line} of the recording is invalid, so the rest is not played"));
+            write_stderr(format_args!(
+                "warning: line {line} of the recording is invalid, so the rest is not played"
+            ));
         } else if reader.is_truncated {
             write_stderr(format_args!(
-                "warning: the recording ends in the middle of a line: its run was killed, or the disk was full"
+                "warning: the recording ends in the middle of a line: its run was killed, or the \
+                 disk was full"
             ));
         } else if !complete && !shutdown.is_triggered() {
             write_stderr(format_args!(
-                "warning: the recording has no end: its run was killed, still runs, or could not write more"
+                "warning: the recording has no end: its run was killed, still runs, or could not \
+                 write more"
             ));
         }
         Ok(Reason::TimeUp)
     }
 
     /// Plays on the dashboard.
-    pub(crate) fn show(&self, display: &DisplayArguments, shutdown: &Shutdown) -> Result<Reason, CliError> {
+    pub(crate) fn show(
+        &self,
+        display: &DisplayArguments,
+        shutdown: &Shutdown,
+    ) -> Result<Reason, CliError> {
         let failed = |error: RecordingError| recording_error(self.file, &error);
         let mut player = Player::open(self.path(), display.log_level()).map_err(failed)?;
-        (player.speed, player.story_sets_speed) = (self.speed.unwrap_or(Speed::REAL), self.speed.is_none());
+        (player.speed, player.story_sets_speed) =
+            (self.speed.unwrap_or(Speed::REAL), self.speed.is_none());
         // The first frame already shows the events of the start.
         player.seek(self.at).map_err(failed)?;
         let slot: RunSlot = Arc::new(Mutex::new(player.run_snapshot()));
@@ -168,12 +197,21 @@ impl<'a> Replay<'a> {
         let on_command = move |command| drop(sender.send(command));
         #[cfg(unix)]
         if self.file == Path::new("-") {
-            // The recording has used up standard input, so the keys have to come from the terminal itself.
-            rustix::stdio::dup2_stdin(io::stdout()).map_err(|error| CliError::Runtime(format!("cannot read keys: {error}")))?;
+            // The recording has used up standard input, so the keys have to come from the terminal
+            // itself.
+            rustix::stdio::dup2_stdin(io::stdout())
+                .map_err(|error| CliError::Runtime(format!("cannot read keys: {error}")))?;
         }
         let (guard, ended) = mpsc::channel();
-        start_dashboard(display.dashboard_options()?, Switching::Unsupported, slot.clone(), shutdown.clone(), guard, on_command)
-            .map_err(CliError::thread)?;
+        start_dashboard(
+            display.dashboard_options()?,
+            Switching::Unsupported,
+            slot.clone(),
+            shutdown.clone(),
+            guard,
+            on_command,
+        )
+        .map_err(CliError::thread)?;
         let played = play(&mut player, &slot, &commands, shutdown);
         if played.is_err() {
             shutdown.trigger(Reason::DashboardFailed);
@@ -185,8 +223,8 @@ impl<'a> Replay<'a> {
     }
 }
 
-/// Copies standard input, pipes and recordings that are compressed or converted to a temporary file, because a player has to jump back and
-/// forth.
+/// Copies standard input, pipes and recordings that are compressed or converted to a temporary
+/// file, because a player has to jump back and forth.
 fn unpack(path: &Path) -> Result<Option<NamedTempFile>, CliError> {
     let failed = |error: io::Error| recording_error(path, &error.into());
     let mut input: Box<dyn BufRead> = match path {
@@ -194,10 +232,13 @@ fn unpack(path: &Path) -> Result<Option<NamedTempFile>, CliError> {
         _ => Box::new(BufReader::new(File::open(path).map_err(failed)?)),
     };
     let is_compressed = input.fill_buf().map_err(failed)?.starts_with(&GZIP);
-    let unpacked: Box<dyn Read> = if is_compressed { Box::new(MultiGzDecoder::new(input)) } else { Box::new(input) };
+    let unpacked: Box<dyn Read> =
+        if is_compressed { Box::new(MultiGzDecoder::new(input)) } else { Box::new(input) };
     let mut text = match TextReader::new(unpacked) {
         // It was cut off at its start.
-        Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => return NamedTempFile::new().map(Some).map_err(failed),
+        Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => {
+            return NamedTempFile::new().map(Some).map_err(failed);
+        }
         text => text.map_err(failed)?,
     };
     if !is_compressed && !text.is_converted && path != Path::new("-") && path.is_file() {
@@ -208,7 +249,9 @@ fn unpack(path: &Path) -> Result<Option<NamedTempFile>, CliError> {
         // The recording was cut off. It is played up to there.
         Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => {}
         Err(error) if is_compressed && error.kind() == io::ErrorKind::InvalidInput => {
-            write_stderr(format_args!("warning: the recording is damaged ({error}), so lines may be wrong or missing"));
+            write_stderr(format_args!(
+                "warning: the recording is damaged ({error}), so lines may be wrong or missing"
+            ));
         }
         copied => drop(copied.map_err(failed)?),
     }
@@ -222,7 +265,9 @@ fn print_summary(last: &Snapshot) {
 fn warn_of_skipped_lines(reader: &Reader) {
     if reader.unknown_events > 0 {
         let events = plural(reader.unknown_events, "event", "events");
-        write_stderr(format_args!("warning: skipped {events} that only a newer version of rumormill knows"));
+        write_stderr(format_args!(
+            "warning: skipped {events} that only a newer version of rumormill knows"
+        ));
     }
     if reader.oversized_lines > 0 {
         let lines = plural(reader.oversized_lines, "oversized line", "oversized lines");
@@ -232,7 +277,9 @@ fn warn_of_skipped_lines(reader: &Reader) {
 
 fn recording_error(path: &Path, error: &RecordingError) -> CliError {
     let message = match error {
-        RecordingError::NotARecording | RecordingError::Io(_) if let Some(mixup) = mixup::explain(path, Wanted::Recording) => {
+        RecordingError::NotARecording | RecordingError::Io(_)
+            if let Some(mixup) = mixup::explain(path, Wanted::Recording) =>
+        {
             format!("FILE {}: {mixup}", path.display())
         }
         _ => format!("FILE {}: {error}", path.display()),

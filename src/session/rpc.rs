@@ -13,8 +13,9 @@ use std::io::ErrorKind;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::Path;
 
-/// Starts the server of a single node. If that is impossible, as in a build without it, the node reports that and runs without it.
-/// `wanted` is the address that the user has chosen for the node's peers.
+/// Starts the server of a single node. If that is impossible, as in a build without it, the node
+/// reports that and runs without it. `wanted` is the address that the user has chosen for the
+/// node's peers.
 pub(crate) fn start_for_node(
     listen: ListenAddress,
     context: rpc::Context,
@@ -23,7 +24,9 @@ pub(crate) fn start_for_node(
     node: &Node,
     data_directory: Option<&Path>,
 ) -> Result<Option<RpcServer>, CliError> {
-    let failed = |error| CliError::Runtime(format!("--rpc-port: cannot listen on {}: {error}", listen.address));
+    let failed = |error| {
+        CliError::Runtime(format!("--rpc-port: cannot listen on {}: {error}", listen.address))
+    };
     let identity = NodeIdentity { name, id: node.id().to_string() };
     let directory = directory_for(&context, data_directory).identified_as(identity);
     let chosen = public_address(wanted, node);
@@ -36,7 +39,10 @@ pub(crate) fn start_for_node(
         // The token that the user has set is not valid.
         Err(error) if error.kind() == ErrorKind::InvalidInput => Err(CliError::rpc_files(error)),
         Err(error) => {
-            node.command(Command::Report { part: "rpc".into(), error: Some(CliError::rpc_files(error).to_string()) });
+            node.command(Command::Report {
+                part: "rpc".into(),
+                error: Some(CliError::rpc_files(error).to_string()),
+            });
             Ok(None)
         }
     }
@@ -67,12 +73,15 @@ impl ClusterServer {
 
 fn cannot_listen(address: SocketAddr, error: &std::io::Error) -> CliError {
     CliError::Runtime(match error.kind() {
-        ErrorKind::AddrNotAvailable => format!("--rpc-listen: {} is no address of this machine: {error}", address.ip()),
+        ErrorKind::AddrNotAvailable => {
+            format!("--rpc-listen: {} is no address of this machine: {error}", address.ip())
+        }
         _ => format!("--rpc: cannot listen on port {}: {error}", address.port()),
     })
 }
 
-/// Starts the server of a cluster, and says where it is. `first_port` is that of its first node, if the user has chosen it.
+/// Starts the server of a cluster, and says where it is. `first_port` is that of its first node, if
+/// the user has chosen it.
 pub(crate) fn start_for_cluster(
     server: ClusterServer,
     first_port: Option<u16>,
@@ -81,21 +90,31 @@ pub(crate) fn start_for_cluster(
     start: Time,
 ) -> Result<Option<RpcServer>, CliError> {
     let run = context.run.clone();
-    let log = |level, text| run.control(start, RunEvent::Log { level, node: None, target: "rpc".to_owned(), text });
+    let log = |level, text| {
+        run.control(start, RunEvent::Log { level, node: None, target: "rpc".to_owned(), text })
+    };
     let directory = directory_for(&context, data_directory);
 
     let started = match server {
         ClusterServer::Requested(address) => {
-            let listener = ListenAddress { address, any_port: false }.bind().map_err(|error| cannot_listen(address, &error))?;
-            let server = RpcServer::start(listener, None, directory, context).map_err(CliError::rpc_files)?;
+            let listener = ListenAddress { address, any_port: false }
+                .bind()
+                .map_err(|error| cannot_listen(address, &error))?;
+            let server = RpcServer::start(listener, None, directory, context)
+                .map_err(CliError::rpc_files)?;
             write_stderr(format_args!("{}", server.describe()));
             Ok(server)
         }
         ClusterServer::Default => {
             let wanted = first_port.and_then(|port| port.checked_add(PORT_OFFSET)).unwrap_or(0);
-            let listener = ListenAddress { address: SocketAddr::from((Ipv4Addr::LOCALHOST, wanted)), any_port: true }
-                .bind_for(first_port.unwrap_or(0));
-            let server = listener.and_then(|listener| RpcServer::start(listener, None, directory.unrequested(), context));
+            let listener = ListenAddress {
+                address: SocketAddr::from((Ipv4Addr::LOCALHOST, wanted)),
+                any_port: true,
+            }
+            .bind_for(first_port.unwrap_or(0));
+            let server = listener.and_then(|listener| {
+                RpcServer::start(listener, None, directory.unrequested(), context)
+            });
             server.inspect(|server| server.set_wanted_port(wanted, true))
         }
     };
@@ -110,17 +129,20 @@ pub(crate) fn start_for_cluster(
     Ok(started.ok())
 }
 
-/// Returns the address on which the node should listen for peers, and why if that isn't the wanted one.
+/// Returns the address on which the node should listen for peers, and why if that isn't the wanted
+/// one.
 ///
-/// Another node's RPC server doesn't keep it from starting. If that is one of the user's, and has the port only by default, it's asked
-/// to move. Otherwise the node takes any free port. A port that any other program has is returned as it is, and the start fails.
+/// Another node's RPC server doesn't keep it from starting. If that is one of the user's, and has
+/// the port only by default, it's asked to move. Otherwise the node takes any free port. A port
+/// that any other program has is returned as it is, and the start fails.
 pub(crate) async fn claim_peer_port(wanted: SocketAddr) -> (SocketAddr, Option<String>) {
     let port = wanted.port();
     let is_in_use = || bind_tcp(wanted).is_err_and(|error| error.kind() == ErrorKind::AddrInUse);
     if port == 0 || !is_in_use() {
         return (wanted, None);
     }
-    if let Some(server) = lookup::find(&Query::port(port)).servers().iter().find(|server| server.port() == Some(port))
+    if let Some(server) =
+        lookup::find(&Query::port(port)).servers().iter().find(|server| server.port() == Some(port))
         && rpc::request_move(&server.endpoint).await
     {
         return (wanted, None);
@@ -129,8 +151,9 @@ pub(crate) async fn claim_peer_port(wanted: SocketAddr) -> (SocketAddr, Option<S
         return (wanted, None);
     }
     let error = format!(
-        "peers cannot reach this node on port {port}, which the RPC server of another node uses. It listens on another port. Start that \
-         node with another --rpc-port, or this one with another PORT"
+        "peers cannot reach this node on port {port}, which the RPC server of another node uses. \
+         It listens on another port. Start that node with another --rpc-port, or this one with \
+         another PORT"
     );
     (SocketAddr::new(wanted.ip(), 0), Some(error))
 }

@@ -9,6 +9,7 @@ pub(crate) fn thread_count() -> usize {
 }
 
 pub(crate) fn start_runtime(threads: usize) -> Result<tokio::runtime::Runtime, CliError> {
-    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(threads).enable_all().build();
+    let runtime =
+        tokio::runtime::Builder::new_multi_thread().worker_threads(threads).enable_all().build();
     runtime.map_err(|error| CliError::Runtime(format!("cannot start the runtime: {error}")))
 }

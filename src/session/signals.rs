@@ -14,12 +14,13 @@ use std::time::{Duration, Instant};
 #[cfg(unix)]
 use tokio::signal::unix::SignalKind;
 
-/// How long it may take until SIGTSTP has stopped all threads. A process without a shell to resume it is not stopped by the
-/// kernel; its dashboard returns after this time.
+/// How long it may take until SIGTSTP has stopped all threads. A process without a shell to resume
+/// it is not stopped by the kernel; its dashboard returns after this time.
 #[cfg(unix)]
 const STOP_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Signals within this time after the first one are the same request: `timeout` sends one to the process and one to its group.
+/// Signals within this time after the first one are the same request: `timeout` sends one to the
+/// process and one to its group.
 const SAME_REQUEST: Duration = Duration::from_millis(100);
 
 /// The number of SIGCONT signals so far.
@@ -28,8 +29,9 @@ static RESUME_COUNT: (Mutex<u64>, Condvar) = (Mutex::new(0), Condvar::new());
 
 /// Handles the signals that end a program, until the process ends.
 ///
-/// They get a runtime of their own. Once a signal has had a handler, it's ignored without one, and the last output can still block
-/// after a command has dropped its runtime. All runs of a process share their shutdown, so only the first call has an effect.
+/// They get a runtime of their own. Once a signal has had a handler, it's ignored without one, and
+/// the last output can still block after a command has dropped its runtime. All runs of a process
+/// share their shutdown, so only the first call has an effect.
 pub(crate) fn listen(shutdown: Shutdown) -> Result<(), CliError> {
     static IS_LISTENING: AtomicBool = AtomicBool::new(false);
     if IS_LISTENING.swap(true, Ordering::Relaxed) {
@@ -62,8 +64,8 @@ pub(crate) fn listen(shutdown: Shutdown) -> Result<(), CliError> {
     Ok(())
 }
 
-/// Handles only SIGTERM, for a child process: Ctrl-C reaches the parent too, which then stops its children. Must be called within
-/// the runtime.
+/// Handles only SIGTERM, for a child process: Ctrl-C reaches the parent too, which then stops its
+/// children. Must be called within the runtime.
 pub(crate) fn listen_as_child(shutdown: Shutdown) -> Result<(), CliError> {
     const SIGTERM: i32 = 15;
     handle_end_signals(move |number| {
@@ -73,9 +75,9 @@ pub(crate) fn listen_as_child(shutdown: Shutdown) -> Result<(), CliError> {
     })
 }
 
-/// Stops this job until the shell resumes it. The dashboard restores the terminal before and sets it up after. The signal goes to
-/// the whole process group, as Ctrl-Z in a terminal does: under `cargo run` the shell waits for cargo. Does nothing without job
-/// control.
+/// Stops this job until the shell resumes it. The dashboard restores the terminal before and sets
+/// it up after. The signal goes to the whole process group, as Ctrl-Z in a terminal does: under
+/// `cargo run` the shell waits for cargo. Does nothing without job control.
 pub(crate) fn suspend() {
     #[cfg(unix)]
     {
@@ -83,7 +85,8 @@ pub(crate) fn suspend() {
         let guard = lock(count);
         let before = *guard;
         if rustix::process::kill_current_process_group(rustix::process::Signal::TSTP).is_ok() {
-            // The signal stops one thread after the other. This one must not set up the terminal before it is stopped too.
+            // The signal stops one thread after the other. This one must not set up the terminal
+            // before it is stopped too.
             drop(resumed.wait_timeout_while(guard, STOP_TIMEOUT, |count| *count == before));
         }
     }
@@ -107,7 +110,8 @@ fn handle_end_signals(handler: impl Fn(i32) + Send + Sync + 'static) -> Result<(
 #[cfg(unix)]
 fn handle_signal(kind: SignalKind, handler: impl Fn() + Send + 'static) -> Result<(), CliError> {
     let listening = tokio::signal::unix::signal(kind);
-    let mut signals = listening.map_err(|error| CliError::Runtime(format!("cannot listen for signals: {error}")))?;
+    let mut signals = listening
+        .map_err(|error| CliError::Runtime(format!("cannot listen for signals: {error}")))?;
     tokio::spawn(async move {
         while signals.recv().await.is_some() {
             handler();
@@ -116,16 +120,18 @@ fn handle_signal(kind: SignalKind, handler: impl Fn() + Send + 'static) -> Resul
     Ok(())
 }
 
-/// Whether this process was started with SIGHUP ignored, as `nohup` does. Linux reports it in the lowest bit of a mask. Elsewhere only
-/// unsafe code could ask, but a child inherits it, and then survives the signal.
+/// Whether this process was started with SIGHUP ignored, as `nohup` does. Linux reports it in the
+/// lowest bit of a mask. Elsewhere only unsafe code could ask, but a child inherits it, and then
+/// survives the signal.
 #[cfg(unix)]
 fn ignores_hang_up() -> bool {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     match status.lines().find_map(|line| line.strip_prefix("SigIgn:")) {
         Some(mask) => u64::from_str_radix(mask.trim(), 16).is_ok_and(|mask| mask & 1 == 1),
-        None => {
-            std::process::Command::new("/bin/sh").args(["-c", "kill -HUP $$"]).output().is_ok_and(|child| child.status.success())
-        }
+        None => std::process::Command::new("/bin/sh")
+            .args(["-c", "kill -HUP $$"])
+            .output()
+            .is_ok_and(|child| child.status.success()),
     }
 }
 

@@ -7,7 +7,8 @@ use serde_json::{Map, Value};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct SituationArguments {
-    /// The cluster's members, for protocols: a comma-separated list of ids from --print-id [default: this node alone]
+    /// The cluster's members, for protocols: a comma-separated list of ids from --print-id
+    /// [default: this node alone]
     #[arg(long, value_name = "IDS", value_delimiter = ',', value_parser = member)]
     members: Vec<NodeId>,
     /// A parameter of the protocols, such as batch=2 or lies=true; can be repeated
@@ -16,17 +17,25 @@ pub(crate) struct SituationArguments {
 }
 
 fn member(text: &str) -> Result<NodeId, &'static str> {
-    text.trim().parse().map_err(|_| "an id has 64 hex digits, as `rumormill node PORT --print-id` prints them")
+    text.trim()
+        .parse()
+        .map_err(|_| "an id has 64 hex digits, as `rumormill node PORT --print-id` prints them")
 }
 
 impl SituationArguments {
     /// A warning if members are named, and the node with this id is not among them.
     pub(super) fn warning(&self, id: NodeId) -> Option<String> {
         let is_outside = !self.members.is_empty() && !self.members.contains(&id);
-        is_outside.then(|| format!("--members: this node is not among them, so the others may ignore it. Its id is {id}"))
+        is_outside.then(|| {
+            format!(
+                "--members: this node is not among them, so the others may ignore it. Its id is \
+                 {id}"
+            )
+        })
     }
 
-    /// The situation of the node with this name. `default` are the members if the user has named none.
+    /// The situation of the node with this name. `default` are the members if the user has named
+    /// none.
     pub(super) fn of(&self, name: String, default: Vec<NodeId>) -> Situation {
         // Sorted, so that all nodes have one order, however their users have written them.
         let mut members = self.members.clone();
@@ -36,7 +45,11 @@ impl SituationArguments {
         Situation::new(
             name,
             members.into(),
-            self.param.iter().flatten().map(|(name, value)| (name.clone(), value.clone())).collect(),
+            self.param
+                .iter()
+                .flatten()
+                .map(|(name, value)| (name.clone(), value.clone()))
+                .collect(),
         )
     }
 }

@@ -1,16 +1,20 @@
 //! How `rumormill stop` asks a node or a cluster to shut down.
 //!
-//! The request is a file in the directory that the process has locked. Unlike a signal, that works on every system and can't reach
-//! another process by mistake. Unlike an RPC method, it needs no server, and only those who may write there can use it.
+//! The request is a file in the directory that the process has locked. Unlike a signal, that works
+//! on every system and can't reach another process by mistake. Unlike an RPC method, it needs no
+//! server, and only those who may write there can use it.
 //!
 //! 1. The command creates [`STOP_FILE`], and keeps it open.
 //! 2. The process locks the file, writes [`NOT_SAVED`] into it, removes it, and shuts down.
 //! 3. After its last write, it empties the file, or writes the reason why something isn't saved.
-//! 4. The system releases the lock when the process ends, along with its ports. The command waits for that.
+//! 4. The system releases the lock when the process ends, along with its ports. The command waits
+//!    for that.
 //!
-//! Only an empty file means success, because the `stop` of 0.1.6 treats any text as a failure. Release 0.1.4 ignores the text.
+//! Only an empty file means success, because the `stop` of 0.1.6 treats any text as a failure.
+//! Release 0.1.4 ignores the text.
 //!
-//! A process also takes requests in its directory on the list of running servers, because it may have no data directory, or lose it.
+//! A process also takes requests in its directory on the list of running servers, because it may
+//! have no data directory, or lose it.
 
 use crate::error::CliError;
 use crate::rpc::RpcServer;
@@ -28,7 +32,8 @@ const POLL: Duration = Duration::from_millis(200);
 const NOT_SAVED: &str = "its process ended while it was saving";
 
 /// It is never dropped, because the locks have to outlast everything else that the process holds.
-static ACCEPTED: Mutex<Accepted> = Mutex::new(Accepted { requests: Vec::new(), unsaved: None, has_finished: false });
+static ACCEPTED: Mutex<Accepted> =
+    Mutex::new(Accepted { requests: Vec::new(), unsaved: None, has_finished: false });
 
 struct Accepted {
     requests: Vec<File>,
@@ -39,7 +44,8 @@ struct Accepted {
 }
 
 impl Accepted {
-    /// A full disk may have no room for the text, but setting the length needs none, and shows that there is an answer.
+    /// A full disk may have no room for the text, but setting the length needs none, and shows that
+    /// there is an answer.
     fn answer(&self, mut request: &File) {
         let default = if self.has_finished { "" } else { NOT_SAVED };
         let answer = self.unsaved.as_deref().unwrap_or(default);
@@ -50,7 +56,9 @@ impl Accepted {
 
 /// Takes requests in a directory that this process has locked, until the process ends.
 pub(crate) fn listen(directory: &Path, shutdown: Shutdown) -> Result<(), CliError> {
-    let failed = |error: io::Error| CliError::Runtime(format!("cannot open {}: {error}", directory.display()));
+    let failed = |error: io::Error| {
+        CliError::Runtime(format!("cannot open {}: {error}", directory.display()))
+    };
     let inbox = Inbox::open(directory).map_err(failed)?;
     // One that is there already was meant for an earlier run.
     let _ = inbox.remove_request();
@@ -58,7 +66,10 @@ pub(crate) fn listen(directory: &Path, shutdown: Shutdown) -> Result<(), CliErro
 }
 
 /// The same in the directory that a server has on the list.
-pub(crate) fn listen_beside(server: Option<&RpcServer>, shutdown: Shutdown) -> Result<(), CliError> {
+pub(crate) fn listen_beside(
+    server: Option<&RpcServer>,
+    shutdown: Shutdown,
+) -> Result<(), CliError> {
     let Some(listing) = server.map(RpcServer::listing) else { return Ok(()) };
     let accept_listed = move || {
         let directory = listing().ok_or(io::ErrorKind::NotFound)?;
@@ -81,7 +92,10 @@ pub(crate) fn finish() {
     }
 }
 
-fn poll(accept: Box<dyn Fn() -> io::Result<()> + Send>, shutdown: Shutdown) -> Result<(), CliError> {
+fn poll(
+    accept: Box<dyn Fn() -> io::Result<()> + Send>,
+    shutdown: Shutdown,
+) -> Result<(), CliError> {
     let run = shutdown.earlier_runs();
     let listen = move || {
         while shutdown.earlier_runs() == run {
@@ -91,14 +105,20 @@ fn poll(accept: Box<dyn Fn() -> io::Result<()> + Send>, shutdown: Shutdown) -> R
             }
         }
     };
-    std::thread::Builder::new().name("stop requests".to_owned()).spawn(listen).map_err(CliError::thread)?;
+    std::thread::Builder::new()
+        .name("stop requests".to_owned())
+        .spawn(listen)
+        .map_err(CliError::thread)?;
     Ok(())
 }
 
-/// A request counts even if it can't be read or locked. The command then waits for the lock of the directory instead.
+/// A request counts even if it can't be read or locked. The command then waits for the lock of the
+/// directory instead.
 fn accept(inbox: &Inbox) -> io::Result<()> {
     let request = match inbox.open_request() {
-        Err(error) if error.kind() == io::ErrorKind::PermissionDenied => return inbox.remove_request(),
+        Err(error) if error.kind() == io::ErrorKind::PermissionDenied => {
+            return inbox.remove_request();
+        }
         request => request?,
     };
     let _ = request.lock();
@@ -111,7 +131,8 @@ fn accept(inbox: &Inbox) -> io::Result<()> {
     Ok(())
 }
 
-/// The directory that takes the requests. It is kept open, because after a rename its path may lead to that of another process.
+/// The directory that takes the requests. It is kept open, because after a rename its path may lead
+/// to that of another process.
 #[cfg(unix)]
 struct Inbox(File);
 
@@ -123,8 +144,11 @@ impl Inbox {
 
     fn open_request(&self) -> io::Result<File> {
         use rustix::fs::{Mode, OFlags, openat};
-        let open = |access| openat(&self.0, STOP_FILE, access | OFlags::NOFOLLOW | OFlags::CLOEXEC, Mode::empty());
-        // NFS needs write access for an exclusive lock. Release 0.1.4 doesn't grant that when another user runs it.
+        let open = |access| {
+            openat(&self.0, STOP_FILE, access | OFlags::NOFOLLOW | OFlags::CLOEXEC, Mode::empty())
+        };
+        // NFS needs write access for an exclusive lock. Release 0.1.4 doesn't grant that when
+        // another user runs it.
         Ok(open(OFlags::RDWR).or_else(|_| open(OFlags::RDONLY))?.into())
     }
 

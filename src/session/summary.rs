@@ -1,4 +1,5 @@
-//! What a single node and `watch` end with when they have printed a log for lack of a terminal: a table, and the dashboard's sentences.
+//! What a single node and `watch` end with when they have printed a log for lack of a terminal: a
+//! table, and the dashboard's sentences.
 
 use super::LiveRun;
 use crate::output::node_table;
@@ -12,12 +13,16 @@ use std::time::Duration;
 /// Further problems are only counted.
 const LISTED_PROBLEMS: usize = 3;
 
-/// Sums up a single node, with its peers below it in the table. Call it while they are still connected. `end` says why it stops.
+/// Sums up a single node, with its peers below it in the table. Call it while they are still
+/// connected. `end` says why it stops.
 pub(super) fn of_node(run: &LiveRun, end: &str) -> Option<String> {
     let (snapshot, assessment) = run.assessed();
     let node = snapshot.nodes.first()?;
 
-    let mut rows = vec![NodeRow { remark: "this node, and below it by peer".to_owned(), ..node_row(run, &snapshot, node) }];
+    let mut rows = vec![NodeRow {
+        remark: "this node, and below it by peer".to_owned(),
+        ..node_row(run, &snapshot, node)
+    }];
     for peer in node.peers.iter().filter(|peer| peer.is_ready) {
         rows.push(peer_row(peer, "peer"));
     }
@@ -56,7 +61,8 @@ pub(crate) fn of_watch(run: &LiveRun) -> Option<String> {
     let nodes = plural(rows.len() as u64, "node", "nodes");
     let mut lines = vec![format!("Watched {nodes} for {}.", run_time(&snapshot))];
     if !snapshot.other_networks.is_empty() {
-        let networks = plural(snapshot.other_networks.len() as u64, "other network", "other networks");
+        let networks =
+            plural(snapshot.other_networks.len() as u64, "other network", "other networks");
         lines.push(format!("This summary leaves out your nodes on {networks}."));
     }
     lines.extend(final_state(&assessment));
@@ -75,7 +81,10 @@ fn below_table(rows: &[NodeRow], lines: &[String]) -> String {
 
 fn node_row(run: &LiveRun, snapshot: &Snapshot, node: &Node) -> NodeRow {
     let all_peers = snapshot.nodes.iter().flat_map(|judge| &judge.peers);
-    let reputations: Vec<f64> = all_peers.filter(|peer| peer.node == Some(node.index)).map(|peer| peer.reputation).collect();
+    let reputations: Vec<f64> = all_peers
+        .filter(|peer| peer.node == Some(node.index))
+        .map(|peer| peer.reputation)
+        .collect();
     let peers = node.peers.iter().filter(|peer| peer.is_ready).count() as u64;
     let has_reported = !node.tip.is_empty();
 
@@ -83,7 +92,8 @@ fn node_row(run: &LiveRun, snapshot: &Snapshot, node: &Node) -> NodeRow {
         name: node.name.clone(),
         height: has_reported.then_some(node.height),
         peers: node.is_running().then_some(peers),
-        reputation: (!reputations.is_empty()).then(|| reputations.iter().sum::<f64>() / reputations.len() as f64),
+        reputation: (!reputations.is_empty())
+            .then(|| reputations.iter().sum::<f64>() / reputations.len() as f64),
         bytes_received: has_reported.then(|| run.bytes_received(node.index)),
         bytes_sent: has_reported.then(|| run.bytes_sent(node.index)),
         remark: String::new(),
@@ -91,7 +101,8 @@ fn node_row(run: &LiveRun, snapshot: &Snapshot, node: &Node) -> NodeRow {
     }
 }
 
-/// The traffic is what the node has received from this peer and sent to it, so that the rows add up to the node's own.
+/// The traffic is what the node has received from this peer and sent to it, so that the rows add up
+/// to the node's own.
 fn peer_row(peer: &Peer, remark: &str) -> NodeRow {
     let (received, sent) = peer.bytes;
     NodeRow {

@@ -1,4 +1,5 @@
-//! A figure of a study as an SVG chart: its mean and confidence interval over the values of one key.
+//! A figure of a study as an SVG chart: its mean and confidence interval over the values of one
+//! key.
 
 use super::design::Study;
 use super::figure_style::{Unit, is_share, mean, number, title};
@@ -53,7 +54,9 @@ impl<'a> Charts<'a> {
     /// The line with the `named` settings is among those that are drawn.
     pub(super) fn new(study: &'a Study, groups: &'a [Group], key: usize, named: &[usize]) -> Self {
         let mut lines = study.lines(key);
-        if let Some(line @ MAX_LINES..) = lines.iter().position(|line| named.iter().any(|setting| line.contains(setting))) {
+        if let Some(line @ MAX_LINES..) =
+            lines.iter().position(|line| named.iter().any(|setting| line.contains(setting)))
+        {
             lines.swap(MAX_LINES - 1, line);
         }
         let left_out = lines.len().saturating_sub(MAX_LINES);
@@ -67,11 +70,19 @@ impl<'a> Charts<'a> {
                 let low = numbers[order[0]];
                 let high = numbers[order[order.len() - 1]];
                 is_logarithmic = low > 0.0 && high / low >= LOGARITHMIC;
-                order.iter().map(|position| place(numbers[*position], low, high, is_logarithmic)).collect()
+                order
+                    .iter()
+                    .map(|position| place(numbers[*position], low, high, is_logarithmic))
+                    .collect()
             }
-            None => order.iter().map(|position| (*position as f64 + 0.5) / order.len() as f64).collect(),
+            None => {
+                order.iter().map(|position| (*position as f64 + 0.5) / order.len() as f64).collect()
+            }
         };
-        let xs = places.iter().map(|place| LEFT + INSET + place * (WIDTH - LEFT - RIGHT - 2.0 * INSET)).collect();
+        let xs = places
+            .iter()
+            .map(|place| LEFT + INSET + place * (WIDTH - LEFT - RIGHT - 2.0 * INSET))
+            .collect();
         Self { study, groups, key, lines, left_out, xs, is_logarithmic }
     }
 
@@ -84,8 +95,11 @@ impl<'a> Charts<'a> {
         for (index, line) in self.lines.iter().enumerate() {
             let name = escape(self.study.other_values(self.key, line[0]));
             let start = line_start(index);
-            let _ =
-                write!(html, "<span><svg viewBox=\"0 0 28 8\">{start}<polyline points=\"0,4 28,4\"/></g></svg>{name}</span> ");
+            let _ = write!(
+                html,
+                "<span><svg viewBox=\"0 0 28 8\">{start}<polyline points=\"0,4 \
+                 28,4\"/></g></svg>{name}</span> "
+            );
         }
         if self.left_out > 0 {
             let _ = write!(html, "and {} more, in the table only", self.left_out);
@@ -98,7 +112,8 @@ impl<'a> Charts<'a> {
         let column = &self.study.figures[figure];
         let title = escape(title(column));
         let scale = self.scale(figure, baseline);
-        let mut svg = format!("<svg viewBox=\"0 0 {WIDTH} {HEIGHT}\" role=\"img\" aria-label=\"{title}\">");
+        let mut svg =
+            format!("<svg viewBox=\"0 0 {WIDTH} {HEIGHT}\" role=\"img\" aria-label=\"{title}\">");
         scale.draw(&mut svg, column);
         self.draw_axis(&mut svg, named);
         for index in 0..self.lines.len() {
@@ -116,7 +131,9 @@ impl<'a> Charts<'a> {
 
         let mut low = f64::MAX;
         let mut high = f64::MIN;
-        for sample in self.lines.iter().flatten().map(|setting| &self.groups[*setting].figures[figure]) {
+        for sample in
+            self.lines.iter().flatten().map(|setting| &self.groups[*setting].figures[figure])
+        {
             if sample.count > 0 {
                 let [from, to] = interval(sample);
                 low = low.min(from.max(least));
@@ -132,7 +149,8 @@ impl<'a> Charts<'a> {
     /// The values of the key, as far as they have room, and its name.
     fn draw_axis(&self, svg: &mut String, named: &[usize]) {
         let vary = &self.study.vary[self.key];
-        let mut places: Vec<_> = named.iter().filter_map(|setting| self.place_of(*setting)).collect();
+        let mut places: Vec<_> =
+            named.iter().filter_map(|setting| self.place_of(*setting)).collect();
         places.extend([0, self.xs.len() - 1]);
         places.extend(0..self.xs.len());
 
@@ -142,7 +160,9 @@ impl<'a> Charts<'a> {
         for place in places {
             let label = shorten(self.value(self.lines[0][place]));
             let extent = extent(self.xs[place], &label, 0.0);
-            let free = rows.iter().position(|row| row.iter().all(|other| other.end <= extent.start || extent.end <= other.start));
+            let free = rows.iter().position(|row| {
+                row.iter().all(|other| other.end <= extent.start || extent.end <= other.start)
+            });
             if let Some(row) = free
                 && !is_drawn[place]
             {
@@ -152,7 +172,8 @@ impl<'a> Charts<'a> {
             }
         }
 
-        let name = format!("{}{}", vary.key, if self.is_logarithmic { " (logarithmic)" } else { "" });
+        let name =
+            format!("{}{}", vary.key, if self.is_logarithmic { " (logarithmic)" } else { "" });
         draw_text(svg, "", &(LEFT..WIDTH - RIGHT), HEIGHT - 5.0, &name);
     }
 
@@ -168,20 +189,27 @@ impl<'a> Charts<'a> {
             let _ = write!(way, "{x:.1},{y:.1} ");
 
             let ends = interval(sample);
-            let _ = write!(svg, "<path d=\"M{x:.1} {:.1}V{:.1}", scale.y(ends[0]), scale.y(ends[1]));
+            let _ =
+                write!(svg, "<path d=\"M{x:.1} {:.1}V{:.1}", scale.y(ends[0]), scale.y(ends[1]));
             // A bar that the axis cuts off has no cap there.
             for end in ends.into_iter().filter(|end| (scale.low..=scale.high).contains(end)) {
                 let _ = write!(svg, "M{:.1} {:.1}h8", x - 4.0, scale.y(end));
             }
-            let name = escape(format!("{}: {}", self.value(*setting), mean(&self.study.figures[figure], sample)));
+            let name = escape(format!(
+                "{}: {}",
+                self.value(*setting),
+                mean(&self.study.figures[figure], sample)
+            ));
             let color = index % COLORS;
             let _ = write!(
                 svg,
-                "\"/><circle cx=\"{x:.1}\" cy=\"{y:.1}\" r=\"3\" fill=\"var(--c{color})\"><title>{name}</title></circle>"
+                "\"/><circle cx=\"{x:.1}\" cy=\"{y:.1}\" r=\"3\" \
+                 fill=\"var(--c{color})\"><title>{name}</title></circle>"
             );
         }
 
-        // There is nothing between two words, so a line only serves to tell its points from those of others.
+        // There is nothing between two words, so a line only serves to tell its points from those
+        // of others.
         if self.study.vary[self.key].numbers.is_some() || self.lines.len() > 1 {
             let _ = write!(svg, "<polyline points=\"{}\"/>", way.trim_end());
         }
@@ -194,7 +222,13 @@ impl<'a> Charts<'a> {
             let Some(place) = self.place_of(*setting) else { continue };
             let mean = self.groups[*setting].figures[figure].mean;
             let text = number(&self.study.figures[figure], mean);
-            draw_text(svg, " class=\"named\"", &extent(self.xs[place], &text, LEFT), scale.y(mean) - ROW / 2.0, &text);
+            draw_text(
+                svg,
+                " class=\"named\"",
+                &extent(self.xs[place], &text, LEFT),
+                scale.y(mean) - ROW / 2.0,
+                &text,
+            );
         }
     }
 
@@ -233,18 +267,29 @@ impl Scale {
         let span = self.high - self.low;
         let step = tick_step(span);
         let unit = Unit::of(column, self.high);
-        let ticks = (0..MAX_TICKS).map(|index| ((self.low / step).ceil() + f64::from(index)) * step);
+        let ticks =
+            (0..MAX_TICKS).map(|index| ((self.low / step).ceil() + f64::from(index)) * step);
         for tick in ticks.filter(|tick| *tick <= self.low + span * 1.001) {
             let y = self.y(tick);
             let _ = write!(svg, "<path class=\"axis\" d=\"M{LEFT} {y:.1}H{}\"/>", WIDTH - RIGHT);
-            let _ = write!(svg, "<text x=\"{}\" y=\"{:.1}\" text-anchor=\"end\">{}</text>", LEFT - 6.0, y + 4.0, unit.tick(tick));
+            let _ = write!(
+                svg,
+                "<text x=\"{}\" y=\"{:.1}\" text-anchor=\"end\">{}</text>",
+                LEFT - 6.0,
+                y + 4.0,
+                unit.tick(tick)
+            );
         }
     }
 }
 
 /// Where a number is between two others, from 0 to 1.
 fn place(number: f64, low: f64, high: f64, is_logarithmic: bool) -> f64 {
-    let place = if is_logarithmic { (number / low).ln() / (high / low).ln() } else { (number - low) / (high - low) };
+    let place = if is_logarithmic {
+        (number / low).ln() / (high / low).ln()
+    } else {
+        (number - low) / (high - low)
+    };
     if place.is_finite() { place } else { 0.5 }
 }
 
@@ -275,13 +320,21 @@ fn extent(x: f64, text: &str, left: f64) -> Range<f64> {
 
 fn draw_text(svg: &mut String, attributes: &str, extent: &Range<f64>, y: f64, text: &str) {
     let x = f64::midpoint(extent.start, extent.end);
-    let _ = write!(svg, "<text x=\"{x:.1}\" y=\"{y:.1}\" text-anchor=\"middle\"{attributes}>{}</text>", escape(text));
+    let _ = write!(
+        svg,
+        "<text x=\"{x:.1}\" y=\"{y:.1}\" text-anchor=\"middle\"{attributes}>{}</text>",
+        escape(text)
+    );
 }
 
 /// A round number that fits four to ten times into an axis of this length.
 fn tick_step(span: f64) -> f64 {
     let power = 10_f64.powf((span / 4.0).log10().floor());
-    [5.0, 2.0, 1.0].into_iter().map(|factor| factor * power).find(|step| *step <= span / 4.0).unwrap_or(power)
+    [5.0, 2.0, 1.0]
+        .into_iter()
+        .map(|factor| factor * power)
+        .find(|step| *step <= span / 4.0)
+        .unwrap_or(power)
 }
 
 #[cfg(test)]
@@ -291,7 +344,9 @@ mod tests {
 
     #[test]
     fn ticks_are_round_numbers() {
-        for (span, expected) in [(1.0, 0.2), (10.0, 2.0), (99.0, 20.0), (8.0, 2.0), (21.0, 5.0), (4.0, 1.0)] {
+        for (span, expected) in
+            [(1.0, 0.2), (10.0, 2.0), (99.0, 20.0), (8.0, 2.0), (21.0, 5.0), (4.0, 1.0)]
+        {
             assert!((tick_step(span) - expected).abs() < 1e-9, "{span}: {}", tick_step(span));
         }
     }
@@ -308,7 +363,9 @@ mod tests {
 
     #[test]
     fn axis_has_only_values_that_the_figure_can_have() {
-        for column in ["blocks_p95_us", "reorg_depth", "bytes_sent", "events_reorg", "values_drift_mean"] {
+        for column in
+            ["blocks_p95_us", "reorg_depth", "bytes_sent", "events_reorg", "values_drift_mean"]
+        {
             assert!(ends(column, [1.0, 9.0])[0].abs() < f64::EPSILON, "{column}");
         }
         assert_eq!(ends("stale_rate", [0.1, 0.9]).map(|end| end.to_string()), ["0", "1"]);
@@ -320,13 +377,20 @@ mod tests {
         let study = study(&["links.latency=400ms,50ms,200ms"]);
         let mut svg = String::new();
         Charts::new(&study, &[], 0, &[]).draw_axis(&mut svg, &[]);
-        assert!([">50ms<", ">200ms<", ">400ms<"].iter().all(|label| svg.matches(label).count() == 1), "{svg}");
+        assert!(
+            [">50ms<", ">200ms<", ">400ms<"].iter().all(|label| svg.matches(label).count() == 1),
+            "{svg}"
+        );
     }
 
     #[test]
     fn line_of_the_sentence_is_drawn() {
         let study = study(&["links.latency=10ms,20ms", "relay.fan_out=1..15"]);
         let legend = Charts::new(&study, &[], 0, &[14, 29]).legend();
-        assert!(legend.contains("relay.fan_out = 15") && legend.ends_with("and 3 more, in the table only"), "{legend}");
+        assert!(
+            legend.contains("relay.fan_out = 15")
+                && legend.ends_with("and 3 more, in the table only"),
+            "{legend}"
+        );
     }
 }

@@ -1,4 +1,5 @@
-//! Reports side by side: the mean of each figure, its change relative to the first column, and whether chance explains that.
+//! Reports side by side: the mean of each figure, its change relative to the first column, and
+//! whether chance explains that.
 
 use crate::error::CliError;
 use crate::output::mixup::{self, Wanted};
@@ -43,15 +44,28 @@ impl Column {
     fn read_figures(path: &Path) -> Result<Self, CliError> {
         Self::read_with(path, |mut report| {
             let RunReport { preset, seed, set, verdict, figures, nothing_checked, .. } = report.run;
-            report.run = RunReport { preset, seed, set, verdict, figures, nothing_checked, ..RunReport::default() };
+            report.run = RunReport {
+                preset,
+                seed,
+                set,
+                verdict,
+                figures,
+                nothing_checked,
+                ..RunReport::default()
+            };
             report
         })
     }
 
     fn read_with(path: &Path, keep: fn(FullReport) -> FullReport) -> Result<Self, CliError> {
-        let text = read_text(path, MAX_REPORT).map_err(|error| invalid_report(path, format!("cannot be read: {error}")))?;
-        let reports = from_full_json(&text, keep).map_err(|error| invalid_report(path, error.to_string()))?;
-        Ok(Self { name: sanitize(&path.file_stem().unwrap_or_default().to_string_lossy()), reports })
+        let text = read_text(path, MAX_REPORT)
+            .map_err(|error| invalid_report(path, format!("cannot be read: {error}")))?;
+        let reports =
+            from_full_json(&text, keep).map_err(|error| invalid_report(path, error.to_string()))?;
+        Ok(Self {
+            name: sanitize(&path.file_stem().unwrap_or_default().to_string_lossy()),
+            reports,
+        })
     }
 
     /// A figure of each run that has it.
@@ -61,16 +75,18 @@ impl Column {
 
     /// The same by seed; `None` if a run has no seed, or two have the same.
     fn values_by_seed(&self, figure: Read<'_>) -> Option<SmallMap<u64, f64>> {
-        let values: SmallMap<_, _> = self.reports.iter().filter_map(|run| run.seed.zip(figure(run))).collect();
+        let values: SmallMap<_, _> =
+            self.reports.iter().filter_map(|run| run.seed.zip(figure(run))).collect();
         (values.len() == self.values(figure).len()).then_some(values)
     }
 
-    /// Whether chance explains the difference to other runs. Runs with the same seed resemble each other, so they are compared in pairs.
+    /// Whether chance explains the difference to other runs. Runs with the same seed resemble each
+    /// other, so they are compared in pairs.
     fn may_differ_by_chance(&self, other: &Self, figure: Read<'_>) -> Option<bool> {
         match self.values_by_seed(figure).zip(other.values_by_seed(figure)) {
-            Some((own, others)) if own.keys().eq(others.keys()) => {
-                may_be_chance_in_pairs(&own.into_values().zip(others.into_values()).collect::<Vec<_>>())
-            }
+            Some((own, others)) if own.keys().eq(others.keys()) => may_be_chance_in_pairs(
+                &own.into_values().zip(others.into_values()).collect::<Vec<_>>(),
+            ),
             _ => may_be_chance(&self.values(figure), &other.values(figure)),
         }
     }
@@ -100,7 +116,10 @@ pub(crate) fn run(paths: &[PathBuf], page: Option<&Path>) -> Result<(), CliError
         "" => format!("{}, {}", column.name, seed_name(run)),
         changes => format!("{}: {changes}, {}", column.name, seed_name(run)),
     };
-    let runs: Vec<_> = columns.iter().flat_map(|column| column.reports.iter().map(|run| (name(column, run), run))).collect();
+    let runs: Vec<_> = columns
+        .iter()
+        .flat_map(|column| column.reports.iter().map(|run| (name(column, run), run)))
+        .collect();
     output::file::write(path, full_html(&runs)).map_err(|error| write_error("--html", path, &error))
 }
 
@@ -112,11 +131,12 @@ fn changes(run: &RunReport) -> String {
 /// Formats a figure for people.
 pub(crate) type Format = fn(f64) -> String;
 
-/// Whether a figure's row belongs to the last one before it that does not, and is indented below it.
+/// Whether a figure's row belongs to the last one before it that does not, and is indented below
+/// it.
 const fn is_detail(figure: Figure) -> bool {
     use Figure::{
-        Blocks, BytesSent, Deliveries, DoubleSpendAttempts, Duplicates, FirstBan, LowestHeight, MessagesSent, PunchAttempts,
-        ReachableShare, Reorgs, Transactions,
+        Blocks, BytesSent, Deliveries, DoubleSpendAttempts, Duplicates, FirstBan, LowestHeight,
+        MessagesSent, PunchAttempts, ReachableShare, Reorgs, Transactions,
     };
     !matches!(
         figure,
@@ -176,12 +196,26 @@ const fn title(figure: Figure) -> &'static str {
 
 /// What the runs are, and all their figures with the change relative to the first column.
 pub(crate) fn side_by_side(columns: &[Column]) -> String {
-    let values = |figure| columns.iter().flat_map(|column| &column.reports).filter_map(move |run| run.figures.get(figure));
+    let values = |figure| {
+        columns
+            .iter()
+            .flat_map(|column| &column.reports)
+            .filter_map(move |run| run.figures.get(figure))
+    };
     let is_zero = |figure: &Figure| values(*figure).all(|value| value == 0.0);
     // Runs without blocks have nothing to say about them.
     let is_chainless = [Figure::Blocks, Figure::LowestHeight].iter().all(is_zero);
-    let shown: Vec<_> = Figure::VARIANTS.iter().copied().filter(|figure| !is_chainless || !is_zero(figure)).collect();
-    let rows = [properties(columns), protocol_values(columns), protocol_figures(columns), figures(columns, &shown)];
+    let shown: Vec<_> = Figure::VARIANTS
+        .iter()
+        .copied()
+        .filter(|figure| !is_chainless || !is_zero(figure))
+        .collect();
+    let rows = [
+        properties(columns),
+        protocol_values(columns),
+        protocol_figures(columns),
+        figures(columns, &shown),
+    ];
     format_rows(columns, rows.concat())
 }
 
@@ -205,7 +239,8 @@ fn plain_cell(text: String) -> [String; 3] {
 fn properties(columns: &[Column]) -> Vec<Row> {
     let preset = |run: &FullReport| run.preset.clone();
     let first = |text: &dyn Fn(&FullReport) -> String| -> Vec<String> {
-        let texts = columns.iter().map(|column| column.reports.first().map(text).unwrap_or_default());
+        let texts =
+            columns.iter().map(|column| column.reports.first().map(text).unwrap_or_default());
         texts.map(|text| if text.is_empty() { "--".to_owned() } else { sanitize(&text) }).collect()
     };
     let seeds = |column: &Column| match &column.reports[..] {
@@ -214,11 +249,19 @@ fn properties(columns: &[Column]) -> Vec<Row> {
     };
     let met = |column: &Column| match &column.reports[..] {
         [run] => run.verdict.into_str().to_owned(),
-        runs => format!("met in {} of {}", runs.iter().filter(|run| run.verdict == Verdict::Met).count(), runs.len()),
+        runs => format!(
+            "met in {} of {}",
+            runs.iter().filter(|run| run.verdict == Verdict::Met).count(),
+            runs.len()
+        ),
     };
-    let unchecked = |column: &Column| column.reports.iter().filter(|run| run.nothing_checked).count();
+    let unchecked =
+        |column: &Column| column.reports.iter().filter(|run| run.nothing_checked).count();
     let has_unchecked = columns.iter().any(|column| unchecked(column) > 0);
-    let has_changes = columns.iter().filter_map(|column| column.reports.first()).any(|run| !changes(run).is_empty());
+    let has_changes = columns
+        .iter()
+        .filter_map(|column| column.reports.first())
+        .any(|run| !changes(run).is_empty());
     let differ = |texts: &[String]| texts.windows(2).any(|pair| pair[0] != pair[1]);
     let (presets, seeds): (_, Vec<_>) = (first(&preset), columns.iter().map(seeds).collect());
     let rows = [
@@ -226,17 +269,24 @@ fn properties(columns: &[Column]) -> Vec<Row> {
         has_changes.then(|| row("changed", first(&|run| changes(run)))),
         differ(&seeds).then(|| row("seed", seeds)),
         Some(row("verdict", columns.iter().map(met))),
-        has_unchecked.then(|| row("  nothing checked", columns.iter().map(|column| format!("in {}", unchecked(column))))),
+        has_unchecked.then(|| {
+            row(
+                "  nothing checked",
+                columns.iter().map(|column| format!("in {}", unchecked(column))),
+            )
+        }),
     ];
     rows.into_iter().flatten().collect()
 }
 
-/// The figures that are shown and that a run has. An indented title makes sense only below that of its group, so it gets this heading.
+/// The figures that are shown and that a run has. An indented title makes sense only below that of
+/// its group, so it gets this heading.
 fn figures(columns: &[Column], shown: &[Figure]) -> Vec<Row> {
     let (mut rows, mut heading) = (Vec::new(), None);
     for &figure in Figure::VARIANTS {
         let (title, format) = style(figure);
-        let own = figure_row(columns, (title, format), &|run| run.measured(figure)).filter(|_| shown.contains(&figure));
+        let own = figure_row(columns, (title, format), &|run| run.measured(figure))
+            .filter(|_| shown.contains(&figure));
         if !is_detail(figure) {
             heading = own.is_none().then(|| row(title, columns.iter().map(|_| String::new())));
         }
@@ -255,7 +305,9 @@ fn protocol_figures(columns: &[Column]) -> Vec<Row> {
     let figures: [(&str, Format, Read<'_>); 9] = [
         ("protocol messages", count, &|run| Some(run.protocol?.messages as f64)),
         ("protocol bytes", Figure::BytesSent.formatter(), &|run| Some(run.protocol?.bytes as f64)),
-        ("published messages", count, &|run| run.figures.published.count.filter(|count| *count > 0).map(|count| count as f64)),
+        ("published messages", count, &|run| {
+            run.figures.published.count.filter(|count| *count > 0).map(|count| count as f64)
+        }),
         ("  coverage", Figure::StaleRate.formatter(), &|run| run.protocol?.coverage),
         ("  reached 50% of nodes", time, &|run| Some(run.figures.published.p50_us? as f64)),
         ("  reached 95% of nodes", time, &|run| Some(run.figures.published.p95_us? as f64)),
@@ -263,37 +315,56 @@ fn protocol_figures(columns: &[Column]) -> Vec<Row> {
         ("  hops", count, &|run| run.figures.published.hops.map(f64::from)),
         ("  duplicates", count, &|run| Some(run.protocol?.duplicates? as f64)),
     ];
-    figures.into_iter().filter_map(|(title, format, read)| figure_row(columns, (title, format), read)).collect()
+    figures
+        .into_iter()
+        .filter_map(|(title, format, read)| figure_row(columns, (title, format), read))
+        .collect()
 }
 
 /// The numbers that protocols have set, each as the mean of the nodes.
 fn protocol_values(columns: &[Column]) -> Vec<Row> {
-    let names: SmallSet<_> =
-        columns.iter().flat_map(|column| &column.reports).flat_map(|run| run.figures.values.keys()).collect();
+    let names: SmallSet<_> = columns
+        .iter()
+        .flat_map(|column| &column.reports)
+        .flat_map(|run| run.figures.values.keys())
+        .collect();
     let format: Format = |number| ProtocolValue::from(number).to_string();
-    let row = |name: &String| figure_row(columns, (&sanitize(name), format), &|run| run.figures.values.get(name)?.mean);
+    let row = |name: &String| {
+        figure_row(columns, (&sanitize(name), format), &|run| run.figures.values.get(name)?.mean)
+    };
     names.into_iter().filter_map(row).collect()
 }
 
 /// The row of a figure, if a run has it.
-fn figure_row(columns: &[Column], (title, format): (&str, Format), figure: Read<'_>) -> Option<Row> {
+fn figure_row(
+    columns: &[Column],
+    (title, format): (&str, Format),
+    figure: Read<'_>,
+) -> Option<Row> {
     let values: Vec<_> = columns.iter().map(|column| column.values(figure)).collect();
     let first = values.first().filter(|_| values.iter().any(|values| !values.is_empty()))?;
     let cell = |(position, values): (usize, &Vec<f64>)| {
-        let [reference, sample] = [first, values].map(|values| values.iter().copied().collect::<Sample>());
+        let [reference, sample] =
+            [first, values].map(|values| values.iter().copied().collect::<Sample>());
         if sample.count == 0 {
             return plain_cell("--".to_owned());
         }
         let mut cell = format(sample.mean);
-        if let Some((confidence, deviation)) = sample.confidence().zip(sample.standard_deviation()) {
+        if let Some((confidence, deviation)) = sample.confidence().zip(sample.standard_deviation())
+        {
             let _ = write!(cell, " ±{} ({})", format(confidence), format(deviation));
         }
         if position == 0 || reference.count == 0 {
             return plain_cell(cell);
         }
         let (value, reference) = (sample.mean, reference.mean);
-        let change = if reference > 0.0 { format!("{:+.0}%", (value / reference - 1.0) * 100.0) } else { String::new() };
-        let is_chance = value != reference && columns[0].may_differ_by_chance(&columns[position], figure) == Some(true);
+        let change = if reference > 0.0 {
+            format!("{:+.0}%", (value / reference - 1.0) * 100.0)
+        } else {
+            String::new()
+        };
+        let is_chance = value != reference
+            && columns[0].may_differ_by_chance(&columns[position], figure) == Some(true);
         [cell, change, if is_chance { "may be chance" } else { "" }.to_owned()]
     };
     Some((title.to_owned(), values.iter().enumerate().map(cell).collect()))
@@ -302,10 +373,18 @@ fn figure_row(columns: &[Column], (title, format): (&str, Format), figure: Read<
 /// Aligns the rows below the names of the columns.
 fn format_rows(columns: &[Column], rows: Vec<Row>) -> String {
     let has_means = columns.iter().any(|column| column.reports.len() > 1);
-    let names = row(if has_means { "mean ±95% CI (SD)" } else { "" }, columns.iter().map(|column| column.name.clone()));
+    let names = row(
+        if has_means { "mean ±95% CI (SD)" } else { "" },
+        columns.iter().map(|column| column.name.clone()),
+    );
     let rows = [vec![names], rows].concat();
-    let is_used = |&(column, part): &(usize, usize)| rows.iter().any(|(_, cells)| !cells[column][part].is_empty());
-    let parts: Vec<_> = (0..columns.len()).flat_map(|column| (0..3).map(move |part| (column, part))).filter(is_used).collect();
+    let is_used = |&(column, part): &(usize, usize)| {
+        rows.iter().any(|(_, cells)| !cells[column][part].is_empty())
+    };
+    let parts: Vec<_> = (0..columns.len())
+        .flat_map(|column| (0..3).map(move |part| (column, part)))
+        .filter(is_used)
+        .collect();
     let line = |(title, cells): &Row| {
         let texts = parts.iter().map(|&(column, part)| cells[column][part].clone());
         std::iter::once(title.clone()).chain(texts).collect()
@@ -323,13 +402,18 @@ mod tests {
     }
 
     fn run(p95: u64, bytes: u64) -> FullReport {
-        report(json!({ "verdict": "met", "figures": { "blocks": { "count": 40, "p95_us": p95 }, "bytes_sent": bytes } }))
+        report(
+            json!({ "verdict": "met", "figures": { "blocks": { "count": 40, "p95_us": p95 }, "bytes_sent": bytes } }),
+        )
     }
 
     #[test]
     fn runs_are_shown_side_by_side() {
         let one = Column { name: "a".to_owned(), reports: vec![run(80_000, 1_000_000)] };
-        let several = Column { name: "b".to_owned(), reports: vec![run(90_000, 500_000), run(110_000, 500_000)] };
+        let several = Column {
+            name: "b".to_owned(),
+            reports: vec![run(90_000, 500_000), run(110_000, 500_000)],
+        };
         let table = side_by_side(&[one, several]);
         let line = |title: &str| {
             let line = table.lines().find(|line| line.trim_start().starts_with(title)).unwrap();
@@ -339,15 +423,28 @@ mod tests {
         assert_eq!(line("bytes sent"), "bytes sent 1.0 MB 500 kB ±0 B (0 B) -50%");
         assert_eq!(line("verdict"), "verdict met met in 2 of 2");
         assert!(!table.contains("duplicates"), "no run has it: {table}");
-        let end = |part: &str| table.lines().find_map(|line| Some(line[..line.rfind(part)? + part.len()].chars().count()));
-        assert_eq!([end(" b"), end("2 of 2")], [end("(14 ms)"); 2], "a name stands above its values: {table}");
+        let end = |part: &str| {
+            table
+                .lines()
+                .find_map(|line| Some(line[..line.rfind(part)? + part.len()].chars().count()))
+        };
+        assert_eq!(
+            [end(" b"), end("2 of 2")],
+            [end("(14 ms)"); 2],
+            "a name stands above its values: {table}"
+        );
     }
 
     #[test]
     fn selected_figures_have_the_columns_that_they_need() {
-        let columns = [[80_000, 81_000, 82_000], [80_000, 3_100_000, 81_000]]
-            .map(|times| Column { name: "a long name".to_owned(), reports: times.map(|time| run(time, 1_000_000)).into() });
-        assert!(side_by_side(&columns).contains("verdict") && side_by_side(&columns).contains("may be chance"));
+        let columns = [[80_000, 81_000, 82_000], [80_000, 3_100_000, 81_000]].map(|times| Column {
+            name: "a long name".to_owned(),
+            reports: times.map(|time| run(time, 1_000_000)).into(),
+        });
+        assert!(
+            side_by_side(&columns).contains("verdict")
+                && side_by_side(&columns).contains("may be chance")
+        );
         let selected = figures_side_by_side(&columns, &[Figure::BytesSent]);
         let expected = [
             "mean ±95% CI (SD)        a long name        a long name\n",
@@ -361,7 +458,10 @@ mod tests {
     /// The cells of the row `bytes sent`, for columns with these values.
     fn compared(columns: &[&[Value]]) -> String {
         let run = |bytes: &Value| report(json!({ "figures": { "bytes_sent": bytes } }));
-        let column = |values: &&[Value]| Column { name: "a".to_owned(), reports: values.iter().map(run).collect() };
+        let column = |values: &&[Value]| Column {
+            name: "a".to_owned(),
+            reports: values.iter().map(run).collect(),
+        };
         let table = side_by_side(&columns.iter().map(column).collect::<Vec<_>>());
         let row = table.lines().find(|line| line.starts_with("bytes sent")).unwrap();
         row.split_whitespace().skip(2).collect::<Vec<_>>().join(" ")
@@ -369,11 +469,22 @@ mod tests {
 
     #[test]
     fn differences_within_the_variation_are_marked() {
-        let [low, high, wide] = [[10, 12, 11], [20, 22, 21], [2, 40, 21]].map(|values| values.map(Value::from));
+        let [low, high, wide] =
+            [[10, 12, 11], [20, 22, 21], [2, 40, 21]].map(|values| values.map(Value::from));
         assert_eq!(compared(&[&low, &high]), "11 B ±2 B (1 B) 21 B ±2 B (1 B) +91%");
-        assert_eq!(compared(&[&low, &wide]), "11 B ±2 B (1 B) 21 B ±47 B (19 B) +91% may be chance");
-        assert_eq!(compared(&[&low, &wide, &high]), "11 B ±2 B (1 B) 21 B ±47 B (19 B) +91% may be chance 21 B ±2 B (1 B) +91%");
-        assert_eq!(compared(&[&low, &low]), "11 B ±2 B (1 B) 11 B ±2 B (1 B) +0%", "there is no difference");
+        assert_eq!(
+            compared(&[&low, &wide]),
+            "11 B ±2 B (1 B) 21 B ±47 B (19 B) +91% may be chance"
+        );
+        assert_eq!(
+            compared(&[&low, &wide, &high]),
+            "11 B ±2 B (1 B) 21 B ±47 B (19 B) +91% may be chance 21 B ±2 B (1 B) +91%"
+        );
+        assert_eq!(
+            compared(&[&low, &low]),
+            "11 B ±2 B (1 B) 11 B ±2 B (1 B) +0%",
+            "there is no difference"
+        );
         // One run has no variation.
         assert_eq!(compared(&[&low[..1], &high[..1]]), "10 B 20 B +100%");
         assert_eq!(compared(&[&low, &high[..1]]), "11 B ±2 B (1 B) 20 B +82%");
@@ -390,12 +501,15 @@ mod tests {
     fn runs_with_the_same_seeds_are_compared_in_pairs() {
         let blocks = [55, 70, 61, 58, 66, 73, 52, 64, 60, 68];
         let column = |first_seed: u64, loss: fn(u64) -> u64| {
-            let run =
-                |(seed, blocks): (u64, u64)| report(json!({ "seed": seed, "figures": { "chain_growth": blocks - loss(seed) } }));
+            let run = |(seed, blocks): (u64, u64)| {
+                report(json!({ "seed": seed, "figures": { "chain_growth": blocks - loss(seed) } }))
+            };
             Column { name: "a".to_owned(), reports: (first_seed..).zip(blocks).map(run).collect() }
         };
-        let is_chance =
-            |first_seed| side_by_side(&[column(1, |_| 0), column(first_seed, |seed| 2 + seed % 2)]).contains("chance");
+        let is_chance = |first_seed| {
+            side_by_side(&[column(1, |_| 0), column(first_seed, |seed| 2 + seed % 2)])
+                .contains("chance")
+        };
         assert_eq!((is_chance(1), is_chance(11)), (false, true));
     }
 
@@ -410,7 +524,11 @@ mod tests {
     fn files_without_a_run_are_rejected() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("x.json");
-        for (text, error) in [("{}", "not a report of a run"), ("[]", "not a report of a run"), ("{", "not a report")] {
+        for (text, error) in [
+            ("{}", "not a report of a run"),
+            ("[]", "not a report of a run"),
+            ("{", "not a report"),
+        ] {
             std::fs::write(&path, text).unwrap();
             let Err(found) = Column::read(&path) else { panic!("{text} is accepted") };
             assert!(found.to_string().contains(error), "{found}");

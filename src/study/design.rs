@@ -1,4 +1,5 @@
-//! The runs of a study: each setting with each seed. A run has a number, which does not depend on what is done already.
+//! The runs of a study: each setting with each seed. A run has a number, which does not depend on
+//! what is done already.
 
 use super::seed_list::{MAX_RUNS, Seeds};
 use super::vary::Vary;
@@ -12,7 +13,8 @@ use rumormill_scenario::preset::EngineKind;
 use rumormill_scenario::preset::{AttackKind, Fault};
 use rumormill_scenario::report::Figures;
 use rumormill_scenario::report::{
-    FullReport, ProtocolFigures, RunReport, absent_cell, csv_cells, preset_hash, preset_hash_of_0_1_0, sort_columns, text_cell,
+    FullReport, ProtocolFigures, RunReport, absent_cell, csv_cells, preset_hash,
+    preset_hash_of_0_1_0, sort_columns, text_cell,
 };
 use rumormill_scenario::{BUILT_IN, Preset, PresetError, preset_change};
 use serde::Serialize;
@@ -29,9 +31,10 @@ const MAX_SETTINGS: usize = 10_000;
 const VERSION: &str = "version";
 const HASH: &str = "preset_hash";
 
-/// Values of a report that a row does not have. The hash there is that of one setting. Several runs share the memory of the process.
-/// Without the commit, a study can be continued by another build of the same version. The kinds of events that later versions added
-/// would move the columns behind them.
+/// Values of a report that a row does not have. The hash there is that of one setting. Several runs
+/// share the memory of the process. Without the commit, a study can be continued by another build
+/// of the same version. The kinds of events that later versions added would move the columns behind
+/// them.
 const LEFT_OUT: &[&str] = &[
     VERSION,
     "commit",
@@ -88,7 +91,9 @@ impl FromStr for Shard {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let parts = text.split_once('/').and_then(|(part, count)| Some((part.parse().ok()?, count.parse().ok()?)));
+        let parts = text
+            .split_once('/')
+            .and_then(|(part, count)| Some((part.parse().ok()?, count.parse().ok()?)));
         let valid = parts.filter(|(part, count): &(usize, usize)| *count > 0 && part <= count);
         // Parts are counted from 1, or from 0 as Kubernetes does: the last one is then number 0.
         let shard = valid.map(|(part, count)| Self { remainder: part % count, count });
@@ -124,7 +129,12 @@ pub(crate) struct Study {
 
 impl Study {
     /// Checks all settings.
-    pub(crate) fn new(preset: &str, set: &[String], vary: &[Vary], seeds: Option<Seeds>) -> Result<Self, CliError> {
+    pub(crate) fn new(
+        preset: &str,
+        set: &[String],
+        vary: &[Vary],
+        seeds: Option<Seeds>,
+    ) -> Result<Self, CliError> {
         let base = Preset::find_with(preset, set)?;
         let seeds = seeds.unwrap_or_else(|| base.seed.into());
         // The results have the seed of each run.
@@ -143,12 +153,15 @@ impl Study {
             ..RunReport::default()
         };
         let figures = report_columns(&report.figures).chain([FAILURE_RATE.to_owned()]).collect();
-        let mut others: Vec<_> = [VERSION, HASH].map(str::to_owned).into_iter().chain(report_columns(&report)).collect();
+        let mut others: Vec<_> =
+            [VERSION, HASH].map(str::to_owned).into_iter().chain(report_columns(&report)).collect();
         sort_columns(&mut others);
         for (index, Vary { key, .. }) in vary.iter().enumerate() {
             let problem = match &**key {
                 "seed" => "use --seeds",
-                _ if vary[..index].iter().any(|other| other.key == *key) => "write all values of a key in one --vary",
+                _ if vary[..index].iter().any(|other| other.key == *key) => {
+                    "write all values of a key in one --vary"
+                }
                 _ if others.contains(key) => "this key does not change the results",
                 _ => continue,
             };
@@ -174,13 +187,20 @@ impl Study {
         for index in 0..vary.iter().map(|vary| vary.values.len()).product() {
             let values = study.values(index);
             let setting = read_setting(preset, set, vary, values)?;
-            study.keys.insert(vary.iter().zip(&setting.values).map(|(vary, value)| vary.identity(value)).collect(), index);
+            study.keys.insert(
+                vary.iter()
+                    .zip(&setting.values)
+                    .map(|(vary, value)| vary.identity(value))
+                    .collect(),
+                index,
+            );
             study.settings.push(setting);
         }
         Ok(study)
     }
 
-    /// A sentence for each expectation that some settings skip, because it doesn't fit their values.
+    /// A sentence for each expectation that some settings skip, because it doesn't fit their
+    /// values.
     pub(crate) fn skipped_expectations(&self) -> Vec<String> {
         let mut skipped_by = SmallMap::<&str, Vec<&Setting>>::new();
         for setting in &self.settings {
@@ -188,7 +208,12 @@ impl Study {
                 skipped_by.get_or_default(expectation).push(setting);
             }
         }
-        skipped_by.iter().map(|(expectation, settings)| format!("Skipped for {}: {expectation}.", self.name(settings))).collect()
+        skipped_by
+            .iter()
+            .map(|(expectation, settings)| {
+                format!("Skipped for {}: {expectation}.", self.name(settings))
+            })
+            .collect()
     }
 
     fn name(&self, settings: &[&Setting]) -> String {
@@ -197,17 +222,27 @@ impl Study {
         }
         let mut names = Vec::new();
         for setting in settings {
-            let pairs = self.vary.iter().zip(&setting.values).map(|(vary, value)| format!("{}={value}", vary.key));
+            let pairs = self
+                .vary
+                .iter()
+                .zip(&setting.values)
+                .map(|(vary, value)| format!("{}={value}", vary.key));
             names.push(pairs.collect::<Vec<_>>().join(" "));
         }
         names.join(", ")
     }
 
-    /// Makes the programs of protocols a part of the study's identity, and adds columns for their figures and values. Those of values are
-    /// needed before the first row, so they are those of an extra run with the first setting and seed, and those that expectations name.
+    /// Makes the programs of protocols a part of the study's identity, and adds columns for their
+    /// figures and values. Those of values are needed before the first row, so they are those of an
+    /// extra run with the first setting and seed, and those that expectations name.
     ///
-    /// Returns false if that run was cut short. Its columns could then differ from those of the other parts of the study.
-    pub(crate) fn add_protocols(&mut self, protocols: &Protocols, cancelled: &AtomicBool) -> Result<bool, CliError> {
+    /// Returns false if that run was cut short. Its columns could then differ from those of the
+    /// other parts of the study.
+    pub(crate) fn add_protocols(
+        &mut self,
+        protocols: &Protocols,
+        cancelled: &AtomicBool,
+    ) -> Result<bool, CliError> {
         protocols.check_needs(&self.base)?;
         if protocols.is_empty() {
             return Ok(true);
@@ -220,7 +255,9 @@ impl Study {
 
         let preset = self.preset(0)?;
         // The run with the same number reports a panic.
-        let first = rumormill_node::util::catch_panic(|| super::runs::simulate(&preset, protocols, cancelled));
+        let first = rumormill_node::util::catch_panic(|| {
+            super::runs::simulate(&preset, protocols, cancelled)
+        });
         protocols.check()?;
         if let Some(first) = first.as_ref().filter(|first| !first.is_complete) {
             if let Some(kill) = &first.kill {
@@ -229,8 +266,10 @@ impl Study {
             return Ok(false);
         }
 
-        let mut values: BTreeMap<_, _> = first.map(|first| first.report.run.figures.values).unwrap_or_default();
-        let expected = self.base.expectations.iter().filter_map(|expectation| expectation.what.value_name());
+        let mut values: BTreeMap<_, _> =
+            first.map(|first| first.report.run.figures.values).unwrap_or_default();
+        let expected =
+            self.base.expectations.iter().filter_map(|expectation| expectation.what.value_name());
         values.extend(expected.map(|name| (name.to_owned(), Default::default())));
         let cells = csv_cells(&json!({ "values": values, "protocol": ProtocolFigures::default() }));
         let columns: Vec<_> = cells.into_iter().map(|(name, _)| name).collect();
@@ -241,7 +280,8 @@ impl Study {
         Ok(true)
     }
 
-    /// Takes the columns of a file in which another version has varied the same keys, because each version can add columns.
+    /// Takes the columns of a file in which another version has varied the same keys, because each
+    /// version can add columns.
     pub(crate) fn adopt_columns(&mut self, header: Vec<String>, first_row: &[String]) {
         let keys = keys_of(&header);
         if keys == keys_of(&self.columns)
@@ -256,13 +296,20 @@ impl Study {
     /// The preset without varied values, and one setting for each other network file.
     pub(crate) fn presets_by_network(&self) -> Vec<&Preset> {
         let (mut seen, all) = (HashSet::new(), self.settings.iter().map(|setting| &setting.preset));
-        [&self.base].into_iter().chain(all).filter(|preset| seen.insert(preset.topology.file().map(|file| file.path()))).collect()
+        [&self.base]
+            .into_iter()
+            .chain(all)
+            .filter(|preset| seen.insert(preset.topology.file().map(|file| file.path())))
+            .collect()
     }
 
-    /// What identifies the inputs of a setting: the hash of the study, and that of a network which only `--vary` names.
+    /// What identifies the inputs of a setting: the hash of the study, and that of a network which
+    /// only `--vary` names.
     fn setting_hash(&self, setting: usize) -> String {
         let network = |preset: &Preset| preset.topology.file().map(|file| file.hash());
-        match network(&self.settings[setting].preset).filter(|own| Some(*own) != network(&self.base)) {
+        match network(&self.settings[setting].preset)
+            .filter(|own| Some(*own) != network(&self.base))
+        {
             Some(own) => format!("{}+{own}", self.hash),
             None => self.hash.clone(),
         }
@@ -285,18 +332,27 @@ impl Study {
     }
 
     fn values(&self, setting: usize) -> Vec<String> {
-        self.positions(setting).into_iter().zip(&self.vary).map(|(position, vary)| vary.values[position].clone()).collect()
+        self.positions(setting)
+            .into_iter()
+            .zip(&self.vary)
+            .map(|(position, vary)| vary.values[position].clone())
+            .collect()
     }
 
-    /// For each combination of the other keys, the settings with the values of this one, in their [order](Vary::order).
+    /// For each combination of the other keys, the settings with the values of this one, in their
+    /// [order](Vary::order).
     pub(super) fn lines(&self, key: usize) -> Vec<Vec<usize>> {
         let order = self.vary[key].order();
         let stride: usize = self.vary[key + 1..].iter().map(|vary| vary.values.len()).product();
-        let starts = (0..self.settings.len()).filter(|setting| (setting / stride).is_multiple_of(order.len()));
-        starts.map(|start| order.iter().map(|position| start + position * stride).collect()).collect()
+        let starts = (0..self.settings.len())
+            .filter(|setting| (setting / stride).is_multiple_of(order.len()));
+        starts
+            .map(|start| order.iter().map(|position| start + position * stride).collect())
+            .collect()
     }
 
-    /// What tells the line of a setting from the other lines of a key: `links.loss = 5%, relay.fan_out = 3`.
+    /// What tells the line of a setting from the other lines of a key:
+    /// `links.loss = 5%, relay.fan_out = 3`.
     pub(super) fn other_values(&self, key: usize, setting: usize) -> String {
         let mut pairs = Vec::new();
         for (index, vary) in self.vary.iter().enumerate() {
@@ -310,8 +366,11 @@ impl Study {
     /// The cells of the varied keys.
     fn key_cells(&self, setting: usize) -> Vec<String> {
         let cells = |(position, vary): (usize, &Vary)| {
-            let number =
-                vary.numbers.as_ref().filter(|(unit, _)| !unit.is_empty()).map(|(_, numbers)| numbers[position].to_string());
+            let number = vary
+                .numbers
+                .as_ref()
+                .filter(|(unit, _)| !unit.is_empty())
+                .map(|(_, numbers)| numbers[position].to_string());
             std::iter::once(text_cell(&vary.values[position])).chain(number)
         };
         self.positions(setting).into_iter().zip(&self.vary).flat_map(cells).collect()
@@ -326,11 +385,12 @@ impl Study {
         self.settings.len() * self.seed_count()
     }
 
-    /// The numbers of the runs of a shard. All settings run with the first seed, then with the next one, so that the first results
-    /// show the whole study.
+    /// The numbers of the runs of a shard. All settings run with the first seed, then with the next
+    /// one, so that the first results show the whole study.
     pub(crate) fn runs(&self, shard: Shard) -> impl Iterator<Item = usize> {
         let (settings, seeds) = (self.settings.len(), self.seed_count());
-        let numbers = (0..seeds).flat_map(move |seed| (0..settings).map(move |setting| setting * seeds + seed));
+        let numbers = (0..seeds)
+            .flat_map(move |seed| (0..settings).map(move |setting| setting * seeds + seed));
         numbers.filter(move |run| shard.contains(*run))
     }
 
@@ -385,39 +445,65 @@ impl Study {
         self.cell(row, VERSION)
     }
 
-    /// Whether another version wrote a row with the same command. Its built-in preset may have differed, and so may the hash.
+    /// Whether another version wrote a row with the same command. Its built-in preset may have
+    /// differed, and so may the hash.
     fn has_earlier_built_in(&self, row: &[String]) -> bool {
         let (set, changes) = (self.cell(row, "set"), &self.base.changes);
         let has_same_changes = changes.iter().all(|change| set.contains(change))
-            && set.matches(" = ").count() == changes.concat().matches(" = ").count() + self.vary.len();
-        self.is_built_in && self.version(row) != THIS_VERSION && self.cell(row, "preset") == self.base.name && has_same_changes
+            && set.matches(" = ").count()
+                == changes.concat().matches(" = ").count() + self.vary.len();
+        self.is_built_in
+            && self.version(row) != THIS_VERSION
+            && self.cell(row, "preset") == self.base.name
+            && has_same_changes
     }
 
-    /// The run of a row; `None` if other values or seeds are requested now. Fails if the row is not from this study.
+    /// The run of a row; `None` if other values or seeds are requested now. Fails if the row is not
+    /// from this study.
     pub(crate) fn find(&self, row: &[String]) -> Result<Option<usize>, String> {
         let (preset, name) = (self.cell(row, "preset"), &self.base.name);
         let hash = match self.version(row) {
             "0.1.0" if !self.has_programs => &self.hash_of_0_1_0,
-            "0.1.0" | "0.1.1" | "0.1.2" | "0.1.3" | "0.1.4" | "0.1.5" | "0.1.6" => &self.hash_before_0_1_7,
+            "0.1.0" | "0.1.1" | "0.1.2" | "0.1.3" | "0.1.4" | "0.1.5" | "0.1.6" => {
+                &self.hash_before_0_1_7
+            }
             _ => &self.hash,
         };
         if self.cell(row, HASH).split('+').next() != Some(hash) && !self.has_earlier_built_in(row) {
             return Err(match preset == name {
                 true if self.has_programs => {
-                    format!("it has results of the preset {name} with other values or another protocol")
+                    format!(
+                        "it has results of the preset {name} with other values or another protocol"
+                    )
                 }
-                true => format!("it has results of the preset {name} with other values: the file or --set has changed since"),
+                true => format!(
+                    "it has results of the preset {name} with other values: the file or --set has \
+                     changed since"
+                ),
                 false => format!("it has results of the preset {preset}, and this is {name}"),
             });
         }
-        let values: Vec<_> = self.vary.iter().map(|vary| vary.identity(self.cell(row, &vary.key))).collect();
+        let values: Vec<_> =
+            self.vary.iter().map(|vary| vary.identity(self.cell(row, &vary.key))).collect();
         let Some(&setting) = self.keys.get(&values) else { return Ok(None) };
-        // The rows of version 0.1.0 do not have the hash of such a network. They are only shown, and never continued.
+        // The rows of version 0.1.0 do not have the hash of such a network. They are only shown,
+        // and never continued.
         if self.cell(row, HASH) != self.setting_hash(setting) && self.version(row) == THIS_VERSION {
-            let network = self.settings[setting].preset.topology.file().map(|file| file.path().display().to_string());
-            return Err(format!("it has results of the network {}, which has changed since", network.unwrap_or_default()));
+            let network = self.settings[setting]
+                .preset
+                .topology
+                .file()
+                .map(|file| file.path().display().to_string());
+            return Err(format!(
+                "it has results of the network {}, which has changed since",
+                network.unwrap_or_default()
+            ));
         }
-        let position = self.cell(row, "seed").parse().ok().and_then(|seed| self.seeds.all().binary_search(&seed).ok());
+        let position = self
+            .cell(row, "seed")
+            .parse()
+            .ok()
+            .and_then(|seed| self.seeds.all().binary_search(&seed).ok());
         Ok(position.map(|position| setting * self.seed_count() + position))
     }
 
@@ -426,23 +512,37 @@ impl Study {
         let keys = |columns: &[String]| {
             let mut keys = keys_of(columns).to_vec();
             // The column after a key may have its values as numbers.
-            keys.dedup_by(|column, key| column.strip_prefix(&**key).is_some_and(|unit| unit.starts_with('_')));
+            keys.dedup_by(|column, key| {
+                column.strip_prefix(&**key).is_some_and(|unit| unit.starts_with('_'))
+            });
             if keys.is_empty() { "no key".to_owned() } else { keys.join(", ") }
         };
         if !found.iter().any(|column| column == HASH) {
-            return "this file exists, and has no results of a sweep, whose first line names the columns".to_owned();
+            return "this file exists, and has no results of a sweep, whose first line names the \
+                    columns"
+                .to_owned();
         }
         if found.get(keys_of(found).len() + 1).is_none_or(|column| column != HASH) {
-            return "it is a report of `rumormill cluster`, or its columns were rearranged".to_owned();
+            return "it is a report of `rumormill cluster`, or its columns were rearranged"
+                .to_owned();
         }
         let (there, here) = (keys(found), keys(&self.columns));
         if there != here {
-            return format!("it has the results of another sweep, which varies {there}; this one varies {here}");
+            return format!(
+                "it has the results of another sweep, which varies {there}; this one varies {here}"
+            );
         }
-        let other = |columns: &[String], than: &[String]| columns.iter().find(|column| !than.contains(column)).cloned();
+        let other = |columns: &[String], than: &[String]| {
+            columns.iter().find(|column| !than.contains(column)).cloned()
+        };
         match (other(&self.columns, found), other(found, &self.columns)) {
-            (Some(missing), _) => format!("the column {missing} is missing. Another version of the program may have written it"),
-            (None, Some(more)) => format!("the column {more} is not part of the results. Remove it"),
+            (Some(missing), _) => format!(
+                "the column {missing} is missing. Another version of the program may have written \
+                 it"
+            ),
+            (None, Some(more)) => {
+                format!("the column {more} is not part of the results. Remove it")
+            }
             (None, None) => "its columns are in another order".to_owned(),
         }
     }
@@ -462,7 +562,8 @@ fn keys_of(columns: &[String]) -> &[String] {
     &columns[..columns.iter().take_while(|column| *column != VERSION).count()]
 }
 
-/// The columns of a varied key: its values as they are written and, if they have a unit, as numbers.
+/// The columns of a varied key: its values as they are written and, if they have a unit, as
+/// numbers.
 fn key_columns(vary: &Vary) -> impl Iterator<Item = String> {
     let unit = vary.numbers.as_ref().map(|(unit, _)| unit).filter(|unit| !unit.is_empty());
     let number = unit.map(|unit| format!("{}_{unit}", vary.key));
@@ -470,26 +571,41 @@ fn key_columns(vary: &Vary) -> impl Iterator<Item = String> {
 }
 
 fn check_size(vary: &[Vary], seeds: &Seeds) -> Result<(), CliError> {
-    let settings = vary.iter().fold(1_u128, |product, vary| product.saturating_mul(vary.values.len() as u128));
+    let settings =
+        vary.iter().fold(1_u128, |product, vary| product.saturating_mul(vary.values.len() as u128));
     let seeds = seeds.all().len() as u128;
     let runs = settings.saturating_mul(seeds);
     if settings > MAX_SETTINGS as u128 || runs > MAX_RUNS as u128 {
         return Err(CliError::Usage(format!(
-            "{settings} settings with {seeds} seeds are {runs} runs. A sweep can have {MAX_SETTINGS} settings and {MAX_RUNS} runs: vary \
-             fewer keys, use ranges with a number of values such as 1s..10s/4, or fewer --seeds"
+            "{settings} settings with {seeds} seeds are {runs} runs. A sweep can have \
+             {MAX_SETTINGS} settings and {MAX_RUNS} runs: vary fewer keys, use ranges with a \
+             number of values such as 1s..10s/4, or fewer --seeds"
         )));
     }
     Ok(())
 }
 
-fn read_setting(preset: &str, set: &[String], vary: &[Vary], values: Vec<String>) -> Result<Setting, CliError> {
-    let pairs: Vec<_> = vary.iter().zip(&values).map(|(vary, value)| format!("{}={value}", vary.key)).collect();
-    let invalid = |error: String| CliError::Usage(format!("--vary {}: {error}", pairs.join(" --vary ")));
-    let varied = pairs.iter().map(|pair| preset_change(pair)).collect::<Result<Vec<_>, _>>().map_err(invalid)?;
+fn read_setting(
+    preset: &str,
+    set: &[String],
+    vary: &[Vary],
+    values: Vec<String>,
+) -> Result<Setting, CliError> {
+    let pairs: Vec<_> =
+        vary.iter().zip(&values).map(|(vary, value)| format!("{}={value}", vary.key)).collect();
+    let invalid =
+        |error: String| CliError::Usage(format!("--vary {}: {error}", pairs.join(" --vary ")));
+    let varied = pairs
+        .iter()
+        .map(|pair| preset_change(pair))
+        .collect::<Result<Vec<_>, _>>()
+        .map_err(invalid)?;
     let found = Preset::find_with(preset, &[set, &varied].concat());
     let preset = found.map_err(|error| match error {
         // The preset has been read with `--set` alone, so the varied values are to blame.
-        PresetError::Wrong { report, .. } => CliError::Usage(format!("--vary {}:\n\n{report}", pairs.join(" --vary "))),
+        PresetError::Wrong { report, .. } => {
+            CliError::Usage(format!("--vary {}:\n\n{report}", pairs.join(" --vary ")))
+        }
         PresetError::NotFound(_) => invalid(error.to_string()),
     })?;
     if preset.engine == EngineKind::Sockets {
@@ -498,23 +614,29 @@ fn read_setting(preset: &str, set: &[String], vary: &[Vary], values: Vec<String>
             None => "To simulate it, add --set engine=simulation".to_owned(),
         };
         return Err(CliError::Usage(format!(
-            "PRESET: {} runs on sockets. There, nodes run in real time, so that runs slow each other down, and a seed does not repeat \
-             its run. {fix}",
+            "PRESET: {} runs on sockets. There, nodes run in real time, so that runs slow each \
+             other down, and a seed does not repeat its run. {fix}",
             preset.name
         )));
     }
     Ok(Setting { values, preset })
 }
 
-/// Empty figures. Those about double spends, fees, routers and bans are columns only where a run can have them, so that other files keep the
-/// columns of earlier releases.
+/// Empty figures. Those about double spends, fees, routers and bans are columns only where a run
+/// can have them, so that other files keep the columns of earlier releases.
 fn possible_figures(preset: &Preset, vary: &[Vary]) -> Figures {
-    let faults =
-        preset.timeline.iter().map(|entry| &entry.fault).chain(preset.triggers.iter().flat_map(|trigger| &trigger.fault));
-    let has_attack = preset.adversaries.iter().any(|some| matches!(some.attack, AttackKind::DoubleSpend { .. }))
-        || faults.into_iter().any(|fault| matches!(fault.kind, Fault::DoubleSpend { .. }));
-    let has_fees = preset.traffic.own_fees().is_some() || vary.iter().any(|vary| vary.key.ends_with("_fee"));
-    let has_routers = preset.nodes.have_routers() || vary.iter().any(|vary| vary.key.ends_with(".nat"));
+    let faults = preset
+        .timeline
+        .iter()
+        .map(|entry| &entry.fault)
+        .chain(preset.triggers.iter().flat_map(|trigger| &trigger.fault));
+    let has_attack =
+        preset.adversaries.iter().any(|some| matches!(some.attack, AttackKind::DoubleSpend { .. }))
+            || faults.into_iter().any(|fault| matches!(fault.kind, Fault::DoubleSpend { .. }));
+    let has_fees =
+        preset.traffic.own_fees().is_some() || vary.iter().any(|vary| vary.key.ends_with("_fee"));
+    let has_routers =
+        preset.nodes.have_routers() || vary.iter().any(|vary| vary.key.ends_with(".nat"));
     Figures {
         double_spend: has_attack.then(Default::default),
         wait: has_fees.then(Default::default),
@@ -524,7 +646,8 @@ fn possible_figures(preset: &Preset, vary: &[Vary]) -> Figures {
     }
 }
 
-/// The columns of an empty report or of its figures, and one for each kind of events that a run can count.
+/// The columns of an empty report or of its figures, and one for each kind of events that a run can
+/// count.
 fn report_columns(report: &impl Serialize) -> impl Iterator<Item = String> {
     let events = Event::NAMES.iter().filter(|name| !Event::READINGS.contains(name));
     let events = json!({ "events": events.map(|name| (*name, 0)).collect::<Value>() });

@@ -4,7 +4,8 @@ use super::design::FAILURE_RATE;
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::measure::Sample;
 
-/// The most important figures in their order, with their titles. A table in a terminal has only these.
+/// The most important figures in their order, with their titles. A table in a terminal has only
+/// these.
 pub(super) const MAIN: &[(&str, &str)] = &[
     ("protocol_coverage", "Coverage"),
     ("protocol_bytes", "Protocol bytes"),
@@ -21,8 +22,8 @@ pub(super) const MAIN: &[(&str, &str)] = &[
     ("bytes_sent", "Bytes sent"),
 ];
 
-/// The figures that a result is about if it can be, with their names in a sentence. Consequences come before their causes: that a slow
-/// network delays blocks says less than that it wastes them.
+/// The figures that a result is about if it can be, with their names in a sentence. Consequences
+/// come before their causes: that a slow network delays blocks says less than that it wastes them.
 const LEADS: &[(&str, &str)] = &[
     ("nat_reachable_share", "the share of reachable nodes"),
     ("nat_punch_rate", "the success rate of hole punching"),
@@ -43,7 +44,8 @@ const LEADS: &[(&str, &str)] = &[
 
 /// The positions of the figures that a result should be about, the best one first.
 pub(super) fn leads(columns: &[String]) -> Vec<usize> {
-    let mut names: Vec<_> = columns.iter().map(String::as_str).filter(|column| is_protocol_mean(column)).collect();
+    let mut names: Vec<_> =
+        columns.iter().map(String::as_str).filter(|column| is_protocol_mean(column)).collect();
     // A protocol's failure ends its run, which explains what else differs.
     if !names.is_empty() {
         names.insert(0, FAILURE_RATE);
@@ -83,29 +85,36 @@ pub(super) fn title(column: &str) -> String {
         return (*title).to_owned();
     }
     let (group, part) = column.split_once('_').unwrap_or((column, ""));
-    let items = [("blocks", "Block"), ("transactions", "Transaction"), ("published", "Published message")];
+    let items =
+        [("blocks", "Block"), ("transactions", "Transaction"), ("published", "Published message")];
     let item = items.into_iter().find(|(name, _)| *name == group).map(|(_, item)| item);
     match (item, part.trim_end_matches("_us")) {
         (Some(item), "count") => format!("{item}s"),
-        (Some(item), "arrived") if column == "transactions_arrived" => format!("{item}s relayed to 95% of the nodes"),
+        (Some(item), "arrived") if column == "transactions_arrived" => {
+            format!("{item}s relayed to 95% of the nodes")
+        }
         (Some(item), "arrived") => format!("{item}s that reached 95% of the nodes"),
         (Some(item), "timed") => format!("{item}s with a measured time"),
         (Some(item), "all") => format!("{item} propagation, all nodes"),
         (Some(item), "worst") => format!("{item} propagation, worst p95"),
         (Some(item), part) => format!("{item} propagation, {part}"),
         _ if column == "stale" => "Stale blocks".to_owned(),
-        _ if group == "values" => {
-            part.rsplit_once('_').map_or_else(|| part.to_owned(), |(name, total)| format!("{name}, {total}"))
-        }
+        _ if group == "values" => part
+            .rsplit_once('_')
+            .map_or_else(|| part.to_owned(), |(name, total)| format!("{name}, {total}")),
         _ if group == "events" => format!("Events: {}", part.replace('_', "-")),
-        _ => column.split_at_checked(1).map_or_else(String::new, |(first, rest)| first.to_uppercase() + &rest.replace('_', " ")),
+        _ => column.split_at_checked(1).map_or_else(String::new, |(first, rest)| {
+            first.to_uppercase() + &rest.replace('_', " ")
+        }),
     }
 }
 
 /// The positions of all figures, the most important first.
 pub(super) fn by_importance(columns: &[String]) -> Vec<usize> {
     let mut positions: Vec<_> = (0..columns.len()).collect();
-    positions.shared_sort_by_key(|position| MAIN.iter().position(|(name, _)| *name == columns[*position]).unwrap_or(MAIN.len()));
+    positions.shared_sort_by_key(|position| {
+        MAIN.iter().position(|(name, _)| *name == columns[*position]).unwrap_or(MAIN.len())
+    });
     positions
 }
 
@@ -127,7 +136,8 @@ impl Unit {
             }
             _ => &[(1.0, "")],
         };
-        let (size, suffix) = *units.iter().rfind(|(size, _)| *size <= value.abs()).unwrap_or(&units[0]);
+        let (size, suffix) =
+            *units.iter().rfind(|(size, _)| *size <= value.abs()).unwrap_or(&units[0]);
         Self { size, suffix }
     }
 
@@ -144,7 +154,11 @@ impl Unit {
     fn rounded(self, value: f64, digits: i32) -> String {
         let decimals = decimals(value / self.size, digits);
         let text = format!("{:.decimals$}", value / self.size);
-        format!("{}{}", if decimals > 0 { text.trim_end_matches('0').trim_end_matches('.') } else { &text }, self.suffix)
+        format!(
+            "{}{}",
+            if decimals > 0 { text.trim_end_matches('0').trim_end_matches('.') } else { &text },
+            self.suffix
+        )
     }
 }
 
@@ -197,7 +211,16 @@ mod tests {
 
     #[test]
     fn columns_have_titles() {
-        let titles = ["blocks_p95_us", "transactions_all_us", "chain_growth", "events_new_peer"].map(title);
-        assert_eq!(titles, ["Block propagation, p95", "Transaction propagation, all nodes", "Chain growth", "Events: new-peer"]);
+        let titles =
+            ["blocks_p95_us", "transactions_all_us", "chain_growth", "events_new_peer"].map(title);
+        assert_eq!(
+            titles,
+            [
+                "Block propagation, p95",
+                "Transaction propagation, all nodes",
+                "Chain growth",
+                "Events: new-peer"
+            ]
+        );
     }
 }

@@ -1,7 +1,9 @@
-//! Studies: a preset with many settings and seeds, the comparison of their results, and the shrinking of a failure.
+//! Studies: a preset with many settings and seeds, the comparison of their results, and the
+//! shrinking of a failure.
 //!
-//! A sweep has a full factorial design. Its runs are simulated in parallel and appended to a CSV file, so that an interrupted sweep
-//! continues where it stopped. Means have Student's confidence interval, and a t-test says whether they differ by chance.
+//! A sweep has a full factorial design. Its runs are simulated in parallel and appended to a CSV
+//! file, so that an interrupted sweep continues where it stopped. Means have Student's confidence
+//! interval, and a t-test says whether they differ by chance.
 
 mod chart;
 pub(crate) mod compare;

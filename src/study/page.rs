@@ -1,4 +1,5 @@
-//! The results of a study as a page without references to other files: the finding and its chart, then the figures that changed.
+//! The results of a study as a page without references to other files: the finding and its chart,
+//! then the figures that changed.
 
 use super::chart::{Baseline, Charts};
 use super::design::Study;
@@ -16,10 +17,17 @@ const TEMPLATE: &str = include_str!("page.html");
 const MAX_OPEN_FAILURES: usize = 3;
 
 /// Overlapping error bars would otherwise seem to contradict the sentence.
-const PAIRED: &str = "Settings are compared seed by seed, so an effect can be clear although its bars overlap.";
+const PAIRED: &str =
+    "Settings are compared seed by seed, so an effect can be clear although its bars overlap.";
 
 /// `version` is that of the program that made the runs.
-pub(super) fn html(study: &Study, groups: &[Group], finding: &Finding, failed: &[FailedRun], version: &str) -> String {
+pub(super) fn html(
+    study: &Study,
+    groups: &[Group],
+    finding: &Finding,
+    failed: &[FailedRun],
+    version: &str,
+) -> String {
     let charts = finding.key.map(|key| Charts::new(study, groups, key, &finding.settings));
     let is_open = charts.is_none() || failed.len() <= MAX_OPEN_FAILURES;
     let title = escape(&study.base.title).into_owned();
@@ -30,7 +38,13 @@ pub(super) fn html(study: &Study, groups: &[Group], finding: &Finding, failed: &
         ("{failures}", failures(study, groups, failed, is_open)),
         ("{lead}", charts.as_ref().map(|charts| lead(charts, finding)).unwrap_or_default()),
         ("{about}", about(study, groups, version)),
-        ("{charts}", charts.as_ref().map(|charts| other_figures(study, groups, charts, finding)).unwrap_or_default()),
+        (
+            "{charts}",
+            charts
+                .as_ref()
+                .map(|charts| other_figures(study, groups, charts, finding))
+                .unwrap_or_default(),
+        ),
         ("{table}", table(study, groups)),
         ("{hash}", escape(&study.hash).into_owned()),
         ("{preset}", escape(study.base.to_toml() + &study.base.draws.to_toml()).into_owned()),
@@ -58,18 +72,30 @@ fn result(finding: &Finding) -> String {
 fn lead(charts: &Charts<'_>, finding: &Finding) -> String {
     let Some(figure) = finding.figure else { return String::new() };
     let chart = charts.section(figure, &finding.settings, Baseline::Zero);
-    format!("<div class=\"lead\">{chart}<p class=\"legend\">{}</p></div><p class=\"about\">{PAIRED}</p>", charts.legend())
+    format!(
+        "<div class=\"lead\">{chart}<p class=\"legend\">{}</p></div><p \
+         class=\"about\">{PAIRED}</p>",
+        charts.legend()
+    )
 }
 
-/// The charts of the other figures that changed. Events, and the figures that didn't change, are folded.
-fn other_figures(study: &Study, groups: &[Group], charts: &Charts<'_>, finding: &Finding) -> String {
+/// The charts of the other figures that changed. Events, and the figures that didn't change, are
+/// folded.
+fn other_figures(
+    study: &Study,
+    groups: &[Group],
+    charts: &Charts<'_>,
+    finding: &Finding,
+) -> String {
     let mut changed = String::new();
     let mut events = String::new();
     let mut unclear = String::new();
     let mut same = Vec::new();
     for figure in by_importance(&study.figures) {
         let column = &study.figures[figure];
-        if finding.figure == Some(figure) || groups.iter().all(|group| group.figures[figure].count == 0) {
+        if finding.figure == Some(figure)
+            || groups.iter().all(|group| group.figures[figure].count == 0)
+        {
             continue;
         }
         if !Group::differ(groups, figure) {
@@ -86,13 +112,24 @@ fn other_figures(study: &Study, groups: &[Group], charts: &Charts<'_>, finding: 
 
     let mut html = String::new();
     if !changed.is_empty() {
-        let _ = writeln!(html, "<h2 class=\"part\">Other figures that moved</h2><div class=\"grid\">{changed}</div>");
+        let _ = writeln!(
+            html,
+            "<h2 class=\"part\">Other figures that moved</h2><div class=\"grid\">{changed}</div>"
+        );
     }
     if !events.is_empty() {
-        let _ = writeln!(html, "<details><summary>Events that moved</summary><div class=\"grid\">{events}</div></details>");
+        let _ = writeln!(
+            html,
+            "<details><summary>Events that moved</summary><div \
+             class=\"grid\">{events}</div></details>"
+        );
     }
     if !unclear.is_empty() || !same.is_empty() {
-        let _ = write!(html, "<details><summary>Figures that didn't clearly move</summary><div class=\"grid\">{unclear}</div>");
+        let _ = write!(
+            html,
+            "<details><summary>Figures that didn't clearly move</summary><div \
+             class=\"grid\">{unclear}</div>"
+        );
         if !same.is_empty() {
             let _ = write!(html, "<p>The same with all settings: {}.</p>", escape(same.join("; ")));
         }
@@ -106,17 +143,29 @@ fn failures(study: &Study, groups: &[Group], failed: &[FailedRun], is_open: bool
     let runs: u64 = groups.iter().map(|group| group.runs).sum();
     let mut html = String::new();
     if let unchecked @ 1.. = groups.iter().map(|group| group.unchecked).sum::<u64>() {
-        let _ = write!(html, "<p><strong>In {unchecked} of {runs} runs, {}.</strong></p>", escape(NOTHING_CHECKED));
+        let _ = write!(
+            html,
+            "<p><strong>In {unchecked} of {runs} runs, {}.</strong></p>",
+            escape(NOTHING_CHECKED)
+        );
     }
     if failed.is_empty() {
         return html;
     }
 
     let all: u64 = groups.iter().map(Group::failed).sum();
-    let part = if all > failed.len() as u64 { format!("; these are the first {}", failed.len()) } else { String::new() };
-    let keys: String = study.vary.iter().map(|vary| format!("<th>{}</th>", escape(&vary.key))).collect();
+    let part = if all > failed.len() as u64 {
+        format!("; these are the first {}", failed.len())
+    } else {
+        String::new()
+    };
+    let keys: String =
+        study.vary.iter().map(|vary| format!("<th>{}</th>", escape(&vary.key))).collect();
     let open = if is_open { " open" } else { "" };
-    let _ = write!(html, "<details class=\"failures\"{open}><summary>{all} of {runs} runs failed{part}</summary>");
+    let _ = write!(
+        html,
+        "<details class=\"failures\"{open}><summary>{all} of {runs} runs failed{part}</summary>"
+    );
     let _ = write!(html, "<table><tr>{keys}<th>Seed</th><th>Failure</th></tr>");
 
     let mut failed: Vec<_> = failed.iter().collect();
@@ -124,18 +173,31 @@ fn failures(study: &Study, groups: &[Group], failed: &[FailedRun], is_open: bool
     for FailedRun { run, failure, drawn } in failed {
         let values = study.settings[study.setting(*run)].values.iter();
         let values: String = values.map(|value| format!("<td>{}</td>", escape(value))).collect();
-        let drawn = if drawn.is_empty() { String::new() } else { format!("<br><small>{}</small>", escape(drawn)) };
-        let _ = writeln!(html, "<tr>{values}<td>{}</td><td>{}{drawn}</td></tr>", study.seed(*run), escape(failure));
+        let drawn = if drawn.is_empty() {
+            String::new()
+        } else {
+            format!("<br><small>{}</small>", escape(drawn))
+        };
+        let _ = writeln!(
+            html,
+            "<tr>{values}<td>{}</td><td>{}{drawn}</td></tr>",
+            study.seed(*run),
+            escape(failure)
+        );
     }
     html + "</table></details>"
 }
 
 fn about(study: &Study, groups: &[Group], version: &str) -> String {
     let runs: u64 = groups.iter().map(|group| group.runs).sum();
-    let skipped: String = study.skipped_expectations().iter().map(|sentence| format!("<br>{}", escape(sentence))).collect();
+    let skipped: String = study
+        .skipped_expectations()
+        .iter()
+        .map(|sentence| format!("<br>{}", escape(sentence)))
+        .collect();
     format!(
-        "{runs} of {} runs of the preset {}, with the seeds {}. Figures are means with their 95% confidence interval. \
-         Rumormill {}.{skipped}",
+        "{runs} of {} runs of the preset {}, with the seeds {}. Figures are means with their 95% \
+         confidence interval. Rumormill {}.{skipped}",
         study.len(),
         escape(&study.base.name),
         study.seeds,
@@ -145,18 +207,25 @@ fn about(study: &Study, groups: &[Group], version: &str) -> String {
 
 fn table(study: &Study, groups: &[Group]) -> String {
     let row = |tag: &str, cells: Vec<String>| {
-        let cells: String = cells.iter().map(|cell| format!("<{tag}>{}</{tag}>", escape(cell))).collect();
+        let cells: String =
+            cells.iter().map(|cell| format!("<{tag}>{}</{tag}>", escape(cell))).collect();
         format!("<tr>{cells}</tr>\n")
     };
     let keys = study.vary.iter().map(|vary| vary.key.clone());
     let figures = by_importance(&study.figures);
-    let names = ["Runs", "Met"].map(str::to_owned).into_iter().chain(figures.iter().map(|figure| title(&study.figures[*figure])));
+    let names = ["Runs", "Met"]
+        .map(str::to_owned)
+        .into_iter()
+        .chain(figures.iter().map(|figure| title(&study.figures[*figure])));
     let head = row("th", keys.chain(names).collect());
-    let rows = study.settings.iter().zip(groups).filter(|(_, group)| group.runs > 0).map(|(setting, group)| {
-        let counts = [group.runs, group.met].map(|count| count.to_string());
-        let means = figures.iter().map(|figure| mean(&study.figures[*figure], &group.figures[*figure]));
-        row("td", setting.values.iter().cloned().chain(counts).chain(means).collect())
-    });
+    let rows = study.settings.iter().zip(groups).filter(|(_, group)| group.runs > 0).map(
+        |(setting, group)| {
+            let counts = [group.runs, group.met].map(|count| count.to_string());
+            let means =
+                figures.iter().map(|figure| mean(&study.figures[*figure], &group.figures[*figure]));
+            row("td", setting.values.iter().cloned().chain(counts).chain(means).collect())
+        },
+    );
     format!("<table>{head}{}</table>", rows.collect::<String>())
 }
 
@@ -175,14 +244,27 @@ mod tests {
         let unique: std::collections::BTreeSet<_> = study.columns.iter().collect();
         assert_eq!(unique.len(), study.columns.len(), "{:?}", study.columns);
         study.base.title = "{table}</title><script>".to_owned();
-        let stale = [0.0, 1.0, 2.0, 30.0, 40.0, 50.0].map(|more| vec![1.0 + more, 2.0 + more, 3.0 + more]);
+        let stale =
+            [0.0, 1.0, 2.0, 30.0, 40.0, 50.0].map(|more| vec![1.0 + more, 2.0 + more, 3.0 + more]);
         let page = page(&study, &groups(&study, &[("stale", stale.to_vec())]));
         // A line for each block time, with two points.
-        assert_eq!((page.matches("<section>").count(), page.matches("<circle").count()), (1, 6), "{page}");
+        assert_eq!(
+            (page.matches("<section>").count(), page.matches("<circle").count()),
+            (1, 6),
+            "{page}"
+        );
         assert_eq!(page.matches("<polyline").count(), 3 + 3, "chart and legend");
-        assert!(page.contains("links.latency (logarithmic)") && page.contains("nodes.mining.block_time = 8s"), "{page}");
+        assert!(
+            page.contains("links.latency (logarithmic)")
+                && page.contains("nodes.mining.block_time = 8s"),
+            "{page}"
+        );
         assert!(page.contains("<title>10ms: 2.0 ±2.5</title>"), "{page}");
-        assert!(!page.contains("<script") && page.contains("<h1>{table}&lt;/title&gt;&lt;script&gt;</h1>"), "{page}");
+        assert!(
+            !page.contains("<script")
+                && page.contains("<h1>{table}&lt;/title&gt;&lt;script&gt;</h1>"),
+            "{page}"
+        );
     }
 
     #[test]
@@ -212,7 +294,8 @@ mod tests {
 
     #[test]
     fn skipped_expectations_are_listed_with_their_settings() {
-        let study = Study::new("eclipse", &[], &["duration=299s,300s".parse().unwrap()], None).unwrap();
+        let study =
+            Study::new("eclipse", &[], &["duration=299s,300s".parse().unwrap()], None).unwrap();
         let text = about(&study, &[], "0.1.0");
         assert!(text.contains("Skipped for duration=299s: "), "{text}");
     }

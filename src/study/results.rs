@@ -1,4 +1,5 @@
-//! The file with the results of a study: a header and a row for each run, to which every start of the study adds.
+//! The file with the results of a study: a header and a row for each run, to which every start of
+//! the study adds.
 
 use super::saved_numbers::SavedNumbers;
 use crate::error::CliError;
@@ -9,7 +10,9 @@ use rumormill_node::store::text_file::TextReader;
 use rumormill_scenario::recording::destination::is_stream;
 use rumormill_scenario::report::{csv_line, text_cell};
 use std::fs::{File, TryLockError};
-use std::io::{self, BufRead, BufReader, BufWriter, Cursor, ErrorKind, Read, Seek, SeekFrom, Write};
+use std::io::{
+    self, BufRead, BufReader, BufWriter, Cursor, ErrorKind, Read, Seek, SeekFrom, Write,
+};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
@@ -32,31 +35,44 @@ pub(crate) struct Results {
 
 impl Drop for Results {
     fn drop(&mut self) {
-        // Closing isn't enough: a process that another thread is starting has a copy of the descriptor, which keeps the lock.
+        // Closing isn't enough: a process that another thread is starting has a copy of the
+        // descriptor, which keeps the lock.
         let _ = self.file.unlock();
     }
 }
 
 impl Results {
-    /// Opens or creates the file. `compare` returns how the columns of an existing file differ from these.
-    pub(crate) fn open(path: &Path, columns: &[String], compare: impl FnOnce(&[String]) -> String) -> Result<Self, CliError> {
+    /// Opens or creates the file. `compare` returns how the columns of an existing file differ from
+    /// these.
+    pub(crate) fn open(
+        path: &Path,
+        columns: &[String],
+        compare: impl FnOnce(&[String]) -> String,
+    ) -> Result<Self, CliError> {
         let failed = |error: io::Error| write_error("--out", path, &error);
         let header = csv_line(columns);
         // A pipe or a device cannot be read again, so a temporary file has the rows too.
-        let stream =
-            is_stream(path).then(|| output::file::write_with(path, |out| unless_closed(out.write_all(header.as_bytes()))));
+        let stream = is_stream(path).then(|| {
+            output::file::write_with(path, |out| unless_closed(out.write_all(header.as_bytes())))
+        });
         let stream = stream.transpose().map_err(failed)?;
-        let open = || File::options().read(true).write(true).create(true).truncate(false).open(path);
+        let open =
+            || File::options().read(true).write(true).create(true).truncate(false).open(path);
         let file = if stream.is_some() { tempfile::tempfile() } else { open() }.map_err(failed)?;
         lock(&file, path)?;
 
-        let mut results = Self { path: path.to_owned(), file, stream, header, end: 0, unwanted: Vec::new() };
+        let mut results =
+            Self { path: path.to_owned(), file, stream, header, end: 0, unwanted: Vec::new() };
         results.prepare(columns, compare)?;
         Ok(results)
     }
 
     /// Completes the header, or converts a file that another program has saved.
-    fn prepare(&mut self, columns: &[String], compare: impl FnOnce(&[String]) -> String) -> Result<(), CliError> {
+    fn prepare(
+        &mut self,
+        columns: &[String],
+        compare: impl FnOnce(&[String]) -> String,
+    ) -> Result<(), CliError> {
         let path = self.path.as_path();
         let header = &self.header;
         let mut file = &self.file;
@@ -68,24 +84,35 @@ impl Results {
         let has_foreign_numbers = saved_numbers(reader, b',', columns).is_foreign;
         if header.as_bytes().starts_with(&found) && !has_foreign_numbers {
             // The program may have been killed while it wrote the header.
-            let written =
-                file.rewind().and_then(|()| if found.len() < header.len() { file.write_all(header.as_bytes()) } else { Ok(()) });
+            let written = file.rewind().and_then(|()| {
+                if found.len() < header.len() { file.write_all(header.as_bytes()) } else { Ok(()) }
+            });
             written.map_err(failed)?;
-        } else if found.strip_suffix(b"\r\n") != Some(header.trim_end().as_bytes()) || has_foreign_numbers {
+        } else if found.strip_suffix(b"\r\n") != Some(header.trim_end().as_bytes())
+            || has_foreign_numbers
+        {
             // Another program has saved it. New rows need the same form.
             file.rewind().map_err(failed)?;
-            let line = first_lines(file).and_then(|mut lines| lines.next().unwrap_or(Ok(String::new())));
+            let line =
+                first_lines(file).and_then(|mut lines| lines.next().unwrap_or(Ok(String::new())));
             let line = line.or_else(|error| match error.kind() {
                 ErrorKind::InvalidData => Ok(String::new()),
                 _ => Err(failed(error)),
             })?;
-            let fits = |separator: &u8| Splitter::new(*separator).split_saved(&line, columns.len()) == columns;
+            let fits = |separator: &u8| {
+                Splitter::new(*separator).split_saved(&line, columns.len()) == columns
+            };
             let Some(separator) = SEPARATORS.into_iter().find(fits) else {
-                return Err(foreign_file(path, &compare(&Splitter::new(b',').split(line.trim_end()))));
+                return Err(foreign_file(
+                    path,
+                    &compare(&Splitter::new(b',').split(line.trim_end())),
+                ));
             };
             let converted = replace(path, |new| convert(file, separator, columns, new));
             self.file = converted.map_err(|error| match error.kind() {
-                ErrorKind::InvalidData => CliError::Usage(format!("--out {}: {error}", path.display())),
+                ErrorKind::InvalidData => {
+                    CliError::Usage(format!("--out {}: {error}", path.display()))
+                }
                 _ => failed(error),
             })?;
         }
@@ -96,8 +123,12 @@ impl Results {
         &self.path
     }
 
-    /// Reads all rows without changing the file. `keep` says whether a row is to stay when the file is [repaired](Self::repair).
-    pub(crate) fn read(&mut self, mut keep: impl FnMut(&[String]) -> Result<bool, CliError>) -> Result<(), CliError> {
+    /// Reads all rows without changing the file. `keep` says whether a row is to stay when the file
+    /// is [repaired](Self::repair).
+    pub(crate) fn read(
+        &mut self,
+        mut keep: impl FnMut(&[String]) -> Result<bool, CliError>,
+    ) -> Result<(), CliError> {
         let failed = |error: io::Error| write_error("--out", &self.path, &error);
         let mut splitter = Splitter::new(b',');
         let columns = splitter.split(self.header.trim_end()).len();
@@ -123,7 +154,9 @@ impl Results {
             }
             let cells = splitter.split(text);
             let checked = check_length(number, cells.len(), columns);
-            checked.map_err(|error| CliError::Usage(format!("--out {}: {error}", self.path.display())))?;
+            checked.map_err(|error| {
+                CliError::Usage(format!("--out {}: {error}", self.path.display()))
+            })?;
             if !keep(&cells)? {
                 unwanted.push(start..position);
             }
@@ -132,13 +165,15 @@ impl Results {
         Ok(())
     }
 
-    /// Removes the rows that the last reading did not keep, and everything that is not a row: blank lines, a header between the rows
-    /// of files that were joined, and the half of a row that was being written when the program was killed.
+    /// Removes the rows that the last reading did not keep, and everything that is not a row: blank
+    /// lines, a header between the rows of files that were joined, and the half of a row that was
+    /// being written when the program was killed.
     pub(crate) fn repair(&mut self) -> Result<(), CliError> {
         let failed = |error: io::Error| write_error("--out", &self.path, &error);
         if self.file.metadata().map_err(failed)?.len() > self.end {
             write_stderr(format_args!(
-                "{}: the last row has no line end, so a part of it may be missing: its run is repeated",
+                "{}: the last row has no line end, so a part of it may be missing: its run is \
+                 repeated",
                 self.path.display()
             ));
             self.file.set_len(self.end).map_err(failed)?;
@@ -170,14 +205,20 @@ impl Results {
     /// Adds a row to the repaired file. If that fails, the file keeps the complete ones.
     pub(crate) fn append(&mut self, cells: &[impl AsRef<[u8]>]) -> Result<(), CliError> {
         let row = csv_line(cells);
-        let written = self.file.seek(SeekFrom::Start(self.end)).and_then(|_| self.file.write_all(row.as_bytes()));
+        let written = self
+            .file
+            .seek(SeekFrom::Start(self.end))
+            .and_then(|_| self.file.write_all(row.as_bytes()));
         if let Err(error) = written {
             // What cannot be removed now is removed at the next start.
             let _ = self.file.set_len(self.end);
             return Err(self.error(&error));
         }
         self.end += row.len() as u64;
-        let copied = self.stream.as_mut().map_or(Ok(()), |stream| unless_closed(stream.write_all(row.as_bytes())));
+        let copied = self
+            .stream
+            .as_mut()
+            .map_or(Ok(()), |stream| unless_closed(stream.write_all(row.as_bytes())));
         copied.map_err(|error| write_error("--out", &self.path, &error))
     }
 
@@ -189,7 +230,8 @@ impl Results {
     fn error(&self, error: &io::Error) -> CliError {
         let path = self.path.display();
         CliError::Runtime(format!(
-            "--out {path}: cannot write: {error}. The rows in the file are complete. To continue, solve the problem and run the same command"
+            "--out {path}: cannot write: {error}. The rows in the file are complete. To continue, \
+             solve the problem and run the same command"
         ))
     }
 }
@@ -199,13 +241,16 @@ pub(crate) fn foreign_file(path: &Path, difference: &str) -> CliError {
     CliError::Usage(format!("--out {}: {difference}. Choose another file", path.display()))
 }
 
-/// The header and the first row of a file; `None` if it lacks them or cannot be read, which [`Results::open`] reports.
+/// The header and the first row of a file; `None` if it lacks them or cannot be read, which
+/// [`Results::open`] reports.
 pub(crate) fn peek(path: &Path) -> Option<(Vec<String>, Vec<String>)> {
     // Opening a pipe would wait for a writer.
     let file = path.is_file().then(|| File::open(path))?.ok()?;
     let mut lines = first_lines(&file).ok()?.map_while(Result::ok);
     let header = lines.next()?;
-    let splits = SEPARATORS.map(Splitter::new).map(|mut splitter| (splitter.split_saved(&header, 0), splitter));
+    let splits = SEPARATORS
+        .map(Splitter::new)
+        .map(|mut splitter| (splitter.split_saved(&header, 0), splitter));
     let (columns, mut splitter) = splits.into_iter().max_by_key(|(columns, _)| columns.len())?;
     // In joined files, a header can follow the header.
     let row = lines.find(|line| *line != header && !line.trim().is_empty())?;
@@ -221,7 +266,9 @@ fn first_lines(file: &File) -> io::Result<impl Iterator<Item = io::Result<String
 
 /// Whether a line tells spreadsheets what separates the cells, as in `sep=;`.
 fn names_separator(line: &str) -> bool {
-    line.trim_matches('"').strip_prefix("sep=").is_some_and(|separator| separator.chars().count() == 1)
+    line.trim_matches('"')
+        .strip_prefix("sep=")
+        .is_some_and(|separator| separator.chars().count() == 1)
 }
 
 /// Copies rows as this program writes them.
@@ -238,39 +285,53 @@ fn convert(mut old: &File, separator: u8, columns: &[String], new: &mut File) ->
         if cells.iter().all(|cell| cell.trim().is_empty()) || names_separator(&line) {
             continue;
         }
-        check_length(number, cells.len(), columns.len()).map_err(|error| io::Error::new(ErrorKind::InvalidData, error))?;
+        check_length(number, cells.len(), columns.len())
+            .map_err(|error| io::Error::new(ErrorKind::InvalidData, error))?;
         for (column, cell) in cells.iter_mut().enumerate() {
             let read = numbers.read(column, cell);
-            *cell = text_cell(&read.map_err(|error| io::Error::new(ErrorKind::InvalidData, format!("line {number}: {error}")))?);
+            *cell = text_cell(&read.map_err(|error| {
+                io::Error::new(ErrorKind::InvalidData, format!("line {number}: {error}"))
+            })?);
         }
         new.write_all(csv_line(&cells).as_bytes())?;
     }
     new.flush()
 }
 
-/// Splits single lines into cells. A reader of the whole file would take the lines after the half of a quoted cell for its rest.
+/// Splits single lines into cells. A reader of the whole file would take the lines after the half
+/// of a quoted cell for its rest.
 struct Splitter(csv::Reader<Cursor<Vec<u8>>>);
 
 impl Splitter {
     fn new(separator: u8) -> Self {
         let mut builder = csv::ReaderBuilder::new();
-        builder.delimiter(separator).terminator(csv::Terminator::Any(b'\n')).has_headers(false).flexible(true);
+        builder
+            .delimiter(separator)
+            .terminator(csv::Terminator::Any(b'\n'))
+            .has_headers(false)
+            .flexible(true);
         Self(builder.from_reader(Cursor::default()))
     }
 
     /// The cells of a line without its ending.
     fn split(&mut self, line: &str) -> Vec<String> {
         let mut cells = csv::StringRecord::new();
-        // Building a reader takes much longer than reading a line, so this one starts again. Reading text from memory cannot fail.
+        // Building a reader takes much longer than reading a line, so this one starts again.
+        // Reading text from memory cannot fail.
         *self.0.get_mut() = Cursor::new(line.into());
-        let _ = self.0.seek_raw(SeekFrom::Start(0), csv::Position::new()).and_then(|()| self.0.read_record(&mut cells));
+        let _ = self
+            .0
+            .seek_raw(SeekFrom::Start(0), csv::Position::new())
+            .and_then(|()| self.0.read_record(&mut cells));
         cells.iter().map(str::to_owned).collect()
     }
 
-    /// The same for a line that a spreadsheet saved, which may have added empty cells behind the columns.
+    /// The same for a line that a spreadsheet saved, which may have added empty cells behind the
+    /// columns.
     fn split_saved(&mut self, line: &str, columns: usize) -> Vec<String> {
         let mut cells = self.split(line.trim_end_matches(['\r', '\n']));
-        let length = cells.iter().rposition(|cell| !cell.trim().is_empty()).map_or(0, |last| last + 1);
+        let length =
+            cells.iter().rposition(|cell| !cell.trim().is_empty()).map_or(0, |last| last + 1);
         cells.truncate(length.max(columns));
         cells
     }
@@ -281,7 +342,8 @@ fn saved_numbers(rows: impl BufRead, separator: u8, columns: &[String]) -> Saved
     let mut numbers = SavedNumbers::new(columns);
     let mut splitter = Splitter::new(separator);
     for row in rows.lines().map_while(Result::ok) {
-        // In joined files, the half of a row can stand before a header, and its cells are in the wrong columns.
+        // In joined files, the half of a row can stand before a header, and its cells are in the
+        // wrong columns.
         let cells = splitter.split_saved(&row, columns.len());
         if cells.len() == columns.len() {
             numbers.learn(&cells);
@@ -294,7 +356,9 @@ fn check_length(line: usize, cells: usize, columns: usize) -> Result<(), String>
     if cells == columns {
         return Ok(());
     }
-    Err(format!("line {line} has {cells} cells instead of {columns}. Remove this line: its run is repeated"))
+    Err(format!(
+        "line {line} has {cells} cells instead of {columns}. Remove this line: its run is repeated"
+    ))
 }
 
 /// Replaces the results. The new file is locked as well.
@@ -308,7 +372,8 @@ fn replace(path: &Path, write: impl FnOnce(&mut File) -> io::Result<()>) -> io::
 fn lock(file: &File, path: &Path) -> Result<(), CliError> {
     file.try_lock().or_else(ignore_unsupported).map_err(|error| match error.kind() {
         ErrorKind::WouldBlock => CliError::Runtime(format!(
-            "--out {}: another process is writing to this file. To run parts of a sweep at the same time, use --shard with a file for each",
+            "--out {}: another process is writing to this file. To run parts of a sweep at the \
+             same time, use --shard with a file for each",
             path.display()
         )),
         _ => write_error("--out", path, &error),
@@ -331,7 +396,9 @@ mod tests {
     const HEADER: &str = "a,b\n";
 
     fn open(path: &Path) -> Result<Results, CliError> {
-        Results::open(path, &["a", "b"].map(str::to_owned), |found| format!("other columns: {found:?}"))
+        Results::open(path, &["a", "b"].map(str::to_owned), |found| {
+            format!("other columns: {found:?}")
+        })
     }
 
     /// The first cells of all rows.
@@ -368,7 +435,8 @@ mod tests {
         for length in 0..complete.len() {
             std::fs::write(&path, &complete[..length]).unwrap();
             let mut results = open(&path).unwrap();
-            let expected = &["1", "3"][..complete[..length].matches('\n').count().saturating_sub(1)];
+            let expected =
+                &["1", "3"][..complete[..length].matches('\n').count().saturating_sub(1)];
             assert_eq!(rows(&mut results), expected, "{length} bytes");
             results.append(&["5", "6"]).unwrap();
             let repaired = std::fs::read_to_string(&path).unwrap();
@@ -419,9 +487,14 @@ mod tests {
 
     #[test]
     fn line_has_the_cells_that_were_written() {
-        let (texts, mut splitter) = (["", "a", "b,c", "say \"d\"", "\"", "e;f", ""], Splitter::new(b','));
+        let (texts, mut splitter) =
+            (["", "a", "b,c", "say \"d\"", "\"", "e;f", ""], Splitter::new(b','));
         assert_eq!(splitter.split("1,\"half of a"), ["1", "half of a"]);
-        assert_eq!(splitter.split(csv_line(texts).trim_end()), texts, "the open quotation mark ends with its line");
+        assert_eq!(
+            splitter.split(csv_line(texts).trim_end()),
+            texts,
+            "the open quotation mark ends with its line"
+        );
         assert_eq!(splitter.split(""), [""; 0]);
         assert_eq!(splitter.split("a\rb,c"), ["a\rb", "c"]);
     }
@@ -455,7 +528,11 @@ mod tests {
         results.append(&["9", "0"]).unwrap();
         assert_eq!(std::fs::read_to_string(&path).unwrap(), "a,b\n1,2\n3,4\n5,6\n7,8\n9,0\n");
         assert_eq!(rows(&mut results), ["1", "3", "5", "7", "9"]);
-        assert_eq!(std::fs::read_dir(directory.path()).unwrap().count(), 1, "there are no temporary files");
+        assert_eq!(
+            std::fs::read_dir(directory.path()).unwrap().count(),
+            1,
+            "there are no temporary files"
+        );
     }
 
     #[test]

@@ -6,7 +6,9 @@ use rumormill_node::util::lock;
 use rumormill_scenario::preset::{EngineKind, TimelineEntry};
 use rumormill_scenario::report::{FullReport, Report};
 use rumormill_scenario::state::model::RunFailure;
-use rumormill_scenario::{Backend, Plan, Preset, RunListener, RunResult, RunSettings, Scenario, What};
+use rumormill_scenario::{
+    Backend, Plan, Preset, RunListener, RunResult, RunSettings, Scenario, What,
+};
 use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -40,11 +42,16 @@ pub(crate) struct FinishedRun {
 }
 
 /// Simulates a preset up to its verdict.
-pub(crate) fn simulate(preset: &Preset, protocols: &Protocols, cancelled: &AtomicBool) -> FinishedRun {
+pub(crate) fn simulate(
+    preset: &Preset,
+    protocols: &Protocols,
+    cancelled: &AtomicBool,
+) -> FinishedRun {
     simulate_for(preset, None, protocols, cancelled)
 }
 
-/// The same with the `duration` of `--duration`, which leaves expectations undecided if it is too short for them.
+/// The same with the `duration` of `--duration`, which leaves expectations undecided if it is too
+/// short for them.
 pub(super) fn simulate_for(
     preset: &Preset,
     duration: Option<Duration>,
@@ -107,10 +114,12 @@ pub(crate) fn finish(
     }
 }
 
-/// How many runs of a preset can take place at the same time without an effect on their results. Nodes on sockets run in real time,
-/// and would slow each other down. Memory is that of the whole process. `jobs` is the user's limit.
+/// How many runs of a preset can take place at the same time without an effect on their results.
+/// Nodes on sockets run in real time, and would slow each other down. Memory is that of the whole
+/// process. `jobs` is the user's limit.
 pub(crate) fn parallel_runs(preset: &Preset, jobs: Option<NonZeroUsize>) -> usize {
-    let measures_memory = preset.expectations.iter().any(|expectation| expectation.what == What::Memory);
+    let measures_memory =
+        preset.expectations.iter().any(|expectation| expectation.what == What::Memory);
     if preset.engine == EngineKind::Sockets || measures_memory {
         return 1;
     }
@@ -118,8 +127,9 @@ pub(crate) fn parallel_runs(preset: &Preset, jobs: Option<NonZeroUsize>) -> usiz
     jobs.map_or(cores, |jobs| jobs.get().min(cores))
 }
 
-/// Does `work` for each item on several threads. `on_result` gets each result on this thread, in the order in which they are there,
-/// and `None` once a second. After `cancelled` is set, no further work begins.
+/// Does `work` for each item on several threads. `on_result` gets each result on this thread, in
+/// the order in which they are there, and `None` once a second. After `cancelled` is set, no
+/// further work begins.
 pub(crate) fn for_each<I: Send, R: Send>(
     threads: usize,
     items: impl Iterator<Item = I> + Send,
@@ -134,7 +144,8 @@ pub(crate) fn for_each<I: Send, R: Send>(
         let (mut started, mut failed) = (Vec::new(), None);
         for _ in 0..threads {
             let (sender, items, work) = (sender.clone(), &items, &work);
-            let next = move || if cancelled.load(Ordering::Acquire) { None } else { lock(items).next() };
+            let next =
+                move || if cancelled.load(Ordering::Acquire) { None } else { lock(items).next() };
             let run = move || while next().is_some_and(|item| sender.send(work(item)).is_ok()) {};
             match thread::Builder::new().name("run".into()).spawn_scoped(scope, run) {
                 Ok(thread) => started.push(thread),

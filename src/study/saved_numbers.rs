@@ -1,6 +1,8 @@
-//! Numbers as spreadsheets save them: with a decimal comma, or with separators between the thousands.
+//! Numbers as spreadsheets save them: with a decimal comma, or with separators between the
+//! thousands.
 //!
-//! `50,050` can mean 50.05 or 50050. Its column decides if only one of them fits there, and otherwise the file's other numbers do.
+//! `50,050` can mean 50.05 or 50050. Its column decides if only one of them fits there, and
+//! otherwise the file's other numbers do.
 
 use std::borrow::Cow;
 
@@ -8,7 +10,17 @@ use std::borrow::Cow;
 const GROUPING: [char; 5] = [' ', '\u{a0}', '\u{202f}', '\'', '’'];
 
 /// Columns with strings, which stay as they are.
-const TEXTS: [&str; 9] = ["version", "preset_hash", "preset", "title", "set", "trace_hash", "standing", "failure", "drawn"];
+const TEXTS: [&str; 9] = [
+    "version",
+    "preset_hash",
+    "preset",
+    "title",
+    "set",
+    "trace_hash",
+    "standing",
+    "failure",
+    "drawn",
+];
 
 /// What a column contains.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -82,7 +94,9 @@ fn plain(cell: &str, mark: char, separator: char) -> Option<String> {
     let first = first.trim_start_matches('-');
     let is_grouped = (1..=3).contains(&first.len())
         && !first.starts_with('0')
-        && others.iter().all(|group| group.len() == 3 && group.bytes().all(|byte| byte.is_ascii_digit()));
+        && others
+            .iter()
+            .all(|group| group.len() == 3 && group.bytes().all(|byte| byte.is_ascii_digit()));
     if !others.is_empty() && !is_grouped {
         return None;
     }
@@ -107,8 +121,18 @@ pub(super) struct SavedNumbers<'a> {
 impl<'a> SavedNumbers<'a> {
     pub(super) fn new(columns: &'a [String]) -> Self {
         let varied = columns.iter().take_while(|name| *name != "version").count();
-        let kinds = columns.iter().enumerate().map(|(index, name)| Kind::of(name, index < varied)).collect();
-        Self { columns, kinds, has_decimal_points: false, has_decimal_commas: false, is_foreign: false }
+        let kinds = columns
+            .iter()
+            .enumerate()
+            .map(|(index, name)| Kind::of(name, index < varied))
+            .collect();
+        Self {
+            columns,
+            kinds,
+            has_decimal_points: false,
+            has_decimal_commas: false,
+            is_foreign: false,
+        }
     }
 
     /// Call it for every row before [`Self::read`].
@@ -124,7 +148,9 @@ impl<'a> SavedNumbers<'a> {
                     self.has_decimal_commas = true;
                     self.is_foreign = true;
                 }
-                Reading::Either { point, comma } => self.is_foreign |= point != *cell || (*kind == Kind::Whole && comma != *cell),
+                Reading::Either { point, comma } => {
+                    self.is_foreign |= point != *cell || (*kind == Kind::Whole && comma != *cell)
+                }
             }
         }
     }
@@ -135,25 +161,29 @@ impl<'a> SavedNumbers<'a> {
         let number = match Reading::of(cell, kind) {
             Reading::Unchanged => return Ok(cell.into()),
             Reading::Point(number) | Reading::Comma(number) => number,
-            Reading::Either { point, comma } => match (self.has_decimal_points, self.has_decimal_commas) {
-                _ if point == comma => point,
-                (true, false) => point,
-                (false, true) => comma,
-                // This is how the program has written it.
-                (false, false) if point == cell && kind != Kind::Whole => point,
-                _ => {
-                    return Err(format!(
-                        "{cell:?} in the column {} can mean {point} or {comma}. Save the file with decimal points, and without \
-                         separators between the thousands",
-                        self.columns[column]
-                    ));
+            Reading::Either { point, comma } => {
+                match (self.has_decimal_points, self.has_decimal_commas) {
+                    _ if point == comma => point,
+                    (true, false) => point,
+                    (false, true) => comma,
+                    // This is how the program has written it.
+                    (false, false) if point == cell && kind != Kind::Whole => point,
+                    _ => {
+                        return Err(format!(
+                            "{cell:?} in the column {} can mean {point} or {comma}. Save the file \
+                             with decimal points, and without separators between the thousands",
+                            self.columns[column]
+                        ));
+                    }
                 }
-            },
+            }
         };
 
         // A seed is compared as an integer.
         match number.split_once('.') {
-            Some((whole, fraction)) if kind == Kind::Whole && fraction.bytes().all(|digit| digit == b'0') => {
+            Some((whole, fraction))
+                if kind == Kind::Whole && fraction.bytes().all(|digit| digit == b'0') =>
+            {
                 Ok(whole.to_owned().into())
             }
             _ => Ok(number.into()),
@@ -167,11 +197,13 @@ mod tests {
 
     /// The cells of a row, with `|` between them.
     fn read(row: &str) -> Result<String, String> {
-        let columns = ["version", "title", "blocks_p95_us", "stale_rate", "values_x_mean"].map(str::to_owned);
+        let columns =
+            ["version", "title", "blocks_p95_us", "stale_rate", "values_x_mean"].map(str::to_owned);
         let row: Vec<_> = format!("0.1.4|{row}").split('|').map(str::to_owned).collect();
         let mut numbers = SavedNumbers::new(&columns);
         numbers.learn(&row);
-        let cells: Result<Vec<_>, _> = row.iter().enumerate().map(|(column, cell)| numbers.read(column, cell)).collect();
+        let cells: Result<Vec<_>, _> =
+            row.iter().enumerate().map(|(column, cell)| numbers.read(column, cell)).collect();
         Ok(cells?[1..].join("|"))
     }
 
@@ -196,7 +228,10 @@ mod tests {
     fn number_with_two_meanings_is_refused() {
         for saved in ["|6,000||", "|6.000||", "|||1,234", "|50,050|0,04|1,234"] {
             let error = read(saved).unwrap_err();
-            assert!(error.contains("can mean") && error.contains("in the column"), "{saved}: {error}");
+            assert!(
+                error.contains("can mean") && error.contains("in the column"),
+                "{saved}: {error}"
+            );
         }
     }
 }

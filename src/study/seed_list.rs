@@ -29,8 +29,15 @@ impl FromStr for Seeds {
         let mut seeds = Vec::new();
         for part in text.split(',') {
             let (first, last) = part.split_once("..").unwrap_or((part, part));
-            let ends = first.trim().parse::<u64>().ok().zip(last.trim().parse().ok()).filter(|(first, last)| first <= last);
-            let (first, last) = ends.ok_or("write a seed, a list such as 1,5,9, or the first and the last seed, as in 1..5")?;
+            let ends = first
+                .trim()
+                .parse::<u64>()
+                .ok()
+                .zip(last.trim().parse().ok())
+                .filter(|(first, last)| first <= last);
+            let (first, last) = ends.ok_or(
+                "write a seed, a list such as 1,5,9, or the first and the last seed, as in 1..5",
+            )?;
             if last - first >= (MAX_RUNS - seeds.len()) as u64 {
                 return Err(format!("a command can have {MAX_RUNS} runs: choose fewer seeds"));
             }
@@ -59,9 +66,11 @@ mod tests {
 
     #[test]
     fn seeds_are_numbers_lists_and_ranges() {
-        for (text, seeds, written) in
-            [("5", &[5][..], "5"), ("9, 1,5,1", &[1, 5, 9], "1,5,9"), ("1..3,7..7,4", &[1, 2, 3, 4, 7], "1..4,7")]
-        {
+        for (text, seeds, written) in [
+            ("5", &[5][..], "5"),
+            ("9, 1,5,1", &[1, 5, 9], "1,5,9"),
+            ("1..3,7..7,4", &[1, 2, 3, 4, 7], "1..4,7"),
+        ] {
             let read: Seeds = text.parse().unwrap();
             assert_eq!((read.all(), &*read.to_string()), (seeds, written));
         }

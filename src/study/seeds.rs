@@ -30,7 +30,8 @@ pub(crate) struct SeedSearch<'a> {
     pub stops_at_failure: bool,
 }
 
-/// Runs a preset with several seeds, in a simulation on all cores. If it is ended early, it reports the runs that are complete.
+/// Runs a preset with several seeds, in a simulation on all cores. If it is ended early, it reports
+/// the runs that are complete.
 pub(crate) fn run(
     cluster: &ClusterSettings<'_>,
     preset: &Preset,
@@ -40,7 +41,9 @@ pub(crate) fn run(
     let SeedSearch { seeds, jobs, stops_at_failure } = search;
     let count = seeds.all().len() as u64;
     let progress = Arc::new(AtomicU64::new(0));
-    let work = |seed: u64| run_seed(cluster, preset.with_seed(seed)?, &progress, shutdown).map(|run| (seed, run));
+    let work = |seed: u64| {
+        run_seed(cluster, preset.with_seed(seed)?, &progress, shutdown).map(|run| (seed, run))
+    };
 
     let mut results = Results::new(cluster, preset, stops_at_failure, shutdown);
     // Runs are shown in the order of their seeds, and wait for earlier ones.
@@ -52,15 +55,22 @@ pub(crate) fn run(
         &shutdown.flag,
         work,
         |result| match result {
-            Some(Ok((seed, run))) if run.is_complete || run.kill.is_some() && !shutdown.is_triggered() => {
+            Some(Ok((seed, run)))
+                if run.is_complete || run.kill.is_some() && !shutdown.is_triggered() =>
+            {
                 waiting.insert(seed, run);
-                while let Some((seed, run)) = seeds.all().get(next).and_then(|seed| waiting.remove_entry(seed)) {
+                while let Some((seed, run)) =
+                    seeds.all().get(next).and_then(|seed| waiting.remove_entry(seed))
+                {
                     results.add(seed, run);
                     next += 1;
                 }
             }
             Some(Err(error)) => results.fail(error),
-            _ => replace_line(&format!("{}% of {count} runs", progress.load(Ordering::Relaxed) / count)),
+            _ => replace_line(&format!(
+                "{}% of {count} runs",
+                progress.load(Ordering::Relaxed) / count
+            )),
         },
     )?;
     replace_line("");
@@ -85,7 +95,14 @@ fn run_seed(
     let mut backend = backend_for_seed(&settings, &plan.preset)?;
 
     let listener = Arc::new(SeedProgress { all: Arc::clone(progress), own: AtomicU64::new(0) });
-    let run = runs::finish(backend.as_mut(), &plan.preset, &plan.scenario, plan.run_settings, listener.clone(), &shutdown.flag);
+    let run = runs::finish(
+        backend.as_mut(),
+        &plan.preset,
+        &plan.scenario,
+        plan.run_settings,
+        listener.clone(),
+        &shutdown.flag,
+    );
     listener.set(100);
     cluster.protocols.check()?;
     Ok(run.unless_killed(&protocols))
@@ -109,7 +126,12 @@ struct Results<'a> {
 }
 
 impl<'a> Results<'a> {
-    fn new(cluster: &'a ClusterSettings<'a>, preset: &'a Preset, stops_at_failure: bool, shutdown: &'a Shutdown) -> Self {
+    fn new(
+        cluster: &'a ClusterSettings<'a>,
+        preset: &'a Preset,
+        stops_at_failure: bool,
+        shutdown: &'a Shutdown,
+    ) -> Self {
         Self {
             cluster,
             preset,
@@ -140,12 +162,14 @@ impl<'a> Results<'a> {
         replace_line("");
         if let Some(kill) = &run.kill {
             write_stderr(format_args!("seed {seed}: no result; {kill}"));
-            self.junit_suites.push(junit_suite_without_result(&runs::suite_name(self.preset, seed), kill));
+            self.junit_suites
+                .push(junit_suite_without_result(&runs::suite_name(self.preset, seed), kill));
             self.killed += 1;
             return;
         }
 
-        let line = if self.is_json() { serde_json::json!(run.report).to_string() } else { run.line };
+        let line =
+            if self.is_json() { serde_json::json!(run.report).to_string() } else { run.line };
         write_stdout(&format!("{line}\n"));
         if run.has_failed && !run.report.drawn.is_empty() && !self.is_json() {
             write_stdout(&format!("  drawn: {}\n", run.report.drawn.join(", ")));
@@ -160,7 +184,11 @@ impl<'a> Results<'a> {
             report::print_error(&run.report.failure_details.join("\n"));
         }
 
-        if let Err(error) = self.cluster.reports.write_arrivals(&mut self.arrivals, |out| out.write_all(&run.arrivals)) {
+        if let Err(error) = self
+            .cluster
+            .reports
+            .write_arrivals(&mut self.arrivals, |out| out.write_all(&run.arrivals))
+        {
             self.fail(error);
         }
         if run.has_failed {
@@ -185,7 +213,9 @@ impl<'a> Results<'a> {
         let completed = self.reports.len() as u64;
         let is_missing = completed < count;
         if is_missing && self.has_stopped_at_failure() {
-            write_stderr(format_args!("stopped at the first failure, after {completed} of {count} runs"));
+            write_stderr(format_args!(
+                "stopped at the first failure, after {completed} of {count} runs"
+            ));
         } else if completed + self.killed < count {
             let text = format!("ended after {completed} of {count} runs");
             write_stderr(format_args!("{text}"));
@@ -194,7 +224,11 @@ impl<'a> Results<'a> {
         let junit = self.cluster.reports.write_junit_suites(&self.junit_suites);
 
         if completed > 0 {
-            let name = if is_missing { format!("{completed} of {count} runs") } else { plural(count, "run", "runs") };
+            let name = if is_missing {
+                format!("{completed} of {count} runs")
+            } else {
+                plural(count, "run", "runs")
+            };
             let runs = Column { name, reports: std::mem::take(&mut self.reports) };
             if !self.is_json() {
                 write_stdout(&format!("\n{}", compare::side_by_side(std::slice::from_ref(&runs))));
@@ -207,10 +241,15 @@ impl<'a> Results<'a> {
                 write_stderr(format_args!("failed seeds: {}", seeds.join(",")));
             }
             if let unchecked @ 1.. = runs.reports.iter().filter(|run| run.nothing_checked).count() {
-                write_stderr(format_args!("warning: in {unchecked} of {completed} runs, {NOTHING_CHECKED}"));
+                write_stderr(format_args!(
+                    "warning: in {unchecked} of {completed} runs, {NOTHING_CHECKED}"
+                ));
             }
             if self.departures > 0 {
-                write_stderr(format_args!("warning: in {} of {completed} runs, the story left its script", self.departures));
+                write_stderr(format_args!(
+                    "warning: in {} of {completed} runs, the story left its script",
+                    self.departures
+                ));
             }
             self.cluster.reports.write_runs(&runs.reports)?;
         }
@@ -218,10 +257,15 @@ impl<'a> Results<'a> {
 
         match self.error {
             Some(error) => Err(error),
-            None if self.killed > 0 => {
-                Err(CliError::Runtime(format!("{} of {count} runs have no result. Repeat them", self.killed)))
-            }
-            None => Ok(exit_code(!self.failed_seeds.is_empty(), is_missing, self.shutdown.reason().unwrap_or(Reason::TimeUp))),
+            None if self.killed > 0 => Err(CliError::Runtime(format!(
+                "{} of {count} runs have no result. Repeat them",
+                self.killed
+            ))),
+            None => Ok(exit_code(
+                !self.failed_seeds.is_empty(),
+                is_missing,
+                self.shutdown.reason().unwrap_or(Reason::TimeUp),
+            )),
         }
     }
 }
@@ -250,7 +294,8 @@ impl RunListener for SeedProgress {
     }
 
     fn progress(&self, so_far: &Outcome, end: Option<Duration>) {
-        let part = end.map_or(0.0, |end| so_far.elapsed.as_secs_f64() / end.as_secs_f64().max(0.001));
+        let part =
+            end.map_or(0.0, |end| so_far.elapsed.as_secs_f64() / end.as_secs_f64().max(0.001));
         self.set(((part * 100.0) as u64).min(100));
     }
 }

@@ -25,14 +25,23 @@ fn figures(runs: &[FullReport]) -> Vec<String> {
     let mut lines = Vec::new();
     if let Some(blocks) = mean(runs, Figure::Blocks).filter(|blocks| *blocks > 0.0) {
         let stale = decimal(mean(runs, Figure::StaleBlocks).unwrap_or(0.0));
-        lines.push(format!("On average, a run produced {} blocks, and {stale} ended up off the main chain.", decimal(blocks)));
+        lines.push(format!(
+            "On average, a run produced {} blocks, and {stale} ended up off the main chain.",
+            decimal(blocks)
+        ));
     }
     if let Some(sent) = mean(runs, Figure::BytesSent).filter(|sent| *sent > 0.0) {
-        lines.push(format!("The nodes sent an average of {} per run.", Figure::BytesSent.formatter()(sent)));
+        lines.push(format!(
+            "The nodes sent an average of {} per run.",
+            Figure::BytesSent.formatter()(sent)
+        ));
     }
     let own: Sample = runs.iter().filter_map(|run| Some(run.protocol?.bytes as f64)).collect();
     if own.count > 0 && runs.iter().any(|run| run.has_own_protocol()) {
-        lines.push(format!("The protocol accounts for {} of that.", Figure::BytesSent.formatter()(own.mean)));
+        lines.push(format!(
+            "The protocol accounts for {} of that.",
+            Figure::BytesSent.formatter()(own.mean)
+        ));
     }
     lines
 }
@@ -55,7 +64,11 @@ fn verdict(runs: &[FullReport]) -> Vec<String> {
     let mut causes = SmallMap::<String, u64>::new();
     for run in &failed {
         seeds.extend(run.seed.map(|seed| seed.to_string()));
-        let mut missed = run.expectations.iter().filter(|expectation| expectation.verdict == Verdict::Missed).peekable();
+        let mut missed = run
+            .expectations
+            .iter()
+            .filter(|expectation| expectation.verdict == Verdict::Missed)
+            .peekable();
         if missed.peek().is_none() {
             *causes.get_or_default("the nodes agree on a block".to_owned()) += 1;
         }
@@ -65,7 +78,11 @@ fn verdict(runs: &[FullReport]) -> Vec<String> {
     }
 
     let label = if seeds.len() == 1 { "seed" } else { "seeds" };
-    let mut lines = vec![format!("{} of {all} failed, with {label} {}", exact(failed.len() as u64), seeds.join(","))];
+    let mut lines = vec![format!(
+        "{} of {all} failed, with {label} {}",
+        exact(failed.len() as u64),
+        seeds.join(",")
+    )];
     for (cause, count) in causes.iter() {
         lines.push(format!("  missed in {}: {cause}", plural(*count, "run", "runs")));
     }

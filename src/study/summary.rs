@@ -15,7 +15,8 @@ const MAX_ROWS: usize = 100;
 /// Failed runs that the page lists.
 const MAX_FAILURES: usize = 100;
 
-/// Runs whose single figures stay in memory, at about a kilobyte each. A larger study is tested with its first seeds.
+/// Runs whose single figures stay in memory, at about a kilobyte each. A larger study is tested
+/// with its first seeds.
 const MAX_KEPT_RUNS: usize = 100_000;
 
 /// A run whose row says that it has failed.
@@ -37,7 +38,8 @@ pub(super) struct Group {
     pub unchecked: u64,
     /// One for each of [`Study::figures`].
     pub figures: Vec<Sample>,
-    /// The figures of each run, by the position of its seed. Empty for a run without a row, and NaN for a figure that it lacks.
+    /// The figures of each run, by the position of its seed. Empty for a run without a row, and NaN
+    /// for a figure that it lacks.
     by_seed: Vec<Vec<f64>>,
 }
 
@@ -80,13 +82,16 @@ impl Group {
     }
 
     pub(super) fn has_negative(&self, figure: usize) -> bool {
-        self.figures[figure].mean < 0.0 || self.by_seed.iter().any(|run| run.get(figure).is_some_and(|value| *value < 0.0))
+        self.figures[figure].mean < 0.0
+            || self.by_seed.iter().any(|run| run.get(figure).is_some_and(|value| *value < 0.0))
     }
 
-    /// Whether the groups that have a figure differ in its mean by more than the order of their rows explains.
+    /// Whether the groups that have a figure differ in its mean by more than the order of their
+    /// rows explains.
     pub(super) fn differ(groups: &[Self], figure: usize) -> bool {
         const ROUNDING: f64 = 1e-12;
-        let mut samples = groups.iter().map(|group| &group.figures[figure]).filter(|sample| sample.count > 0);
+        let mut samples =
+            groups.iter().map(|group| &group.figures[figure]).filter(|sample| sample.count > 0);
         let Some(first) = samples.next() else { return false };
         samples.any(|sample| (sample.mean - first.mean).abs() > first.mean.abs() * ROUNDING)
     }
@@ -106,7 +111,8 @@ pub(super) struct Summary {
     pub failures: Vec<FailedRun>,
 }
 
-/// Reads the results. Fails if they are not those of this study, or come from several versions of the program.
+/// Reads the results. Fails if they are not those of this study, or come from several versions of
+/// the program.
 pub(super) fn read(study: &Study, results: &mut Results) -> Result<Summary, CliError> {
     let mut groups = vec![Group::new(study); study.settings.len()];
     let (mut version, mut is_done, mut others) = (None, vec![false; study.len()], 0);
@@ -117,13 +123,21 @@ pub(super) fn read(study: &Study, results: &mut Results) -> Result<Summary, CliE
     results.read(|row| {
         if study.version(row).is_empty() {
             let label = row.iter().find(|cell| !cell.is_empty()).map_or("", String::as_str);
-            return Err(CliError::Usage(format!("--out {}: the row with {label:?} is not a run. Remove it", path.display())));
+            return Err(CliError::Usage(format!(
+                "--out {}: the row with {label:?} is not a run. Remove it",
+                path.display()
+            )));
         }
-        let (first, this) = (version.get_or_insert_with(|| study.version(row).to_owned()), study.version(row));
+        let (first, this) =
+            (version.get_or_insert_with(|| study.version(row).to_owned()), study.version(row));
         if first != this {
-            return Err(foreign_file(&path, &format!("it has results of the versions {first} and {this} of the program")));
+            return Err(foreign_file(
+                &path,
+                &format!("it has results of the versions {first} and {this} of the program"),
+            ));
         }
-        let Some(run) = study.find(row).map_err(|difference| foreign_file(&path, &difference))? else {
+        let Some(run) = study.find(row).map_err(|difference| foreign_file(&path, &difference))?
+        else {
             others += 1;
             return Ok(true);
         };
@@ -137,12 +151,19 @@ pub(super) fn read(study: &Study, results: &mut Results) -> Result<Summary, CliE
         group.missed += u64::from(verdict == Verdict::Missed.into_str());
         group.crashed += u64::from(verdict == CRASHED);
         // A spreadsheet saves it in capitals.
-        group.unchecked += u64::from(study.cell(row, "nothing_checked").eq_ignore_ascii_case("true"));
+        group.unchecked +=
+            u64::from(study.cell(row, "nothing_checked").eq_ignore_ascii_case("true"));
         let has_failed = [Verdict::Missed.into_str(), CRASHED].contains(&verdict);
         if has_failed && failures.len() < MAX_FAILURES {
             // Earlier versions only named the failures of protocols.
-            let failure = Some(content(study.cell(row, "failure"))).filter(|failure| !failure.is_empty()).unwrap_or(verdict);
-            failures.push(FailedRun { run, failure: failure.to_owned(), drawn: content(study.cell(row, "drawn")).to_owned() });
+            let failure = Some(content(study.cell(row, "failure")))
+                .filter(|failure| !failure.is_empty())
+                .unwrap_or(verdict);
+            failures.push(FailedRun {
+                run,
+                failure: failure.to_owned(),
+                drawn: content(study.cell(row, "drawn")).to_owned(),
+            });
         }
 
         let mut values = Vec::with_capacity(positions.len());
@@ -157,17 +178,25 @@ pub(super) fn read(study: &Study, results: &mut Results) -> Result<Summary, CliE
         group.add(study, study.seed_position(run), values);
         Ok(true)
     })?;
-    Ok(Summary { groups, version: version.unwrap_or_else(|| THIS_VERSION.to_owned()), is_done, others, failures })
+    Ok(Summary {
+        groups,
+        version: version.unwrap_or_else(|| THIS_VERSION.to_owned()),
+        is_done,
+        others,
+        failures,
+    })
 }
 
-/// Whether the run of a row has a protocol that [hides its duplicates](ProtocolFigures::hides_duplicates).
+/// Whether the run of a row has a protocol that [hides its
+/// duplicates](ProtocolFigures::hides_duplicates).
 fn hides_duplicates(study: &Study, row: &[String]) -> bool {
     if content(study.cell(row, "protocol_messages")).is_empty() {
         return false;
     }
 
     let mut protocol = ProtocolFigures::default();
-    protocol.duplicates = study.cell(row, "protocol_duplicates").parse::<f64>().ok().map(|count| count as u64);
+    protocol.duplicates =
+        study.cell(row, "protocol_duplicates").parse::<f64>().ok().map(|count| count as u64);
     study.cell(row, "duplicates").parse().is_ok_and(|count| protocol.hides_duplicates(count))
 }
 
@@ -182,17 +211,24 @@ fn read_figure(column: &str, cell: &str) -> Result<f64, CliError> {
         return Ok(f64::NAN);
     }
     cell.parse().map_err(|_| {
-        CliError::Usage(format!("--out: {cell:?} in the column {column} is not a number. Remove this row: its run is repeated"))
+        CliError::Usage(format!(
+            "--out: {cell:?} in the column {column} is not a number. Remove this row: its run is \
+             repeated"
+        ))
     })
 }
 
-/// A row for each setting with its means. `±` is half of the 95 % confidence interval. Figures are left out until it fits into
-/// `width`, first those that are the same in all rows, and then the least important.
+/// A row for each setting with its means. `±` is half of the 95 % confidence interval. Figures are
+/// left out until it fits into `width`, first those that are the same in all rows, and then the
+/// least important.
 pub(super) fn table(study: &Study, groups: &[Group], width: usize) -> String {
     let is_measured = |figure: usize| groups.iter().any(|group| group.figures[figure].count > 0);
-    let shown = |name: &str| study.figures.iter().position(|figure| figure == name).filter(|figure| is_measured(*figure));
+    let shown = |name: &str| {
+        study.figures.iter().position(|figure| figure == name).filter(|figure| is_measured(*figure))
+    };
     let values = study.figures.iter().map(String::as_str).filter(|name| is_protocol_mean(name));
-    let mut figures: Vec<_> = values.chain(MAIN.iter().map(|(name, _)| *name)).filter_map(shown).collect();
+    let mut figures: Vec<_> =
+        values.chain(MAIN.iter().map(|(name, _)| *name)).filter_map(shown).collect();
     loop {
         let table = table_of(study, groups, &figures);
         if figures.len() <= 1 || table.lines().all(|line| line.chars().count() <= width) {
@@ -205,11 +241,17 @@ pub(super) fn table(study: &Study, groups: &[Group], width: usize) -> String {
 
 fn table_of(study: &Study, groups: &[Group], figures: &[usize]) -> String {
     let keys = study.vary.iter().map(|vary| vary.key.clone());
-    let names = ["Runs", "Met"].map(str::to_owned).into_iter().chain(figures.iter().map(|figure| title(&study.figures[*figure])));
+    let names = ["Runs", "Met"]
+        .map(str::to_owned)
+        .into_iter()
+        .chain(figures.iter().map(|figure| title(&study.figures[*figure])));
     let mut rows = vec![keys.chain(names).collect::<Vec<_>>()];
-    for (setting, group) in study.settings.iter().zip(groups).filter(|(_, group)| group.runs > 0).take(MAX_ROWS) {
+    for (setting, group) in
+        study.settings.iter().zip(groups).filter(|(_, group)| group.runs > 0).take(MAX_ROWS)
+    {
         let counts = [group.runs, group.met].map(|count| count.to_string());
-        let means = figures.iter().map(|figure| mean(&study.figures[*figure], &group.figures[*figure]));
+        let means =
+            figures.iter().map(|figure| mean(&study.figures[*figure], &group.figures[*figure]));
         rows.push(setting.values.iter().cloned().chain(counts).chain(means).collect());
     }
     let varied = study.vary.len();
@@ -241,7 +283,8 @@ pub(super) mod tests {
             for seed in 0..figures[0].1[setting].len() {
                 let mut run = vec![f64::NAN; study.figures.len()];
                 for (column, values) in figures {
-                    run[study.figures.iter().position(|name| name == column).unwrap()] = values[setting][seed];
+                    run[study.figures.iter().position(|name| name == column).unwrap()] =
+                        values[setting][seed];
                 }
                 group.add(study, seed, run);
             }

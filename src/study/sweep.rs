@@ -56,18 +56,30 @@ pub(crate) struct SweepEnd {
 
 impl Sweep<'_> {
     /// Completes the results until `cancelled` is set, prints their table, and writes the page.
-    pub(crate) fn run(&self, protocols: &Protocols, cancelled: &AtomicBool) -> Result<SweepEnd, CliError> {
+    pub(crate) fn run(
+        &self,
+        protocols: &Protocols,
+        cancelled: &AtomicBool,
+    ) -> Result<SweepEnd, CliError> {
         let study = self.study;
         self.page.map(check_page).transpose()?;
-        if ["json", "html"].iter().any(|other| self.out.extension().is_some_and(|extension| extension == *other)) {
+        if ["json", "html"]
+            .iter()
+            .any(|other| self.out.extension().is_some_and(|extension| extension == *other))
+        {
             let path = self.out.display();
-            write_stderr(format_args!("warning: --out {path}: the results are always CSV. For a page with charts, use --report"));
+            write_stderr(format_args!(
+                "warning: --out {path}: the results are always CSV. For a page with charts, use \
+                 --report"
+            ));
         }
         let mut results = Results::open(self.out, &study.columns, |found| study.difference(found))?;
         let mut summary = summary::read(study, &mut results)?;
         if summary.others > 0 {
             let (path, others) = (self.out.display(), summary.others);
-            write_stderr(format_args!("{path} also has {others} runs with other values or seeds, which stay in it"));
+            write_stderr(format_args!(
+                "{path} also has {others} runs with other values or seeds, which stay in it"
+            ));
         }
         let mut killed = 0;
         if summary.version == THIS_VERSION {
@@ -78,26 +90,36 @@ impl Sweep<'_> {
 
         let Summary { groups, version, failures, .. } = &summary;
         // Scripts get all columns.
-        let width = if io::stdout().is_terminal() { rumormill_ui::terminal_columns() } else { None };
+        let width =
+            if io::stdout().is_terminal() { rumormill_ui::terminal_columns() } else { None };
         let width = width.filter(|width| *width > 0).unwrap_or(usize::MAX);
         write_stdout(&summary::table(study, groups, width));
         let finding = Finding::new(study, groups);
         // Scripts get the table alone.
         if finding.key.is_some() && io::stdout().is_terminal() {
-            let lines: Vec<_> = finding.sentences.iter().flat_map(|sentence| output::wrap(sentence, width)).collect();
+            let lines: Vec<_> = finding
+                .sentences
+                .iter()
+                .flat_map(|sentence| output::wrap(sentence, width))
+                .collect();
             write_stdout(&format!("\n{}\n\n", lines.join("\n")));
         }
         if let Some(path) = self.page {
             let text = page::html(study, groups, &finding, failures, version);
-            output::file::write(path, text).map_err(|error| write_error("--report", path, &error))?;
+            output::file::write(path, text)
+                .map_err(|error| write_error("--report", path, &error))?;
         }
         if version != THIS_VERSION {
             self.check_other_version(&summary)?;
         }
-        let report = self.page.map(|path| format!(", and the report is {}", path.display())).unwrap_or_default();
+        let report = self
+            .page
+            .map(|path| format!(", and the report is {}", path.display()))
+            .unwrap_or_default();
         write_stderr(format_args!("the results are in {}{report}", self.out.display()));
         let sum = |count: fn(&Group) -> u64| groups.iter().map(count).sum::<u64>();
-        let (all, missed, crashed) = (sum(|group| group.runs), sum(|group| group.missed), sum(|group| group.crashed));
+        let (all, missed, crashed) =
+            (sum(|group| group.runs), sum(|group| group.missed), sum(|group| group.crashed));
         let missed_what = match protocols.is_empty() {
             true => "missed an expectation, or ended without agreement",
             false => "missed an expectation, or failed in a protocol: see the column `failure`",
@@ -119,14 +141,15 @@ impl Sweep<'_> {
         self.study.runs(self.shard).filter(|run| !summary.is_done[*run])
     }
 
-    /// The results of another version can be shown, but not continued: there, the same seed may have given another run.
+    /// The results of another version can be shown, but not continued: there, the same seed may
+    /// have given another run.
     fn check_other_version(&self, summary: &Summary) -> Result<(), CliError> {
         let origin = format!("results of version {} of the program", summary.version);
         if let missing @ 1.. = self.missing(summary).count() {
             let all = self.study.runs(self.shard).count();
             return Err(CliError::Usage(format!(
-                "--out {}: it has {origin}, and this is version {THIS_VERSION}, which cannot add the missing {missing} of {all} runs. \
-                 To complete the sweep in a new file: {}",
+                "--out {}: it has {origin}, and this is version {THIS_VERSION}, which cannot add \
+                 the missing {missing} of {all} runs. To complete the sweep in a new file: {}",
                 self.out.display(),
                 with_out(self.command_line, &new_file(self.out))
             )));
@@ -135,7 +158,8 @@ impl Sweep<'_> {
         Ok(())
     }
 
-    /// Adds the missing runs to the results. Returns how many of them were killed, and are still missing.
+    /// Adds the missing runs to the results. Returns how many of them were killed, and are still
+    /// missing.
     fn run_missing(
         &self,
         summary: &Summary,
@@ -146,15 +170,31 @@ impl Sweep<'_> {
         let (study, path) = (self.study, self.out.display());
         let all = study.runs(self.shard).count();
         let before = all - self.missing(summary).count();
-        let threads = study.settings.iter().map(|setting| runs::parallel_runs(&setting.preset, self.jobs)).min().unwrap_or(1);
-        let plural = |count: usize, one: &str| format!("{count} {one}{}", if count == 1 { "" } else { "s" });
-        let (settings, seeds) =
-            (plural(study.settings.len(), "setting"), plural(study.len() / study.settings.len().max(1), "seed"));
-        let continued = if before > 0 { format!("; {before} are in {path} already") } else { String::new() };
-        let part = if all < study.len() { format!("{all} of {} runs", study.len()) } else { plural(all, "run") };
-        write_stderr(format_args!("{part}: {settings} with {seeds}, {threads} at a time{continued}"));
+        let threads = study
+            .settings
+            .iter()
+            .map(|setting| runs::parallel_runs(&setting.preset, self.jobs))
+            .min()
+            .unwrap_or(1);
+        let plural =
+            |count: usize, one: &str| format!("{count} {one}{}", if count == 1 { "" } else { "s" });
+        let (settings, seeds) = (
+            plural(study.settings.len(), "setting"),
+            plural(study.len() / study.settings.len().max(1), "seed"),
+        );
+        let continued =
+            if before > 0 { format!("; {before} are in {path} already") } else { String::new() };
+        let part = if all < study.len() {
+            format!("{all} of {} runs", study.len())
+        } else {
+            plural(all, "run")
+        };
+        write_stderr(format_args!(
+            "{part}: {settings} with {seeds}, {threads} at a time{continued}"
+        ));
 
-        let mut progress = Progress::new(before as u64, all as u64, LINE_INTERVAL, describe_progress);
+        let mut progress =
+            Progress::new(before as u64, all as u64, LINE_INTERVAL, describe_progress);
         let mut counts = Counts { done: before, failed: 0, killed: 0 };
         let mut error = None;
         let work = |run: usize| -> Result<_, CliError> {
@@ -165,7 +205,9 @@ impl Sweep<'_> {
             if let Some(result) = result
                 && error.is_none()
                 && protocols.check().is_ok()
-                && let Err(failed) = result.and_then(|(run, finished)| self.add(run, finished, results, protocols, &mut counts))
+                && let Err(failed) = result.and_then(|(run, finished)| {
+                    self.add(run, finished, results, protocols, &mut counts)
+                })
             {
                 error = Some(failed);
                 cancelled.store(true, Ordering::Release);
@@ -176,12 +218,16 @@ impl Sweep<'_> {
         error.map_or_else(|| results.sync(), Err)?;
         protocols.check()?;
         if counts.done < all {
-            write_stderr(format_args!("ended after {} of {all} runs. To continue, run the same command again", counts.done));
+            write_stderr(format_args!(
+                "ended after {} of {all} runs. To continue, run the same command again",
+                counts.done
+            ));
         }
         Ok(counts.killed)
     }
 
-    /// Adds the row of a run if it has a result, and tells the user what went wrong with it. Without `finished`, it has crashed.
+    /// Adds the row of a run if it has a result, and tells the user what went wrong with it.
+    /// Without `finished`, it has crashed.
     fn add(
         &self,
         run: usize,
@@ -208,7 +254,10 @@ impl Sweep<'_> {
                 if let Some(failure) = &report.failure
                     && counts.failed < SHOWN_FAILURES
                 {
-                    say(format!("a run failed: {failure}\n  To repeat it: {}", self.command(run, protocols)));
+                    say(format!(
+                        "a run failed: {failure}\n  To repeat it: {}",
+                        self.command(run, protocols)
+                    ));
                     if counts.failed == 0 {
                         print_error(&report.failure_details.join("\n"));
                     }
@@ -225,10 +274,15 @@ impl Sweep<'_> {
     /// The command that repeats a run.
     fn command(&self, run: usize, protocols: &Protocols) -> String {
         let Preset { changes, .. } = &self.study.settings[self.study.setting(run)].preset;
-        let changes: String = changes.iter().map(|change| format!(" --set {}", shell::quote(change))).collect();
+        let changes: String =
+            changes.iter().map(|change| format!(" --set {}", shell::quote(change))).collect();
         let preset = shell::quote(self.preset);
         let program = shell::program();
-        format!("{program} cluster {preset} --headless --seed {}{changes}{}", self.study.seed(run), protocols.arguments())
+        format!(
+            "{program} cluster {preset} --headless --seed {}{changes}{}",
+            self.study.seed(run),
+            protocols.arguments()
+        )
     }
 }
 
@@ -244,19 +298,26 @@ struct Counts {
 /// A path beside `old` that names this version and does not exist: `runs-0.1.2.csv`.
 fn new_file(old: &Path) -> PathBuf {
     let stem = old.file_stem().unwrap_or_default().to_string_lossy();
-    let extension = old.extension().map(|extension| format!(".{}", extension.display())).unwrap_or_default();
-    let suffixes = std::iter::once(String::new()).chain((2_u64..).map(|number| format!("-{number}")));
-    let mut paths = suffixes.map(|suffix| old.with_file_name(format!("{stem}-{THIS_VERSION}{suffix}{extension}")));
+    let extension =
+        old.extension().map(|extension| format!(".{}", extension.display())).unwrap_or_default();
+    let suffixes =
+        std::iter::once(String::new()).chain((2_u64..).map(|number| format!("-{number}")));
+    let mut paths = suffixes
+        .map(|suffix| old.with_file_name(format!("{stem}-{THIS_VERSION}{suffix}{extension}")));
     paths.find(|path| !path.exists()).unwrap_or_default()
 }
 
 /// A command with another `--out`, quoted for a shell.
 fn with_out(command_line: &[String], out: &Path) -> String {
-    let (options, rest) = command_line.split_at(command_line.iter().take_while(|word| *word != "--").count());
+    let (options, rest) =
+        command_line.split_at(command_line.iter().take_while(|word| *word != "--").count());
     let mut options = options.to_vec();
     options.retain(|word| !word.starts_with("--out="));
     let start = options.iter().take_while(|word| *word != "--out").count();
-    options.splice(start..options.len().min(start + 2), ["--out".to_owned(), out.display().to_string()]);
+    options.splice(
+        start..options.len().min(start + 2),
+        ["--out".to_owned(), out.display().to_string()],
+    );
     options.extend_from_slice(rest);
     shell::join(&options)
 }
@@ -266,16 +327,20 @@ fn describe_progress(done: u64, all: u64, rate: Option<f64>) -> String {
     let text = format!("{done} of {all} runs");
     let Some(rate) = rate else { return text };
     let units = [(1.0, "second"), (60.0, "minute"), (3_600.0, "hour")];
-    let (seconds, unit) = units.into_iter().find(|(seconds, _)| rate * seconds >= 1.0).unwrap_or(units[2]);
+    let (seconds, unit) =
+        units.into_iter().find(|(seconds, _)| rate * seconds >= 1.0).unwrap_or(units[2]);
     format!("{text}, {:.1} per {unit}", rate * seconds)
 }
 
 /// Checks before the runs that the page has the name of one.
 fn check_page(path: &Path) -> Result<(), CliError> {
-    if !is_stream(path) && !path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("html")) {
+    if !is_stream(path)
+        && !path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("html"))
+    {
         let path = path.display();
         return Err(CliError::Usage(format!(
-            "--report {path}: the report is HTML, so end its name with .html. --out has the results as CSV"
+            "--report {path}: the report is HTML, so end its name with .html. --out has the \
+             results as CSV"
         )));
     }
     Ok(())
@@ -301,8 +366,14 @@ mod tests {
 
     #[test]
     fn study_has_the_hash_of_its_reports() {
-        let study = Study::new("hello", &["engine = \"simulation\"".to_owned()], &[], Some(3.into())).unwrap();
-        let run = runs::simulate(&study.preset(0).unwrap(), &Protocols::of(ProtocolFactories::default()), &true.into());
+        let study =
+            Study::new("hello", &["engine = \"simulation\"".to_owned()], &[], Some(3.into()))
+                .unwrap();
+        let run = runs::simulate(
+            &study.preset(0).unwrap(),
+            &Protocols::of(ProtocolFactories::default()),
+            &true.into(),
+        );
         assert_eq!(run.report.preset_hash, Some(study.hash));
     }
 
@@ -310,7 +381,9 @@ mod tests {
     fn crashed_run_is_a_row() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("runs.csv");
-        let study = Study::new("hello", &["engine = \"simulation\"".to_owned()], &[], "1..2".parse().ok()).unwrap();
+        let study =
+            Study::new("hello", &["engine = \"simulation\"".to_owned()], &[], "1..2".parse().ok())
+                .unwrap();
         let sweep = Sweep {
             study: &study,
             preset: "hello",
@@ -324,9 +397,14 @@ mod tests {
         for protocols in [broken, ProtocolFactories::default()].map(Protocols::of) {
             let end = sweep.run(&protocols, &false.into()).unwrap();
             assert!(end.is_complete && end.has_failed);
-            let mut results = Results::open(&path, &study.columns, |found| study.difference(found)).unwrap();
+            let mut results =
+                Results::open(&path, &study.columns, |found| study.difference(found)).unwrap();
             let groups = summary::read(&study, &mut results).unwrap().groups;
-            assert_eq!((groups[0].runs, groups[0].crashed), (2, 2), "a crash is a result, and does not run again");
+            assert_eq!(
+                (groups[0].runs, groups[0].crashed),
+                (2, 2),
+                "a crash is a result, and does not run again"
+            );
         }
     }
 
@@ -337,7 +415,10 @@ mod tests {
             ("r sweep --out old p --seeds 1..3", "r sweep --out 'new file' p --seeds 1..3"),
             ("r sweep --out=old -- p", "r sweep --out 'new file' -- p"),
         ] {
-            assert_eq!(with_out(&shell_words::split(line).unwrap(), Path::new("new file")), expected);
+            assert_eq!(
+                with_out(&shell_words::split(line).unwrap(), Path::new("new file")),
+                expected
+            );
         }
     }
 
@@ -345,8 +426,17 @@ mod tests {
     fn estimate_ignores_earlier_runs() {
         let progress = Progress::new(50, 180, Duration::ZERO, describe_progress);
         assert_eq!(progress.text(50, Duration::from_secs(9)), "50 of 180 runs");
-        assert_eq!(progress.text(60, Duration::from_secs(4)), "60 of 180 runs, 2.5 per second, 48s left");
-        assert_eq!(progress.text(60, Duration::from_secs(600)), "60 of 180 runs, 1.0 per minute, 2h left");
-        assert_eq!(progress.text(180, Duration::from_secs(10)), "180 of 180 runs, 13.0 per second, 0s left");
+        assert_eq!(
+            progress.text(60, Duration::from_secs(4)),
+            "60 of 180 runs, 2.5 per second, 48s left"
+        );
+        assert_eq!(
+            progress.text(60, Duration::from_secs(600)),
+            "60 of 180 runs, 1.0 per minute, 2h left"
+        );
+        assert_eq!(
+            progress.text(180, Duration::from_secs(10)),
+            "180 of 180 runs, 13.0 per second, 0s left"
+        );
     }
 }

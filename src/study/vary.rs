@@ -17,22 +17,26 @@ pub(crate) struct Vary {
     pub key: String,
     /// As they are written in a file, without quotes.
     pub values: Vec<String>,
-    /// The unit of all values, and their numbers in it. `None` if some are not numbers, or have other units.
+    /// The unit of all values, and their numbers in it. `None` if some are not numbers, or have
+    /// other units.
     pub numbers: Option<(&'static str, Vec<f64>)>,
     /// The whole argument.
     #[cfg_attr(not(feature = "export"), allow(dead_code, reason = "for pods"))]
     pub text: String,
-    /// The values are told apart by their spelling. To a protocol, the parameters `1.1` and `1.10` can be different strings.
+    /// The values are told apart by their spelling. To a protocol, the parameters `1.1` and `1.10`
+    /// can be different strings.
     is_literal: bool,
 }
 
 impl Vary {
-    /// What identifies a value, whether it comes from the command line or from a cell of the results.
+    /// What identifies a value, whether it comes from the command line or from a cell of the
+    /// results.
     pub(crate) fn identity(&self, value: &str) -> String {
         if self.is_literal { text_cell(value) } else { normalize(value) }
     }
 
-    /// The positions of the values: from the smallest number to the largest, or else as they were written.
+    /// The positions of the values: from the smallest number to the largest, or else as they were
+    /// written.
     pub(super) fn order(&self) -> Vec<usize> {
         let mut positions: Vec<_> = (0..self.values.len()).collect();
         if let Some((_, numbers)) = &self.numbers {
@@ -50,15 +54,20 @@ impl FromStr for Vary {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let (key, list) = text.split_once('=').ok_or("write KEY=VALUES, as in links.latency=50ms,200ms")?;
+        let (key, list) =
+            text.split_once('=').ok_or("write KEY=VALUES, as in links.latency=50ms,200ms")?;
         let mut values = read_values(list, is_param(key))?;
-        if let Some(repeated) =
-            values.iter().enumerate().find_map(|(index, value)| values[..index].contains(value).then_some(value))
+        if let Some(repeated) = values
+            .iter()
+            .enumerate()
+            .find_map(|(index, value)| values[..index].contains(value).then_some(value))
         {
             return Err(format!("{repeated} is there twice"));
         }
         if values.is_empty() || values.iter().any(|value| value.is_empty()) {
-            return Err("a value is missing: write KEY=VALUES, as in links.latency=50ms,200ms".to_owned());
+            return Err(
+                "a value is missing: write KEY=VALUES, as in links.latency=50ms,200ms".to_owned()
+            );
         }
         let mut distinct: HashSet<_> = values.iter().map(|value| normalize(value)).collect();
         let is_literal = is_param(key) && distinct.len() < values.len();
@@ -70,7 +79,8 @@ impl FromStr for Vary {
     }
 }
 
-/// A text that is the same for all spellings of a value, such as `1s` and `1000ms`, and for its cell in the results.
+/// A text that is the same for all spellings of a value, such as `1s` and `1000ms`, and for its
+/// cell in the results.
 fn normalize(value: &str) -> String {
     match quantity(value) {
         // A share can also be written as a fraction.
@@ -108,16 +118,26 @@ fn read_values(list: &str, keeps_spelling: bool) -> Result<Vec<String>, String> 
         && let Some(toml::Value::Array(values)) = table.get("list")
     {
         if keeps_spelling && values.iter().all(|value| value.is_integer() || value.is_float()) {
-            return Ok(list.split(',').take(values.len()).map(|number| number.trim().to_owned()).collect());
+            return Ok(list
+                .split(',')
+                .take(values.len())
+                .map(|number| number.trim().to_owned())
+                .collect());
         }
-        return Ok(values.iter().map(|value| value.as_str().map_or_else(|| value.to_string(), str::to_owned)).collect());
+        return Ok(values
+            .iter()
+            .map(|value| value.as_str().map_or_else(|| value.to_string(), str::to_owned))
+            .collect());
     }
     let mut values = Vec::new();
     for value in list.split(',').map(str::trim) {
         match Range::read(value) {
             Some(range) => values.extend(range.values()?),
             None if !keeps_spelling && is_range_with_dash(value) => {
-                return Err(format!("write a range with two dots and a number of values, as in {}/4", value.replace('-', "..")));
+                return Err(format!(
+                    "write a range with two dots and a number of values, as in {}/4",
+                    value.replace('-', "..")
+                ));
             }
             None => values.push(value.to_owned()),
         }
@@ -148,7 +168,9 @@ struct Number<'t> {
 impl<'t> Number<'t> {
     fn read(text: &'t str) -> Option<Self> {
         let text = text.trim();
-        let end = text.find(|c: char| !c.is_ascii_digit() && !matches!(c, '.' | '-')).unwrap_or(text.len());
+        let end = text
+            .find(|c: char| !c.is_ascii_digit() && !matches!(c, '.' | '-'))
+            .unwrap_or(text.len());
         let (number, unit) = text.split_at(end);
         let decimals = number.split_once('.').map_or(0, |(_, digits)| digits.len());
         Some(Self { value: number.parse().ok()?, decimals, unit: unit.trim() })
@@ -160,7 +182,9 @@ impl<'t> Range<'t> {
     fn read(text: &'t str) -> Option<Self> {
         let (first, rest) = text.split_once("..")?;
         // The unit of a bandwidth contains a slash too.
-        let counted = rest.rsplit_once('/').and_then(|(last, count)| Some((last, count.trim().parse().ok()?)));
+        let counted = rest
+            .rsplit_once('/')
+            .and_then(|(last, count)| Some((last, count.trim().parse().ok()?)));
         let (last, count) = counted.map_or((rest, None), |(last, count)| (last, Some(count)));
         Some(Self { text, ends: [Number::read(first)?, Number::read(last)?], count })
     }
@@ -168,10 +192,14 @@ impl<'t> Range<'t> {
     fn values(&self) -> Result<Vec<String>, String> {
         let (text, [first, last]) = (self.text, &self.ends);
         if first.unit != last.unit {
-            return Err(format!("{text}: write both ends with the same unit, as in 500ms..2000ms/4"));
+            return Err(format!(
+                "{text}: write both ends with the same unit, as in 500ms..2000ms/4"
+            ));
         }
         if first.value > last.value {
-            return Err(format!("the range {text} is empty: its first value is larger than the last one"));
+            return Err(format!(
+                "the range {text} is empty: its first value is larger than the last one"
+            ));
         }
         let (length, decimals) = (last.value - first.value, first.decimals.max(last.decimals));
         let steps = (length * 10_f64.powi(i32::try_from(decimals).unwrap_or(i32::MAX))).round();
@@ -179,10 +207,17 @@ impl<'t> Range<'t> {
             None if steps < MAX_STEPS => steps as usize + 1,
             None => {
                 let count = steps + 1.0;
-                return Err(format!("the range {text} has {count} values: write how many of them you want, as in {text}/4"));
+                return Err(format!(
+                    "the range {text} has {count} values: write how many of them you want, as in \
+                     {text}/4"
+                ));
             }
             Some(count @ 2..=MAX_VALUES) => count,
-            Some(count) => return Err(format!("{text}: {count} values are not possible, choose 2 to {MAX_VALUES}")),
+            Some(count) => {
+                return Err(format!(
+                    "{text}: {count} values are not possible, choose 2 to {MAX_VALUES}"
+                ));
+            }
         };
         // More digits than the ends have, for steps such as a third.
         let value = |index: usize| {

@@ -34,8 +34,14 @@ impl Encrypted {
     /// Returns `None` if the passphrase is wrong.
     pub(super) fn decrypt(mut self, passphrase: &str) -> Result<Option<KeyPair>, CliError> {
         let key = derive_key(passphrase, &self.salt)?;
-        let seed = key.open_in_place(Nonce::assume_unique_for_key(self.nonce), Aad::from(&self.account.0), &mut self.seed);
-        let Ok(Ok(mut seed)) = seed.map(|seed| <[u8; 32]>::try_from(&*seed)) else { return Ok(None) };
+        let seed = key.open_in_place(
+            Nonce::assume_unique_for_key(self.nonce),
+            Aad::from(&self.account.0),
+            &mut self.seed,
+        );
+        let Ok(Ok(mut seed)) = seed.map(|seed| <[u8; 32]>::try_from(&*seed)) else {
+            return Ok(None);
+        };
         let keys = KeyPair::from_seed(seed);
         zeroize::Zeroize::zeroize(&mut seed);
         zeroize::Zeroize::zeroize(&mut self.seed);
@@ -47,10 +53,16 @@ impl Encrypted {
 pub(super) fn encrypt(keys: &KeyPair, passphrase: &str) -> Result<String, CliError> {
     let (mut salt, mut nonce, account) = ([0; 16], [0; 12], keys.account_id());
     let random = getrandom::fill(&mut salt).and_then(|()| getrandom::fill(&mut nonce));
-    random.map_err(|error| CliError::Runtime(format!("the system provides no random numbers: {error}")))?;
+    random.map_err(|error| {
+        CliError::Runtime(format!("the system provides no random numbers: {error}"))
+    })?;
     let mut seed = Zeroizing::new(keys.seed().to_vec());
     let key = derive_key(passphrase, &salt)?;
-    let sealed = key.seal_in_place_append_tag(Nonce::assume_unique_for_key(nonce), Aad::from(&account.0), &mut *seed);
+    let sealed = key.seal_in_place_append_tag(
+        Nonce::assume_unique_for_key(nonce),
+        Aad::from(&account.0),
+        &mut *seed,
+    );
     sealed.map_err(|_| CliError::Runtime("the key cannot be encrypted".to_owned()))?;
     let [salt, nonce, seed] = [&salt[..], &nonce, &seed].map(hex::encode);
     Ok(format!("{COMMENT}{ENCRYPTED} {account} {salt} {nonce} {seed}\n"))
@@ -60,7 +72,9 @@ pub(super) fn encrypt(keys: &KeyPair, passphrase: &str) -> Result<String, CliErr
 fn derive_key(passphrase: &str, salt: &[u8]) -> Result<LessSafeKey, CliError> {
     let mut key = Zeroizing::new([0; 32]);
     let derived = Argon2::default().hash_password_into(passphrase.as_bytes(), salt, key.as_mut());
-    derived.map_err(|error| CliError::Runtime(format!("cannot derive a key from the passphrase: {error}")))?;
+    derived.map_err(|error| {
+        CliError::Runtime(format!("cannot derive a key from the passphrase: {error}"))
+    })?;
     let key = UnboundKey::new(&CHACHA20_POLY1305, key.as_ref());
     key.map(LessSafeKey::new).map_err(|_| CliError::Runtime("the key cannot be used".to_owned()))
 }
@@ -81,7 +95,10 @@ mod tests {
         assert_eq!(opened.account_id(), keys.account_id());
         assert!(parse().decrypt("wrong").unwrap().is_none());
         let changed = Encrypted { account: AccountId([1; 32]), ..parse() };
-        assert!(changed.decrypt("correct horse").unwrap().is_none(), "the account is authenticated too");
+        assert!(
+            changed.decrypt("correct horse").unwrap().is_none(),
+            "the account is authenticated too"
+        );
         assert!(Encrypted::parse(&line[..line.len() - 2]).is_none());
     }
 }

@@ -46,7 +46,11 @@ impl WalletFile {
         if let Some(path) = &self.wallet {
             return Ok(path.clone());
         }
-        let unknown = |_| CliError::Usage("this system has no directory for wallets: name a file with --wallet".to_owned());
+        let unknown = |_| {
+            CliError::Usage(
+                "this system has no directory for wallets: name a file with --wallet".to_owned(),
+            )
+        };
         let node = data_directories(None, 0).map_err(unknown)?.into_iter().next();
         Ok(node.and_then(|path| Some(path.parent()?.join("wallet"))).unwrap_or_default())
     }
@@ -59,9 +63,13 @@ impl WalletFile {
         }
         if path.is_dir() {
             let file = path.join("wallet");
-            return Err(CliError::Runtime(format!("--wallet takes a file, such as {}, not a directory", file.display())));
+            return Err(CliError::Runtime(format!(
+                "--wallet takes a file, such as {}, not a directory",
+                file.display()
+            )));
         }
-        let text = read_text(path, KEY_FILE_BYTES).map_err(|error| CliError::Runtime(format!("{}: {error}", path.display())))?;
+        let text = read_text(path, KEY_FILE_BYTES)
+            .map_err(|error| CliError::Runtime(format!("{}: {error}", path.display())))?;
         Ok(text.lines().map(str::trim).find(|line| line.starts_with(ENCRYPTED)).map(str::to_owned))
     }
 
@@ -97,7 +105,8 @@ fn load_plain(path: &Path) -> Result<KeyPair, CliError> {
 
 fn has_key(path: &Path) -> bool {
     // A key has as many digits as an account.
-    read_text(path, KEY_FILE_BYTES).is_ok_and(|text| text.lines().any(|line| line.trim().parse::<AccountId>().is_ok()))
+    read_text(path, KEY_FILE_BYTES)
+        .is_ok_and(|text| text.lines().any(|line| line.trim().parse::<AccountId>().is_ok()))
 }
 
 fn damaged(path: &Path) -> CliError {
@@ -109,7 +118,9 @@ fn damaged(path: &Path) -> CliError {
 
 fn not_writable(path: &Path, error: &dyn std::fmt::Display) -> CliError {
     let path = path.display();
-    CliError::Runtime(format!("cannot write to {path}: {error}. Make it writable, or name another file with --wallet"))
+    CliError::Runtime(format!(
+        "cannot write to {path}: {error}. Make it writable, or name another file with --wallet"
+    ))
 }
 
 #[cfg(test)]
@@ -126,7 +137,9 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("wallet");
         let keys = KeyPair::from_seed([7; 32]);
-        for text in [encrypt(&keys, "correct horse").unwrap(), format!("# mine\n{}\n", "07".repeat(32))] {
+        for text in
+            [encrypt(&keys, "correct horse").unwrap(), format!("# mine\n{}\n", "07".repeat(32))]
+        {
             let text = format!("\u{feff}{}", text.replace('\n', "\r\n"));
             let utf16 = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
             for bytes in [text.into_bytes(), utf16] {
@@ -141,14 +154,19 @@ mod tests {
     fn plain_wallet_is_created_once_for_its_owner_only() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("sub/wallet");
-        assert!(matches!(file(&path).account(), Err(CliError::Usage(error)) if error.contains("rumormill wallet")));
+        assert!(
+            matches!(file(&path).account(), Err(CliError::Usage(error)) if error.contains("rumormill wallet"))
+        );
         assert_eq!(file(&path).create(true).unwrap(), Some(path.clone()));
         let account = file(&path).account().unwrap();
         assert_eq!(file(&path).create(true).unwrap(), None);
         assert_eq!(file(&path).account().unwrap(), account);
         assert_eq!(file(&path).keys().unwrap().account_id(), account);
         #[cfg(unix)]
-        assert_eq!(std::os::unix::fs::MetadataExt::mode(&std::fs::metadata(&path).unwrap()) & 0o777, 0o600);
+        assert_eq!(
+            std::os::unix::fs::MetadataExt::mode(&std::fs::metadata(&path).unwrap()) & 0o777,
+            0o600
+        );
     }
 
     proptest! {

@@ -18,10 +18,15 @@ impl FromStr for TypedId {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        if (SHORT_ID_DIGITS..=ID_DIGITS).contains(&text.len()) && text.bytes().all(|digit| digit.is_ascii_hexdigit()) {
+        if (SHORT_ID_DIGITS..=ID_DIGITS).contains(&text.len())
+            && text.bytes().all(|digit| digit.is_ascii_hexdigit())
+        {
             return Ok(Self(text.to_owned()));
         }
-        Err(format!("invalid id: expected {ID_DIGITS} hexadecimal digits, or at least the first {SHORT_ID_DIGITS} of them"))
+        Err(format!(
+            "invalid id: expected {ID_DIGITS} hexadecimal digits, or at least the first \
+             {SHORT_ID_DIGITS} of them"
+        ))
     }
 }
 
@@ -41,9 +46,12 @@ impl TypedId {
     }
 
     pub(crate) async fn payment(&self, client: &Client) -> Result<TxId, CliError> {
-        self.resolve(client, "recent payment", ", or use --node with the node that it was sent through", |matches| {
-            matches.payments
-        })
+        self.resolve(
+            client,
+            "recent payment",
+            ", or use --node with the node that it was sent through",
+            |matches| matches.payments,
+        )
         .await
     }
 
@@ -62,15 +70,23 @@ impl TypedId {
         match &ids[..] {
             [id] => parse_id(id),
             [] => Err(CliError::Usage(format!(
-                "the node knows no {what} that begins with {typed}: write all {ID_DIGITS} digits{advice}"
+                "the node knows no {what} that begins with {typed}: write all {ID_DIGITS} \
+                 digits{advice}"
             ))),
-            ids => Err(CliError::Usage(format!("{typed} is ambiguous. Write one of these: {}", ids.join(", ")))),
+            ids => Err(CliError::Usage(format!(
+                "{typed} is ambiguous. Write one of these: {}",
+                ids.join(", ")
+            ))),
         }
     }
 }
 
-/// What holds the nonce of a payment now: the payment itself, or the rival that has taken its place.
-pub(crate) async fn holder(client: &Client, known: &PaymentInfo) -> Result<Option<PaymentInfo>, CallError> {
+/// What holds the nonce of a payment now: the payment itself, or the rival that has taken its
+/// place.
+pub(crate) async fn holder(
+    client: &Client,
+    known: &PaymentInfo,
+) -> Result<Option<PaymentInfo>, CallError> {
     match &known.rival {
         Some(rival) => client.chain_payment(rival).await,
         None => Ok(Some(known.clone())),
@@ -79,13 +95,23 @@ pub(crate) async fn holder(client: &Client, known: &PaymentInfo) -> Result<Optio
 
 /// Whether two rivals are payments of their own: neither is a bump or a cancellation of the other.
 pub(crate) fn are_different(one: &TransferInfo, other: &TransferInfo) -> bool {
-    let is_cancellation = |transfer: &TransferInfo| transfer.to == transfer.from && transfer.amount == 0;
-    !is_cancellation(one) && !is_cancellation(other) && (&one.to, one.amount) != (&other.to, other.amount)
+    let is_cancellation =
+        |transfer: &TransferInfo| transfer.to == transfer.from && transfer.amount == 0;
+    !is_cancellation(one)
+        && !is_cancellation(other)
+        && (&one.to, one.amount) != (&other.to, other.amount)
 }
 
 pub(crate) fn parse_transfer(chain: ChainId, info: &TransferInfo) -> Result<Transfer, CliError> {
     let TransferInfo { from, to, amount, fee, nonce, .. } = info;
-    Ok(Transfer { chain, from: parse_id(from)?, to: parse_id(to)?, amount: *amount, fee: *fee, nonce: *nonce })
+    Ok(Transfer {
+        chain,
+        from: parse_id(from)?,
+        to: parse_id(to)?,
+        amount: *amount,
+        fee: *fee,
+        nonce: *nonce,
+    })
 }
 
 pub(crate) fn parse_id<T: FromStr>(id: &str) -> Result<T, CliError> {

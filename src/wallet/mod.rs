@@ -1,7 +1,8 @@
 //! The user's wallet: a key in a file, and payments that are signed with it.
 //!
-//! The key is encrypted with ChaCha20-Poly1305, under a key that Argon2id derives from a passphrase. Payments are signed in this
-//! program and sent to a node by RPC, so the secret key never leaves it.
+//! The key is encrypted with ChaCha20-Poly1305, under a key that Argon2id derives from a
+//! passphrase. Payments are signed in this program and sent to a node by RPC, so the secret key
+//! never leaves it.
 
 mod encryption;
 mod file;

@@ -11,21 +11,29 @@ pub(super) fn passphrase() -> Result<Zeroizing<String>, CliError> {
 
 fn ask(prompt: &str) -> Result<Zeroizing<String>, CliError> {
     let answer = rpassword::prompt_password(prompt);
-    let failed = |error| CliError::Usage(format!("cannot ask for the passphrase: {error}. Set {PASSPHRASE} instead"));
+    let failed = |error| {
+        CliError::Usage(format!("cannot ask for the passphrase: {error}. Set {PASSPHRASE} instead"))
+    };
     answer.map(Zeroizing::new).map_err(failed)
 }
 
-/// The line of a text from a file, such as `RUMORMILL_PASSPHRASE=$(cat passphrase.txt)`: without a byte-order mark and line breaks.
+/// The line of a text from a file, such as `RUMORMILL_PASSPHRASE=$(cat passphrase.txt)`: without a
+/// byte-order mark and line breaks.
 pub(super) fn line_of(text: &str) -> &str {
     text.trim_start_matches('\u{feff}').trim_end_matches(['\r', '\n'])
 }
 
 pub(super) fn new_passphrase() -> Result<Zeroizing<String>, CliError> {
-    let variable = std::env::var(PASSPHRASE).ok().map(Zeroizing::new).map(|text| Zeroizing::new(line_of(&text).to_owned()));
+    let variable = std::env::var(PASSPHRASE)
+        .ok()
+        .map(Zeroizing::new)
+        .map(|text| Zeroizing::new(line_of(&text).to_owned()));
     let is_typed = variable.is_none();
     let passphrase = variable.map_or_else(|| ask("passphrase for the new wallet: "), Ok)?;
     if passphrase.is_empty() {
-        return Err(CliError::Usage("the passphrase is empty: use --plain for a key without encryption".to_owned()));
+        return Err(CliError::Usage(
+            "the passphrase is empty: use --plain for a key without encryption".to_owned(),
+        ));
     }
     if is_typed && ask("repeat the passphrase: ")? != passphrase {
         return Err(CliError::Usage("the passphrases differ: run the command again".to_owned()));

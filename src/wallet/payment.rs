@@ -9,28 +9,49 @@ use std::time::Duration;
 
 /// The smallest amount, in hundredths of a coin.
 pub(crate) const SMALLEST: u64 = 1;
-/// How often a payment is signed before it is given up. Each attempt that fails lets another command of the account succeed.
+/// How often a payment is signed before it is given up. Each attempt that fails lets another
+/// command of the account succeed.
 const ATTEMPTS: u32 = 1_000;
 /// The pause before the next attempt, in which the other command's transfer reaches the mempool.
 const RETRY: Duration = Duration::from_millis(20);
 
-/// Signs with the next nonce and submits. If another command takes that nonce first, signs again with the one after it.
-pub(crate) async fn pay(client: &Client, keys: &KeyPair, to: AccountId, amount: u64, fee: u64) -> Result<Transaction, CliError> {
+/// Signs with the next nonce and submits. If another command takes that nonce first, signs again
+/// with the one after it.
+pub(crate) async fn pay(
+    client: &Client,
+    keys: &KeyPair,
+    to: AccountId,
+    amount: u64,
+    fee: u64,
+) -> Result<Transaction, CliError> {
     if amount == 0 {
-        return Err(CliError::Usage(format!("AMOUNT is 0: the smallest one is {}", format::coins(SMALLEST))));
+        return Err(CliError::Usage(format!(
+            "AMOUNT is 0: the smallest one is {}",
+            format::coins(SMALLEST)
+        )));
     }
     let from = keys.account_id();
     for _ in 0..ATTEMPTS {
         let payer = client.chain_account(&from).await?;
         check_balance(&from, &payer, amount, fee)?;
-        let transaction = Transfer { chain: ChainId(payer.chain), from, to, amount, fee, nonce: payer.next_nonce }.sign(keys);
+        let transaction = Transfer {
+            chain: ChainId(payer.chain),
+            from,
+            to,
+            amount,
+            fee,
+            nonce: payer.next_nonce,
+        }
+        .sign(keys);
         match client.mempool_submit_next(&transaction).await {
             Ok(()) => return Ok(transaction),
-            Err(CallError::Rejected { code: Some(RpcError::NOT_NEXT_NONCE), .. }) => tokio::time::sleep(RETRY).await,
+            Err(CallError::Rejected { code: Some(RpcError::NOT_NEXT_NONCE), .. }) => {
+                tokio::time::sleep(RETRY).await
+            }
             Err(CallError::Rejected { .. }) if came_from_peer(client, &transaction).await => {
                 return Err(CliError::Runtime(format!(
-                    "the node already has this very payment, {}, which was made through another node. Nothing more was paid: repeat \
-                     the command to pay a second time",
+                    "the node already has this very payment, {}, which was made through another \
+                     node. Nothing more was paid: repeat the command to pay a second time",
                     transaction.id()
                 )));
             }
@@ -38,47 +59,74 @@ pub(crate) async fn pay(client: &Client, keys: &KeyPair, to: AccountId, amount: 
         }
     }
     Err(CliError::Runtime(
-        "nothing was paid, because other payments of this account kept taking its next nonce. Try again".to_owned(),
+        "nothing was paid, because other payments of this account kept taking its next nonce. Try \
+         again"
+            .to_owned(),
     ))
 }
 
 /// Submits a transfer in place of the waiting one that has its nonce.
-pub(crate) async fn replace(client: &Client, keys: &KeyPair, transfer: Transfer) -> Result<TxId, CliError> {
+pub(crate) async fn replace(
+    client: &Client,
+    keys: &KeyPair,
+    transfer: Transfer,
+) -> Result<TxId, CliError> {
     let transaction = transfer.sign(keys);
-    client.mempool_submit(&transaction).await.map_err(|error| submission_error(&transaction, error))?;
+    client
+        .mempool_submit(&transaction)
+        .await
+        .map_err(|error| submission_error(&transaction, error))?;
     Ok(transaction.id())
 }
 
-/// Equal payments with the same nonce have the same id, so one that was made through another node can arrive first.
+/// Equal payments with the same nonce have the same id, so one that was made through another node
+/// can arrive first.
 async fn came_from_peer(client: &Client, transaction: &Transaction) -> bool {
     let known = client.chain_payment(&transaction.id().to_string()).await;
-    known.is_ok_and(|known| known.is_some_and(|known| !known.kept && (known.waiting || known.confirmations > 0)))
+    known.is_ok_and(|known| {
+        known.is_some_and(|known| !known.kept && (known.waiting || known.confirmations > 0))
+    })
 }
 
-fn check_balance(from: &AccountId, payer: &AccountInfo, amount: u64, fee: u64) -> Result<(), CliError> {
+fn check_balance(
+    from: &AccountId,
+    payer: &AccountInfo,
+    amount: u64,
+    fee: u64,
+) -> Result<(), CliError> {
     if payer.balance.saturating_sub(payer.pending_out) >= amount.saturating_add(fee) {
         return Ok(());
     }
-    let [balance, pending, amount, fee] = [payer.balance, payer.pending_out, amount, fee].map(format::coins);
+    let [balance, pending, amount, fee] =
+        [payer.balance, payer.pending_out, amount, fee].map(format::coins);
     let pending = if payer.pending_out > 0 {
         format!("of which pending payments take {pending}, and the rest")
     } else {
         "which".to_owned()
     };
     let is_faucet = *from == ChainSpec::lab_faucet().account_id();
-    let advice = if is_faucet { "that's the faucet, so ask for less" } else { "get some with `rumormill faucet`" };
+    let advice = if is_faucet {
+        "that's the faucet, so ask for less"
+    } else {
+        "get some with `rumormill faucet`"
+    };
     Err(CliError::Runtime(format!(
-        "the payer {} has {balance} coins, {pending} is less than {amount} and the fee of {fee}; {advice}",
+        "the payer {} has {balance} coins, {pending} is less than {amount} and the fee of {fee}; \
+         {advice}",
         from.short()
     )))
 }
 
-/// Without an answer, the node may have stored the payment. The user must not pay again before looking.
+/// Without an answer, the node may have stored the payment. The user must not pay again before
+/// looking.
 fn submission_error(transaction: &Transaction, error: CallError) -> CliError {
     match error {
-        CallError::Lost | CallError::Timeout | CallError::Rejected { code: Some(RpcError::NODE_DOWN), .. } => {
+        CallError::Lost
+        | CallError::Timeout
+        | CallError::Rejected { code: Some(RpcError::NODE_DOWN), .. } => {
             CliError::Runtime(format!(
-                "{error}. It may have accepted the payment {}: look for it with `rumormill history --all` before you pay again",
+                "{error}. It may have accepted the payment {}: look for it with `rumormill \
+                 history --all` before you pay again",
                 transaction.id()
             ))
         }

@@ -23,13 +23,17 @@ pub(crate) enum Receiver {
 impl FromStr for Receiver {
     type Err = String;
 
-    /// Hexadecimal digits are never a name, so that no peer can get a payment by calling itself like an account.
+    /// Hexadecimal digits are never a name, so that no peer can get a payment by calling itself
+    /// like an account.
     fn from_str(text: &str) -> Result<Self, String> {
         if !text.bytes().all(|digit| digit.is_ascii_hexdigit()) {
             return Ok(Self::Name(text.to_owned()));
         }
         let hint = match text.parse::<u16>() {
-            Ok(port) => format!(". If that's the amount, put it after the recipient. If it's a peer's port, write :{port}"),
+            Ok(port) => format!(
+                ". If that's the amount, put it after the recipient. If it's a peer's port, write \
+                 :{port}"
+            ),
             Err(_) => ". If that's a peer's name, give its address instead".to_owned(),
         };
         text.parse().map(Self::Account).map_err(|error| error + &hint)
@@ -71,10 +75,18 @@ struct Candidate {
 async fn candidates(client: &Client) -> Result<Vec<Candidate>, CliError> {
     let mut candidates = Vec::new();
     for peer in client.net_peers().await? {
-        candidates.push(Candidate { id: peer.id, name: sanitize(&peer.label), address: peer.address });
+        candidates.push(Candidate {
+            id: peer.id,
+            name: sanitize(&peer.label),
+            address: peer.address,
+        });
     }
     for node in client.node_list().await? {
-        candidates.push(Candidate { id: node.id, name: sanitize(&node.name), address: node.address });
+        candidates.push(Candidate {
+            id: node.id,
+            name: sanitize(&node.name),
+            address: node.address,
+        });
     }
     Ok(candidates)
 }
@@ -93,14 +105,20 @@ async fn find(client: &Client, wanted: &str) -> Result<AccountId, CliError> {
     let ids: SmallSet<_> = known.iter().filter(is_wanted).map(|node| node.id.as_str()).collect();
     match &Vec::from_iter(ids)[..] {
         [id] => parse_id(id),
-        [] if wanted.starts_with("0x") => Err(CliError::Usage("write the account without 0x".to_owned())),
+        [] if wanted.starts_with("0x") => {
+            Err(CliError::Usage("write the account without 0x".to_owned()))
+        }
         [] => {
             let names: SmallSet<_> = known.iter().map(|node| node.name.as_str()).collect();
             let names: Vec<_> = names.into_iter().take(LISTED).collect();
-            Err(CliError::Usage(format!("no peer is called {wanted}: write an account, or a name such as {}", names.join(", "))))
+            Err(CliError::Usage(format!(
+                "no peer is called {wanted}: write an account, or a name such as {}",
+                names.join(", ")
+            )))
         }
-        ids => {
-            Err(CliError::Usage(format!("several peers are called {wanted}. Write one of these accounts: {}", ids.join(", "))))
-        }
+        ids => Err(CliError::Usage(format!(
+            "several peers are called {wanted}. Write one of these accounts: {}",
+            ids.join(", ")
+        ))),
     }
 }

@@ -1,4 +1,5 @@
-//! Waits until the chain has decided between a payment and its rivals, also while its node restarts.
+//! Waits until the chain has decided between a payment and its rivals, also while its node
+//! restarts.
 
 use super::lookup;
 use crate::error::CliError;
@@ -10,18 +11,21 @@ use rumormill_node::util::sanitize;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
-/// The most confirmations that one can wait for. A node finds a transaction in its last 1,000 blocks, and several can come between two
-/// polls.
+/// The most confirmations that one can wait for. A node finds a transaction in its last 1,000
+/// blocks, and several can come between two polls.
 pub(crate) const MAX_CONFIRMATIONS: u64 = 500;
 /// How often the node is asked.
 const POLL: Duration = Duration::from_millis(500);
-/// Consecutive polls without the transaction before it counts as dropped. One can miss it while it moves from the mempool to a block.
+/// Consecutive polls without the transaction before it counts as dropped. One can miss it while it
+/// moves from the mempool to a block.
 const MISSES: u32 = 3;
 /// How long a node may take to come back: enough for a reboot.
 const RESTART: Duration = Duration::from_secs(600);
-/// How long a node may take to download the blocks before its snapshot. One that keeps only recent blocks never does.
+/// How long a node may take to download the blocks before its snapshot. One that keeps only recent
+/// blocks never does.
 const OLD_BLOCKS: Duration = Duration::from_secs(600);
-/// Time without a block after which the user is told how to get one: several block times of the lab chain.
+/// Time without a block after which the user is told how to get one: several block times of the lab
+/// chain.
 const STANDSTILL: Duration = Duration::from_secs(15);
 
 /// Notices that no blocks arrive.
@@ -61,10 +65,11 @@ enum Progress {
     Missing,
 }
 
-/// Returns the payment or the rival that is mined, once it has this number of confirmations. Its own block is the first. `token` is
-/// the one that the user gave.
+/// Returns the payment or the rival that is mined, once it has this number of confirmations. Its
+/// own block is the first. `token` is the one that the user gave.
 ///
-/// A replacement in the mempool decides nothing, because a miner can still have the payment that it replaces.
+/// A replacement in the mempool decides nothing, because a miner can still have the payment that it
+/// replaces.
 pub(crate) async fn wait_for_block(
     mut client: Client,
     token: Option<String>,
@@ -91,9 +96,15 @@ pub(crate) async fn wait_for_block(
             Progress::InBlock(winner) if winner.confirmations >= wanted => return Ok(winner),
             Progress::InBlock(winner) => Some(winner.confirmations),
             Progress::Waiting => Some(0),
-            Progress::Unknown(_) if unknown_since.get_or_insert_with(Instant::now).elapsed() < OLD_BLOCKS => Some(0),
+            Progress::Unknown(_)
+                if unknown_since.get_or_insert_with(Instant::now).elapsed() < OLD_BLOCKS =>
+            {
+                Some(0)
+            }
             Progress::Unknown(state) => {
-                return Err(CliError::Runtime(format!("{state}. Look for it on a node with all blocks before you pay again")));
+                return Err(CliError::Runtime(format!(
+                    "{state}. Look for it on a node with all blocks before you pay again"
+                )));
             }
             Progress::Failed(reason) => return Err(CliError::Runtime(reason)),
             Progress::Missing => None,
@@ -105,33 +116,44 @@ pub(crate) async fn wait_for_block(
         if let Some(confirmations) = confirmations.filter(|confirmations| *confirmations != shown) {
             shown = confirmations;
             let whose = if noted.is_some() { " for its rival" } else { "" };
-            write_stderr(format_args!("{confirmations} of {wanted} confirmations{}", if shown > 0 { whose } else { "" }));
+            write_stderr(format_args!(
+                "{confirmations} of {wanted} confirmations{}",
+                if shown > 0 { whose } else { "" }
+            ));
         }
         if let Ok(SyncStatus { height, .. }) = client.sync_status().await
             && standstill.has_just_begun(height, Instant::now())
         {
             write_stderr(format_args!(
-                "no new block for {} s. If no node mines, press N on a dashboard, or run `rumormill rpc mining_mine`",
+                "no new block for {} s. If no node mines, press N on a dashboard, or run \
+                 `rumormill rpc mining_mine`",
                 STANDSTILL.as_secs()
             ));
         }
         sleep(POLL).await;
     }
     Err(CliError::Runtime(format!(
-        "the node no longer knows what became of the payment {}: it has restarted without its data, or is of version 0.1.0 and has \
-         dropped it. Look for it with `rumormill history` before you pay again",
+        "the node no longer knows what became of the payment {}: it has restarted without its \
+         data, or is of version 0.1.0 and has dropped it. Look for it with `rumormill history` \
+         before you pay again",
         id.short()
     )))
 }
 
 /// Also returns the state of the payment in words, unless it holds its nonce itself.
 async fn poll(client: &Client, id: &TxId) -> Result<(Progress, Option<String>), CallError> {
-    let Some(payment) = client.locate_payment(id).await? else { return Ok((Progress::Missing, None)) };
+    let Some(payment) = client.locate_payment(id).await? else {
+        return Ok((Progress::Missing, None));
+    };
     let progress = match lookup::holder(client, &payment).await? {
         None => Progress::Missing,
-        Some(PaymentInfo { transfer, height: Some(height), confirmations: confirmations @ 1.., description, .. }) => {
-            Progress::InBlock(Winner { transfer, height, description, confirmations })
-        }
+        Some(PaymentInfo {
+            transfer,
+            height: Some(height),
+            confirmations: confirmations @ 1..,
+            description,
+            ..
+        }) => Progress::InBlock(Winner { transfer, height, description, confirmations }),
         // A rival that has a rival has lost its place between the two requests.
         Some(holder) if holder.waiting || holder.rival.is_some() => Progress::Waiting,
         Some(holder) if holder.state == "unknown" => Progress::Unknown(holder.description),
@@ -169,8 +191,9 @@ mod tests {
         let start = Instant::now();
         let mut standstill = Standstill::default();
         let polls = [(7, 0), (7, 14), (8, 15), (8, 29), (8, 30), (8, 31), (9, 32), (9, 60)];
-        let noticed =
-            polls.into_iter().filter(|(height, second)| standstill.has_just_begun(*height, start + Duration::from_secs(*second)));
+        let noticed = polls.into_iter().filter(|(height, second)| {
+            standstill.has_just_begun(*height, start + Duration::from_secs(*second))
+        });
         assert_eq!(noticed.collect::<Vec<_>>(), [(8, 30)]);
     }
 }

@@ -13,18 +13,30 @@ use std::io::{self, BufRead as _, IsTerminal};
 /// Warns if the node is far behind its peers. Returns whether it is.
 pub(crate) async fn warn_of_lag(client: &Client) -> Result<bool, CliError> {
     let sync = client.node_status().await?.sync;
-    Ok(warn(lag_warning(sync.height, sync.target), "`rumormill status` shows the progress of its synchronization"))
+    Ok(warn(
+        lag_warning(sync.height, sync.target),
+        "`rumormill status` shows the progress of its synchronization",
+    ))
 }
 
 /// Warns if a fee is probably a mistake. Returns whether it is.
-pub(crate) async fn warn_of_fee(client: &Client, payer: &AccountId, amount: u64, fee: u64) -> Result<bool, CliError> {
+pub(crate) async fn warn_of_fee(
+    client: &Client,
+    payer: &AccountId,
+    amount: u64,
+    fee: u64,
+) -> Result<bool, CliError> {
     // The market can only raise the usual fee, and the mempool can be large.
     if fee_warning(amount, fee, Vec::new()).is_none() {
         return Ok(false);
     }
     let waiting = client.mempool_transactions().await?;
     let payer = payer.to_string();
-    let fees = waiting.iter().filter(|transfer| transfer.from != payer).map(|transfer| transfer.fee).collect();
+    let fees = waiting
+        .iter()
+        .filter(|transfer| transfer.from != payer)
+        .map(|transfer| transfer.fee)
+        .collect();
     Ok(warn(fee_warning(amount, fee, fees), "The fee goes to the miner, and not to the receiver"))
 }
 
@@ -32,21 +44,32 @@ fn warn(warning: Option<String>, advice: &str) -> bool {
     warning.map(|warning| write_stderr(format_args!("warning: {warning}. {advice}"))).is_some()
 }
 
-/// Says so if the node already has a payment of this amount between these accounts that can still be mined. A user who repeats a
-/// command that seemed to fail would pay twice.
-pub(crate) async fn note_twin(client: &Client, from: &AccountId, to: &AccountId, amount: u64) -> Result<(), CliError> {
+/// Says so if the node already has a payment of this amount between these accounts that can still
+/// be mined. A user who repeats a command that seemed to fail would pay twice.
+pub(crate) async fn note_twin(
+    client: &Client,
+    from: &AccountId,
+    to: &AccountId,
+    amount: u64,
+) -> Result<(), CliError> {
     let payer = client.chain_account(from).await?;
     if payer.next_nonce == payer.transfers {
         return Ok(());
     }
     let payments = client.chain_payments(from).await?;
     let wanted = (&from.to_string(), &to.to_string(), amount);
-    let open = payments.iter().filter(|payment| payment.replacement_fee.is_some() && payment.rival.is_none());
-    if let Some(twin) = open.map(|payment| &payment.transfer).find(|twin| (&twin.from, &twin.to, twin.amount) == wanted) {
+    let open = payments
+        .iter()
+        .filter(|payment| payment.replacement_fee.is_some() && payment.rival.is_none());
+    if let Some(twin) = open
+        .map(|payment| &payment.transfer)
+        .find(|twin| (&twin.from, &twin.to, twin.amount) == wanted)
+    {
         let (amount, twin) = (coins(amount), sanitize(id_prefix(&twin.id)));
         write_stderr(format_args!(
-            "warning: the node already has a payment of {amount} to this receiver, {twin}, which is in no block yet. This command \
-             makes a second one; `rumormill cancel {twin}` takes the first one back"
+            "warning: the node already has a payment of {amount} to this receiver, {twin}, which \
+             is in no block yet. This command makes a second one; `rumormill cancel {twin}` takes \
+             the first one back"
         ));
     }
     Ok(())

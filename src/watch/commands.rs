@@ -6,7 +6,8 @@ use crate::session::Outputs;
 use rumormill_scenario::class::Aggregator;
 use rumormill_scenario::state::RunEvent;
 use rumormill_scenario::state::model::{
-    Answer, Began, Capability, FaultRequest, Host, HostCommand, NodeRequest, NodeState, Receipt, Refusal, RunRequest, Snapshot,
+    Answer, Began, Capability, FaultRequest, Host, HostCommand, NodeRequest, NodeState, Receipt,
+    Refusal, RunRequest, Snapshot,
 };
 use std::sync::Arc;
 
@@ -25,7 +26,9 @@ impl WatchHost {
         let missing = match command {
             HostCommand::Playback(request) => return self.host.refuse_pacing(request).map(Err),
             HostCommand::Node(index, request) => {
-                return Some(self.commands.perform(*index, request, &self.aggregator, &snapshot).await);
+                return Some(
+                    self.commands.perform(*index, request, &self.aggregator, &snapshot).await,
+                );
             }
             HostCommand::Fault(request) => match request {
                 FaultRequest::Inject(_) | FaultRequest::Undo(_) => Capability::Faults,
@@ -34,7 +37,9 @@ impl WatchHost {
                 FaultRequest::Add { .. } => Capability::AddNodes,
             },
             HostCommand::Run(request) => match *request {
-                RunRequest::AllMining { is_on } => return Some(self.switch_all_miners(is_on, &snapshot).await),
+                RunRequest::AllMining { is_on } => {
+                    return Some(self.switch_all_miners(is_on, &snapshot).await);
+                }
                 RunRequest::Dismiss(index) => return Some(self.dismiss(index, &snapshot)),
                 RunRequest::ToggleTraffic => Capability::Traffic,
                 RunRequest::Topology(_) => Capability::Topology,
@@ -47,12 +52,19 @@ impl WatchHost {
         Some(Err(self.host.refusal(missing)))
     }
 
-    /// Stops or resumes the mining of all nodes that run. One that fails doesn't keep the others from it.
+    /// Stops or resumes the mining of all nodes that run. One that fails doesn't keep the others
+    /// from it.
     async fn switch_all_miners(&self, is_on: bool, snapshot: &Snapshot) -> Answer {
         let mut receipts = Vec::new();
         let mut failure = None;
-        for node in snapshot.networks().flat_map(|network| &network.nodes).filter(|node| node.is_running()) {
-            match self.commands.perform(node.index, &NodeRequest::Mining { is_on }, &self.aggregator, snapshot).await {
+        for node in
+            snapshot.networks().flat_map(|network| &network.nodes).filter(|node| node.is_running())
+        {
+            match self
+                .commands
+                .perform(node.index, &NodeRequest::Mining { is_on }, &self.aggregator, snapshot)
+                .await
+            {
                 Ok(receipt) => receipts.push(receipt),
                 Err(Refusal::Needless(_)) => {}
                 Err(refusal) => failure = Some(refusal),
@@ -61,7 +73,8 @@ impl WatchHost {
 
         let done = match &receipts[..] {
             [] => {
-                let reason = if is_on { "all miners are mining already" } else { "no node is mining" };
+                let reason =
+                    if is_on { "all miners are mining already" } else { "no node is mining" };
                 return Err(failure.unwrap_or_else(|| Refusal::Needless(reason.to_owned())));
             }
             [only] => only.text.clone(),
@@ -87,7 +100,11 @@ impl WatchHost {
             return Err("this node is no longer watched".to_owned().into());
         };
         if node.state != NodeState::Down {
-            return Err(format!("{} is running: only a node that is down can be dismissed", node.name).into());
+            return Err(format!(
+                "{} is running: only a node that is down can be dismissed",
+                node.name
+            )
+            .into());
         }
 
         let stopped = lookup::find(&Query::node(&source.to_string())).stopped();

@@ -21,7 +21,9 @@ pub(super) async fn follow(
 ) {
     loop {
         let answer = timeout(TIMEOUT, ask(&reader, &commands, &aggregator, &outputs)).await;
-        if let Some(news) = reader.accept(answer.unwrap_or_else(|_| Err("the node does not answer".to_owned()))) {
+        if let Some(news) =
+            reader.accept(answer.unwrap_or_else(|_| Err("the node does not answer".to_owned())))
+        {
             outputs.control(news);
         }
         sleep(ConversationReader::INTERVAL).await;
@@ -34,12 +36,15 @@ async fn ask(
     aggregator: &Aggregator,
     outputs: &Outputs,
 ) -> Result<Vec<Entry>, String> {
-    let Some((source, index)) = aggregator.find(reader.node()).filter(|(source, _)| matches!(source, SourceName::Server(_)))
+    let Some((source, index)) = aggregator
+        .find(reader.node())
+        .filter(|(source, _)| matches!(source, SourceName::Server(_)))
     else {
         return Err("the nodes of a class keep their messages to themselves".to_owned());
     };
     let Some(query) = reader.query() else { return Ok(Vec::new()) };
-    let mut client = commands.client(&source.to_string()).await.ok_or(ConversationReader::NOT_RUNNING)?;
+    let mut client =
+        commands.client(&source.to_string()).await.ok_or(ConversationReader::NOT_RUNNING)?;
 
     if index > 0
         && let Some(snapshot) = outputs.state.as_ref().map(|run| run.snapshot())
@@ -49,7 +54,8 @@ async fn ask(
         client = Arc::new(client.for_member(&node.id));
     }
 
-    let answer = client.net_messages(reader.peer(), query.after).await.map_err(|error| error.to_string())?;
+    let answer =
+        client.net_messages(reader.peer(), query.after).await.map_err(|error| error.to_string())?;
     let mut entries = answer.ok_or("this node is too old to keep its messages")?;
     for entry in &mut entries {
         entry.at = aggregator.past_time(&source, entry.at);

@@ -1,4 +1,5 @@
-//! What the two sessions of `rumormill watch` have in common: their arguments, and the nodes that they follow over RPC.
+//! What the two sessions of `rumormill watch` have in common: their arguments, and the nodes that
+//! they follow over RPC.
 
 use super::commands::WatchHost;
 use super::remote::follow_new;
@@ -54,7 +55,12 @@ pub(super) struct RemoteNodes {
 
 impl RemoteNodes {
     /// Gives each node its row at once, because the tasks that follow them start in any order.
-    pub(super) fn new(host: Host, names: Vec<String>, token: Option<String>, aggregator: Aggregator) -> Self {
+    pub(super) fn new(
+        host: Host,
+        names: Vec<String>,
+        token: Option<String>,
+        aggregator: Aggregator,
+    ) -> Self {
         for name in &names {
             aggregator.add(&SourceName::Server(name.clone()));
         }
@@ -63,14 +69,24 @@ impl RemoteNodes {
 
     pub(super) fn follow(&self) {
         for name in &self.names {
-            tokio::spawn(follow(name.clone(), self.token.clone(), self.aggregator.clone(), self.commands.clone()));
+            tokio::spawn(follow(
+                name.clone(),
+                self.token.clone(),
+                self.aggregator.clone(),
+                self.commands.clone(),
+            ));
         }
     }
 
     /// Also follows the user's nodes that start on this machine later.
     pub(super) fn follow_new(&self) {
         let known = self.names.iter().cloned().collect();
-        tokio::spawn(follow_new(known, self.token.clone(), self.aggregator.clone(), self.commands.clone()));
+        tokio::spawn(follow_new(
+            known,
+            self.token.clone(),
+            self.aggregator.clone(),
+            self.commands.clone(),
+        ));
     }
 
     /// Runs a command in the background, so that a slow node doesn't hold up the next one.
@@ -79,7 +95,12 @@ impl RemoteNodes {
             return self.listen(link, outputs);
         }
 
-        let host = WatchHost { host: self.host, commands: self.commands.clone(), aggregator: self.aggregator.clone(), outputs };
+        let host = WatchHost {
+            host: self.host,
+            commands: self.commands.clone(),
+            aggregator: self.aggregator.clone(),
+            outputs,
+        };
         tokio::spawn(async move {
             if let Some(answer) = host.perform(&command).await {
                 host.outputs.answer(answer);
@@ -93,7 +114,12 @@ impl RemoteNodes {
         }
         if let Some((node, peer)) = link {
             let reader = ConversationReader::new(node, peer);
-            let following = conversation::follow(reader, self.commands.clone(), self.aggregator.clone(), outputs);
+            let following = conversation::follow(
+                reader,
+                self.commands.clone(),
+                self.aggregator.clone(),
+                outputs,
+            );
             self.listening = Some(tokio::spawn(following).abort_handle());
         }
     }

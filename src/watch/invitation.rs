@@ -20,19 +20,22 @@ pub(super) struct Invitation {
 impl Invitation {
     /// Begins to serve the page, for a class whose node listens on `node_port`.
     pub(super) fn open(watch: &Watch<'_>, node_port: u16) -> Result<Self, CliError> {
-        let page_port = match page::serve_class(node_port, watch.page.map(Path::to_owned), watch.origins) {
-            Ok(port) => Some(port),
-            Err(error) if watch.page.is_some() => return Err(error),
-            // A program that was built without the page still runs a class.
-            Err(_) => None,
-        };
+        let page_port =
+            match page::serve_class(node_port, watch.page.map(Path::to_owned), watch.origins) {
+                Ok(port) => Some(port),
+                Err(error) if watch.page.is_some() => return Err(error),
+                // A program that was built without the page still runs a class.
+                Err(_) => None,
+            };
         Ok(Self { node_port, page_port, has_qr_code: watch.display.format().is_none() })
     }
 
-    /// Puts the instructions for this address into the session's title, description and log. Returns their text.
+    /// Puts the instructions for this address into the session's title, description and log.
+    /// Returns their text.
     pub(super) fn publish(&self, address: Option<IpAddr>, session: &mut Session) -> String {
         let host = address.map_or_else(|| "HOST".to_owned(), |address| address.to_string());
-        let hint = if address.is_some() { "" } else { ", with the address of this machine as HOST" };
+        let hint =
+            if address.is_some() { "" } else { ", with the address of this machine as HOST" };
         // After the name of the program, the header shows the whole command all the time.
         let title = format!("node --join {host}:{}", self.node_port);
         let mut text = format!("To join, run: rumormill {title}{hint}");
@@ -50,7 +53,12 @@ impl Invitation {
         if let Some(state) = &session.outputs.state {
             state.set_description(&session.info);
         }
-        let line = RunEvent::Log { level: LogLevel::Info, node: None, target: "watch".to_owned(), text: text.clone() };
+        let line = RunEvent::Log {
+            level: LogLevel::Info,
+            node: None,
+            target: "watch".to_owned(),
+            text: text.clone(),
+        };
         session.outputs.control(line);
         text
     }

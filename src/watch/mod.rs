@@ -1,7 +1,8 @@
 //! Connects the session with nodes that run elsewhere.
 //!
-//! `rumormill watch` follows nodes through their RPC servers, and connects again with exponential back-off. A node that joins a
-//! [class](rumormill_scenario::class) sends its events over the peer-to-peer network instead, and gets them from the run of its session.
+//! `rumormill watch` follows nodes through their RPC servers, and connects again with exponential
+//! back-off. A node that joins a [class](rumormill_scenario::class) sends its events over the
+//! peer-to-peer network instead, and gets them from the run of its session.
 
 #[cfg(feature = "rpc")]
 mod commands;

@@ -35,12 +35,15 @@ pub(crate) async fn run(watch: &Watch<'_>, shutdown: Shutdown) -> Result<ExitCod
     let mut session = Session::open(&plan, info, RunClock::default(), |_| {})?;
     let outputs = Arc::clone(&session.outputs);
     let events = tee(outputs.sinks());
-    let aggregator = Aggregator::new(move |record| pass_on(record, &events, &outputs), 0, system_time);
+    let aggregator =
+        Aggregator::new(move |record| pass_on(record, &events, &outputs), 0, system_time);
 
     let finds_nodes = watch.nodes.is_empty();
     let names = if finds_nodes { own_nodes() } else { watch.nodes.to_vec() };
     if names.is_empty() && !plan.has_dashboard() && Unreachable::serverless_clusters().is_empty() {
-        write_stderr(format_args!("no node of yours runs on this machine yet: start one with `rumormill node`"));
+        write_stderr(format_args!(
+            "no node of yours runs on this machine yet: start one with `rumormill node`"
+        ));
     }
     let host = Host::watch(finds_nodes || names.len() > 1);
     let mut remote = RemoteNodes::new(host, names, watch.token.clone(), aggregator);
@@ -65,8 +68,11 @@ pub(crate) async fn run(watch: &Watch<'_>, shutdown: Shutdown) -> Result<ExitCod
         }
     };
 
-    let summary =
-        if plan.ends_with_summary(&shutdown) { session.outputs.state.as_deref().and_then(summary::of_watch) } else { None };
+    let summary = if plan.ends_with_summary(&shutdown) {
+        session.outputs.state.as_deref().and_then(summary::of_watch)
+    } else {
+        None
+    };
     if let Some(last) = session.close(system_time()) {
         report::print_summary(&last, None, watch.record);
     }
@@ -77,9 +83,11 @@ pub(crate) async fn run(watch: &Watch<'_>, shutdown: Shutdown) -> Result<ExitCod
     Ok(reason.exit_code())
 }
 
-/// Tells the user about the clusters that have no server to watch. `known` has the sentences of the previous call.
+/// Tells the user about the clusters that have no server to watch. `known` has the sentences of the
+/// previous call.
 fn report_unreachable(known: &mut Vec<String>, plan: &SessionPlan<'_>, session: &Session) {
-    let sentences: Vec<String> = Unreachable::serverless_clusters().iter().map(Unreachable::to_string).collect();
+    let sentences: Vec<String> =
+        Unreachable::serverless_clusters().iter().map(Unreachable::to_string).collect();
     if sentences == *known {
         return;
     }

@@ -20,18 +20,21 @@ use tokio::time::{Instant, sleep, sleep_until, timeout, timeout_at};
 
 /// First and longest time between two attempts to connect.
 const RETRY: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(4));
-/// A node reports its traffic every second. After this time without an event it is asked, because a cluster may just be paused.
+/// A node reports its traffic every second. After this time without an event it is asked, because a
+/// cluster may just be paused.
 const QUIET: Duration = Duration::from_secs(2);
 /// How long it may take to answer then.
 const ANSWER: Duration = Duration::from_millis(1_500);
-/// A server without a history does not tell where its current state ends. That is at the first such pause, or else after such a time.
+/// A server without a history does not tell where its current state ends. That is at the first such
+/// pause, or else after such a time.
 const END_OF_STATE: (Duration, Duration) = (Duration::from_millis(200), Duration::from_secs(2));
 /// A crash is dated at the node's last sign of life, which can be this much earlier.
 const LAST_BEAT: Duration = Duration::from_secs(3);
 /// Interval at which the list of the user's nodes is read.
 pub(super) const SEARCH: Duration = Duration::from_secs(1);
 
-/// The user's nodes on this machine by port: those that run, and those that have crashed lately. If none runs, the user's clusters too.
+/// The user's nodes on this machine by port: those that run, and those that have crashed lately. If
+/// none runs, the user's clusters too.
 pub(super) fn own_nodes() -> Vec<String> {
     let found = lookup::find(&Query::Any);
     let crashed = found.crashed(system_time());
@@ -67,7 +70,12 @@ pub(super) async fn follow_new(
 }
 
 /// Follows a node, and connects again whenever the connection is lost.
-pub async fn follow(node: String, token: Option<String>, aggregator: Aggregator, commands: NodeCommands) {
+pub async fn follow(
+    node: String,
+    token: Option<String>,
+    aggregator: Aggregator,
+    commands: NodeCommands,
+) {
     let mut watched = Watched {
         source: SourceName::Server(node.clone()),
         aggregator,
@@ -88,9 +96,14 @@ pub async fn follow(node: String, token: Option<String>, aggregator: Aggregator,
         // Only the next attempt tells why a connection has ended.
         let failure = result.await.err().map(|error| watched.outage_of(error));
         commands.set(&node, None).await;
-        pause = if failure.is_some() && last_failure.is_some() { (pause * 2).min(RETRY.1) } else { RETRY.0 };
+        pause = if failure.is_some() && last_failure.is_some() {
+            (pause * 2).min(RETRY.1)
+        } else {
+            RETRY.0
+        };
         // A node that starts again has no server for a moment.
-        let may_be_starting = matches!(last_failure, Some(Outage::Stopped(_))) && failure != last_failure;
+        let may_be_starting =
+            matches!(last_failure, Some(Outage::Stopped(_))) && failure != last_failure;
         if let Some(outage) = &failure
             && !may_be_starting
         {
@@ -125,7 +138,9 @@ struct Watched {
 impl Watched {
     fn outage_of(&self, error: ClientError) -> Outage {
         match error {
-            ClientError::Unreachable { is_refused: true, .. } | ClientError::NotANode { .. } if self.was_local => {
+            ClientError::Unreachable { is_refused: true, .. } | ClientError::NotANode { .. }
+                if self.was_local =>
+            {
                 Outage::Stopped("its process has ended".to_owned())
             }
             ClientError::Unreachable { is_refused: true, .. } | ClientError::NotANode { .. }
@@ -134,7 +149,9 @@ impl Watched {
                 Outage::Stopped(ending.reason)
             }
             ClientError::Unreachable { is_refused: true, reason, .. } => Outage::Stopped(reason),
-            ClientError::NotANode { .. } => Outage::Stopped("no node runs in this directory".to_owned()),
+            ClientError::NotANode { .. } => {
+                Outage::Stopped("no node runs in this directory".to_owned())
+            }
             ClientError::Unreachable { reason, .. } => Outage::Silent(reason),
             error => Outage::Silent(error.to_string()),
         }
@@ -150,13 +167,19 @@ impl Watched {
         self.outage = Some(outage);
     }
 
-    /// Shows what the data directory of one of the user's nodes says about an outage, and returns the better reason if it has one.
+    /// Shows what the data directory of one of the user's nodes says about an outage, and returns
+    /// the better reason if it has one.
     fn explain(&mut self, outage: Outage) -> Outage {
-        let Some(local) = lookup::find(&Query::node(&self.source.to_string())).on_roster() else { return outage };
+        let Some(local) = lookup::find(&Query::node(&self.source.to_string())).on_roster() else {
+            return outage;
+        };
         let Some(entry) = &local.entry else { return outage };
 
         // An earlier run, or an earlier node on this port, is not the one that was watched.
-        if let Some(stopped) = local.stopped().filter(|stopped| self.attached.is_none_or(|at| stopped.at + LAST_BEAT >= at)) {
+        if let Some(stopped) = local
+            .stopped()
+            .filter(|stopped| self.attached.is_none_or(|at| stopped.at + LAST_BEAT >= at))
+        {
             if self.ended != Some(stopped.at) {
                 self.show_offline(entry, stopped.journal);
                 self.ended = Some(stopped.at);
@@ -177,23 +200,32 @@ impl Watched {
         self.aggregator.on_offline(&self.source, entry.run_info(), node);
     }
 
-    /// Passes events on until the connection ends, or until the node answers again after a silence: only a new subscription tells what
-    /// has happened meanwhile.
+    /// Passes events on until the connection ends, or until the node answers again after a silence:
+    /// only a new subscription tells what has happened meanwhile.
     async fn forward(&mut self, client: &Client) -> Result<(), ClientError> {
         let (state, mut events) = subscribe(client).await?;
-        self.was_local = lookup::is_own(&client.endpoint) || Path::new(&self.source.to_string()).is_dir();
-        self.aggregator.attach(&self.source, &state.iter().map(|line| line.get()).collect::<Vec<_>>(), self.was_local);
+        self.was_local =
+            lookup::is_own(&client.endpoint) || Path::new(&self.source.to_string()).is_dir();
+        self.aggregator.attach(
+            &self.source,
+            &state.iter().map(|line| line.get()).collect::<Vec<_>>(),
+            self.was_local,
+        );
         drop(state);
         self.outage = None;
         self.attached = Some(system_time());
         loop {
             match timeout(QUIET, events.next()).await {
-                Ok(Ok(line)) if self.outage.is_none() => self.aggregator.on_line(&self.source, line.get()),
+                Ok(Ok(line)) if self.outage.is_none() => {
+                    self.aggregator.on_line(&self.source, line.get())
+                }
                 Ok(_) => return Ok(()),
                 Err(_) => match timeout(ANSWER, client.sync_status()).await {
                     Ok(_) if self.outage.is_some() => return Ok(()),
                     Ok(_) => {}
-                    Err(_) => self.report(Outage::Silent("it may be frozen, or the network may have failed".to_owned())),
+                    Err(_) => self.report(Outage::Silent(
+                        "it may be frozen, or the network may have failed".to_owned(),
+                    )),
                 },
             }
         }
@@ -204,7 +236,11 @@ impl Watched {
 async fn subscribe(client: &Client) -> Result<(Vec<Box<RawValue>>, Subscription), ClientError> {
     if let Ok(mut events) = client.events_with_history().await {
         let mut lines: Vec<Box<RawValue>> = Vec::new();
-        while lines.last().and_then(|line| peek(line.get().as_bytes())).is_none_or(|(_, name)| name != b"history") {
+        while lines
+            .last()
+            .and_then(|line| peek(line.get().as_bytes()))
+            .is_none_or(|(_, name)| name != b"history")
+        {
             lines.push(events.next().await?);
         }
         return Ok((lines, events));

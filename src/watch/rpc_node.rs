@@ -16,7 +16,8 @@ use tokio::sync::Mutex;
 pub struct NodeCommands {
     /// `None`: there is no connection at the moment.
     clients: Arc<Mutex<SmallMap<String, Option<Arc<Client>>>>>,
-    /// The hashes per second of the nodes whose mining the user has stopped, by index. Before 0.1.7, a node forgets them.
+    /// The hashes per second of the nodes whose mining the user has stopped, by index. Before
+    /// 0.1.7, a node forgets them.
     rates_before_stop: Arc<Mutex<SmallMap<u32, u64>>>,
 }
 
@@ -47,13 +48,19 @@ impl NodeCommands {
 
     /// # Errors
     /// Why the node takes no commands, for the user.
-    async fn client_of(&self, node: u32, shown: Option<&Node>, aggregator: &Aggregator) -> Result<Arc<Client>, String> {
+    async fn client_of(
+        &self,
+        node: u32,
+        shown: Option<&Node>,
+        aggregator: &Aggregator,
+    ) -> Result<Arc<Client>, String> {
         let (source, index) = aggregator.find(node).ok_or("this node is not connected")?;
         let SourceName::Server(source) = source else {
             return Err("nodes that joined with --join are controlled where they run".to_owned());
         };
 
-        let client = self.client(&source).await.ok_or_else(|| format!("{source} does not answer"))?;
+        let client =
+            self.client(&source).await.ok_or_else(|| format!("{source} does not answer"))?;
         Ok(match shown {
             // The name on this dashboard need not be the one in its cluster.
             Some(shown) if index > 0 => Arc::new(client.for_member(&shown.id)),
@@ -73,8 +80,12 @@ impl RpcNode<'_> {
     async fn call(&self, command: Command) -> Result<Option<Hash256>, CallError> {
         let client = self.client;
         match command {
-            Command::Publish { topic, kind, data } => return client.net_broadcast(&topic, &kind, &data).await,
-            Command::Transfer { to, amount, fee } => return client.node_pay(&to, amount, fee, None).await.map(Some),
+            Command::Publish { topic, kind, data } => {
+                return client.net_broadcast(&topic, &kind, &data).await;
+            }
+            Command::Transfer { to, amount, fee } => {
+                return client.node_pay(&to, amount, fee, None).await.map(Some);
+            }
             Command::ReplaceTransfer { to, amount, fee, nonce } => {
                 return client.node_pay(&to, amount, fee, Some(nonce)).await.map(Some);
             }
@@ -88,7 +99,12 @@ impl RpcNode<'_> {
             Command::Ban { peer, time } => client.net_ban(&peer.to_string(), time).await?,
             Command::Unban(peer) => client.net_unban(&peer.to_string()).await?,
             Command::UnbanAddress(address) => client.net_unban(&address.to_string()).await?,
-            _ => return Err(CallError::Rejected { code: None, message: "only its own dashboard can do that".to_owned() }),
+            _ => {
+                return Err(CallError::Rejected {
+                    code: None,
+                    message: "only its own dashboard can do that".to_owned(),
+                });
+            }
         }
         Ok(None)
     }

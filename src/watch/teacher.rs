@@ -27,11 +27,16 @@ use tokio::time::Instant;
 /// How often the class gets orders, and its ranking is updated.
 const CLASS_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Connections of the node that others join. A class may share one IP address, so that is not limited.
+/// Connections of the node that others join. A class may share one IP address, so that is not
+/// limited.
 const MAX_INBOUND: usize = 1_000;
 
 /// Runs a class on a port until the shutdown.
-pub(crate) async fn run(watch: &Watch<'_>, port: u16, shutdown: Shutdown) -> Result<ExitCode, CliError> {
+pub(crate) async fn run(
+    watch: &Watch<'_>,
+    port: u16,
+    shutdown: Shutdown,
+) -> Result<ExitCode, CliError> {
     signals::listen(shutdown.clone())?;
     let reports = watch.check_files()?;
 
@@ -45,11 +50,13 @@ pub(crate) async fn run(watch: &Watch<'_>, port: u16, shutdown: Shutdown) -> Res
         ..RunInfo::default()
     };
     // A class follows its own state, even without a dashboard.
-    let plan = SessionPlan { has_state_readers: true, ..SessionPlan::new(watch.display, watch.record) };
+    let plan =
+        SessionPlan { has_state_readers: true, ..SessionPlan::new(watch.display, watch.record) };
     let mut session = Session::open(&plan, info, RunClock::default(), |_| {})?;
     let mut teacher = Teacher::start(watch, port, &session).await?;
 
-    let invitation = Invitation::open(watch, teacher.node.address().map_or(port, |address| address.port()))?;
+    let invitation =
+        Invitation::open(watch, teacher.node.address().map_or(port, |address| address.port()))?;
     let mut address = AddressWatcher::new();
     let how_to_join = invitation.publish(address.current(), &mut session);
     write_stderr(format_args!("{how_to_join}"));
@@ -118,8 +125,15 @@ impl Teacher {
         let node = start_node(port, watch.origins, events, collector).await?;
         outputs.control(RunEvent::Ranking { places: Vec::new() });
 
-        let remote = RemoteNodes::new(Host::class(), watch.nodes.to_vec(), watch.token.clone(), aggregator);
-        Ok(Self { node, class: Class::new(members, watch.topology, start), remote, report, outputs })
+        let remote =
+            RemoteNodes::new(Host::class(), watch.nodes.to_vec(), watch.token.clone(), aggregator);
+        Ok(Self {
+            node,
+            class: Class::new(members, watch.topology, start),
+            remote,
+            report,
+            outputs,
+        })
     }
 
     async fn tick(&mut self) {
@@ -152,8 +166,8 @@ impl Teacher {
         }
     }
 
-    /// Carries out a command for the class or the teacher's own node. Returns `None` for any other, such as one for a node that is
-    /// followed over RPC.
+    /// Carries out a command for the class or the teacher's own node. Returns `None` for any other,
+    /// such as one for a node that is followed over RPC.
     pub(super) async fn perform_here(&mut self, command: &HostCommand) -> Option<Answer> {
         let snapshot = self.outputs.state.as_ref()?.snapshot();
         if let Some(answer) = self.class.perform(command, &snapshot, system_time()) {
@@ -167,7 +181,11 @@ impl Teacher {
 }
 
 /// Merges the records of the members, who get the indices after the teacher's.
-fn aggregate(events: EventSink, outputs: Arc<Outputs>, report: Option<Arc<ClassReport>>) -> Aggregator {
+fn aggregate(
+    events: EventSink,
+    outputs: Arc<Outputs>,
+    report: Option<Arc<ClassReport>>,
+) -> Aggregator {
     let output = move |record| {
         // The report gets the events through its sink.
         if let Some(report) = &report
@@ -181,7 +199,12 @@ fn aggregate(events: EventSink, outputs: Arc<Outputs>, report: Option<Arc<ClassR
 }
 
 /// Starts the node that others join.
-async fn start_node(port: u16, origins: &[String], events: EventSink, collector: Collector) -> Result<Node, CliError> {
+async fn start_node(
+    port: u16,
+    origins: &[String],
+    events: EventSink,
+    collector: Collector,
+) -> Result<Node, CliError> {
     let config = Config { max_inbound: MAX_INBOUND, ..Config::default() };
     let node = Node::builder(ChainSpec::lab())
         .trusted_origins(origins.to_vec())

@@ -20,21 +20,32 @@ fn rust_files(directory: &Path) -> Vec<PathBuf> {
 
 /// The code of a file without its tests and its comments.
 fn production_code(path: &Path) -> String {
-    let is_test = path.strip_prefix(root()).unwrap().iter().any(|name| name == "tests" || name == "tests.rs");
+    let is_test =
+        path.strip_prefix(root()).unwrap().iter().any(|name| name == "tests" || name == "tests.rs");
     let text = if is_test { String::new() } else { fs::read_to_string(path).unwrap() };
-    let lines = text.lines().take_while(|line| *line != "mod tests {").filter(|line| !line.trim_start().starts_with("//"));
+    let lines = text
+        .lines()
+        .take_while(|line| *line != "mod tests {")
+        .filter(|line| !line.trim_start().starts_with("//"));
     lines.collect::<Vec<_>>().join("\n")
 }
 
 #[test]
 fn modules_have_one_style_and_folders_say_what_they_do() {
-    for path in
-        ["src", "node/src", "scenario/src", "ui/src", "web/src"].iter().flat_map(|source| rust_files(&root().join(source)))
+    for path in ["src", "node/src", "scenario/src", "ui/src", "web/src"]
+        .iter()
+        .flat_map(|source| rust_files(&root().join(source)))
     {
         let (name, text) = (path.display(), fs::read_to_string(&path).unwrap());
         assert!(!text.contains("#[path"), "{name} has a path attribute");
-        assert!(!path.with_extension("").is_dir(), "{name} has children: make it the mod.rs of its folder");
-        assert!(!name.to_string().ends_with("_tests.rs"), "{name}: tests are inline or in a tests.rs");
+        assert!(
+            !path.with_extension("").is_dir(),
+            "{name} has children: make it the mod.rs of its folder"
+        );
+        assert!(
+            !name.to_string().ends_with("_tests.rs"),
+            "{name}: tests are inline or in a tests.rs"
+        );
         if path.ends_with("mod.rs") && !production_code(&path).is_empty() {
             assert!(text.starts_with("//! "), "{name} does not say what its folder does");
         }
@@ -59,13 +70,15 @@ const SCENARIO: [&str; 13] = [
 ];
 
 /// The same for `rumormill-ui`.
-const UI: [&str; 13] =
-    ["style", "view_id", "keys", "canvas", "state", "widgets", "input", "panels", "views", "stage", "picker", "app", "terminal"];
+const UI: [&str; 13] = [
+    "style", "view_id", "keys", "canvas", "state", "widgets", "input", "panels", "views", "stage",
+    "picker", "app", "terminal",
+];
 
 /// The same for the program.
 const PROGRAM: [&str; 17] = [
-    "error", "own_path", "timer", "output", "shutdown", "live_run", "rpc", "config", "lookup", "program", "export", "page",
-    "wallet", "session", "study", "watch", "cli",
+    "error", "own_path", "timer", "output", "shutdown", "live_run", "rpc", "config", "lookup",
+    "program", "export", "page", "wallet", "session", "study", "watch", "cli",
 ];
 
 #[test]
@@ -80,12 +93,20 @@ fn folders_use_only_those_below_them() {
             if matches!(folder, "lib" | "main" | "compat") {
                 continue;
             }
-            let own = layer(folder).unwrap_or_else(|| panic!("add {folder} to the order of {}", source.display()));
+            let own = layer(folder)
+                .unwrap_or_else(|| panic!("add {folder} to the order of {}", source.display()));
             let depth = inside.iter().count() - usize::from(path.ends_with("mod.rs"));
-            let code = production_code(&path).replace(&"super::".repeat(depth), "crate::").replace("pub use crate::compat::", "");
+            let code = production_code(&path)
+                .replace(&"super::".repeat(depth), "crate::")
+                .replace("pub use crate::compat::", "");
             for rest in code.split("crate::").skip(1) {
-                let used = rest.split(|c: char| !c.is_alphanumeric() && c != '_').next().unwrap_or_default();
-                let used = layer(used).unwrap_or_else(|| panic!("{}: import `{used}` from its folder", path.display()));
+                let used = rest
+                    .split(|c: char| !c.is_alphanumeric() && c != '_')
+                    .next()
+                    .unwrap_or_default();
+                let used = layer(used).unwrap_or_else(|| {
+                    panic!("{}: import `{used}` from its folder", path.display())
+                });
                 assert!(used <= own, "{}: {folder} uses {}", path.display(), order[used]);
                 uses += 1;
             }
@@ -96,15 +117,22 @@ fn folders_use_only_those_below_them() {
 
 #[test]
 fn replaced_types_stay_in_compat() {
-    const REPLACED: [&str; 4] = ["UserCommand", "RunCommand", "into_user_command", "into_run_command"];
+    const REPLACED: [&str; 4] =
+        ["UserCommand", "RunCommand", "into_user_command", "into_run_command"];
 
     let mut conversions = 0;
     for source in ["src", "scenario/src", "ui/src", "web/src"] {
         for path in rust_files(&root().join(source)) {
-            let is_compat = path.strip_prefix(root()).unwrap().iter().any(|name| name == "compat" || name == "compat.rs");
+            let is_compat = path
+                .strip_prefix(root())
+                .unwrap()
+                .iter()
+                .any(|name| name == "compat" || name == "compat.rs");
 
             for line in production_code(&path).lines() {
-                if REPLACED.iter().any(|name| line.contains(name)) && !line.starts_with("pub use crate::compat::") {
+                if REPLACED.iter().any(|name| line.contains(name))
+                    && !line.starts_with("pub use crate::compat::")
+                {
                     assert!(is_compat, "{} should use `HostCommand`: {line}", path.display());
                     conversions += 1;
                 }
@@ -116,18 +144,24 @@ fn replaced_types_stay_in_compat() {
 
 #[test]
 fn only_compat_deduces_the_host_from_a_seed_or_a_ranking() {
-    const GUESSES: [&str; 4] = ["seed.is_some()", "seed.is_none()", "ranking.is_some()", "ranking.is_none()"];
+    const GUESSES: [&str; 4] =
+        ["seed.is_some()", "seed.is_none()", "ranking.is_some()", "ranking.is_none()"];
 
     for source in ["scenario/src/state", "ui/src"] {
         for path in rust_files(&root().join(source)) {
             let code = production_code(&path);
-            assert!(!GUESSES.iter().any(|guess| code.contains(guess)), "{} should ask the `Host`", path.display());
+            assert!(
+                !GUESSES.iter().any(|guess| code.contains(guess)),
+                "{} should ask the `Host`",
+                path.display()
+            );
         }
     }
 }
 
 /// The layers of the state of a run.
-const STATE: [&str; 8] = ["limits", "model", "records", "topics", "fold", "diagnosis", "wording", "run_state"];
+const STATE: [&str; 8] =
+    ["limits", "model", "records", "topics", "fold", "diagnosis", "wording", "run_state"];
 
 /// Its topics, after the modules that they share.
 const TOPICS: [&str; 15] = [
@@ -167,9 +201,17 @@ fn state_of_a_run_has_layers_without_cycles() {
                 .unwrap_or_else(|| panic!("add {module} to the order of {folder}"));
             let depth = inside.iter().count() - usize::from(path.ends_with("mod.rs"));
 
-            // A re-export would hide where an item comes from, so only the name of a module may follow the prefix.
-            for rest in production_code(&path).replace(&"super::".repeat(depth), &prefix).split(&prefix).skip(1) {
-                let used = rest.split(|c: char| !c.is_alphanumeric() && c != '_').next().unwrap_or_default();
+            // A re-export would hide where an item comes from, so only the name of a module may
+            // follow the prefix.
+            for rest in production_code(&path)
+                .replace(&"super::".repeat(depth), &prefix)
+                .split(&prefix)
+                .skip(1)
+            {
+                let used = rest
+                    .split(|c: char| !c.is_alphanumeric() && c != '_')
+                    .next()
+                    .unwrap_or_default();
                 assert!(order[..=own].contains(&used), "{} uses {prefix}{used}", path.display());
                 uses += 1;
             }
@@ -221,7 +263,9 @@ const PROTO: [&str; 35] = [
 fn modules_of_the_state_machine_have_an_order() {
     let proto = root().join("node/src/proto");
     let mut uses = 0;
-    for path in rust_files(&proto).into_iter().filter(|path| !path.to_string_lossy().contains("test")) {
+    for path in
+        rust_files(&proto).into_iter().filter(|path| !path.to_string_lossy().contains("test"))
+    {
         let inside = path.strip_prefix(&proto).unwrap();
         let module = inside.iter().next().unwrap().to_str().unwrap().trim_end_matches(".rs");
         let Some(position) = PROTO.iter().position(|known| *known == module) else {
@@ -229,12 +273,28 @@ fn modules_of_the_state_machine_have_an_order() {
             continue;
         };
         // In a file at the top `super` is the state machine itself.
-        let prefixes = if inside.iter().count() == 1 { &["super::", "crate::proto::"][..] } else { &["crate::proto::"][..] };
+        let prefixes = if inside.iter().count() == 1 {
+            &["super::", "crate::proto::"][..]
+        } else {
+            &["crate::proto::"][..]
+        };
         let text = fs::read_to_string(&path).unwrap();
-        for name in prefixes.iter().flat_map(|prefix| text.match_indices(prefix).map(|(at, _)| &text[at + prefix.len()..])) {
-            let used = name.split(|c: char| !c.is_ascii_lowercase() && c != '_').next().unwrap_or_default();
-            let place = PROTO.iter().position(|known| *known == used && name[used.len()..].starts_with("::"));
-            assert!(place.is_none_or(|place| place <= position), "{}: {module} uses {used}", path.display());
+        for name in prefixes
+            .iter()
+            .flat_map(|prefix| text.match_indices(prefix).map(|(at, _)| &text[at + prefix.len()..]))
+        {
+            let used = name
+                .split(|c: char| !c.is_ascii_lowercase() && c != '_')
+                .next()
+                .unwrap_or_default();
+            let place = PROTO
+                .iter()
+                .position(|known| *known == used && name[used.len()..].starts_with("::"));
+            assert!(
+                place.is_none_or(|place| place <= position),
+                "{}: {module} uses {used}",
+                path.display()
+            );
             uses += usize::from(place.is_some());
         }
     }
@@ -251,10 +311,14 @@ fn every_dependency_has_a_reason() {
         "tests/features/Cargo.toml",
         "ui/Cargo.toml",
     ] {
-        assert_eq!(dependencies_without_reason(&fs::read_to_string(root().join(file)).unwrap()), [""; 0], "{file}");
+        assert_eq!(
+            dependencies_without_reason(&fs::read_to_string(root().join(file)).unwrap()),
+            [""; 0],
+            "{file}"
+        );
     }
-    let manifest =
-        "[dependencies]\n# Why.\na = \"1\"\nb = \"1\"\n[target.'cfg(unix)'.dependencies]\nc = \"1\"\n[profile.dev]\nd = 1\n";
+    let manifest = "[dependencies]\n# Why.\na = \"1\"\nb = \
+                    \"1\"\n[target.'cfg(unix)'.dependencies]\nc = \"1\"\n[profile.dev]\nd = 1\n";
     assert_eq!(dependencies_without_reason(manifest), ["b", "c"]);
 }
 

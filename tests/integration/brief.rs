@@ -46,8 +46,10 @@ fn demo_has_every_note_of_its_log_and_the_same_trace() {
 #[test]
 fn missed_expectation_is_named_and_fails_the_run() {
     let home = tempfile::tempdir().unwrap();
-    let (code, output, _) =
-        run_in(home.path(), &format!("{SHORT_RUN} --brief --set expect.0.at_least=3000 --set expect.0.by=1s"));
+    let (code, output, _) = run_in(
+        home.path(),
+        &format!("{SHORT_RUN} --brief --set expect.0.at_least=3000 --set expect.0.by=1s"),
+    );
     assert_eq!(code, Some(1));
     assert!(output.contains("\nFailed: "), "{output}");
     assert!(output.contains("  missed: "), "{output}");
@@ -57,7 +59,10 @@ fn missed_expectation_is_named_and_fails_the_run() {
 fn hint_appears_only_if_nobody_chose_the_log() {
     let home = tempfile::tempdir().unwrap();
     let (_, output, errors) = run_in(home.path(), SHORT_RUN);
-    assert!(errors.starts_with("hint: ") && errors.lines().next().unwrap().contains("--brief"), "{errors}");
+    assert!(
+        errors.starts_with("hint: ") && errors.lines().next().unwrap().contains("--brief"),
+        "{errors}"
+    );
     assert_eq!(output, output_of(home.path(), &format!("{SHORT_RUN} --headless")));
 
     for choice in ["--headless", "--json", "--brief", "--brief --headless", "--seeds 1..2"] {

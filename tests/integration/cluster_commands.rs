@@ -1,4 +1,5 @@
-//! Commands take the directory of a cluster, whether it runs or not, and whichever of its nodes are left.
+//! Commands take the directory of a cluster, whether it runs or not, and whichever of its nodes are
+//! left.
 
 use crate::common::background::{output_of, result_when, run_in, start_in};
 use crate::common::lab::{self, ACCOUNT, error_of, json_of, up};
@@ -45,9 +46,17 @@ fn stopped_cluster_is_described_and_never_stands_for_a_namesake() {
     let _namesake = start_in(home, "node 0 --name lab --data-dir namesake --no-mine");
     output_of(home, "status namesake --wait");
 
-    for line in ["status lab", "status lab/n1", "rpc chain_tip --node lab", &format!("balance {ACCOUNT} --node lab/n2")] {
+    for line in [
+        "status lab",
+        "status lab/n1",
+        "rpc chain_tip --node lab",
+        &format!("balance {ACCOUNT} --node lab/n2"),
+    ] {
         let error = error_of(home, line, 1);
-        assert!(error.contains("isn't running") && error.contains("`rumormill cluster --data-dir lab`"), "{line}: {error}");
+        assert!(
+            error.contains("isn't running") && error.contains("`rumormill cluster --data-dir lab`"),
+            "{line}: {error}"
+        );
     }
     assert!(error_of(&home.join("lab"), "status n1", 1).contains("isn't running"));
 
@@ -63,7 +72,10 @@ fn cluster_without_a_server_is_not_called_stopped() {
     lab::wait_for_file(&home.join("lab/n2/chain.redb"));
 
     let (code, output, errors) = run_in(home, "status lab");
-    assert!(code == Some(1) && output.is_empty() && errors.contains("started with --no-rpc"), "{output}{errors}");
+    assert!(
+        code == Some(1) && output.is_empty() && errors.contains("started with --no-rpc"),
+        "{output}{errors}"
+    );
 }
 
 #[test]
@@ -108,7 +120,9 @@ fn mining_of_a_member_can_be_set_twice_and_is_no_fault() {
     let home = home.path();
     let _cluster = up(home, "lab", "lab.toml");
 
-    for (method, rate) in [("mining_start hashes_per_second=77", Value::from(77)), ("mining_stop", Value::Null)] {
+    for (method, rate) in
+        [("mining_start hashes_per_second=77", Value::from(77)), ("mining_stop", Value::Null)]
+    {
         for _ in 0..2 {
             assert_eq!(json_of(home, &format!("rpc {method} --node lab/n1")), true);
             assert_eq!(json_of(home, "rpc mining_status --node lab/n1")["hashes_per_second"], rate);

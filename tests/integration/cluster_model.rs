@@ -1,4 +1,5 @@
-//! Drives real clusters through random sequences of commands, and compares them with a simple model after each step.
+//! Drives real clusters through random sequences of commands, and compares them with a simple model
+//! after each step.
 
 use crate::common::background::{Background, output_of, run_in};
 use crate::common::lab::{self, ACCOUNT, copy, json_of, up};
@@ -114,9 +115,13 @@ impl Cluster {
     fn mine(&mut self, home: &Path, rng: &mut ChaCha8Rng) {
         let model = &mut self.model;
         // Only the node that has accepted a payment is sure to have it.
-        let miner = if model.pending > 0 { model.nodes[0] } else { *model.nodes.choose(rng).unwrap() };
+        let miner =
+            if model.pending > 0 { model.nodes[0] } else { *model.nodes.choose(rng).unwrap() };
         let blocks = rng.random_range(1..4);
-        output_of(home, &format!("rpc mining_mine blocks={blocks} --node {}/n{miner}", self.directory));
+        output_of(
+            home,
+            &format!("rpc mining_mine blocks={blocks} --node {}/n{miner}", self.directory),
+        );
 
         model.height += blocks;
         model.balance += std::mem::take(&mut model.pending);
@@ -151,7 +156,10 @@ impl Cluster {
 
         for node in &self.model.nodes {
             let checked = output_of(home, &format!("store check {}/n{node}", self.directory));
-            assert!(checked.ends_with(&format!("up to height {}\n", self.model.height)), "n{node}: {checked}");
+            assert!(
+                checked.ends_with(&format!("up to height {}\n", self.model.height)),
+                "n{node}: {checked}"
+            );
         }
     }
 
@@ -167,8 +175,11 @@ impl Cluster {
         output_of(home, &format!("status {directory} --wait"));
         let listed = json_of(home, &format!("rpc node_list --node {directory}"));
         let listed = listed.as_array().unwrap().iter();
-        let found: Vec<_> = listed.map(|node| (node["name"].as_str().unwrap().to_owned(), node["height"].as_u64())).collect();
-        let expected: Vec<_> = model.nodes.iter().map(|node| (format!("n{node}"), Some(model.height))).collect();
+        let found: Vec<_> = listed
+            .map(|node| (node["name"].as_str().unwrap().to_owned(), node["height"].as_u64()))
+            .collect();
+        let expected: Vec<_> =
+            model.nodes.iter().map(|node| (format!("n{node}"), Some(model.height))).collect();
         assert_eq!(found, expected, "{directory}");
 
         for node in &model.nodes {
@@ -182,7 +193,8 @@ fn run_sequences(seeds: Range<u64>, steps: usize) {
     for seed in seeds {
         println!("seed {seed}");
         let home = lab::home();
-        let mut lab = Lab { home: home.path(), clusters: Vec::new(), rng: ChaCha8Rng::seed_from_u64(seed) };
+        let mut lab =
+            Lab { home: home.path(), clusters: Vec::new(), rng: ChaCha8Rng::seed_from_u64(seed) };
         lab.start();
 
         for _ in 0..steps {

@@ -1,4 +1,5 @@
-//! The messages between two nodes: on each kind of dashboard, over RPC, and where they must not appear.
+//! The messages between two nodes: on each kind of dashboard, over RPC, and where they must not
+//! appear.
 
 #![cfg(unix)]
 
@@ -27,7 +28,9 @@ fn alice(home: &Path) -> (Background, String) {
 }
 
 fn has_kind(entries: &Value, kind: &str) -> bool {
-    entries.as_array().is_some_and(|entries| entries.iter().any(|entry| entry["frame"]["kind"] == kind))
+    entries
+        .as_array()
+        .is_some_and(|entries| entries.iter().any(|entry| entry["frame"]["kind"] == kind))
 }
 
 #[test]
@@ -36,7 +39,10 @@ fn second_node_shows_how_it_got_its_blocks_and_records_none_of_it() {
     let home = home.path();
     let (_alice, address) = alice(home);
 
-    let mut bob = dashboard(home, &format!("node 0 {address} --name bob --data-dir bob --no-mine --record bob.jsonl"));
+    let mut bob = dashboard(
+        home,
+        &format!("node 0 {address} --name bob --data-dir bob --no-mine --record bob.jsonl"),
+    );
     bob.expect("", "in sync at block 3");
     bob.expect("\r", "Messages with alice");
     bob.expect("g", "encrypted with Noise");
@@ -73,19 +79,36 @@ fn scripts_may_read_a_read_only_cluster() {
     let home = tempfile::tempdir().unwrap();
     let home = home.path();
     let _cluster = start_in(home, "cluster handshake --readonly --rpc --speed 5x --duration 1h");
-    let entries = result_when(home, "--node bob net_messages peer=alice", |entries| has_kind(entries, "new-block"));
+    let entries = result_when(home, "--node bob net_messages peer=alice", |entries| {
+        has_kind(entries, "new-block")
+    });
     let entries = entries.as_array().unwrap();
 
     let handshake = &entries[1];
-    assert_eq!((&entries[0]["note"]["what"], &handshake["text"]), (&json!("opened"), &json!("height 0")));
-    let agent = handshake["frame"]["fields"].as_array().unwrap().iter().find(|field| field["name"] == "agent").unwrap();
+    assert_eq!(
+        (&entries[0]["note"]["what"], &handshake["text"]),
+        (&json!("opened"), &json!("height 0"))
+    );
+    let agent = handshake["frame"]["fields"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .find(|field| field["name"] == "agent")
+        .unwrap();
     let offset = agent["offset"].as_u64().unwrap() as usize + 8;
-    assert_eq!(&handshake["frame"]["start"].as_str().unwrap()[2 * offset..][..10], "72756d6f72", "`rumor` in {handshake}");
+    assert_eq!(
+        &handshake["frame"]["start"].as_str().unwrap()[2 * offset..][..10],
+        "72756d6f72",
+        "`rumor` in {handshake}"
+    );
 
     let after = &entries[5]["number"];
-    let newer = result_when(home, &format!("--node bob net_messages peer=alice after={after}"), |_| true);
+    let newer =
+        result_when(home, &format!("--node bob net_messages peer=alice after={after}"), |_| true);
     assert_eq!(newer[0]["number"], entries[6]["number"]);
-    assert!(run_in(home, "rpc --node bob net_messages peer=nobody").2.contains("no peer is called"));
+    assert!(
+        run_in(home, "rpc --node bob net_messages peer=nobody").2.contains("no peer is called")
+    );
 }
 
 #[test]
@@ -96,9 +119,17 @@ fn demo_works_as_a_replay_that_has_only_its_link() {
     assert!(!lines.contains("captured"));
 
     let recording = std::fs::read_to_string(home.join("demo.jsonl")).unwrap();
-    let parts: Vec<Value> =
-        recording.lines().filter(|line| line.contains("\"captured\"")).map(|line| serde_json::from_str(line).unwrap()).collect();
-    assert!(parts.len() > 5 && parts.iter().all(|part| part["c"]["node"] == 2 && part["c"]["peer"] == parts[0]["c"]["peer"]));
+    let parts: Vec<Value> = recording
+        .lines()
+        .filter(|line| line.contains("\"captured\""))
+        .map(|line| serde_json::from_str(line).unwrap())
+        .collect();
+    assert!(
+        parts.len() > 5
+            && parts
+                .iter()
+                .all(|part| part["c"]["node"] == 2 && part["c"]["peer"] == parts[0]["c"]["peer"])
+    );
 
     let mut replay = dashboard(home, "replay demo.jsonl");
     replay.expect("", "they have not met yet");

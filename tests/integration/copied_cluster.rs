@@ -1,4 +1,5 @@
-//! A copy of a cluster has the same chain, keys and address books as the original, and still stays apart from it.
+//! A copy of a cluster has the same chain, keys and address books as the original, and still stays
+//! apart from it.
 
 use crate::common::background::{output_of, result_when, run_in, start_in};
 use crate::common::lab::{self, copy, json_of, up};
@@ -15,7 +16,8 @@ pub(crate) fn assert_apart(home: &Path, node: &str, other: &str) {
     let overview = result_when(home, &format!("node_overview --node {node}"), |overview| {
         overview["missing_peers"].as_array().unwrap().iter().any(is_refused)
     });
-    let refused = overview["missing_peers"].as_array().unwrap().iter().find(|peer| is_refused(peer)).unwrap();
+    let refused =
+        overview["missing_peers"].as_array().unwrap().iter().find(|peer| is_refused(peer)).unwrap();
     assert!(refused["reason"].as_str().unwrap().contains("copy of the cluster"), "{refused}");
 }
 

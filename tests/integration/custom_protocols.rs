@@ -24,7 +24,10 @@ fn simulation(protocols: &ProtocolFactories) -> (Simulation, Reports) {
             sink.lock().unwrap().insert((protocol, event.node), text);
         }
     }));
-    simulation.set_links(LinkConditions { latency: Duration::from_millis(20), ..LinkConditions::default() });
+    simulation.set_links(LinkConditions {
+        latency: Duration::from_millis(20),
+        ..LinkConditions::default()
+    });
     for index in 0..NODES {
         let bootstrap = [1, 2].map(|step| Simulation::address((index + step) % NODES)).to_vec();
         let config = Config { bootstrap, discovery: Discovery::FIXED, ..Config::default() };
@@ -63,16 +66,23 @@ mod leader_election {
         // The leaders according to all nodes.
         let leaders = || {
             let reports = reports.lock().unwrap();
-            let leader = |((_, node), text): (&(String, u32), &String)| match text.strip_prefix("follows ") {
+            let leader = |((_, node), text): (&(String, u32), &String)| match text
+                .strip_prefix("follows ")
+            {
                 Some(leader) => leader.to_owned(),
-                None => rumormill_node::chain::KeyPair::from_seed([*node as u8 + 1; 32]).node_id().short(),
+                None => rumormill_node::chain::KeyPair::from_seed([*node as u8 + 1; 32])
+                    .node_id()
+                    .short(),
             };
             assert_eq!(reports.len(), super::NODES);
             reports.iter().map(leader).collect::<BTreeSet<_>>()
         };
         let sides = |node: usize| node < super::NODES / 2;
         let set_cut = |simulation: &mut super::Simulation, cut| {
-            for (a, b) in (0..super::NODES).flat_map(|a| (0..a).map(move |b| (a, b))).filter(|(a, b)| sides(*a) != sides(*b)) {
+            for (a, b) in (0..super::NODES)
+                .flat_map(|a| (0..a).map(move |b| (a, b)))
+                .filter(|(a, b)| sides(*a) != sides(*b))
+            {
                 simulation.set_cut(a, b, cut);
             }
         };

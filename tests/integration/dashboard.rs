@@ -1,4 +1,5 @@
-//! The dashboard on a pseudo-terminal: it shows a running network, handles keys, and restores the terminal.
+//! The dashboard on a pseudo-terminal: it shows a running network, handles keys, and restores the
+//! terminal.
 
 #![cfg(unix)]
 
@@ -36,16 +37,22 @@ fn cluster_shows_nodes_and_blocks() {
 
 #[test]
 fn demo_with_a_duration_ends_without_a_presenter() {
-    let mut terminal = Terminal::run(&["cluster", "partition-heal", "--duration", "1100ms", "--set", "expect=[]"]);
-    terminal.wait(TIMEOUT, "the first step", |screen| screen.contains("paused") && screen.contains("autoplay"));
+    let mut terminal =
+        Terminal::run(&["cluster", "partition-heal", "--duration", "1100ms", "--set", "expect=[]"]);
+    terminal.wait(TIMEOUT, "the first step", |screen| {
+        screen.contains("paused") && screen.contains("autoplay")
+    });
     terminal.wait(TIMEOUT, "the run to go on", |screen| !screen.contains("paused"));
     terminal.assert_ends_with_terminal_restored();
 }
 
 #[test]
 fn node_shows_its_name_and_blocks() {
-    let mut terminal = Terminal::run(&["node", "0", "--ephemeral", "--name", "alice", "--tries", "20000"]);
-    terminal.wait(TIMEOUT, "the node's name and a block", |screen| screen.contains("alice") && shows_a_block(screen));
+    let mut terminal =
+        Terminal::run(&["node", "0", "--ephemeral", "--name", "alice", "--tries", "20000"]);
+    terminal.wait(TIMEOUT, "the node's name and a block", |screen| {
+        screen.contains("alice") && shows_a_block(screen)
+    });
     terminal.press("3");
     terminal.wait(TIMEOUT, "the Peers view", |screen| screen.contains("[3 Peers]"));
     terminal.press("q");
@@ -60,8 +67,10 @@ fn menu_of_a_single_node_stops_its_mining() {
     let right_click = "\u{1b}[<2;40;8M\u{1b}[<2;40;8m";
     terminal.expect(right_click, "Stop mining");
     let screen = terminal.screen.screen();
-    let place =
-        screen.rows(0, 120).zip(1..).find_map(|(text, row)| Some((text.split_once("Stop mining")?.0.chars().count(), row)));
+    let place = screen
+        .rows(0, 120)
+        .zip(1..)
+        .find_map(|(text, row)| Some((text.split_once("Stop mining")?.0.chars().count(), row)));
     let (column, row) = place.unwrap();
     assert!(!screen.contents().contains("Kill"), "{}", screen.contents());
 
@@ -73,16 +82,19 @@ fn menu_of_a_single_node_stops_its_mining() {
 fn session_with_every_view_and_faults() {
     let mut terminal = Terminal::run(&["cluster"]);
     terminal.wait(TIMEOUT, "a first block", shows_a_block);
-    for (key, name) in
-        (2..).zip(["Node", "Peers", "Messages", "Sync", "Chain", "Faults", "Logs", "Payments"]).chain([(1, "Cluster")])
+    for (key, name) in (2..)
+        .zip(["Node", "Peers", "Messages", "Sync", "Chain", "Faults", "Logs", "Payments"])
+        .chain([(1, "Cluster")])
     {
         terminal.expect(&key.to_string(), &format!("[{key} {name}]"));
     }
-    // A terminal sends Alt and a key as Esc and the key, so each Esc needs an answer before the next key.
+    // A terminal sends Alt and a key as Esc and the key, so each Esc needs an answer before the
+    // next key.
     terminal.expect("?", "menu of actions");
     terminal.expect("?", "Here, in Cluster");
     terminal.press("/suspend");
-    let is_found = |screen: &str| screen.contains("`fg` resumes it") && !screen.contains("Here, in Cluster");
+    let is_found =
+        |screen: &str| screen.contains("`fg` resumes it") && !screen.contains("Here, in Cluster");
     terminal.wait(TIMEOUT, "only the key that was found", is_found);
     terminal.expect("\u{1b}", "Here, in Cluster");
     terminal.expect("\u{1b}", "Network");
@@ -110,7 +122,17 @@ fn session_with_every_view_and_faults() {
 fn save_keeps_the_payments_from_the_dashboard_and_by_rpc() {
     let home = tempfile::tempdir().unwrap();
     let mut command = CommandBuilder::new(PROGRAM);
-    command.args(["cluster", "hello", "--engine", "simulation", "--seed", "1", "--speed", "10x", "--rpc"]);
+    command.args([
+        "cluster",
+        "hello",
+        "--engine",
+        "simulation",
+        "--seed",
+        "1",
+        "--speed",
+        "10x",
+        "--rpc",
+    ]);
     command.cwd(home.path());
     command.env("XDG_CONFIG_HOME", home.path());
     command.env("XDG_DATA_HOME", home.path());
@@ -119,11 +141,14 @@ fn save_keeps_the_payments_from_the_dashboard_and_by_rpc() {
     terminal.wait(TIMEOUT, "some blocks", |screen| screen.matches(BLOCK).count() >= 4);
     terminal.expect(":pause\r", "paused");
     terminal.expect(":pay n0 n1 12.50\r", "Your payment has reached 1 of 3 nodes");
-    let payment =
-        serde_json::json!({ "to": rumormill_scenario::node_keys(1, 0).account_id().to_string(), "amount": 300, "node": "n2" });
-    crate::common::background::with_client(home.path(), async |client| client.call::<String>("node_pay", payment).await.unwrap());
+    let payment = serde_json::json!({ "to": rumormill_scenario::node_keys(1, 0).account_id().to_string(), "amount": 300, "node": "n2" });
+    crate::common::background::with_client(home.path(), async |client| {
+        client.call::<String>("node_pay", payment).await.unwrap()
+    });
     terminal.expect(":save\r", "saved as");
-    let saved = rumormill_scenario::Preset::find(home.path().join("hello-manual.toml").to_str().unwrap()).unwrap();
+    let saved =
+        rumormill_scenario::Preset::find(home.path().join("hello-manual.toml").to_str().unwrap())
+            .unwrap();
     let faults: Vec<_> = saved.timeline.iter().map(|entry| entry.fault.kind.to_string()).collect();
     assert_eq!(faults, ["n0 pays n1 12.50, fee 0.01", "n2 pays n0 3.00, fee 0.01"]);
 }
@@ -133,11 +158,16 @@ fn user_configuration_applies() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("rumormill").join("config.toml");
     std::fs::create_dir(path.parent().unwrap()).unwrap();
-    std::fs::write(&path, "ascii = true\n[columns]\nnodes = ['state', 'tip']\n[keys]\nlogs = 'L'\n").unwrap();
+    std::fs::write(
+        &path,
+        "ascii = true\n[columns]\nnodes = ['state', 'tip']\n[keys]\nlogs = 'L'\n",
+    )
+    .unwrap();
     let run = || Terminal::run_with(&["cluster", "hello"], directory.path().to_str().unwrap());
     let mut terminal = run();
-    terminal
-        .wait(TIMEOUT, "two columns in ASCII", |screen| screen.contains("o n2   in sync") && !screen.contains("height  peers"));
+    terminal.wait(TIMEOUT, "two columns in ASCII", |screen| {
+        screen.contains("o n2   in sync") && !screen.contains("height  peers")
+    });
     terminal.press("L");
     terminal.wait(TIMEOUT, "the Logs view", |screen| screen.contains("[8 Logs]"));
     terminal.press("q");
@@ -180,7 +210,8 @@ fn signals_restore_the_terminal() {
 
 #[test]
 fn signal_ends_a_node_whose_terminal_takes_no_output() {
-    // The node runs under a shell, as it does for users. On macOS, the leader of a session can't exit while its output is stopped.
+    // The node runs under a shell, as it does for users. On macOS, the leader of a session can't
+    // exit while its output is stopped.
     let folder = tempfile::tempdir().unwrap();
     let mut shell = CommandBuilder::new("sh");
     let node = format!("sh -c 'echo $$ >id; exec {PROGRAM} node 0 --ephemeral --no-rpc'");
@@ -189,7 +220,8 @@ fn signal_ends_a_node_whose_terminal_takes_no_output() {
     shell.env("XDG_CONFIG_HOME", folder.path());
     let mut terminal = Terminal::start(shell);
     terminal.wait(TIMEOUT, "the dashboard", |screen| screen.contains("Peers"));
-    let number = |file| std::fs::read_to_string(folder.path().join(file)).ok()?.trim().parse::<i32>().ok();
+    let number =
+        |file| std::fs::read_to_string(folder.path().join(file)).ok()?.trim().parse::<i32>().ok();
 
     let path = terminal.pty.as_ref().unwrap().master.tty_name().unwrap();
     let device = rustix::fs::open(path, OFlags::WRONLY | OFlags::NOCTTY, Mode::empty()).unwrap();
@@ -229,7 +261,16 @@ fn dashboard_waits_for_a_nonblocking_terminal_and_restores_it() {
         sleep 2;
         tcflow(1, TCOON);";
     let mut command = CommandBuilder::new("perl");
-    command.args(["-e", script, PROGRAM, "cluster", "hello", "--engine", "simulation", "--readonly"]);
+    command.args([
+        "-e",
+        script,
+        PROGRAM,
+        "cluster",
+        "hello",
+        "--engine",
+        "simulation",
+        "--readonly",
+    ]);
     command.env("XDG_CONFIG_HOME", "/nonexistent");
     let mut terminal = Terminal::start(command);
 
@@ -241,7 +282,11 @@ fn dashboard_waits_for_a_nonblocking_terminal_and_restores_it() {
 #[test]
 fn terminal_without_a_size_counts_as_80_by_24() {
     let mut shell = CommandBuilder::new("sh");
-    shell.args(["-c", "stty rows 0 cols 0; exec \"$0\" cluster --engine simulation --readonly", PROGRAM]);
+    shell.args([
+        "-c",
+        "stty rows 0 cols 0; exec \"$0\" cluster --engine simulation --readonly",
+        PROGRAM,
+    ]);
     shell.env("XDG_CONFIG_HOME", "/nonexistent");
     let mut terminal = Terminal::start(shell);
     terminal.expect("", "? help");
@@ -255,7 +300,8 @@ fn terminal_without_a_size_counts_as_80_by_24() {
 fn ctrl_z_without_a_shell_is_ignored() {
     let mut terminal = Terminal::run(&["cluster", "hello"]);
     terminal.wait(TIMEOUT, "the dashboard", |screen| screen.contains("n2"));
-    // Without a shell to resume it the kernel does not stop the process, and the dashboard must return.
+    // Without a shell to resume it the kernel does not stop the process, and the dashboard must
+    // return.
     terminal.press("\u{1a}3");
     terminal.wait(TIMEOUT, "the Peers view", |screen| screen.contains("[3 Peers]"));
     assert!(terminal.screen.screen().alternate_screen());
@@ -267,7 +313,8 @@ fn ctrl_z_without_a_shell_is_ignored() {
 #[test]
 fn terminal_does_not_stop_a_background_job() {
     let mut command = CommandBuilder::new("sh");
-    // With `set -m`, as in an interactive shell, a job has its own process group. The shell of macOS ignores it as an argument.
+    // With `set -m`, as in an interactive shell, a job has its own process group. The shell of
+    // macOS ignores it as an argument.
     command.args(["-c", &format!("set -m; {PROGRAM} cluster hello --duration 2s & wait")]);
     let mut terminal = Terminal::start(command);
     terminal.wait(TIMEOUT, "the result", |screen| screen.contains("3 nodes ran for "));
@@ -279,7 +326,10 @@ fn node_runs_on_after_ctrl_z_and_bg() {
     let home = tempfile::tempdir().unwrap();
     let mut shell = CommandBuilder::new("sh");
     // The shell goes on when the job stops, and then waits for a line.
-    shell.args(["-c", &format!("set -m; {PROGRAM} node 0 --ephemeral --no-mine; bg; echo resumed; read line; fg")]);
+    shell.args([
+        "-c",
+        &format!("set -m; {PROGRAM} node 0 --ephemeral --no-mine; bg; echo resumed; read line; fg"),
+    ]);
     shell.env("XDG_DATA_HOME", home.path());
     shell.env("XDG_CONFIG_HOME", home.path());
     let mut terminal = Terminal::start(shell);
@@ -303,7 +353,8 @@ fn payment_to_a_new_account_needs_an_answer() {
     let pay = ["pay", &to, "1", "--wallet", &wallet, "--node", directory];
     for (answer, code) in [("n\r", 1), ("y\r", 0)] {
         let mut terminal = Terminal::run(&pay);
-        terminal.wait(TIMEOUT, "the question", |screen| screen.contains("Pay 1.00 coins to it? [y/N]"));
+        terminal
+            .wait(TIMEOUT, "the question", |screen| screen.contains("Pay 1.00 coins to it? [y/N]"));
         terminal.press(answer);
         assert_eq!(terminal.end().exit_code(), code, "{answer:?}");
     }
@@ -313,13 +364,24 @@ fn payment_to_a_new_account_needs_an_answer() {
 fn key_starts_payments_to_a_named_peer() {
     let mut nodes = TestNodes::new();
     nodes.start(&["0", "--name", "bob", "--ephemeral", "--no-mine"]);
-    let mut terminal =
-        Terminal::run(&["node", "0", &nodes.known[0].address, "--name", "alice", "--ephemeral", "--tries", "50000"]);
-    terminal.wait(TIMEOUT, "the peer and a block", |screen| screen.contains("bob") && screen.contains(", empty"));
+    let mut terminal = Terminal::run(&[
+        "node",
+        "0",
+        &nodes.known[0].address,
+        "--name",
+        "alice",
+        "--ephemeral",
+        "--tries",
+        "50000",
+    ]);
+    terminal.wait(TIMEOUT, "the peer and a block", |screen| {
+        screen.contains("bob") && screen.contains(", empty")
+    });
     terminal.expect("9", "T starts automatic payments");
     terminal.expect("T", "from you to bob");
     terminal.press("4/TX\r");
-    terminal.wait(TIMEOUT, "the receiver of a relayed payment", |screen| screen.contains("you → bob"));
+    terminal
+        .wait(TIMEOUT, "the receiver of a relayed payment", |screen| screen.contains("you → bob"));
     nodes.wait("a payment", |known| known[0].count("transaction-accepted") > 0);
 }
 
@@ -329,13 +391,25 @@ fn commands_reach_a_watched_node() {
     let directory = directory.path().to_str().unwrap();
     let mut nodes = TestNodes::new();
     nodes.start(&["0", "--name", "alice", "--data-dir", directory, "--tries", "50000"]);
-    nodes.start(&["0", &nodes.known[0].address.clone(), "--name", "bob", "--ephemeral", "--no-mine"]);
+    nodes.start(&[
+        "0",
+        &nodes.known[0].address.clone(),
+        "--name",
+        "bob",
+        "--ephemeral",
+        "--no-mine",
+    ]);
     nodes.wait("some coins", |known| known[0].height() >= 2);
     let id = nodes.known[1].id.parse::<NodeId>().unwrap().short();
     let mut terminal = Terminal::run(&["watch", directory]);
-    terminal.wait(TIMEOUT, "the node and its peer", |screen| screen.starts_with(" alice ") && screen.contains("▎● bob"));
+    terminal.wait(TIMEOUT, "the node and its peer", |screen| {
+        screen.starts_with(" alice ") && screen.contains("▎● bob")
+    });
     terminal.expect(":publish\r", "Your rumor has gone out to 1 peer");
-    terminal.expect(":pay bob 1.5 0.02\r", &format!("Pay 1.50 to bob, id {}", &nodes.known[1].id[..16]));
+    terminal.expect(
+        ":pay bob 1.5 0.02\r",
+        &format!("Pay 1.50 to bob, id {}", &nodes.known[1].id[..16]),
+    );
     terminal.expect("\r", "Your payment has gone out to 1 peer");
     // The answer to the command gives way to its outcome, which may arrive in the same frame.
     terminal.press(&format!(":ban {id} 5m\r"));
@@ -369,7 +443,12 @@ fn recording_is_shown_like_a_live_run() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("run.jsonl");
     let nodes = vec!["left".to_owned(), "right".to_owned()];
-    let run = RunInfo { title: "recorded-run".to_owned(), speed_percent: 100, nodes, ..RunInfo::default() };
+    let run = RunInfo {
+        title: "recorded-run".to_owned(),
+        speed_percent: 100,
+        nodes,
+        ..RunInfo::default()
+    };
     let recorder = Recorder::create(&path, &run, |reason| panic!("{reason}")).unwrap();
     let sink = recorder.sink();
     for (node, byte) in [(0, 1), (1, 2)] {
@@ -392,7 +471,10 @@ fn recording_is_shown_like_a_live_run() {
     recorder.finish(Time(2_000_000)).unwrap();
     let mut terminal = Terminal::run(&["replay", path.to_str().unwrap(), "--speed", "100x"]);
     terminal.wait(TIMEOUT, "both nodes and the block", |screen| {
-        screen.contains("recorded-run") && screen.contains("left") && screen.contains("right") && shows_a_block(screen)
+        screen.contains("recorded-run")
+            && screen.contains("left")
+            && screen.contains("right")
+            && shows_a_block(screen)
     });
     // The dashboard stays open after the end of the recording.
     terminal.press("q");
@@ -403,10 +485,12 @@ fn recording_is_shown_like_a_live_run() {
 fn missed_expectation_is_not_shown_as_healthy() {
     let directory = tempfile::tempdir().unwrap();
     let preset = directory.path().join("fails.toml");
-    let hello = crate::common::rumormill().args(["preset", "show", "hello"]).output().unwrap().stdout;
+    let hello =
+        crate::common::rumormill().args(["preset", "show", "hello"]).output().unwrap().stdout;
     let fails = "\n[[expect]]\nwhat = \"height\"\nat_least = 3000\nby = \"1s\"\n";
     std::fs::write(&preset, [&hello, fails.as_bytes()].concat()).unwrap();
-    let mut terminal = Terminal::run(&["cluster", preset.to_str().unwrap(), "--duration", "1s", "--keep"]);
+    let mut terminal =
+        Terminal::run(&["cluster", preset.to_str().unwrap(), "--duration", "1s", "--keep"]);
     terminal.wait(TIMEOUT, "the status and the notice", |screen| {
         screen.contains("▲ 1 expectation missed") && screen.contains("--keep leaves the nodes")
     });
@@ -419,15 +503,29 @@ fn missed_expectation_is_not_shown_as_healthy() {
 fn play_is_not_graded_unless_a_verdict_is_requested() {
     let directory = tempfile::tempdir().unwrap();
     let junit = directory.path().join("junit.xml");
-    let cluster = ["cluster", "hello", "--engine", "simulation", "--set", "expect.0.at_least=3000", "--set", "expect.0.by=1s"];
+    let cluster = [
+        "cluster",
+        "hello",
+        "--engine",
+        "simulation",
+        "--set",
+        "expect.0.at_least=3000",
+        "--set",
+        "expect.0.by=1s",
+    ];
     for (options, code, line) in [
         (&[][..], 0, "kill n2"),
         (&["--readonly"], 1, "missed: the height"),
         (&["--junit", junit.to_str().unwrap()], 1, "missed: the height"),
     ] {
         let mut terminal = Terminal::run(&[&cluster, options].concat());
-        terminal.wait(TIMEOUT, "the missed expectation", |screen| screen.contains("an expectation is missed"));
-        terminal.expect(":kill n2\r7", if code == 0 { "no verdict after your changes" } else { "[7 Faults]" });
+        terminal.wait(TIMEOUT, "the missed expectation", |screen| {
+            screen.contains("an expectation is missed")
+        });
+        terminal.expect(
+            ":kill n2\r7",
+            if code == 0 { "no verdict after your changes" } else { "[7 Faults]" },
+        );
         terminal.expect("q", line);
         assert_eq!(terminal.end().exit_code(), code, "{options:?}");
     }
@@ -450,7 +548,16 @@ fn saved_preset_has_the_payment_and_the_speed() {
 
 #[test]
 fn public_node_goes_offline_for_a_while_but_does_not_misbehave() {
-    let mut terminal = Terminal::run(&["node", "0", "--ephemeral", "--no-mine", "--profile", "public", "--network", "club"]);
+    let mut terminal = Terminal::run(&[
+        "node",
+        "0",
+        "--ephemeral",
+        "--no-mine",
+        "--profile",
+        "public",
+        "--network",
+        "club",
+    ]);
     terminal.expect("", "--network club");
     terminal.expect(":misbehave spam\r", "only for lab chains");
     terminal.expect("p1\r", "You went back online");

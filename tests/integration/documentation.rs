@@ -21,8 +21,8 @@ fn read(page: &str) -> String {
     fs::read_to_string(path(page)).unwrap()
 }
 
-/// The tables between `<!-- generated: NAME -->` and `<!-- end -->` derive from the code. To update them:
-/// `UPDATE_DOCS=1 cargo test --test integration generated_tables`.
+/// The tables between `<!-- generated: NAME -->` and `<!-- end -->` derive from the code. To update
+/// them: `UPDATE_DOCS=1 cargo test --test integration generated_tables`.
 #[test]
 fn generated_tables_are_up_to_date() {
     let mut command = Arguments::command();
@@ -31,21 +31,33 @@ fn generated_tables_are_up_to_date() {
     let (own_keys, tuning_keys) = keys.split_once("\n\n").unwrap();
     for (page, name, table) in [
         ("docs/reference/commands.md", "commands", commands_table(&command)),
-        ("docs/reference/commands.md", "cluster", options_table(command.find_subcommand("cluster").unwrap())),
-        ("docs/reference/sweeps.md", "sweep", options_table(command.find_subcommand("sweep").unwrap())),
+        (
+            "docs/reference/commands.md",
+            "cluster",
+            options_table(command.find_subcommand("cluster").unwrap()),
+        ),
+        (
+            "docs/reference/sweeps.md",
+            "sweep",
+            options_table(command.find_subcommand("sweep").unwrap()),
+        ),
         ("docs/reference/configuration.md", "configuration", format!("{own_keys}\n")),
         ("docs/reference/configuration.md", "tuning", tuning_keys.to_owned()),
         ("docs/reference/keys.md", "keys", rumormill_ui::key_table_markdown()),
     ] {
         let text = read(page);
         let start = format!("<!-- generated: {name} -->\n");
-        let (before, rest) = text.split_once(&start).unwrap_or_else(|| panic!("{page} has no {start}"));
+        let (before, rest) =
+            text.split_once(&start).unwrap_or_else(|| panic!("{page} has no {start}"));
         let (_, after) = rest.split_once("<!-- end -->").unwrap();
         let updated = format!("{before}{start}{table}<!-- end -->{after}");
         if std::env::var_os("UPDATE_DOCS").is_some() {
             fs::write(path(page), updated).unwrap();
         } else {
-            assert!(text == updated, "{page}: run `UPDATE_DOCS=1 cargo test --test integration generated_tables`");
+            assert!(
+                text == updated,
+                "{page}: run `UPDATE_DOCS=1 cargo test --test integration generated_tables`"
+            );
         }
     }
 }
@@ -59,17 +71,28 @@ fn reference_of_recordings_lists_every_event() {
 }
 
 fn commands_table(program: &clap::Command) -> String {
-    let commands = program.get_subcommands().filter(|command| !command.is_hide_set() && command.get_name() != "help");
-    let rows = commands.map(|command| format!("| `{}` | {} |\n", command.get_name(), command.get_about().unwrap()));
+    let commands = program
+        .get_subcommands()
+        .filter(|command| !command.is_hide_set() && command.get_name() != "help");
+    let rows = commands.map(|command| {
+        format!("| `{}` | {} |\n", command.get_name(), command.get_about().unwrap())
+    });
     format!("| Command | Description |\n|---|---|\n{}", rows.collect::<String>())
 }
 
 fn options_table(command: &clap::Command) -> String {
-    let options = command.get_arguments().filter(|option| !["help", "version"].contains(&option.get_id().as_str()));
+    let options = command
+        .get_arguments()
+        .filter(|option| !["help", "version"].contains(&option.get_id().as_str()));
     let rows = options.map(|option| {
-        let default = option.get_default_values().first().filter(|_| option.get_action().takes_values());
-        let default = default.map(|value| format!(" [default: {}]", value.display())).unwrap_or_default();
-        format!("| `{option}` | {}{default} |\n", option.get_long_help().or(option.get_help()).unwrap())
+        let default =
+            option.get_default_values().first().filter(|_| option.get_action().takes_values());
+        let default =
+            default.map(|value| format!(" [default: {}]", value.display())).unwrap_or_default();
+        format!(
+            "| `{option}` | {}{default} |\n",
+            option.get_long_help().or(option.get_help()).unwrap()
+        )
     });
     format!("| Option | Description |\n|---|---|\n{}", rows.collect::<String>())
 }
@@ -79,11 +102,15 @@ fn every_preset_is_described() {
     let page = read("docs/reference/presets.md");
     let table = page.split("## Built-in presets").nth(1).unwrap().split("\n### ").next().unwrap();
     for (name, _) in BUILT_IN {
-        assert!(table.contains(&format!("`{name}`")), "docs/reference/presets.md does not describe the preset {name}");
+        assert!(
+            table.contains(&format!("`{name}`")),
+            "docs/reference/presets.md does not describe the preset {name}"
+        );
     }
 }
 
-/// Numbers that the code defines and sentences state. `docs/internals/protocol.md` has its own tests, in `node`.
+/// Numbers that the code defines and sentences state. `docs/internals/protocol.md` has its own
+/// tests, in `node`.
 #[test]
 fn numbers_are_those_of_the_code() {
     let mib = |bytes: usize| format!("{} MiB", bytes >> 20);
@@ -92,35 +119,81 @@ fn numbers_are_those_of_the_code() {
     let seconds = |duration: Duration| format!("{} s", duration.as_secs());
     let grace = seconds(scenario::AGREEMENT_GRACE);
     for (page, sentence) in [
-        ("README.md", format!("[Rust](https://rustup.rs) {} or later", env!("CARGO_PKG_RUST_VERSION"))),
         (
             "README.md",
-            format!("up to {} nodes over TCP, and up to {} in", scenario::MAX_NODES, exact(scenario::MAX_SIMULATED_NODES.into())),
+            format!("[Rust](https://rustup.rs) {} or later", env!("CARGO_PKG_RUST_VERSION")),
+        ),
+        (
+            "README.md",
+            format!(
+                "up to {} nodes over TCP, and up to {} in",
+                scenario::MAX_NODES,
+                exact(scenario::MAX_SIMULATED_NODES.into())
+            ),
         ),
         // Not that of the format.
         ("CITATION.cff", format!(" version: {version} ")),
         ("docs/reference/commands.md", format!("ends within {}", seconds(scenario::STOP))),
-        ("docs/reference/protocol-programs.md", format!("| `data` | {}, nested", kib(wire::MAX_DATA))),
-        ("docs/reference/protocol-programs.md", format!("pass on {} messages a second", proto::PUBLISH_RATE)),
-        ("docs/reference/deploy.md", format!("at least {} characters", rumormill::rpc::limits::MIN_TOKEN)),
+        (
+            "docs/reference/protocol-programs.md",
+            format!("| `data` | {}, nested", kib(wire::MAX_DATA)),
+        ),
+        (
+            "docs/reference/protocol-programs.md",
+            format!("pass on {} messages a second", proto::PUBLISH_RATE),
+        ),
+        (
+            "docs/reference/deploy.md",
+            format!("at least {} characters", rumormill::rpc::limits::MIN_TOKEN),
+        ),
         ("docs/reference/deploy.md", format!("--tag rumormill:{version} .")),
         ("docs/reference/deploy.md", format!("--tag rumormill:{version} --platform")),
-        ("docs/reference/presets.md", format!("A file can be up to {}", mib(scenario::MAX_FILE as usize))),
+        (
+            "docs/reference/presets.md",
+            format!("A file can be up to {}", mib(scenario::MAX_FILE as usize)),
+        ),
         ("docs/reference/presets.md", format!("up to {} links", exact(scenario::MAX_LINKS))),
-        ("docs/reference/presets.md", format!("can be up to {}, because", seconds(scenario::MAX_LINK_LATENCY))),
-        ("docs/reference/presets.md", format!("can raise both to {},", seconds(scenario::MAX_LATENCY))),
+        (
+            "docs/reference/presets.md",
+            format!("can be up to {}, because", seconds(scenario::MAX_LINK_LATENCY)),
+        ),
+        (
+            "docs/reference/presets.md",
+            format!("can raise both to {},", seconds(scenario::MAX_LATENCY)),
+        ),
         ("docs/reference/presets.md", format!("get up to {grace} more")),
-        ("docs/reference/presets.md", format!("is {grace}, or {} times", scenario::SETTLING_BLOCKS)),
+        (
+            "docs/reference/presets.md",
+            format!("is {grace}, or {} times", scenario::SETTLING_BLOCKS),
+        ),
         ("docs/reference/recording.md", format!("\"version\":{},", recording::VERSION)),
-        ("docs/reference/recording.md", format!("version of the format, now {}.", recording::VERSION)),
-        ("docs/reference/recording.md", format!("a queue of {} lines", exact(recording::QUEUE_LINES as u64))),
-        ("docs/reference/recording.md", format!("writes them within {} ms.", recording::FLUSH_INTERVAL.as_millis())),
-        ("docs/reference/recording.md", format!("Lines of more than {} are rejected", mib(recording::MAX_LINE_BYTES))),
+        (
+            "docs/reference/recording.md",
+            format!("version of the format, now {}.", recording::VERSION),
+        ),
+        (
+            "docs/reference/recording.md",
+            format!("a queue of {} lines", exact(recording::QUEUE_LINES as u64)),
+        ),
+        (
+            "docs/reference/recording.md",
+            format!("writes them within {} ms.", recording::FLUSH_INTERVAL.as_millis()),
+        ),
+        (
+            "docs/reference/recording.md",
+            format!("Lines of more than {} are rejected", mib(recording::MAX_LINE_BYTES)),
+        ),
         ("docs/reference/recording.md", format!("at most {} marks", recording::MARKS)),
         ("docs/reference/rpc.md", format!("on its port + {}", rumormill::rpc::PORT_OFFSET)),
         ("docs/reference/rpc.md", format!("batches of up to {}", rumormill::rpc::limits::BATCH)),
-        ("docs/reference/simulation-model.md", format!("| Nodes | {}. ", exact(scenario::MAX_SIMULATED_NODES.into()))),
-        ("docs/reference/simulation-model.md", format!("| {}, or 500,000 from", exact(scenario::MAX_LINKS))),
+        (
+            "docs/reference/simulation-model.md",
+            format!("| Nodes | {}. ", exact(scenario::MAX_SIMULATED_NODES.into())),
+        ),
+        (
+            "docs/reference/simulation-model.md",
+            format!("| {}, or 500,000 from", exact(scenario::MAX_LINKS)),
+        ),
     ] {
         // A sentence can continue on the next line.
         let text = read(page).replace('\n', " ");
@@ -135,18 +208,31 @@ fn numbers_are_those_of_the_code() {
     }
 }
 
-/// Until it explains installing, the README needs only the first build. All other commands are for the installed program, except examples.
+/// Until it explains installing, the README needs only the first build. All other commands are for
+/// the installed program, except examples.
 #[test]
 fn commands_start_with_the_name_of_the_program() {
     for (path, text) in pages() {
         let is_readme = path == self::path("README.md");
-        let cargo = text.lines().filter(|line| line.replace("`cargo run --`", "").contains("cargo run"));
-        let wrong: Vec<_> = cargo.filter(|line| !line.contains("--example") && !line.contains("--manifest-path")).collect();
+        let cargo =
+            text.lines().filter(|line| line.replace("`cargo run --`", "").contains("cargo run"));
+        let wrong: Vec<_> = cargo
+            .filter(|line| !line.contains("--example") && !line.contains("--manifest-path"))
+            .collect();
         let quick_start = text.split("\n## Installing").next().filter(|_| is_readme);
         let is_allowed = |line: &&str| quick_start.is_some_and(|block| block.contains(line));
-        assert!(wrong.iter().all(is_allowed), "{}: write `rumormill` instead of `cargo run --`: {wrong:#?}", path.display());
-        assert!(quick_start.is_none_or(|block| block.contains("cargo run -- node 8081 127.0.0.1:8080")));
-        assert!(quick_start.is_none_or(|block| !block.contains("\nrumormill ")), "nothing is installed yet");
+        assert!(
+            wrong.iter().all(is_allowed),
+            "{}: write `rumormill` instead of `cargo run --`: {wrong:#?}",
+            path.display()
+        );
+        assert!(
+            quick_start.is_none_or(|block| block.contains("cargo run -- node 8081 127.0.0.1:8080"))
+        );
+        assert!(
+            quick_start.is_none_or(|block| !block.contains("\nrumormill ")),
+            "nothing is installed yet"
+        );
     }
 }
 
@@ -163,23 +249,43 @@ fn index_lists_every_page_of_the_manual() {
     for (page, _) in pages() {
         let Ok(relative) = page.strip_prefix(path("docs")) else { continue };
         let link = relative.to_string_lossy().replace('\\', "/");
-        assert!(link == "README.md" || index.contains(&format!("]({link})")), "docs/README.md doesn't list {link}");
+        assert!(
+            link == "README.md" || index.contains(&format!("]({link})")),
+            "docs/README.md doesn't list {link}"
+        );
     }
 }
 
 /// All pages of the documentation with their paths.
 pub(crate) fn pages() -> Vec<(PathBuf, String)> {
-    let directories = ["", "docs", "docs/guide", "docs/lessons", "docs/reference", "docs/internals", "presets/lessons"];
-    let files = directories.into_iter().flat_map(|directory| fs::read_dir(path(directory)).unwrap());
-    let paths = files.map(|file| file.unwrap().path()).filter(|path| path.extension().is_some_and(|extension| extension == "md"));
+    let directories = [
+        "",
+        "docs",
+        "docs/guide",
+        "docs/lessons",
+        "docs/reference",
+        "docs/internals",
+        "presets/lessons",
+    ];
+    let files =
+        directories.into_iter().flat_map(|directory| fs::read_dir(path(directory)).unwrap());
+    let paths = files
+        .map(|file| file.unwrap().path())
+        .filter(|path| path.extension().is_some_and(|extension| extension == "md"));
     paths.map(|path| (path.clone(), fs::read_to_string(path).unwrap())).collect()
 }
 
 /// The anchors that GitHub gives the headings of a page.
 fn anchors(text: &str) -> Vec<String> {
-    let headings = text.lines().filter_map(|line| line.strip_prefix('#')?.trim_start_matches('#').strip_prefix(' '));
+    let headings = text
+        .lines()
+        .filter_map(|line| line.strip_prefix('#')?.trim_start_matches('#').strip_prefix(' '));
     let is_kept = |c: &char| c.is_alphanumeric() || " -_".contains(*c);
-    headings.map(|heading| heading.to_lowercase().chars().filter(is_kept).collect::<String>().replace(' ', "-")).collect()
+    headings
+        .map(|heading| {
+            heading.to_lowercase().chars().filter(is_kept).collect::<String>().replace(' ', "-")
+        })
+        .collect()
 }
 
 #[test]
@@ -190,7 +296,10 @@ fn links_are_valid() {
         for link in links.filter(|link| !link.contains("://")) {
             let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
             let target = if file.is_empty() { path.clone() } else { path.with_file_name(file) };
-            let has_anchor = || fs::read_to_string(&target).is_ok_and(|page| anchors(&page).iter().any(|own| own == anchor));
+            let has_anchor = || {
+                fs::read_to_string(&target)
+                    .is_ok_and(|page| anchors(&page).iter().any(|own| own == anchor))
+            };
             if !(target.exists() && (anchor.is_empty() || has_anchor())) {
                 dead.push(format!("{}: {link}", path.display()));
             }
@@ -199,12 +308,15 @@ fn links_are_valid() {
     assert!(dead.is_empty(), "dead links: {dead:#?}");
 }
 
-/// The file and the name of each test that a text links to, as in `[test](../../src/lib.rs "name")`.
+/// The file and the name of each test that a text links to, as in
+/// `[test](../../src/lib.rs "name")`.
 fn linked_tests(text: &str) -> Vec<(&str, &str)> {
     let mut tests = Vec::new();
     for rest in text.split("[test](").skip(1) {
         let link = rest.split(')').next().unwrap();
-        let (file, title) = link.split_once(' ').unwrap_or_else(|| panic!("the link to {link} needs a test's name as its title"));
+        let (file, title) = link
+            .split_once(' ')
+            .unwrap_or_else(|| panic!("the link to {link} needs a test's name as its title"));
         tests.push((file, title.trim_matches('"')));
     }
     tests
@@ -222,12 +334,20 @@ fn named_source_files_and_tests_exist() {
                 None => continue,
             };
             let source = fs::read_to_string(root.join(format!("{file}.rs")));
-            assert!(source.is_ok_and(|source| source.contains(&test)), "{}: {quoted} does not exist", page.display());
+            assert!(
+                source.is_ok_and(|source| source.contains(&test)),
+                "{}: {quoted} does not exist",
+                page.display()
+            );
         }
 
         for (file, test) in linked_tests(&text) {
             let source = fs::read_to_string(page.with_file_name(file)).unwrap_or_default();
-            assert!(source.contains(&format!("fn {test}(")), "{}: {file} has no test {test}", page.display());
+            assert!(
+                source.contains(&format!("fn {test}(")),
+                "{}: {file} has no test {test}",
+                page.display()
+            );
         }
     }
 }

@@ -1,13 +1,17 @@
-//! In a network with 30 % colluding nodes, every honest node keeps outbound connections to honest peers.
+//! In a network with 30 % colluding nodes, every honest node keeps outbound connections to honest
+//! peers.
 //!
-//! Each seed gives another network. By default a few seeds run for ten minutes of virtual time. To run fifty for an hour each,
-//! with the lowest counts: `cargo test --release --test integration eclipse -- --ignored --nocapture`
+//! Each seed gives another network. By default a few seeds run for ten minutes of virtual time. To
+//! run fifty for an hour each, with the lowest counts: `cargo test --release --test integration
+//! eclipse -- --ignored --nocapture`
 
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{ConnectionId, Direction, Event, EventSink, NodeEvent, Time};
-use rumormill_scenario::{Backend, NodeFactory, Plan, Preset, Scenario, SimulationBackend, Topology};
+use rumormill_scenario::{
+    Backend, NodeFactory, Plan, Preset, Scenario, SimulationBackend, Topology,
+};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -16,7 +20,8 @@ use std::time::Duration;
 const START_UP: Duration = Duration::from_secs(300);
 const TEN_MINUTES: Duration = Duration::from_secs(600);
 const HOUR: Duration = Duration::from_secs(3_600);
-/// Outbound connections to honest peers that every honest node has after the start-up, at every moment.
+/// Outbound connections to honest peers that every honest node has after the start-up, at every
+/// moment.
 const MIN_HONEST_OUTBOUND: usize = 3;
 /// Adversaries among the four nodes that an honest node knows at first.
 const KNOWN_ADVERSARIES: usize = 3;
@@ -41,7 +46,8 @@ impl Counter {
     fn count(&self, node: u32) -> usize {
         let range = (node, ConnectionId(0))..=(node, ConnectionId(u64::MAX));
         let connections = self.outbound.range(range);
-        let honest = connections.filter(|(key, peer)| self.ready.contains(key) && self.honest.contains_key(peer));
+        let honest = connections
+            .filter(|(key, peer)| self.ready.contains(key) && self.honest.contains_key(peer));
         honest.map(|(_, peer)| peer).collect::<BTreeSet<_>>().len()
     }
 
@@ -77,8 +83,8 @@ impl Counter {
     }
 }
 
-/// Links each honest node to an honest node before it and to three adversaries. A node that neither knows an honest node nor is
-/// known to one cannot be protected.
+/// Links each honest node to an honest node before it and to three adversaries. A node that neither
+/// knows an honest node nor is known to one cannot be protected.
 fn bootstrap_links(honest: &[u32], adversaries: &[u32], seed: u64) -> Topology {
     let mut rng = ChaCha8Rng::seed_from_u64(seed);
     let mut edges = Vec::new();
@@ -94,13 +100,15 @@ fn bootstrap_links(honest: &[u32], adversaries: &[u32], seed: u64) -> Topology {
     Topology::Edges { edges }
 }
 
-/// Returns the lowest number of outbound connections to honest peers that any honest node has after the start-up.
+/// Returns the lowest number of outbound connections to honest peers that any honest node has after
+/// the start-up.
 fn lowest_honest_outbound(name: &str, seed: u64, duration: Duration) -> usize {
     // The victim of the demo takes the place of another node, and gets the same links as all.
     let changes = ["nodes.group.1.count = 20", "topology.link = []"].map(str::to_owned);
     let changes = if name == "eclipse" { &changes[..] } else { &[] };
     let mut preset = Preset::find_with(name, changes).unwrap_or_else(|error| panic!("{error}"));
-    let (adversaries, honest): (Vec<u32>, Vec<u32>) = (0..preset.nodes.count).partition(|node| preset.attack(*node).is_some());
+    let (adversaries, honest): (Vec<u32>, Vec<u32>) =
+        (0..preset.nodes.count).partition(|node| preset.attack(*node).is_some());
     assert_eq!(adversaries.len() * 10, preset.nodes.count as usize * 3, "30 % are adversaries");
     preset.topology = bootstrap_links(&honest, &adversaries, seed);
     preset.seed = seed;
@@ -119,9 +127,18 @@ fn lowest_honest_outbound(name: &str, seed: u64, duration: Duration) -> usize {
         let counter = Arc::clone(&counter);
         Arc::new(move |event| counter.lock().unwrap().on_event(&event))
     };
-    let outcome = Scenario::new(&mut backend, &Plan::new(&preset)).duration(duration).sink(sink).run().outcome;
-    assert!(outcome.elapsed >= duration, "{name}, seed {seed}: it ended after {:?}", outcome.elapsed);
-    let (lowest, node, at) = counter.lock().unwrap().lowest.expect("the run is longer than the start-up");
+    let outcome = Scenario::new(&mut backend, &Plan::new(&preset))
+        .duration(duration)
+        .sink(sink)
+        .run()
+        .outcome;
+    assert!(
+        outcome.elapsed >= duration,
+        "{name}, seed {seed}: it ended after {:?}",
+        outcome.elapsed
+    );
+    let (lowest, node, at) =
+        counter.lock().unwrap().lowest.expect("the run is longer than the start-up");
     println!("{name}, seed {seed}: lowest count {lowest}, n{node} after {:.0?}", at.since(start));
     lowest
 }
@@ -135,7 +152,10 @@ fn check_seeds(name: &str, seeds: u64, duration: Duration) {
         println!("{name}: at least {count} with {} seeds", seeds.len());
     }
     let too_few: Vec<_> = seeds_by_count.range(..MIN_HONEST_OUTBOUND).collect();
-    assert!(too_few.is_empty(), "{name}: too few outbound connections to honest peers, by seed: {too_few:?}");
+    assert!(
+        too_few.is_empty(),
+        "{name}: too few outbound connections to honest peers, by seed: {too_few:?}"
+    );
 }
 
 #[test]

@@ -1,10 +1,12 @@
 //! Runs every example in the README and in `docs/`:
 //!
-//! - A TOML block with keys of a preset is completed to a whole preset and run in simulation; its expectations must be met.
+//! - A TOML block with keys of a preset is completed to a whole preset and run in simulation; its
+//!   expectations must be met.
 //! - Any other TOML block is the configuration of a node, which must be valid.
-//! - A command that starts with `rumormill` or `cargo run`, in a code block or between backticks. The commands of a page run in order and share a
-//!   directory, which has each TOML block that begins with a comment like `# name.toml` as a file.
-//!   Of commands for running nodes, several machines and browsers, only the arguments are checked: `tests/system` runs them.
+//! - A command that starts with `rumormill` or `cargo run`, in a code block or between backticks.
+//!   The commands of a page run in order and share a directory, which has each TOML block that
+//!   begins with a comment like `# name.toml` as a file. Of commands for running nodes, several
+//!   machines and browsers, only the arguments are checked: `tests/system` runs them.
 
 use crate::common::{TestNodes, rumormill, run};
 use clap::{CommandFactory, Parser};
@@ -16,7 +18,8 @@ use std::fs;
 use std::path::Path;
 use std::time::Duration;
 
-/// The rest of a preset for a fragment. In the second one a node does not run from the start, so that it can join.
+/// The rest of a preset for a fragment. In the second one a node does not run from the start, so
+/// that it can join.
 const BASES: [&str; 2] = [
     r#"
 title = "Example"
@@ -47,9 +50,13 @@ fn pages() -> Vec<Page> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let mut pages = crate::documentation::pages();
     // The lessons have their own tests.
-    pages.retain(|(path, _)| path.starts_with(root.join("docs")) || *path == root.join("README.md"));
+    pages
+        .retain(|(path, _)| path.starts_with(root.join("docs")) || *path == root.join("README.md"));
     pages.sort();
-    pages.iter().map(|(path, text)| page(path.strip_prefix(root).unwrap().display().to_string(), text)).collect()
+    pages
+        .iter()
+        .map(|(path, text)| page(path.strip_prefix(root).unwrap().display().to_string(), text))
+        .collect()
 }
 
 fn page(name: String, text: &str) -> Page {
@@ -58,7 +65,11 @@ fn page(name: String, text: &str) -> Page {
     let mut lines = text.lines().zip(1..);
     while let Some((line, number)) = lines.next() {
         if let Some(language) = line.strip_prefix("```") {
-            let block: Vec<_> = lines.by_ref().map(|(line, _)| line).take_while(|line| !line.starts_with("```")).collect();
+            let block: Vec<_> = lines
+                .by_ref()
+                .map(|(line, _)| line)
+                .take_while(|line| !line.starts_with("```"))
+                .collect();
             match language {
                 "toml" => page.toml.push((number, block.join("\n"))),
                 "sh" => page.commands.extend(block.into_iter().filter_map(command)),
@@ -71,19 +82,23 @@ fn page(name: String, text: &str) -> Page {
             prose.push(' ');
         }
     }
-    // Text between backticks may start with the name of the program without being a command, or only name a subcommand.
+    // Text between backticks may start with the name of the program without being a command, or
+    // only name a subcommand.
     let subcommands = Arguments::command();
-    let is_command =
-        |command: &String| command.split_once(' ').is_some_and(|(name, _)| subcommands.find_subcommand(name).is_some());
-    page.commands.extend(prose.split('`').skip(1).step_by(2).filter_map(command).filter(is_command));
+    let is_command = |command: &String| {
+        command.split_once(' ').is_some_and(|(name, _)| subcommands.find_subcommand(name).is_some())
+    };
+    page.commands
+        .extend(prose.split('`').skip(1).step_by(2).filter_map(command).filter(is_command));
     page
 }
 
 /// The arguments of a `rumormill` command, without comments and pipes.
 fn command(code: &str) -> Option<String> {
     let code = code.split(" #").next()?.split(" | ").next()?.split("   ").next()?;
-    let arguments =
-        code.strip_prefix("rumormill ").or_else(|| code.strip_prefix("cargo run ")?.split_once("-- ").map(|(_, it)| it));
+    let arguments = code
+        .strip_prefix("rumormill ")
+        .or_else(|| code.strip_prefix("cargo run ")?.split_once("-- ").map(|(_, it)| it));
     // Omits optional arguments such as `[PORT]`.
     let given = arguments?.split_whitespace().filter(|word| !word.starts_with('['));
     Some(given.collect::<Vec<_>>().join(" "))
@@ -98,11 +113,13 @@ fn toml_examples_work() {
     for page in pages() {
         for (line, text) in page.toml {
             let place = format!("{}:{line}", page.name);
-            let table: toml::Table = text.parse().unwrap_or_else(|error| panic!("{place}: {error}"));
+            let table: toml::Table =
+                text.parse().unwrap_or_else(|error| panic!("{place}: {error}"));
             if table.keys().all(|key| keys.contains_key(key)) {
                 preset_works(&place, &table);
             } else if !table.contains_key("theme") && !table.contains_key("dependencies") {
-                // The dashboard's own configuration has a unit test, and dependencies belong to Cargo.
+                // The dashboard's own configuration has a unit test, and dependencies belong to
+                // Cargo.
                 configuration_works(&place, &text);
             }
             found += 1;
@@ -113,12 +130,16 @@ fn toml_examples_work() {
 
 #[test]
 fn files_of_the_assignment_are_valid_presets() {
-    let files = fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/assignment")).unwrap();
-    let presets: Vec<_> =
-        files.map(|file| file.unwrap().path()).filter(|path| path.extension().is_some_and(|it| it == "toml")).collect();
+    let files =
+        fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/assignment")).unwrap();
+    let presets: Vec<_> = files
+        .map(|file| file.unwrap().path())
+        .filter(|path| path.extension().is_some_and(|it| it == "toml"))
+        .collect();
     assert_eq!(presets.len(), 2);
     for path in presets {
-        Preset::parse(&path.display().to_string(), &fs::read_to_string(&path).unwrap()).unwrap_or_else(|error| panic!("{error}"));
+        Preset::parse(&path.display().to_string(), &fs::read_to_string(&path).unwrap())
+            .unwrap_or_else(|error| panic!("{error}"));
     }
 }
 
@@ -129,13 +150,18 @@ fn preset_works(place: &str, fragment: &toml::Table) {
         Preset::parse(place, &whole.to_string())
     });
     let [first, second] = presets;
-    let preset = first.or_else(|error| second.map_err(|_| error)).unwrap_or_else(|error| panic!("{error}"));
+    let preset =
+        first.or_else(|error| second.map_err(|_| error)).unwrap_or_else(|error| panic!("{error}"));
     // Only a protocol can meet these.
     if preset.expectations.iter().any(|expectation| expectation.what.value_name().is_some()) {
         return;
     }
     let plan = Plan::new(&preset);
-    let duration = if fragment.contains_key("duration") { plan.default_duration() } else { min_duration(&plan) };
+    let duration = if fragment.contains_key("duration") {
+        plan.default_duration()
+    } else {
+        min_duration(&plan)
+    };
     let mut backend = SimulationBackend::new(&NodeFactory::new(&preset, None));
     let outcome = Scenario::new(&mut backend, &plan).duration(duration).run().outcome;
     for line in &outcome.lines {
@@ -147,8 +173,10 @@ fn preset_works(place: &str, fragment: &toml::Table) {
 /// A little longer than the last time that the fragment contains.
 fn min_duration(plan: &Plan) -> Duration {
     let expected = plan.expectations.iter().filter_map(|expectation| expectation.time());
-    let timeline = plan.timeline.iter().map(|entry| entry.at + entry.fault.duration.unwrap_or_default());
-    expected.chain(timeline).max().unwrap_or_default().max(Duration::from_secs(20)) + Duration::from_secs(5)
+    let timeline =
+        plan.timeline.iter().map(|entry| entry.at + entry.fault.duration.unwrap_or_default());
+    expected.chain(timeline).max().unwrap_or_default().max(Duration::from_secs(20))
+        + Duration::from_secs(5)
 }
 
 fn configuration_works(place: &str, text: &str) {
@@ -168,22 +196,35 @@ fn commands_work() {
     for page in pages() {
         let directory = tempfile::tempdir().unwrap();
         let mut nodes = Nodes { nodes_under_test: TestNodes::new(), addresses: BTreeMap::new() };
-        for (name, text) in page.toml.iter().filter_map(|(_, text)| Some((text.lines().next()?.strip_prefix("# ")?, text))) {
+        for (name, text) in page
+            .toml
+            .iter()
+            .filter_map(|(_, text)| Some((text.lines().next()?.strip_prefix("# ")?, text)))
+        {
             if name.ends_with(".toml") {
                 fs::write(directory.path().join(name), text).unwrap();
             }
         }
         for command in &page.commands {
-            // Runs a repeated command once, unless it reads or writes a file, or starts a node that others of the page dial.
-            if !done.insert(command.clone()) && !command.contains('.') && !command.starts_with("node ") {
+            // Runs a repeated command once, unless it reads or writes a file, or starts a node that
+            // others of the page dial.
+            if !done.insert(command.clone())
+                && !command.contains('.')
+                && !command.starts_with("node ")
+            {
                 continue;
             }
             let place = format!("{}: rumormill {command}", page.name);
-            let words = shell_words::split(command).unwrap_or_else(|error| panic!("{place}: {error}"));
+            let words =
+                shell_words::split(command).unwrap_or_else(|error| panic!("{place}: {error}"));
             let words: Vec<&str> = words.iter().map(String::as_str).collect();
             match words[0] {
-                _ if needs_others(&words) || page.name.ends_with("performance.md") => arguments_are_valid(&place, &words),
-                "node" if !words.iter().any(|word| word.starts_with("--print-")) => nodes.start(&words[1..]),
+                _ if needs_others(&words) || page.name.ends_with("performance.md") => {
+                    arguments_are_valid(&place, &words)
+                }
+                "node" if !words.iter().any(|word| word.starts_with("--print-")) => {
+                    nodes.start(&words[1..])
+                }
                 _ => command_succeeds(&place, directory.path(), &words),
             }
         }
@@ -193,8 +234,13 @@ fn commands_work() {
 
 /// Whether a command needs a running node, another machine or another program.
 fn needs_others(words: &[&str]) -> bool {
-    let remote = ["store", "status", "stop", "watch", "pay", "balance", "history", "faucet", "bump", "cancel", "web", "rpc"];
-    let is_elsewhere = |word: &&str| words[0] == "node" && word.contains([':', '@']) && !word.starts_with("127.0.0.1:");
+    let remote = [
+        "store", "status", "stop", "watch", "pay", "balance", "history", "faucet", "bump",
+        "cancel", "web", "rpc",
+    ];
+    let is_elsewhere = |word: &&str| {
+        words[0] == "node" && word.contains([':', '@']) && !word.starts_with("127.0.0.1:")
+    };
     let has = |flag| words.contains(&flag);
     remote.contains(&words[0])
         || words.iter().any(|word| word.contains("10.0.0.") || is_elsewhere(word))
@@ -204,8 +250,12 @@ fn needs_others(words: &[&str]) -> bool {
 
 fn arguments_are_valid(place: &str, words: &[&str]) {
     let id = "ab".repeat(32);
-    let words = words.iter().map(|word| word.replace("ACCOUNT", &id).replace("$members", &id).replace("ID@", &format!("{id}@")));
-    if let Err(error) = Arguments::try_parse_from(std::iter::once("rumormill".to_owned()).chain(words)) {
+    let words = words.iter().map(|word| {
+        word.replace("ACCOUNT", &id).replace("$members", &id).replace("ID@", &format!("{id}@"))
+    });
+    if let Err(error) =
+        Arguments::try_parse_from(std::iter::once("rumormill".to_owned()).chain(words))
+    {
         panic!("{place}: {error}");
     }
 }
@@ -226,16 +276,25 @@ impl Nodes {
         };
         // Never dials the port in the example, which another program may use.
         let is_bare_port = |word: &&str| rest.first() == Some(word) && word.parse::<u16>().is_ok();
-        let own_address = |word: &&str| match word.strip_prefix("127.0.0.1:").or(is_bare_port(word).then_some(word)) {
-            Some(port) => self.addresses.get(port).unwrap_or_else(|| panic!("no command of the page starts node {port}")).clone(),
+        let own_address = |word: &&str| match word
+            .strip_prefix("127.0.0.1:")
+            .or(is_bare_port(word).then_some(word))
+        {
+            Some(port) => self
+                .addresses
+                .get(port)
+                .unwrap_or_else(|| panic!("no command of the page starts node {port}"))
+                .clone(),
             None => (*word).to_owned(),
         };
-        let rest: Vec<String> = rest.iter().filter(|word| **word != "--ephemeral").map(own_address).collect();
+        let rest: Vec<String> =
+            rest.iter().filter(|word| **word != "--ephemeral").map(own_address).collect();
         let mut arguments = vec!["0", "--ephemeral"];
         arguments.extend(rest.iter().map(String::as_str));
         let place = self.nodes_under_test.start(&arguments);
         if rest.iter().any(|word| word.starts_with("127.0.0.1:")) {
-            self.nodes_under_test.wait("the node connects to its peer", |known| !known[place].peers.is_empty());
+            self.nodes_under_test
+                .wait("the node connects to its peer", |known| !known[place].peers.is_empty());
         }
         self.addresses.insert(port.to_owned(), self.nodes_under_test.known[place].address.clone());
     }

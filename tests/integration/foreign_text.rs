@@ -1,4 +1,5 @@
-//! Escape sequences in presets and recordings do not reach the terminal, and output for programs keeps its values.
+//! Escape sequences in presets and recordings do not reach the terminal, and output for programs
+//! keeps its values.
 
 use crate::common::{rumormill, run};
 use serde_json::Value;

@@ -1,4 +1,5 @@
-//! A wrong guess on the command line leads to the right command, and what the program prints is accepted back.
+//! A wrong guess on the command line leads to the right command, and what the program prints is
+//! accepted back.
 
 use crate::common::background::{output_of, program, run_in, start_in};
 use crate::common::lab::{self, error_of, json_of, up};
@@ -70,8 +71,17 @@ fn wrong_guess_gets_the_right_command_and_no_other() {
 #[test]
 fn changes_that_tips_suggest_work() {
     let home = lab::home();
-    for change in ["nodes.count=5", "links.latency=100ms", "links.loss=1%", "topology.kind=line", "nodes.mining.block_time=1s"] {
-        let (code, _, errors) = run_in(home.path(), &format!("cluster --set {change} --engine simulation --duration 1s"));
+    for change in [
+        "nodes.count=5",
+        "links.latency=100ms",
+        "links.loss=1%",
+        "topology.kind=line",
+        "nodes.mining.block_time=1s",
+    ] {
+        let (code, _, errors) = run_in(
+            home.path(),
+            &format!("cluster --set {change} --engine simulation --duration 1s"),
+        );
         assert_ne!(code, Some(2), "{change}: {errors}");
     }
 }
@@ -81,7 +91,9 @@ fn name_with_another_word_is_never_suggested() {
     let home = lab::home();
     let home = home.path();
     fs::write(home.join("node.toml"), "max_peers = 5\n").unwrap();
-    for line in ["node --config node.toml --print-config", "node --top-peers 5", "cluster --run-time 1s"] {
+    for line in
+        ["node --config node.toml --print-config", "node --top-peers 5", "cluster --run-time 1s"]
+    {
         let errors = error_of(home, line, 2);
         assert!(!errors.contains("did you mean"), "{line}: {errors}");
     }
@@ -92,8 +104,8 @@ fn name_with_another_word_is_never_suggested() {
 fn parameter_of_the_preset_is_suggested_instead_of_a_setting_with_its_name() {
     let home = lab::home();
     let home = home.path();
-    let preset =
-        "seed = 1\nengine = 'simulation'\nnodes.count = 2\ntopology.kind = 'line'\nparams = { fan_out = 3, seeds = 2 }\n";
+    let preset = "seed = 1\nengine = 'simulation'\nnodes.count = 2\ntopology.kind = \
+                  'line'\nparams = { fan_out = 3, seeds = 2 }\n";
     fs::write(home.join("push.toml"), preset).unwrap();
 
     for (line, meant) in [
@@ -123,7 +135,11 @@ fn hints_name_a_command_that_exists() {
     let home = home.path();
     let hint_of = |line: &str, path: &std::path::Path| {
         let mut command = program(home);
-        command.args(line.split(' ')).env("CARGO_PKG_NAME", "rumormill").env_remove("CARGO_BIN_EXE_rumormill").env("PATH", path);
+        command
+            .args(line.split(' '))
+            .env("CARGO_PKG_NAME", "rumormill")
+            .env_remove("CARGO_BIN_EXE_rumormill")
+            .env("PATH", path);
         let (_, output, errors) = run(command);
         output + &errors
     };
@@ -141,7 +157,11 @@ fn hints_name_a_command_that_exists() {
 fn preset_without_a_title_is_named_after_its_file() {
     let home = lab::home();
     let home = home.path();
-    fs::write(home.join("first.toml"), "seed = 1\nengine = 'simulation'\nnodes.count = 2\ntopology.kind = 'line'\n").unwrap();
+    fs::write(
+        home.join("first.toml"),
+        "seed = 1\nengine = 'simulation'\nnodes.count = 2\ntopology.kind = 'line'\n",
+    )
+    .unwrap();
     let output = output_of(home, "cluster first.toml --duration 1s");
     assert!(output.contains("first with 2 nodes ran for 1s"), "{output}");
     assert!(!output.contains("first: \n"), "{output}");
@@ -163,7 +183,9 @@ fn setting_in_the_wrong_place_is_explained() {
     let home = lab::home();
     let home = home.path();
     fs::write(home.join("node.toml"), "[node]\nport = 0\n").unwrap();
-    assert!(error_of(home, "node --config node.toml --print-config", 2).contains("outside any table"));
+    assert!(
+        error_of(home, "node --config node.toml --print-config", 2).contains("outside any table")
+    );
 
     let mut command = program(home);
     command.args(["node", "--print-config"]).env("RUMORMILL_LOG_LEVEL", "debug");
@@ -242,7 +264,12 @@ fn printed_names_and_addresses_are_accepted_back() {
 fn directory_without_a_cluster_is_not_resumed_in_silence() {
     let home = lab::home();
     for is_new in [true, false] {
-        let (_, output, errors) = run_in(home.path(), "cluster --data-dir typo --headless --duration 100ms");
-        assert_eq!((output + &errors).contains("so this is a new ring-8 cluster"), is_new, "{errors}");
+        let (_, output, errors) =
+            run_in(home.path(), "cluster --data-dir typo --headless --duration 100ms");
+        assert_eq!(
+            (output + &errors).contains("so this is a new ring-8 cluster"),
+            is_new,
+            "{errors}"
+        );
     }
 }

@@ -1,4 +1,5 @@
-//! A node that joins a cluster keeps its key and its chain in a data directory, unless that belongs to something else.
+//! A node that joins a cluster keeps its key and its chain in a data directory, unless that belongs
+//! to something else.
 
 use crate::common::background::{output_of, result_when, start_in};
 use crate::common::lab::{self, copy, error_of, json_of, up};
@@ -16,7 +17,11 @@ fn visit(home: &Path, arguments: &str, height: u64) -> Value {
 }
 
 fn has_problem(status: &Value, words: &str) -> bool {
-    status["problems"].as_array().unwrap().iter().any(|problem| problem.as_str().unwrap().contains(words))
+    status["problems"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .any(|problem| problem.as_str().unwrap().contains(words))
 }
 
 #[test]
@@ -37,7 +42,10 @@ fn key_and_chain_stay_with_their_cluster() {
     let _copy = up(home, "copy", "");
     output_of(home, "rpc mining_mine --node copy");
     let in_copy = visit(home, "--cluster copy --data-dir own", 1);
-    assert!(in_copy["id"] != first["id"] && has_problem(&in_copy, "another copy of this cluster"), "{in_copy}");
+    assert!(
+        in_copy["id"] != first["id"] && has_problem(&in_copy, "another copy of this cluster"),
+        "{in_copy}"
+    );
 
     assert!(has_problem(&in_copy, "`rumormill store reset own`"), "{in_copy}");
     output_of(home, "store reset own");
@@ -53,7 +61,8 @@ fn directory_with_another_chain_is_left_alone() {
 
     let joined = visit(home, "--cluster lab --data-dir own", 0);
     assert!(
-        joined["id"] != alone["id"] && has_problem(&joined, "it holds another chain, so this node runs in memory"),
+        joined["id"] != alone["id"]
+            && has_problem(&joined, "it holds another chain, so this node runs in memory"),
         "{joined}"
     );
     assert_eq!(visit(home, "--data-dir own", 0)["id"], alone["id"]);
@@ -70,10 +79,16 @@ fn no_node_is_created_among_the_files_of_a_cluster() {
     for directory in ["lab", "lab/n0", "lab/n3"] {
         for command in ["node 0 --print-id", "plot --size 1MiB", "node 0 --headless"] {
             let error = error_of(home, &format!("{command} --data-dir {directory}"), 2);
-            assert!(error.contains("`rumormill node --cluster lab`"), "{command} in {directory}: {error}");
+            assert!(
+                error.contains("`rumormill node --cluster lab`"),
+                "{command} in {directory}: {error}"
+            );
         }
     }
-    assert!(has_problem(&visit(home, "--cluster lab --data-dir lab", 0), "it belongs to a cluster"));
+    assert!(has_problem(
+        &visit(home, "--cluster lab --data-dir lab", 0),
+        "it belongs to a cluster"
+    ));
     assert_eq!(["lab", "lab/n0"].map(entries), before);
 
     output_of(home, "node 0 --print-id --data-dir lab/guest");

@@ -11,15 +11,18 @@ use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 
 fn cluster() -> Terminal {
-    let mut terminal = Terminal::run(&["cluster", "--engine", "simulation", "--speed", "5x", "--readonly"]);
+    let mut terminal =
+        Terminal::run(&["cluster", "--engine", "simulation", "--speed", "5x", "--readonly"]);
     terminal.expect("", "[1 Cluster]");
     terminal
 }
 
-/// A sequence that may be unknown, malformed or cut off. None of them types a character, which could quit or pause the run.
+/// A sequence that may be unknown, malformed or cut off. None of them types a character, which
+/// could quit or pause the run.
 fn random_sequence(rng: &mut ChaCha8Rng) -> Vec<u8> {
     let numbers = ["", "0", "1", "2", "27", "35", "201", "65536", "1:3"];
-    let parameters: Vec<_> = (0..rng.random_range(0..4)).map(|_| *numbers.choose(rng).unwrap()).collect();
+    let parameters: Vec<_> =
+        (0..rng.random_range(0..4)).map(|_| *numbers.choose(rng).unwrap()).collect();
     let parameters = parameters.join(";");
     let introducer = ["[1", "[0;", "[;", "[<", "[?", "[>", "O1"].choose(rng).unwrap();
     let last = *b"~~MMmRABEGInty@^".choose(rng).unwrap() as char;
@@ -50,7 +53,9 @@ fn dashboard_keeps_drawing_after_random_escape_sequences() {
         terminal.send(&random_sequence(&mut rng));
         for _ in 0..3 {
             let before = terminal.screen.screen().contents();
-            terminal.wait(TIMEOUT, "a new time in the header", |screen| screen.lines().next() != before.lines().next());
+            terminal.wait(TIMEOUT, "a new time in the header", |screen| {
+                screen.lines().next() != before.lines().next()
+            });
         }
     }
     terminal.press("\x03");

@@ -12,7 +12,12 @@ const BLOCKS: u64 = 3_000;
 
 /// The chain of `--chain clock`, whose blocks take no work.
 fn spec() -> ChainSpec {
-    ChainSpec { chain: ChainId(3), seal: SealKind::Clock, initial_difficulty: 1, ..ChainSpec::lab() }
+    ChainSpec {
+        chain: ChainId(3),
+        seal: SealKind::Clock,
+        initial_difficulty: 1,
+        ..ChainSpec::lab()
+    }
 }
 
 /// Stores a chain for a node with this data directory.
@@ -62,11 +67,15 @@ fn kill_while_synchronizing(kills: u32) {
     let mut height = 0;
     for kill in 0..kills {
         let node = nodes.start(&all);
-        // Long enough for some kills to hit a commit, for which the node collects blocks for half a second.
+        // Long enough for some kills to hit a commit, for which the node collects blocks for half a
+        // second.
         std::thread::sleep(Duration::from_millis(random.random_range(0..900)));
         nodes.kill(node);
         let stored = check(target.path());
-        assert!(stored >= height, "kill {kill}: the chain has shrunk from {height} to {stored} blocks");
+        assert!(
+            stored >= height,
+            "kill {kill}: the chain has shrunk from {height} to {stored} blocks"
+        );
         // Begins again when the download was faster than the kills.
         height = stored;
         if height == BLOCKS {

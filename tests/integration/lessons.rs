@@ -10,9 +10,12 @@ fn check(name: &str) {
     let (number, _) = name.split_once('-').unwrap();
     // On a busy machine, the many runs of a lesson take minutes.
     let output = rumormill().args(["lesson", number, "--headless"]).output().unwrap();
-    let (text, errors) = (String::from_utf8(output.stdout).unwrap(), String::from_utf8_lossy(&output.stderr));
+    let (text, errors) =
+        (String::from_utf8(output.stdout).unwrap(), String::from_utf8_lossy(&output.stderr));
     assert!(output.status.success() && !errors.contains("failed seeds"), "{errors}");
-    let (_, shown) = text.split_once("$ rumormill compare before.json after.json\n\n").unwrap_or_else(|| panic!("{text}"));
+    let (_, shown) = text
+        .split_once("$ rumormill compare before.json after.json\n\n")
+        .unwrap_or_else(|| panic!("{text}"));
     let (numbers, answer) = shown.split_once("\n\n").unwrap();
     let (before, rest) = page.split_once("```text\n").unwrap();
     let (documented, after) = rest.split_once("\n```").unwrap();
@@ -21,7 +24,10 @@ fn check(name: &str) {
     if std::env::var_os("UPDATE_DOCS").is_some() {
         std::fs::write(&path, format!("{before}```text\n{numbers}\n```{after}")).unwrap();
     } else {
-        assert_eq!(numbers, documented, "run `UPDATE_DOCS=1 cargo test --test integration -- --include-ignored lessons`");
+        assert_eq!(
+            numbers, documented,
+            "run `UPDATE_DOCS=1 cargo test --test integration -- --include-ignored lessons`"
+        );
     }
 }
 
@@ -33,8 +39,13 @@ fn lessons_are_listed() {
         run(command)
     };
     let (code, list, _) = lesson(&[]);
-    assert!(code == Some(0) && list.contains(" 0  What is a block?") && list.contains("10  Eclipse"), "{list}");
-    for (arguments, message) in [(&["13"][..], "choose 0 to 12"), (&["2", "--set", "links.latenc=1s"], "latency")] {
+    assert!(
+        code == Some(0) && list.contains(" 0  What is a block?") && list.contains("10  Eclipse"),
+        "{list}"
+    );
+    for (arguments, message) in
+        [(&["13"][..], "choose 0 to 12"), (&["2", "--set", "links.latenc=1s"], "latency")]
+    {
         let (code, _, errors) = lesson(arguments);
         assert!(code == Some(2) && errors.contains(message), "{errors}");
     }
@@ -46,7 +57,8 @@ fn setting_to_try_changes_the_second_run_and_has_no_fixed_answer() {
     command.args(["lesson", "8", "--headless", "--set", "nodes.mining.block_time=30s"]);
     let (code, text, errors) = run(command);
     assert!(code == Some(0) && !text.contains("purely by chance"), "{text}{errors}");
-    let blocks: Vec<_> = text.lines().find(|line| line.starts_with("blocks ")).unwrap().split_whitespace().collect();
+    let blocks: Vec<_> =
+        text.lines().find(|line| line.starts_with("blocks ")).unwrap().split_whitespace().collect();
     assert!(blocks[1] == "24" && blocks[2].parse::<u32>().unwrap() < 10, "{text}");
 }
 

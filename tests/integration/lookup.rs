@@ -1,4 +1,5 @@
-//! A command acts on the node or cluster that it names, and on no other that stale or copied files lead to.
+//! A command acts on the node or cluster that it names, and on no other that stale or copied files
+//! lead to.
 
 use crate::common::background::{Background, output_of, program, run_in};
 use crate::common::run;
@@ -14,14 +15,20 @@ const SHARED_TOKEN: &str = "one token for all nodes";
 /// The program with the shared token, and with all of its files in `home`.
 fn command(home: &Path, line: &str) -> Command {
     let mut command = program(home);
-    command.current_dir(home).env("TMPDIR", home).env(TOKEN_VARIABLE, SHARED_TOKEN).args(line.split(' '));
+    command
+        .current_dir(home)
+        .env("TMPDIR", home)
+        .env(TOKEN_VARIABLE, SHARED_TOKEN)
+        .args(line.split(' '));
     command
 }
 
 /// Starts a node or a cluster, and waits until it answers.
 fn start(home: &Path, line: &str, directory: &str) -> Background {
     let mut command = command(home, &format!("{line} --data-dir {directory} --headless"));
-    let process = Background(command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap());
+    let process = Background(
+        command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap(),
+    );
     output_of(home, &format!("status {directory} --wait"));
     process
 }
@@ -35,8 +42,10 @@ fn error_of(home: &Path, line: &str) -> String {
 
 /// The error of a node that must not join a cluster.
 fn refusal_to_join(home: &Path, cluster: &str) -> String {
-    let mut command = command(home, &format!("node 0 --cluster {cluster} --no-rpc --no-mine --json"));
-    let mut node = Background(command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap());
+    let mut command =
+        command(home, &format!("node 0 --cluster {cluster} --no-rpc --no-mine --json"));
+    let mut node =
+        Background(command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap());
     let first_event = BufReader::new(node.0.stdout.take().unwrap()).lines().next();
     assert!(first_event.is_none(), "the node has started");
 
@@ -140,7 +149,8 @@ fn directory_is_recognized_under_another_path() {
 /// A port, and listeners on it and on all ports where commands look for the server of a node there.
 fn reserve_ports() -> (u16, Vec<TcpListener>) {
     for port in 12_000..16_000 {
-        let listeners = ports_of(port).chain([port]).map(|port| TcpListener::bind(("127.0.0.1", port)));
+        let listeners =
+            ports_of(port).chain([port]).map(|port| TcpListener::bind(("127.0.0.1", port)));
         if let Ok(listeners) = listeners.collect() {
             return (port, listeners);
         }
@@ -154,7 +164,8 @@ fn port_does_not_lead_to_another_node_whose_server_is_at_the_usual_distance() {
     let home = home.path();
     let (port, mut listeners) = reserve_ports();
     drop(listeners.remove(0));
-    let _node = start(home, &format!("node 0 --no-mine --rpc-port {}", port + PORT_OFFSET), "neighbor");
+    let _node =
+        start(home, &format!("node 0 --no-mine --rpc-port {}", port + PORT_OFFSET), "neighbor");
 
     let error = error_of(home, &format!("rpc mining_mine --node {port}"));
     assert!(error.contains("neighbor"), "{error}");
@@ -177,10 +188,17 @@ fn url_leads_to_exactly_its_port() {
     let home = tempfile::tempdir().unwrap();
     let port = free_pair();
     let alice = start(far.path(), &format!("node 0 --name alice --no-mine --rpc-port {port}"), "a");
-    let _bob = start(far.path(), &format!("node 0 --name bob --no-mine --rpc-port {}", port + PORT_OFFSET), "b");
+    let _bob = start(
+        far.path(),
+        &format!("node 0 --name bob --no-mine --rpc-port {}", port + PORT_OFFSET),
+        "b",
+    );
 
-    for node in [format!("http://127.0.0.1:{port}"), format!("ws://localhost:{port}/"), port.to_string()] {
-        let (_, output, errors) = run(command(home.path(), &format!("rpc node_status --node {node}")));
+    for node in
+        [format!("http://127.0.0.1:{port}"), format!("ws://localhost:{port}/"), port.to_string()]
+    {
+        let (_, output, errors) =
+            run(command(home.path(), &format!("rpc node_status --node {node}")));
         assert!(output.contains("alice"), "{node}: {output}{errors}");
     }
 
@@ -198,7 +216,8 @@ fn url_with_the_peer_port_of_a_local_node_leads_to_that_node() {
     // Other systems have only one loopback address by default.
     let other_address = if cfg!(target_os = "linux") { "127.0.0.2" } else { "0.0.0.0" };
     for host in ["127.0.0.1", "localhost", other_address] {
-        let output = output_of(home.path(), &format!("rpc node_status --node http://{host}:{port}"));
+        let output =
+            output_of(home.path(), &format!("rpc node_status --node http://{host}:{port}"));
         assert!(output.contains("alice"), "{host}: {output}");
     }
 
@@ -214,7 +233,8 @@ fn url_leads_to_the_server_that_has_taken_the_peer_port_of_a_crashed_node() {
     drop(start(home.path(), &format!("node {port} --name alice --no-mine"), "a"));
     let _bob = start(far.path(), &format!("node 0 --name bob --no-mine --rpc-port {port}"), "b");
 
-    let (_, output, errors) = run(command(home.path(), &format!("rpc node_status --node http://127.0.0.1:{port}")));
+    let (_, output, errors) =
+        run(command(home.path(), &format!("rpc node_status --node http://127.0.0.1:{port}")));
     assert!(output.contains("bob"), "{output}{errors}");
 }
 
@@ -225,9 +245,12 @@ fn client_that_closes_its_side_gets_an_answer() {
     let address = fs::read_to_string(home.path().join("node/rpc-address")).unwrap();
 
     let body = r#"{"jsonrpc":"2.0","id":1,"method":"mining_mine"}"#;
-    let headers = format!("Host: localhost\r\nAuthorization: Bearer {SHARED_TOKEN}\r\nContent-Type: application/json");
+    let headers = format!(
+        "Host: localhost\r\nAuthorization: Bearer {SHARED_TOKEN}\r\nContent-Type: application/json"
+    );
     let mut stream = TcpStream::connect(address.trim()).unwrap();
-    write!(stream, "POST / HTTP/1.1\r\n{headers}\r\nContent-Length: {}\r\n\r\n{body}", body.len()).unwrap();
+    write!(stream, "POST / HTTP/1.1\r\n{headers}\r\nContent-Length: {}\r\n\r\n{body}", body.len())
+        .unwrap();
     stream.shutdown(Shutdown::Write).unwrap();
 
     let mut answer = String::new();

@@ -1,4 +1,5 @@
-//! Ordinary mistakes with `sweep`, `compare` and `replay` get an answer that names the cause and the remedy.
+//! Ordinary mistakes with `sweep`, `compare` and `replay` get an answer that names the cause and
+//! the remedy.
 
 use crate::common::{rumormill, run};
 use std::path::Path;
@@ -15,7 +16,8 @@ fn run_in(directory: &Path, arguments: &str) -> (Option<i32>, String, String) {
 fn answer_names_what_was_given_and_what_is_needed() {
     let directory = tempfile::tempdir().unwrap();
     let directory = directory.path();
-    let (_, events, _) = run_in(directory, &format!("cluster {SHORT} --json --report a.json --record run.jsonl"));
+    let (_, events, _) =
+        run_in(directory, &format!("cluster {SHORT} --json --report a.json --record run.jsonl"));
     std::fs::write(directory.join("events"), events).unwrap();
     run_in(directory, &format!("cluster {SHORT} --report a.html"));
     run_in(directory, &format!("cluster {SHORT} --report a.csv"));
@@ -62,7 +64,8 @@ fn results_that_a_spreadsheet_has_changed_are_not_misread() {
         let (keys, figures) = written.split_once(",simulation,").unwrap();
         let mut cells: Vec<_> = figures.split(',').map(|cell| format!(",{cell}")).collect();
         for cell in cells.iter_mut().filter(|cell| cell.len() == 6 && cell.starts_with(",500")) {
-            *cell = cell.replace(",500", thousands) + if thousands.contains('"') { "\"" } else { "" };
+            *cell =
+                cell.replace(",500", thousands) + if thousands.contains('"') { "\"" } else { "" };
         }
         let saved = format!("{keys},simulation{}", cells.concat());
         assert_ne!(saved, written);

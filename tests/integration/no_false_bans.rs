@@ -1,7 +1,8 @@
-//! In a simulated network of a hundred honest nodes, no node is banned, penalized or disconnected unless it caused that itself.
+//! In a simulated network of a hundred honest nodes, no node is banned, penalized or disconnected
+//! unless it caused that itself.
 //!
-//! Nodes shut down, crash, start late and pause, connections become slow, and clocks are wrong. The test records all these faults
-//! and compares them with what the nodes do to each other.
+//! Nodes shut down, crash, start late and pause, connections become slow, and clocks are wrong. The
+//! test records all these faults and compares them with what the nodes do to each other.
 //!
 //! To simulate twenty days and print statistics:
 //! `cargo test --release --test integration no_false_bans -- --ignored --nocapture`
@@ -12,7 +13,8 @@ use rumormill_node::chain::{ChainSpec, KeyPair, NodeId};
 use rumormill_node::link::LinkConditions;
 use rumormill_node::proto::limits::{ANSWER_TIMEOUT, LONGEST_ANSWER_TIMEOUT};
 use rumormill_node::proto::{
-    BanReason, Command, Config, DisconnectReason, Event, Mining, Misbehavior, NodeEvent, ReputationReason, Time, Timing,
+    BanReason, Command, Config, DisconnectReason, Event, Mining, Misbehavior, NodeEvent,
+    ReputationReason, Time, Timing,
 };
 use rumormill_node::sim::Simulation;
 use rumormill_node::store::MemoryStore;
@@ -41,14 +43,20 @@ const PAYMENT_INTERVAL: Duration = Duration::from_secs(15);
 /// By then, the nodes have found each other.
 const FIRST_FAULTS: Duration = Duration::from_secs(120);
 
-/// One-way latencies in milliseconds between western Europe, eastern and western North America, Japan and Brazil: about half of
-/// the round trips measured between data centers there.
-const LATENCIES: [[u64; 5]; 5] =
-    [[8, 40, 70, 115, 95], [40, 8, 32, 80, 58], [70, 32, 8, 52, 88], [115, 80, 52, 8, 130], [95, 58, 88, 130, 8]];
+/// One-way latencies in milliseconds between western Europe, eastern and western North America,
+/// Japan and Brazil: about half of the round trips measured between data centers there.
+const LATENCIES: [[u64; 5]; 5] = [
+    [8, 40, 70, 115, 95],
+    [40, 8, 32, 80, 58],
+    [70, 32, 8, 52, 88],
+    [115, 80, 52, 8, 130],
+    [95, 58, 88, 130, 8],
+];
 
-/// How long after its end a fault can still cause a reaction: the longest wait for an answer, plus the time until it counts as
-/// unanswered.
-const EFFECT: Duration = Duration::from_secs(LONGEST_ANSWER_TIMEOUT.as_secs() + ANSWER_TIMEOUT.as_secs());
+/// How long after its end a fault can still cause a reaction: the longest wait for an answer, plus
+/// the time until it counts as unanswered.
+const EFFECT: Duration =
+    Duration::from_secs(LONGEST_ANSWER_TIMEOUT.as_secs() + ANSWER_TIMEOUT.as_secs());
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Fault {
@@ -82,9 +90,18 @@ struct FaultLog(Vec<FaultRecord>);
 
 impl FaultLog {
     /// Faults of a node that may have had an effect between `from` and `to`.
-    fn effective(&self, node: usize, from: Time, to: Time, faults: &[Fault]) -> impl Iterator<Item = &FaultRecord> {
+    fn effective(
+        &self,
+        node: usize,
+        from: Time,
+        to: Time,
+        faults: &[Fault],
+    ) -> impl Iterator<Item = &FaultRecord> {
         self.0.iter().filter(move |record| {
-            record.node == node && faults.contains(&record.fault) && record.start <= to && record.end + EFFECT >= from
+            record.node == node
+                && faults.contains(&record.fault)
+                && record.start <= to
+                && record.end + EFFECT >= from
         })
     }
 
@@ -94,11 +111,15 @@ impl FaultLog {
 
     /// The start of the pause after which a node may still be catching up, or `at`.
     fn outdated_since(&self, node: usize, at: Time) -> Time {
-        self.effective(node, at, at, &[Fault::Paused]).map(|record| record.start).min().unwrap_or(at)
+        self.effective(node, at, at, &[Fault::Paused])
+            .map(|record| record.start)
+            .min()
+            .unwrap_or(at)
     }
 
     fn end_fault(&mut self, node: usize, now: Time) {
-        let active = self.0.iter_mut().filter(|record| record.node == node && record.end == Time::MAX);
+        let active =
+            self.0.iter_mut().filter(|record| record.node == node && record.end == Time::MAX);
         active.for_each(|record| record.end = now);
     }
 }
@@ -112,13 +133,18 @@ enum Reaction {
 }
 
 impl Reaction {
-    /// The reaction that an event reports, with the peer; `None` for the peer if it is about an IP address.
+    /// The reaction that an event reports, with the peer; `None` for the peer if it is about an IP
+    /// address.
     fn from_event(event: &Event) -> Option<(Option<NodeId>, Self)> {
         match event {
             Event::Banned { peer, reason, .. } => Some((Some(*peer), Self::Banned(*reason))),
             Event::AddressBanned { reason, .. } => Some((None, Self::Banned(*reason))),
-            Event::Reputation { peer, delta, reason, .. } if *delta < 0 => Some((Some(*peer), Self::Penalized(*reason))),
-            Event::Disconnected { peer, reason, .. } => Some((Some(*peer), Self::Disconnected(reason.clone()))),
+            Event::Reputation { peer, delta, reason, .. } if *delta < 0 => {
+                Some((Some(*peer), Self::Penalized(*reason)))
+            }
+            Event::Disconnected { peer, reason, .. } => {
+                Some((Some(*peer), Self::Disconnected(reason.clone())))
+            }
             _ => None,
         }
     }
@@ -128,10 +154,11 @@ impl Reaction {
         use DisconnectReason as Reason;
         let peer_was = |kinds: &[Fault]| faults.explains(peer, at, kinds);
         match self {
-            // A paused node does not answer, which justifies a penalty. A slow connection is not its fault.
-            Self::Penalized(ReputationReason::Misbehavior(Misbehavior::NoAnswer | Misbehavior::LateAnswer)) => {
-                peer_was(&[Fault::Paused])
-            }
+            // A paused node does not answer, which justifies a penalty. A slow connection is not
+            // its fault.
+            Self::Penalized(ReputationReason::Misbehavior(
+                Misbehavior::NoAnswer | Misbehavior::LateAnswer,
+            )) => peer_was(&[Fault::Paused]),
             Self::Banned(_) | Self::Penalized(_) => false,
             Self::Disconnected(reason) => match reason {
                 // Slots, duplicates and connections made for one query.
@@ -146,14 +173,19 @@ impl Reaction {
                 | Reason::OwnAddress
                 | Reason::ClosedByPeer => true,
                 // The peer's own event is checked as well.
-                Reason::Goodbye(goodbye) => !matches!(goodbye, GoodbyeReason::Reputation | GoodbyeReason::Banned),
+                Reason::Goodbye(goodbye) => {
+                    !matches!(goodbye, GoodbyeReason::Reputation | GoodbyeReason::Banned)
+                }
                 // A node that was paused notices the reset afterwards.
                 Reason::ConnectionReset => {
                     let outdated_since = faults.outdated_since(node, at);
-                    faults.effective(peer, outdated_since, at, &[Fault::ShutDown, Fault::Crashed]).next().is_some()
+                    faults
+                        .effective(peer, outdated_since, at, &[Fault::ShutDown, Fault::Crashed])
+                        .next()
+                        .is_some()
                 }
-                // The protocol allows three seconds. On a slow line, a packet that is lost twice takes as long. No reputation
-                // suffers, and the node dials again.
+                // The protocol allows three seconds. On a slow line, a packet that is lost twice
+                // takes as long. No reputation suffers, and the node dials again.
                 Reason::HandshakeTimeout | Reason::QueryTimeout => {
                     [node, peer].into_iter().any(|node| profile(node) != Profile::Home)
                         || peer_was(&[Fault::Paused, Fault::ShutDown, Fault::Crashed, Fault::Slow])
@@ -204,11 +236,19 @@ fn profile(node: usize) -> Profile {
 
 /// The conditions between two regions, with the worse line of the two nodes.
 fn link_conditions(rng: &mut ChaCha8Rng, from: usize, to: usize) -> LinkConditions {
-    let worse =
-        if profile(from) as usize >= profile(to) as usize { profile(from).conditions() } else { profile(to).conditions() };
+    let worse = if profile(from) as usize >= profile(to) as usize {
+        profile(from).conditions()
+    } else {
+        profile(to).conditions()
+    };
     let latency = Duration::from_millis(LATENCIES[from % 5][to % 5]);
     let jitter = worse.jitter + latency / 10;
-    LinkConditions { latency: worse.latency + latency, jitter, loss: rng.random_range(worse.loss / 2..=worse.loss * 2), ..worse }
+    LinkConditions {
+        latency: worse.latency + latency,
+        jitter,
+        loss: rng.random_range(worse.loss / 2..=worse.loss * 2),
+        ..worse
+    }
 }
 
 struct Network {
@@ -230,7 +270,8 @@ struct Network {
 impl Network {
     fn new(seed: u64, duration: Duration, block_time: Duration) -> Self {
         let mut rng = ChaCha8Rng::seed_from_u64(seed);
-        let mut allocation: Vec<_> = (0..NODES).map(|node| (keys(node).account_id(), 1_000_000)).collect();
+        let mut allocation: Vec<_> =
+            (0..NODES).map(|node| (keys(node).account_id(), 1_000_000)).collect();
         allocation.sort_unstable();
         let spec = ChainSpec { allocation, ..ChainSpec::lab() };
         let miners = NODES.div_ceil(MINER_INTERVAL) as u64;
@@ -246,18 +287,25 @@ impl Network {
                 observed.reactions.push((event.at, event.node as usize, peer, reaction));
             }
         }));
-        let links: Vec<Vec<_>> =
-            (0..NODES).map(|from| (0..NODES).map(|to| link_conditions(&mut rng, from, to)).collect()).collect();
+        let links: Vec<Vec<_>> = (0..NODES)
+            .map(|from| (0..NODES).map(|to| link_conditions(&mut rng, from, to)).collect())
+            .collect();
         for (from, row) in links.iter().enumerate() {
             row.iter().enumerate().for_each(|(to, conditions)| sim.set_link(from, to, *conditions));
         }
-        let clock_skews_ms = (0..NODES).map(|node| if node % 10 == 3 { rng.random_range(-8_000..=8_000) } else { 0 }).collect();
+        let clock_skews_ms = (0..NODES)
+            .map(|node| if node % 10 == 3 { rng.random_range(-8_000..=8_000) } else { 0 })
+            .collect();
         let mut not_started = BTreeMap::new();
         for node in 0..NODES {
             let config = Config {
-                bootstrap: (0..BOOTSTRAP_NODES).filter(|known| *known != node).map(Simulation::address).collect(),
+                bootstrap: (0..BOOTSTRAP_NODES)
+                    .filter(|known| *known != node)
+                    .map(Simulation::address)
+                    .collect(),
                 timing: Timing::PUBLIC,
-                mining: (node % MINER_INTERVAL == 1).then_some(Mining { tries_per_second: TRIES_PER_SECOND }),
+                mining: (node % MINER_INTERVAL == 1)
+                    .then_some(Mining { tries_per_second: TRIES_PER_SECOND }),
                 ..Config::default()
             };
             sim.add_stopped(config, keys(node), Box::new(MemoryStore::new()));
@@ -291,11 +339,14 @@ impl Network {
         }
     }
 
-    /// Injects a fault into a random node that has none. Three quarters of the nodes always stay without faults.
+    /// Injects a fault into a random node that has none. Three quarters of the nodes always stay
+    /// without faults.
     fn inject(&mut self, fault: Fault, duration: Duration) {
         let (now, elapsed) = (self.sim.now(), self.sim.elapsed());
         let healthy: Vec<_> = (0..NODES)
-            .filter(|node| !self.active_faults.contains_key(node) && !self.not_started.contains_key(node))
+            .filter(|node| {
+                !self.active_faults.contains_key(node) && !self.not_started.contains_key(node)
+            })
             .filter(|node| self.sim.node(*node).is_some())
             .collect();
         if healthy.len() < NODES * 3 / 4 {
@@ -307,8 +358,10 @@ impl Network {
             Fault::Crashed => self.sim.kill(node),
             Fault::Paused => self.sim.set_paused(node, true),
             Fault::Slow => {
-                let latency = self.rng.random_range(Duration::from_millis(300)..Duration::from_millis(1_500));
-                let (loss, bandwidth) = (self.rng.random_range(0..20_000), self.rng.random_range(10_000..32_000));
+                let latency =
+                    self.rng.random_range(Duration::from_millis(300)..Duration::from_millis(1_500));
+                let (loss, bandwidth) =
+                    (self.rng.random_range(0..20_000), self.rng.random_range(10_000..32_000));
                 self.change_links(node, |normal| LinkConditions {
                     latency: normal.latency + latency,
                     loss: normal.loss + loss,
@@ -334,10 +387,14 @@ impl Network {
     /// Ends faults and starts nodes that are due.
     fn process_due(&mut self) {
         let now = self.sim.elapsed();
-        for (node, (fault, _)) in self.active_faults.extract_if(.., |_, (_, end)| *end <= now).collect::<Vec<_>>() {
+        for (node, (fault, _)) in
+            self.active_faults.extract_if(.., |_, (_, end)| *end <= now).collect::<Vec<_>>()
+        {
             self.end_fault(node, fault);
         }
-        for (node, _) in self.not_started.extract_if(.., |_, start| *start <= now).collect::<Vec<_>>() {
+        for (node, _) in
+            self.not_started.extract_if(.., |_, start| *start <= now).collect::<Vec<_>>()
+        {
             self.start_node(node);
         }
     }
@@ -364,7 +421,9 @@ impl Network {
                 self.inject(Fault::Paused, (Timing::PUBLIC.ping + Timing::PUBLIC.pong) * 3 / 2);
             }
             for (fault, per_hour, shortest, longest) in FAULTS {
-                if self.sim.elapsed() >= FIRST_FAULTS && self.rng.random_bool(per_hour * density / HOUR.as_secs_f64()) {
+                if self.sim.elapsed() >= FIRST_FAULTS
+                    && self.rng.random_bool(per_hour * density / HOUR.as_secs_f64())
+                {
                     let duration = self.rng.random_range(shortest..longest);
                     self.inject(fault, duration);
                 }
@@ -388,7 +447,9 @@ impl Network {
                 let time = at.since(self.start).as_secs();
                 let node_faults = self.describe_faults(Some(*node), *at);
                 let peer_faults = self.describe_faults(peer, *at);
-                unjustified.push(format!("{time} s: n{node} {node_faults}, {peer:?} {peer_faults}: {reaction:?}"));
+                unjustified.push(format!(
+                    "{time} s: n{node} {node_faults}, {peer:?} {peer_faults}: {reaction:?}"
+                ));
             }
         }
         (unjustified, counts)
@@ -396,7 +457,9 @@ impl Network {
 
     /// The recent faults of a node.
     fn describe_faults(&self, node: Option<usize>, at: Time) -> String {
-        let is_recent = |record: &&FaultRecord| Some(record.node) == node && record.start <= at && record.end + EFFECT * 10 >= at;
+        let is_recent = |record: &&FaultRecord| {
+            Some(record.node) == node && record.start <= at && record.end + EFFECT * 10 >= at
+        };
         let descriptions = self.fault_log.0.iter().filter(is_recent).map(|record| {
             let (start, end) = (at.since(record.start).as_secs(), at.since(record.end).as_secs());
             format!("{:?} from {start} s to {end} s ago", record.fault)
@@ -405,7 +468,8 @@ impl Network {
     }
 }
 
-/// Simulates a network with `density` times as many faults and blocks. Returns descriptions of all unjustified reactions.
+/// Simulates a network with `density` times as many faults and blocks. Returns descriptions of all
+/// unjustified reactions.
 fn unjustified_reactions(seed: u64, duration: Duration, density: u32) -> Vec<String> {
     let block_time = BLOCK_TIME / density;
     let mut network = Network::new(seed, duration, block_time);
@@ -414,7 +478,10 @@ fn unjustified_reactions(seed: u64, duration: Duration, density: u32) -> Vec<Str
     {
         let observed = network.observed.lock().unwrap();
         let messages = network.sim.delivered();
-        println!("seed {seed}: {} events, {messages} messages, {} blocks", observed.events, observed.blocks);
+        println!(
+            "seed {seed}: {} events, {messages} messages, {} blocks",
+            observed.events, observed.blocks
+        );
     }
     println!("  faults: {:?}", network.fault_counts);
     counts.iter().for_each(|(reaction, count)| println!("  {count:7} {reaction}"));
@@ -422,10 +489,18 @@ fn unjustified_reactions(seed: u64, duration: Duration, density: u32) -> Vec<Str
     // The test proves nothing unless there were faults of each kind and nodes noticed them.
     assert_eq!(network.fault_counts.len(), 4, "{:?}", network.fault_counts);
     let observed = network.observed.lock().unwrap();
-    let is_ping_timeout = |reaction: &Reaction| matches!(reaction, Reaction::Disconnected(DisconnectReason::PingTimeout(_)));
-    assert!(observed.reactions.iter().any(|(.., reaction)| is_ping_timeout(reaction)), "{counts:?}");
+    let is_ping_timeout = |reaction: &Reaction| {
+        matches!(reaction, Reaction::Disconnected(DisconnectReason::PingTimeout(_)))
+    };
+    assert!(
+        observed.reactions.iter().any(|(.., reaction)| is_ping_timeout(reaction)),
+        "{counts:?}"
+    );
     drop(observed);
-    assert!(network.sim.run_until(HOUR, SECOND, Simulation::agrees), "seed {seed}: the nodes do not agree");
+    assert!(
+        network.sim.run_until(HOUR, SECOND, Simulation::agrees),
+        "seed {seed}: the nodes do not agree"
+    );
     // Chance and missing miners may cost two thirds of the blocks.
     let min_height = duration.as_secs() / block_time.as_secs() / 3;
     let height = network.sim.nodes().map(|node| node.ledger().tip().height).min().unwrap_or(0);
@@ -447,7 +522,8 @@ fn by_hand_honest_nodes_are_not_penalized_within_twenty_days() {
     let seeds = std::env::var("SEEDS").unwrap_or_else(|_| "0..20".to_owned());
     let (first, end) = seeds.split_once("..").expect("SEEDS is a range such as 0..20");
     let seeds = first.parse().expect("a number")..end.parse().expect("a number");
-    let unjustified: BTreeMap<u64, _> = seeds.map(|seed| (seed, unjustified_reactions(seed, HOUR * 24, 1))).collect();
+    let unjustified: BTreeMap<u64, _> =
+        seeds.map(|seed| (seed, unjustified_reactions(seed, HOUR * 24, 1))).collect();
     assert!(unjustified.values().all(Vec::is_empty), "{unjustified:#?}");
 }
 
@@ -455,7 +531,10 @@ fn by_hand_honest_nodes_are_not_penalized_within_twenty_days() {
 fn only_faults_of_the_peer_justify_a_reaction() {
     let at = |seconds: u64| Time(seconds * 1_000_000);
     let record = |node, fault, start, end| FaultRecord { node, fault, start: at(start), end };
-    let faults = FaultLog(vec![record(1, Fault::Paused, 100, at(130)), record(2, Fault::Slow, 100, Time::MAX)]);
+    let faults = FaultLog(vec![
+        record(1, Fault::Paused, 100, at(130)),
+        record(2, Fault::Slow, 100, Time::MAX),
+    ]);
     let penalty = |misbehavior| Reaction::Penalized(ReputationReason::Misbehavior(misbehavior));
     let timeout = Reaction::Disconnected(DisconnectReason::PingTimeout(Duration::from_secs(21)));
     for reaction in [&timeout, &penalty(Misbehavior::NoAnswer)] {
@@ -465,10 +544,19 @@ fn only_faults_of_the_peer_justify_a_reaction() {
         assert!(!reaction.is_justified(&faults, at(121), 1, 3), "the node itself was paused");
         assert!(!reaction.is_justified(&faults, at(121), 3, 2), "a slow connection is no cause");
     }
-    let faults_while_paused = FaultLog(vec![record(1, Fault::Crashed, 100, at(130)), record(3, Fault::Paused, 90, at(600))]);
+    let faults_while_paused = FaultLog(vec![
+        record(1, Fault::Crashed, 100, at(130)),
+        record(3, Fault::Paused, 90, at(600)),
+    ]);
     let reset = Reaction::Disconnected(DisconnectReason::ConnectionReset);
-    assert!(reset.is_justified(&faults_while_paused, at(600), 3, 1), "the peer crashed while the node was paused");
-    assert!(!reset.is_justified(&faults_while_paused, at(600), 4, 1), "another node would have noticed earlier");
+    assert!(
+        reset.is_justified(&faults_while_paused, at(600), 3, 1),
+        "the peer crashed while the node was paused"
+    );
+    assert!(
+        !reset.is_justified(&faults_while_paused, at(600), 4, 1),
+        "another node would have noticed earlier"
+    );
     for reaction in [
         Reaction::Banned(BanReason::Misbehavior(Misbehavior::NoAnswer)),
         penalty(Misbehavior::Spam),

@@ -1,4 +1,5 @@
-//! Guests and clusters work together even if one of them knows no realms, like 0.1.3. A node of the library stands in for that release.
+//! Guests and clusters work together even if one of them knows no realms, like 0.1.3. A node of the
+//! library stands in for that release.
 
 use crate::common::TIMEOUT;
 use crate::common::background::{output_of, result_when, start_in};
@@ -23,8 +24,10 @@ fn create(home: &Path) -> Arc<ChainSpec> {
     let _lab = up(home, "lab", "lab.toml");
     output_of(home, "stop lab");
 
-    let description: Value = serde_json::from_slice(&std::fs::read(home.join("lab/cluster.json")).unwrap()).unwrap();
-    NodeFactory::new(&Preset::parse("lab", lab::PRESET).unwrap(), description["start_ms"].as_u64()).spec
+    let description: Value =
+        serde_json::from_slice(&std::fs::read(home.join("lab/cluster.json")).unwrap()).unwrap();
+    NodeFactory::new(&Preset::parse("lab", lab::PRESET).unwrap(), description["start_ms"].as_u64())
+        .spec
 }
 
 fn guest_keys() -> KeyPair {
@@ -32,8 +35,17 @@ fn guest_keys() -> KeyPair {
 }
 
 /// Dials a node without a realm, and waits for a block or a refusal.
-fn sync_without_realm(home: &Path, node: &str, spec: &Arc<ChainSpec>, keys: KeyPair) -> Result<(), String> {
-    let address = json_of(home, &format!("status {node} --json"))["address"].as_str().unwrap().parse().unwrap();
+fn sync_without_realm(
+    home: &Path,
+    node: &str,
+    spec: &Arc<ChainSpec>,
+    keys: KeyPair,
+) -> Result<(), String> {
+    let address = json_of(home, &format!("status {node} --json"))["address"]
+        .as_str()
+        .unwrap()
+        .parse()
+        .unwrap();
     let (sender, events) = mpsc::channel();
     let builder = Node::builder(Arc::clone(spec))
         .config(Config { bootstrap: vec![address], dials_only_given: true, ..Config::default() })
@@ -46,7 +58,9 @@ fn sync_without_realm(home: &Path, node: &str, spec: &Arc<ChainSpec>, keys: KeyP
     loop {
         match events.recv_timeout(deadline.saturating_duration_since(Instant::now())).unwrap() {
             Event::TipChanged { height: 1.., .. } => return Ok(()),
-            Event::Disconnected { reason: DisconnectReason::Refused { text, .. }, .. } => return Err(text),
+            Event::Disconnected { reason: DisconnectReason::Refused { text, .. }, .. } => {
+                return Err(text);
+            }
             _ => {}
         }
     }
@@ -65,7 +79,8 @@ fn old_directory_takes_old_guests_but_not_the_nodes_of_its_copies() {
         assert_eq!(sync_without_realm(home, "lab/n0", &spec, guest_keys()), Ok(()));
 
         for node in [2, MAX_NODES - 1] {
-            let refusal = sync_without_realm(home, "lab/n0", &spec, node_keys(SEED, node)).unwrap_err();
+            let refusal =
+                sync_without_realm(home, "lab/n0", &spec, node_keys(SEED, node)).unwrap_err();
             assert!(refusal.contains("a copy of the cluster"), "{refusal}");
         }
         output_of(home, "stop lab");
@@ -93,7 +108,9 @@ fn guest_joins_an_old_cluster_and_keeps_its_key_after_the_upgrade() {
     let builder = Node::builder(spec).keys(node_keys(SEED, 0)).listen(([127, 0, 0, 1], 0));
     let old = runtime.block_on(builder.spawn()).unwrap();
     lab::forget_origin(&home.join("lab"));
-    edit_description(&home.join("lab"), |file| file["network"]["nodes"][0]["port"] = old.address().unwrap().port().into());
+    edit_description(&home.join("lab"), |file| {
+        file["network"]["nodes"][0]["port"] = old.address().unwrap().port().into()
+    });
 
     let id = join(home);
     runtime.block_on(old.stop()).unwrap();
@@ -113,12 +130,14 @@ fn guest_believes_a_running_cluster_rather_than_its_directory() {
 /// Runs a guest of `lab` until it has a peer, and returns its id.
 fn join(home: &Path) -> Value {
     let _guest = start_in(home, "node 0 --cluster lab --data-dir own --name guest --no-mine");
-    let status = result_when(home, "node_status --node guest", |status| status["peers"].as_u64() > Some(0));
+    let status =
+        result_when(home, "node_status --node guest", |status| status["peers"].as_u64() > Some(0));
     output_of(home, "stop guest");
     status["id"].clone()
 }
 
-/// Each side would take the other's node records for forgeries, and the old guest would refuse every dial.
+/// Each side would take the other's node records for forgeries, and the old guest would refuse
+/// every dial.
 #[test]
 fn discovery_causes_no_trouble_with_an_old_guest() {
     let mut simulation = Simulation::new(Arc::new(ChainSpec::lab()), 11);

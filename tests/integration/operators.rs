@@ -14,8 +14,12 @@ use std::{fs, io, thread};
 /// Starts a node on any port. Returns its data directory too.
 fn node(home: &Path, name: &str, more: &[&str]) -> (Background, String) {
     let directory = home.join(name).to_str().unwrap().to_owned();
-    let arguments =
-        [&["node", "0"], more, &["--name", name, "--data-dir", &directory, "--no-mine", "--listen", "127.0.0.1"]].concat();
+    let arguments = [
+        &["node", "0"],
+        more,
+        &["--name", name, "--data-dir", &directory, "--no-mine", "--listen", "127.0.0.1"],
+    ]
+    .concat();
     (start(home, &arguments), directory)
 }
 
@@ -32,7 +36,9 @@ fn signal(node: &Background, signal: Signal) {
 /// A thread of its own writes a node's log.
 fn wait_until_logged(directory: &str, text: &str) {
     let deadline = Instant::now() + TIMEOUT;
-    let has_text = |file: io::Result<fs::DirEntry>| fs::read_to_string(file.unwrap().path()).unwrap().contains(text);
+    let has_text = |file: io::Result<fs::DirEntry>| {
+        fs::read_to_string(file.unwrap().path()).unwrap().contains(text)
+    };
     while !fs::read_dir(Path::new(directory).join("logs")).unwrap().any(has_text) {
         assert!(Instant::now() < deadline, "{text} is not in the log");
         thread::sleep(Duration::from_millis(20));
@@ -52,7 +58,9 @@ fn in_terminal(home: &Path, arguments: &[&str]) -> Terminal {
 }
 
 fn wait_for_row(terminal: &mut Terminal, words: &[&str]) {
-    terminal.wait(TIMEOUT, &words.join(" "), |screen| screen.lines().any(|row| words.iter().all(|word| row.contains(word))));
+    terminal.wait(TIMEOUT, &words.join(" "), |screen| {
+        screen.lines().any(|row| words.iter().all(|word| row.contains(word)))
+    });
 }
 
 #[test]
@@ -81,7 +89,11 @@ fn refusing_node_names_the_limit_per_address() {
     let (_alice, directory) = node(home, "alice", &["--max-per-ip", "1", "--fixed-peers"]);
     let address = status_line(home, &directory, "address");
     let _others = ["bob", "carol"].map(|name| node(home, name, &[&address, "--fixed-peers"]));
-    wait_for(home, &["status", &directory], "refused 127.0.0.1, which has reached the limit per IP address of 1");
+    wait_for(
+        home,
+        &["status", &directory],
+        "refused 127.0.0.1, which has reached the limit per IP address of 1",
+    );
 }
 
 #[test]
@@ -98,7 +110,8 @@ fn node_tells_a_crash_from_a_clean_stop() {
     drop(second);
     let _third = node(home, "alice", &[]);
     let status = wait_for(home, &["status", &directory, "--wait"], "crashed or was killed");
-    let rows = ["started again (2 times in", "crashed or was killed", "  stopped\n"].map(|row| status.find(row));
+    let rows = ["started again (2 times in", "crashed or was killed", "  stopped\n"]
+        .map(|row| status.find(row));
     assert!(rows[0].is_some() && rows.is_sorted(), "the newest is first: {status}");
 }
 
@@ -112,7 +125,10 @@ fn own_crash_opens_the_last_lines_before_it() {
     wait_until_logged(&directory, &address);
     drop(crashing);
 
-    let mut terminal = in_terminal(home, &["node", "0", "--data-dir", &directory, "--no-mine", "--listen", "127.0.0.1"]);
+    let mut terminal = in_terminal(
+        home,
+        &["node", "0", "--data-dir", &directory, "--no-mine", "--listen", "127.0.0.1"],
+    );
     terminal.expect("", "crashed or was killed");
     // The parts of the restart are the start, and below it the crash.
     terminal.press("ww\rjj\r");
@@ -125,8 +141,11 @@ fn watch_finds_nodes_and_tells_silence_from_an_end() {
     let home = home.path();
     let mut terminal = watch(home, &[]);
     terminal.expect("", "None of your nodes runs on this machine");
-    let [(alice, _), (bob, _), (carol, _)] = ["alice", "bob", "carol"].map(|name| node(home, name, &[]));
-    ["alice", "bob", "carol"].into_iter().for_each(|name| wait_for_row(&mut terminal, &[name, " s "]));
+    let [(alice, _), (bob, _), (carol, _)] =
+        ["alice", "bob", "carol"].map(|name| node(home, name, &[]));
+    ["alice", "bob", "carol"]
+        .into_iter()
+        .for_each(|name| wait_for_row(&mut terminal, &[name, " s "]));
     signal(&alice, Signal::STOP);
     signal(&bob, Signal::TERM);
     drop(carol);
@@ -136,7 +155,9 @@ fn watch_finds_nodes_and_tells_silence_from_an_end() {
     terminal.expect("", "alice stopped answering");
     // A node takes a shorter pause for the delay of a busy machine.
     terminal.press("E");
-    terminal.wait(TIMEOUT, "a long silence", |screen| (9..60).any(|time| screen.contains(&format!("answered for {time} s"))));
+    terminal.wait(TIMEOUT, "a long silence", |screen| {
+        (9..60).any(|time| screen.contains(&format!("answered for {time} s")))
+    });
     terminal.press("E");
     signal(&alice, Signal::CONT);
     terminal.wait(TIMEOUT, "the cause", |screen| {
@@ -160,7 +181,8 @@ fn freeze_that_begins_while_the_journal_is_saved_is_noticed() {
     let (alice, directory) = node(home.path(), "alice", &[]);
     let path = Path::new(&directory);
     spin_until_exists(&path.join("running"), TIMEOUT);
-    // The node saves its start a second later. On a busy machine we may miss that, and freeze it between two saves.
+    // The node saves its start a second later. On a busy machine we may miss that, and freeze it
+    // between two saves.
     spin_until_exists(&path.join("journal.jsonl.new"), Duration::from_secs(3));
 
     signal(&alice, Signal::STOP);
@@ -181,7 +203,8 @@ fn status_names_the_settings_of_a_missing_peer() {
         node(home, "plain", &["--network", "monday", "--transport", "plain"]),
         node(home, "other", &["--network", "tuesday"]),
     ];
-    let [good, plain, other] = peers.each_ref().map(|(_, directory)| status_line(home, directory, "address"));
+    let [good, plain, other] =
+        peers.each_ref().map(|(_, directory)| status_line(home, directory, "address"));
     let (_node, directory) = node(home, "alice", &[&good, &plain, &other, "--network", "monday"]);
     for text in [
         "--transport",
@@ -193,6 +216,11 @@ fn status_names_the_settings_of_a_missing_peer() {
         wait_for(home, &["status", &directory], text);
     }
     let status = wait_for(home, &["status", &directory], "reputation");
-    let row: Vec<&str> = status.lines().find(|line| line.starts_with("  good ")).unwrap().split_whitespace().collect();
+    let row: Vec<&str> = status
+        .lines()
+        .find(|line| line.starts_with("  good "))
+        .unwrap()
+        .split_whitespace()
+        .collect();
     assert_eq!((row[1], row[4]), (good.as_str(), "0"), "{status}");
 }

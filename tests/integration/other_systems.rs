@@ -1,4 +1,5 @@
-//! What the program does where there is no `/proc`, as on macOS. `.ci/like-macos` hides it on Linux.
+//! What the program does where there is no `/proc`, as on macOS. `.ci/like-macos` hides it on
+//! Linux.
 
 #![cfg(unix)]
 
@@ -41,7 +42,11 @@ fn memory_is_measured_only_if_something_uses_it() {
     let simulation = "cluster hello --engine simulation --duration 5s";
     let expectation = r#"--set 'expect=[{ what = "memory", at_most = "1 GB" }]'"#;
     for (line, is_used) in [
-        ("sweep hello --set engine=simulation --set duration=5s --set expect=[] --seeds 1..3".to_owned(), false),
+        (
+            "sweep hello --set engine=simulation --set duration=5s --set expect=[] --seeds 1..3"
+                .to_owned(),
+            false,
+        ),
         (format!("{simulation} --seeds 1..2"), false),
         (format!("{simulation} --headless --junit run.xml"), false),
         (format!("{simulation} --headless --report run.json"), true),

@@ -1,4 +1,5 @@
-//! No output of a command destroys another file, and none contains the control characters of a text.
+//! No output of a command destroys another file, and none contains the control characters of a
+//! text.
 
 use crate::common::{rumormill, run};
 use std::fs;
@@ -49,7 +50,10 @@ impl Directory {
     fn refuses(&self, line: &str, file: &str, reason: &str) {
         let before = self.read(file);
         let (code, _, errors) = self.run(line);
-        assert!(code == Some(2) && errors.contains(reason) && self.read(file) == before, "{line}: {code:?} {errors}");
+        assert!(
+            code == Some(2) && errors.contains(reason) && self.read(file) == before,
+            "{line}: {code:?} {errors}"
+        );
     }
 }
 
@@ -57,7 +61,8 @@ impl Directory {
 fn output_replaces_no_input_and_no_other_output() {
     let directory = Directory::new();
     directory.succeeds("cluster p.toml --report a.json");
-    fs::hard_link(directory.0.path().join("network.csv"), directory.0.path().join("link.html")).unwrap();
+    fs::hard_link(directory.0.path().join("network.csv"), directory.0.path().join("link.html"))
+        .unwrap();
     for (line, file) in [
         ("cluster p.toml --report network.csv", "network.csv"),
         ("cluster p.toml --junit ./p.toml", "p.toml"),
@@ -68,10 +73,17 @@ fn output_replaces_no_input_and_no_other_output() {
     ] {
         directory.refuses(line, file, "is an input of the command");
     }
-    directory.refuses("cluster p.toml --record new --report ./new", "p.toml", "--record writes the same file");
+    directory.refuses(
+        "cluster p.toml --record new --report ./new",
+        "p.toml",
+        "--record writes the same file",
+    );
     assert!(!directory.0.path().join("new").exists());
     directory.succeeds("cluster p.toml --report network.csv --force");
-    assert!(directory.read("network.csv").starts_with(b"preset,") || directory.read("network.csv").starts_with(b"version,"));
+    assert!(
+        directory.read("network.csv").starts_with(b"preset,")
+            || directory.read("network.csv").starts_with(b"version,")
+    );
 }
 
 #[test]
@@ -79,7 +91,11 @@ fn output_replaces_reports_but_nothing_that_took_work() {
     let directory = Directory::new();
     directory.write("other.toml", PRESET);
     directory.write("other.gml", "graph [ node [ id 0 ] ]");
-    for line in ["cluster p.toml --record run.jsonl", "sweep p.toml --report study.html", "wallet --plain --wallet key"] {
+    for line in [
+        "cluster p.toml --record run.jsonl",
+        "sweep p.toml --report study.html",
+        "wallet --plain --wallet key",
+    ] {
         directory.succeeds(line);
     }
     for (file, what) in [
@@ -93,7 +109,9 @@ fn output_replaces_reports_but_nothing_that_took_work() {
     }
     directory.write("notes.txt", "some notes\nof today\n");
     for file in ["r.json", "r.csv", "r.html", "r.dot", "notes.txt"].repeat(2) {
-        directory.succeeds(&format!("cluster p.toml --report {file} --junit j.xml --arrivals arrivals.csv"));
+        directory.succeeds(&format!(
+            "cluster p.toml --report {file} --junit j.xml --arrivals arrivals.csv"
+        ));
     }
     directory.succeeds("sweep p.toml --report study.html");
 }
@@ -101,11 +119,17 @@ fn output_replaces_reports_but_nothing_that_took_work() {
 #[test]
 fn sweep_notices_a_changed_network_and_knows_other_spellings() {
     let directory = Directory::new();
-    let sweep =
-        |duration| format!("sweep p.toml --vary topology.file=network.csv,two.csv --vary links.jitter={duration} --seeds 1,5");
+    let sweep = |duration| {
+        format!(
+            "sweep p.toml --vary topology.file=network.csv,two.csv --vary links.jitter={duration} \
+             --seeds 1,5"
+        )
+    };
     directory.write("two.csv", "source,target,latency\na,b,20\nb,c,10\n");
     assert!(
-        directory.succeeds(&sweep("1ms")).contains("two.csv: `latency` is the latency of links, in ms (assumed): 10 ms to 20 ms")
+        directory.succeeds(&sweep("1ms")).contains(
+            "two.csv: `latency` is the latency of links, in ms (assumed): 10 ms to 20 ms"
+        )
     );
     assert!(directory.succeeds(&sweep("1000us")).contains("4 are in runs.csv already"));
     directory.write("two.csv", "source,target,latency\na,b,400\nb,c,10\n");
@@ -129,8 +153,12 @@ fn control_characters_reach_no_terminal_and_no_file() {
     ];
     let printed = lines.map(|line| (line.to_owned(), directory.succeeds(line)));
     let files = fs::read_dir(directory.0.path()).unwrap().map(|entry| entry.unwrap().path());
-    let written = files.filter_map(|path| Some((path.display().to_string(), fs::read_to_string(path).ok()?)));
-    let raw = printed.into_iter().chain(written).filter(|(_, text)| text.contains(['\u{1b}', '\u{7}', '\u{9b}']));
+    let written =
+        files.filter_map(|path| Some((path.display().to_string(), fs::read_to_string(path).ok()?)));
+    let raw = printed
+        .into_iter()
+        .chain(written)
+        .filter(|(_, text)| text.contains(['\u{1b}', '\u{7}', '\u{9b}']));
     assert_eq!(raw.map(|(origin, _)| origin).collect::<Vec<_>>(), [""; 0]);
 }
 
@@ -148,9 +176,19 @@ fn files_that_a_protocol_names_are_inputs() {
         ("sweep", "python3 mine.py --template=mine.html", "--report", "mine.html"),
     ] {
         let mut command = rumormill();
-        command.current_dir(directory.0.path()).args([subcommand, "p.toml", "--protocol", protocol, option, file]);
+        command.current_dir(directory.0.path()).args([
+            subcommand,
+            "p.toml",
+            "--protocol",
+            protocol,
+            option,
+            file,
+        ]);
         let (code, _, errors) = run(command);
-        assert!(code == Some(2) && errors.contains("is an input of the command"), "{protocol}: {errors}");
+        assert!(
+            code == Some(2) && errors.contains("is an input of the command"),
+            "{protocol}: {errors}"
+        );
     }
 }
 
@@ -203,11 +241,19 @@ fn output_to_a_redirected_descriptor_keeps_what_its_file_has() {
         directory.write("log", "earlier\n");
         let log = fs::File::options().append(true).open(directory.0.path().join("log")).unwrap();
         let mut command = rumormill();
-        let status =
-            command.current_dir(directory.0.path()).args(line.split(' ')).arg("/dev/stderr").stderr(log).output().unwrap().status;
+        let status = command
+            .current_dir(directory.0.path())
+            .args(line.split(' '))
+            .arg("/dev/stderr")
+            .stderr(log)
+            .output()
+            .unwrap()
+            .status;
         let written = String::from_utf8(directory.read("log")).unwrap();
         assert!(
-            status.success() && written.starts_with("earlier\n") && written.matches(text).count() >= count,
+            status.success()
+                && written.starts_with("earlier\n")
+                && written.matches(text).count() >= count,
             "{line}: {written}"
         );
     }

@@ -1,20 +1,25 @@
-//! Runs every built-in preset in the simulation: its expectations are met, and its seed always gives the same events.
+//! Runs every built-in preset in the simulation: its expectations are met, and its seed always
+//! gives the same events.
 
 use rumormill_node::proto::EventSink;
 use rumormill_scenario::measure::ExpectationChecker;
 use rumormill_scenario::state::model::Verdict;
-use rumormill_scenario::{BUILT_IN, Backend, NodeFactory, Outcome, Plan, Preset, RunResult, Scenario, SimulationBackend};
+use rumormill_scenario::{
+    BUILT_IN, Backend, NodeFactory, Outcome, Plan, Preset, RunResult, Scenario, SimulationBackend,
+};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-/// How much of each preset is repeated by default: the first connections, blocks, transfers and attacks.
+/// How much of each preset is repeated by default: the first connections, blocks, transfers and
+/// attacks.
 const BEGINNING: Duration = Duration::from_secs(12);
 
 /// `chaos` leaves its checks to a protocol. This one holds only if its faults end in time.
 const CALM_AFTER_CHAOS: &str = "expect = [{ what = 'connected', at_least = 2, from = '40s' }]";
 
-/// These notice a change that alters what the nodes do, or when. If yours is meant to, pin the new hashes in the same commit.
+/// These notice a change that alters what the nodes do, or when. If yours is meant to, pin the new
+/// hashes in the same commit.
 const TRACE_HASHES: [(&str, &str); 5] = [
     ("hello", "3b972b0a6f014dcaf6b2fd34616ce26ba7bede60e82a179d121a25e3f992edb0"),
     ("partition-heal", "a96767e6508582280c628b3f45f9ae72c1b9efcb7c47fccd48cd74ea8f8897ad"),
@@ -24,7 +29,8 @@ const TRACE_HASHES: [(&str, &str); 5] = [
 ];
 
 /// Other math libraries give other runs.
-const HASHES_APPLY: bool = cfg!(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"));
+const HASHES_APPLY: bool =
+    cfg!(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"));
 
 /// Runs a preset. Also returns a hash of all events of its beginning.
 fn run(preset: &Preset, duration: Option<Duration>) -> (Outcome, ExpectationChecker, u64) {
@@ -41,7 +47,8 @@ fn run(preset: &Preset, duration: Option<Duration>) -> (Outcome, ExpectationChec
         })
     };
     let duration = duration.unwrap_or_else(|| plan.default_duration());
-    let RunResult { outcome, checker, .. } = Scenario::new(&mut backend, &plan).duration(duration).sink(sink).run();
+    let RunResult { outcome, checker, .. } =
+        Scenario::new(&mut backend, &plan).duration(duration).sink(sink).run();
     let hash = hasher.lock().unwrap().finish();
     (outcome, checker, hash)
 }
@@ -63,7 +70,8 @@ fn check_preset(name: &str, changes: &[&str]) {
     let preset = Preset::find_with(name, &changes).unwrap_or_else(|error| panic!("{error}"));
     let (outcome, _, first) = meets_expectations(&preset);
 
-    if HASHES_APPLY && let Some((_, hash)) = TRACE_HASHES.iter().find(|(pinned, _)| *pinned == name) {
+    if HASHES_APPLY && let Some((_, hash)) = TRACE_HASHES.iter().find(|(pinned, _)| *pinned == name)
+    {
         assert_eq!(outcome.trace_hash.unwrap().to_string(), *hash, "{name}");
     }
 
@@ -147,14 +155,21 @@ fn by_hand_every_preset_repeats_to_its_end() {
         assert_eq!(first_hash, second_hash, "{name}: the events of two runs differ");
         assert!(first.trace_hash.is_some());
         assert_eq!(first.trace_hash, second.trace_hash, "{name}: the histories of two runs differ");
-        assert_eq!(first_checker.facts().traffic, second_checker.facts().traffic, "{name}: the traffic of two runs differs");
+        assert_eq!(
+            first_checker.facts().traffic,
+            second_checker.facts().traffic,
+            "{name}: the traffic of two runs differs"
+        );
     }
 }
 
 #[test]
 fn every_built_in_preset_is_tested() {
     for (name, _) in BUILT_IN {
-        assert!(TESTED.contains(name), "{name} is built in but not tested: add a line to `presets!`");
+        assert!(
+            TESTED.contains(name),
+            "{name} is built in but not tested: add a line to `presets!`"
+        );
     }
     assert_eq!(TESTED.len(), BUILT_IN.len());
 }

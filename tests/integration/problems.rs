@@ -1,10 +1,12 @@
-//! Each problem that the dashboard reports appears in a real run, and disappears when its cause has ended.
+//! Each problem that the dashboard reports appears in a real run, and disappears when its cause has
+//! ended.
 
 use rumormill_node::proto::{EventSink, Time};
 use rumormill_scenario::state::model::{Problem, ProblemKind, Severity, UserCommand};
 use rumormill_scenario::state::{RunEvent, RunInfo, RunState};
 use rumormill_scenario::{
-    Backend, NodeFactory, Plan, Preset, Readers, RunListener, RunSettings, Scenario, SimulationBackend, Speed,
+    Backend, NodeFactory, Plan, Preset, Readers, RunListener, RunSettings, Scenario,
+    SimulationBackend, Speed,
 };
 use std::mem::discriminant;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -22,7 +24,8 @@ struct Case {
 
 const HEAD: &str = "title = \"\"\nabout = \"\"\nseed = 1\nengine = \"simulation\"\n";
 
-/// The kind after `kind`, or the first one. A new kind does not compile until it is in this chain, and in [`case`].
+/// The kind after `kind`, or the first one. A new kind does not compile until it is in this chain,
+/// and in [`case`].
 fn next(kind: Option<ProblemKind>) -> Option<ProblemKind> {
     use ProblemKind::*;
     Some(match kind {
@@ -50,9 +53,12 @@ fn next(kind: Option<ProblemKind>) -> Option<ProblemKind> {
         Some(CannotFollow) => PeerNotFollowed,
         Some(PeerNotFollowed) => LinkDropping(Default::default()),
         Some(LinkDropping(_)) => ClockDiffers,
-        // No preset can make a node lie about its height, and only real nodes report silent peers and floods. So the oracle
-        // checks `UnprovenHeight`, `PeerSilent` and `PeerFlooding`. Only RPC pauses a download.
-        Some(ClockDiffers | UnprovenHeight | PeerSilent | PeerFlooding | SyncPaused) => return None,
+        // No preset can make a node lie about its height, and only real nodes report silent peers
+        // and floods. So the oracle checks `UnprovenHeight`, `PeerSilent` and `PeerFlooding`. Only
+        // RPC pauses a download.
+        Some(ClockDiffers | UnprovenHeight | PeerSilent | PeerFlooding | SyncPaused) => {
+            return None;
+        }
     })
 }
 
@@ -197,8 +203,8 @@ fn case(kind: &ProblemKind) -> Case {
             topology = { kind = "line" }
             timeline = [{ at = "1s", fault = { clock_skew = "1h", nodes = "n1", for = "9s" } }, { at = "5s", fault = { kill = "n0", for = "1s" } }]"#,
         ),
-        // It depends on the machine, not on the simulation: no machine simulates 10,000 seconds in one. The run is slowed down when
-        // the problem appears.
+        // It depends on the machine, not on the simulation: no machine simulates 10,000 seconds in
+        // one. The run is slowed down when the problem appears.
         ProblemKind::Overload => ends(
             r#"
             nodes = { count = 3, mining = { nodes = "n0", block_time = "2s" } }
@@ -256,8 +262,11 @@ impl ProblemObserver {
 impl RunListener for ProblemObserver {
     fn control(&self, at: Time, control: RunEvent) {
         self.observer.lock().unwrap().apply(at, &control);
-        // Expectations are reported at fixed times of the run, so the snapshots are the same on every machine.
-        if matches!(control, RunEvent::Expectations { .. }) && at.since(self.start).subsec_nanos() == 0 {
+        // Expectations are reported at fixed times of the run, so the snapshots are the same on
+        // every machine.
+        if matches!(control, RunEvent::Expectations { .. })
+            && at.since(self.start).subsec_nanos() == 0
+        {
             self.diagnose(at);
         }
     }
@@ -269,7 +278,8 @@ impl RunListener for ProblemObserver {
 
 /// Runs a preset, and returns the problems of each second and at the end.
 fn run(preset: &str, speed: Speed) -> Vec<(Duration, Vec<Problem>)> {
-    let preset = Preset::parse("problem", &format!("{HEAD}{preset}\n")).unwrap_or_else(|error| panic!("{error}"));
+    let preset = Preset::parse("problem", &format!("{HEAD}{preset}\n"))
+        .unwrap_or_else(|error| panic!("{error}"));
     let plan = Plan::new(&preset);
     let mut backend = SimulationBackend::new(&NodeFactory::new(&preset, None));
     let start = backend.start_time();
@@ -287,8 +297,13 @@ fn run(preset: &str, speed: Speed) -> Vec<(Duration, Vec<Problem>)> {
     let events = observer.clone();
     let sink: EventSink = Arc::new(move |event| events.observer.lock().unwrap().observe(&event));
     let readers = Readers { observers: true, ..Readers::default() };
-    let settings = RunSettings { duration: plan.duration, speed, readers, ..RunSettings::default() };
-    let runner = Scenario::new(&mut backend, &plan).settings(settings).sink(sink).listener(observer.clone()).into_runner();
+    let settings =
+        RunSettings { duration: plan.duration, speed, readers, ..RunSettings::default() };
+    let runner = Scenario::new(&mut backend, &plan)
+        .settings(settings)
+        .sink(sink)
+        .listener(observer.clone())
+        .into_runner();
     runner.serve(&receiver, &observer.shutdown);
     observer.diagnose(start + backend.elapsed());
     std::mem::take(&mut *observer.problems.lock().unwrap())
@@ -296,18 +311,32 @@ fn run(preset: &str, speed: Speed) -> Vec<(Duration, Vec<Problem>)> {
 
 fn takes_long(kind: &ProblemKind) -> bool {
     use ProblemKind::*;
-    matches!(kind, TipsDisagree | FullOutbox | Overload | LinkDropping(_) | PeerNotFollowed | Warned(_) | PaymentReversed(_))
+    matches!(
+        kind,
+        TipsDisagree
+            | FullOutbox
+            | Overload
+            | LinkDropping(_)
+            | PeerNotFollowed
+            | Warned(_)
+            | PaymentReversed(_)
+    )
 }
 
 fn check_problems(is_chosen: fn(&ProblemKind) -> bool) {
     let kinds = std::iter::successors(next(None), |kind| next(Some(kind.clone())));
     for current in kinds.filter(is_chosen) {
         let Case { preset, ends } = case(&current);
-        let speed = if current == ProblemKind::Overload { "10000x".parse().unwrap() } else { Speed::FULL };
+        let speed =
+            if current == ProblemKind::Overload { "10000x".parse().unwrap() } else { Speed::FULL };
         let problems = run(preset, speed);
-        let is_present =
-            |problems: &[Problem]| problems.iter().any(|problem| discriminant(&problem.kind) == discriminant(&current));
-        assert!(problems.iter().any(|(_, problems)| is_present(problems)), "{current:?} does not appear: {problems:?}");
+        let is_present = |problems: &[Problem]| {
+            problems.iter().any(|problem| discriminant(&problem.kind) == discriminant(&current))
+        };
+        assert!(
+            problems.iter().any(|(_, problems)| is_present(problems)),
+            "{current:?} does not appear: {problems:?}"
+        );
         let (_, last) = problems.last().unwrap();
         assert_eq!(is_present(last), !ends, "{current:?} at the end: {last:?}");
     }
@@ -335,7 +364,9 @@ fn clock_behind_the_chain_is_one_problem_from_the_start_until_it_has_caught_up()
             topology = {{ kind = "line" }}
             timeline = [{{ at = "40s", fault = {{ clock_skew = "-5m", nodes = "all" }} }}, {{ at = "50s", fault = {{ restart = "all" }} }}]"#
         );
-        let is_about_clock = |problem: &&Problem| problem.severity >= Severity::Warning && problem.text.contains("clock");
+        let is_about_clock = |problem: &&Problem| {
+            problem.severity >= Severity::Warning && problem.text.contains("clock")
+        };
 
         for (at, problems) in run(&preset, Speed::FULL) {
             let found: Vec<_> = problems.iter().filter(is_about_clock).collect();

@@ -34,7 +34,8 @@ fn entries(directory: &Path) -> Vec<PathBuf> {
     std::fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path()).collect()
 }
 
-/// The lock files of three nodes. The system releases the locks when the processes end, however they end.
+/// The lock files of three nodes. The system releases the locks when the processes end, however
+/// they end.
 fn lock_files(run_directory: &Path) -> Vec<File> {
     (0..3).map(|node| File::open(run_directory.join(format!("n{node}/lock"))).unwrap()).collect()
 }
@@ -53,12 +54,14 @@ fn pid(run_directory: &Path, node: u32) -> Pid {
     Pid::from_raw(text.trim().parse().unwrap()).unwrap()
 }
 
-/// Starts all nodes of the preset `hello`. Returns the backend, its directory and the nodes' events.
+/// Starts all nodes of the preset `hello`. Returns the backend, its directory and the nodes'
+/// events.
 fn start_backend(directory: &Path) -> (SocketBackend, PathBuf, Receiver<(u32, Event)>) {
     let run_directory = RunDirectory::create(directory).unwrap();
     let path = run_directory.path.clone();
     let program = PathBuf::from(env!("CARGO_BIN_EXE_rumormill"));
-    let mut backend = SocketBackend::processes(&Preset::find("hello").unwrap(), program, run_directory);
+    let mut backend =
+        SocketBackend::processes(&Preset::find("hello").unwrap(), program, run_directory);
     let (sender, events) = channel();
     backend.set_events(Arc::new(move |event| drop(sender.send((event.node, event.event)))));
     for node in 0..3 {
@@ -67,11 +70,16 @@ fn start_backend(directory: &Path) -> (SocketBackend, PathBuf, Receiver<(u32, Ev
     (backend, path, events)
 }
 
-fn wait_for(events: &Receiver<(u32, Event)>, what: &str, mut is_wanted: impl FnMut(u32, &Event) -> bool) {
+fn wait_for(
+    events: &Receiver<(u32, Event)>,
+    what: &str,
+    mut is_wanted: impl FnMut(u32, &Event) -> bool,
+) {
     let deadline = Instant::now() + TIMEOUT;
     loop {
         let timeout = deadline.saturating_duration_since(Instant::now());
-        let (node, event) = events.recv_timeout(timeout).unwrap_or_else(|_| panic!("no such event: {what}"));
+        let (node, event) =
+            events.recv_timeout(timeout).unwrap_or_else(|_| panic!("no such event: {what}"));
         if is_wanted(node, &event) {
             return;
         }
@@ -83,9 +91,14 @@ fn process_tells_the_id_of_its_message() {
     let directory = tempfile::tempdir().unwrap();
     let (mut backend, _, events) = start_backend(directory.path());
 
-    // On a busy machine, an answer can come too late. It must not pass for that of the next message, which is longer.
+    // On a busy machine, an answer can come too late. It must not pass for that of the next
+    // message, which is longer.
     for size in 1..100 {
-        let publish = proto::Command::Publish { topic: "test".to_owned(), kind: "message".to_owned(), data: vec![0; size] };
+        let publish = proto::Command::Publish {
+            topic: "test".to_owned(),
+            kind: "message".to_owned(),
+            data: vec![0; size],
+        };
         if let Some(sent) = backend.originate(0, publish).unwrap() {
             return wait_for(
                 &events,
@@ -101,14 +114,19 @@ fn process_tells_the_id_of_its_message() {
 fn preset_runs_with_a_process_per_node() {
     let directory = tempfile::tempdir().unwrap();
     // The preset `hello`, six times as fast.
-    let text = Preset::text("hello").unwrap().replace("\"4s\"", "\"650ms\"").replace("\"1m\"", "\"10s\"");
+    let text =
+        Preset::text("hello").unwrap().replace("\"4s\"", "\"650ms\"").replace("\"1m\"", "\"10s\"");
     let path = directory.path().join("hello.toml");
     std::fs::write(&path, text).unwrap();
     let data = tempfile::tempdir().unwrap();
     let (code, lines, errors) = run(data.path(), path.to_str().unwrap(), &[]);
     assert_eq!((code, errors.as_str()), (Some(0), ""), "{lines:?}");
     let verdict = lines.last().unwrap();
-    assert_eq!((verdict["verdict"].as_str(), verdict["counts"]["met"].as_u64()), (Some("met"), Some(3)), "{verdict}");
+    assert_eq!(
+        (verdict["verdict"].as_str(), verdict["counts"]["met"].as_u64()),
+        (Some("met"), Some(3)),
+        "{verdict}"
+    );
     for kind in ["started", "stopped"] {
         assert_eq!(lines.iter().filter(|line| line["event"] == kind).count(), 3, "{kind}");
     }
@@ -119,13 +137,18 @@ fn preset_runs_with_a_process_per_node() {
 fn processes_end_with_a_killed_launcher_and_the_next_run_removes_their_data() {
     let directory = tempfile::tempdir().unwrap();
     let mut command = cluster(directory.path(), "hello");
-    let mut launcher = command.arg("--json").stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
+    let mut launcher =
+        command.arg("--json").stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
     let mut lines = BufReader::new(launcher.stdout.take().unwrap()).lines();
     for _ in 0..3 {
-        assert!(lines.any(|line| line.unwrap().contains("\"started\"")), "the launcher ended early");
+        assert!(
+            lines.any(|line| line.unwrap().contains("\"started\"")),
+            "the launcher ended early"
+        );
     }
     // Another one tells nodes from other terminals how to join.
-    let run_directories: Vec<_> = entries(directory.path()).into_iter().filter(|path| path.join("n0").exists()).collect();
+    let run_directories: Vec<_> =
+        entries(directory.path()).into_iter().filter(|path| path.join("n0").exists()).collect();
     assert_eq!(run_directories.len(), 1);
     let locks = lock_files(&run_directories[0]);
     assert!(locks.iter().all(|lock| lock.try_lock().is_err()), "the nodes hold no locks");
@@ -155,7 +178,9 @@ fn only_an_unexpected_exit_is_a_failure() {
     let (mut backend, run_directory, events) = start_backend(directory.path());
     assert_eq!(backend.take_failed(), []);
     kill_process(pid(&run_directory, 1), Signal::KILL).unwrap();
-    wait_for(&events, "a neighbor disconnects", |node, event| node != 1 && matches!(event, Event::Disconnected { .. }));
+    wait_for(&events, "a neighbor disconnects", |node, event| {
+        node != 1 && matches!(event, Event::Disconnected { .. })
+    });
     let deadline = Instant::now() + TIMEOUT;
     let failed = loop {
         let failed = backend.take_failed();
@@ -173,11 +198,14 @@ fn only_an_unexpected_exit_is_a_failure() {
     backend.control(2, NodeAction::Start).unwrap();
     assert_eq!(backend.take_failed(), []);
     backend.control(1, NodeAction::Start).unwrap();
-    wait_for(&events, "n1 connects again", |node, event| node == 1 && matches!(event, Event::Connected { .. }));
+    wait_for(&events, "n1 connects again", |node, event| {
+        node == 1 && matches!(event, Event::Connected { .. })
+    });
     backend.stop();
 }
 
-/// Has n0 mine a block, and waits until n2 has reached a height above `height`. Returns that height.
+/// Has n0 mine a block, and waits until n2 has reached a height above `height`. Returns that
+/// height.
 fn grow(backend: &mut SocketBackend, events: &Receiver<(u32, Event)>, mut height: u64) -> u64 {
     backend.control(0, NodeAction::Command(proto::Command::MineBlock)).unwrap();
     wait_for(events, "n2 gets a block", |node, event| match event {
@@ -212,7 +240,8 @@ fn killed_node_restarts_from_its_store() {
     let directory = tempfile::tempdir().unwrap();
     let (mut backend, _, events) = start_backend(directory.path());
 
-    // No event says that a block is stored, so each attempt gives the disk twice as many blocks' time as the last.
+    // No event says that a block is stored, so each attempt gives the disk twice as many blocks'
+    // time as the last.
     let mut height = 0;
     let mut stored = 0;
     for blocks in [4, 8, 16, 32, 64] {

@@ -16,7 +16,12 @@ fn agree(known: &[Known], min_height: u64) -> bool {
 }
 
 fn all_connected(known: &[Known]) -> bool {
-    let knows = |node: &Known| known.iter().filter(|other| other.id != node.id).all(|other| node.peers.contains_key(&other.id));
+    let knows = |node: &Known| {
+        known
+            .iter()
+            .filter(|other| other.id != node.id)
+            .all(|other| node.peers.contains_key(&other.id))
+    };
     known.iter().all(knows)
 }
 
@@ -49,13 +54,16 @@ fn killed_node_resumes_from_its_stored_chain() {
     let before = nodes_under_test.known[1].height();
     nodes_under_test.wait("the other continues alone", |known| known[1].height() >= before + 2);
 
-    // On the same port, so that the other node reconnects. Without mining, so that all new blocks come from there.
+    // On the same port, so that the other node reconnects. Without mining, so that all new blocks
+    // come from there.
     let port = first.rsplit_once(':').unwrap().1;
     let again = nodes_under_test.start(&[port, "--data-dir", directory, "--no-mine"]);
     let restarted = &nodes_under_test.known[again];
     assert_eq!(restarted.id, id, "the identity changed");
     assert!(restarted.started_at >= 1, "it lost its chain of {reached} blocks");
-    nodes_under_test.wait("it catches up", |known| known[again].height() > before && known[again].tip == known[1].tip);
+    nodes_under_test.wait("it catches up", |known| {
+        known[again].height() > before && known[again].tip == known[1].tip
+    });
 }
 
 /// Whether this process was started with SIGHUP ignored, which a child inherits.
@@ -66,8 +74,9 @@ fn ignores_hang_up() -> bool {
 #[test]
 fn signal_stops_a_node_after_storing_everything() {
     // Under `nohup` a node ignores SIGHUP, and it inherits that from this process.
-    let signals =
-        [Signal::TERM, Signal::INT, Signal::HUP].into_iter().filter(|signal| *signal != Signal::HUP || !ignores_hang_up());
+    let signals = [Signal::TERM, Signal::INT, Signal::HUP]
+        .into_iter()
+        .filter(|signal| *signal != Signal::HUP || !ignores_hang_up());
     for signal in signals {
         let directory = tempfile::tempdir().unwrap();
         let directory = directory.path().to_str().unwrap();
@@ -82,7 +91,10 @@ fn signal_stops_a_node_after_storing_everything() {
         assert_eq!(nodes_under_test.known[0].count("stopped"), 1, "{signal:?}");
         let reached = nodes_under_test.known[0].height();
         let again = nodes_under_test.start(&["0", "--data-dir", directory, "--no-mine"]);
-        assert_eq!(nodes_under_test.known[again].started_at, reached, "{signal:?}: not everything was stored");
+        assert_eq!(
+            nodes_under_test.known[again].started_at, reached,
+            "{signal:?}: not everything was stored"
+        );
     }
 }
 
@@ -102,7 +114,9 @@ fn unresolved_peer_does_not_stop_the_node() {
     let mut nodes_under_test = TestNodes::new();
     // Reserved, so it never resolves (RFC 6761).
     nodes_under_test.start(&["0", "nobody.invalid:8080", "--ephemeral", "--tries", FAST]);
-    nodes_under_test.wait("it says so, and mines alone", |known| known[0].count("warning") >= 1 && known[0].height() >= 1);
+    nodes_under_test.wait("it says so, and mines alone", |known| {
+        known[0].count("warning") >= 1 && known[0].height() >= 1
+    });
     nodes_under_test.signal(0, Signal::TERM);
     let (status, errors) = nodes_under_test.end(0, TIMEOUT);
     assert_eq!(status.code(), Some(0), "{errors}");
@@ -117,7 +131,10 @@ fn nodes_on_any_free_port_have_separate_data_directories() {
         command.env("XDG_DATA_HOME", home.path());
         nodes_under_test.start_by(command, &["0", "--no-mine"]);
         let directory = home.path().join("rumormill/lab").join(name);
-        assert_eq!(std::fs::read_to_string(directory.join("lock")).unwrap().trim(), nodes_under_test.pid(place).to_string());
+        assert_eq!(
+            std::fs::read_to_string(directory.join("lock")).unwrap().trim(),
+            nodes_under_test.pid(place).to_string()
+        );
     }
 }
 
@@ -127,7 +144,10 @@ fn runs_without_stored_data_need_no_directory() {
     let file = tempfile::NamedTempFile::new().unwrap();
     let without_home = || {
         let mut command = rumormill();
-        command.env("HOME", file.path()).env("XDG_DATA_HOME", file.path()).env("XDG_CONFIG_HOME", file.path());
+        command
+            .env("HOME", file.path())
+            .env("XDG_DATA_HOME", file.path())
+            .env("XDG_CONFIG_HOME", file.path());
         command
     };
     let mut nodes_under_test = TestNodes::new();
@@ -136,7 +156,10 @@ fn runs_without_stored_data_need_no_directory() {
     let mut command = without_home();
     command.args(["cluster", "hello", "--rpc", "--headless", "--duration", "1s"]);
     let (_, output, errors) = run(command);
-    assert!(output.contains("3 nodes ran for ") && errors.contains("JSON-RPC on http://"), "{output}{errors}");
+    assert!(
+        output.contains("3 nodes ran for ") && errors.contains("JSON-RPC on http://"),
+        "{output}{errors}"
+    );
 }
 
 #[test]
@@ -150,8 +173,12 @@ fn copied_data_directory_is_reported_as_a_duplicate_key() {
     let address = nodes_under_test.known[0].address.clone();
     nodes_under_test.start(&["0", &address, "--data-dir", copy.to_str().unwrap(), "--no-mine"]);
     assert_eq!(nodes_under_test.known[0].id, nodes_under_test.known[1].id);
-    let reported =
-        |known: &Known| known.warnings.iter().any(|text| text.contains("duplicate node key") && text.contains("identity.key"));
+    let reported = |known: &Known| {
+        known
+            .warnings
+            .iter()
+            .any(|text| text.contains("duplicate node key") && text.contains("identity.key"))
+    };
     nodes_under_test.wait("both report it", |known| known.iter().all(reported));
     assert!(nodes_under_test.known.iter().all(|known| known.peers.is_empty()));
 }
@@ -165,7 +192,16 @@ fn kept_run_explains_how_to_stop_it() {
     std::fs::write(&preset, [&hello, fails.as_bytes()].concat()).unwrap();
     for engine in ["sockets", "simulation"] {
         let mut child = rumormill()
-            .args(["cluster", preset.to_str().unwrap(), "--headless", "--keep", "--duration", "1s", "--engine", engine])
+            .args([
+                "cluster",
+                preset.to_str().unwrap(),
+                "--headless",
+                "--keep",
+                "--duration",
+                "1s",
+                "--engine",
+                engine,
+            ])
             .stdin(Stdio::null())
             .stdout(Stdio::piped())
             .stderr(Stdio::piped())
@@ -173,7 +209,9 @@ fn kept_run_explains_how_to_stop_it() {
             .unwrap();
         let (sender, lines) = std::sync::mpsc::channel();
         let errors = BufReader::new(child.stderr.take().unwrap());
-        let reader = std::thread::spawn(move || errors.lines().map_while(Result::ok).for_each(|line| drop(sender.send(line))));
+        let reader = std::thread::spawn(move || {
+            errors.lines().map_while(Result::ok).for_each(|line| drop(sender.send(line)))
+        });
         let [reason, help] = [(); 2].map(|()| {
             lines.recv_timeout(TIMEOUT).unwrap_or_else(|_| {
                 child.kill().unwrap();
@@ -181,9 +219,13 @@ fn kept_run_explains_how_to_stop_it() {
             })
         });
         assert!(reason.starts_with("the run failed: missed: the height"), "{reason}");
-        let expected = format!("--keep leaves the nodes running. Press Ctrl-C, or send SIGTERM to process {}", child.id());
+        let expected = format!(
+            "--keep leaves the nodes running. Press Ctrl-C, or send SIGTERM to process {}",
+            child.id()
+        );
         assert!(help.starts_with(&expected), "{help}");
-        rustix::process::kill_process(rustix::process::Pid::from_child(&child), Signal::TERM).unwrap();
+        rustix::process::kill_process(rustix::process::Pid::from_child(&child), Signal::TERM)
+            .unwrap();
         let output = child.wait_with_output().unwrap();
         reader.join().unwrap();
         assert_eq!(output.status.code(), Some(1));
@@ -193,9 +235,18 @@ fn kept_run_explains_how_to_stop_it() {
 
 #[test]
 fn headless_cluster_prints_a_verdict() {
-    let output = rumormill().args(["cluster", "hello", "--headless", "--duration", "6s"]).stdin(Stdio::null()).output().unwrap();
+    let output = rumormill()
+        .args(["cluster", "hello", "--headless", "--duration", "6s"])
+        .stdin(Stdio::null())
+        .output()
+        .unwrap();
     let text = String::from_utf8(output.stdout).unwrap();
-    assert_eq!(output.status.code(), Some(0), "{text}\n{}", String::from_utf8_lossy(&output.stderr));
+    assert_eq!(
+        output.status.code(),
+        Some(0),
+        "{text}\n{}",
+        String::from_utf8_lossy(&output.stderr)
+    );
     assert!(text.lines().last().unwrap().starts_with("all 3 nodes agree on block "), "{text}");
     assert!(!text.contains('\u{1b}'), "escape sequence without a terminal");
 }
@@ -208,7 +259,8 @@ fn json_output_ends_with_the_verdict() {
         .output()
         .unwrap();
     let text = String::from_utf8(output.stdout).unwrap();
-    let lines: Vec<serde_json::Value> = text.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
+    let lines: Vec<serde_json::Value> =
+        text.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     let verdict = lines.last().unwrap();
     assert_eq!(
         (verdict["event"].as_str(), verdict["agreed"].as_bool(), verdict["nodes"].as_u64()),
@@ -232,7 +284,8 @@ fn closed_pipe_ends_the_run_without_an_error() {
     assert!(!first.is_empty());
     let (sender, ended) = std::sync::mpsc::channel();
     let waiter = std::thread::spawn(move || sender.send(child.wait_with_output()));
-    let output = ended.recv_timeout(TIMEOUT).expect("still running although the pipe is closed").unwrap();
+    let output =
+        ended.recv_timeout(TIMEOUT).expect("still running although the pipe is closed").unwrap();
     assert_eq!(output.status.code(), Some(0));
     assert_eq!(String::from_utf8_lossy(&output.stderr), "");
     waiter.join().unwrap().unwrap();
@@ -258,10 +311,16 @@ fn speed_of_a_miner_with_a_plot_is_the_size_of_the_plot() {
 #[test]
 fn node_joins_a_cluster_by_the_number_of_its_process() {
     let home = tempfile::tempdir().unwrap();
-    let cluster = background::start(home.path(), &["cluster", "hello", "--headless", "--rpc", "--duration", "5m"]);
+    let cluster = background::start(
+        home.path(),
+        &["cluster", "hello", "--headless", "--rpc", "--duration", "5m"],
+    );
     background::wait_for(home.path(), &["status"], "127.0.0.1");
     let mut nodes = TestNodes::new();
-    let node = nodes.start_by(background::program(home.path()), &["0", "--no-mine", "--cluster", &cluster.0.id().to_string()]);
+    let node = nodes.start_by(
+        background::program(home.path()),
+        &["0", "--no-mine", "--cluster", &cluster.0.id().to_string()],
+    );
     nodes.wait("the chain of the cluster", |known| known[node].height() >= 1);
 
     let mut command = background::program(home.path());

@@ -26,7 +26,8 @@ use std::time::{Duration, Instant};
 const ACCOUNT: &str = "566f301c8a072c51b49a39e824d90d77240b876a2430eaec0dd5ef8549255333";
 
 pub(crate) fn unpack(from: &Path, to: &Path) {
-    std::io::copy(&mut GzDecoder::new(File::open(from).unwrap()), &mut File::create(to).unwrap()).unwrap();
+    std::io::copy(&mut GzDecoder::new(File::open(from).unwrap()), &mut File::create(to).unwrap())
+        .unwrap();
 }
 
 /// Copies a file with a key, which only its owner may read.
@@ -43,7 +44,8 @@ fn succeed(mut command: Command, arguments: &[&str]) -> String {
     output
 }
 
-/// The entries of an address book. No running node gets the file: it would dial them, and another program may use those ports today.
+/// The entries of an address book. No running node gets the file: it would dial them, and another
+/// program may use those ports today.
 fn read_addresses(file: &Path) -> Vec<String> {
     let directory = tempfile::tempdir().unwrap();
     fs::copy(file, directory.path().join("addresses.json")).unwrap();
@@ -87,11 +89,15 @@ impl Node {
 
         let old_blocks = self.check_store(&directory);
         let mut nodes = TestNodes::new();
-        let arguments = ["0", "--data-dir", directory.to_str().unwrap(), "--rpc-port", "0", "--tries", "50000"];
+        let arguments =
+            ["0", "--data-dir", directory.to_str().unwrap(), "--rpc-port", "0", "--tries", "50000"];
         nodes.start(&arguments);
         assert_eq!((nodes.known[0].id.as_str(), nodes.known[0].started_at), (self.id, self.height));
         nodes.wait("two new blocks", |known| known[0].height() >= self.height + 2);
-        let is_upgraded = nodes.known[0].warnings.iter().any(|text| text.contains("which the earlier version cannot read"));
+        let is_upgraded = nodes.known[0]
+            .warnings
+            .iter()
+            .any(|text| text.contains("which the earlier version cannot read"));
         assert_eq!(is_upgraded, self.is_upgraded, "{:?}", nodes.known[0].warnings);
         while_running(&directory);
         // After a signal, the node stores all its blocks before it ends.
@@ -126,7 +132,10 @@ impl Node {
         assert_eq!(stored.tip.to_string(), self.tip);
         let ids: Vec<_> = stored.headers.iter().map(|header| header.id()).collect();
         let checked = store.check(|_, _| {}).unwrap();
-        assert_eq!((checked.height, checked.blocks, checked.missing), (self.height, ids.len() as u64, 0));
+        assert_eq!(
+            (checked.height, checked.blocks, checked.missing),
+            (self.height, ids.len() as u64, 0)
+        );
         ids
     }
 }
@@ -199,13 +208,20 @@ fn waiting_payments_of_a_store_reach_a_block() {
         // The wallet has 100.00 at the stored tip, and four payments from and to it wait.
         let wallet = directory.join("wallet");
         copy_key(&released("2ce8f7ea/wallet-plain"), &wallet);
-        let balance = ["balance", "--wallet", wallet.to_str().unwrap(), "--node", directory.to_str().unwrap()];
+        let balance = [
+            "balance",
+            "--wallet",
+            wallet.to_str().unwrap(),
+            "--node",
+            directory.to_str().unwrap(),
+        ];
         wait_for(directory, &balance, "86.98");
 
         let runtime = tokio::runtime::Runtime::new().unwrap();
         let client = runtime.block_on(Client::connect(directory.to_str(), None)).unwrap();
         let replaced = json!(["0945347439986c250fa14a260c23fbfef45531d379d8006da913171146c8efe3"]);
-        let payment: PaymentInfo = runtime.block_on(client.call("chain_payment", replaced)).unwrap();
+        let payment: PaymentInfo =
+            runtime.block_on(client.call("chain_payment", replaced)).unwrap();
         let bump = "807b754756bb40cef082e881ee93b309652c690909adf0f8b54e8f1906e89373";
         assert_eq!((&*payment.state, payment.rival.as_deref()), ("replaced", Some(bump)));
     });
@@ -223,13 +239,22 @@ fn validator_keeps_its_final_block_and_journal_and_pays_a_new_node() {
     };
     node.check(|directory| {
         let old = directory.to_str().unwrap();
-        let status: Value = wait_for(directory, &["status", old, "--json"], "final_height").parse().unwrap();
+        let status: Value =
+            wait_for(directory, &["status", old, "--json"], "final_height").parse().unwrap();
         assert_eq!(status["final_height"], 14);
 
         let new = directory.with_file_name("new");
         let new = new.to_str().unwrap();
         let mut nodes = TestNodes::new();
-        nodes.start(&["0", status["address"].as_str().unwrap(), "--data-dir", new, "--rpc-port", "0", "--no-mine"]);
+        nodes.start(&[
+            "0",
+            status["address"].as_str().unwrap(),
+            "--data-dir",
+            new,
+            "--rpc-port",
+            "0",
+            "--no-mine",
+        ]);
         let wallet = directory.join("wallet");
         copy_key(&released("0836bf16/wallet-plain"), &wallet);
         let wallet = wallet.to_str().unwrap();
@@ -256,19 +281,29 @@ fn node_keeps_a_crash_and_a_failure_in_its_journal_and_mines_its_pending_payment
         // The wallet has 87.49 at the stored tip.
         let wallet = directory.join("wallet");
         copy_key(&released("f7991058/wallet-plain"), &wallet);
-        let balance = ["balance", "--wallet", wallet.to_str().unwrap(), "--node", directory.to_str().unwrap()];
+        let balance = [
+            "balance",
+            "--wallet",
+            wallet.to_str().unwrap(),
+            "--node",
+            directory.to_str().unwrap(),
+        ];
         wait_for(directory, &balance, "86.48");
     });
 }
 
-/// The first of some consecutive free ports. They are above those of other tests, and below those that the system hands out.
+/// The first of some consecutive free ports. They are above those of other tests, and below those
+/// that the system hands out.
 fn free_ports(count: u16) -> u16 {
     let start = 30_000 + (std::process::id() % 100) as u16 * 10;
-    let is_free = |first: &u16| (*first..first + count).all(|port| TcpListener::bind(("127.0.0.1", port)).is_ok());
+    let is_free = |first: &u16| {
+        (*first..first + count).all(|port| TcpListener::bind(("127.0.0.1", port)).is_ok())
+    };
     (start..31_700).step_by(10).find(is_free).unwrap()
 }
 
-/// Copies a directory of a release. Its address books are only read, and the result is the number of their entries.
+/// Copies a directory of a release. Its address books are only read, and the result is the number
+/// of their entries.
 fn restore(from: &Path, to: &Path) -> usize {
     fs::create_dir(to).unwrap();
     let mut addresses = 0;
@@ -300,14 +335,18 @@ fn cluster_resumes_with_its_nodes_links_chain_and_payments() {
     let _cluster = start_in(home, &format!("cluster --data-dir lab --port {}", free_ports(4)));
     output_of(home, "status lab --wait");
 
-    // The preset is a line of n0, n1 and n2. Later, n2 was removed, and n3 was added with links to both others.
+    // The preset is a line of n0, n1 and n2. Later, n2 was removed, and n3 was added with links to
+    // both others.
     for (name, id) in [("n0", N0), ("n1", N1), ("n3", N3)] {
-        let status = result_when(home, &format!("node_status --node lab/{name}"), |status| status["peers"] == 2);
+        let status = result_when(home, &format!("node_status --node lab/{name}"), |status| {
+            status["peers"] == 2
+        });
         assert_eq!(status["id"], id, "{name}");
         assert_eq!(status["tip"], TIP, "{name}");
     }
     let nodes = result_when(home, "node_list --node lab", Value::is_array);
-    let names: Vec<_> = nodes.as_array().unwrap().iter().map(|node| node["name"].as_str().unwrap()).collect();
+    let names: Vec<_> =
+        nodes.as_array().unwrap().iter().map(|node| node["name"].as_str().unwrap()).collect();
     assert_eq!(names, ["n0", "n1", "n3"]);
 
     assert_eq!(output_of(home, &format!("balance {N0} --node lab/n3")), "1150.02\n");
@@ -318,7 +357,8 @@ fn cluster_resumes_with_its_nodes_links_chain_and_payments() {
         ("bc23c8f84f74b16042ae27aa7d6bc79701b958df7ec64ad97a345c0a172f58ac", "replaced"),
         ("23e1365373974dbfd3aeb4df788ae3bf3e35ba09cc9baab22b7b26d0fcf34350", "pending"),
     ] {
-        let payment = result_when(home, &format!("chain_payment id={id} --node lab/n0"), Value::is_object);
+        let payment =
+            result_when(home, &format!("chain_payment id={id} --node lab/n0"), Value::is_object);
         assert_eq!(payment["state"], state, "{payment}");
         assert_eq!(payment["kept"], true, "{payment}");
     }
@@ -346,7 +386,12 @@ fn cluster_its_copy_and_its_guest_resume_with_their_own_chains() {
 
     let mut clusters = Vec::new();
     for (name, height, tip, balance) in [
-        ("cluster", 7, "0002db0fa3c0985707e9a7e15d6b9600920b0750913f8fecaad776cbfe721647", "87.49\n"),
+        (
+            "cluster",
+            7,
+            "0002db0fa3c0985707e9a7e15d6b9600920b0750913f8fecaad776cbfe721647",
+            "87.49\n",
+        ),
         ("copy", 8, "0006315dad6df610c3d3953ce4977c642d433c07f2a280c1abd0074db62e4846", "56.47\n"),
     ] {
         assert_eq!(restore(&released("5eca01ca").join(name), &home.join(name)), 6);
@@ -356,7 +401,10 @@ fn cluster_its_copy_and_its_guest_resume_with_their_own_chains() {
 
         clusters.push(up(home, name, ""));
         for (node, id) in [("n0", "514960e3"), ("n1", "e05c58c7"), ("n2", "23a9d68a")] {
-            let status = result_when(home, &format!("node_status --node {name}/{node}"), |status| status["peers"] == 2);
+            let status =
+                result_when(home, &format!("node_status --node {name}/{node}"), |status| {
+                    status["peers"] == 2
+                });
             assert!(status["id"].as_str().unwrap().starts_with(id), "{status}");
             assert_eq!(status["tip"], tip, "{name}/{node}");
         }
@@ -376,7 +424,8 @@ fn cluster_its_copy_and_its_guest_resume_with_their_own_chains() {
     stop_and_check_journal(home, "5eca01ca", "guest");
 }
 
-/// Stops a node of a release. It rewrites its whole journal, so a line that it can't read would be missing.
+/// Stops a node of a release. It rewrites its whole journal, so a line that it can't read would be
+/// missing.
 fn stop_and_check_journal(home: &Path, release: &str, name: &str) {
     output_of(home, &format!("stop {name}"));
     let earlier = fs::read_to_string(released(release).join(name).join("journal.jsonl")).unwrap();
@@ -397,7 +446,12 @@ fn pruned_store_continues_and_mines_its_pending_payment() {
     let headers = store.load().unwrap().unwrap().headers;
     assert_eq!(headers.len(), 400);
     for header in headers.iter() {
-        assert_eq!(store.block(&header.id()).unwrap().is_some(), header.height >= 129, "block {}", header.height);
+        assert_eq!(
+            store.block(&header.id()).unwrap().is_some(),
+            header.height >= 129,
+            "block {}",
+            header.height
+        );
     }
     drop(store);
 
@@ -418,16 +472,24 @@ fn stores_after_a_deep_reorg_and_a_snapshot_join_mine_their_pending_payments() {
     let home = home.path();
     copy_key(&released("ada31713/wallet-plain"), &home.join("wallet"));
 
-    for (name, id, addresses, blocks) in [("node", "2e5150b7", 2, 374), ("joined", "40f2ef02", 1, 234)] {
+    for (name, id, addresses, blocks) in
+        [("node", "2e5150b7", 2, 374), ("joined", "40f2ef02", 1, 234)]
+    {
         assert_eq!(restore(&released("ada31713").join(name), &home.join(name)), addresses);
-        let checked = DiskStore::open(&home.join(name), &ChainSpec::lab()).unwrap().check(|_, _| {}).unwrap();
+        let checked =
+            DiskStore::open(&home.join(name), &ChainSpec::lab()).unwrap().check(|_, _| {}).unwrap();
         assert_eq!(checked.blocks, blocks, "{name}");
         assert_eq!(checked.missing, 256, "{name}");
 
         let _node = start_in(home, &format!("node 0 --data-dir {name} --no-mine"));
-        let status = result_when(home, &format!("node_status --node {name}"), |status| status["height"] == 490);
+        let status = result_when(home, &format!("node_status --node {name}"), |status| {
+            status["height"] == 490
+        });
         assert!(status["id"].as_str().unwrap().starts_with(id), "{status}");
-        assert_eq!(status["tip"], "0022a85a1d823f323dafd8a7dfa0f66d60f136703febbd7508b465424e4a7c61");
+        assert_eq!(
+            status["tip"],
+            "0022a85a1d823f323dafd8a7dfa0f66d60f136703febbd7508b465424e4a7c61"
+        );
 
         let (_, _, warnings) = run_in(home, &format!("history --wallet wallet --node {name}"));
         assert!(warnings.contains("this history begins at block 257"), "{name}: {warnings}");
@@ -450,9 +512,14 @@ fn cluster_that_stopped_during_a_ban_resumes_with_all_its_links() {
 
     let _cluster = up(home, "lab", "");
     for (node, id, peers) in [("n0", "0390b9c8", 1), ("n1", "4f6ce50d", 2), ("n2", "2f0d84ba", 1)] {
-        let status = result_when(home, &format!("node_status --node lab/{node}"), |status| status["peers"] == peers);
+        let status = result_when(home, &format!("node_status --node lab/{node}"), |status| {
+            status["peers"] == peers
+        });
         assert!(status["id"].as_str().unwrap().starts_with(id), "{status}");
-        assert_eq!(status["tip"], "0000097c6358c3f564478a796f1ba72c74be16b52491ca175254c67f4eb58cb1", "{node}");
+        assert_eq!(
+            status["tip"], "0000097c6358c3f564478a796f1ba72c74be16b52491ca175254c67f4eb58cb1",
+            "{node}"
+        );
     }
 
     assert_eq!(output_of(home, "balance --wallet wallet --node lab/n0"), "100.00\n");
@@ -481,8 +548,13 @@ fn unfinished_reorg_returns_its_payments_and_its_node_fills_the_hole_of_another(
     assert!(errors.contains("missing 108 of its blocks, which the node fetches again"), "{errors}");
     assert!(!errors.contains("reset"), "{errors}");
 
-    let _hole = start_in(home, &format!("node 0 {} --data-dir hole --no-mine", status["address"].as_str().unwrap()));
-    result_when(home, &format!("chain_history account={ACCOUNT} --node hole"), |history| history["first_block"] == 1);
+    let _hole = start_in(
+        home,
+        &format!("node 0 {} --data-dir hole --no-mine", status["address"].as_str().unwrap()),
+    );
+    result_when(home, &format!("chain_history account={ACCOUNT} --node hole"), |history| {
+        history["first_block"] == 1
+    });
     stop_and_check_journal(home, "df176b09", "hole");
     assert!(output_of(home, "store check hole").contains("up to height 200"));
 
@@ -518,9 +590,14 @@ fn cluster_with_a_skipped_expectation_resumes_with_and_without_its_command() {
 
     let first = up(home, "lab", "ring-8 --set nodes.count=3 --set topology.kind=line");
     for (node, id) in [("n0", "ed670639"), ("n1", "a53390c8"), ("n2", "41414e53")] {
-        let status = result_when(home, &format!("node_status --node lab/{node}"), |status| status["height"] == 2);
+        let status = result_when(home, &format!("node_status --node lab/{node}"), |status| {
+            status["height"] == 2
+        });
         assert!(status["id"].as_str().unwrap().starts_with(id), "{status}");
-        assert_eq!(status["tip"], "000272a6f5723fcde534b1a95c4ae909178671199b5f98cba9e9c69ea6ed1746", "{node}");
+        assert_eq!(
+            status["tip"], "000272a6f5723fcde534b1a95c4ae909178671199b5f98cba9e9c69ea6ed1746",
+            "{node}"
+        );
     }
     assert_eq!(output_of(home, "balance --wallet wallet --node lab/n0"), "100.00\n");
     drop(first);
@@ -534,8 +611,10 @@ fn cluster_with_a_skipped_expectation_resumes_with_and_without_its_command() {
 fn votes_of_a_validator_are_read() {
     let directory = tempfile::tempdir().unwrap();
     unpack(&released("0836bf16/node/chain.redb.gz"), &directory.path().join("chain.redb"));
-    let stored = DiskStore::open(directory.path(), &ChainSpec::lab()).unwrap().load().unwrap().unwrap();
-    let vote: Value = serde_json::from_slice(&stored.protocols[&("chain".into(), "last_vote".into())]).unwrap();
+    let stored =
+        DiskStore::open(directory.path(), &ChainSpec::lab()).unwrap().load().unwrap().unwrap();
+    let vote: Value =
+        serde_json::from_slice(&stored.protocols[&("chain".into(), "last_vote".into())]).unwrap();
     assert_eq!((stored.protocols.len(), vote), (4, json!({ "epoch": 31_234_180, "height": 15 })));
 }
 
@@ -554,7 +633,10 @@ fn wallets_have_the_same_accounts() {
         let wallet = directory.path().join(account);
         copy_key(&released(name), &wallet);
         let output = succeed(rumormill(), &["wallet", "--wallet", wallet.to_str().unwrap()]);
-        assert!(output.trim().parse::<AccountId>().is_ok() && output.starts_with(account), "{name}: {output}");
+        assert!(
+            output.trim().parse::<AccountId>().is_ok() && output.starts_with(account),
+            "{name}: {output}"
+        );
     }
 }
 
@@ -565,10 +647,16 @@ const HELLO_RUNS: [(&str, u64); 2] = [("113ffc67", 25), ("4b1b7f4a", 5)];
 fn recordings_can_be_replayed() {
     for (release, height) in HELLO_RUNS {
         let compressed = released(release).join("hello.jsonl.gz");
-        let output = succeed(rumormill(), &["replay", compressed.to_str().unwrap(), "--headless", "--speed", "100x"]);
+        let output = succeed(
+            rumormill(),
+            &["replay", compressed.to_str().unwrap(), "--headless", "--speed", "100x"],
+        );
         assert!(output.contains(&format!("n0 mined block {height}")), "{output}");
 
-        assert_eq!(end_of(&compressed).nodes.iter().map(|node| node.height).collect::<Vec<_>>(), [height; 3]);
+        assert_eq!(
+            end_of(&compressed).nodes.iter().map(|node| node.height).collect::<Vec<_>>(),
+            [height; 3]
+        );
     }
 }
 
@@ -580,15 +668,25 @@ fn end_of(compressed: &Path) -> Snapshot {
     let mut player = Player::open(&path, LogLevel::Info).unwrap();
     player.seek(Duration::MAX).unwrap();
     let end = Snapshot::clone(&player.snapshot());
-    assert!(end.recording.as_ref().is_some_and(|recording| !recording.truncated && recording.unknown_events == 0));
+    assert!(
+        end.recording
+            .as_ref()
+            .is_some_and(|recording| !recording.truncated && recording.unknown_events == 0)
+    );
     end
 }
 
 #[test]
 fn recordings_keep_their_payments_and_values() {
     let attack = released("2ce8f7ea/double-spend.jsonl.gz");
-    let output = succeed(rumormill(), &["replay", attack.to_str().unwrap(), "--headless", "--speed", "100x"]);
-    assert!(output.lines().any(|line| line.contains("90.00") && line.contains("reversed")), "{output}");
+    let output = succeed(
+        rumormill(),
+        &["replay", attack.to_str().unwrap(), "--headless", "--speed", "100x"],
+    );
+    assert!(
+        output.lines().any(|line| line.contains("90.00") && line.contains("reversed")),
+        "{output}"
+    );
     let honest = end_of(&attack).nodes.into_iter().filter(|node| node.adversary.is_none());
     assert_eq!(honest.map(|node| node.height).collect::<Vec<_>>(), [10; 7]);
 
@@ -600,13 +698,19 @@ fn recordings_keep_their_payments_and_values() {
 fn recordings_keep_their_stage_finality_and_failures() {
     assert!(end_of(&released("0836bf16/double-spend.jsonl.gz")).stage.is_some());
     let validators = end_of(&released("0836bf16/validators.jsonl.gz")).nodes;
-    assert_eq!(validators.iter().map(|node| (node.height, node.final_height)).collect::<Vec<_>>(), [(7, Some(6)); 4]);
+    assert_eq!(
+        validators.iter().map(|node| (node.height, node.final_height)).collect::<Vec<_>>(),
+        [(7, Some(6)); 4]
+    );
     let raft = end_of(&released("0836bf16/raft.jsonl.gz"));
     assert!(raft.sequence.is_some() && raft.failures[0].text.contains("term 2"));
 
     let chaos = end_of(&released("f7991058/chaos-shrunk.jsonl.gz"));
     let failures: Vec<_> = chaos.failures.iter().map(|failure| failure.text.as_str()).collect();
-    assert_eq!(failures, [r#"the leader of term 2 is "n0" on n0 at 2s 679ms, but "n1" on n1 at 3s 108ms"#]);
+    assert_eq!(
+        failures,
+        [r#"the leader of term 2 is "n0" on n0 at 2s 679ms, but "n1" on n1 at 3s 108ms"#]
+    );
     assert!(chaos.sequence.is_some());
 }
 
@@ -617,7 +721,8 @@ fn captured_messages_of_a_recording_are_decoded() {
     assert_eq!(end.nodes.iter().map(|node| node.height).collect::<Vec<_>>(), [13; 3]);
 
     let conversation = &end.conversations[0];
-    let (messages, notes): (Vec<_>, Vec<_>) = conversation.lines.iter().partition(|line| line.frame().is_some());
+    let (messages, notes): (Vec<_>, Vec<_>) =
+        conversation.lines.iter().partition(|line| line.frame().is_some());
     assert_eq!([messages.len(), notes.len()], [60, 15]);
 
     let glossary = Glossary::new(conversation, &end);
@@ -658,7 +763,10 @@ fn recordings_of_demos_and_of_a_pruned_node_end_as_their_runs_did() {
 #[test]
 fn recordings_that_the_program_compressed_keep_their_misbehavior_rumors_and_nodes() {
     let misbehavior = released("ada31713/misbehave.jsonl.gz");
-    let output = succeed(rumormill(), &["replay", misbehavior.to_str().unwrap(), "--headless", "--speed", "100x"]);
+    let output = succeed(
+        rumormill(),
+        &["replay", misbehavior.to_str().unwrap(), "--headless", "--speed", "100x"],
+    );
     assert!(output.contains("n1 banned n2"), "{output}");
 
     let relays = end_of(&released("ada31713/rumors.jsonl.gz")).relays;
@@ -682,13 +790,28 @@ fn history_of_a_watched_node_is_read() {
     let end = end_of(&released("0836bf16/watch.jsonl.gz"));
     assert!(!end.nodes[0].lacks_history);
     assert_eq!(end.nodes[0].reorgs.1, 2);
-    assert!(end.events.iter().any(|event| event.text.starts_with("dave was banned")), "{:?}", end.events);
+    assert!(
+        end.events.iter().any(|event| event.text.starts_with("dave was banned")),
+        "{:?}",
+        end.events
+    );
 
     // What that release shows for the same recording.
     let node = &end.nodes[0];
-    assert_eq!([end.relays.len(), end.payments.len(), node.peers[0].reputation_history.len(), node.bans.len()], [53, 20, 10, 1]);
+    assert_eq!(
+        [
+            end.relays.len(),
+            end.payments.len(),
+            node.peers[0].reputation_history.len(),
+            node.bans.len()
+        ],
+        [53, 20, 10, 1]
+    );
     assert_eq!([node.blocks_mined, end.totals.bytes_in, end.totals.duplicates], [12, 14_397, 12]);
-    assert_eq!([node.started_at, node.peers[0].connected_at].map(|at| (end.clock.elapsed - at).as_secs()), [22, 21]);
+    assert_eq!(
+        [node.started_at, node.peers[0].connected_at].map(|at| (end.clock.elapsed - at).as_secs()),
+        [22, 21]
+    );
     assert_eq!(node.address_book.as_ref().unwrap().entries.len(), 3);
 }
 
@@ -701,7 +824,11 @@ fn history_with_a_version_is_read() {
     assert_eq!(node.reorgs, (1, 2));
     assert_eq!([node.blocks_mined, node.blocks_received], [3, 4]);
     assert_eq!([end.chain.len(), end.payments.len(), node.bans.len()], [7, 1, 1]);
-    assert!(end.events.iter().any(|event| event.text.starts_with("dave was banned")), "{:?}", end.events);
+    assert!(
+        end.events.iter().any(|event| event.text.starts_with("dave was banned")),
+        "{:?}",
+        end.events
+    );
 
     assert_eq!((end.clock.elapsed - node.started_at).as_secs(), 20);
     assert_eq!((node.peers[0].connected_at - node.started_at).as_secs(), 6);
@@ -712,28 +839,43 @@ fn replay_skips_and_counts_the_events_of_newer_versions() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("run.jsonl");
     unpack(&released("113ffc67/hello.jsonl.gz"), &path);
-    let text = fs::read_to_string(&path).unwrap().replacen('\n', "\n{\"t\":0,\"n\":0,\"e\":{\"event\":\"teleported\"}}\n", 1);
+    let text = fs::read_to_string(&path).unwrap().replacen(
+        '\n',
+        "\n{\"t\":0,\"n\":0,\"e\":{\"event\":\"teleported\"}}\n",
+        1,
+    );
     fs::write(&path, text + "{\"c\":{\"control\":\"encore\"},\"t\":1}\n").unwrap();
 
     let mut player = Player::open(&path, LogLevel::Info).unwrap();
     player.seek(Duration::MAX).unwrap();
     let end = player.snapshot();
     let recording = end.recording.as_ref().unwrap();
-    assert_eq!((recording.unknown_events, recording.truncated, end.nodes[0].height), (2, false, 25));
+    assert_eq!(
+        (recording.unknown_events, recording.truncated, end.nodes[0].height),
+        (2, false, 25)
+    );
 
     let mut command = rumormill();
     command.args(["replay", "--headless"]).arg(path);
     let (_, output, errors) = run(command);
-    assert!(output.contains("n0 mined block 25") && errors.contains("skipped 2 events"), "{errors}");
+    assert!(
+        output.contains("n0 mined block 25") && errors.contains("skipped 2 events"),
+        "{errors}"
+    );
 }
 
 #[test]
 fn reports_can_be_compared() {
     for (release, height) in HELLO_RUNS {
         let report = released(release).join("hello-report.json");
-        let output = succeed(rumormill(), &["compare", report.to_str().unwrap(), report.to_str().unwrap()]);
+        let output =
+            succeed(rumormill(), &["compare", report.to_str().unwrap(), report.to_str().unwrap()]);
         let blocks = output.lines().find(|line| line.starts_with("blocks")).unwrap();
-        assert_eq!(blocks.split_whitespace().filter(|word| word.parse() == Ok(height)).count(), 2, "{output}");
+        assert_eq!(
+            blocks.split_whitespace().filter(|word| word.parse() == Ok(height)).count(),
+            2,
+            "{output}"
+        );
     }
 }
 
@@ -743,10 +885,18 @@ fn presets_are_valid() {
     let mut read = 0;
     for release in releases() {
         let presets = fs::read_dir(released(release).join("presets")).unwrap();
-        for path in presets.map(|file| file.unwrap().path()).filter(|path| path.extension().is_some_and(|it| it == "toml")) {
-            let preset = Preset::find(path.to_str().unwrap()).unwrap_or_else(|error| panic!("{error}"));
+        for path in presets
+            .map(|file| file.unwrap().path())
+            .filter(|path| path.extension().is_some_and(|it| it == "toml"))
+        {
+            let preset =
+                Preset::find(path.to_str().unwrap()).unwrap_or_else(|error| panic!("{error}"));
             // Releases did not warn of values that only some links of a network have.
-            let warnings: Vec<_> = preset.warnings.iter().filter(|warning| !warning.contains("links has no")).collect();
+            let warnings: Vec<_> = preset
+                .warnings
+                .iter()
+                .filter(|warning| !warning.contains("links has no"))
+                .collect();
             assert!(warnings.is_empty(), "{}: {warnings:?}", path.display());
             assert!(Plan::new(&preset).default_duration() > Duration::ZERO, "{}", path.display());
             read += 1;
@@ -759,7 +909,9 @@ fn presets_are_valid() {
 fn node_files_and_arguments_of_earlier_releases_are_accepted() {
     for commit in releases() {
         let mut command = rumormill();
-        command.args(["node", "--print-config", "--config"]).arg(released(commit).join("node.toml"));
+        command
+            .args(["node", "--print-config", "--config"])
+            .arg(released(commit).join("node.toml"));
         let (code, _, errors) = run(command);
         assert_eq!((code, &*errors), (Some(0), ""), "{commit}");
         for line in fs::read_to_string(released(commit).join("commands.txt")).unwrap().lines() {
@@ -774,8 +926,15 @@ fn node_files_and_arguments_of_earlier_releases_are_accepted() {
 
 #[test]
 fn limits_of_the_bandwidth_can_be_above_that_of_links() {
-    let arguments =
-        ["node", "--ephemeral", "--print-config", "--relay-bandwidth", "100 GB/s", "--relay-peer-bandwidth", "20 GB/s"];
+    let arguments = [
+        "node",
+        "--ephemeral",
+        "--print-config",
+        "--relay-bandwidth",
+        "100 GB/s",
+        "--relay-peer-bandwidth",
+        "20 GB/s",
+    ];
     let output = succeed(rumormill(), &arguments);
     assert!(output.contains("relay_bandwidth = \"100 GB/s\""), "{output}");
 }

@@ -9,12 +9,14 @@ use toml::{Table, Value};
 /// Each text that a preset has had, with the first release that had it.
 type Versions = BTreeMap<String, &'static str>;
 
-/// The built-in presets by name. Most stay the same from one release to the next, and need checking only once.
+/// The built-in presets by name. Most stay the same from one release to the next, and need checking
+/// only once.
 fn versions_since(first: &str) -> BTreeMap<String, Versions> {
     let mut presets: BTreeMap<String, Versions> = BTreeMap::new();
     for (release, names) in since(first, "built-in.txt") {
         for name in names.lines() {
-            let text = std::fs::read_to_string(released(&format!("{release}/presets/{name}.toml"))).unwrap();
+            let text = std::fs::read_to_string(released(&format!("{release}/presets/{name}.toml")))
+                .unwrap();
             presets.entry(name.to_owned()).or_default().entry(text).or_insert(release);
         }
     }
@@ -34,13 +36,16 @@ fn for_each_preset(mut check: impl FnMut(&str, &str, Value)) {
 fn leaves(value: &Value, path: &str) -> Vec<(String, Value)> {
     let children: Vec<_> = match value {
         Value::Table(table) => table.iter().map(|(key, value)| (key.clone(), value)).collect(),
-        Value::Array(list) if list.iter().any(Value::is_table) => (0..).map(|index: u32| index.to_string()).zip(list).collect(),
+        Value::Array(list) if list.iter().any(Value::is_table) => {
+            (0..).map(|index: u32| index.to_string()).zip(list).collect()
+        }
         _ => return vec![(path.trim_start_matches('.').to_owned(), value.clone())],
     };
     children.into_iter().flat_map(|(key, value)| leaves(value, &format!("{path}.{key}"))).collect()
 }
 
-/// What identifies the entries of the timeline and of the other arrays. Times, numbers and the words of notes can change.
+/// What identifies the entries of the timeline and of the other arrays. Times, numbers and the
+/// words of notes can change.
 fn identities(preset: &Value) -> BTreeSet<String> {
     let identity = |(path, value): (String, Value)| match path.split('.').collect::<Vec<_>>()[..] {
         [.., "name" | "when" | "what" | "behavior" | "event"] => Some(format!("{path} = {value}")),
@@ -62,11 +67,14 @@ fn entries_of_built_in_presets_keep_their_indexes() {
 #[test]
 fn each_value_of_a_built_in_preset_can_still_be_set() {
     for_each_preset(|release, name, earlier| {
-        let changes: Vec<_> = leaves(&earlier, "").iter().map(|(path, value)| format!("{path} = {value}")).collect();
+        let changes: Vec<_> =
+            leaves(&earlier, "").iter().map(|(path, value)| format!("{path} = {value}")).collect();
         // A time is also set alone, because it then meets today's other keys of its entry.
-        let times = changes.iter().filter(|change| change.contains(".at = ")).map(std::slice::from_ref);
+        let times =
+            changes.iter().filter(|change| change.contains(".at = ")).map(std::slice::from_ref);
         for changes in times.chain([&changes[..]]) {
-            let preset = Preset::find_with(name, changes).unwrap_or_else(|error| panic!("{release}: {error}"));
+            let preset = Preset::find_with(name, changes)
+                .unwrap_or_else(|error| panic!("{release}: {error}"));
             assert_eq!(preset.warnings, [""; 0], "{release}: {name} with {changes:?}");
         }
     });
@@ -80,11 +88,16 @@ fn scenario(mut preset: Value) -> Vec<(String, Value)> {
         timeline.retain(|entry| entry.get("enabled") != Some(&Value::Boolean(false)));
         let mut awaited: Vec<Value> = Vec::new();
         let matters = |entry: &Value, awaited: &[Value]| {
-            entry.get("fault").is_some() || entry.get("name").is_some_and(|name| awaited.contains(name))
+            entry.get("fault").is_some()
+                || entry.get("name").is_some_and(|name| awaited.contains(name))
         };
         for _ in 0..timeline.len() {
             let entries = timeline.iter().filter(|entry| matters(entry, &awaited));
-            awaited = entries.flat_map(|entry| [entry.get("after"), entry.get("before")]).flatten().cloned().collect();
+            awaited = entries
+                .flat_map(|entry| [entry.get("after"), entry.get("before")])
+                .flatten()
+                .cloned()
+                .collect();
         }
         timeline.retain(|entry| matters(entry, &awaited));
     }
@@ -94,7 +107,20 @@ fn scenario(mut preset: Value) -> Vec<(String, Value)> {
             path.split('.').collect::<Vec<_>>()[..],
             ["title" | "about" | "headline" | "speed" | "stage" | "main_panel" | "seed", ..]
                 | ["timeline"]
-                | ["timeline", _, "note" | "pause" | "view" | "select" | "stage" | "main_panel" | "speed" | "name" | "if", ..]
+                | [
+                    "timeline",
+                    _,
+                    "note"
+                        | "pause"
+                        | "view"
+                        | "select"
+                        | "stage"
+                        | "main_panel"
+                        | "speed"
+                        | "name"
+                        | "if",
+                    ..
+                ]
         )
     });
     values
@@ -105,8 +131,14 @@ fn released_presets_keep_their_nodes_faults_and_expectations() {
     let read = |text: String| scenario(text.parse::<Table>().unwrap().into());
     for (release, names) in since("0836bf16", "built-in.txt") {
         for name in names.lines() {
-            let earlier = std::fs::read_to_string(released(&format!("{release}/presets/{name}.toml"))).unwrap();
-            assert_eq!(read(Preset::text(name).unwrap()), read(earlier), "{name}: a different scenario needs a new name");
+            let earlier =
+                std::fs::read_to_string(released(&format!("{release}/presets/{name}.toml")))
+                    .unwrap();
+            assert_eq!(
+                read(Preset::text(name).unwrap()),
+                read(earlier),
+                "{name}: a different scenario needs a new name"
+            );
         }
     }
 }
@@ -133,7 +165,10 @@ fn changes_that_fit_the_preset_of_a_release_are_still_accepted() {
             for changes in [&changes[..1], &changes] {
                 let Err(error) = Preset::find_with(&name, changes) else { continue };
                 for (earlier, release) in &versions {
-                    assert!(Preset::parse_with(&name, earlier, changes).is_err(), "{release}, {changes:?}: {error}");
+                    assert!(
+                        Preset::parse_with(&name, earlier, changes).is_err(),
+                        "{release}, {changes:?}: {error}"
+                    );
                 }
             }
         }
@@ -158,15 +193,18 @@ fn starved_node_need_not_agree_at_the_end() {
 fn skipped_expectations_are_in_the_reports() {
     let directory = tempfile::tempdir().unwrap();
     let mut command = rumormill();
-    command
-        .current_dir(directory.path())
-        .args("cluster eclipse --headless --set duration=2m --report a.json --junit a.xml".split(' '));
+    command.current_dir(directory.path()).args(
+        "cluster eclipse --headless --set duration=2m --report a.json --junit a.xml".split(' '),
+    );
     let (_, output, errors) = run(command);
     let read = |name| std::fs::read_to_string(directory.path().join(name)).unwrap();
 
     let skipped = Preset::find("eclipse").unwrap().expectations[0].to_string();
     assert!(errors.contains("this expectation is skipped"), "{errors}");
     assert!((output + &errors).contains(&format!("skipped: {skipped}")));
-    assert_eq!(read("a.json").parse::<serde_json::Value>().unwrap()["skipped_expectations"][0], skipped);
+    assert_eq!(
+        read("a.json").parse::<serde_json::Value>().unwrap()["skipped_expectations"][0],
+        skipped
+    );
     assert!(read("a.xml").lines().any(|line| line.contains(&skipped) && line.contains("<skipped")));
 }

@@ -30,7 +30,11 @@ impl Server {
         node.start(&["0", "--data-dir", path, "--rpc-port", "0", "--no-mine", "--name", "alice"]);
         wait_for(directory.path(), &["status", path], "alice");
         let Endpoint { address, token, .. } = Endpoint::in_directory(directory.path()).unwrap();
-        let (socket, _) = tungstenite::client(format!("ws://{address}/?token={}", token.unwrap()), connect(&address)).unwrap();
+        let (socket, _) = tungstenite::client(
+            format!("ws://{address}/?token={}", token.unwrap()),
+            connect(&address),
+        )
+        .unwrap();
         Self { socket, address, _node: node, _directory: directory }
     }
 
@@ -38,17 +42,26 @@ impl Server {
         let request = json!({ "jsonrpc": "2.0", "id": 1, "method": method, "params": parameters });
         self.socket.send(request.to_string().into()).unwrap();
         // Pings and the events of subscriptions arrive in between.
-        let messages = std::iter::repeat_with(|| self.socket.read()).filter_map(|message| match message {
-            // A child of another test has ended.
-            Err(tungstenite::Error::Io(error)) if error.kind() == std::io::ErrorKind::Interrupted => None,
-            message => Some(message.unwrap().into_data()),
-        });
-        messages.filter_map(|data| serde_json::from_slice::<Value>(&data).ok()).find(|answer| answer["id"] == 1).unwrap()
+        let messages =
+            std::iter::repeat_with(|| self.socket.read()).filter_map(|message| match message {
+                // A child of another test has ended.
+                Err(tungstenite::Error::Io(error))
+                    if error.kind() == std::io::ErrorKind::Interrupted =>
+                {
+                    None
+                }
+                message => Some(message.unwrap().into_data()),
+            });
+        messages
+            .filter_map(|data| serde_json::from_slice::<Value>(&data).ok())
+            .find(|answer| answer["id"] == 1)
+            .unwrap()
     }
 
     /// A valid value of a parameter.
     fn example(&self, method: &str, parameter: &Value) -> Value {
-        let (name, kind) = (parameter["name"].as_str().unwrap(), parameter["schema"]["type"].to_string());
+        let (name, kind) =
+            (parameter["name"].as_str().unwrap(), parameter["schema"]["type"].to_string());
         match name {
             "node" => json!("alice"),
             "from" | "to" if method == "lab_link" => json!("alice"),
@@ -77,7 +90,9 @@ fn connect(address: &str) -> TcpStream {
 }
 
 fn documents() -> impl Iterator<Item = (&'static str, Value)> {
-    since("4b1b7f4a", "rpc-discover.json").into_iter().map(|(release, text)| (release, serde_json::from_str(&text).unwrap()))
+    since("4b1b7f4a", "rpc-discover.json")
+        .into_iter()
+        .map(|(release, text)| (release, serde_json::from_str(&text).unwrap()))
 }
 
 fn items(list: &Value) -> impl Iterator<Item = &Value> {
@@ -89,33 +104,59 @@ fn methods_take_their_parameters_in_the_order_of_each_release() {
     let mut server = Server::start();
     for (release, document) in documents() {
         for method in items(&document["methods"]) {
-            let (name, mut parameters) = (method["name"].as_str().unwrap(), items(&method["params"]).collect::<Vec<_>>());
+            let (name, mut parameters) =
+                (method["name"].as_str().unwrap(), items(&method["params"]).collect::<Vec<_>>());
             if name == "lab_link" {
-                // OpenRPC lists the required parameters first. The reference has the order of the positions.
+                // OpenRPC lists the required parameters first. The reference has the order of the
+                // positions.
                 parameters.swap(1, 2);
             }
-            let values: Vec<_> = parameters.iter().map(|parameter| server.example(name, parameter)).collect();
+            let values: Vec<_> =
+                parameters.iter().map(|parameter| server.example(name, parameter)).collect();
             let names = || parameters.iter().map(|parameter| parameter["name"].as_str().unwrap());
             let by_name = |values: &[Value]| names().zip(values.iter().cloned()).collect::<Value>();
 
-            let required = parameters.iter().rposition(|parameter| parameter["required"] == true).map_or(0, |last| last + 1);
-            let can_be_null = |parameter: &Value| parameter["name"] == "node" || parameter["schema"].to_string().contains("null");
-            let nulls = parameters.iter().zip(&values).map(|(parameter, value)| (!can_be_null(parameter)).then_some(value));
-            for valid in [json!(values), by_name(&values), json!(values[..required]), json!(nulls.collect::<Vec<_>>())] {
+            let required = parameters
+                .iter()
+                .rposition(|parameter| parameter["required"] == true)
+                .map_or(0, |last| last + 1);
+            let can_be_null = |parameter: &Value| {
+                parameter["name"] == "node" || parameter["schema"].to_string().contains("null")
+            };
+            let nulls = parameters
+                .iter()
+                .zip(&values)
+                .map(|(parameter, value)| (!can_be_null(parameter)).then_some(value));
+            for valid in [
+                json!(values),
+                by_name(&values),
+                json!(values[..required]),
+                json!(nulls.collect::<Vec<_>>()),
+            ] {
                 let answer = server.call(name, &valid);
-                let is_refused = matches!(answer["error"]["code"].as_i64(), Some(UNKNOWN_METHOD | INVALID_PARAMETERS));
+                let is_refused = matches!(
+                    answer["error"]["code"].as_i64(),
+                    Some(UNKNOWN_METHOD | INVALID_PARAMETERS)
+                );
                 assert!(!is_refused, "{release}: {name} {valid}: {answer}");
             }
 
-            // The error for a wrong value names its parameter, and so shows which one a position has. Only this method has no errors.
-            for (position, parameter) in names().enumerate().filter(|_| name != "events_unsubscribe") {
+            // The error for a wrong value names its parameter, and so shows which one a position
+            // has. Only this method has no errors.
+            for (position, parameter) in
+                names().enumerate().filter(|_| name != "events_unsubscribe")
+            {
                 let is_same = [json!(0.5), json!("nobody")].into_iter().any(|wrong| {
                     let mut values = values.clone();
                     values[position] = wrong;
                     let answer = server.call(name, &json!(values));
-                    answer["error"]["code"] == INVALID_PARAMETERS && answer == server.call(name, &by_name(&values))
+                    answer["error"]["code"] == INVALID_PARAMETERS
+                        && answer == server.call(name, &by_name(&values))
                 });
-                assert!(is_same, "{release}: position {position} of {name} is no longer `{parameter}`");
+                assert!(
+                    is_same,
+                    "{release}: position {position} of {name} is no longer `{parameter}`"
+                );
             }
         }
     }
@@ -155,10 +196,11 @@ fn results_keep_their_fields_and_methods_their_access() {
     }
 }
 
-/// Whether a line of the metrics is what a line of a fixture describes: a type, or a sample with at least these labels. A label
-/// without a value can have any.
+/// Whether a line of the metrics is what a line of a fixture describes: a type, or a sample with at
+/// least these labels. A label without a value can have any.
 fn matches(line: &str, expected: &str) -> bool {
-    let Some((name, labels)) = expected.strip_suffix('}').and_then(|sample| sample.split_once('{')) else {
+    let Some((name, labels)) = expected.strip_suffix('}').and_then(|sample| sample.split_once('{'))
+    else {
         return line == expected;
     };
     let has = |label: &str| line.split(['{', ',']).skip(1).any(|found| found.starts_with(label));
@@ -173,14 +215,20 @@ fn metrics_keep_their_names_types_and_labels() {
     wait_for(home.path(), &["status"], "n0");
     let address = with_client(home.path(), async |client| client.endpoint.address);
     let fixtures = since("4b1b7f4a", "metrics.txt");
-    let mut missing: Vec<_> = fixtures.iter().flat_map(|(release, text)| text.lines().map(move |line| (release, line))).collect();
-    missing.retain(|(_, line)| resident_memory("self").is_some() || !line.contains("process_resident_memory_bytes"));
+    let mut missing: Vec<_> = fixtures
+        .iter()
+        .flat_map(|(release, text)| text.lines().map(move |line| (release, line)))
+        .collect();
+    missing.retain(|(_, line)| {
+        resident_memory("self").is_some() || !line.contains("process_resident_memory_bytes")
+    });
     let deadline = Instant::now() + TIMEOUT;
     while !missing.is_empty() {
         assert!(Instant::now() < deadline, "these are gone: {missing:?}");
         std::thread::sleep(Duration::from_millis(100));
         let (mut stream, mut text) = (connect(&address), String::new());
-        write!(stream, "GET /metrics HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\n\r\n").unwrap();
+        write!(stream, "GET /metrics HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\n\r\n")
+            .unwrap();
         stream.read_to_string(&mut text).unwrap();
         missing.retain(|(_, expected)| !text.lines().any(|line| matches(line, expected)));
     }

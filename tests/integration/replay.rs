@@ -1,11 +1,14 @@
-//! `rumormill replay` prints the lines of the recorded run, and explains why a file cannot be played.
+//! `rumormill replay` prints the lines of the recorded run, and explains why a file cannot be
+//! played.
 
 use crate::common::TIMEOUT;
 use crate::common::background::output_of;
 use predicates::prelude::*;
 use predicates::str::contains;
 use rumormill_node::chain::NodeId;
-use rumormill_node::proto::{ConnectionId, Direction, DisconnectReason, Event, NodeEvent, PeerTraffic, Requested, Time};
+use rumormill_node::proto::{
+    ConnectionId, Direction, DisconnectReason, Event, NodeEvent, PeerTraffic, Requested, Time,
+};
 use rumormill_scenario::recording::Recorder;
 use rumormill_scenario::state::{Format, Lines, Names, RunEvent, RunInfo};
 use std::path::{Path, PathBuf};
@@ -16,7 +19,14 @@ const START: Time = Time(1_800_000_000_000_000);
 fn events() -> Vec<NodeEvent> {
     let (a, b) = (NodeId([1; 32]), NodeId([2; 32]));
     let (connection, address) = (ConnectionId(1), "127.0.0.1:8080".parse().unwrap());
-    let started = |id| Event::Started { id, height: 0, tip: Default::default(), balance: 0, max_peers: 8, mining: None };
+    let started = |id| Event::Started {
+        id,
+        height: 0,
+        tip: Default::default(),
+        balance: 0,
+        max_peers: 8,
+        mining: None,
+    };
     let all = [
         (0, started(a)),
         (1, started(b)),
@@ -50,7 +60,11 @@ fn events() -> Vec<NodeEvent> {
         ),
         (0, Event::Stopped),
     ];
-    let stamp = |(number, (node, event)): (u64, (u32, Event))| NodeEvent { at: Time(START.0 + number * 250_000), node, event };
+    let stamp = |(number, (node, event)): (u64, (u32, Event))| NodeEvent {
+        at: Time(START.0 + number * 250_000),
+        node,
+        event,
+    };
     (0..).zip(all).map(stamp).collect()
 }
 
@@ -60,7 +74,13 @@ fn nodes() -> Vec<String> {
 
 fn record(directory: &Path) -> PathBuf {
     let path = directory.join("run.jsonl");
-    let run = RunInfo { title: "two".to_owned(), start: START, speed_percent: 100, nodes: nodes(), ..RunInfo::default() };
+    let run = RunInfo {
+        title: "two".to_owned(),
+        start: START,
+        speed_percent: 100,
+        nodes: nodes(),
+        ..RunInfo::default()
+    };
     let recorder = Recorder::create(&path, &run, |reason| panic!("{reason}")).unwrap();
     let sink = recorder.sink();
     recorder.control(START, RunEvent::Cuts { pairs: vec![(0, 1)] });
@@ -109,7 +129,10 @@ fn recording_is_played_as_windows_saves_it() {
     std::io::Write::write_all(&mut encoder, text.as_bytes()).unwrap();
     for bytes in [text.as_bytes(), &utf16, &encoder.finish().unwrap()] {
         std::fs::write(&file, bytes).unwrap();
-        replay(&[file.to_str().unwrap(), "--headless"]).code(0).stdout(live(Format::Plain)).stderr("");
+        replay(&[file.to_str().unwrap(), "--headless"])
+            .code(0)
+            .stdout(live(Format::Plain))
+            .stderr("");
     }
 }
 
@@ -121,7 +144,8 @@ fn truncated_recording_is_played_with_a_warning() {
     let place = whole.find("\"stopped\"").unwrap();
     std::fs::write(&file, &whole[..place]).unwrap();
     let path = file.to_str().unwrap();
-    let without_last: String = live(Format::Plain).lines().take(6).map(|line| format!("{line}\n")).collect();
+    let without_last: String =
+        live(Format::Plain).lines().take(6).map(|line| format!("{line}\n")).collect();
     replay(&[path, "--headless"]).code(0).stdout(without_last).stderr(contains("middle of a line"));
     // Truncated and compressed.
     let compressed = directory.path().join("cut.gz");
@@ -158,17 +182,23 @@ fn invalid_recording_is_named_with_the_reason() {
     std::fs::write(&file, "").unwrap();
     assert_rejected(&["nothing to play"]);
     for (version, hint) in [(1, "an older rumormill"), (7, "a newer rumormill")] {
-        std::fs::write(&file, format!("{{\"rumormill\":\"recording\",\"version\":{version}}}\n")).unwrap();
+        std::fs::write(&file, format!("{{\"rumormill\":\"recording\",\"version\":{version}}}\n"))
+            .unwrap();
         assert_rejected(&[&format!("version {version}"), hint, "record the run again"]);
     }
-    replay(&[directory.path().to_str().unwrap(), "--headless"]).code(2).stderr(contains("cannot read it"));
+    replay(&[directory.path().to_str().unwrap(), "--headless"])
+        .code(2)
+        .stderr(contains("cannot read it"));
 }
 
 #[test]
 fn invalid_arguments_are_named() {
     replay(&[]).code(2).stderr(contains("<FILE>"));
     for speed in ["0", "-1", "fast", "1000x"] {
-        replay(&["x.jsonl", "--speed", speed]).code(2).stderr(contains("--speed")).stderr(contains("0.1x to 100x"));
+        replay(&["x.jsonl", "--speed", speed])
+            .code(2)
+            .stderr(contains("--speed"))
+            .stderr(contains("0.1x to 100x"));
     }
 }
 
@@ -177,7 +207,9 @@ fn replay_begins_at_a_moment() {
     let directory = tempfile::tempdir().unwrap();
     let file = record(directory.path());
     let file = file.to_str().unwrap();
-    replay(&[file, "--headless", "--at", "0:01"]).code(0).stdout(contains("the disk is slow").and(contains("mined").not()));
+    replay(&[file, "--headless", "--at", "0:01"])
+        .code(0)
+        .stdout(contains("the disk is slow").and(contains("mined").not()));
     replay(&[file, "--at", "1:75"]).code(2).stderr(contains("as in 1:10 or 70s"));
 }
 
@@ -185,24 +217,35 @@ fn replay_begins_at_a_moment() {
 fn oversized_line_is_skipped_with_a_warning() {
     let directory = tempfile::tempdir().unwrap();
     let file = record(directory.path());
-    let large = format!(r#"{{"t":0,"n":0,"e":{{"event":"warning","text":"{}"}}}}"#, "x".repeat(4 << 20));
+    let large =
+        format!(r#"{{"t":0,"n":0,"e":{{"event":"warning","text":"{}"}}}}"#, "x".repeat(4 << 20));
     let text = std::fs::read_to_string(&file).unwrap().replacen('\n', &format!("\n{large}\n"), 1);
     std::fs::write(&file, text).unwrap();
 
-    replay(&[file.to_str().unwrap(), "--headless"]).code(0).stdout(live(Format::Plain)).stderr(contains("1 oversized line"));
+    replay(&[file.to_str().unwrap(), "--headless"])
+        .code(0)
+        .stdout(live(Format::Plain))
+        .stderr(contains("1 oversized line"));
 }
 
 #[test]
 fn recording_named_gz_is_compressed_and_plays_despite_a_bad_checksum() {
     let directory = tempfile::tempdir().unwrap();
-    output_of(directory.path(), "cluster hello --engine simulation --duration 20s --record run.jsonl.gz");
+    output_of(
+        directory.path(),
+        "cluster hello --engine simulation --duration 20s --record run.jsonl.gz",
+    );
     let whole = output_of(directory.path(), "replay run.jsonl.gz");
     let file = directory.path().join("run.jsonl.gz");
     let mut bytes = std::fs::read(&file).unwrap();
-    std::io::read_to_string(flate2::read::GzDecoder::new(&bytes[..])).expect("a complete gzip file");
+    std::io::read_to_string(flate2::read::GzDecoder::new(&bytes[..]))
+        .expect("a complete gzip file");
 
     let checksum = bytes.len() - 8;
     bytes[checksum] ^= 1;
     std::fs::write(&file, bytes).unwrap();
-    replay(&[file.to_str().unwrap()]).code(0).stdout(whole).stderr(contains("the recording is damaged"));
+    replay(&[file.to_str().unwrap()])
+        .code(0)
+        .stdout(whole)
+        .stderr(contains("the recording is damaged"));
 }

@@ -54,9 +54,20 @@ fn report_has_the_names_that_a_preset_gives_its_nodes() {
     let names = |preset: &str| {
         let mut command = rumormill();
         command.current_dir(directory.path());
-        command.args(["cluster", preset, "--engine", "simulation", "--headless", "--duration", "5s", "--report", "run.json"]);
+        command.args([
+            "cluster",
+            preset,
+            "--engine",
+            "simulation",
+            "--headless",
+            "--duration",
+            "5s",
+            "--report",
+            "run.json",
+        ]);
         run(command);
-        let report: Value = serde_json::from_str(&read(&directory.path().join("run.json"))).unwrap();
+        let report: Value =
+            serde_json::from_str(&read(&directory.path().join("run.json"))).unwrap();
         report["names"].clone()
     };
     assert_eq!(names("handshake"), serde_json::json!(["alice", "carol", "bob"]));
@@ -71,16 +82,24 @@ fn wait_until(what: &str, mut done: impl FnMut() -> bool) {
     }
 }
 
-/// Waits for the end of a process. Returns the exit code and standard error, which has to fit into its pipe.
+/// Waits for the end of a process. Returns the exit code and standard error, which has to fit into
+/// its pipe.
 fn end(mut process: Background) -> (Option<i32>, String) {
     wait_until("the process ends", || process.0.try_wait().unwrap().is_some());
     let errors = std::io::read_to_string(process.0.stderr.take().unwrap()).unwrap();
     (process.0.wait().unwrap().code(), errors)
 }
 
-/// Sends a signal once `count` lines with `text` are printed. Returns the exit code, standard output and standard error.
-fn interrupt(mut command: Command, signal: Signal, text: &'static str, count: usize) -> (Option<i32>, String, String) {
-    let mut child = command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+/// Sends a signal once `count` lines with `text` are printed. Returns the exit code, standard
+/// output and standard error.
+fn interrupt(
+    mut command: Command,
+    signal: Signal,
+    text: &'static str,
+    count: usize,
+) -> (Option<i32>, String, String) {
+    let mut child =
+        command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
     let out = BufReader::new(child.stdout.take().unwrap());
     let (sender, found) = channel();
     let out = std::thread::spawn(move || {
@@ -106,13 +125,29 @@ fn interrupt(mut command: Command, signal: Signal, text: &'static str, count: us
 fn interrupted_run_reports_what_happened() {
     let directory = tempfile::tempdir().unwrap();
     let [report, junit] = ["r.json", "j.xml"].map(|name| directory.path().join(name));
-    let long = ["--speed", "10x", "--set", "duration=2h", "--set", "expect.by=1h", "--report", "r.json", "--junit", "j.xml"];
+    let long = [
+        "--speed",
+        "10x",
+        "--set",
+        "duration=2h",
+        "--set",
+        "expect.by=1h",
+        "--report",
+        "r.json",
+        "--junit",
+        "j.xml",
+    ];
     // With `--duration`, the exit code is the verdict of the run.
-    for (signal, duration, expected) in [(Signal::INT, &["--duration", "2h"][..], 130), (Signal::TERM, &[], 0)] {
+    for (signal, duration, expected) in
+        [(Signal::INT, &["--duration", "2h"][..], 130), (Signal::TERM, &[], 0)]
+    {
         let command = cluster(directory.path(), &[&long, duration].concat());
         let (code, out, errors) = interrupt(command, signal, "mined block", 1);
         assert_eq!(code, Some(expected), "{out}{errors}");
-        assert!(out.contains("\nnot decided: the height of all nodes is at least 3 by 1h ("), "{out}");
+        assert!(
+            out.contains("\nnot decided: the height of all nodes is at least 3 by 1h ("),
+            "{out}"
+        );
         assert!(out.contains("s, until it was stopped\n"), "{out}");
         let json: Value = serde_json::from_str(&read(&report)).unwrap();
         assert_eq!((&json["judged"], &json["verdict"]), (&false.into(), &"pending".into()));
@@ -172,7 +207,10 @@ fn report_has_the_format_of_its_extension() {
     assert_eq!(read(&path("r.csv")).lines().count(), 2);
     let (code, _, errors) = run(cluster(directory.path(), &["--headless", "--report", "r.txt"]));
     assert_eq!((code, errors.lines().count()), (Some(0), 1), "{errors}");
-    assert!(["r.txt", "is JSON", ".json", ".html", ".csv"].iter().all(|name| errors.contains(name)), "{errors}");
+    assert!(
+        ["r.txt", "is JSON", ".json", ".html", ".csv"].iter().all(|name| errors.contains(name)),
+        "{errors}"
+    );
     assert_eq!(serde_json::from_str::<Value>(&read(&path("r.txt"))).unwrap()["title"], "Pair");
 }
 
@@ -181,7 +219,8 @@ fn arrivals_of_all_seeds_are_in_one_file() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("a.csv");
     std::fs::write(&path, "old").unwrap();
-    let (code, _, errors) = run(cluster(directory.path(), &["--seeds", "5..6", "--arrivals", "a.csv"]));
+    let (code, _, errors) =
+        run(cluster(directory.path(), &["--seeds", "5..6", "--arrivals", "a.csv"]));
     assert_eq!(code, Some(0), "{errors}");
     let text = read(&path);
     let (head, lines) = text.split_once('\n').unwrap();
@@ -196,7 +235,8 @@ fn arrivals_of_all_seeds_are_in_one_file() {
 #[test]
 fn full_disk_exits_with_1() {
     let directory = tempfile::tempdir().unwrap();
-    let (code, _, errors) = run(cluster(directory.path(), &["--report", "r.json", "--record", "run.jsonl"]));
+    let (code, _, errors) =
+        run(cluster(directory.path(), &["--report", "r.json", "--record", "run.jsonl"]));
     assert_eq!(code, Some(0), "{errors}");
     let preset = preset(directory.path());
     let preset = preset.to_str().unwrap();
@@ -216,7 +256,12 @@ fn full_disk_exits_with_1() {
         &["--help"],
     ] {
         let mut command = rumormill();
-        command.current_dir(directory.path()).args(arguments).stdin(Stdio::null()).stdout(full()).stderr(Stdio::piped());
+        command
+            .current_dir(directory.path())
+            .args(arguments)
+            .stdin(Stdio::null())
+            .stdout(full())
+            .stderr(Stdio::piped());
         let (code, errors) = end(Background(command.spawn().unwrap()));
         assert_eq!(code, Some(1), "{arguments:?}: {errors}");
         assert_eq!(errors.matches("No space left").count(), 1, "{arguments:?}: {errors}");
@@ -245,8 +290,13 @@ fn recording_that_ends_early_exits_with_1() {
     let directory = tempfile::tempdir().unwrap();
     let preset = preset(directory.path());
     let mut command = Command::new("sh");
-    let limited = "trap '' XFSZ; ulimit -f 8; exec \"$0\" cluster \"$1\" --headless --record run.jsonl";
-    command.current_dir(directory.path()).args(["-c", limited]).arg(rumormill().get_program()).arg(preset);
+    let limited =
+        "trap '' XFSZ; ulimit -f 8; exec \"$0\" cluster \"$1\" --headless --record run.jsonl";
+    command
+        .current_dir(directory.path())
+        .args(["-c", limited])
+        .arg(rumormill().get_program())
+        .arg(preset);
     let (code, out, errors) = run(command);
     assert_eq!(code, Some(1), "{errors}");
     assert!(out.contains("\nmet: "), "the run itself succeeds: {out}");
@@ -261,10 +311,18 @@ fn node_goes_on_when_its_lines_cannot_be_written() {
     let (home, errors) = (home.path(), home.path().join("errors"));
     let full = std::fs::File::options().write(true).open("/dev/full").unwrap();
     let mut command = program(home);
-    command.args(["node", "0", "--ephemeral", "--headless", "--no-mine"]).stdin(Stdio::null()).stdout(full);
-    let mut node = Background(command.stderr(std::fs::File::create(&errors).unwrap()).spawn().unwrap());
+    command
+        .args(["node", "0", "--ephemeral", "--headless", "--no-mine"])
+        .stdin(Stdio::null())
+        .stdout(full);
+    let mut node =
+        Background(command.stderr(std::fs::File::create(&errors).unwrap()).spawn().unwrap());
     wait_until("the first lines fail", || read(&errors).contains('\n'));
-    assert!(read(&errors).starts_with("error: cannot write to standard output"), "{}", read(&errors));
+    assert!(
+        read(&errors).starts_with("error: cannot write to standard output"),
+        "{}",
+        read(&errors)
+    );
     // The line about each block fails too.
     for height in 1..=3 {
         wait_for(home, &["status"], "healthy");
@@ -285,15 +343,28 @@ fn seeds_warn_about_a_story_that_leaves_its_script() {
             "{ at = '5s', if = ['down = 2'], note = 'Down.' }",
             Some(r#"0:05, before "Down.": it needs "down = 2", but down is 0 nodes"#),
         ),
-        ("{ when = 'ban', note = 'Banned.' }", Some(r#"0:30, before "Banned.": it waits for the event "ban""#)),
+        (
+            "{ when = 'ban', note = 'Banned.' }",
+            Some(r#"0:30, before "Banned.": it waits for the event "ban""#),
+        ),
     ] {
         let timeline = format!("timeline=[{entry}]");
         let duration = if reason.is_some() { "30s" } else { "20s" };
-        let arguments = ["--seeds", "5..6", "--duration", duration, "--set", "stage=[{ panel = 'chain' }]", "--set", &timeline];
+        let arguments = [
+            "--seeds",
+            "5..6",
+            "--duration",
+            duration,
+            "--set",
+            "stage=[{ panel = 'chain' }]",
+            "--set",
+            &timeline,
+        ];
         let (code, _, errors) = run(cluster(directory.path(), &arguments));
         assert_eq!(code, Some(0), "{errors}");
 
-        let warning = format!("with seed 6, the story left its script at {}", reason.unwrap_or_default());
+        let warning =
+            format!("with seed 6, the story left its script at {}", reason.unwrap_or_default());
         assert_eq!(errors.contains(&warning), reason.is_some(), "{entry}: {errors}");
     }
 }

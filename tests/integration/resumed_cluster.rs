@@ -39,13 +39,21 @@ fn cluster(home: &Path, arguments: &str) -> Background {
     cluster
 }
 
-/// Waits until the cluster has exactly these nodes, each with this number of peers, and all at this height. Returns their addresses.
+/// Waits until the cluster has exactly these nodes, each with this number of peers, and all at this
+/// height. Returns their addresses.
 fn wait_for_network(home: &Path, peers: &[(&str, u64)], height: u64) -> Vec<String> {
-    let wanted: Vec<Value> = peers.iter().map(|(name, peers)| json!([name, peers, height])).collect();
+    let wanted: Vec<Value> =
+        peers.iter().map(|(name, peers)| json!([name, peers, height])).collect();
     let summary = |node: &Value| json!([node["name"], node["peers"], node["height"]]);
-    let nodes =
-        result_when(home, "node_list --node lab", |nodes| nodes.as_array().unwrap().iter().map(summary).eq(wanted.clone()));
-    nodes.as_array().unwrap().iter().map(|node| node["address"].as_str().unwrap().to_owned()).collect()
+    let nodes = result_when(home, "node_list --node lab", |nodes| {
+        nodes.as_array().unwrap().iter().map(summary).eq(wanted.clone())
+    });
+    nodes
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|node| node["address"].as_str().unwrap().to_owned())
+        .collect()
 }
 
 /// The content of all files below a directory, except the locks, which name the last process.
@@ -64,7 +72,9 @@ fn files(directory: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
 /// The first of some consecutive free ports, below those that the system hands out.
 fn free_ports(count: u16) -> u16 {
     let start = 20_000 + (std::process::id() % 400) as u16 * 10;
-    let is_free = |first: &u16| (*first..first + count).all(|port| TcpListener::bind(("127.0.0.1", port)).is_ok());
+    let is_free = |first: &u16| {
+        (*first..first + count).all(|port| TcpListener::bind(("127.0.0.1", port)).is_ok())
+    };
     (start..30_000).step_by(10).find(is_free).unwrap()
 }
 
@@ -110,8 +120,12 @@ fn twenty_kills_lose_no_accepted_payment() {
 
     let mut accepted = Vec::new();
     for kill in 0..20 {
-        let cluster = start_in(home, "cluster hello --data-dir lab --duration 1h --set nodes.mining.block_time=1s");
-        // The first kills strike during the first start. A slow machine must still get some payments through.
+        let cluster = start_in(
+            home,
+            "cluster hello --data-dir lab --duration 1h --set nodes.mining.block_time=1s",
+        );
+        // The first kills strike during the first start. A slow machine must still get some
+        // payments through.
         let longest = if kill < 8 { 15 * (kill + 1) } else { 300 };
         if kill >= 8 && kill % 2 == 0 {
             output_of(home, "status lab --wait");
@@ -120,8 +134,11 @@ fn twenty_kills_lose_no_accepted_payment() {
 
         let is_killed = AtomicBool::new(false);
         std::thread::scope(|scope| {
-            let payer = scope
-                .spawn(|| std::iter::from_fn(|| (!is_killed.load(Ordering::Relaxed)).then(pay)).flatten().collect::<Vec<_>>());
+            let payer = scope.spawn(|| {
+                std::iter::from_fn(|| (!is_killed.load(Ordering::Relaxed)).then(pay))
+                    .flatten()
+                    .collect::<Vec<_>>()
+            });
             std::thread::sleep(Duration::from_millis(rng.random_range(0..longest)));
             drop(cluster);
             is_killed.store(true, Ordering::Relaxed);
@@ -131,7 +148,9 @@ fn twenty_kills_lose_no_accepted_payment() {
 
     let _cluster = cluster(home, "");
     for id in &accepted {
-        result_when(home, &format!("chain_transaction id={id} --node n2"), |found| found["confirmations"].as_u64() > Some(0));
+        result_when(home, &format!("chain_transaction id={id} --node n2"), |found| {
+            found["confirmations"].as_u64() > Some(0)
+        });
     }
 }
 
@@ -169,7 +188,11 @@ fn wrong_directories_and_presets_are_refused_and_nothing_is_overwritten() {
     refused("hello --data-dir lab", 2, "another preset");
     refused("--data-dir lab --seed 6", 2, "created with seed = ");
     refused("--data-dir lab --set nodes.count=4", 2, "created with nodes.count = 3, not 4");
-    refused("--data-dir lab --set timing.ping=9s", 2, "created with the default timing.ping, not \"9s\"");
+    refused(
+        "--data-dir lab --set timing.ping=9s",
+        2,
+        "created with the default timing.ping, not \"9s\"",
+    );
     refused("--data-dir lab --engine simulation", 2, "a simulation can't be resumed");
     refused("--data-dir lab --port 65534", 2, "the highest is 65535");
     refused("hello --data-dir notes", 2, "todo.txt");
@@ -179,7 +202,10 @@ fn wrong_directories_and_presets_are_refused_and_nothing_is_overwritten() {
     let description = fs::read_to_string(home.join("lab/cluster.json")).unwrap();
     for (text, words) in [
         (description.replace("\"format\": 1", "\"format\": 2"), "it has format 2"),
-        (description.replace("\"added_links\": []", "\"added_links\": [[0, 3]]"), "don't fit its preset"),
+        (
+            description.replace("\"added_links\": []", "\"added_links\": [[0, 3]]"),
+            "don't fit its preset",
+        ),
         (description[..40].to_owned(), "cannot use"),
     ] {
         fs::write(home.join("lab/cluster.json"), &text).unwrap();
@@ -219,11 +245,17 @@ fn directory_of_format_1_resumes() {
     fs::copy(fixture.join("cluster.json"), home.join("lab/cluster.json")).unwrap();
     unpack(&fixture.join("n0/chain.redb.gz"), &home.join("lab/n0/chain.redb"));
 
-    // A block has 50 coins for the account, and a payment of 7 more waits. n3 was added, and has to download the chain.
+    // A block has 50 coins for the account, and a payment of 7 more waits. n3 was added, and has to
+    // download the chain.
     let _cluster = cluster(home, "");
-    result_when(home, &format!("chain_account account={ACCOUNT} --node n3"), |account| account["balance"] == 5_700);
+    result_when(home, &format!("chain_account account={ACCOUNT} --node n3"), |account| {
+        account["balance"] == 5_700
+    });
     let names = result_when(home, "node_list", |_| true);
-    assert!(names.as_array().unwrap().iter().map(|node| &node["name"]).eq(["n0", "n2", "n3"]), "{names}");
+    assert!(
+        names.as_array().unwrap().iter().map(|node| &node["name"]).eq(["n0", "n2", "n3"]),
+        "{names}"
+    );
 }
 
 #[test]
@@ -235,12 +267,15 @@ fn node_is_told_how_to_join_and_finds_the_cluster_again() {
     let directory = home.join("lab").display().to_string();
 
     let mut nodes = TestNodes::new();
-    let stranger = nodes.start_by(program(home), &["0", &addresses[2], "--ephemeral", "--no-rpc", "--no-mine"]);
-    let is_advice = |text: &String| text.contains("rumormill node --cluster") && text.contains("/lab");
+    let stranger = nodes
+        .start_by(program(home), &["0", &addresses[2], "--ephemeral", "--no-rpc", "--no-mine"]);
+    let is_advice =
+        |text: &String| text.contains("rumormill node --cluster") && text.contains("/lab");
     nodes.wait("the advice", |known| known[stranger].warnings.iter().any(is_advice));
     nodes.kill(stranger);
 
-    let guest = nodes.start_by(program(home), &["0", "--cluster", &directory, "--no-rpc", "--no-mine"]);
+    let guest =
+        nodes.start_by(program(home), &["0", "--cluster", &directory, "--no-rpc", "--no-mine"]);
     nodes.wait("the chain of the cluster", |known| known[guest].height() == 2);
     drop(first);
 
@@ -259,8 +294,8 @@ fn built_in_preset_resumes_by_name_after_its_notes_have_changed() {
     let file = home.join("lab/cluster.json");
     let mut description: Value = serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();
     let mut preset: toml::Table = description["preset"].as_str().unwrap().parse().unwrap();
-    let notes =
-        "about = 'Old words.'\nheadline = 'Old.'\ntimeline = [{ at = '1s', note = 'Old.' }, { when = 'height', note = 'Old.' }]";
+    let notes = "about = 'Old words.'\nheadline = 'Old.'\ntimeline = [{ at = '1s', note = 'Old.' \
+                 }, { when = 'height', note = 'Old.' }]";
     preset.extend(notes.parse::<toml::Table>().unwrap());
     description["preset"] = preset.to_string().into();
     fs::write(file, description.to_string()).unwrap();
@@ -283,7 +318,9 @@ fn command_resumes_its_cluster_after_the_built_in_preset_has_been_tuned() {
     });
     drop(cluster(home, command));
 
-    for other in ["hello --seed 9", "hello --set relay.fan_out=1", "hello --set relay.fan_out=2 --seed 9"] {
+    for other in
+        ["hello --seed 9", "hello --set relay.fan_out=1", "hello --set relay.fan_out=2 --seed 9"]
+    {
         let errors = error_of(home, &format!("cluster {other} --data-dir lab --headless"), 2);
         assert!(errors.contains("its cluster was created with"), "{errors}");
     }
@@ -328,10 +365,18 @@ fn refused_start_leaves_nothing_behind() {
 
     for directory in ["new/lab", "empty"] {
         for arguments in &refusals {
-            let (code, _, errors) = run_in(home, &format!("cluster quiet.toml --data-dir {directory} --headless {arguments}"));
+            let (code, _, errors) = run_in(
+                home,
+                &format!("cluster quiet.toml --data-dir {directory} --headless {arguments}"),
+            );
             assert!(matches!(code, Some(1 | 2)), "{arguments}: {errors}");
-            let entries = [home, &home.join("empty")].map(|directory| fs::read_dir(directory).unwrap().count());
-            assert_eq!(entries, [2 + usize::from(home.join("rumormill").exists()), 0], "{directory} {arguments}");
+            let entries = [home, &home.join("empty")]
+                .map(|directory| fs::read_dir(directory).unwrap().count());
+            assert_eq!(
+                entries,
+                [2 + usize::from(home.join("rumormill").exists()), 0],
+                "{directory} {arguments}"
+            );
         }
     }
 
@@ -350,9 +395,13 @@ fn refused_start_leaves_nothing_behind() {
 fn forgotten_protocol_gets_a_warning_in_every_run() {
     let home = home_with_preset();
     let home = home.path();
-    fs::write(home.join("idle.sh"), r#"while read -r line; do echo '{"do":"done"}'; done"#).unwrap();
+    fs::write(home.join("idle.sh"), r#"while read -r line; do echo '{"do":"done"}'; done"#)
+        .unwrap();
     let warns = |arguments: &str| {
-        let (code, _, errors) = run_in(home, &format!("cluster --data-dir lab quiet.toml --headless --duration 1s {arguments}"));
+        let (code, _, errors) = run_in(
+            home,
+            &format!("cluster --data-dir lab quiet.toml --headless --duration 1s {arguments}"),
+        );
         assert_ne!(code, Some(2), "{errors}");
         errors.contains("warning: this cluster ran with `--protocol 'sh idle.sh'`")
     };
@@ -361,7 +410,8 @@ fn forgotten_protocol_gets_a_warning_in_every_run() {
     assert_eq!([protocol, "", "", protocol].map(warns), [false, true, true, false]);
 }
 
-/// All nodes mine, until n0 stops and n1 gets three times the rate of n2. Then n0 and n1 restart, and n3 joins.
+/// All nodes mine, until n0 stops and n1 gets three times the rate of n2. Then n0 and n1 restart,
+/// and n3 joins.
 const MINERS: &str = r#"
 title = "Miners"
 about = "The hash rates change."
@@ -380,7 +430,8 @@ timeline = [
 /// Runs a cluster for a moment. Returns the hash rate that each node had at its last start.
 fn starting_rates(home: &Path, arguments: &str) -> Vec<Option<u64>> {
     // The exit code tells whether the nodes agree at the end, which two blocks at once can prevent.
-    let (_, output, errors) = run_in(home, &format!("cluster --data-dir lab --json --duration 1s {arguments}"));
+    let (_, output, errors) =
+        run_in(home, &format!("cluster --data-dir lab --json --duration 1s {arguments}"));
     assert!(!output.is_empty(), "{errors}");
 
     let mut rates = BTreeMap::new();
@@ -403,7 +454,11 @@ fn node_has_its_changed_hash_rate_from_the_moment_it_starts() {
         let home = home.path();
         fs::write(home.join("miners.toml"), MINERS).unwrap();
 
-        assert_eq!(starting_rates(home, &format!("miners.toml {mode}")), RATES, "the first run {mode}");
+        assert_eq!(
+            starting_rates(home, &format!("miners.toml {mode}")),
+            RATES,
+            "the first run {mode}"
+        );
         assert_eq!(starting_rates(home, mode), RATES, "the resumed run {mode}");
     }
 }

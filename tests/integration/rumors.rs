@@ -87,13 +87,19 @@ fn spread(fan_out: usize, reports: bool) -> (FullReport, String, Truth) {
     let truth = Arc::new(Mutex::new(Truth::default()));
     let shared = Arc::clone(&truth);
     let mut factory = NodeFactory::new(&preset, None);
-    factory.protocols =
-        ProtocolFactories::default().with(move || Push { fan_out, reports, is_informed: false, truth: Arc::clone(&shared) });
+    factory.protocols = ProtocolFactories::default().with(move || Push {
+        fan_out,
+        reports,
+        is_informed: false,
+        truth: Arc::clone(&shared),
+    });
     let mut simulation = SimulationBackend::new(&factory);
-    let settings = RunSettings { duration: Some(plan.default_duration()), ..RunSettings::default() };
+    let settings =
+        RunSettings { duration: Some(plan.default_duration()), ..RunSettings::default() };
     let result = Scenario::new(&mut simulation, &plan).settings(settings).run();
 
-    let report = Report { preset: &preset, plan: &plan, outcome: &result.outcome, facts: result.facts() };
+    let report =
+        Report { preset: &preset, plan: &plan, outcome: &result.outcome, facts: result.facts() };
     let truth = *truth.lock().unwrap();
     (report.full_data(), report.text(), truth)
 }
@@ -107,14 +113,23 @@ fn flood_crosses_each_link_twice_except_those_of_its_tree() {
     assert!(links > 2 * NODES, "{links}");
 
     let protocol = report.protocol.unwrap();
-    assert_eq!((protocol.messages, protocol.duplicates, protocol.coverage), (copies, Some(duplicates), Some(1.0)));
+    assert_eq!(
+        (protocol.messages, protocol.duplicates, protocol.coverage),
+        (copies, Some(duplicates), Some(1.0))
+    );
     assert_eq!(report.figures.duplicates, Some(duplicates));
-    assert!(report.figures.messages_sent > Some(copies), "pings and handshakes aren't the protocol's");
+    assert!(
+        report.figures.messages_sent > Some(copies),
+        "pings and handshakes aren't the protocol's"
+    );
 
     let published = report.figures.published;
     assert_eq!((published.count, published.hops), (Some(1), Some(truth.hops)));
     assert!(published.all_us.is_some_and(|time| time >= 40_000), "{published:?}");
-    let line = format!("\nprotocol: {copies} messages, {} bytes; coverage 100.0%, {duplicates} duplicates\n", protocol.bytes);
+    let line = format!(
+        "\nprotocol: {copies} messages, {} bytes; coverage 100.0%, {duplicates} duplicates\n",
+        protocol.bytes
+    );
     assert!(text.contains(&line), "{text}");
 }
 
@@ -136,6 +151,9 @@ fn coverage_is_the_share_of_the_nodes_that_were_reached() {
 fn unreported_rumor_has_traffic_but_no_coverage_or_duplicates() {
     let (report, text, truth) = spread(usize::MAX, false);
     let protocol = report.protocol.unwrap();
-    assert_eq!((protocol.messages, protocol.duplicates, protocol.coverage), (truth.copies, None, None));
+    assert_eq!(
+        (protocol.messages, protocol.duplicates, protocol.coverage),
+        (truth.copies, None, None)
+    );
     assert!(text.contains("coverage and duplicates unknown"), "{text}");
 }

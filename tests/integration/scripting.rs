@@ -11,7 +11,10 @@ use std::process::{Command, Stdio};
 
 #[test]
 fn script_of_the_guide_finds_the_same_balance() {
-    let page = std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/guide/scripting.md")).unwrap();
+    let page = std::fs::read_to_string(
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/guide/scripting.md"),
+    )
+    .unwrap();
     let (_, script) = page.split_once("```bash\n").unwrap();
     let (script, _) = script.split_once("```").unwrap();
     assert!(!script.contains("sleep") && !script.contains("curl"));
@@ -36,7 +39,8 @@ fn script_of_the_guide_finds_the_same_balance() {
 }
 
 fn status_field(home: &Path, node: &str, field: &str) -> String {
-    let status: Value = serde_json::from_str(&output_of(home, &format!("status {node} --wait --json"))).unwrap();
+    let status: Value =
+        serde_json::from_str(&output_of(home, &format!("status {node} --wait --json"))).unwrap();
     status[field].as_str().unwrap().to_owned()
 }
 
@@ -68,8 +72,10 @@ fn cluster_has_no_server_if_it_is_read_only_or_told_so() {
     let home = tempfile::tempdir().unwrap();
     for (flag, has_server) in [("--no-rpc", false), ("--readonly", false), ("", true)] {
         let directory = format!("lab{flag}");
-        let (_, _, errors) =
-            run_in(home.path(), &format!("cluster hello --data-dir {directory} {flag} --headless --duration 1s"));
+        let (_, _, errors) = run_in(
+            home.path(),
+            &format!("cluster hello --data-dir {directory} {flag} --headless --duration 1s"),
+        );
         let directory = home.path().join(directory);
         assert!(directory.join("n2").exists(), "{errors}");
         assert_eq!(directory.join("rpc-token").exists(), has_server, "{flag}");
@@ -93,7 +99,8 @@ fn watch_shows_a_cluster_or_one_of_its_nodes() {
 
         let events = lines.map(|line| serde_json::from_str::<Value>(&line.unwrap()).unwrap());
         let started = events.filter(|event| event["event"] == "started").take(names.len());
-        let mut found: Vec<String> = started.map(|event| event["node"].as_str().unwrap().to_owned()).collect();
+        let mut found: Vec<String> =
+            started.map(|event| event["node"].as_str().unwrap().to_owned()).collect();
         found.sort();
         assert_eq!(found, names);
     }
@@ -111,7 +118,11 @@ fn rpc_lists_the_methods_and_fails_with_1() {
     let _node = start_in(home, "node 0 --ephemeral --no-mine");
     output_of(home, "status --wait");
     assert_eq!(result_when(home, "mining_mine blocks=2", |_| true).as_array().unwrap().len(), 2);
-    for (call, words) in [("mining_min", "did you mean"), ("mining_mine blocks=many", "`blocks`"), ("lab_kill", "single node")] {
+    for (call, words) in [
+        ("mining_min", "did you mean"),
+        ("mining_mine blocks=many", "`blocks`"),
+        ("lab_kill", "single node"),
+    ] {
         let (code, output, errors) = run_in(home, &format!("rpc {call}"));
         assert!(code == Some(1) && output.is_empty() && errors.contains(words), "{call}: {errors}");
     }
@@ -145,18 +156,29 @@ fn rpc_leads_from_a_wrong_call_to_the_right_one() {
 fn rpc_explains_a_method_without_a_node() {
     let home = tempfile::tempdir().unwrap();
     let home = home.path();
-    for line in ["rpc mining_mine --help", "rpc -h mining_mine", "rpc mining_mine blocks=2 --node 1 --help"] {
+    for line in
+        ["rpc mining_mine --help", "rpc -h mining_mine", "rpc mining_mine blocks=2 --node 1 --help"]
+    {
         let page = output_of(home, line);
-        for words in ["Mines blocks now", "raise_difficulty=BOOLEAN", "Number of blocks", "rumormill rpc mining_mine blocks=3\n"]
-        {
+        for words in [
+            "Mines blocks now",
+            "raise_difficulty=BOOLEAN",
+            "Number of blocks",
+            "rumormill rpc mining_mine blocks=3\n",
+        ] {
             assert!(page.contains(words), "{line}: {page}");
         }
     }
     assert_eq!(output_of(home, "rpc --help"), output_of(home, "help rpc"));
 
-    for (name, advice) in [("mining_min", "did you mean `mining_mine`?"), ("x", "`rumormill rpc` lists")] {
+    for (name, advice) in
+        [("mining_min", "did you mean `mining_mine`?"), ("x", "`rumormill rpc` lists")]
+    {
         let (code, output, errors) = run_in(home, &format!("rpc {name} --help"));
-        assert!(code == Some(2) && output.is_empty() && errors.contains(advice), "{name}: {errors}");
+        assert!(
+            code == Some(2) && output.is_empty() && errors.contains(advice),
+            "{name}: {errors}"
+        );
     }
 }
 
@@ -171,8 +193,12 @@ fn status_waits_for_the_end_of_a_download() {
         output_of(home, "rpc mining_mine blocks=100 --node source");
     }
 
-    let _late = start_in(home, &format!("node 0 {address} --data-dir late --no-mine --sync-bandwidth 32kB/s"));
-    let status: Value = serde_json::from_str(&output_of(home, "status late --wait --json")).unwrap();
+    let _late = start_in(
+        home,
+        &format!("node 0 {address} --data-dir late --no-mine --sync-bandwidth 32kB/s"),
+    );
+    let status: Value =
+        serde_json::from_str(&output_of(home, "status late --wait --json")).unwrap();
     assert_eq!(status["height"], 300);
 }
 
@@ -182,18 +208,25 @@ fn fixed_peers_stay_a_line_although_the_address_book_knows_more() {
     let home = tempfile::tempdir().unwrap();
     let directory = home.path().join("last").display().to_string();
     let mut nodes = TestNodes::new();
-    let first = nodes.start_by(program(home.path()), &["0", "--ephemeral", "--no-rpc", "--tries", "20000"]);
+    let first =
+        nodes.start_by(program(home.path()), &["0", "--ephemeral", "--no-rpc", "--tries", "20000"]);
     let first_address = nodes.known[first].address.clone();
-    let middle =
-        nodes.start_by(program(home.path()), &["0", &first_address, "--ephemeral", "--no-rpc", "--no-mine", "--fixed-peers"]);
+    let middle = nodes.start_by(
+        program(home.path()),
+        &["0", &first_address, "--ephemeral", "--no-rpc", "--no-mine", "--fixed-peers"],
+    );
     let middle_address = nodes.known[middle].address.clone();
 
-    let earlier = nodes.start_by(program(home.path()), &["0", &first_address, "--data-dir", &directory, "--no-rpc", "--no-mine"]);
+    let earlier = nodes.start_by(
+        program(home.path()),
+        &["0", &first_address, "--data-dir", &directory, "--no-rpc", "--no-mine"],
+    );
     nodes.wait("a peer for the address book", |known| !known[earlier].peers.is_empty());
     nodes.signal(earlier, rustix::process::Signal::TERM);
     nodes.end(earlier, TIMEOUT);
 
-    let arguments = ["0", &middle_address, "--data-dir", &directory, "--no-rpc", "--no-mine", "--fixed-peers"];
+    let arguments =
+        ["0", &middle_address, "--data-dir", &directory, "--no-rpc", "--no-mine", "--fixed-peers"];
     let last = nodes.start_by(program(home.path()), &arguments);
     let height = nodes.known[first].height();
     nodes.wait("blocks through the middle", |known| known[last].height() >= height + 3);

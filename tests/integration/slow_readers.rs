@@ -24,7 +24,12 @@ fn full_pipe() -> (PipeReader, PipeWriter) {
     (reader, writer)
 }
 
-fn spawn(home: &Path, line: &str, stdout: impl Into<Stdio>, stderr: impl Into<Stdio>) -> Background {
+fn spawn(
+    home: &Path,
+    line: &str,
+    stdout: impl Into<Stdio>,
+    stderr: impl Into<Stdio>,
+) -> Background {
     let mut command = program(home);
     command.current_dir(home).args(line.split(' '));
     Background(command.stdin(Stdio::null()).stdout(stdout).stderr(stderr).spawn().unwrap())
@@ -69,7 +74,12 @@ fn slow_reader_gets_everything() {
     assert!(events(&whole).len() > 100, "{whole}");
 
     let (reader, writer) = full_pipe();
-    let mut run = spawn(home, &format!("{SIMULATION} --log-level debug --record run.jsonl"), writer, Stdio::piped());
+    let mut run = spawn(
+        home,
+        &format!("{SIMULATION} --log-level debug --record run.jsonl"),
+        writer,
+        Stdio::piped(),
+    );
     wait_for_end_of(&home.join("run.jsonl"));
     thread::sleep(PAUSE);
 
@@ -105,7 +115,11 @@ fn replay_waits_for_a_nonblocking_pipe() {
     let (reader, mut writer) = io::pipe().unwrap();
     rustix::io::ioctl_fionbio(&reader, true).unwrap();
     let mut command = program(home);
-    command.args(["replay", "-", "--headless", "--speed", "100x"]).stdin(reader).stdout(Stdio::null()).stderr(Stdio::piped());
+    command
+        .args(["replay", "-", "--headless", "--speed", "100x"])
+        .stdin(reader)
+        .stdout(Stdio::null())
+        .stderr(Stdio::piped());
     let mut replay = Background(command.spawn().unwrap());
     drop(command);
 
@@ -137,7 +151,9 @@ fn signal_ends_a_command_whose_output_nobody_reads() {
     let home = tempfile::tempdir().unwrap();
     let home = home.path();
     output_of(home, &format!("{SIMULATION} --record run.jsonl"));
-    assert!(std::process::Command::new("mkfifo").arg(home.join("unopened")).status().unwrap().success());
+    assert!(
+        std::process::Command::new("mkfifo").arg(home.join("unopened")).status().unwrap().success()
+    );
     let lines = [
         "cluster hello --duration 1h",
         &format!("{SIMULATION} --json --report /dev/stdout"),
@@ -149,7 +165,8 @@ fn signal_ends_a_command_whose_output_nobody_reads() {
     ];
 
     let (_reader, writer) = full_pipe();
-    let mut runs = lines.map(|line| spawn(home, line, writer.try_clone().unwrap(), writer.try_clone().unwrap()));
+    let mut runs = lines
+        .map(|line| spawn(home, line, writer.try_clone().unwrap(), writer.try_clone().unwrap()));
     // Nothing shows that they have blocked. A signal that comes earlier has to end them too.
     thread::sleep(PAUSE);
     for run in &runs {
@@ -180,7 +197,8 @@ fn stop_finds_a_finished_run_that_waits_for_its_reader() {
     let home = tempfile::tempdir().unwrap();
     let home = home.path();
     let (_reader, writer) = full_pipe();
-    let mut run = spawn(home, &format!("{SIMULATION} --record run.jsonl --rpc"), writer, Stdio::piped());
+    let mut run =
+        spawn(home, &format!("{SIMULATION} --record run.jsonl --rpc"), writer, Stdio::piped());
     wait_for_end_of(&home.join("run.jsonl"));
 
     output_of(home, "stop");
@@ -195,8 +213,11 @@ fn command_ends_quietly_when_its_reader_leaves() {
     let _watched = start_in(home, "node 0 --data-dir own");
     output_of(home, "status own --wait");
 
-    for line in ["cluster hello --engine simulation --headless --duration 10h", "replay run.jsonl --speed 1x", "watch own --json"]
-    {
+    for line in [
+        "cluster hello --engine simulation --headless --duration 10h",
+        "replay run.jsonl --speed 1x",
+        "watch own --json",
+    ] {
         let (mut reader, writer) = io::pipe().unwrap();
         let mut run = spawn(home, line, writer, Stdio::piped());
         reader.read_exact(&mut [0]).unwrap();

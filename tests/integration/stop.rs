@@ -61,7 +61,9 @@ fn server_is_not_needed() {
     let node = start_in(home, "node 0 --data-dir node --no-mine --no-rpc");
     let cluster = start_in(home, "cluster lab.toml --data-dir lab --readonly");
 
-    for (process, directory, file) in [(node, "node", "node/chain.redb"), (cluster, "lab", "lab/n0/chain.redb")] {
+    for (process, directory, file) in
+        [(node, "node", "node/chain.redb"), (cluster, "lab", "lab/n0/chain.redb")]
+    {
         wait_for_file(&home.join(file));
         output_of(home, &format!("stop {directory}"));
         assert_ends_cleanly(process);
@@ -80,7 +82,10 @@ fn neither_a_copy_nor_a_member_nor_an_old_request_stops_the_cluster() {
     copy(&home.join("lab"), &home.join("copy"));
     assert_eq!(output_of(home, "stop copy"), "copy isn't running\n");
     for member in ["lab/n1", "n1", &address_of(home, "lab/n1")] {
-        assert!(error_of(home, &format!("stop {member}"), 2).contains("is part of a cluster"), "{member}");
+        assert!(
+            error_of(home, &format!("stop {member}"), 2).contains("is part of a cluster"),
+            "{member}"
+        );
     }
     output_of(home, "rpc mining_mine --node lab");
 }
@@ -110,7 +115,10 @@ fn node_that_could_not_save_is_named() {
         result_when(home, "node_status --node n1", |status| status["height"] == 1);
 
         let error = error_of(home, &format!("stop {directory}"), 1);
-        assert!(error.contains("has stopped, but couldn't save everything: n1: the last blocks"), "{error}");
+        assert!(
+            error.contains("has stopped, but couldn't save everything: n1: the last blocks"),
+            "{error}"
+        );
     }
 }
 
@@ -131,7 +139,8 @@ fn report_that_cannot_be_written_is_a_failure() {
     assert!(error.contains("couldn't save everything: --report"), "{error}");
 }
 
-/// A limit on the size of files stands in for a full disk. The node keeps everything else in memory.
+/// A limit on the size of files stands in for a full disk. The node keeps everything else in
+/// memory.
 #[cfg(unix)]
 #[test]
 fn incomplete_recording_is_a_failure() {
@@ -139,11 +148,14 @@ fn incomplete_recording_is_a_failure() {
 
     let home = lab::home();
     let home = home.path();
-    let limited = "trap '' XFSZ; ulimit -f 8; exec \"$0\" node 0 --ephemeral --no-mine --name ann --headless --record run.jsonl";
+    let limited = "trap '' XFSZ; ulimit -f 8; exec \"$0\" node 0 --ephemeral --no-mine --name ann \
+                   --headless --record run.jsonl";
     let mut command = Command::new("sh");
     command.args(["-c", limited, env!("CARGO_BIN_EXE_rumormill")]).current_dir(home);
     command.env("XDG_DATA_HOME", home).env("XDG_CONFIG_HOME", home);
-    let _node = Background(command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap());
+    let _node = Background(
+        command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap(),
+    );
 
     output_of(home, "status ann --wait");
     output_of(home, "rpc mining_mine blocks=30 --node ann");
@@ -226,7 +238,8 @@ mod deleted {
 
     #[test]
     fn successor_at_the_same_path_keeps_running() {
-        let removals: [fn(&Path); 2] = [delete, |path| fs::rename(path, path.with_extension("old")).unwrap()];
+        let removals: [fn(&Path); 2] =
+            [delete, |path| fs::rename(path, path.with_extension("old")).unwrap()];
         for remove in removals {
             let home = lab::home();
             let home = home.path();

@@ -14,9 +14,11 @@ use std::time::{Duration, SystemTime};
 
 const DAY: Duration = Duration::from_secs(24 * 3_600);
 
-/// Starts a node whose data directory is not named after it, and waits until it is on the user's list.
+/// Starts a node whose data directory is not named after it, and waits until it is on the user's
+/// list.
 fn node(home: &Path, name: &str, more: &str) -> Background {
-    let node = start_in(home, &format!("node 0 --name {name} --data-dir {name}.data --no-mine {more}"));
+    let node =
+        start_in(home, &format!("node 0 --name {name} --data-dir {name}.data --no-mine {more}"));
     output_of(home, &format!("status {name} --wait"));
     node
 }
@@ -35,7 +37,12 @@ fn status(home: &Path, node: &str) -> Value {
 }
 
 fn down_nodes(home: &Path) -> Vec<Value> {
-    status(home, "ann")["down_nodes"].as_array().unwrap().iter().map(|node| node["name"].clone()).collect()
+    status(home, "ann")["down_nodes"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|node| node["name"].clone())
+        .collect()
 }
 
 fn watch(home: &Path) -> Terminal {
@@ -73,7 +80,12 @@ fn crash_is_listed_for_a_day() {
     drop(node(home, "ben", ""));
     std::fs::remove_file(home.join("ben.data/journal.jsonl")).unwrap();
 
-    let crash_before = |age| File::create(home.join("ben.data/running")).unwrap().set_modified(SystemTime::now() - age).unwrap();
+    let crash_before = |age| {
+        File::create(home.join("ben.data/running"))
+            .unwrap()
+            .set_modified(SystemTime::now() - age)
+            .unwrap()
+    };
     crash_before(DAY - Duration::from_secs(600));
     assert_eq!(down_nodes(home), ["ben"]);
     crash_before(DAY + Duration::from_secs(1));
@@ -107,7 +119,12 @@ fn status_of_a_frozen_node_says_since_when() {
     ann.freeze();
 
     let (code, _, error) = run_in(home, "status ann");
-    assert!(code == Some(1) && error.contains("does not answer") && error.contains("no sign of life since "), "{error}");
+    assert!(
+        code == Some(1)
+            && error.contains("does not answer")
+            && error.contains("no sign of life since "),
+        "{error}"
+    );
 }
 
 #[test]
@@ -120,7 +137,15 @@ fn rpc_has_the_details_that_the_peers_view_leaves_out() {
 
     let peers = result_when(home, "net_peers --node ben", |peers| peers[0]["ready"] == true);
     assert_eq!(peers[0]["protocol"], 1);
-    for field in ["health", "dropped", "last_request", "last_received", "receipt_ms", "upload_limit", "reputation_changes"] {
+    for field in [
+        "health",
+        "dropped",
+        "last_request",
+        "last_received",
+        "receipt_ms",
+        "upload_limit",
+        "reputation_changes",
+    ] {
         assert!(peers[0].get(field).is_some(), "{field} in {peers}");
     }
     result_when(home, "node_overview --node ben", |overview| {
@@ -149,7 +174,9 @@ fn watch_shows_what_happened_before_it_began() {
 
     signal(&dee, Signal::CONT);
     stop(ann);
-    terminal.wait(TIMEOUT, "no alarm", |screen| screen.contains("ann stopped") && !screen.contains('✗'));
+    terminal.wait(TIMEOUT, "no alarm", |screen| {
+        screen.contains("ann stopped") && !screen.contains('✗')
+    });
     terminal.press("q");
     assert!(terminal.end().success());
 }
@@ -165,9 +192,14 @@ fn watch_shows_networks_separately() {
 
     let mut terminal = watch(home);
     terminal.expect("", "switches to lab/trial");
-    terminal.wait(TIMEOUT, "both chains", |screen| screen.contains("alone at block 3") && screen.contains("alone at block 5"));
+    terminal.wait(TIMEOUT, "both chains", |screen| {
+        screen.contains("alone at block 3") && screen.contains("alone at block 5")
+    });
     let screen = terminal.screen.screen().contents();
-    assert!(!screen.contains("fork") && !screen.contains("behind:") && !screen.contains("● cyd"), "{screen}");
+    assert!(
+        !screen.contains("fork") && !screen.contains("behind:") && !screen.contains("● cyd"),
+        "{screen}"
+    );
 
     terminal.expect("o", "network lab/trial");
     terminal.press("q");
@@ -206,7 +238,8 @@ fn directory_that_cannot_be_read_is_not_mistaken_for_no_node() {
     let (_, _, errors) = run_in(home.path(), "status ./private");
     std::fs::set_permissions(&directory, std::fs::Permissions::from_mode(0o700)).unwrap();
     // Root can read it anyway.
-    let expected = if is_enforced { "you lack the permission to read ./private" } else { "is not a node" };
+    let expected =
+        if is_enforced { "you lack the permission to read ./private" } else { "is not a node" };
     assert!(errors.contains(expected), "{errors}");
 }
 

@@ -23,14 +23,22 @@ fn stored_chain_is_checked_and_compacted() {
     let (code, _, errors) = store(&["check"], directory.path());
     assert!(code == Some(2) && errors.contains("there is no chain in"), "{errors}");
 
-    let fixture = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/released/113ffc67/node/chain.redb.gz");
-    std::io::copy(&mut GzDecoder::new(File::open(fixture).unwrap()), &mut File::create(&path).unwrap()).unwrap();
+    let fixture = Path::new(env!("CARGO_MANIFEST_DIR"))
+        .join("tests/fixtures/released/113ffc67/node/chain.redb.gz");
+    std::io::copy(
+        &mut GzDecoder::new(File::open(fixture).unwrap()),
+        &mut File::create(&path).unwrap(),
+    )
+    .unwrap();
     let size = || fs::metadata(&path).unwrap().len();
     let (intact, before) = ("the chain is intact: 22 blocks up to height 22\n", size());
     assert_eq!(store(&["check"], directory.path()).1, intact);
     assert_eq!(store(&["clear-finality"], directory.path()).1, "no block is final\n");
     let (code, output, _) = store(&["compact"], directory.path());
-    assert!(code == Some(0) && output == "0.6 MB before, 0.1 MB now\n" && size() < before / 2, "{output}");
+    assert!(
+        code == Some(0) && output == "0.6 MB before, 0.1 MB now\n" && size() < before / 2,
+        "{output}"
+    );
     assert_eq!(store(&["check"], directory.path()).1, intact);
 
     let mut bytes = fs::read(&path).unwrap();
@@ -45,7 +53,8 @@ fn reset_deletes_nothing_and_says_what_the_node_forgets() {
     let directory = tempfile::tempdir().unwrap();
     let file = |name: &str| directory.path().join(name);
     let fixture = File::open(released("0836bf16/node/chain.redb.gz")).unwrap();
-    std::io::copy(&mut GzDecoder::new(fixture), &mut File::create(file("chain.redb")).unwrap()).unwrap();
+    std::io::copy(&mut GzDecoder::new(fixture), &mut File::create(file("chain.redb")).unwrap())
+        .unwrap();
     fs::write(file("identity.key"), "the key").unwrap();
 
     let lock = DataDirectory::open(directory.path()).unwrap();
@@ -53,7 +62,13 @@ fn reset_deletes_nothing_and_says_what_the_node_forgets() {
     drop(lock);
 
     let (_, output, errors) = store(&["reset"], directory.path());
-    for part in ["chain.redb.old-1", "17 blocks", "is final", "2 pending payments", "stored by the protocol \"chain\""] {
+    for part in [
+        "chain.redb.old-1",
+        "17 blocks",
+        "is final",
+        "2 pending payments",
+        "stored by the protocol \"chain\"",
+    ] {
         assert!(output.contains(part), "{part}: {output}{errors}");
     }
     assert!(!file("chain.redb").exists());
@@ -61,10 +76,16 @@ fn reset_deletes_nothing_and_says_what_the_node_forgets() {
     fs::write(file("chain.redb"), "damaged").unwrap();
     assert!(store(&["check"], directory.path()).2.contains("rumormill store reset"));
     assert!(store(&["reset"], directory.path()).1.contains("any final block"));
-    assert_eq!(["chain.redb.old-2", "identity.key"].map(|name| fs::read_to_string(file(name)).unwrap()), ["damaged", "the key"]);
+    assert_eq!(
+        ["chain.redb.old-2", "identity.key"].map(|name| fs::read_to_string(file(name)).unwrap()),
+        ["damaged", "the key"]
+    );
 
     fs::rename(file("chain.redb.old-1"), file("chain.redb")).unwrap();
-    assert_eq!(store(&["check"], directory.path()).1, "the chain is intact: 17 blocks up to height 15\n");
+    assert_eq!(
+        store(&["check"], directory.path()).1,
+        "the chain is intact: 17 blocks up to height 15\n"
+    );
 }
 
 #[test]
@@ -76,7 +97,10 @@ fn cluster_is_maintained_as_a_whole_or_node_by_node() {
     output_of(home, "status lab --wait");
     for line in ["store check lab", "store reset lab/n1"] {
         let error = error_of(home, line, 1);
-        assert!(error.contains("`rumormill stop lab`") && !error.contains("--data-dir"), "{line}: {error}");
+        assert!(
+            error.contains("`rumormill stop lab`") && !error.contains("--data-dir"),
+            "{line}: {error}"
+        );
     }
     output_of(home, "stop lab");
     drop(cluster);
@@ -109,7 +133,11 @@ fn reset_works_whatever_is_damaged() {
 
     output_of(home, "store reset lab");
     for node in ["n0", "n1", "n2"].map(|node| home.join("lab").join(node)) {
-        assert!(!node.join("chain.redb").exists() && node.join("chain.redb.old-1").exists(), "{}", node.display());
+        assert!(
+            !node.join("chain.redb").exists() && node.join("chain.redb.old-1").exists(),
+            "{}",
+            node.display()
+        );
     }
 }
 

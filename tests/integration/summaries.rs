@@ -11,8 +11,8 @@ use std::path::Path;
 use std::time::Duration;
 
 const PASSES: &str = "cluster hello --engine simulation --headless --log-level error";
-const FAILS: &str =
-    "cluster hello --engine simulation --headless --log-level error --set expect.0.at_least=3000 --set expect.0.by=1s";
+const FAILS: &str = "cluster hello --engine simulation --headless --log-level error --set \
+                     expect.0.at_least=3000 --set expect.0.by=1s";
 
 fn start(directory: &Path, arguments: &str) -> Terminal {
     let mut command = portable_pty::CommandBuilder::new(PROGRAM);
@@ -35,14 +35,19 @@ fn ending(directory: &Path, arguments: &str, verdict: &str, code: u32) -> String
 fn summary_has_the_figures_of_the_report_and_a_pipe_keeps_its_lines() {
     let directory = tempfile::tempdir().unwrap();
     let screen = ending(directory.path(), &format!("{PASSES} --report run.json"), "\nPassed: ", 0);
-    let report = from_json(&std::fs::read_to_string(directory.path().join("run.json")).unwrap()).unwrap().remove(0);
+    let report = from_json(&std::fs::read_to_string(directory.path().join("run.json")).unwrap())
+        .unwrap()
+        .remove(0);
     let blocks = report.figures.blocks;
     // The links of `hello` have no latency.
     assert!(blocks.p50_us.unwrap() < 100);
     let all = millis(Duration::from_micros(blocks.all_us.unwrap()));
     for sentence in [
         format!("\n{} blocks were mined.", blocks.count.unwrap()),
-        format!("A typical block reached half the nodes in under 0.1 ms, and all of them in {all} (medians)."),
+        format!(
+            "A typical block reached half the nodes in under 0.1 ms, and all of them in {all} \
+             (medians)."
+        ),
         format!("Final state: {}.", report.standing),
     ] {
         assert!(screen.contains(&sentence) && !screen.contains("p95"), "{sentence}\n{screen}");
@@ -61,7 +66,8 @@ fn failed_run_and_its_replay_name_the_missed_expectation() {
     let directory = tempfile::tempdir().unwrap();
     let missed = "was missed.\n  missed: the height";
     ending(directory.path(), &format!("{FAILS} --record run.jsonl"), missed, 1);
-    let screen = ending(directory.path(), "replay run.jsonl --headless --log-level error", missed, 0);
+    let screen =
+        ending(directory.path(), "replay run.jsonl --headless --log-level error", missed, 0);
     assert!(screen.contains("replayed 3 nodes up to"), "{screen}");
 
     let mut dashboard = start(directory.path(), "replay run.jsonl --at 5s");
@@ -80,12 +86,17 @@ fn seeds_end_with_their_verdict() {
 #[test]
 fn few_blocks_are_not_called_typical() {
     let directory = tempfile::tempdir().unwrap();
-    let preset = "title = \"Split\"\nabout = \"Two halves.\"\nseed = 1\nengine = \"simulation\"\nduration = \"40s\"\n\
-                  topology.kind = \"ring\"\n\
-                  nodes = { count = 4, mining = { nodes = \"n0\", block_time = \"1s\" } }\n\
-                  [[timeline]]\nat = \"10s\"\nfault = { partition = [[\"n0..n1\"], [\"n2..n3\"]] }\n";
+    let preset = "title = \"Split\"\nabout = \"Two halves.\"\nseed = 1\nengine = \
+                  \"simulation\"\nduration = \"40s\"\ntopology.kind = \"ring\"\nnodes = { count = \
+                  4, mining = { nodes = \"n0\", block_time = \"1s\" } }\n[[timeline]]\nat = \
+                  \"10s\"\nfault = { partition = [[\"n0..n1\"], [\"n2..n3\"]] }\n";
     std::fs::write(directory.path().join("split.toml"), preset).unwrap();
-    let screen = ending(directory.path(), "cluster split.toml --headless --log-level error", "Failed: without expectations", 1);
+    let screen = ending(
+        directory.path(),
+        "cluster split.toml --headless --log-level error",
+        "Failed: without expectations",
+        1,
+    );
     assert!(screen.contains("that could be timed") && !screen.contains("typical"), "{screen}");
 }
 
@@ -108,8 +119,19 @@ fn summary_lists_the_first_faults_and_counts_added_nodes() {
         ]
     "#;
     std::fs::write(directory.path().join("faults.toml"), preset).unwrap();
-    let screen = ending(directory.path(), "cluster faults.toml --headless --log-level error", "but nothing was checked", 0);
-    for words in ["5 nodes ran", "From 1s to 3s: kill n1", "From 2s on: kill n2", "At 4s: add n4", "1 more fault followed"] {
+    let screen = ending(
+        directory.path(),
+        "cluster faults.toml --headless --log-level error",
+        "but nothing was checked",
+        0,
+    );
+    for words in [
+        "5 nodes ran",
+        "From 1s to 3s: kill n1",
+        "From 2s on: kill n2",
+        "At 4s: add n4",
+        "1 more fault followed",
+    ] {
         assert!(screen.contains(words), "{words}\n{screen}");
     }
 }
@@ -117,17 +139,25 @@ fn summary_lists_the_first_faults_and_counts_added_nodes() {
 #[test]
 fn run_without_blocks_says_nothing_about_them() {
     let directory = tempfile::tempdir().unwrap();
-    let preset = "title = \"Idle\"\nabout = \"Two nodes.\"\nseed = 1\nengine = \"simulation\"\n\
-                  duration = \"5s\"\ntopology.kind = \"line\"\nnodes.count = 2\n";
+    let preset = "title = \"Idle\"\nabout = \"Two nodes.\"\nseed = 1\nengine = \
+                  \"simulation\"\nduration = \"5s\"\ntopology.kind = \"line\"\nnodes.count = 2\n";
     std::fs::write(directory.path().join("idle.toml"), preset).unwrap();
-    let screen = ending(directory.path(), "cluster idle.toml --headless --log-level error", "but nothing was checked", 0);
+    let screen = ending(
+        directory.path(),
+        "cluster idle.toml --headless --log-level error",
+        "but nothing was checked",
+        0,
+    );
     assert!(screen.contains("Idle: 2 nodes ran for 5s") && !screen.contains("block"), "{screen}");
 }
 
 #[test]
 fn interrupted_run_has_no_verdict() {
     let directory = tempfile::tempdir().unwrap();
-    let mut terminal = start(directory.path(), "cluster hello --engine simulation --headless --speed 1x --duration 1h");
+    let mut terminal = start(
+        directory.path(),
+        "cluster hello --engine simulation --headless --speed 1x --duration 1h",
+    );
     terminal.expect("", " n2 ");
     terminal.signal(Signal::INT);
     terminal.expect("", "No verdict: when the run stopped");

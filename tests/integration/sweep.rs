@@ -24,7 +24,14 @@ kind = "line"
 what = "same-tip"
 "#;
 
-const STUDY: [&str; 6] = ["--vary", "links.latency=10ms..30ms/3", "--vary", "nodes.mining.block_time=1s,2s", "--seeds", "1..4"];
+const STUDY: [&str; 6] = [
+    "--vary",
+    "links.latency=10ms..30ms/3",
+    "--vary",
+    "nodes.mining.block_time=1s,2s",
+    "--seeds",
+    "1..4",
+];
 
 fn sweep(directory: &Path, arguments: &[&str]) -> (Option<i32>, String, String) {
     let path = directory.join("pair.toml");
@@ -63,26 +70,47 @@ fn study_has_a_row_for_each_run_and_a_page() {
     let (code, out, errors) = study(directory, &["--report", "study.html"]);
     assert_eq!(code, Some(0), "{errors}");
     assert!(errors.contains("24 runs: 6 settings with 4 seeds"), "{errors}");
-    assert!(out.starts_with("links.latency  nodes.mining.block_time  Runs  Met  Block propagation, p95"), "{out}");
+    assert!(
+        out.starts_with(
+            "links.latency  nodes.mining.block_time  Runs  Met  Block propagation, p95"
+        ),
+        "{out}"
+    );
     assert_eq!(out.lines().count(), 7, "{out}");
     let rows = sorted(directory, "runs.csv");
     assert_eq!(rows.len(), 25);
     assert!(rows[0].starts_with(
-        "links.latency,links.latency_us,nodes.mining.block_time,nodes.mining.block_time_us,version,preset_hash,preset,title,seed,set,"
+        "links.latency,links.latency_us,nodes.mining.block_time,nodes.mining.block_time_us,\
+         version,preset_hash,preset,title,seed,set,"
     ));
     assert!(rows[1].starts_with("10ms,10000,1s,1000000,0."), "{}", rows[1]);
     let page = fs::read_to_string(directory.join("study.html")).unwrap();
-    assert!(page.contains("24 of 24 runs") && page.contains("<h2>Block propagation, p95</h2>"), "{page}");
+    assert!(
+        page.contains("24 of 24 runs") && page.contains("<h2>Block propagation, p95</h2>"),
+        "{page}"
+    );
 
     // The figures of a run are those of `cluster`, which uses another number of threads.
     let mut command = rumormill();
-    command.current_dir(directory).args(["cluster", "pair.toml", "--set", "links.latency=10ms", "--seeds", "1..4"]);
+    command.current_dir(directory).args([
+        "cluster",
+        "pair.toml",
+        "--set",
+        "links.latency=10ms",
+        "--seeds",
+        "1..4",
+    ]);
     command.args(["--report", "cluster.json"]);
     assert_eq!(run(command).0, Some(0));
-    let reports: Value = serde_json::from_str(&fs::read_to_string(directory.join("cluster.json")).unwrap()).unwrap();
+    let reports: Value =
+        serde_json::from_str(&fs::read_to_string(directory.join("cluster.json")).unwrap()).unwrap();
     let reports = reports.as_array().unwrap();
-    assert_eq!(reports.iter().map(|report| report["seed"].as_u64().unwrap()).collect::<Vec<_>>(), [1, 2, 3, 4]);
-    let (hashes, bytes) = (column(directory, "runs.csv", "trace_hash"), column(directory, "runs.csv", "bytes_sent"));
+    assert_eq!(
+        reports.iter().map(|report| report["seed"].as_u64().unwrap()).collect::<Vec<_>>(),
+        [1, 2, 3, 4]
+    );
+    let (hashes, bytes) =
+        (column(directory, "runs.csv", "trace_hash"), column(directory, "runs.csv", "bytes_sent"));
     let known: BTreeMap<_, _> = hashes.into_iter().zip(bytes).collect();
     assert_eq!(known.len(), 24, "each run has its own history");
     for report in reports {
@@ -96,9 +124,11 @@ fn study_has_a_row_for_each_run_and_a_page() {
 fn terminal_and_page_have_the_result_and_a_pipe_only_the_table() {
     use crate::common::terminal::{PROGRAM, Terminal};
 
-    const RESULT: &str = "Raising links.latency from 10ms to 90ms increased a block's time to 95% of the nodes from 10";
+    const RESULT: &str = "Raising links.latency from 10ms to 90ms increased a block's time to 95% \
+                          of the nodes from 10";
     let directory = tempfile::tempdir().unwrap();
-    let arguments = ["--vary", "links.latency=10ms,90ms", "--seeds", "1..3", "--report", "study.html"];
+    let arguments =
+        ["--vary", "links.latency=10ms,90ms", "--seeds", "1..3", "--report", "study.html"];
     let (_, out, errors) = sweep(directory.path(), &arguments);
     assert!(out.lines().count() == 3 && !errors.contains("Raising"), "{out}{errors}");
     let page = fs::read_to_string(directory.path().join("study.html")).unwrap();
@@ -141,11 +171,21 @@ fn shards_and_interrupted_studies_have_the_same_rows() {
     assert_eq!(sorted(directory, "killed.csv"), expected);
 
     // More seeds and values add to the rows.
-    let more =
-        ["--vary", "links.latency=10ms,40ms", "--vary", "nodes.mining.block_time=1s", "--seeds", "1..5", "--out", "all.csv"];
+    let more = [
+        "--vary",
+        "links.latency=10ms,40ms",
+        "--vary",
+        "nodes.mining.block_time=1s",
+        "--seeds",
+        "1..5",
+        "--out",
+        "all.csv",
+    ];
     let (code, _, errors) = sweep(directory, &more);
     assert!(
-        code == Some(0) && errors.contains("20 runs with other values or seeds") && errors.contains("; 4 are in"),
+        code == Some(0)
+            && errors.contains("20 runs with other values or seeds")
+            && errors.contains("; 4 are in"),
         "{errors}"
     );
     assert_eq!(sorted(directory, "all.csv").len(), 25 + 6);
@@ -164,7 +204,8 @@ fn interrupted_study_continues() {
     let mut command = rumormill();
     command.current_dir(directory).args(["sweep", "pair.toml"]).args(arguments);
     let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
-    let count = || fs::read_to_string(directory.join("runs.csv")).unwrap_or_default().lines().count();
+    let count =
+        || fs::read_to_string(directory.join("runs.csv")).unwrap_or_default().lines().count();
     let deadline = Instant::now() + crate::common::TIMEOUT;
     while count() < 4 && Instant::now() < deadline {
         std::thread::sleep(Duration::from_millis(10));
@@ -177,8 +218,12 @@ fn interrupted_study_continues() {
     let errors = String::from_utf8(output.stderr).unwrap();
     assert_eq!(output.status.code(), Some(130), "{errors}");
     let done = count() - 1;
-    assert!(done >= 3 && errors.contains(&format!("ended after {done} of 200000 runs")), "{errors}");
-    let (code, _, errors) = sweep(directory, &["--vary", "links.latency=10ms,20ms", "--seeds", "1..2"]);
+    assert!(
+        done >= 3 && errors.contains(&format!("ended after {done} of 200000 runs")),
+        "{errors}"
+    );
+    let (code, _, errors) =
+        sweep(directory, &["--vary", "links.latency=10ms,20ms", "--seeds", "1..2"]);
     assert!(code == Some(0) && errors.contains("4 runs: 2 settings with 2 seeds"), "{errors}");
 }
 
@@ -187,7 +232,10 @@ fn mistakes_are_reported_before_the_first_run() {
     let directory = tempfile::tempdir().unwrap();
     let directory = directory.path();
     for (arguments, words) in [
-        (&["--vary", "links.latency=10ms,far"][..], "--vary links.latency=far:\n\nerror: `latency` is"),
+        (
+            &["--vary", "links.latency=10ms,far"][..],
+            "--vary links.latency=far:\n\nerror: `latency` is",
+        ),
         (&["--vary", "links.latncy=10ms"], "did you mean `links.latency`?"),
         (&["--vary", "seed=1,2"], "--vary seed: use --seeds"),
         (&["--vary", "title=a,b"], "--vary title: "),
@@ -214,13 +262,24 @@ fn results_of_another_study_are_not_mixed() {
     let before = sorted(directory, "runs.csv");
     let changed = PRESET.replace("tries_per_second = 100", "tries_per_second = 101");
     for (preset, arguments, words) in [
-        (PRESET, &["--vary", "links.jitter=1ms"][..], "varies links.latency; this one varies links.jitter"),
-        (PRESET, &["--vary", "links.latency=10ms", "--set", "duration=5s"], "the file or --set has changed"),
+        (
+            PRESET,
+            &["--vary", "links.jitter=1ms"][..],
+            "varies links.latency; this one varies links.jitter",
+        ),
+        (
+            PRESET,
+            &["--vary", "links.latency=10ms", "--set", "duration=5s"],
+            "the file or --set has changed",
+        ),
         (&changed, &["--vary", "links.latency=10ms"], "the file or --set has changed"),
     ] {
         fs::write(directory.join("pair.toml"), preset).unwrap();
         let (code, _, errors) = sweep(directory, arguments);
-        assert!(code == Some(2) && errors.contains(words) && errors.contains("Choose another file"), "{errors}");
+        assert!(
+            code == Some(2) && errors.contains(words) && errors.contains("Choose another file"),
+            "{errors}"
+        );
         assert_eq!(sorted(directory, "runs.csv"), before);
     }
     // Comments and order do not matter.
@@ -232,12 +291,20 @@ fn results_of_another_study_are_not_mixed() {
 fn missed_expectation_is_a_row_and_an_exit_code() {
     let directory = tempfile::tempdir().unwrap();
     let expect = ["--set", "expect=[{ what = \"height\", at_least = 8, by = \"10s\" }]"];
-    let arguments = [&["--vary", "nodes.mining.block_time=500ms,1m", "--seeds", "1..2"][..], &expect].concat();
+    let arguments =
+        [&["--vary", "nodes.mining.block_time=500ms,1m", "--seeds", "1..2"][..], &expect].concat();
     for _ in 0..2 {
         let (code, _, errors) = sweep(directory.path(), &arguments);
-        assert!(code == Some(1) && errors.contains("2 of 4 runs missed an expectation"), "{errors}");
+        assert!(
+            code == Some(1) && errors.contains("2 of 4 runs missed an expectation"),
+            "{errors}"
+        );
         let verdicts = column(directory.path(), "runs.csv", "verdict");
-        assert_eq!(verdicts, ["missed", "missed", "met", "met"], "sorted by block time: 1m is the first");
+        assert_eq!(
+            verdicts,
+            ["missed", "missed", "met", "met"],
+            "sorted by block time: 1m is the first"
+        );
     }
 }
 
@@ -247,13 +314,25 @@ fn spammer_lasts_longer_the_more_messages_are_allowed() {
     let directory = tempfile::tempdir().unwrap();
     let mut command = rumormill();
     command.current_dir(directory.path());
-    command.args(["sweep", "spam", "--vary", "relay.message_rate=100,500,9000", "--seeds", "1", "--set", "duration=10s"]);
+    command.args([
+        "sweep",
+        "spam",
+        "--vary",
+        "relay.message_rate=100,500,9000",
+        "--seeds",
+        "1",
+        "--set",
+        "duration=10s",
+    ]);
     let (_, output, errors) = run(command);
     assert!(output.contains("first ban"), "{output}{errors}");
 
     let times = column(directory.path(), "runs.csv", "bans_first_us");
     let times: Vec<Option<u64>> = times.iter().map(|time| time.parse().ok()).collect();
-    assert!(matches!(times[..], [Some(strict), Some(lenient), None] if strict < lenient), "{times:?}");
+    assert!(
+        matches!(times[..], [Some(strict), Some(lenient), None] if strict < lenient),
+        "{times:?}"
+    );
 }
 
 /// A limit for the size of files takes the place of a full disk.
@@ -264,11 +343,19 @@ fn full_disk_ends_the_study_without_lost_rows() {
     let directory = directory.path();
     fs::write(directory.join("pair.toml"), PRESET).unwrap();
     // The blocks have 512 or 1,024 bytes, depending on the shell.
-    let script = format!("trap '' XFSZ; ulimit -f 10; exec {} sweep pair.toml --seeds 1..40", env!("CARGO_BIN_EXE_rumormill"));
+    let script = format!(
+        "trap '' XFSZ; ulimit -f 10; exec {} sweep pair.toml --seeds 1..40",
+        env!("CARGO_BIN_EXE_rumormill")
+    );
     let mut command = std::process::Command::new("sh");
     command.current_dir(directory).args(["-c", &script]);
     let (code, _, errors) = run(command);
-    assert!(code == Some(1) && errors.contains("runs.csv: cannot write") && errors.contains("run the same command"), "{errors}");
+    assert!(
+        code == Some(1)
+            && errors.contains("runs.csv: cannot write")
+            && errors.contains("run the same command"),
+        "{errors}"
+    );
     let text = fs::read_to_string(directory.join("runs.csv")).unwrap();
     assert!(text.ends_with('\n') && (2..40).contains(&text.lines().count()), "{text}");
     let (code, _, errors) = sweep(directory, &["--seeds", "1..40"]);

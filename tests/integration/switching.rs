@@ -75,7 +75,8 @@ fn run_that_has_to_leave_a_result_refuses_to_switch() {
 
 #[test]
 fn verdict_that_was_asked_for_lists_what_is_pending() {
-    let mut terminal = Terminal::run(&["cluster", "hello", "--set", "duration=1h", "--duration", "1h"]);
+    let mut terminal =
+        Terminal::run(&["cluster", "hello", "--set", "duration=1h", "--duration", "1h"]);
     terminal.expect("", "q quit");
     terminal.expect("q", "not decided");
     assert_eq!(terminal.end().exit_code(), 130);
@@ -104,7 +105,10 @@ fn switching_leaves_no_threads_sockets_or_memory_behind() {
     terminal.expect("", "step 1 of");
     switch(&mut terminal, "handshake", "Handshake");
     let process = terminal.process_id();
-    let held = || ["task", "fd"].map(|kind| std::fs::read_dir(format!("/proc/{process}/{kind}")).unwrap().count());
+    let held = || {
+        ["task", "fd"]
+            .map(|kind| std::fs::read_dir(format!("/proc/{process}/{kind}")).unwrap().count())
+    };
     let at_first = held();
     let memory_at_first = memory_kb(process);
 
@@ -113,14 +117,23 @@ fn switching_leaves_no_threads_sockets_or_memory_behind() {
         switch(&mut terminal, "handshake", "Handshake");
     }
 
-    // A leak of one for each round would be far more than what is only opened once, or is about to end.
+    // A leak of one for each round would be far more than what is only opened once, or is about to
+    // end.
     let deadline = std::time::Instant::now() + TIMEOUT;
     while held().iter().zip(at_first).any(|(now, then)| *now >= then + SWITCHES) {
-        assert!(std::time::Instant::now() < deadline, "threads and files: {:?}, but {at_first:?} at first", held());
+        assert!(
+            std::time::Instant::now() < deadline,
+            "threads and files: {:?}, but {at_first:?} at first",
+            held()
+        );
         std::thread::yield_now();
     }
     while memory_kb(process) > memory_at_first + MAX_GROWTH_KB {
-        assert!(std::time::Instant::now() < deadline, "{} kB, but {memory_at_first} kB at first", memory_kb(process));
+        assert!(
+            std::time::Instant::now() < deadline,
+            "{} kB, but {memory_at_first} kB at first",
+            memory_kb(process)
+        );
         std::thread::yield_now();
     }
 }

@@ -8,7 +8,11 @@ fn all_nodes_of_a_cluster_answer_and_have_its_chain() {
     let home = lab::home();
     let home = home.path();
     // Processes start one after the other, and the chain has to pass through the whole line.
-    let _cluster = up(home, "lab", "lab.toml --processes --set nodes.count=6 --set chain.blocks=20 --set chain.nodes=n0");
+    let _cluster = up(
+        home,
+        "lab",
+        "lab.toml --processes --set nodes.count=6 --set chain.blocks=20 --set chain.nodes=n0",
+    );
     let nodes = json_of(home, "rpc node_list --node lab");
     assert!(nodes.as_array().unwrap().iter().all(|node| node["height"] == 20), "{nodes}");
 }
@@ -115,5 +119,9 @@ fn cluster_is_not_usable_if_a_node_cannot_start() {
     let _resumed = start_in(home, "cluster --data-dir lab");
     output_of(home, "status lab/n2 --wait");
     let error = error_of(home, "status lab --wait=5s", 1);
-    assert!(error.contains("n0 (the stored chain is damaged") && error.contains("this node's own directory"), "{error}");
+    assert!(
+        error.contains("n0 (the stored chain is damaged")
+            && error.contains("this node's own directory"),
+        "{error}"
+    );
 }

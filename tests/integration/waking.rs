@@ -96,7 +96,14 @@ fn traffic_and_random_faults_go_on_at_their_rates_and_the_timeline_catches_up() 
     let settings = RunSettings { duration: Some(NIGHT + 2 * MINUTE), ..RunSettings::default() };
     let mut laptop = Laptop::default();
 
-    let mut runner = ScenarioRunner::new(&mut laptop, &plan, settings, Vec::new(), Arc::new(()), Box::new(|_| String::new()));
+    let mut runner = ScenarioRunner::new(
+        &mut laptop,
+        &plan,
+        settings,
+        Vec::new(),
+        Arc::new(()),
+        Box::new(|_| String::new()),
+    );
     runner.start();
     while runner.outcome().is_none() {
         runner.turn();

@@ -1,4 +1,5 @@
-//! In a pipe, a CI job or an editor's output pane, a run ends with its outcome, and commands never overlook a node that is running.
+//! In a pipe, a CI job or an editor's output pane, a run ends with its outcome, and commands never
+//! overlook a node that is running.
 
 #![cfg(unix)]
 
@@ -10,7 +11,8 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
-const FAILING: &str = "cluster hello --engine simulation --set 'expect=[{what=\"height\",at_least=1000}]'";
+const FAILING: &str =
+    "cluster hello --engine simulation --set 'expect=[{what=\"height\",at_least=1000}]'";
 
 /// A command in the background, whose two streams go to one file, as in a CI job.
 struct Job {
@@ -67,8 +69,12 @@ fn assert_has(text: &str, parts: &[&str]) {
 
 /// The cells of the row of a table that begins with a name.
 fn row<'a>(text: &'a str, name: &str) -> Vec<&'a str> {
-    let rows = text.lines().map(|line| line.split("  ").map(str::trim).filter(|cell| !cell.is_empty()).collect::<Vec<_>>());
-    rows.into_iter().find(|cells| cells.first() == Some(&name)).unwrap_or_else(|| panic!("no row for {name} in\n{text}"))
+    let rows = text.lines().map(|line| {
+        line.split("  ").map(str::trim).filter(|cell| !cell.is_empty()).collect::<Vec<_>>()
+    });
+    rows.into_iter()
+        .find(|cells| cells.first() == Some(&name))
+        .unwrap_or_else(|| panic!("no row for {name} in\n{text}"))
 }
 
 /// The table and the summary at the end of a text, without the advice below them.
@@ -96,7 +102,9 @@ fn failure_is_named_on_standard_error_in_every_format() {
         let (code, _, errors) = run_in(home.path(), &format!("{FAILING} {format}"));
         assert_eq!(code, Some(1), "{format}");
         assert_eq!(
-            errors.matches("Failed: the only expectation was missed.\n  missed: the height").count(),
+            errors
+                .matches("Failed: the only expectation was missed.\n  missed: the height")
+                .count(),
             1,
             "{format}: {errors}"
         );
@@ -110,7 +118,8 @@ fn failure_is_named_on_standard_error_in_every_format() {
 fn run_that_passes_in_a_chosen_format_leaves_standard_error_empty() {
     let home = tempfile::tempdir().unwrap();
     for format in ["--headless", "--json"] {
-        let (code, _, errors) = run_in(home.path(), &format!("cluster hello --engine simulation {format}"));
+        let (code, _, errors) =
+            run_in(home.path(), &format!("cluster hello --engine simulation {format}"));
         assert_eq!((code, errors.as_str()), (Some(0), ""), "{format}");
     }
 }
@@ -118,16 +127,22 @@ fn run_that_passes_in_a_chosen_format_leaves_standard_error_empty() {
 #[test]
 fn piped_and_brief_runs_agree() {
     let home = tempfile::tempdir().unwrap();
-    let with_added_node = "hello --engine simulation --set 'timeline=[{at=\"1s\",fault={add=\"n3\",to=\"n0\"}}]' --set expect=[]";
+    let with_added_node = "hello --engine simulation --set \
+                           'timeline=[{at=\"1s\",fault={add=\"n3\",to=\"n0\"}}]' --set expect=[]";
     for preset in ["double-spend", "invalid-blocks", with_added_node] {
         let (_, log, after_log) = run_in(home.path(), &format!("cluster {preset}"));
         let (_, brief, _) = run_in(home.path(), &format!("cluster {preset} --brief"));
         assert_eq!(ending(&after_log), ending(&brief));
 
-        let number_after = |words: &str| log.rsplit_once(words).unwrap().1.split(' ').next().unwrap();
+        let number_after =
+            |words: &str| log.rsplit_once(words).unwrap().1.split(' ').next().unwrap();
         assert_has(&brief, &[&format!(": {} nodes ran for", number_after(" with "))]);
         let payments = number_after("\ntransactions: ");
-        assert_eq!(brief.contains(&format!("\n{payments} payments were submitted")), payments != "0", "{brief}");
+        assert_eq!(
+            brief.contains(&format!("\n{payments} payments were submitted")),
+            payments != "0",
+            "{brief}"
+        );
         assert_eq!(brief.contains("payments were submitted"), payments != "0", "{brief}");
     }
 }
@@ -147,10 +162,17 @@ fn node_and_watch_end_with_a_table_a_summary_and_advice() {
     let home = home.path();
     let _ann = node(home, "ann", "--data-dir ann");
     output_of(home, "rpc mining_mine blocks=3 --node ann");
-    let address = result_when(home, "node_status --node ann", |_| true)["address"].as_str().unwrap().to_owned();
+    let address = result_when(home, "node_status --node ann", |_| true)["address"]
+        .as_str()
+        .unwrap()
+        .to_owned();
 
     let watch = Job::start(home, "watch", "watch");
-    let ben = Job::start(home, "ben", &format!("node 0 {address} --name ben --no-mine --ephemeral --no-rpc"));
+    let ben = Job::start(
+        home,
+        "ben",
+        &format!("node 0 {address} --name ben --no-mine --ephemeral --no-rpc"),
+    );
     ben.wait_for("at the tip, height 3");
     watch.wait_for("new peer ben");
 
@@ -165,7 +187,10 @@ fn node_and_watch_end_with_a_table_a_summary_and_advice() {
     let ending = ben.stop();
     assert_eq!(row(&ending, "ben")[1..3], ["3", "1"]);
     assert_eq!(row(&ending, "ann").last(), Some(&"peer"));
-    assert_has(&ending, &["The node ben ran for ", "and received 3", "Final state: in sync at block 3.", "Next, "]);
+    assert_has(
+        &ending,
+        &["The node ben ran for ", "and received 3", "Final state: in sync at block 3.", "Next, "],
+    );
 }
 
 #[test]
@@ -217,7 +242,13 @@ fn commands_say_why_they_cannot_reach_a_cluster() {
     let log = cluster.wait_for("received block");
     let port = log.split_once("n1 listening on 127.0.0.1:").unwrap().1.lines().next().unwrap();
 
-    for (line, expected) in [("status", 1), ("stop", 1), ("rpc chain_tip", 1), ("status --wait=1s", 1), ("status n1", 2)] {
+    for (line, expected) in [
+        ("status", 1),
+        ("stop", 1),
+        ("rpc chain_tip", 1),
+        ("status --wait=1s", 1),
+        ("status n1", 2),
+    ] {
         let (code, _, errors) = run_in(home, line);
         assert_eq!(code, Some(expected), "{line}: {errors}");
         assert_has(&errors, &["your cluster hello", "--rpc"]);
@@ -238,7 +269,8 @@ fn commands_say_why_they_cannot_reach_a_cluster() {
 fn clusters_without_a_server_leave_commands_for_a_node_alone() {
     let home = tempfile::tempdir().unwrap();
     let home = home.path();
-    let clusters = ["one", "other"].map(|name| Job::start(home, name, "cluster hello --duration 1h --headless"));
+    let clusters = ["one", "other"]
+        .map(|name| Job::start(home, name, "cluster hello --duration 1h --headless"));
     for cluster in &clusters {
         cluster.wait_for("received block");
     }

@@ -1,4 +1,5 @@
-//! How the cost of a snapshot and of a frame grows with what they show: `cargo bench -p rumormill-ui`.
+//! How the cost of a snapshot and of a frame grows with what they show:
+//! `cargo bench -p rumormill-ui`.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -18,7 +19,8 @@ fn mean_time(mut round: impl FnMut(u32)) -> Duration {
     start.elapsed() / ROUNDS
 }
 
-/// The time of a snapshot of nodes with six peers each, which have a common chain or each its own branch.
+/// The time of a snapshot of nodes with six peers each, which have a common chain or each its own
+/// branch.
 fn snapshot(nodes: u32, has_branches: bool) -> Duration {
     let mut run = Run::new(nodes);
     for node in 0..nodes {
@@ -28,7 +30,9 @@ fn snapshot(nodes: u32, has_branches: bool) -> Duration {
     }
     for height in 1..=10 {
         run.mined(height * 1_000, 0, height, height);
-        (1..nodes).for_each(|node| run.received(height * 1_000 + 100, node, height, height, (node - 1, u64::from(node))));
+        (1..nodes).for_each(|node| {
+            run.received(height * 1_000 + 100, node, height, height, (node - 1, u64::from(node)))
+        });
     }
     if has_branches {
         (0..nodes).for_each(|node| run.mined(11_000, node, 100 + u64::from(node), 11));
@@ -41,7 +45,8 @@ fn frame(transactions: u32) -> Duration {
     let mut snapshot = snapshots::cluster(8, snapshots::TICK);
     let block = snapshot.chain.last_mut().expect("the sample has blocks");
     let transfer = block.transfers.as_deref().expect("the last one has transfers")[0];
-    block.transfers = Some((0..u64::from(transactions)).map(|nonce| Transfer { nonce, ..transfer }).collect());
+    block.transfers =
+        Some((0..u64::from(transactions)).map(|nonce| Transfer { nonce, ..transfer }).collect());
     block.transactions = transactions;
     let mut app = App::new(Options::from_environment());
     app.set_run_snapshot(Arc::new(snapshot).into());
@@ -57,7 +62,8 @@ fn frame(transactions: u32) -> Duration {
 
 /// The time from a key to its frame in the slowest view, on a large screen.
 fn key_press(nodes: u32) -> Duration {
-    let mut app = App::new(Options { theme: ThemeName::Dark, colors: ColorDepth::Rgb, ..Options::default() });
+    let mut app =
+        App::new(Options { theme: ThemeName::Dark, colors: ColorDepth::Rgb, ..Options::default() });
     app.set_run_snapshot(Arc::new(snapshots::cluster(nodes, snapshots::TICK)).into());
     let mut screen = Buffer::empty(Rect::new(0, 0, 200, 55));
     let mut press = |code| {
@@ -74,7 +80,10 @@ fn key_press(nodes: u32) -> Duration {
 
 fn main() {
     let print = |what: &str, time: Duration, reference: Duration| {
-        println!("{what}: {time:.1?} and {reference:.1?}, a ratio of {:.1}", time.div_duration_f64(reference));
+        println!(
+            "{what}: {time:.1?} and {reference:.1?}, a ratio of {:.1}",
+            time.div_duration_f64(reference)
+        );
     };
     let thousand = snapshot(1_000, false);
     print("a snapshot of 1,000 nodes and of 8", thousand, snapshot(8, false));

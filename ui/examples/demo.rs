@@ -1,5 +1,5 @@
-//! Shows the dashboard with sample data:
-//! `cargo run -p rumormill-ui --example demo -- [--ascii] [--single-node] [--replay] [--readonly] [--theme NAME] [--nodes COUNT]`
+//! Shows the dashboard with sample data: `cargo run -p rumormill-ui --example demo -- [--ascii]
+//! [--single-node] [--replay] [--readonly] [--theme NAME] [--nodes COUNT]`
 //!
 //! The clock and the faults react to keys, other commands only show a notice.
 
@@ -67,10 +67,24 @@ impl SampleRun {
         snapshot
     }
 
-    fn inject(&mut self, kind: FaultKind, nodes: Vec<u32>, text: String, duration: Option<Duration>) {
+    fn inject(
+        &mut self,
+        kind: FaultKind,
+        nodes: Vec<u32>,
+        text: String,
+        duration: Option<Duration>,
+    ) {
         let number = self.faults.last().map_or(1, |fault| fault.number + 1);
         let until = duration.map(|duration| self.elapsed + duration);
-        self.faults.push(FaultLine { number, kind, nodes, text, since: self.elapsed, until, ..FaultLine::default() });
+        self.faults.push(FaultLine {
+            number,
+            kind,
+            nodes,
+            text,
+            since: self.elapsed,
+            until,
+            ..FaultLine::default()
+        });
     }
 
     fn handle(&mut self, command: UserCommand) {
@@ -80,7 +94,9 @@ impl SampleRun {
                 let (kind, nodes) = match &fault.kind {
                     preset::Fault::Kill(nodes) => (FaultKind::Kill, nodes),
                     preset::Fault::Pause(nodes) => (FaultKind::Pause, nodes),
-                    preset::Fault::Partition { .. } => (FaultKind::Partition, &Selection::Some(Vec::new())),
+                    preset::Fault::Partition { .. } => {
+                        (FaultKind::Partition, &Selection::Some(Vec::new()))
+                    }
                     _ => (FaultKind::Other, &Selection::Some(Vec::new())),
                 };
                 let nodes = (0..64).filter(|node| nodes.contains(*node)).collect();

@@ -4,5 +4,8 @@
 
 #[deprecated(since = "0.1.1", note = "use `rumormill_scenario::values::format::short_id`")]
 pub use rumormill_scenario::values::format::short_id;
-#[deprecated(since = "0.1.1", note = "use `state::diagnosis`, `values::format` and `state::model` of `rumormill-scenario`")]
+#[deprecated(
+    since = "0.1.1",
+    note = "use `state::diagnosis`, `values::format` and `state::model` of `rumormill-scenario`"
+)]
 pub use rumormill_scenario::{diagnosis, format, model};

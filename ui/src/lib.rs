@@ -1,5 +1,5 @@
-//! Rumormill's dashboard. It draws a [`Snapshot`](rumormill_scenario::state::model::Snapshot) of a run and turns keys into
-//! [`RunCommand`](rumormill_scenario::state::model::RunCommand)s.
+//! Rumormill's dashboard. It draws a [`Snapshot`](rumormill_scenario::state::model::Snapshot) of a
+//! run and turns keys into [`RunCommand`](rumormill_scenario::state::model::RunCommand)s.
 //!
 //! ```
 //! use ratatui::{buffer::Buffer, layout::Rect};
@@ -17,7 +17,8 @@
 //! assert!(text.contains("alice"));
 //! ```
 //!
-//! Clusters, single nodes and replays share it. Without the feature `terminal` it does no I/O, and runs in a browser too.
+//! Clusters, single nodes and replays share it. Without the feature `terminal` it does no I/O, and
+//! runs in a browser too.
 //!
 //! | Module | Contents |
 //! |---|---|
@@ -35,7 +36,8 @@
 //!
 //! Each module uses only those before it.
 //!
-//! Items that this documentation hides are for Rumormill's own crates, and may change in any version.
+//! Items that this documentation hides are for Rumormill's own crates, and may change in any
+//! version.
 
 #![forbid(unsafe_code)]
 

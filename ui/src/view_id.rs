@@ -3,7 +3,8 @@
 /// The number of a panel in its view.
 pub(crate) type Panel = u8;
 
-/// The views, in the order of the keys that open them. These never change, because users remember them.
+/// The views, in the order of the keys that open them. These never change, because users remember
+/// them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, strum::IntoStaticStr, strum::VariantArray)]
 #[strum(const_into_str)]
 pub(crate) enum ViewId {
@@ -34,15 +35,28 @@ impl ViewId {
     /// What it shows, for the list of keys.
     pub(crate) const fn help(self) -> &'static str {
         match self {
-            Self::Cluster => "All nodes: the network, relayed messages, events, bandwidth, the chain",
-            Self::Node => "The selected node: peers, relayed messages, events, bandwidth, the chain, mining",
-            Self::Peers => "The selected node's peers and bans; the traffic of each peer, and the reasons for its reputation",
-            Self::Messages => {
-                "Relayed messages by kind and node, and the path of each; the sequence diagram of a custom protocol or of a link"
+            Self::Cluster => {
+                "All nodes: the network, relayed messages, events, bandwidth, the chain"
             }
-            Self::Sync => "Chain synchronization: the progress of all nodes, or the downloads of one",
+            Self::Node => {
+                "The selected node: peers, relayed messages, events, bandwidth, the chain, mining"
+            }
+            Self::Peers => {
+                "The selected node's peers and bans; the traffic of each peer, and the reasons for \
+                 its reputation"
+            }
+            Self::Messages => {
+                "Relayed messages by kind and node, and the path of each; the sequence diagram of \
+                 a custom protocol or of a link"
+            }
+            Self::Sync => {
+                "Chain synchronization: the progress of all nodes, or the downloads of one"
+            }
             Self::Chain => "The recent blocks of all branches, the nodes' tips, reorgs",
-            Self::Faults => "Active faults, the preset's timeline and expectations, and links as configured and as measured",
+            Self::Faults => {
+                "Active faults, the preset's timeline and expectations, and links as configured \
+                 and as measured"
+            }
             Self::Logs => "Log lines by node and level",
             Self::Payments => "Balances, pending and recent payments, and the life of each",
         }

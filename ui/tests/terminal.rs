@@ -22,7 +22,8 @@ const TERMINAL_CLOSED: i32 = 77;
 /// Environment variable with flags for the child process, separated by spaces.
 const FLAGS: &str = "RUMORMILL_UI_TEST";
 
-/// The child process is this test program with these arguments, so no other program has to be built.
+/// The child process is this test program with these arguments, so no other program has to be
+/// built.
 const CHILD: [&str; 4] = ["--exact", "dashboard_process", "--ignored", "--nocapture"];
 
 /// Not a test, but the child process of the others.
@@ -43,7 +44,10 @@ fn dashboard_process() {
         print_panic(info);
     }));
     let mut given = false;
-    let mut latest = || (!std::mem::replace(&mut given, true)).then(|| Arc::new(snapshots::snapshot(snapshots::TICK)));
+    let mut latest = || {
+        (!std::mem::replace(&mut given, true))
+            .then(|| Arc::new(snapshots::snapshot(snapshots::TICK)))
+    };
     let suspended = AtomicBool::new(false);
     let mut commands = Vec::new();
     let mut on_command = |command: RunCommand| {
@@ -57,19 +61,33 @@ fn dashboard_process() {
     let on_suspend = || suspended.store(true, Ordering::Relaxed);
 
     let result = if has_flag("compat") {
-        rumormill_ui::run(options, latest, &suspended, |command| on_command(command.into()), on_suspend)
+        rumormill_ui::run(
+            options,
+            latest,
+            &suspended,
+            |command| on_command(command.into()),
+            on_suspend,
+        )
     } else {
         let latest = || latest().map(RunSnapshot::from);
-        rumormill_ui::show(options, Switching::Allowed, latest, &suspended, on_command, on_suspend).map(drop)
+        rumormill_ui::show(options, Switching::Allowed, latest, &suspended, on_command, on_suspend)
+            .map(drop)
     };
     if let Err(error) = result {
         // Output to a closed terminal is lost, so the exit code reports it.
         if has_flag("hang-up") {
-            std::process::exit(if error.kind() == std::io::ErrorKind::BrokenPipe { TERMINAL_CLOSED } else { 1 });
+            std::process::exit(if error.kind() == std::io::ErrorKind::BrokenPipe {
+                TERMINAL_CLOSED
+            } else {
+                1
+            });
         }
         panic!("{error}");
     }
-    println!("ended{} {commands:?}", if suspended.load(Ordering::Relaxed) { " suspended" } else { "" });
+    println!(
+        "ended{} {commands:?}",
+        if suspended.load(Ordering::Relaxed) { " suspended" } else { "" }
+    );
 }
 
 /// The content of the terminal.
@@ -102,7 +120,8 @@ impl Session {
         let pair = native_pty_system().openpty(size).expect("a pseudo-terminal");
         let own = std::env::args_os().next().expect("this test's own path");
         let mut command = if flags.contains("hang-up") {
-            // Ignores SIGHUP like nohup, which would end the process before the dashboard notices the closed terminal.
+            // Ignores SIGHUP like nohup, which would end the process before the dashboard notices
+            // the closed terminal.
             let mut command = CommandBuilder::new("sh");
             command.args(["-c", "trap '' HUP; exec \"$0\" \"$@\""]);
             command.arg(own);
@@ -118,7 +137,11 @@ impl Session {
         let child = pair.slave.spawn_command(command).expect("the child process starts");
         let keys = pair.master.take_writer().expect("a writer");
         let mut reader = pair.master.try_clone_reader().expect("a reader");
-        let parser = vt100::Parser::new(rows.try_into().expect("rows"), columns.try_into().expect("columns"), 0);
+        let parser = vt100::Parser::new(
+            rows.try_into().expect("rows"),
+            columns.try_into().expect("columns"),
+            0,
+        );
         let screen = Arc::new(Screen { parser: Mutex::new(parser), drawn: Condvar::new() });
         let seen = Arc::clone(&screen);
         let stop_reader = Arc::new(AtomicBool::new(false));
@@ -138,9 +161,16 @@ impl Session {
     #[track_caller]
     fn wait_for(&self, what: &str, is_there: impl Fn(&vt100::Screen) -> bool) {
         let parser = self.screen.parser.lock().expect("the screen");
-        let (parser, waited) =
-            self.screen.drawn.wait_timeout_while(parser, TIMEOUT, |parser| !is_there(parser.screen())).expect("the screen");
-        assert!(!waited.timed_out(), "timed out waiting for {what}:\n{}", parser.screen().contents());
+        let (parser, waited) = self
+            .screen
+            .drawn
+            .wait_timeout_while(parser, TIMEOUT, |parser| !is_there(parser.screen()))
+            .expect("the screen");
+        assert!(
+            !waited.timed_out(),
+            "timed out waiting for {what}:\n{}",
+            parser.screen().contents()
+        );
     }
 
     #[track_caller]
@@ -227,26 +257,31 @@ fn status_cell(screen: &vt100::Screen) -> Option<&vt100::Cell> {
 
 /// Waits until the status has a color of a palette, and returns its brightness.
 fn palette_brightness(session: &Session) -> u32 {
-    session
-        .wait_for("a palette", |screen| status_cell(screen).is_some_and(|cell| matches!(cell.fgcolor(), vt100::Color::Rgb(..))));
-    let vt100::Color::Rgb(red, green, blue) = status_color(session) else { panic!("the palette is gone") };
+    session.wait_for("a palette", |screen| {
+        status_cell(screen).is_some_and(|cell| matches!(cell.fgcolor(), vt100::Color::Rgb(..)))
+    });
+    let vt100::Color::Rgb(red, green, blue) = status_color(session) else {
+        panic!("the palette is gone")
+    };
     u32::from(red) + u32::from(green) + u32::from(blue)
 }
 
 #[test]
 fn palette_suits_the_background_however_late_the_answer_is() {
     let [on_dark, on_light] =
-        [("ffff/ffff/ffff", "0000/0000/0000"), ("0000/0000/0000", "ffff/ffff/ffff")].map(|(text, background)| {
-            let mut session = Session::start(80, 24, "rgb");
-            assert!(matches!(status_color(&session), vt100::Color::Idx(..16)));
-            session.press(&answer(text, background));
-            let brightness = palette_brightness(&session);
+        [("ffff/ffff/ffff", "0000/0000/0000"), ("0000/0000/0000", "ffff/ffff/ffff")].map(
+            |(text, background)| {
+                let mut session = Session::start(80, 24, "rgb");
+                assert!(matches!(status_color(&session), vt100::Color::Idx(..16)));
+                session.press(&answer(text, background));
+                let brightness = palette_brightness(&session);
 
-            session.press("q");
-            assert!(session.child.wait().expect("it ends").success());
-            session.wait_for_text("ended [User(Quit)]");
-            brightness
-        });
+                session.press("q");
+                assert!(session.child.wait().expect("it ends").success());
+                session.wait_for_text("ended [User(Quit)]");
+                brightness
+            },
+        );
     assert!(on_dark > on_light, "{on_dark} and {on_light}");
 }
 
@@ -264,14 +299,16 @@ fn keys_around_the_answer_are_kept() {
 
 #[test]
 fn missing_terminal_is_an_error() {
-    let output = std::process::Command::new(std::env::args_os().next().expect("this test's own path"))
-        .args(CHILD)
-        .env(FLAGS, "")
-        .stdin(std::process::Stdio::null())
-        .output()
-        .expect("the child process starts");
+    let output =
+        std::process::Command::new(std::env::args_os().next().expect("this test's own path"))
+            .args(CHILD)
+            .env(FLAGS, "")
+            .stdin(std::process::Stdio::null())
+            .output()
+            .expect("the child process starts");
     assert!(!output.status.success());
-    let words = String::from_utf8_lossy(&output.stdout).into_owned() + &String::from_utf8_lossy(&output.stderr);
+    let words = String::from_utf8_lossy(&output.stdout).into_owned()
+        + &String::from_utf8_lossy(&output.stderr);
     assert!(words.contains("needs a terminal"), "{words}");
 }
 
@@ -313,9 +350,15 @@ fn faults_are_injected_with_keys() {
     assert!(session.child.wait().expect("it ends").success());
     session.wait_until_restored();
     let latency = Fault::link(5, Some(6), LinkChange::latency(Duration::from_millis(350)));
-    let commands = [UserCommand::inject(latency, Some(Duration::from_secs(90))), UserCommand::ClearFaults, UserCommand::Quit];
+    let commands = [
+        UserCommand::inject(latency, Some(Duration::from_secs(90))),
+        UserCommand::ClearFaults,
+        UserCommand::Quit,
+    ];
     let expected = format!("ended {:?}", commands.map(RunCommand::User)).replace(' ', "");
-    session.wait_for(&expected, |screen| screen.contents().replace(['\n', ' '], "").contains(&expected));
+    session.wait_for(&expected, |screen| {
+        screen.contents().replace(['\n', ' '], "").contains(&expected)
+    });
 }
 
 #[test]
@@ -323,17 +366,22 @@ fn cursor_is_shown_only_in_a_text_field() {
     let mut session = Session::start(80, 24, "");
     session.wait_for_text("Events");
     session.press(":ab");
-    session.wait_for("the cursor after the text", |screen| !screen.hide_cursor() && screen.cursor_position() == (23, 4));
+    session.wait_for("the cursor after the text", |screen| {
+        !screen.hide_cursor() && screen.cursor_position() == (23, 4)
+    });
 
     session.press("\x03");
-    session.wait_for("no cursor", |screen| screen.hide_cursor() && !screen.contents().contains(":ab"));
+    session
+        .wait_for("no cursor", |screen| screen.hide_cursor() && !screen.contents().contains(":ab"));
     session.press("q");
     assert!(session.child.wait().expect("it ends").success());
 }
 
 #[test]
 fn undo_is_a_command_that_the_program_can_receive() {
-    for (flags, command) in [("", RunCommand::UndoLatest), ("compat", UserCommand::Undo(None).into())] {
+    for (flags, command) in
+        [("", RunCommand::UndoLatest), ("compat", UserCommand::Undo(None).into())]
+    {
         let mut session = Session::start(80, 24, flags);
         session.wait_for_text("Events");
         session.press("uq");
@@ -351,7 +399,9 @@ fn resume_sets_up_the_terminal_again() {
     session.screen.draw(b"\x1b[?1049l\x1b[?25h\x1b[2J");
     session.wait_for("the shell's screen", |screen| !screen.alternate_screen());
     session.press("P");
-    session.wait_for("the dashboard's own screen", |screen| screen.alternate_screen() && screen.hide_cursor());
+    session.wait_for("the dashboard's own screen", |screen| {
+        screen.alternate_screen() && screen.hide_cursor()
+    });
     session.wait_for_text("Events");
     session.press("q");
     assert!(session.child.wait().expect("it ends").success());
@@ -359,7 +409,10 @@ fn resume_sets_up_the_terminal_again() {
 }
 
 #[test]
-#[cfg_attr(not(target_os = "linux"), ignore = "other systems report a closed terminal in their own ways")]
+#[cfg_attr(
+    not(target_os = "linux"),
+    ignore = "other systems report a closed terminal in their own ways"
+)]
 fn closed_terminal_ends_the_dashboard() {
     let mut session = Session::start(80, 24, "hang-up");
     session.wait_for_text("Events");
@@ -373,7 +426,10 @@ fn closed_terminal_ends_the_dashboard() {
     thread::spawn(move || tell.send(child.wait().expect("a child")));
     let Ok(status) = ended.recv_timeout(TIMEOUT) else {
         killer.kill().expect("it can be killed");
-        panic!("it continues without a terminal: {}", screen.parser.lock().expect("the screen").screen().contents());
+        panic!(
+            "it continues without a terminal: {}",
+            screen.parser.lock().expect("the screen").screen().contents()
+        );
     };
     assert_eq!(status.exit_code(), TERMINAL_CLOSED as u32, "{status:?}");
 }

@@ -5,7 +5,8 @@ use rumormill_scenario::{BUILT_IN, Preset};
 use serde_json::json;
 use wasm_bindgen::prelude::wasm_bindgen;
 
-/// The built-in presets as JSON: name, title, description and text of each, and whether it is a demo.
+/// The built-in presets as JSON: name, title, description and text of each, and whether it is a
+/// demo.
 #[wasm_bindgen]
 pub fn presets() -> String {
     let preset = |&(name, text): &(&'static str, &'static str)| {
@@ -23,7 +24,9 @@ pub fn lessons() -> String {
     let lesson = |(number, page)| {
         let lesson = lessons::Lesson::parse(page)?;
         let watched = lesson.watched();
-        let values = |option: &'static str| watched.windows(2).filter(move |pair| pair[0] == option).map(|pair| pair[1].clone());
+        let values = |option: &'static str| {
+            watched.windows(2).filter(move |pair| pair[0] == option).map(|pair| pair[1].clone())
+        };
         Some(json!({
             "number": number,
             "title": lesson.title,

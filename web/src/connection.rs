@@ -3,7 +3,9 @@
 use bytes::{Buf, BytesMut};
 use rumormill_node::chain::{KeyPair, NodeId};
 use rumormill_node::net::limits::MAX_RECORD_PLAIN;
-use rumormill_node::net::secure::{Channel, Credentials, SecureError, Secured, Transport, secure_until};
+use rumormill_node::net::secure::{
+    Channel, Credentials, SecureError, Secured, Transport, secure_until,
+};
 use rumormill_node::proto::Direction;
 use rumormill_node::util::lock;
 use rumormill_node::wire::{Decoded, Decoder, Message, MessageKind, encode};
@@ -19,7 +21,11 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 struct Pipe(Arc<Mutex<(BytesMut, BytesMut)>>);
 
 impl AsyncRead for Pipe {
-    fn poll_read(self: Pin<&mut Self>, _: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
+    fn poll_read(
+        self: Pin<&mut Self>,
+        _: &mut Context<'_>,
+        buf: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
         let (arrived, _) = &mut *lock(&self.0);
         if arrived.is_empty() {
             return Poll::Pending;
@@ -30,7 +36,11 @@ impl AsyncRead for Pipe {
 }
 
 impl AsyncWrite for Pipe {
-    fn poll_write(self: Pin<&mut Self>, _: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
+    fn poll_write(
+        self: Pin<&mut Self>,
+        _: &mut Context<'_>,
+        buf: &[u8],
+    ) -> Poll<io::Result<usize>> {
         lock(&self.0).1.extend_from_slice(buf);
         Poll::Ready(Ok(buf.len()))
     }
@@ -66,7 +76,9 @@ impl Connection {
         let pipe = Pipe::default();
         let mut stream = pipe.clone();
         // The page ends a connection that takes too long.
-        let handshake = async move { secure_until(&mut stream, &credentials, Direction::Outbound, pending()).await };
+        let handshake = async move {
+            secure_until(&mut stream, &credentials, Direction::Outbound, pending()).await
+        };
         let state = Phase::Handshake(Box::pin(handshake));
         let mut connection = Self { pipe, state, plain: BytesMut::new(), decoder: decoder() };
         connection.continue_handshake()?;
@@ -76,14 +88,22 @@ impl Connection {
     /// Returns the peer when the handshake is complete.
     fn continue_handshake(&mut self) -> Result<Option<NodeId>, SecureError> {
         let Phase::Handshake(handshake) = &mut self.state else { return Ok(None) };
-        let Poll::Ready(secured) = handshake.as_mut().poll(&mut Context::from_waker(Waker::noop())) else { return Ok(None) };
+        let Poll::Ready(secured) = handshake.as_mut().poll(&mut Context::from_waker(Waker::noop()))
+        else {
+            return Ok(None);
+        };
         let Secured { peer, channel } = secured?;
         self.state = Phase::Open(channel);
         Ok(Some(peer))
     }
 
-    /// Takes bytes from the WebSocket. Returns the peer when the handshake is complete, and appends the messages that have arrived.
-    pub(crate) fn receive(&mut self, bytes: &[u8], messages: &mut Vec<Message>) -> Result<Option<NodeId>, String> {
+    /// Takes bytes from the WebSocket. Returns the peer when the handshake is complete, and appends
+    /// the messages that have arrived.
+    pub(crate) fn receive(
+        &mut self,
+        bytes: &[u8],
+        messages: &mut Vec<Message>,
+    ) -> Result<Option<NodeId>, String> {
         lock(&self.pipe.0).0.extend_from_slice(bytes);
         let peer = self.continue_handshake().map_err(|error| error.to_string())?;
         while self.open_record().map_err(|error| error.to_string())? {
@@ -105,7 +125,9 @@ impl Connection {
     fn read_frames(&mut self, messages: &mut Vec<Message>) -> Result<(), String> {
         let mut rest = &self.plain[..];
         while !rest.is_empty() {
-            if let Decoded::Message(message) = self.decoder.decode(&mut rest).map_err(|error| error.to_string())? {
+            if let Decoded::Message(message) =
+                self.decoder.decode(&mut rest).map_err(|error| error.to_string())?
+            {
                 messages.push(message);
             }
         }

@@ -1,7 +1,8 @@
-//! The playground in a browser page: runs a preset or plays a recording, and draws the dashboard into cells.
+//! The playground in a browser page: runs a preset or plays a recording, and draws the dashboard
+//! into cells.
 //!
-//! The page calls it in a worker: [`Playground::turn`] again and again, [`Playground::draw`] for each picture, and one function for
-//! each kind of input.
+//! The page calls it in a worker: [`Playground::turn`] again and again, [`Playground::draw`] for
+//! each picture, and one function for each kind of input.
 
 #![forbid(unsafe_code)]
 
@@ -56,8 +57,9 @@ pub struct Playground {
 
 #[wasm_bindgen]
 impl Playground {
-    /// Starts a simulation of a preset: its name, its text, and changes as `KEY=VALUE`, one a line. `seed` is that of the preset if it
-    /// is empty. `at` is a moment such as `1:10` or `70s`, at which the run pauses.
+    /// Starts a simulation of a preset: its name, its text, and changes as `KEY=VALUE`, one a line.
+    /// `seed` is that of the preset if it is empty. `at` is a moment such as `1:10` or `70s`, at
+    /// which the run pauses.
     ///
     /// # Errors
     /// What is wrong with the preset or the settings.
@@ -89,16 +91,19 @@ impl Playground {
     pub fn replay(recording: &[u8], theme: &str) -> Result<Self, String> {
         let mut text = Vec::new();
         // Editors on Windows save UTF-16.
-        TextReader::new(recording).and_then(|mut input| input.read_to_end(&mut text)).map_err(|error| error.to_string())?;
+        TextReader::new(recording)
+            .and_then(|mut input| input.read_to_end(&mut text))
+            .map_err(|error| error.to_string())?;
         let text: Arc<[u8]> = text.into();
-        let mut player =
-            Player::new(|| Reader::from_bytes(Arc::clone(&text)), LogLevel::Info).map_err(|error| error.to_string())?;
+        let mut player = Player::new(|| Reader::from_bytes(Arc::clone(&text)), LogLevel::Info)
+            .map_err(|error| error.to_string())?;
         player.story_sets_speed = true;
         Ok(Self::new(Source::Replay(Box::new(player)), theme))
     }
 
-    /// Starts a node that takes part in a network. `seed` is its secret key: 32 random bytes. `address` is that of the node to which the
-    /// page opens a WebSocket, such as `192.168.1.5:8080` or `class.example.org:8080`.
+    /// Starts a node that takes part in a network. `seed` is its secret key: 32 random bytes.
+    /// `address` is that of the node to which the page opens a WebSocket, such as
+    /// `192.168.1.5:8080` or `class.example.org:8080`.
     ///
     /// # Errors
     /// What is wrong with the seed or the address.
@@ -135,14 +140,23 @@ impl Playground {
 
     /// What the WebSocket has to send.
     pub fn written(&mut self) -> Vec<u8> {
-        if let Source::Member(member) = &mut self.source { member.take_written() } else { Vec::new() }
+        if let Source::Member(member) = &mut self.source {
+            member.take_written()
+        } else {
+            Vec::new()
+        }
     }
 
     fn new(source: Source, theme: &str) -> Self {
         let theme: ThemeName = theme.parse().unwrap_or_default();
         let now = Instant::now();
-        let app =
-            App::new(Options { theme, colors: ColorDepth::Rgb, notes: false, time_zone: time_zone(), ..Options::default() });
+        let app = App::new(Options {
+            theme,
+            colors: ColorDepth::Rgb,
+            notes: false,
+            time_zone: time_zone(),
+            ..Options::default()
+        });
         let mut playground = Self {
             source,
             app,
@@ -170,13 +184,15 @@ impl Playground {
                 let simulation = &mut run.simulation;
                 let was_skipping = simulation.is_skipping();
                 let wait = simulation.turn();
-                has_arrived = was_skipping && !simulation.is_skipping() || simulation.has_new_slide();
+                has_arrived =
+                    was_skipping && !simulation.is_skipping() || simulation.has_new_slide();
                 wait
             }
             Source::Replay(player) => {
                 player.advance(passed).map_err(|error| error.to_string())?;
                 // Checkpoints, for seeks to earlier moments.
-                let is_reading = player.is_seeking() || player.read_ahead().map_err(|error| error.to_string())?;
+                let is_reading = player.is_seeking()
+                    || player.read_ahead().map_err(|error| error.to_string())?;
                 if is_reading { Duration::ZERO } else { REPLAY_WAIT }
             }
             Source::Member(member) => member.turn()?,
@@ -210,7 +226,8 @@ impl Playground {
         self.needs_drawing = true;
     }
 
-    /// Draws the dashboard. Returns the cells that have changed, four numbers each: position, foreground, background and style.
+    /// Draws the dashboard. Returns the cells that have changed, four numbers each: position,
+    /// foreground, background and style.
     pub fn draw(&mut self) -> Vec<u32> {
         if !std::mem::take(&mut self.needs_drawing) {
             return Vec::new();
@@ -233,7 +250,8 @@ impl Playground {
         self.app.announcement(&self.picture.shown, after_key)
     }
 
-    /// A key as browsers name it: a character, or `ArrowUp`. Returns whether the user wants to leave the run.
+    /// A key as browsers name it: a character, or `ArrowUp`. Returns whether the user wants to
+    /// leave the run.
     pub fn key(&mut self, name: &str) -> bool {
         key_code(name).is_some_and(|code| self.handle(&Input::Key(Key { code, control: false })))
     }
@@ -296,13 +314,14 @@ impl Playground {
         status::to_json(&self.snapshot, &self.app, run, matches!(self.source, Source::Member(_)))
     }
 
-    /// Pauses or continues a simulation or a replay. Unlike the key, it also works while a pop-up is open.
+    /// Pauses or continues a simulation or a replay. Unlike the key, it also works while a pop-up
+    /// is open.
     pub fn toggle_pause(&mut self) {
         self.execute(HostCommand::Playback(PlaybackRequest::TogglePause));
     }
 
-    /// Goes to a moment of a replay, or to a later one of a simulation, which pauses there. Returns whether it can: for an earlier moment,
-    /// a simulation must be started again.
+    /// Goes to a moment of a replay, or to a later one of a simulation, which pauses there. Returns
+    /// whether it can: for an earlier moment, a simulation must be started again.
     pub fn seek(&mut self, seconds: f64) -> bool {
         // The clock of a run has whole microseconds.
         let moment = Duration::from_micros((seconds * 1e6).round() as u64);
@@ -311,13 +330,16 @@ impl Playground {
                 run.wanted_slide = None;
                 run.simulation.skip_to(moment);
             }
-            Source::Replay(_) => _ = self.execute(HostCommand::Playback(PlaybackRequest::Seek(moment))),
+            Source::Replay(_) => {
+                _ = self.execute(HostCommand::Playback(PlaybackRequest::Seek(moment)))
+            }
             Source::Run(_) | Source::Member(_) => return false,
         }
         true
     }
 
-    /// Hurries to a later `step` of [`Playground::status`] in a simulation, or to the last one if its story is shorter.
+    /// Hurries to a later `step` of [`Playground::status`] in a simulation, or to the last one if
+    /// its story is shorter.
     pub fn go_to_step(&mut self, step: u32) {
         if let Source::Run(run) = &mut self.source {
             run.wanted_slide = Some(step);
@@ -337,7 +359,8 @@ impl Playground {
         self.needs_drawing = true;
     }
 
-    /// Pays from the account of a member, with the lowest fee. `account` is that of a receiver in [`Playground::status`].
+    /// Pays from the account of a member, with the lowest fee. `account` is that of a receiver in
+    /// [`Playground::status`].
     ///
     /// # Errors
     /// What is wrong with the receiver or the amount.
@@ -376,7 +399,11 @@ impl Playground {
 
     /// Ends the recording and returns it.
     pub fn recording(&mut self) -> Vec<u8> {
-        if let Source::Run(run) = &mut self.source { run.simulation.take_recording() } else { Vec::new() }
+        if let Source::Run(run) = &mut self.source {
+            run.simulation.take_recording()
+        } else {
+            Vec::new()
+        }
     }
 
     /// The result of a run whose expectations have been evaluated, as JSON; empty before.
@@ -387,7 +414,9 @@ impl Playground {
 
 fn time_zone() -> TimeZone {
     #[cfg(target_arch = "wasm32")]
-    return TimeZone(|at| (js_sys::Date::new(&(at.as_millis() as f64).into()).get_timezone_offset() * -60.0) as i32);
+    return TimeZone(|at| {
+        (js_sys::Date::new(&(at.as_millis() as f64).into()).get_timezone_offset() * -60.0) as i32
+    });
     #[cfg(not(target_arch = "wasm32"))]
     TimeZone::default()
 }

@@ -1,13 +1,15 @@
 //! A node in the page. It is connected to one other node, and takes part in its network.
 //!
-//! The node runs in a simulation whose time is real. A second node there passes the messages on to the one outside.
+//! The node runs in a simulation whose time is real. A second node there passes the messages on to
+//! the one outside.
 
 use crate::connection::Connection;
 use rumormill_node::Simulation;
 use rumormill_node::capture::Scope;
 use rumormill_node::chain::{ChainSpec, KeyPair, NodeId};
 use rumormill_node::proto::{
-    Command, Config, ConnectionId, Counters, Input, Mining, NodeBehavior, Output, Protocol, State, Time,
+    Command, Config, ConnectionId, Counters, Input, Mining, NodeBehavior, Output, Protocol, State,
+    Time,
 };
 use rumormill_node::store::MemoryStore;
 use rumormill_node::util::lock;
@@ -15,7 +17,9 @@ use rumormill_node::wire::Message;
 use rumormill_scenario::class::{Feed, Instruction, Missed, NextLine, Reporter, WAITING};
 use rumormill_scenario::run::BrowserHost;
 use rumormill_scenario::state::model::{Host, HostCommand, HostReport, RunSnapshot, answer_text};
-use rumormill_scenario::state::{CurrentEvents, EventFold, EventQueue, Record, RunEvent, RunInfo, agent_with_name};
+use rumormill_scenario::state::{
+    CurrentEvents, EventFold, EventQueue, Record, RunEvent, RunInfo, agent_with_name,
+};
 use rumormill_scenario::system_time;
 use serde_json::value::RawValue;
 use std::collections::VecDeque;
@@ -59,8 +63,11 @@ impl NodeBehavior for Gateway {
             _ => {}
         }
         if let Some(connection) = self.connection {
-            let send =
-                |message: Arc<Message>| Output::Send { to: vec![connection], priority: message.kind().priority(), message };
+            let send = |message: Arc<Message>| Output::Send {
+                to: vec![connection],
+                priority: message.kind().priority(),
+                message,
+            };
             out.extend(exchange.received.drain(..).map(send));
         }
     }
@@ -79,7 +86,8 @@ struct ClassFeed {
     header: Arc<RawValue>,
     start: Time,
     current: Mutex<CurrentEvents>,
-    /// Those since the dashboard subscribed; `None`: there were too many, or there is no subscription.
+    /// Those since the dashboard subscribed; `None`: there were too many, or there is no
+    /// subscription.
     waiting: Arc<Mutex<Option<VecDeque<Arc<RawValue>>>>>,
 }
 
@@ -103,16 +111,22 @@ impl ClassFeed {
 impl Feed for ClassFeed {
     fn subscribe(&self) -> (Vec<Arc<RawValue>>, NextLine) {
         *lock(&self.waiting) = Some(VecDeque::new());
-        let current = lock(&self.current).lines().iter().map(|line| line.to_json(self.start).into()).collect::<Vec<_>>();
+        let current = lock(&self.current)
+            .lines()
+            .iter()
+            .map(|line| line.to_json(self.start).into())
+            .collect::<Vec<_>>();
         let waiting = Arc::clone(&self.waiting);
         let next = move || lock(&waiting).as_mut().map(VecDeque::pop_front).ok_or(Missed);
         (std::iter::once(Arc::clone(&self.header)).chain(current).collect(), Box::new(next))
     }
 }
 
-/// The address by which the node knows the one outside. A page cannot resolve a host name, so the loopback address stands for it.
+/// The address by which the node knows the one outside. A page cannot resolve a host name, so the
+/// loopback address stands for it.
 fn known_address(address: &str) -> Option<SocketAddr> {
-    let named = || Some(SocketAddr::from((Ipv4Addr::LOCALHOST, address.rsplit_once(':')?.1.parse().ok()?)));
+    let named =
+        || Some(SocketAddr::from((Ipv4Addr::LOCALHOST, address.rsplit_once(':')?.1.parse().ok()?)));
     address.parse().ok().or_else(named)
 }
 
@@ -133,26 +147,42 @@ pub(crate) struct Member {
 }
 
 impl Member {
-    /// Starts a node that mines, and is not connected yet. `seed` is its secret key, which the page keeps. `address` is that of the node
-    /// outside.
+    /// Starts a node that mines, and is not connected yet. `seed` is its secret key, which the page
+    /// keeps. `address` is that of the node outside.
     pub(crate) fn start(name: &str, seed: [u8; 32], address: &str) -> Result<Self, String> {
-        let address = known_address(address).ok_or_else(|| format!("{address:?} is no host with a port"))?;
+        let address =
+            known_address(address).ok_or_else(|| format!("{address:?} is no host with a port"))?;
         let (start, keys) = (system_time(), KeyPair::from_seed(seed));
         let name = if name.is_empty() { keys.node_id().short() } else { name.to_owned() };
-        let info = RunInfo { title: name.clone(), start, speed_percent: 100, nodes: vec![name.clone()], ..RunInfo::default() };
+        let info = RunInfo {
+            title: name.clone(),
+            start,
+            speed_percent: 100,
+            nodes: vec![name.clone()],
+            ..RunInfo::default()
+        };
         let events = EventQueue::new();
-        let lines =
-            Arc::new(ClassFeed { header: info.to_json().into(), start, current: Mutex::default(), waiting: Arc::default() });
+        let lines = Arc::new(ClassFeed {
+            header: info.to_json().into(),
+            start,
+            current: Mutex::default(),
+            waiting: Arc::default(),
+        });
         let mut fold = EventFold::new(&info, Arc::clone(&events));
         fold.state.report(HostReport::Identity(Host::browser_node()));
-        let mut config = Config { mining: Some(Mining { tries_per_second: Mining::DEFAULT_TRIES }), ..Config::default() };
+        let mut config = Config {
+            mining: Some(Mining { tries_per_second: Mining::DEFAULT_TRIES }),
+            ..Config::default()
+        };
         // They are read for those who need them.
         config.timing.report = (Duration::ZERO, Duration::ZERO);
         config.reports_transfers = true;
         config.reports_peer_messages = true;
         config.agent = agent_with_name(&config.agent, &name);
-        let mut simulation =
-            Simulation::new(Arc::new(ChainSpec::lab()), u64::from_le_bytes(*seed.first_chunk().unwrap_or(&[0; 8])));
+        let mut simulation = Simulation::new(
+            Arc::new(ChainSpec::lab()),
+            u64::from_le_bytes(*seed.first_chunk().unwrap_or(&[0; 8])),
+        );
         simulation.start_at(start);
         simulation.set_events(events.sink());
         simulation.add_stopped(config, keys.clone(), Box::new(MemoryStore::default()));
@@ -224,14 +254,18 @@ impl Member {
         self.exchange = Arc::default();
         let exchange = Arc::clone(&self.exchange);
         let behavior = Arc::new(move |state| {
-            Box::new(Gateway { state, exchange: Arc::clone(&exchange), connection: None }) as Box<dyn NodeBehavior>
+            Box::new(Gateway { state, exchange: Arc::clone(&exchange), connection: None })
+                as Box<dyn NodeBehavior>
         });
         let started = match self.gateway {
             Some((gateway, known)) if known == peer => {
                 self.simulation.set_behavior(gateway, Some(behavior));
                 self.simulation.restart(gateway)
             }
-            _ => self.simulation.add_gateway(peer, self.address, behavior).map(|gateway| self.gateway = Some((gateway, peer))),
+            _ => self
+                .simulation
+                .add_gateway(peer, self.address, behavior)
+                .map(|gateway| self.gateway = Some((gateway, peer))),
         };
         started.map_err(|error| error.to_string())?;
         self.simulation.command(OWN, Command::Connect(self.address));
@@ -274,7 +308,8 @@ impl Member {
     pub(crate) fn snapshot(&mut self) -> RunSnapshot {
         let now = system_time();
         if let Some(reader) = &mut self.host.conversation
-            && let Some(news) = reader.poll(|query| Some(self.simulation.capture(OWN)?.read(now, query)))
+            && let Some(news) =
+                reader.poll(|query| Some(self.simulation.capture(OWN)?.read(now, query)))
         {
             self.events.control(now, news);
         }

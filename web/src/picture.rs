@@ -1,8 +1,9 @@
 //! The picture of the dashboard, as cells for a canvas.
 //!
-//! A changed cell has four numbers: its position from the top left, row by row; its foreground; its background; and the bits of
-//! ratatui's `Modifier`. Color 0 is that of the page, 1 to 16 are the colors of a terminal, 256 to 511 those of its palette, and from
-//! 2^24 on follow red, green and blue.
+//! A changed cell has four numbers: its position from the top left, row by row; its foreground; its
+//! background; and the bits of ratatui's `Modifier`. Color 0 is that of the page, 1 to 16 are the
+//! colors of a terminal, 256 to 511 those of its palette, and from 2^24 on follow red, green and
+//! blue.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -34,7 +35,12 @@ impl Picture {
         let mut cells = Vec::new();
         for (column, row, cell) in self.shown.diff(&self.next) {
             let position = u32::from(row) * u32::from(area.width) + u32::from(column);
-            cells.extend([position, number(cell.fg), number(cell.bg), u32::from(cell.modifier.bits())]);
+            cells.extend([
+                position,
+                number(cell.fg),
+                number(cell.bg),
+                u32::from(cell.modifier.bits()),
+            ]);
             self.symbols.push_str(cell.symbol());
             self.symbols.push('\n');
         }

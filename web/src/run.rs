@@ -21,22 +21,35 @@ pub(crate) struct Settings {
 }
 
 impl Settings {
-    pub(crate) fn parse(name: &str, text: &str, changes: &[String], seed: &str, speed: &str, at: &str) -> Result<Self, String> {
-        let changes = changes.iter().map(|change| preset_change(change)).collect::<Result<Vec<_>, _>>()?;
-        let mut preset = Preset::parse_with(name, text, &changes).map_err(|error| error.to_string())?;
+    pub(crate) fn parse(
+        name: &str,
+        text: &str,
+        changes: &[String],
+        seed: &str,
+        speed: &str,
+        at: &str,
+    ) -> Result<Self, String> {
+        let changes =
+            changes.iter().map(|change| preset_change(change)).collect::<Result<Vec<_>, _>>()?;
+        let mut preset =
+            Preset::parse_with(name, text, &changes).map_err(|error| error.to_string())?;
         if let Some(reason) = preset.rejected_by(EngineKind::Simulation) {
             return Err(format!("a page can only simulate: {reason}"));
         }
         if let Some(protocol) = &preset.needs_protocol {
-            return Err(format!("this preset needs the protocol {protocol:?}, and a page can't run protocols"));
+            return Err(format!(
+                "this preset needs the protocol {protocol:?}, and a page can't run protocols"
+            ));
         }
         preset.engine = EngineKind::Simulation;
         if !seed.is_empty() {
-            let seed = seed.parse().map_err(|_| format!("{seed:?} is not a seed: write an integer"))?;
+            let seed =
+                seed.parse().map_err(|_| format!("{seed:?} is not a seed: write an integer"))?;
             preset = preset.with_seed(seed).map_err(|error| error.to_string())?;
         }
         let speed = if speed.is_empty() { None } else { Some(speed.parse()?) };
-        let moment = || parse_moment(at).ok_or_else(|| format!("{at:?} is not a moment: write 1:10 or 70s"));
+        let moment =
+            || parse_moment(at).ok_or_else(|| format!("{at:?} is not a moment: write 1:10 or 70s"));
         let at = if at.is_empty() { None } else { Some(moment()?) };
         Ok(Self { preset, speed, at })
     }
@@ -69,8 +82,10 @@ impl Run {
     /// `tried` are the user's settings for its second run.
     pub(crate) fn start_lesson(number: usize, tried: &[String]) -> Result<Self, String> {
         let lesson = lessons::numbered().nth(number).and_then(|(_, page)| Lesson::parse(page));
-        let runs =
-            lesson.ok_or_else(|| format!("there is no lesson {number}"))?.runs(tried).map_err(|error| error.to_string())?;
+        let runs = lesson
+            .ok_or_else(|| format!("there is no lesson {number}"))?
+            .runs(tried)
+            .map_err(|error| error.to_string())?;
         if let Some(reason) = runs.after.rejected_by(EngineKind::Simulation) {
             return Err(format!("a page can only simulate: {reason}"));
         }
@@ -92,7 +107,8 @@ impl Run {
         Self { simulation, saved, wanted_slide: None }
     }
 
-    /// Presses "next" as a presenter would, so that it also crosses the runs of a lesson, and the slides on the way can be returned to.
+    /// Presses "next" as a presenter would, so that it also crosses the runs of a lesson, and the
+    /// slides on the way can be returned to.
     pub(crate) fn approach_wanted_slide(&mut self, latest: &Snapshot) {
         let Some(wanted) = self.wanted_slide else { return };
         if self.simulation.is_skipping() {
@@ -100,7 +116,8 @@ impl Run {
         }
 
         if latest.slide < wanted && self.has_steps_left(latest) {
-            self.simulation.perform(HostCommand::Playback(PlaybackRequest::Slide(latest.slide + 1)));
+            self.simulation
+                .perform(HostCommand::Playback(PlaybackRequest::Slide(latest.slide + 1)));
         } else {
             self.wanted_slide = None;
         }
@@ -110,7 +127,8 @@ impl Run {
         let Some(stage) = &latest.stage else {
             // The first snapshots of a run do not have its stage yet.
             let preset = self.simulation.preset();
-            return !preset.stage.is_empty() || preset.scenes().any(|scene| !scene.stage.is_empty());
+            return !preset.stage.is_empty()
+                || preset.scenes().any(|scene| !scene.stage.is_empty());
         };
 
         let (step, steps) = stage.steps;
@@ -146,7 +164,10 @@ impl Run {
 
     /// A lesson has no expectations, and its runs are better compared on its last slide.
     pub(crate) fn result(&self) -> String {
-        let Some(outcome) = self.simulation.outcome().filter(|_| !self.simulation.is_lesson()) else { return String::new() };
+        let Some(outcome) = self.simulation.outcome().filter(|_| !self.simulation.is_lesson())
+        else {
+            return String::new();
+        };
         let hash = outcome.trace_hash.map(|hash| hash.to_string());
         let (elapsed, graded) = (format::clock(outcome.elapsed), outcome.has_verdict);
         json!({ "trace_hash": hash, "elapsed": elapsed, "failed": outcome.has_failed(), "graded": graded }).to_string()

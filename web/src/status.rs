@@ -1,10 +1,13 @@
-//! What the page shows as HTML beside the dashboard: the clock, the story, and the account of a member of a class.
+//! What the page shows as HTML beside the dashboard: the clock, the story, and the account of a
+//! member of a class.
 
 use crate::run::Run;
 use rumormill_node::chain::NodeId;
 use rumormill_scenario::limits::DEFAULT_FEE;
 use rumormill_scenario::preset::{Sequel, Stage};
-use rumormill_scenario::state::model::{Clock, ClockMode, HostCommand, NodeRequest, Payment, Snapshot};
+use rumormill_scenario::state::model::{
+    Clock, ClockMode, HostCommand, NodeRequest, Payment, Snapshot,
+};
 use rumormill_scenario::values::{format, parse_coins};
 use rumormill_ui::App;
 use serde_json::{Value, json};
@@ -14,11 +17,28 @@ use std::time::Duration;
 /// The latest payments that a member sees.
 const PAYMENTS: usize = 8;
 
-pub(crate) fn to_json(snapshot: &Snapshot, app: &App, run: Option<&Run>, is_member: bool) -> String {
+pub(crate) fn to_json(
+    snapshot: &Snapshot,
+    app: &App,
+    run: Option<&Run>,
+    is_member: bool,
+) -> String {
     let Clock { mode, speed_percent, .. } = snapshot.clock;
-    let length = snapshot.recording.as_ref().map(|recording| recording.length).or(run.map(|run| run.simulation.duration()));
-    let so_far = || snapshot.story.iter().filter(|moment| moment.scene.note.is_some()).map(|moment| moment.at).collect();
-    let mut steps: Vec<Duration> = snapshot.recording.as_ref().map_or_else(so_far, |recording| recording.notes.clone());
+    let length = snapshot
+        .recording
+        .as_ref()
+        .map(|recording| recording.length)
+        .or(run.map(|run| run.simulation.duration()));
+    let so_far = || {
+        snapshot
+            .story
+            .iter()
+            .filter(|moment| moment.scene.note.is_some())
+            .map(|moment| moment.at)
+            .collect()
+    };
+    let mut steps: Vec<Duration> =
+        snapshot.recording.as_ref().map_or_else(so_far, |recording| recording.notes.clone());
     let end = snapshot.stage.as_ref().and_then(|stage| stage.end);
     steps.retain(|at| end.is_none_or(|end| *at <= end));
     json!({
@@ -113,8 +133,17 @@ fn account(snapshot: &Snapshot) -> Option<Value> {
 }
 
 /// The command for what a member has entered in the form.
-pub(crate) fn payment(snapshot: &Snapshot, account: &str, amount: &str) -> Result<HostCommand, String> {
-    let (name, to) = snapshot.others.iter().find(|(_, id)| id == account).cloned().ok_or("Choose a receiver.")?;
+pub(crate) fn payment(
+    snapshot: &Snapshot,
+    account: &str,
+    amount: &str,
+) -> Result<HostCommand, String> {
+    let (name, to) = snapshot
+        .others
+        .iter()
+        .find(|(_, id)| id == account)
+        .cloned()
+        .ok_or("Choose a receiver.")?;
     // Many phones have only a comma on their keypad.
     let amount = parse_coins(&amount.trim().replace(',', ".")).ok().filter(|amount| *amount > 0);
     let amount = amount.ok_or("Write an amount such as 5 or 2.50.")?;

@@ -85,13 +85,20 @@ impl Run {
         Sample {
             bytes: (self.network.bytes() - bytes_before) as f64 / delivered as f64,
             missed: numbers.len() - times.len(),
-            shortest: numbers.map(|number| shortest_time(&self.network.links, sender(&self.senders, number))).collect(),
+            shortest: numbers
+                .map(|number| shortest_time(&self.network.links, sender(&self.senders, number)))
+                .collect(),
             times,
         }
     }
 }
 
-async fn measure(system: System, options: &Options, publishers: Publishers, per_second: u32) -> Result<Sample> {
+async fn measure(
+    system: System,
+    options: &Options,
+    publishers: Publishers,
+    per_second: u32,
+) -> Result<Sample> {
     let nodes = options.nodes;
     let mut network = Network::new(nodes, random_links(nodes, options.dials, DELAY_MS));
     let (completions, complete) = unbounded_channel();
@@ -99,8 +106,10 @@ async fn measure(system: System, options: &Options, publishers: Publishers, per_
     let deliveries = Arc::new(Deliveries::new(nodes, messages as usize, completions));
     let publish = system.start(&mut network, &deliveries).await?;
 
-    let senders = if publishers == Publishers::One { vec![nodes / 2] } else { (0..nodes).collect() };
-    let mut run = Run { network, publish, complete, senders, receivers: nodes - 1, started: Vec::new() };
+    let senders =
+        if publishers == Publishers::One { vec![nodes / 2] } else { (0..nodes).collect() };
+    let mut run =
+        Run { network, publish, complete, senders, receivers: nodes - 1, started: Vec::new() };
     run.publish(per_second, WARM_UP_SECONDS).await;
 
     if publishers == Publishers::Survivors {
@@ -118,7 +127,12 @@ fn print_row(name: &str, sample: &Sample) {
     let median = percentile(&sample.times, 50);
     let p95 = percentile(&sample.times, 95).as_millis();
     let stretch = median.div_duration_f64(percentile(&sample.shortest, 50));
-    println!("{name:<20}{:>9} ms{p95:>9} ms{stretch:>12.2}{:>12.2}{:>12}", median.as_millis(), sample.bytes, sample.missed);
+    println!(
+        "{name:<20}{:>9} ms{p95:>9} ms{stretch:>12.2}{:>12.2}{:>12}",
+        median.as_millis(),
+        sample.bytes,
+        sample.missed
+    );
 }
 
 pub fn compare(options: &Options) -> Result<()> {
@@ -147,7 +161,10 @@ pub fn compare(options: &Options) -> Result<()> {
             print_row(system.name(), &sample);
             shortest = sample.shortest;
         }
-        print_row("shortest paths", &Sample { times: shortest.clone(), shortest, bytes: 1.0, missed: 0 });
+        print_row(
+            "shortest paths",
+            &Sample { times: shortest.clone(), shortest, bytes: 1.0, missed: 0 },
+        );
     }
     Ok(())
 }

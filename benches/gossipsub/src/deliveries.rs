@@ -59,7 +59,10 @@ impl Deliveries {
     pub fn record(&self, node: usize, data: &[u8]) {
         let header = id(data);
         let (number, length) = (header as u32 as usize, (header >> 32) as usize);
-        if length != data.len() || data[HEADER..] != BODY[HEADER..length] || number >= self.receivers.len() {
+        if length != data.len()
+            || data[HEADER..] != BODY[HEADER..length]
+            || number >= self.receivers.len()
+        {
             self.damaged.fetch_add(1, Relaxed);
         } else if self.copies[number * self.nodes + node].fetch_add(1, Relaxed) == 0
             && self.receivers[number].fetch_add(1, Relaxed) + 1 == self.expected.load(Relaxed)
@@ -69,9 +72,11 @@ impl Deliveries {
         }
     }
 
-    /// How many deliveries are missing, and how many arrived again or damaged, among the first `messages`.
+    /// How many deliveries are missing, and how many arrived again or damaged, among the first
+    /// `messages`.
     pub fn errors(&self, messages: usize) -> (usize, usize) {
-        let received: usize = self.receivers[..messages].iter().map(|count| count.load(Relaxed)).sum();
+        let received: usize =
+            self.receivers[..messages].iter().map(|count| count.load(Relaxed)).sum();
         let copies: usize = self.copies.iter().map(|count| usize::from(count.load(Relaxed))).sum();
         (messages * (self.nodes - 1) - received, copies - received + self.damaged.load(Relaxed))
     }

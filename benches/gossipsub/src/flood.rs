@@ -39,13 +39,20 @@ impl Node {
             self.deliveries.record(self.index, message);
         }
         let message: Arc<[u8]> = message.into();
-        for (_, neighbor) in self.neighbors.iter().enumerate().filter(|(position, _)| Some(*position) != from) {
+        for (_, neighbor) in
+            self.neighbors.iter().enumerate().filter(|(position, _)| Some(*position) != from)
+        {
             // Fails at the end of the round.
             let _ = neighbor.send(Arc::clone(&message));
         }
     }
 
-    async fn receive(&self, from: usize, socket: OwnedReadHalf, noise: &StatelessTransportState) -> Result<()> {
+    async fn receive(
+        &self,
+        from: usize,
+        socket: OwnedReadHalf,
+        noise: &StatelessTransportState,
+    ) -> Result<()> {
         let mut socket = BufReader::with_capacity(READ_BUFFER, socket);
         let (mut record, mut plain, mut end) = (Vec::new(), Vec::new(), 0);
         for nonce in 0.. {
@@ -56,7 +63,8 @@ impl Node {
             end += noise.read_message(nonce, &record, &mut plain[end..])?;
             let mut rest = &plain[..end];
             while let Some((length, frames)) = rest.split_first_chunk()
-                && let Some((message, next)) = frames.split_at_checked(u32::from_be_bytes(*length) as usize)
+                && let Some((message, next)) =
+                    frames.split_at_checked(u32::from_be_bytes(*length) as usize)
             {
                 self.relay(message, Some(from));
                 rest = next;
@@ -75,7 +83,8 @@ async fn send(
     mut socket: OwnedWriteHalf,
     noise: &StatelessTransportState,
 ) -> Result<()> {
-    let (mut messages, mut plain, mut sealed, mut end, mut nonce) = (Vec::new(), Vec::new(), Vec::new(), 0, 0);
+    let (mut messages, mut plain, mut sealed, mut end, mut nonce) =
+        (Vec::new(), Vec::new(), Vec::new(), 0, 0);
     while queue.recv_many(&mut messages, 256).await > 0 {
         plain.clear();
         for message in messages.drain(..) {
@@ -96,7 +105,8 @@ async fn send(
     Ok(())
 }
 
-/// Both ends of an encrypted connection. The handshake is not measured, so it does not use the socket.
+/// Both ends of an encrypted connection. The handshake is not measured, so it does not use the
+/// socket.
 async fn connect(listener: &TcpListener) -> Result<[(TcpStream, StatelessTransportState); 2]> {
     let address = listener.local_addr()?;
     let (dialed, (accepted, _)) = tokio::try_join!(TcpStream::connect(address), listener.accept())?;
@@ -109,7 +119,10 @@ async fn connect(listener: &TcpListener) -> Result<[(TcpStream, StatelessTranspo
     responder.read_message(&message[..length], &mut payload)?;
     let length = responder.write_message(&[], &mut message)?;
     initiator.read_message(&message[..length], &mut payload)?;
-    Ok([(dialed, initiator.into_stateless_transport_mode()?), (accepted, responder.into_stateless_transport_mode()?)])
+    Ok([
+        (dialed, initiator.into_stateless_transport_mode()?),
+        (accepted, responder.into_stateless_transport_mode()?),
+    ])
 }
 
 /// Connects the nodes directly, whatever the delays of their links, and starts them.
@@ -123,9 +136,16 @@ pub async fn start(network: &Network, deliveries: &Arc<Deliveries>) -> Result<Ve
     }
     let mut publish = Vec::new();
     for (index, connections) in connections.into_iter().enumerate() {
-        let (neighbors, queues): (_, Vec<_>) = connections.iter().map(|_| unbounded_channel()).unzip();
-        let node = Arc::new(Node { index, seen: Mutex::default(), neighbors, deliveries: Arc::clone(deliveries) });
-        for (position, ((socket, noise), queue)) in connections.into_iter().zip(queues).enumerate() {
+        let (neighbors, queues): (_, Vec<_>) =
+            connections.iter().map(|_| unbounded_channel()).unzip();
+        let node = Arc::new(Node {
+            index,
+            seen: Mutex::default(),
+            neighbors,
+            deliveries: Arc::clone(deliveries),
+        });
+        for (position, ((socket, noise), queue)) in connections.into_iter().zip(queues).enumerate()
+        {
             let (reader, writer) = socket.into_split();
             let (node, noise) = (Arc::clone(&node), Arc::new(noise));
             let shared = Arc::clone(&noise);

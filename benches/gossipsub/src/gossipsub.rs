@@ -4,7 +4,9 @@ use crate::deliveries::{Deliveries, id};
 use crate::network::Network;
 use crate::{LARGE_BYTES, Publish, Result};
 use libp2p::futures::StreamExt;
-use libp2p::gossipsub::{Behaviour, ConfigBuilder, Event, IdentTopic, MessageAuthenticity, MessageId, ValidationMode};
+use libp2p::gossipsub::{
+    Behaviour, ConfigBuilder, Event, IdentTopic, MessageAuthenticity, MessageId, ValidationMode,
+};
 use libp2p::identity::Keypair;
 use libp2p::multiaddr::Protocol;
 use libp2p::swarm::SwarmEvent;
@@ -19,7 +21,10 @@ const LONG: Duration = Duration::from_secs(60);
 
 fn behaviour(key: &Keypair, is_tuned: bool) -> Result<Behaviour> {
     let mut config = ConfigBuilder::default();
-    config.max_transmit_size(2 * LARGE_BYTES).forward_queue_duration(LONG).publish_queue_duration(LONG);
+    config
+        .max_transmit_size(2 * LARGE_BYTES)
+        .forward_queue_duration(LONG)
+        .publish_queue_duration(LONG);
     let mut authenticity = MessageAuthenticity::Signed(key.clone());
     if is_tuned {
         authenticity = MessageAuthenticity::Anonymous;
@@ -34,7 +39,11 @@ fn behaviour(key: &Keypair, is_tuned: bool) -> Result<Behaviour> {
 }
 
 /// Starts the nodes, and returns once all know the subscriptions of their neighbors.
-pub async fn start(is_tuned: bool, network: &mut Network, deliveries: &Arc<Deliveries>) -> Result<Vec<Publish>> {
+pub async fn start(
+    is_tuned: bool,
+    network: &mut Network,
+    deliveries: &Arc<Deliveries>,
+) -> Result<Vec<Publish>> {
     let topic = IdentTopic::new("bench");
     let (ready, mut all_ready) = unbounded_channel();
     let (mut addresses, mut publish) = (Vec::new(), Vec::new());

@@ -12,7 +12,8 @@ use tikv_jemalloc_ctl::{epoch, stats};
 use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
 use tokio::time::{sleep, timeout};
 
-const SYSTEMS: [System; 4] = [System::Rumormill, System::Flood, System::Gossipsub, System::GossipsubDefaults];
+const SYSTEMS: [System; 4] =
+    [System::Rumormill, System::Flood, System::Gossipsub, System::GossipsubDefaults];
 /// Messages before the measurements, in which Rumormill chooses its pushers and gossipsub its mesh.
 const WARM_UP: usize = 100;
 /// Messages that are timed one after the other.
@@ -20,13 +21,16 @@ const TIMED: usize = 100;
 /// Messages under load, and how many are on their way at any time.
 const LOAD: usize = 400;
 const IN_FLIGHT: usize = 16;
-/// How long to wait for the next message that has reached all nodes: longer than a relay needs to repair a loss.
+/// How long to wait for the next message that has reached all nodes: longer than a relay needs to
+/// repair a loss.
 const TIMEOUT: Duration = Duration::from_secs(10);
-/// A node of Rumormill accepts 1,000 KiB of new messages from a peer at once, and then 250 KiB per second. A message counts 1 KiB
-/// more than its size. There is no setting for this, so each measurement stays below the burst, and waits until it is available.
+/// A node of Rumormill accepts 1,000 KiB of new messages from a peer at once, and then 250 KiB per
+/// second. A message counts 1 KiB more than its size. There is no setting for this, so each
+/// measurement stays below the burst, and waits until it is available.
 const REFILL: Duration = Duration::from_millis(4_100);
 
-/// A row of the table: its name, its value, and the highest accepted ratios of Rumormill to the flood and to gossipsub.
+/// A row of the table: its name, its value, and the highest accepted ratios of Rumormill to the
+/// flood and to gossipsub.
 type Row = (&'static str, fn(&Sample) -> f64, Option<f64>, Option<f64>);
 
 const ROWS: [Row; 6] = [
@@ -45,7 +49,8 @@ struct Sample {
     p99: f64,
     /// Microseconds of CPU time for each delivery of a small message under load.
     cpu: f64,
-    /// Milliseconds until a large message has reached all nodes: as one message if the system allows it, and in pieces.
+    /// Milliseconds until a large message has reached all nodes: as one message if the system
+    /// allows it, and in pieces.
     large: f64,
     pieces: f64,
     /// KiB of heap for each node after the warm-up.
@@ -62,9 +67,14 @@ struct Run {
 }
 
 impl Run {
-    /// Publishes messages of these sizes, at most `in_flight` at a time. Returns how many milliseconds each took to reach all
-    /// nodes, in order. Gives up when one does not arrive.
-    async fn publish(&mut self, sizes: &[usize], in_flight: usize, sender: impl Fn(usize) -> usize) -> Vec<f64> {
+    /// Publishes messages of these sizes, at most `in_flight` at a time. Returns how many
+    /// milliseconds each took to reach all nodes, in order. Gives up when one does not arrive.
+    async fn publish(
+        &mut self,
+        sizes: &[usize],
+        in_flight: usize,
+        sender: impl Fn(usize) -> usize,
+    ) -> Vec<f64> {
         let first = self.published;
         let (mut started, mut times) = (Vec::new(), Vec::new());
         while times.len() < sizes.len() {
@@ -74,7 +84,9 @@ impl Run {
                 self.publish[sender(self.published) % self.publish.len()](data);
                 self.published += 1;
             }
-            let Ok(Some((number, at))) = timeout(TIMEOUT, self.complete.recv()).await else { break };
+            let Ok(Some((number, at))) = timeout(TIMEOUT, self.complete.recv()).await else {
+                break;
+            };
             // Otherwise it is late, and from an earlier call.
             if number >= first {
                 times.push((at - started[number - first]).as_secs_f64() * 1e3);
@@ -90,8 +102,10 @@ async fn measure(system: System, options: &Options) -> Result<Sample> {
     let mut network = Network::new(nodes, random_links(nodes, options.dials, 0..=0));
     let (sender, complete) = unbounded_channel();
     let piece = MAX_DATA.min(LARGE_BYTES);
-    let pieces: Vec<_> = (0..LARGE_BYTES).step_by(piece).map(|start| piece.min(LARGE_BYTES - start)).collect();
-    let deliveries = Arc::new(Deliveries::new(nodes, WARM_UP + TIMED + LOAD + pieces.len() + 1, sender));
+    let pieces: Vec<_> =
+        (0..LARGE_BYTES).step_by(piece).map(|start| piece.min(LARGE_BYTES - start)).collect();
+    let deliveries =
+        Arc::new(Deliveries::new(nodes, WARM_UP + TIMED + LOAD + pieces.len() + 1, sender));
     let before = allocated()?;
     let publish = system.start(&mut network, &deliveries).await?;
     let refill = || sleep(if system == System::Rumormill { REFILL } else { Duration::ZERO });
@@ -104,19 +118,36 @@ async fn measure(system: System, options: &Options) -> Result<Sample> {
 
     refill().await;
     let before = processor_time().ok_or("the CPU time is only available on Linux")?;
-    let delivered = run.publish(&[SMALL_BYTES; LOAD], IN_FLIGHT, rotating).await.len() * (nodes - 1);
-    let cpu = (processor_time().unwrap_or_default() - before).as_secs_f64() * 1e6 / delivered as f64;
+    let delivered =
+        run.publish(&[SMALL_BYTES; LOAD], IN_FLIGHT, rotating).await.len() * (nodes - 1);
+    let cpu =
+        (processor_time().unwrap_or_default() - before).as_secs_f64() * 1e6 / delivered as f64;
 
     refill().await;
-    let last = |times: Vec<f64>, count| if times.len() == count { times[count - 1] } else { f64::NAN };
+    let last =
+        |times: Vec<f64>, count| if times.len() == count { times[count - 1] } else { f64::NAN };
     let in_pieces = last(run.publish(&pieces, pieces.len(), |_| 0).await, pieces.len());
     let large = match system {
         System::Rumormill => in_pieces,
         _ => last(run.publish(&[LARGE_BYTES], 1, |_| 0).await, 1),
     };
     let (missed, repeated) = deliveries.errors(run.published);
-    let at = |percent: usize| times.get((times.len() * percent).div_ceil(100).saturating_sub(1)).copied().unwrap_or(f64::NAN);
-    Ok(Sample { median: at(50), p99: at(99), cpu, large, pieces: in_pieces, heap, missed, repeated })
+    let at = |percent: usize| {
+        times
+            .get((times.len() * percent).div_ceil(100).saturating_sub(1))
+            .copied()
+            .unwrap_or(f64::NAN)
+    };
+    Ok(Sample {
+        median: at(50),
+        p99: at(99),
+        cpu,
+        large,
+        pieces: in_pieces,
+        heap,
+        missed,
+        repeated,
+    })
 }
 
 /// Returns how many bytes of the heap are in use.
@@ -140,18 +171,22 @@ fn print_table(samples: &[Vec<Sample>; SYSTEMS.len()]) {
     };
     // Without a value, the system was not selected, or a message did not arrive.
     let cell = |value: f64| if value.is_nan() { "-".to_owned() } else { format!("{value:.2}") };
-    let names = SYSTEMS.map(System::name).into_iter().chain(["rumormill/flood", "rumormill/gossipsub"]);
+    let names =
+        SYSTEMS.map(System::name).into_iter().chain(["rumormill/flood", "rumormill/gossipsub"]);
     print_row("", &names.map(str::to_owned).collect::<Vec<_>>());
     for (name, value, flood_target, gossipsub_target) in ROWS {
         let medians = samples.each_ref().map(|samples| median(samples, value));
-        let ratios = [(medians[1], flood_target), (medians[2], gossipsub_target)].map(|(reference, target)| {
-            let target = target.map_or(String::new(), |target| format!(" (max {target})"));
-            cell(medians[0] / reference) + &target
-        });
+        let ratios = [(medians[1], flood_target), (medians[2], gossipsub_target)].map(
+            |(reference, target)| {
+                let target = target.map_or(String::new(), |target| format!(" (max {target})"));
+                cell(medians[0] / reference) + &target
+            },
+        );
         print_row(name, &medians.map(cell).into_iter().chain(ratios).collect::<Vec<_>>());
     }
-    let sums =
-        |count: fn(&Sample) -> usize| samples.each_ref().map(|samples| samples.iter().map(count).sum::<usize>().to_string());
+    let sums = |count: fn(&Sample) -> usize| {
+        samples.each_ref().map(|samples| samples.iter().map(count).sum::<usize>().to_string())
+    };
     print_row("missed deliveries", &sums(|sample| sample.missed));
     print_row("repeated or damaged deliveries", &sums(|sample| sample.repeated));
 }
@@ -166,12 +201,19 @@ pub fn compare(options: &Options) -> Result<()> {
     for round in 1..=options.rounds {
         for (system, samples) in SYSTEMS.into_iter().zip(&mut samples) {
             // The defaults take as much time as all others together, so one round must do.
-            let is_done = system == System::GossipsubDefaults && round > 1 && options.only.is_none();
+            let is_done =
+                system == System::GossipsubDefaults && round > 1 && options.only.is_none();
             if is_done || !options.includes(system) {
                 continue;
             }
             let sample = options.run(measure(system, options))?;
-            eprintln!("round {round}, {}: {:.2} ms, {:.1} µs, {:.0} ms", system.name(), sample.median, sample.cpu, sample.large);
+            eprintln!(
+                "round {round}, {}: {:.2} ms, {:.1} µs, {:.0} ms",
+                system.name(),
+                sample.median,
+                sample.cpu,
+                sample.large
+            );
             samples.push(sample);
         }
     }

@@ -1,4 +1,5 @@
-//! Compares published messages of Rumormill with a bare flood and with libp2p's gossipsub. `--help` explains the options.
+//! Compares published messages of Rumormill with a bare flood and with libp2p's gossipsub. `--help`
+//! explains the options.
 
 #![forbid(unsafe_code)]
 
@@ -49,7 +50,13 @@ pub enum System {
 }
 
 impl System {
-    const ALL: [Self; 5] = [Self::Rumormill, Self::RumormillPublic, Self::Flood, Self::Gossipsub, Self::GossipsubDefaults];
+    const ALL: [Self; 5] = [
+        Self::Rumormill,
+        Self::RumormillPublic,
+        Self::Flood,
+        Self::Gossipsub,
+        Self::GossipsubDefaults,
+    ];
 
     fn name(self) -> &'static str {
         match self {
@@ -61,7 +68,11 @@ impl System {
         }
     }
 
-    async fn start(self, network: &mut Network, deliveries: &Arc<Deliveries>) -> Result<Vec<Publish>> {
+    async fn start(
+        self,
+        network: &mut Network,
+        deliveries: &Arc<Deliveries>,
+    ) -> Result<Vec<Publish>> {
         match self {
             Self::Rumormill => rumormill::start(Timing::LAB, network, deliveries).await,
             Self::RumormillPublic => rumormill::start(Timing::PUBLIC, network, deliveries).await,
@@ -87,7 +98,11 @@ impl Options {
 
     /// Each measurement has its own runtime. Its end stops all tasks, so that only one system runs.
     fn run<T>(&self, measurement: impl Future<Output = Result<T>>) -> Result<T> {
-        tokio::runtime::Builder::new_multi_thread().worker_threads(self.threads).enable_all().build()?.block_on(measurement)
+        tokio::runtime::Builder::new_multi_thread()
+            .worker_threads(self.threads)
+            .enable_all()
+            .build()?
+            .block_on(measurement)
     }
 }
 
@@ -117,12 +132,16 @@ fn run() -> Result<()> {
             }
             _ => return Err(format!("unknown option {name}; see --help").into()),
         };
-        let value = arguments.next().and_then(|value| value.parse().ok()).filter(|value| *value > 0);
+        let value =
+            arguments.next().and_then(|value| value.parse().ok()).filter(|value| *value > 0);
         *number = value.ok_or_else(|| format!("{name} needs a number above 0"))?;
     }
     options.nodes = options.nodes.max(2);
 
-    println!("{} nodes that each dial {} others, {} threads", options.nodes, options.dials, options.threads);
+    println!(
+        "{} nodes that each dial {} others, {} threads",
+        options.nodes, options.dials, options.threads
+    );
     if has_delay {
         delayed::compare(&options)?;
     }

@@ -1,4 +1,5 @@
-//! The links between the nodes. A link with a delay goes through a proxy on loopback, which also counts its bytes.
+//! The links between the nodes. A link with a delay goes through a proxy on loopback, which also
+//! counts its bytes.
 
 use crate::Result;
 use rumormill_node::testing::gossip::Link;
@@ -38,7 +39,11 @@ impl Network {
     }
 
     /// The addresses that a node has to dial, given those on which the earlier nodes listen.
-    pub async fn addresses_for(&mut self, dialer: usize, listening: &[SocketAddr]) -> Result<Vec<SocketAddr>> {
+    pub async fn addresses_for(
+        &mut self,
+        dialer: usize,
+        listening: &[SocketAddr],
+    ) -> Result<Vec<SocketAddr>> {
         let mut addresses = Vec::new();
         for link in self.links.iter().filter(|link| link.dialer == dialer) {
             let target = listening[link.listener];
@@ -49,12 +54,16 @@ impl Network {
 
             let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
             addresses.push(listener.local_addr()?);
-            self.proxies.push((*link, tokio::spawn(proxy(listener, target, link.delay, Arc::clone(&self.bytes)))));
+            self.proxies.push((
+                *link,
+                tokio::spawn(proxy(listener, target, link.delay, Arc::clone(&self.bytes))),
+            ));
         }
         Ok(addresses)
     }
 
-    /// Closes the delayed links of a node for good, which is all that its peers see of a killed process.
+    /// Closes the delayed links of a node for good, which is all that its peers see of a killed
+    /// process.
     pub fn kill(&mut self, node: usize) {
         self.links.retain(|link| !link.has_end(node));
         for (_, proxy) in self.proxies.iter().filter(|(link, _)| link.has_end(node)) {
@@ -63,14 +72,24 @@ impl Network {
     }
 }
 
-async fn proxy(listener: TcpListener, target: SocketAddr, delay: Duration, bytes: Arc<AtomicUsize>) {
+async fn proxy(
+    listener: TcpListener,
+    target: SocketAddr,
+    delay: Duration,
+    bytes: Arc<AtomicUsize>,
+) {
     while let Ok((dialer, _)) = listener.accept().await {
         // A connection that fails shows as slow or missed messages.
         let _ = connect(dialer, target, delay, &bytes).await;
     }
 }
 
-async fn connect(mut dialer: TcpStream, target: SocketAddr, delay: Duration, bytes: &AtomicUsize) -> io::Result<()> {
+async fn connect(
+    mut dialer: TcpStream,
+    target: SocketAddr,
+    delay: Duration,
+    bytes: &AtomicUsize,
+) -> io::Result<()> {
     let mut listener = TcpStream::connect(target).await?;
     dialer.set_nodelay(true)?;
     listener.set_nodelay(true)?;
@@ -84,14 +103,20 @@ async fn connect(mut dialer: TcpStream, target: SocketAddr, delay: Duration, byt
 }
 
 /// Reading goes on while data waits, so the delay doesn't limit the throughput.
-async fn forward(mut from: ReadHalf<'_>, mut to: WriteHalf<'_>, delay: Duration, bytes: &AtomicUsize) -> io::Result<()> {
+async fn forward(
+    mut from: ReadHalf<'_>,
+    mut to: WriteHalf<'_>,
+    delay: Duration,
+    bytes: &AtomicUsize,
+) -> io::Result<()> {
     let (queue, mut queued) = unbounded_channel();
     let read = async move {
         let mut buffer = vec![0; READ_BUFFER];
         loop {
             let count = from.read(&mut buffer).await?;
             bytes.fetch_add(count, Relaxed);
-            if count == 0 || queue.send((Instant::now() + delay, buffer[..count].to_vec())).is_err() {
+            if count == 0 || queue.send((Instant::now() + delay, buffer[..count].to_vec())).is_err()
+            {
                 return io::Result::Ok(());
             }
         }

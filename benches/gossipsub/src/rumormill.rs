@@ -29,7 +29,11 @@ impl Protocol for Receiver {
 }
 
 /// Starts the nodes, and returns once all links are established.
-pub async fn start(timing: Timing, network: &mut Network, deliveries: &Arc<Deliveries>) -> Result<Vec<Publish>> {
+pub async fn start(
+    timing: Timing,
+    network: &mut Network,
+    deliveries: &Arc<Deliveries>,
+) -> Result<Vec<Publish>> {
     let (spec, workers) = (Arc::new(ChainSpec::lab()), Workers::new(1));
     let mut nodes: Vec<Node> = Vec::new();
     for index in 0..network.nodes {
@@ -56,5 +60,8 @@ pub async fn start(timing: Timing, network: &mut Network, deliveries: &Arc<Deliv
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
     }
-    Ok(nodes.into_iter().map(|node| Box::new(move |data| node.publish(TOPIC, "data", data)) as Publish).collect())
+    Ok(nodes
+        .into_iter()
+        .map(|node| Box::new(move |data| node.publish(TOPIC, "data", data)) as Publish)
+        .collect())
 }

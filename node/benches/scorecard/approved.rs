@@ -20,7 +20,8 @@ fn path() -> PathBuf {
 }
 
 fn read() -> Result<Page, String> {
-    let text = fs::read_to_string(path()).map_err(|error| format!("cannot read {PAGE}: {error}"))?;
+    let text =
+        fs::read_to_string(path()).map_err(|error| format!("cannot read {PAGE}: {error}"))?;
     let missing = |marker: &str| format!("{PAGE} needs the line {}", marker.trim_end());
     let start = text.find(START).ok_or_else(|| missing(START))? + START.len();
     let length = text[start..].find(END).ok_or_else(|| missing(END))?;
@@ -57,7 +58,9 @@ pub(crate) fn compare(table: &str) -> Result<(), String> {
         report += &format!("removed  {old}\n");
     }
 
-    Err(report + "\nTo approve the new table, run UPDATE_DOCS=1 cargo bench --profile dev --bench scorecard")
+    Err(report
+        + "\nTo approve the new table, run UPDATE_DOCS=1 cargo bench --profile dev --bench \
+           scorecard")
 }
 
 /// Finds the row of `table` that has the same first cell as `row`.

@@ -82,7 +82,8 @@ pub(crate) struct Condition {
     pub(crate) name: &'static str,
     pub(crate) subject: Subject,
     pub(crate) graph: Graph,
-    /// Items from before this time aren't measured, because the nodes are still choosing their pushers.
+    /// Items from before this time aren't measured, because the nodes are still choosing their
+    /// pushers.
     pub(crate) warm_up: Duration,
     /// When the traffic stops.
     pub(crate) duration: Duration,
@@ -105,7 +106,8 @@ pub(crate) struct Condition {
     pub(crate) split: Option<Split>,
     /// A node that announces messages and never delivers them.
     pub(crate) withholder: Option<usize>,
-    /// Whether the uplinks are limited outside the program, so that nodes know neither their limit nor their backlog.
+    /// Whether the uplinks are limited outside the program, so that nodes know neither their limit
+    /// nor their backlog.
     pub(crate) hides_uplink: bool,
 }
 
@@ -140,7 +142,9 @@ impl Condition {
 
     /// All nodes pay, and node 0 mines.
     fn payments(name: &'static str, graph: &Graph, mean_gap: Duration) -> Self {
-        Self::new(name, Subject::Payments, graph).with_flow(Item::Payment, mean_gap).mined_by(0..1, seconds(5))
+        Self::new(name, Subject::Payments, graph)
+            .with_flow(Item::Payment, mean_gap)
+            .mined_by(0..1, seconds(5))
     }
 
     /// All nodes publish, and none mines.
@@ -149,7 +153,13 @@ impl Condition {
     }
 
     /// All other nodes download the chain of node 0.
-    fn download(name: &'static str, graph: &Graph, blocks: usize, padding: usize, uplink: u64) -> Self {
+    fn download(
+        name: &'static str,
+        graph: &Graph,
+        blocks: usize,
+        padding: usize,
+        uplink: u64,
+    ) -> Self {
         Self {
             warm_up: Duration::ZERO,
             duration: Duration::ZERO,
@@ -219,14 +229,23 @@ fn unlimited_lines(wide: &Graph, seed: u64) -> Vec<Condition> {
     let hubs = Graph::hubs(30, 3, seed);
     vec![
         Condition::blocks("empty blocks", wide, seconds(5)).lasting(minutes(15)),
-        Condition::blocks("blocks with payments", wide, seconds(5)).with_flow(Item::Payment, per_second(3)).lasting(minutes(8)),
+        Condition::blocks("blocks with payments", wide, seconds(5))
+            .with_flow(Item::Payment, per_second(3))
+            .lasting(minutes(8)),
         Condition::payments("payments", wide, per_second(10)),
-        Condition { timing: Timing::PUBLIC, ..Condition::payments("payments, public timing", wide, per_second(10)) },
+        Condition {
+            timing: Timing::PUBLIC,
+            ..Condition::payments("payments, public timing", wide, per_second(10))
+        },
         Condition::payments("payments, three hubs", &hubs, per_second(10)),
         Condition { loss: LOSS, ..Condition::payments("payments, 2% loss", wide, per_second(10)) },
         Condition::messages("1 kB messages", wide, KB, per_second(10)),
-        Condition::messages("1 kB messages, one every 5 s", wide, KB, seconds(5)).lasting(minutes(15)),
-        Condition { loss: LOSS, ..Condition::messages("1 kB messages, 2% loss", wide, KB, per_second(10)) },
+        Condition::messages("1 kB messages, one every 5 s", wide, KB, seconds(5))
+            .lasting(minutes(15)),
+        Condition {
+            loss: LOSS,
+            ..Condition::messages("1 kB messages, 2% loss", wide, KB, per_second(10))
+        },
         Condition::messages("9 kB messages", wide, 9 * KB, per_second(2)).lasting(minutes(3)),
     ]
 }
@@ -234,26 +253,43 @@ fn unlimited_lines(wide: &Graph, seed: u64) -> Vec<Condition> {
 fn messages_on_slow_lines(wide: &Graph, mesh: &Graph, seed: u64) -> Vec<Condition> {
     let four_slow_nodes = Condition {
         slow_nodes: Some(SlowNodes { first: 16, uplink: 400 * KBIT }),
-        ..Condition::messages("60 kB messages, four slow nodes", &Graph::random(20, 6, 40, seed), 60 * KB, seconds(2))
+        ..Condition::messages(
+            "60 kB messages, four slow nodes",
+            &Graph::random(20, 6, 40, seed),
+            60 * KB,
+            seconds(2),
+        )
     };
     let slow_downlinks = Condition {
         downlink: Some(256 * KBIT),
-        ..Condition::messages("1 kB messages, downlinks of 256 kbit/s", &Graph::random(16, 6, 40, seed), KB, per_second(12))
+        ..Condition::messages(
+            "1 kB messages, downlinks of 256 kbit/s",
+            &Graph::random(16, 6, 40, seed),
+            KB,
+            per_second(12),
+        )
     };
     vec![
-        Condition::messages("one publisher, 1 Mbit/s", mesh, KB, per_second(10)).sent_by(0..1).with_uplink(MBIT),
-        Condition::messages("all publish, 256 kbit/s", mesh, KB, per_second(10)).with_uplink(256 * KBIT),
-        Condition::messages("10 kB messages, 1 Mbit/s", wide, 10 * KB, per_second(6)).with_uplink(MBIT),
+        Condition::messages("one publisher, 1 Mbit/s", mesh, KB, per_second(10))
+            .sent_by(0..1)
+            .with_uplink(MBIT),
+        Condition::messages("all publish, 256 kbit/s", mesh, KB, per_second(10))
+            .with_uplink(256 * KBIT),
+        Condition::messages("10 kB messages, 1 Mbit/s", wide, 10 * KB, per_second(6))
+            .with_uplink(MBIT),
         four_slow_nodes.sent_by(0..16).with_uplink(20 * MBIT).lasting(minutes(8)),
         slow_downlinks,
     ]
 }
 
 fn payments_on_slow_lines(mesh: &Graph, seed: u64) -> Vec<Condition> {
-    let one_payer = Condition::payments("one payer, 256 kbit/s", mesh, per_second(25)).sent_by(0..1).mined_by(1..2, seconds(5));
+    let one_payer = Condition::payments("one payer, 256 kbit/s", mesh, per_second(25))
+        .sent_by(0..1)
+        .mined_by(1..2, seconds(5));
 
     let graph = Graph::random(10, 6, 40, seed);
-    let busy = Condition::payments("50 payments a second, 256 kbit/s", &graph, per_second(50)).with_uplink(256 * KBIT);
+    let busy = Condition::payments("50 payments a second, 256 kbit/s", &graph, per_second(50))
+        .with_uplink(256 * KBIT);
     let after_split = Condition {
         name: "50 payments a second, 3 minutes after a split",
         split: Some(Split { nodes: 0..5, during: seconds(10)..seconds(70) }),
@@ -267,20 +303,31 @@ fn payments_on_slow_lines(mesh: &Graph, seed: u64) -> Vec<Condition> {
 
 /// The download fills the publisher's uplink for the first two minutes.
 fn messages_beside_a_download() -> Condition {
-    let messages = Condition::messages("messages beside a download", &Graph::mesh(2, 20), 100, seconds(2)).sent_by(0..1);
+    let messages =
+        Condition::messages("messages beside a download", &Graph::mesh(2, 20), 100, seconds(2))
+            .sent_by(0..1);
     Condition { warm_up: Duration::ZERO, duration: seconds(150), prepared_blocks: 150, ..messages }
         .with_padding(100 * KB)
         .with_uplink(MBIT)
 }
 
 fn large_blocks(wide: &Graph, mesh: &Graph) -> Vec<Condition> {
-    let all_mine = Condition::blocks("1 MB blocks, 20 Mbit/s", wide, minutes(1)).with_padding(MB).lasting(minutes(60));
-    let one_miner =
-        |name| Condition::new(name, Subject::Blocks, mesh).mined_by(0..1, seconds(8)).with_padding(100 * KB).lasting(minutes(6));
+    let all_mine = Condition::blocks("1 MB blocks, 20 Mbit/s", wide, minutes(1))
+        .with_padding(MB)
+        .lasting(minutes(60));
+    let one_miner = |name| {
+        Condition::new(name, Subject::Blocks, mesh)
+            .mined_by(0..1, seconds(8))
+            .with_padding(100 * KB)
+            .lasting(minutes(6))
+    };
     vec![
         all_mine.with_uplink(20 * MBIT),
         one_miner("one miner, 100 kB blocks, 1 Mbit/s").with_uplink(MBIT),
-        Condition { link_bandwidth: Some(MBIT), ..one_miner("one miner, 100 kB blocks, 1 Mbit/s for each link") },
+        Condition {
+            link_bandwidth: Some(MBIT),
+            ..one_miner("one miner, 100 kB blocks, 1 Mbit/s for each link")
+        },
     ]
 }
 
@@ -288,8 +335,10 @@ fn downloads() -> Vec<Condition> {
     let near = Graph::mesh(2, 50);
     let far = Graph::mesh(2, 300);
     vec![
-        Condition::download("download, 50 ms", &near, 10_000, 0, 20 * MBIT).mined_by(0..1, minutes(1)),
-        Condition::download("download, 300 ms", &far, 10_000, 0, 20 * MBIT).mined_by(0..1, minutes(1)),
+        Condition::download("download, 50 ms", &near, 10_000, 0, 20 * MBIT)
+            .mined_by(0..1, minutes(1)),
+        Condition::download("download, 300 ms", &far, 10_000, 0, 20 * MBIT)
+            .mined_by(0..1, minutes(1)),
         Condition::download("download of 3 MB blocks, 300 ms", &far, 100, 3 * MB, 100 * MBIT),
         Condition::download("12 newcomers", &Graph::mesh(13, 20), 500, 20 * KB, 4 * MBIT),
         Condition::download("30 newcomers", &Graph::mesh(31, 20), 250, 40 * KB, 4 * MBIT),
@@ -297,19 +346,31 @@ fn downloads() -> Vec<Condition> {
     ]
 }
 
-/// The payer's only peer is a gateway, which is 60 ms from a group of ten nodes that pay each other all the time.
+/// The payer's only peer is a gateway, which is 60 ms from a group of ten nodes that pay each other
+/// all the time.
 fn occasional_payer() -> Condition {
     const GROUP: usize = 10;
     const GATEWAY: usize = 10;
     const PAYER: usize = 11;
 
-    let graph = Graph::mesh(GROUP, 10).with_node(GATEWAY, 0..4, 60).with_node(PAYER, GATEWAY..GATEWAY + 1, 10);
+    let graph = Graph::mesh(GROUP, 10).with_node(GATEWAY, 0..4, 60).with_node(
+        PAYER,
+        GATEWAY..GATEWAY + 1,
+        10,
+    );
     let subject = Subject::OccasionalPayer { node: PAYER, interval: seconds(30) };
-    let condition = Condition::new("occasional payer", subject, &graph).with_flow(Item::Payment, per_second(3));
-    Condition { timing: Timing::PUBLIC, warm_up: minutes(1), duration: minutes(16), ..condition.sent_by(0..GROUP) }
+    let condition =
+        Condition::new("occasional payer", subject, &graph).with_flow(Item::Payment, per_second(3));
+    Condition {
+        timing: Timing::PUBLIC,
+        warm_up: minutes(1),
+        duration: minutes(16),
+        ..condition.sent_by(0..GROUP)
+    }
 }
 
-/// Two relays lie between the publisher and four receivers. The nearer one withholds, so its announcement always comes first.
+/// Two relays lie between the publisher and four receivers. The nearer one withholds, so its
+/// announcement always comes first.
 fn withheld_messages() -> Condition {
     const PUBLISHER: Range<usize> = 0..1;
     const RECEIVERS: Range<usize> = 1..5;
@@ -317,16 +378,27 @@ fn withheld_messages() -> Condition {
     const HONEST_RELAY: usize = 6;
 
     let ends = PUBLISHER.start..RECEIVERS.end;
-    let graph = Graph::default().with_node(WITHHOLDER, ends.clone(), 10).with_node(HONEST_RELAY, ends, 20);
-    let messages = Condition::messages("60 kB messages, a peer that never delivers", &graph, 60 * KB, seconds(30));
+    let graph =
+        Graph::default().with_node(WITHHOLDER, ends.clone(), 10).with_node(HONEST_RELAY, ends, 20);
+    let messages = Condition::messages(
+        "60 kB messages, a peer that never delivers",
+        &graph,
+        60 * KB,
+        seconds(30),
+    );
     Condition { withholder: Some(WITHHOLDER), ..messages.sent_by(PUBLISHER).lasting(minutes(30)) }
 }
 
 fn more_publishers(mesh: &Graph) -> Vec<Condition> {
-    let publisher = |name, bytes, mean_gap| Condition::messages(name, mesh, bytes, mean_gap).sent_by(0..1).with_uplink(MBIT);
+    let publisher = |name, bytes, mean_gap| {
+        Condition::messages(name, mesh, bytes, mean_gap).sent_by(0..1).with_uplink(MBIT)
+    };
     vec![
         publisher("one publisher at half of 1 Mbit/s", KB, per_second(60)).lasting(seconds(40)),
         publisher("one publisher of 60 kB messages, 1 Mbit/s", 60 * KB, seconds(2)),
-        Condition { hides_uplink: true, ..publisher("one publisher, 1 Mbit/s at the router", KB, per_second(10)) },
+        Condition {
+            hides_uplink: true,
+            ..publisher("one publisher, 1 Mbit/s at the router", KB, per_second(10))
+        },
     ]
 }

@@ -1,4 +1,5 @@
-//! The floor of a condition: the time that its links and lines need to carry a whole item to all nodes, without any queue.
+//! The floor of a condition: the time that its links and lines need to carry a whole item to all
+//! nodes, without any queue.
 
 use crate::conditions::{Condition, Subject};
 use rumormill_node::testing::gossip::{Link, percentile, shortest_time};
@@ -22,12 +23,14 @@ pub(crate) fn floor(condition: &Condition) -> Duration {
         return paths;
     }
 
-    // With one uplink for all of a node's peers, the number of holders can at most double during each upload.
+    // With one uplink for all of a node's peers, the number of holders can at most double during
+    // each upload.
     let doublings = condition.graph.nodes.next_power_of_two().ilog2();
     paths.max(upload * doublings + nearest)
 }
 
-/// The bytes of the item that a condition times. A block counts only with its padding, because peers may know its payments.
+/// The bytes of the item that a condition times. A block counts only with its padding, because
+/// peers may know its payments.
 pub(crate) fn item_bytes(condition: &Condition) -> usize {
     match condition.subject {
         Subject::Blocks => condition.padding,
@@ -37,19 +40,27 @@ pub(crate) fn item_bytes(condition: &Condition) -> usize {
 }
 
 fn upload_time(condition: &Condition) -> Duration {
-    let Some(bandwidth) = condition.uplink.or(condition.link_bandwidth) else { return Duration::ZERO };
+    let Some(bandwidth) = condition.uplink.or(condition.link_bandwidth) else {
+        return Duration::ZERO;
+    };
     Duration::from_secs(item_bytes(condition) as u64) / bandwidth as u32
 }
 
-/// How often node 0 has to upload the chain: once, unless the newcomers have no links with each other.
+/// How often node 0 has to upload the chain: once, unless the newcomers have no links with each
+/// other.
 fn copies_from_source(condition: &Condition) -> u32 {
     let links = &condition.graph.links;
     if links.iter().all(|link| link.has_end(0)) { links.len() as u32 } else { 1 }
 }
 
-/// The median, over the nodes that create items, of the time to the farthest node. Each hop takes its delay and one upload.
+/// The median, over the nodes that create items, of the time to the farthest node. Each hop takes
+/// its delay and one upload.
 fn median_path(condition: &Condition, upload: Duration) -> Duration {
-    let usable = condition.graph.links.iter().filter(|link| condition.withholder.is_none_or(|node| !link.has_end(node)));
+    let usable = condition
+        .graph
+        .links
+        .iter()
+        .filter(|link| condition.withholder.is_none_or(|node| !link.has_end(node)));
     let hops: Vec<_> = usable.map(|link| Link { delay: link.delay + upload, ..*link }).collect();
 
     let origins = match condition.subject {
@@ -57,6 +68,7 @@ fn median_path(condition: &Condition, upload: Duration) -> Duration {
         Subject::OccasionalPayer { node, .. } => Some(node..node + 1),
         _ => condition.flow.as_ref().map(|flow| flow.senders.clone()),
     };
-    let times: Vec<_> = origins.unwrap_or_default().map(|origin| shortest_time(&hops, origin)).collect();
+    let times: Vec<_> =
+        origins.unwrap_or_default().map(|origin| shortest_time(&hops, origin)).collect();
     percentile(&times, 50)
 }

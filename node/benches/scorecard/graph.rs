@@ -46,7 +46,8 @@ impl Graph {
         graph
     }
 
-    /// Random cycles through all nodes, which give each node up to `degree` peers, like a preset's `random` topology.
+    /// Random cycles through all nodes, which give each node up to `degree` peers, like a preset's
+    /// `random` topology.
     pub(crate) fn random(nodes: usize, degree: usize, delay_ms: u64, seed: u64) -> Self {
         let mut random = generator(seed);
         let mut graph = Self::default();
@@ -77,14 +78,19 @@ impl Graph {
         self
     }
 
-    /// Links two nodes, unless they are linked already. As in a preset, the one with the higher index dials.
+    /// Links two nodes, unless they are linked already. As in a preset, the one with the higher
+    /// index dials.
     fn link(&mut self, one: usize, other: usize, delay_ms: u64) {
         if self.links.iter().any(|link| link.has_end(one) && link.has_end(other)) {
             return;
         }
 
         let dialer = one.max(other);
-        self.links.push(Link { dialer, listener: one.min(other), delay: Duration::from_millis(delay_ms) });
+        self.links.push(Link {
+            dialer,
+            listener: one.min(other),
+            delay: Duration::from_millis(delay_ms),
+        });
         self.nodes = self.nodes.max(dialer + 1);
     }
 

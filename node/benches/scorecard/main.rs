@@ -1,7 +1,9 @@
-//! Gossip, block relay and downloads under many simulated conditions: `cargo bench --profile dev --bench scorecard`
+//! Gossip, block relay and downloads under many simulated conditions:
+//! `cargo bench --profile dev --bench scorecard`
 //!
-//! Times are virtual, so the table is the same on every machine. `docs/reference/performance.md` has the method
-//! and the approved table. Without arguments, the benchmark fails if its result differs from that table.
+//! Times are virtual, so the table is the same on every machine. `docs/reference/performance.md`
+//! has the method and the approved table. Without arguments, the benchmark fails if its result
+//! differs from that table.
 //!
 //! | File | Topic |
 //! |---|---|
@@ -57,9 +59,12 @@ impl Options {
                 "--test" => return Ok(Self { seed: None, word: Some(TEST_ROW.to_owned()) }),
                 "--seed" => {
                     let seed = arguments.next().and_then(|number| number.parse().ok());
-                    options.seed = Some(seed.ok_or_else(|| format!("--seed needs a whole number\n{USAGE}"))?);
+                    options.seed =
+                        Some(seed.ok_or_else(|| format!("--seed needs a whole number\n{USAGE}"))?);
                 }
-                word if !word.starts_with('-') && options.word.is_none() => options.word = Some(argument),
+                word if !word.starts_with('-') && options.word.is_none() => {
+                    options.word = Some(argument)
+                }
                 _ => return Err(format!("unexpected argument \"{argument}\"\n{USAGE}")),
             }
         }

@@ -19,7 +19,8 @@ const BALANCE: u64 = 100_000 * COIN;
 /// Each miner's weight in the lottery of a chain without proof of work, as in a simulated preset.
 const LOTTERY_WEIGHT: u64 = 50;
 
-/// Each miner's hash rate on a chain with proof of work. A low rate makes a long chain cheap to prepare.
+/// Each miner's hash rate on a chain with proof of work. A low rate makes a long chain cheap to
+/// prepare.
 const MINER: Mining = Mining { tries_per_second: 1 };
 
 pub(crate) struct Network {
@@ -46,7 +47,10 @@ pub(crate) fn start(condition: &Condition, seed: u64, events: EventSink) -> Netw
         let blocks = if node == 0 { condition.prepared_blocks } else { 0 };
         sim.add_stopped(config(condition, node), keys.clone(), Box::new(store(&spec, blocks)));
         if condition.hides_uplink {
-            sim.set_behavior(node, Some(unaware(config(condition, node), keys, seed + node as u64, sim.now())));
+            sim.set_behavior(
+                node,
+                Some(unaware(config(condition, node), keys, seed + node as u64, sim.now())),
+            );
         }
         sim.set_download_bandwidth(node, condition.downlink);
     }
@@ -89,7 +93,8 @@ fn chain_spec(condition: &Condition, accounts: &[AccountId]) -> ChainSpec {
         return ChainSpec { block_time_ms, ..lab.with_miners(mean_ms, power) };
     }
 
-    let mut weights: Vec<_> = miners.nodes.clone().map(|node| (accounts[node], LOTTERY_WEIGHT)).collect();
+    let mut weights: Vec<_> =
+        miners.nodes.clone().map(|node| (accounts[node], LOTTERY_WEIGHT)).collect();
     weights.sort_unstable();
     let initial_difficulty = miners.nodes.len() as u64 * LOTTERY_WEIGHT;
     ChainSpec { seal: SealKind::Clock, block_time_ms, initial_difficulty, weights, ..lab }
@@ -103,8 +108,11 @@ fn store(spec: &Arc<ChainSpec>, blocks: usize) -> MemoryStore {
     }
 
     let mut builder = Builder::new(Arc::clone(spec));
-    let chain = (0..blocks).map(|_| builder.mine_after(Vec::new(), 1, spec.block_time_ms)).collect();
-    store.commit(&Batch::new(chain, builder.tip(), builder.state)).expect("a store in memory doesn't fail");
+    let chain =
+        (0..blocks).map(|_| builder.mine_after(Vec::new(), 1, spec.block_time_ms)).collect();
+    store
+        .commit(&Batch::new(chain, builder.tip(), builder.state))
+        .expect("a store in memory doesn't fail");
     store
 }
 
@@ -133,9 +141,11 @@ fn config(condition: &Condition, node: usize) -> Config {
     }
 }
 
-/// The timing of a condition, with timeouts of at least three round trips, and without periodic reports.
+/// The timing of a condition, with timeouts of at least three round trips, and without periodic
+/// reports.
 fn timing(condition: &Condition) -> Timing {
-    let longest_round_trip = condition.graph.links.iter().map(|link| 2 * link.delay).max().unwrap_or_default();
+    let longest_round_trip =
+        condition.graph.links.iter().map(|link| 2 * link.delay).max().unwrap_or_default();
     let timeout = 3 * longest_round_trip;
     Timing {
         handshake: condition.timing.handshake.max(timeout),
@@ -146,7 +156,8 @@ fn timing(condition: &Condition) -> Timing {
 }
 
 fn set_links(sim: &mut Simulation, condition: &Condition) {
-    // The lowest latency is the simulation's lookahead, so even the pairs that never connect need one.
+    // The lowest latency is the simulation's lookahead, so even the pairs that never connect need
+    // one.
     let common = LinkConditions {
         latency: condition.graph.shortest_delay(),
         loss: condition.loss,

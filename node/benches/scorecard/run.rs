@@ -10,7 +10,8 @@ use rumormill_node::sim::Simulation;
 use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
-/// How long the network may drain after the traffic has stopped. An item that takes longer counts as lost.
+/// How long the network may drain after the traffic has stopped. An item that takes longer counts
+/// as lost.
 const LONGEST_DRAIN: Duration = Duration::from_secs(5 * 60);
 
 /// How long a download may take.
@@ -42,11 +43,13 @@ struct Run<'a> {
 
 pub(crate) fn score(condition: &Condition, seed: u64) -> Score {
     let (sender, events) = mpsc::channel();
-    let sink = Arc::new(move |event| sender.send(event).expect("the receiver outlives the simulation"));
+    let sink =
+        Arc::new(move |event| sender.send(event).expect("the receiver outlives the simulation"));
     let Network { sim, accounts } = network::start(condition, seed, sink);
 
     let start = sim.now();
-    let mut run = Run { sim, events, tally: Tally::new(condition, start), baseline: Volume::default() };
+    let mut run =
+        Run { sim, events, tally: Tally::new(condition, start), baseline: Volume::default() };
     for step in traffic::timeline(condition, &accounts, seed) {
         run.advance_to(start + step.at);
         run.act(step.action);
@@ -77,7 +80,10 @@ impl Run<'_> {
 
     fn act(&mut self, action: Action) {
         match action {
-            Action::Send { node, command, bytes, is_measured } => match self.sim.originate(node, command) {
+            Action::Send { node, command, bytes, is_measured } => match self
+                .sim
+                .originate(node, command)
+            {
                 Ok(Some(id)) => self.tally.create(id.0, node, self.sim.now(), bytes, is_measured),
                 _ if is_measured => self.tally.refuse(),
                 _ => {}
@@ -113,7 +119,8 @@ impl Run<'_> {
         self.tally.volume()
     }
 
-    /// Returns `None` if nothing was delivered, or if a download beside the items would hide what they cost.
+    /// Returns `None` if nothing was delivered, or if a download beside the items would hide what
+    /// they cost.
     fn bytes_per_byte(&mut self, condition: &Condition) -> Option<f64> {
         if condition.prepared_blocks > 0 && condition.subject != Subject::Download {
             return None;

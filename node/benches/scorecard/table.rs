@@ -37,7 +37,8 @@ fn row(score: &Score) -> String {
     format!("| {} |\n", cells.join(" | "))
 }
 
-/// The percentile by the nearest rank. A row without items has delivered nothing, so its delay is infinite.
+/// The percentile by the nearest rank. A row without items has delivered nothing, so its delay is
+/// infinite.
 fn percentile(delays: &[Delay], percent: usize) -> Delay {
     let mut sorted = delays.to_vec();
     sorted.sort_unstable();
@@ -45,7 +46,8 @@ fn percentile(delays: &[Delay], percent: usize) -> Delay {
     sorted.get(rank.saturating_sub(1)).copied().unwrap_or(Delay::Infinite)
 }
 
-/// The share of the items that reached all nodes. Rounding down keeps 100% for rows that lose nothing.
+/// The share of the items that reached all nodes. Rounding down keeps 100% for rows that lose
+/// nothing.
 fn share(delays: &[Delay]) -> String {
     let items = delays.len();
     let complete = delays.iter().filter(|delay| **delay != Delay::Infinite).count();

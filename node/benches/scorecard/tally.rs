@@ -34,7 +34,11 @@ struct Spread {
 
 impl Spread {
     fn delay(&self) -> Delay {
-        if self.missing.is_empty() { Delay::Finite(self.last_arrival.since(self.created)) } else { Delay::Infinite }
+        if self.missing.is_empty() {
+            Delay::Finite(self.last_arrival.since(self.created))
+        } else {
+            Delay::Infinite
+        }
     }
 }
 
@@ -88,10 +92,20 @@ impl<'a> Tally<'a> {
     }
 
     /// Begins to follow an item that `origin` has created.
-    pub(crate) fn create(&mut self, id: ItemId, origin: usize, at: Time, bytes: usize, is_measured: bool) {
+    pub(crate) fn create(
+        &mut self,
+        id: ItemId,
+        origin: usize,
+        at: Time,
+        bytes: usize,
+        is_measured: bool,
+    ) {
         let nodes = 0..self.condition.graph.nodes;
-        let missing = nodes.filter(|node| *node != origin && Some(*node) != self.condition.withholder).collect();
-        self.spreads.insert(id, Spread { created: at, last_arrival: at, missing, bytes, is_measured });
+        let missing = nodes
+            .filter(|node| *node != origin && Some(*node) != self.condition.withholder)
+            .collect();
+        self.spreads
+            .insert(id, Spread { created: at, last_arrival: at, missing, bytes, is_measured });
     }
 
     /// Counts a measured item that never left its node.
@@ -107,7 +121,9 @@ impl<'a> Tally<'a> {
             Event::BlockReceived { id, .. } => self.arrive(&id.0, node, at),
             Event::BlockMined { id, .. } => self.note_mined(sim, id, node, at),
             Event::TipChanged { id, height, .. } => self.note_tip(id, height, node, at),
-            Event::Reputation { reason: ReputationReason::Misbehavior(_), .. } => self.penalties += 1,
+            Event::Reputation { reason: ReputationReason::Misbehavior(_), .. } => {
+                self.penalties += 1
+            }
             Event::TrafficStats { peers, .. } => {
                 for traffic in peers {
                     self.received.insert((node, traffic.connection), traffic.bytes_in);
@@ -134,10 +150,24 @@ impl<'a> Tally<'a> {
         let block = sim.block(miner, &id).expect("a miner keeps its block");
         let payments = block.transactions.iter().map(|transaction| transaction.id().0).collect();
         let header = &block.header;
-        self.blocks.insert(id, MinedBlock { parent: header.parent, height: header.height, payments, adopters: BTreeSet::new() });
+        self.blocks.insert(
+            id,
+            MinedBlock {
+                parent: header.parent,
+                height: header.height,
+                payments,
+                adopters: BTreeSet::new(),
+            },
+        );
 
         if self.condition.subject == Subject::Blocks {
-            self.create(id.0, miner, at, block.size() + self.condition.padding, at >= self.warm_up_end);
+            self.create(
+                id.0,
+                miner,
+                at,
+                block.size() + self.condition.padding,
+                at >= self.warm_up_end,
+            );
         }
     }
 
@@ -168,13 +198,17 @@ impl<'a> Tally<'a> {
 
     /// The delay of each measured item so far, without stale blocks.
     pub(crate) fn delays(&self, sim: &Simulation) -> Vec<Delay> {
-        let counted = self.spreads.iter().filter(|(id, spread)| spread.is_measured && !self.is_stale(sim, BlockId(**id)));
+        let counted = self
+            .spreads
+            .iter()
+            .filter(|(id, spread)| spread.is_measured && !self.is_stale(sim, BlockId(**id)));
         let mut delays: Vec<_> = counted.map(|(_, spread)| spread.delay()).collect();
         delays.resize(delays.len() + self.refused, Delay::Infinite);
         delays
     }
 
-    /// Whether an item is a block that isn't on the heaviest chain. While chains are tied, only their common blocks count.
+    /// Whether an item is a block that isn't on the heaviest chain. While chains are tied, only
+    /// their common blocks count.
     fn is_stale(&self, sim: &Simulation, id: BlockId) -> bool {
         let Some(block) = self.blocks.get(&id) else { return false };
         let most_work = sim.nodes().map(|node| node.ledger().tip().work).max();

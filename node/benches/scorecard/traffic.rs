@@ -46,13 +46,24 @@ pub(crate) fn timeline(condition: &Condition, accounts: &[AccountId], seed: u64)
         while at < condition.duration {
             // Unlike generated traffic, a user's payment is kept by its node.
             let command = Command::Transfer { to: accounts[0], amount: COIN, fee: 1 };
-            steps.push(Step { at, action: Action::Send { node, command, bytes: Item::Payment.bytes(), is_measured: true } });
+            steps.push(Step {
+                at,
+                action: Action::Send {
+                    node,
+                    command,
+                    bytes: Item::Payment.bytes(),
+                    is_measured: true,
+                },
+            });
             at += interval;
         }
     }
 
     if let Some(split) = &condition.split {
-        steps.push(Step { at: split.during.start, action: Action::Split(split.nodes.clone().collect()) });
+        steps.push(Step {
+            at: split.during.start,
+            action: Action::Split(split.nodes.clone().collect()),
+        });
         steps.push(Step { at: split.during.end, action: Action::Heal });
     }
 
@@ -74,7 +85,10 @@ fn flow_steps(condition: &Condition, flow: &Flow, accounts: &[AccountId], seed: 
             Item::Message { bytes } => message(&mut random, bytes),
         };
         let is_measured = is_subject && at >= condition.warm_up;
-        steps.push(Step { at, action: Action::Send { node, command, bytes: flow.item.bytes(), is_measured } });
+        steps.push(Step {
+            at,
+            action: Action::Send { node, command, bytes: flow.item.bytes(), is_measured },
+        });
         at += exponential(&mut random, flow.mean_gap);
     }
     steps
@@ -82,7 +96,11 @@ fn flow_steps(condition: &Condition, flow: &Flow, accounts: &[AccountId], seed: 
 
 fn payment(random: &mut ChaCha8Rng, payer: usize, accounts: &[AccountId]) -> Command {
     let payee = (payer + random.random_range(1..accounts.len())) % accounts.len();
-    Command::SampleTransfer { to: accounts[payee], amount: random.random_range(1..=COIN), fee: random.random_range(FEES) }
+    Command::SampleTransfer {
+        to: accounts[payee],
+        amount: random.random_range(1..=COIN),
+        fee: random.random_range(FEES),
+    }
 }
 
 /// A message of random data, which doesn't compress.
@@ -92,10 +110,12 @@ fn message(random: &mut ChaCha8Rng, bytes: usize) -> Command {
     Command::Publish { topic: "traffic".to_owned(), kind: "message".to_owned(), data }
 }
 
-/// Draws an exponentially distributed time by von Neumann's method, because the last digit of `f64::ln` depends on the platform.
+/// Draws an exponentially distributed time by von Neumann's method, because the last digit of
+/// `f64::ln` depends on the platform.
 ///
-/// A descending run of uniform numbers that starts at x has an odd length with probability e^-x. So x is accepted as the fraction of
-/// the result if its run is odd, and each rejection adds one to the whole part.
+/// A descending run of uniform numbers that starts at x has an odd length with probability e^-x. So
+/// x is accepted as the fraction of the result if its run is odd, and each rejection adds one to
+/// the whole part.
 fn exponential(random: &mut ChaCha8Rng, mean: Duration) -> Duration {
     let mut whole = Duration::ZERO;
     loop {
@@ -108,7 +128,8 @@ fn exponential(random: &mut ChaCha8Rng, mean: Duration) -> Duration {
     }
 }
 
-/// Draws numbers for as long as they descend from `first`, and returns the length of that run, including `first`.
+/// Draws numbers for as long as they descend from `first`, and returns the length of that run,
+/// including `first`.
 fn descending_run(random: &mut ChaCha8Rng, first: u32) -> usize {
     let mut length = 1;
     let mut last = first;

@@ -1,7 +1,9 @@
 //! A node whose uplink is limited outside the program, as by a router.
 
 use rumormill_node::chain::{KeyPair, Ledger};
-use rumormill_node::proto::{Bandwidth, BehaviorWrapper, Config, Input, NodeBehavior, Output, State, Time};
+use rumormill_node::proto::{
+    Bandwidth, BehaviorWrapper, Config, Input, NodeBehavior, Output, State, Time,
+};
 use std::sync::Arc;
 
 /// Keeps the driver's reports from the node, as the buffers of its sockets would.

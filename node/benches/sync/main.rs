@@ -1,14 +1,17 @@
 //! Joining a chain: `cargo bench --bench sync`
 //!
-//! Each figure is followed by its reference from the same run. With `-- lines`, it only prints the table of shared lines, which is in
-//! virtual time, and so the same on every machine. With `-- newcomers`, it only prints their table.
+//! Each figure is followed by its reference from the same run. With `-- lines`, it only prints the
+//! table of shared lines, which is in virtual time, and so the same on every machine. With
+//! `-- newcomers`, it only prints their table.
 
 #![allow(clippy::disallowed_methods, reason = "benchmarks use the real clock")]
 
 mod newcomers;
 
 use rumormill_node::Node;
-use rumormill_node::chain::{AccountId, Block, ChainId, ChainSpec, KeyPair, Ledger, Need, Snapshot, Transfer, ValidationJob};
+use rumormill_node::chain::{
+    AccountId, Block, ChainId, ChainSpec, KeyPair, Ledger, Need, Snapshot, Transfer, ValidationJob,
+};
 use rumormill_node::link::LinkConditions;
 use rumormill_node::proto::{Command, Config, Discovery, Event, Sync, SyncMode, Time};
 use rumormill_node::sim::Simulation;
@@ -44,11 +47,20 @@ fn chain(count: usize, transfers: u64) -> Chain {
     for _ in 0..count {
         let mut job = ledger.mining_job(AccountId([9; 32]));
         let pay = |nonce| {
-            Transfer { chain: ChainId(1), from: faucet.account_id(), to: to(nonce), amount: 1, fee: 1, nonce }.sign(&faucet)
+            Transfer {
+                chain: ChainId(1),
+                from: faucet.account_id(),
+                to: to(nonce),
+                amount: 1,
+                fee: 1,
+                nonce,
+            }
+            .sign(&faucet)
         };
         job.transactions = (nonce..nonce + transfers).map(pay).collect();
         nonce += transfers;
-        let block: Arc<Block> = Arc::new(job.build(job.parent.time + 1_000).search(0, u64::MAX).unwrap());
+        let block: Arc<Block> =
+            Arc::new(job.build(job.parent.time + 1_000).search(0, u64::MAX).unwrap());
         bytes += block.size();
         ledger.insert_header(&block.header, u64::MAX / 2).unwrap();
         ledger.insert_body(block.id(), Arc::clone(&block));
@@ -60,7 +72,8 @@ fn chain(count: usize, transfers: u64) -> Chain {
         ledger.stored(&block.id());
         blocks.push(block);
     }
-    let snapshot = ledger.snapshot().map(|(tip, state)| Snapshot { id: tip.id, state: state.clone() });
+    let snapshot =
+        ledger.snapshot().map(|(tip, state)| Snapshot { id: tip.id, state: state.clone() });
     let batch = Batch { snapshot, ..Batch::new(blocks, ledger.tip().id, ledger.state().clone()) };
     Chain { spec, batch, validation, bytes }
 }
@@ -75,7 +88,14 @@ fn store(chain: &Chain) -> Box<dyn Store> {
 async fn start_peers(chain: &Chain, count: usize) -> Vec<Node> {
     let mut peers = Vec::new();
     for _ in 0..count {
-        peers.push(Node::builder((*chain.spec).clone()).listen(([127, 0, 0, 1], 0)).store(store(chain)).spawn().await.unwrap());
+        peers.push(
+            Node::builder((*chain.spec).clone())
+                .listen(([127, 0, 0, 1], 0))
+                .store(store(chain))
+                .spawn()
+                .await
+                .unwrap(),
+        );
     }
     peers
 }
@@ -86,7 +106,8 @@ async fn stop(nodes: Vec<Node>) {
     }
 }
 
-/// The time until a new node has this height, from four peers over Noise on loopback. It keeps its chain in memory.
+/// The time until a new node has this height, from four peers over Noise on loopback. It keeps its
+/// chain in memory.
 async fn join(chain: &Chain, mode: SyncMode) -> Duration {
     let peers = start_peers(chain, 4).await;
     let config = Config {
@@ -110,7 +131,8 @@ async fn reach(node: &Node, height: u64) {
     }
 }
 
-/// The argument of a process that runs [`join_alone`], before the height and the addresses of the peers.
+/// The argument of a process that runs [`join_alone`], before the height and the addresses of the
+/// peers.
 const JOIN: &str = "--join";
 
 /// What a process with a single node needs while the node joins and keeps its chain on disk.
@@ -135,15 +157,23 @@ async fn join_in_own_process(chain: &Chain, peers: &[Node]) -> Cost {
 
     let text = String::from_utf8(output.stdout).unwrap();
     let (memory, millis) = text.split_once(' ').unwrap();
-    Cost { most_mebibytes: memory.parse().unwrap(), processor_time: Duration::from_millis(millis.parse().unwrap()) }
+    Cost {
+        most_mebibytes: memory.parse().unwrap(),
+        processor_time: Duration::from_millis(millis.parse().unwrap()),
+    }
 }
 
 /// Joins, and prints the [`Cost`] of this process. Linux only.
 async fn join_alone(mut arguments: impl Iterator<Item = String>) {
     let height = arguments.next().unwrap().parse().unwrap();
-    let config = Config { bootstrap: arguments.map(|address| address.parse().unwrap()).collect(), ..Config::default() };
+    let config = Config {
+        bootstrap: arguments.map(|address| address.parse().unwrap()).collect(),
+        ..Config::default()
+    };
     let directory = tempfile::tempdir().unwrap();
-    let builder = Node::builder(spec()).config(config).data_directory(DataDirectory::open(directory.path()).unwrap());
+    let builder = Node::builder(spec())
+        .config(config)
+        .data_directory(DataDirectory::open(directory.path()).unwrap());
     let node = builder.spawn().await.unwrap();
     reach(&node, height).await;
     // Fails on a slow disk, after a time that suffices for this purpose.
@@ -178,18 +208,29 @@ fn join_over_slow_links(chain: &Chain, peers: usize) -> Duration {
     let start = simulation.now();
     let addresses = (0..peers).map(Simulation::address).collect();
     simulation.add(config(addresses), key(peers), Box::new(MemoryStore::new())).unwrap();
-    simulation.run_until(Duration::from_secs(600), Duration::from_millis(100), |_| reached.lock().unwrap().is_some());
+    simulation.run_until(Duration::from_secs(600), Duration::from_millis(100), |_| {
+        reached.lock().unwrap().is_some()
+    });
     let end = reached.lock().unwrap().expect("the node reaches the tip");
     end.since(start)
 }
 
-/// The virtual time until a new node has a chain from peers that share its line. Meanwhile, they get payments and mine them.
-fn join_over_shared_line(chain: &Chain, peers: usize, bytes_per_second: u64, payments_per_second: u64) -> Duration {
+/// The virtual time until a new node has a chain from peers that share its line. Meanwhile, they
+/// get payments and mine them.
+fn join_over_shared_line(
+    chain: &Chain,
+    peers: usize,
+    bytes_per_second: u64,
+    payments_per_second: u64,
+) -> Duration {
     const STEP: Duration = Duration::from_millis(10);
     const STEPS_PER_SECOND: u64 = 100;
     let height = chain.batch.blocks.len() as u64;
     let mut simulation = Simulation::new(Arc::clone(&chain.spec), 1);
-    simulation.set_links(LinkConditions { latency: Duration::from_millis(10), ..LinkConditions::default() });
+    simulation.set_links(LinkConditions {
+        latency: Duration::from_millis(10),
+        ..LinkConditions::default()
+    });
     simulation.run_for(Duration::from_secs(height + 1));
 
     let key = |number: usize| KeyPair::from_seed([number as u8 + 1; 32]);
@@ -207,14 +248,22 @@ fn join_over_shared_line(chain: &Chain, peers: usize, bytes_per_second: u64, pay
     simulation.restart(node).unwrap();
 
     let faucet = ChainSpec::lab_faucet();
-    let first_nonce: u64 = chain.batch.blocks.iter().map(|block| block.transactions.len() as u64).sum();
+    let first_nonce: u64 =
+        chain.batch.blocks.iter().map(|block| block.transactions.len() as u64).sum();
     let mut steps = 0;
     let mut payments = 0;
     while simulation.node(node).unwrap().ledger().tip().height < height {
         steps += 1;
         if payments < steps * payments_per_second / STEPS_PER_SECOND {
             let (from, to) = (faucet.account_id(), AccountId([2; 32]));
-            let transfer = Transfer { chain: ChainId(1), from, to, amount: 1, fee: 1, nonce: first_nonce + payments };
+            let transfer = Transfer {
+                chain: ChainId(1),
+                from,
+                to,
+                amount: 1,
+                fee: 1,
+                nonce: first_nonce + payments,
+            };
             simulation.command(0, Command::Submit(Box::new(transfer.sign(&faucet))));
             payments += 1;
         }
@@ -230,7 +279,11 @@ fn join_over_shared_line(chain: &Chain, peers: usize, bytes_per_second: u64, pay
 fn print_shared_lines(scaled: impl Fn(usize) -> usize) {
     println!("| Line | Chain | Its time | 1 peer | With payments | 11 peers | With payments |");
     println!("|---|---|---|---|---|---|---|");
-    let lines = [("256 kbit/s", 32_000, 5_000, 0), ("2 Mbit/s", 250_000, 1_000, 25), ("100 Mbit/s", 12_500_000, 500, 200)];
+    let lines = [
+        ("256 kbit/s", 32_000, 5_000, 0),
+        ("2 Mbit/s", 250_000, 1_000, 25),
+        ("100 Mbit/s", 12_500_000, 500, 200),
+    ];
     for (name, bytes_per_second, count, transfers) in lines {
         let count = scaled(count);
         let chain = chain(count, transfers);
@@ -242,7 +295,12 @@ fn print_shared_lines(scaled: impl Fn(usize) -> usize) {
             let time = join_over_shared_line(&chain, peers, bytes_per_second, payments);
             format!("{:.2}", time.as_secs_f64() / ideal.as_secs_f64())
         });
-        println!("| {name} | {count} blocks, {:.1} MB | {} | {} |", bytes as f64 / 1e6, seconds(ideal), ratios.join(" | "));
+        println!(
+            "| {name} | {count} blocks, {:.1} MB | {} | {} |",
+            bytes as f64 / 1e6,
+            seconds(ideal),
+            ratios.join(" | ")
+        );
     }
 }
 
@@ -254,7 +312,8 @@ fn main() {
     // `cargo test --benches` only checks that the benchmark runs.
     let is_test = std::env::args().any(|argument| argument == "--test");
     let scaled = |count: usize| if is_test { count / 100 + 1 } else { count };
-    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
+    let runtime =
+        tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
     let mut arguments = std::env::args().skip(1);
     if arguments.next().as_deref() == Some(JOIN) {
         return runtime.block_on(join_alone(arguments));
@@ -272,7 +331,9 @@ fn main() {
     println!();
     runtime.block_on(newcomers::print_table(scaled));
 
-    println!("\n| Download from four peers over Noise | Time | In-memory validation alone | Ratio |");
+    println!(
+        "\n| Download from four peers over Noise | Time | In-memory validation alone | Ratio |"
+    );
     println!("|---|---|---|---|");
     for (name, count, transfers) in [("2 KB blocks", 4_000, 12), ("1 MB blocks", 40, 6_400)] {
         let count = scaled(count);
@@ -280,7 +341,11 @@ fn main() {
         let time = runtime.block_on(join(&chain, SyncMode::Full));
         let ratio = chain.validation.as_secs_f64() / time.as_secs_f64();
         let size = chain.bytes / 1_000_000;
-        println!("| {count} {name}, {size} MB | {} | {} | {ratio:.2} |", seconds(time), seconds(chain.validation));
+        println!(
+            "| {count} {name}, {size} MB | {} | {} | {ratio:.2} |",
+            seconds(time),
+            seconds(chain.validation)
+        );
     }
 
     let chain_of_1_mb = chain(scaled(100), 6_400);
@@ -294,13 +359,17 @@ fn main() {
     let long = chain(scaled(20_000), 10);
     for (blocks, chain) in [("blocks of 1 MB", &chain_of_1_mb), ("20,000 blocks", &long)] {
         let megabytes = chain.bytes / 1_000_000;
-        println!("memory to download {megabytes} MB in {blocks}: {}", runtime.block_on(memory_to_join(chain)));
+        println!(
+            "memory to download {megabytes} MB in {blocks}: {}",
+            runtime.block_on(memory_to_join(chain))
+        );
     }
     let full = runtime.block_on(join(&long, SyncMode::Full));
     let snapshot = runtime.block_on(join(&long, SyncMode::Snapshot));
     let ratio = snapshot.as_secs_f64() / full.as_secs_f64();
     println!(
-        "\n20,000 blocks and 200,000 accounts: {} with all blocks, {} with a snapshot, {ratio:.3} of the time",
+        "\n20,000 blocks and 200,000 accounts: {} with all blocks, {} with a snapshot, {ratio:.3} \
+         of the time",
         seconds(full),
         seconds(snapshot)
     );

@@ -34,7 +34,8 @@ impl Line {
     }
 }
 
-/// The virtual time until all newcomers have the chain. Each is connected to the source and to all the others.
+/// The virtual time until all newcomers have the chain. Each is connected to the source and to all
+/// the others.
 fn simulate(chain: &Chain, padding: usize, newcomers: usize, line: Line) -> Duration {
     let height = chain.batch.blocks.len() as u64;
     let mut simulation = Simulation::new(Arc::clone(&chain.spec), 1);
@@ -50,15 +51,21 @@ fn simulate(chain: &Chain, padding: usize, newcomers: usize, line: Line) -> Dura
         simulation.add(config, keys(index), Box::new(MemoryStore::new())).unwrap();
     }
 
-    assert!(simulation.run_until(Duration::from_secs(3_600), Duration::from_millis(10), Simulation::agrees));
+    assert!(simulation.run_until(
+        Duration::from_secs(3_600),
+        Duration::from_millis(10),
+        Simulation::agrees
+    ));
     simulation.now().since(start)
 }
 
 /// The same for one newcomer over loopback, in real time. Both nodes delay what they send.
 async fn join_on_sockets(chain: &Chain, line: Line) -> Duration {
-    let source = Node::builder(Arc::clone(&chain.spec)).config(line.config()).listen(([127, 0, 0, 1], 0));
+    let source =
+        Node::builder(Arc::clone(&chain.spec)).config(line.config()).listen(([127, 0, 0, 1], 0));
     let source = source.store(store(chain)).spawn().await.unwrap();
-    let newcomer = Node::builder(Arc::clone(&chain.spec)).config(line.config()).spawn().await.unwrap();
+    let newcomer =
+        Node::builder(Arc::clone(&chain.spec)).config(line.config()).spawn().await.unwrap();
     source.set_link(newcomer.id(), line.conditions());
     newcomer.set_link(source.id(), line.conditions());
 
@@ -71,7 +78,8 @@ async fn join_on_sockets(chain: &Chain, line: Line) -> Duration {
     time
 }
 
-/// The median processor time of a node that downloads the chain over loopback, and stores it on disk.
+/// The median processor time of a node that downloads the chain over loopback, and stores it on
+/// disk.
 async fn processor_time(chain: &Chain) -> Duration {
     let peers = start_peers(chain, 1).await;
     let mut times = Vec::new();
@@ -92,21 +100,34 @@ pub(crate) async fn print_table(scaled: impl Fn(usize) -> usize) {
     let day = chain(blocks, 0);
     let each = processor_time(&day).await / blocks as u32;
     let validation = day.validation / blocks as u32;
-    println!("| Processor time for each empty block | {each:.0?} | Validation alone: {validation:.0?} |");
+    println!(
+        "| Processor time for each empty block | {each:.0?} | Validation alone: {validation:.0?} |"
+    );
 
     let nearby = Line { latency: Duration::ZERO, uplink: 20 * MEGABIT };
     let without_delay = seconds(simulate(&day, 0, 1, nearby));
     for millis in [50, 150, 600] {
-        let time = seconds(simulate(&day, 0, 1, Line { latency: Duration::from_millis(millis), ..nearby }));
-        println!("| {blocks} empty blocks, {millis} ms away | {time} | No delay: {without_delay} |");
+        let time = seconds(simulate(
+            &day,
+            0,
+            1,
+            Line { latency: Duration::from_millis(millis), ..nearby },
+        ));
+        println!(
+            "| {blocks} empty blocks, {millis} ms away | {time} | No delay: {without_delay} |"
+        );
     }
 
     let padded = chain(scaled(1_000), 0);
     let shared = Line { latency: Duration::from_millis(20), uplink: 4 * MEGABIT };
-    let [one, twelve] = [1, 12].map(|newcomers| seconds(simulate(&padded, 10_000, newcomers, shared)));
+    let [one, twelve] =
+        [1, 12].map(|newcomers| seconds(simulate(&padded, 10_000, newcomers, shared)));
     println!("| Twelve newcomers, blocks of 10 kB | {twelve} | One newcomer: {one} |");
 
-    let time = seconds(join_on_sockets(&day, Line { latency: Duration::from_millis(50), ..nearby }).await);
+    let time =
+        seconds(join_on_sockets(&day, Line { latency: Duration::from_millis(50), ..nearby }).await);
     let without_delay = seconds(join_on_sockets(&day, nearby).await);
-    println!("| {blocks} empty blocks, 50 ms away, on sockets | {time} | No delay: {without_delay} |");
+    println!(
+        "| {blocks} empty blocks, 50 ms away, on sockets | {time} | No delay: {without_delay} |"
+    );
 }

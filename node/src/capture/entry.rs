@@ -37,7 +37,8 @@ pub enum Content {
 /// The start of a frame, before compression and encryption.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Frame {
-    /// How many frames the connection had carried before it, in both directions. A jump shows that some were not kept.
+    /// How many frames the connection had carried before it, in both directions. A jump shows that
+    /// some were not kept.
     pub index: u64,
     /// Whether the node sent it, rather than received it.
     pub is_sent: bool,
@@ -62,7 +63,8 @@ pub(crate) enum Way {
 impl Frame {
     /// From the first bytes of a frame, which need not be valid.
     pub(crate) fn from_start(way: Way, parts: &[&[u8]]) -> Self {
-        let mut start = Vec::with_capacity(parts.iter().map(|part| part.len()).sum::<usize>().min(FRAME_START));
+        let mut start =
+            Vec::with_capacity(parts.iter().map(|part| part.len()).sum::<usize>().min(FRAME_START));
         for part in parts {
             start.extend_from_slice(&part[..part.len().min(FRAME_START - start.len())]);
         }
@@ -70,7 +72,14 @@ impl Frame {
         let length = start.first_chunk().map_or(0, |length| u32::from_le_bytes(*length));
         let size = length.saturating_add(LENGTH_BYTES as u32);
         start.truncate(size as usize);
-        Self { index: 0, is_sent: way == Way::Sent, size, compressed: None, is_chunked: false, start: start.into() }
+        Self {
+            index: 0,
+            is_sent: way == Way::Sent,
+            size,
+            compressed: None,
+            is_chunked: false,
+            start: start.into(),
+        }
     }
 
     /// From a whole frame as a connection carries it.
@@ -79,7 +88,10 @@ impl Frame {
         match expand(code, payload) {
             Some((kind, expanded)) => {
                 let header = header(kind as u8, FRAME_HEADER + expanded.len());
-                Self { compressed: Some(saturated(FRAME_HEADER + payload.len())), ..Self::from_start(way, &[&header, &expanded]) }
+                Self {
+                    compressed: Some(saturated(FRAME_HEADER + payload.len())),
+                    ..Self::from_start(way, &[&header, &expanded])
+                }
             }
             None => Self::from_start(way, &[&header(code, FRAME_HEADER + payload.len()), payload]),
         }
@@ -184,8 +196,11 @@ mod hex_bytes {
         serializer.serialize_str(&hex::encode(bytes))
     }
 
-    pub(super) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Box<[u8]>, D::Error> {
-        let mut bytes = hex::decode(String::deserialize(deserializer)?).map_err(D::Error::custom)?;
+    pub(super) fn deserialize<'de, D: Deserializer<'de>>(
+        deserializer: D,
+    ) -> Result<Box<[u8]>, D::Error> {
+        let mut bytes =
+            hex::decode(String::deserialize(deserializer)?).map_err(D::Error::custom)?;
         bytes.truncate(FRAME_START);
         Ok(bytes.into())
     }

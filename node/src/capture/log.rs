@@ -1,6 +1,8 @@
 //! The first and the latest entries of one connection.
 
-use super::limits::{CONNECTION_BYTES, FIRST_ENTRIES, FRAME_START, LATEST_ENTRIES, NODE_BYTES, NOTE_TEXT};
+use super::limits::{
+    CONNECTION_BYTES, FIRST_ENTRIES, FRAME_START, LATEST_ENTRIES, NODE_BYTES, NOTE_TEXT,
+};
 use super::{Content, Entry, Note};
 use crate::chain::NodeId;
 use crate::proto::{ConnectionId, Time};
@@ -16,7 +18,9 @@ pub(super) struct Kept {
 
 // The lists grow to a power of two.
 const SLOTS: usize = FIRST_ENTRIES.next_power_of_two() + LATEST_ENTRIES.next_power_of_two();
-const _: () = assert!(SLOTS * size_of::<Kept>() + (FIRST_ENTRIES + LATEST_ENTRIES) * FRAME_START <= CONNECTION_BYTES);
+const _: () = assert!(
+    SLOTS * size_of::<Kept>() + (FIRST_ENTRIES + LATEST_ENTRIES) * FRAME_START <= CONNECTION_BYTES
+);
 const _: () = assert!(size_of::<Note>() + NOTE_TEXT <= FRAME_START);
 
 /// How many entries each connection may keep.
@@ -47,7 +51,15 @@ pub(super) struct ConnectionLog {
 
 impl ConnectionLog {
     pub(super) const fn new(connection: ConnectionId, peer: NodeId, address: SocketAddr) -> Self {
-        Self { connection, peer, address, has_evidence: false, frames: 0, first: Vec::new(), latest: VecDeque::new() }
+        Self {
+            connection,
+            peer,
+            address,
+            has_evidence: false,
+            frames: 0,
+            first: Vec::new(),
+            latest: VecDeque::new(),
+        }
     }
 
     /// A log that is captured begins with a note.
@@ -66,7 +78,10 @@ impl ConnectionLog {
                 self.frames += 1;
             }
             Content::Note(note) => {
-                self.has_evidence |= matches!(**note, Note::Malformed { .. } | Note::Penalized { .. } | Note::Banned { .. });
+                self.has_evidence |= matches!(
+                    **note,
+                    Note::Malformed { .. } | Note::Penalized { .. } | Note::Banned { .. }
+                );
             }
         }
 
@@ -109,6 +124,8 @@ impl ConnectionLog {
             Content::Note(_) => size_of::<Note>() + NOTE_TEXT,
         };
         let slots = self.first.capacity() + self.latest.capacity();
-        size_of::<Self>() + slots * size_of::<Kept>() + self.first.iter().chain(&self.latest).map(content).sum::<usize>()
+        size_of::<Self>()
+            + slots * size_of::<Kept>()
+            + self.first.iter().chain(&self.latest).map(content).sum::<usize>()
     }
 }

@@ -1,8 +1,10 @@
-//! Keeps the first and the latest messages of a node's connections, for people who want to see the protocol at work.
+//! Keeps the first and the latest messages of a node's connections, for people who want to see the
+//! protocol at work.
 //!
-//! A capture belongs to the driver, not to the state machine. So it has what really went over a connection, in that order and after
-//! anything that an adversary has changed, and it cannot affect what the node does. Frames are never events: a reader asks for them with
-//! a [`Query`], and [`wire::dissect`](crate::wire::dissect) explains them.
+//! A capture belongs to the driver, not to the state machine. So it has what really went over a
+//! connection, in that order and after anything that an adversary has changed, and it cannot affect
+//! what the node does. Frames are never events: a reader asks for them with a [`Query`], and
+//! [`wire::dissect`](crate::wire::dissect) explains them.
 
 mod entry;
 pub mod limits;
@@ -66,7 +68,8 @@ pub struct Capture {
     requested: VecDeque<NodeId>,
     transport: Option<&'static str>,
     open: SmallMap<ConnectionId, ConnectionLog>,
-    /// The connection that ended last. It is kept only if the node reports it, unlike one for a single query.
+    /// The connection that ended last. It is kept only if the node reports it, unlike one for a
+    /// single query.
     ended: Option<ConnectionLog>,
     /// The oldest first.
     closed: Vec<ConnectionLog>,
@@ -88,13 +91,15 @@ impl Capture {
             closed: Vec::new(),
             captured: 0,
             room: Room::for_connections(0),
-            // A node has less than one entry per microsecond, so its numbers stay above those of its earlier runs.
+            // A node has less than one entry per microsecond, so its numbers stay above those of
+            // its earlier runs.
             last_number: now.0,
             pending: Pending::default(),
         }
     }
 
-    /// Returns entries in the order of their numbers. If the query names a node that is not captured, that begins now.
+    /// Returns entries in the order of their numbers. If the query names a node that is not
+    /// captured, that begins now.
     pub fn read(&mut self, now: Time, query: Query) -> Vec<Entry> {
         if let Some(Remote::Node(peer)) = query.remote {
             self.request(now, peer);
@@ -126,7 +131,12 @@ impl Capture {
     }
 
     /// Adds a frame, which is only built if its connection is captured.
-    pub(crate) fn add_frame(&mut self, now: Time, connection: ConnectionId, frame: impl FnOnce() -> Frame) {
+    pub(crate) fn add_frame(
+        &mut self,
+        now: Time,
+        connection: ConnectionId,
+        frame: impl FnOnce() -> Frame,
+    ) {
         self.add(now, connection, || Content::Frame(frame()));
     }
 
@@ -168,7 +178,14 @@ impl Capture {
         self.count();
     }
 
-    fn open(&mut self, now: Time, connection: ConnectionId, peer: NodeId, address: SocketAddr, direction: Direction) {
+    fn open(
+        &mut self,
+        now: Time,
+        connection: ConnectionId,
+        peer: NodeId,
+        address: SocketAddr,
+        direction: Direction,
+    ) {
         // It has opened while the node was paused.
         if self.open.contains_key(&connection) {
             return;
@@ -176,7 +193,8 @@ impl Capture {
 
         let mut log = ConnectionLog::new(connection, peer, address);
         if self.covers(peer) {
-            let note = Note::Opened { direction, address, transport: self.transport.map(str::to_owned) };
+            let note =
+                Note::Opened { direction, address, transport: self.transport.map(str::to_owned) };
             log.push(numbered(&mut self.last_number, now, note), self.room);
         }
         self.open.insert(connection, log);

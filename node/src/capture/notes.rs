@@ -24,9 +24,13 @@ impl Capture {
     /// Call it before the node handles the input.
     pub(crate) fn on_input(&mut self, now: Time, input: &Input) {
         match input {
-            Input::Connected { connection, address, direction, peer } => self.open(now, *connection, *peer, *address, *direction),
+            Input::Connected { connection, address, direction, peer } => {
+                self.open(now, *connection, *peer, *address, *direction)
+            }
             Input::Disconnected { connection, .. } => self.end(*connection),
-            Input::Malformed { connection, error } => self.note(now, *connection, Note::Malformed { reason: text(error) }),
+            Input::Malformed { connection, error } => {
+                self.note(now, *connection, Note::Malformed { reason: text(error) })
+            }
             Input::Validated(verdict) => self.on_validated(now, verdict),
             _ => {}
         }
@@ -44,14 +48,20 @@ impl Capture {
                 }
                 self.pending.blocks.push_back((*id, *connection));
             }
-            Event::BlockMined { height, .. } => self.note_everywhere(now, &Note::Mined { height: *height }),
+            Event::BlockMined { height, .. } => {
+                self.note_everywhere(now, &Note::Mined { height: *height })
+            }
             Event::Sync { phase, height, .. } => self.on_sync(now, *phase, *height),
             // Duplicates are a part of gossip, and far too common to point out.
             Event::Dropped { connection, reason, .. } if *reason != DropReason::Duplicate => {
                 self.note(now, *connection, Note::Dropped { reason: text(reason) });
             }
             Event::Reputation { connection, delta, reason, .. } if *delta < 0 => {
-                self.note(now, *connection, Note::Penalized { points: delta.unsigned_abs(), reason: text(reason) });
+                self.note(
+                    now,
+                    *connection,
+                    Note::Penalized { points: delta.unsigned_abs(), reason: text(reason) },
+                );
             }
             Event::Banned { peer, reason, .. } => {
                 let logs = self.open.values().filter(|log| log.peer == *peer);
@@ -68,7 +78,11 @@ impl Capture {
 
     fn on_validated(&mut self, now: Time, verdict: &Verdict) {
         let position = self.pending.blocks.iter().position(|(id, _)| *id == verdict.id);
-        let Some((_, connection)) = position.and_then(|position| self.pending.blocks.remove(position)) else { return };
+        let Some((_, connection)) =
+            position.and_then(|position| self.pending.blocks.remove(position))
+        else {
+            return;
+        };
 
         let height = verdict.block.header.height;
         let note = match &verdict.result {

@@ -1,10 +1,13 @@
 use super::limits::*;
 use super::*;
-use crate::proto::{BanReason, DisconnectReason, Event, Input, Misbehavior, PeerTraffic, ReputationReason};
+use crate::proto::{
+    BanReason, DisconnectReason, Event, Input, Misbehavior, PeerTraffic, ReputationReason,
+};
 use std::time::Duration;
 
 const NOW: Time = Time(1_000_000);
-const ADDRESS: SocketAddr = SocketAddr::new(std::net::IpAddr::V4(std::net::Ipv4Addr::LOCALHOST), 8080);
+const ADDRESS: SocketAddr =
+    SocketAddr::new(std::net::IpAddr::V4(std::net::Ipv4Addr::LOCALHOST), 8080);
 
 fn peer(number: u64) -> NodeId {
     let mut id = [0; 32];
@@ -14,7 +17,10 @@ fn peer(number: u64) -> NodeId {
 
 fn connect(capture: &mut Capture, connection: u64, peer: NodeId) {
     let connection = ConnectionId(connection);
-    capture.on_input(NOW, &Input::Connected { connection, address: ADDRESS, direction: Direction::Inbound, peer });
+    capture.on_input(
+        NOW,
+        &Input::Connected { connection, address: ADDRESS, direction: Direction::Inbound, peer },
+    );
 }
 
 fn disconnect(capture: &mut Capture, connection: u64, peer: NodeId, query: bool) {
@@ -23,14 +29,23 @@ fn disconnect(capture: &mut Capture, connection: u64, peer: NodeId, query: bool)
     capture.on_input(NOW, &Input::Disconnected { connection, reason: reason.clone() });
     capture.on_event(
         NOW,
-        &Event::Disconnected { connection, peer, address: ADDRESS, reason, query, traffic: PeerTraffic::default() },
+        &Event::Disconnected {
+            connection,
+            peer,
+            address: ADDRESS,
+            reason,
+            query,
+            traffic: PeerTraffic::default(),
+        },
     );
 }
 
 /// Each frame is a byte longer than what is kept.
 fn receive(capture: &mut Capture, connection: u64, count: usize) {
     for _ in 0..count {
-        capture.add_frame(NOW, ConnectionId(connection), || Frame::from_wire(Way::Received, 0x51, &[7; FRAME_START - 4]));
+        capture.add_frame(NOW, ConnectionId(connection), || {
+            Frame::from_wire(Way::Received, 0x51, &[7; FRAME_START - 4])
+        });
     }
 }
 
@@ -39,7 +54,12 @@ fn of_peer(capture: &mut Capture, peer: NodeId) -> Vec<Entry> {
 }
 
 fn indexes(entries: &[Entry]) -> Vec<u64> {
-    entries.iter().filter_map(|entry| if let Content::Frame(frame) = &entry.content { Some(frame.index) } else { None }).collect()
+    entries
+        .iter()
+        .filter_map(|entry| {
+            if let Content::Frame(frame) = &entry.content { Some(frame.index) } else { None }
+        })
+        .collect()
 }
 
 fn memory(capture: &Capture) -> usize {
@@ -57,11 +77,17 @@ fn first_and_latest_entries_are_kept() {
 
     receive(&mut capture, 1, 1);
     let entries = of_peer(&mut capture, peer(1));
-    assert_eq!(indexes(&entries), (0..=fitting).filter(|index| *index != FIRST_ENTRIES as u64 - 1).collect::<Vec<_>>());
+    assert_eq!(
+        indexes(&entries),
+        (0..=fitting).filter(|index| *index != FIRST_ENTRIES as u64 - 1).collect::<Vec<_>>()
+    );
     let Content::Frame(frame) = &entries[1].content else { panic!("{entries:?}") };
     assert_eq!((frame.start.len(), frame.size as usize), (FRAME_START, FRAME_START + 1));
 
-    let newer = capture.read(NOW, Query { remote: Some(Remote::Address(ADDRESS)), after: entries[entries.len() - 2].number });
+    let newer = capture.read(
+        NOW,
+        Query { remote: Some(Remote::Address(ADDRESS)), after: entries[entries.len() - 2].number },
+    );
     assert_eq!(indexes(&newer), [fitting]);
 }
 
@@ -72,10 +98,18 @@ fn memory_is_bounded_for_any_number_of_connections() {
         connect(&mut capture, connection, peer(connection));
         receive(&mut capture, connection, 400);
         assert!(capture.open.values().all(|log| log.memory() <= CONNECTION_BYTES));
-        assert!(memory(&capture) <= NODE_BYTES, "{} bytes with {connection} connections", memory(&capture));
+        assert!(
+            memory(&capture) <= NODE_BYTES,
+            "{} bytes with {connection} connections",
+            memory(&capture)
+        );
 
         let kept = of_peer(&mut capture, peer(0)).len();
-        assert_eq!(kept == FIRST_ENTRIES + LATEST_ENTRIES, connection < 50, "{kept} with {connection} connections");
+        assert_eq!(
+            kept == FIRST_ENTRIES + LATEST_ENTRIES,
+            connection < 50,
+            "{kept} with {connection} connections"
+        );
     }
     let oldest = indexes(&of_peer(&mut capture, peer(0)));
     assert_eq!((oldest.first(), oldest.last()), (Some(&0), Some(&399)));
@@ -88,8 +122,20 @@ fn reason_for_a_ban_outlasts_later_connections() {
     connect(&mut capture, 100, offender);
     receive(&mut capture, 100, 1);
     let reason = ReputationReason::Misbehavior(Misbehavior::Spam);
-    capture.on_event(NOW, &Event::Reputation { connection: ConnectionId(100), peer: offender, delta: -500, value: -500, reason });
-    capture.on_event(NOW, &Event::Banned { peer: offender, reason: BanReason::UserRequest, time: Duration::ZERO });
+    capture.on_event(
+        NOW,
+        &Event::Reputation {
+            connection: ConnectionId(100),
+            peer: offender,
+            delta: -500,
+            value: -500,
+            reason,
+        },
+    );
+    capture.on_event(
+        NOW,
+        &Event::Banned { peer: offender, reason: BanReason::UserRequest, time: Duration::ZERO },
+    );
     disconnect(&mut capture, 100, offender, false);
 
     for connection in 0..CLOSED_CONNECTIONS as u64 {
@@ -117,7 +163,9 @@ fn large_cluster_captures_a_peer_from_when_it_is_asked_for() {
     receive(&mut capture, 1, 2);
     assert_eq!(indexes(&of_peer(&mut capture, peer(1))), [0, 1]);
 
-    let is_kept = |capture: &mut Capture, peer| capture.read(NOW, Query::default()).iter().any(|entry| entry.peer == peer);
+    let is_kept = |capture: &mut Capture, peer| {
+        capture.read(NOW, Query::default()).iter().any(|entry| entry.peer == peer)
+    };
     for number in 2..=REQUESTED_PEERS as u64 + 1 {
         assert!(is_kept(&mut capture, peer(1)));
         of_peer(&mut capture, peer(number));

@@ -21,8 +21,8 @@ pub struct Header {
     pub time: u64,
     /// Number of the stream that the block belongs to.
     pub stream: u8,
-    /// Expected number of hashes, plot entries or lottery weights that find the seal within the block time: the work that this
-    /// block adds to the chain.
+    /// Expected number of hashes, plot entries or lottery weights that find the seal within the
+    /// block time: the work that this block adds to the chain.
     pub difficulty: u64,
     /// Receives the reward and the fees.
     pub miner: AccountId,
@@ -45,7 +45,9 @@ impl Header {
 
     /// The block's id: double SHA-256 of the canonical encoding.
     pub fn id(&self) -> BlockId {
-        shared::header_id(self, || BlockId(encode::header_hash(encode::header_midstate(self), self.seal.number())))
+        shared::header_id(self, || {
+            BlockId(encode::header_hash(encode::header_midstate(self), self.seal.number()))
+        })
     }
 
     /// The highest id that has the work of a difficulty.
@@ -55,8 +57,8 @@ impl Header {
         BlockId(id)
     }
 
-    /// Whether a header with this id has the work of its own difficulty. Whether that difficulty is right, and whether a seal that
-    /// needs no work is valid, depends on the ancestors.
+    /// Whether a header with this id has the work of its own difficulty. Whether that difficulty is
+    /// right, and whether a seal that needs no work is valid, depends on the ancestors.
     pub fn has_work(&self, id: &BlockId) -> bool {
         !matches!(self.seal, Seal::Work { .. }) || seal::meets(id, self.difficulty)
     }
@@ -104,9 +106,10 @@ const EMPTY_TAG: &[u8; 24] = b"rumormill/merkle/empty/1";
 
 /// The Merkle root of transaction ids, in order.
 ///
-/// The tree is that of RFC 6962: leaves and inner nodes have different tags, and a node without a sibling moves up unchanged.
-/// Different lists have different roots. In Bitcoin's tree, which pairs such a node with itself, they can have the same root
-/// (CVE-2012-2459), so a changed body could get a valid header marked as invalid.
+/// The tree is that of RFC 6962: leaves and inner nodes have different tags, and a node without a
+/// sibling moves up unchanged. Different lists have different roots. In Bitcoin's tree, which pairs
+/// such a node with itself, they can have the same root (CVE-2012-2459), so a changed body could
+/// get a valid header marked as invalid.
 pub fn transaction_root(ids: &[TxId]) -> Hash256 {
     shared::transaction_root(ids, || merkle_root(ids))
 }
@@ -220,12 +223,19 @@ mod tests {
     #[test]
     fn repeated_ids_change_the_transaction_root() {
         assert_ne!(transaction_root(&ids(&[1, 2, 3])), transaction_root(&ids(&[1, 2, 3, 3])));
-        assert_ne!(transaction_root(&ids(&[1, 2, 3, 4, 5, 6])), transaction_root(&ids(&[1, 2, 3, 4, 5, 6, 5, 6])));
+        assert_ne!(
+            transaction_root(&ids(&[1, 2, 3, 4, 5, 6])),
+            transaction_root(&ids(&[1, 2, 3, 4, 5, 6, 5, 6]))
+        );
     }
 
     #[test]
     fn inner_node_is_not_a_leaf() {
-        let pair = merkle_hash(NODE_TAG, &merkle_hash(LEAF_TAG, &[1; 32], &[]), &merkle_hash(LEAF_TAG, &[2; 32], &[]));
+        let pair = merkle_hash(
+            NODE_TAG,
+            &merkle_hash(LEAF_TAG, &[1; 32], &[]),
+            &merkle_hash(LEAF_TAG, &[2; 32], &[]),
+        );
         assert_eq!(transaction_root(&ids(&[1, 2])).0, pair);
         assert_ne!(transaction_root(&[TxId(pair)]).0, pair);
         assert_ne!(transaction_root(&[]).0, [0; 32]);

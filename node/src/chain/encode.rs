@@ -1,7 +1,8 @@
 //! The canonical encoding: the input of hashes and signatures.
 //!
-//! Part of the consensus rules, and therefore independent of the wire protocol. Integers are little-endian and have a fixed
-//! width. Each type starts with a domain tag, so that a hash or signature of one type is never valid for another.
+//! Part of the consensus rules, and therefore independent of the wire protocol. Integers are
+//! little-endian and have a fixed width. Each type starts with a domain tag, so that a hash or
+//! signature of one type is never valid for another.
 //!
 //! | Type | Encoding |
 //! |---|---|
@@ -20,7 +21,8 @@ const SPEC_TAG: &[u8] = b"rumormill/spec/1";
 const CONSTANT_DIFFICULTY: &[u8] = b"constant difficulty";
 const STREAMS: &[u8] = b"streams";
 
-/// The hash state after a header without its nonce. The nonce comes last, so that mining hashes the rest only once.
+/// The hash state after a header without its nonce. The nonce comes last, so that mining hashes the
+/// rest only once.
 pub(super) fn header_midstate(header: &Header) -> Sha256 {
     let prefix = [
         HEADER_TAG,
@@ -63,10 +65,14 @@ pub(super) fn signed_bytes(transfer: &Transfer) -> Vec<u8> {
 
 pub(super) fn transaction_hash(transaction: &Transaction) -> [u8; 32] {
     let transfer = transfer_bytes(TRANSACTION_TAG, &transaction.transfer);
-    Sha256::digest(Sha256::new_with_prefix(transfer).chain_update(transaction.signature.0).finalize()).into()
+    Sha256::digest(
+        Sha256::new_with_prefix(transfer).chain_update(transaction.signature.0).finalize(),
+    )
+    .into()
 }
 
-/// Hashes the parameters of a chain, except those that are in the genesis header: its time, and the allocation as state root.
+/// Hashes the parameters of a chain, except those that are in the genesis header: its time, and the
+/// allocation as state root.
 pub(super) fn spec_hash(spec: &ChainSpec) -> Hash256 {
     let mut hash = Sha256::new()
         .chain_update(SPEC_TAG)
@@ -81,7 +87,12 @@ pub(super) fn spec_hash(spec: &ChainSpec) -> Hash256 {
         hash.update([spec.seal as u8]);
         for stream in &spec.more_streams {
             hash.update([stream.seal as u8]);
-            let numbers = [stream.block_time_ms, stream.initial_difficulty, stream.reward, stream.max_transactions as u64];
+            let numbers = [
+                stream.block_time_ms,
+                stream.initial_difficulty,
+                stream.reward,
+                stream.max_transactions as u64,
+            ];
             numbers.iter().for_each(|number| hash.update(number.to_le_bytes()));
         }
         for (account, weight) in &spec.weights {

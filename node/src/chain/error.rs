@@ -4,7 +4,9 @@ use super::{BlockId, Coins};
 use std::time::Duration;
 
 /// A transaction violates a rule that does not depend on the state.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error, serde::Serialize, serde::Deserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, thiserror::Error, serde::Serialize, serde::Deserialize,
+)]
 #[serde(rename_all = "kebab-case")]
 pub enum TransactionError {
     /// It is for the chain with this number.
@@ -19,7 +21,9 @@ pub enum TransactionError {
 }
 
 /// A transfer cannot be executed on a state.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error, serde::Serialize, serde::Deserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, thiserror::Error, serde::Serialize, serde::Deserialize,
+)]
 #[serde(rename_all = "kebab-case")]
 pub enum ExecutionError {
     /// Another transfer comes first, or the transfer was already executed.
@@ -102,7 +106,8 @@ pub enum HeaderRule {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum BlockError {
-    /// The transactions do not match the header. A block with this header and other transactions may be valid.
+    /// The transactions do not match the header. A block with this header and other transactions
+    /// may be valid.
     #[error("the transactions do not match the header")]
     BodyMismatch,
     /// The block has too many transactions.
@@ -136,7 +141,9 @@ pub enum BlockError {
 }
 
 /// The mempool rejects a transaction. The peer that sent it did nothing wrong.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error, serde::Serialize, serde::Deserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, thiserror::Error, serde::Serialize, serde::Deserialize,
+)]
 #[serde(rename_all = "kebab-case")]
 pub enum PoolError {
     /// The transaction is already in the pool.

@@ -9,8 +9,8 @@ macro_rules! id {
         pub struct $name(pub [u8; 32]);
 
         impl $name {
-            /// Eight hexadecimal digits for display: the first ones of a node, an account or a transaction. Ids of blocks start with
-            /// zeros, so blocks and hashes omit those.
+            /// Eight hexadecimal digits for display: the first ones of a node, an account or a
+            /// transaction. Ids of blocks start with zeros, so blocks and hashes omit those.
             pub fn short(&self) -> String {
                 $short(&self.0)
             }
@@ -91,7 +91,8 @@ fn first_eight(bytes: &[u8; 32]) -> u64 {
     u64::from_be_bytes([a, b, c, d, e, f, g, h])
 }
 
-/// Decodes hexadecimal digits into `bytes`. Returns `None` if their number is wrong or there are other characters.
+/// Decodes hexadecimal digits into `bytes`. Returns `None` if their number is wrong or there are
+/// other characters.
 pub fn decode_hex(text: &str, bytes: &mut [u8]) -> Option<()> {
     hex::decode_to_slice(text, bytes).ok()
 }

@@ -1,7 +1,8 @@
 //! Ed25519 keys and signatures according to ZIP 215.
 //!
-//! [ZIP 215](https://zips.z.cash/zip-0215) defines the edge cases of Ed25519 so that batch verification and single verification
-//! agree. All nodes must agree on the validity of a block, however they verify it.
+//! [ZIP 215](https://zips.z.cash/zip-0215) defines the edge cases of Ed25519 so that batch
+//! verification and single verification agree. All nodes must agree on the validity of a block,
+//! however they verify it.
 
 use super::{AccountId, NodeId};
 use std::fmt;
@@ -12,7 +13,8 @@ use zeroize::Zeroizing;
 #[derive(Clone, Copy, PartialEq, Eq, bincode::Encode, bincode::Decode)]
 pub struct Signature(pub [u8; 64]);
 
-/// A secret key and its public key. Clones share the secret key, and dropping the last one wipes it from memory.
+/// A secret key and its public key. Clones share the secret key, and dropping the last one wipes it
+/// from memory.
 #[derive(Clone)]
 pub struct KeyPair {
     secret: Arc<Zeroizing<ed25519_zebra::SigningKey>>,
@@ -69,16 +71,20 @@ impl<'de> serde::Deserialize<'de> for Signature {
     fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let text = <std::borrow::Cow<'de, str>>::deserialize(deserializer)?;
         let bytes = hex::FromHex::from_hex(&*text);
-        bytes.map(Self).map_err(|_| serde::de::Error::custom("invalid signature: expected 128 hexadecimal digits"))
+        bytes.map(Self).map_err(|_| {
+            serde::de::Error::custom("invalid signature: expected 128 hexadecimal digits")
+        })
     }
 }
 
 impl Signature {
     /// Whether `signer` signed `message`.
     pub fn verify(&self, signer: &AccountId, message: &[u8]) -> bool {
-        ed25519_zebra::VerificationKey::try_from(ed25519_zebra::VerificationKeyBytes::from(signer.0))
-            .and_then(|key| key.verify(&ed25519_zebra::Signature::from_bytes(&self.0), message))
-            .is_ok()
+        ed25519_zebra::VerificationKey::try_from(ed25519_zebra::VerificationKeyBytes::from(
+            signer.0,
+        ))
+        .and_then(|key| key.verify(&ed25519_zebra::Signature::from_bytes(&self.0), message))
+        .is_ok()
     }
 }
 
@@ -95,10 +101,18 @@ mod tests {
     #[test]
     fn test_vector_1_of_rfc_8032_is_reproduced() {
         let hex = |text: &str| text.parse::<AccountId>().unwrap().0;
-        let keys = KeyPair::from_seed(hex("9d61b19deffd5a60ba844af492ec2cc44449c5697b326919703bac031cae7f60"));
-        assert_eq!(keys.account_id().0, hex("d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a"));
+        let keys = KeyPair::from_seed(hex(
+            "9d61b19deffd5a60ba844af492ec2cc44449c5697b326919703bac031cae7f60",
+        ));
+        assert_eq!(
+            keys.account_id().0,
+            hex("d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a")
+        );
         let signature = keys.sign(b"");
-        assert_eq!(signature.0[..32], hex("e5564300c360ac729086e2cc806e828a84877f1eb8e5d974d873e06522490155"));
+        assert_eq!(
+            signature.0[..32],
+            hex("e5564300c360ac729086e2cc806e828a84877f1eb8e5d974d873e06522490155")
+        );
         assert!(signature.verify(&keys.account_id(), b""));
     }
 

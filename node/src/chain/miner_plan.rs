@@ -1,4 +1,5 @@
-//! What a miner does with a job. Both drivers follow this plan, so that a simulated miner finds its blocks as often as a real one.
+//! What a miner does with a job. Both drivers follow this plan, so that a simulated miner finds its
+//! blocks as often as a real one.
 //!
 //! | What | Rule |
 //! |---|---|
@@ -33,7 +34,11 @@ pub(crate) struct Planner {
 impl MiningJob {
     /// The streams with proof of work, each with its tries per second.
     pub(crate) fn searches(&self) -> impl Iterator<Item = (u8, u64)> + '_ {
-        let streams = || self.spec.streams().filter(|(_, stream)| stream.seal == SealKind::Work && self.tries_per_second > 0);
+        let streams = || {
+            self.spec
+                .streams()
+                .filter(|(_, stream)| stream.seal == SealKind::Work && self.tries_per_second > 0)
+        };
         let rate = self.tries_per_second.checked_div(streams().count() as u64).unwrap_or(0).max(1);
         streams().map(move |(number, _)| (number, rate))
     }
@@ -47,10 +52,15 @@ impl Planner {
 
     /// Begins a job. `now` is the time since 1970. Computing a new plot can take seconds.
     pub(crate) fn start(&mut self, job: &MiningJob, now: Duration) {
-        self.began = self.began.filter(|(parent, _)| *parent == job.parent_id).or(Some((job.parent_id, now)));
-        let needs_plot = job.spec.streams().any(|(_, stream)| stream.seal == SealKind::Space) && self.given(job.miner).is_none();
+        self.began = self
+            .began
+            .filter(|(parent, _)| *parent == job.parent_id)
+            .or(Some((job.parent_id, now)));
+        let needs_plot = job.spec.streams().any(|(_, stream)| stream.seal == SealKind::Space)
+            && self.given(job.miner).is_none();
         let entries = job.plot_entries.min(MAX_MEMORY_PLOT);
-        let fits = |plot: &Plot| plot.miner() == job.miner && plot.entries().len() as u64 == entries;
+        let fits =
+            |plot: &Plot| plot.miner() == job.miner && plot.entries().len() as u64 == entries;
         if needs_plot && !self.memory_plot.as_ref().is_some_and(fits) {
             self.memory_plot = Some(Plot::new(job.miner, 0..entries));
         }
@@ -65,12 +75,16 @@ impl Planner {
         self.began.iter_mut().for_each(|(_, time)| *time += pause);
     }
 
-    /// The first turn in the streams without proof of work, and why the plot cannot be used, if it cannot.
+    /// The first turn in the streams without proof of work, and why the plot cannot be used, if it
+    /// cannot.
     pub(crate) fn turn(&self, job: &MiningJob) -> (Option<Turn>, Option<String>) {
         let mut error = None;
         let waiting = job.spec.streams().filter(|(_, stream)| stream.seal != SealKind::Work);
         let turns = waiting.filter_map(|(number, stream)| {
-            let found = self.wait(&job.draft(number, &stream, self.began()?)).map_err(|reason| error = Some(reason)).ok()?;
+            let found = self
+                .wait(&job.draft(number, &stream, self.began()?))
+                .map_err(|reason| error = Some(reason))
+                .ok()?;
             found.map(|(time, _)| Turn { time, stream: number })
         });
         (turns.min_by_key(|turn| turn.time), error)
@@ -92,6 +106,9 @@ impl Planner {
     }
 
     fn wait(&self, template: &Template) -> Result<Option<(u64, Block)>, String> {
-        template.wait(self.given(template.block.header.miner).or(self.memory_plot.as_ref().map(|plot| plot as _)))
+        template.wait(
+            self.given(template.block.header.miner)
+                .or(self.memory_plot.as_ref().map(|plot| plot as _)),
+        )
     }
 }

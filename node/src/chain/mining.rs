@@ -3,8 +3,8 @@
 use super::limits::{HEADER_VERSION, MAX_BLOCK_BYTES};
 use super::validate::Execution;
 use super::{
-    AccountId, Block, BlockId, ChainSpec, Hash256, Header, PlotSource, Seal, SealKind, State, Stream, Transaction, encode, seal,
-    transaction_root,
+    AccountId, Block, BlockId, ChainSpec, Hash256, Header, PlotSource, Seal, SealKind, State,
+    Stream, Transaction, encode, seal, transaction_root,
 };
 use std::sync::Arc;
 
@@ -59,17 +59,19 @@ impl MiningJob {
         self.spec.streams().map(|(number, stream)| self.build_for(number, &stream, now)).collect()
     }
 
-    /// Builds a block of the first stream with the transactions that can be executed and fit. `now` is Unix milliseconds.
+    /// Builds a block of the first stream with the transactions that can be executed and fit. `now`
+    /// is Unix milliseconds.
     ///
-    /// Does not verify signatures, since the mempool has done so. If the reward overflows the miner's balance, the block is
-    /// invalid.
+    /// Does not verify signatures, since the mempool has done so. If the reward overflows the
+    /// miner's balance, the block is invalid.
     pub fn build(&self, now: u64) -> Template {
         self.build_for(0, &self.spec.first_stream(), now)
     }
 
     /// [`MiningJob::build`] for any stream.
     pub(crate) fn build_for(&self, number: u8, stream: &Stream, now: u64) -> Template {
-        let max = stream.max_transactions.min((MAX_BLOCK_BYTES - Block::EMPTY_SIZE) / Transaction::SIZE);
+        let max =
+            stream.max_transactions.min((MAX_BLOCK_BYTES - Block::EMPTY_SIZE) / Transaction::SIZE);
         let mut execution = Execution::new(&self.state);
         let mut transactions = Vec::with_capacity(max.min(self.transactions.len()));
         for transaction in &self.transactions {
@@ -93,7 +95,8 @@ impl MiningJob {
         template
     }
 
-    /// A template without transactions and roots. It is no valid block, but it is cheap, and it has the same [wait](Template::wait).
+    /// A template without transactions and roots. It is no valid block, but it is cheap, and it has
+    /// the same [wait](Template::wait).
     pub(crate) fn draft(&self, number: u8, stream: &Stream, now: u64) -> Template {
         let header = Header {
             version: HEADER_VERSION,
@@ -122,7 +125,8 @@ impl MiningJob {
 }
 
 impl Template {
-    /// Tries `count` nonces from `first`, wrapping around. Returns the sealed block if one meets the difficulty.
+    /// Tries `count` nonces from `first`, wrapping around. Returns the sealed block if one meets
+    /// the difficulty.
     pub fn search(&self, first: u64, count: u64) -> Option<Block> {
         self.search_from(&self.block.header, first, count)
     }
@@ -135,9 +139,9 @@ impl Template {
     fn search_from(&self, header: &Header, first: u64, count: u64) -> Option<Block> {
         let midstate = encode::header_midstate(header);
         let target = seal::target(header.difficulty);
-        let found = (0..count)
-            .map(|offset| first.wrapping_add(offset))
-            .find(|nonce| seal::upper_bits(&encode::header_hash(midstate.clone(), *nonce)) <= target);
+        let found = (0..count).map(|offset| first.wrapping_add(offset)).find(|nonce| {
+            seal::upper_bits(&encode::header_hash(midstate.clone(), *nonce)) <= target
+        });
         found.map(|nonce| {
             let header = Header { seal: Seal::Work { nonce }, ..*header };
             Block { header, transactions: self.block.transactions.clone() }
@@ -149,26 +153,36 @@ impl Template {
         matches!(self.block.header.seal, Seal::Work { .. })
     }
 
-    /// The sealed block of a stream without proof of work, and when the miner's turn comes, in Unix milliseconds of a correct clock.
-    /// `None`: never.
+    /// The sealed block of a stream without proof of work, and when the miner's turn comes, in Unix
+    /// milliseconds of a correct clock. `None`: never.
     ///
-    /// The miner waits from the time for which the template was built: when it learned of the parent.
+    /// The miner waits from the time for which the template was built: when it learned of the
+    /// parent.
     ///
     /// # Errors
     /// The plot cannot be read, or is damaged.
     pub fn wait(&self, plot: Option<&dyn PlotSource>) -> Result<Option<(u64, Block)>, String> {
         let mut block = self.block.clone();
         if let Seal::Space { index } = &mut block.header.seal {
-            let Some(plot) = plot.filter(|plot| plot.miner() == block.header.miner) else { return Ok(None) };
-            let Some(best) = plot.closest(seal::challenge(&self.parent, block.header.stream))? else { return Ok(None) };
+            let Some(plot) = plot.filter(|plot| plot.miner() == block.header.miner) else {
+                return Ok(None);
+            };
+            let Some(best) = plot.closest(seal::challenge(&self.parent, block.header.stream))?
+            else {
+                return Ok(None);
+            };
             seal::check_entry(&block.header.miner, &best)?;
             *index = best.index;
         }
-        let Some(wait) = seal::wait(&self.spec, &self.parent, &block.header) else { return Ok(None) };
+        let Some(wait) = seal::wait(&self.spec, &self.parent, &block.header) else {
+            return Ok(None);
+        };
         // The parent may be from the future, because its miner has a faster clock.
         let is_later = block.header.time > self.earliest_time.max(self.parent.time);
         let began = if is_later { block.header.time } else { self.parent.time };
-        let Some(time) = began.checked_add(wait).map(|time| time.max(self.earliest_time)) else { return Ok(None) };
+        let Some(time) = began.checked_add(wait).map(|time| time.max(self.earliest_time)) else {
+            return Ok(None);
+        };
         block.header.time = time;
         Ok(Some((time.saturating_add_signed(self.clock_skew.saturating_neg()), block)))
     }
@@ -192,11 +206,20 @@ mod tests {
     fn transactions_that_cannot_be_executed_are_left_out() {
         let builder = Builder::new(easy_spec());
         let other_chain = Transaction {
-            transfer: crate::chain::Transfer { chain: crate::chain::ChainId(9), ..pay(0, 0, 1, 1).transfer },
+            transfer: crate::chain::Transfer {
+                chain: crate::chain::ChainId(9),
+                ..pay(0, 0, 1, 1).transfer
+            },
             ..pay(0, 0, 1, 1)
         };
-        let candidates =
-            vec![pay(0, 1, 1, 1), other_chain, pay(0, 0, 1, 1), pay(0, 1, 1, 1), pay(1, 0, u64::MAX, 1), pay(2, 0, 2_000_000, 0)];
+        let candidates = vec![
+            pay(0, 1, 1, 1),
+            other_chain,
+            pay(0, 0, 1, 1),
+            pay(0, 1, 1, 1),
+            pay(1, 0, u64::MAX, 1),
+            pay(2, 0, 2_000_000, 0),
+        ];
         let block = builder.job(candidates, 1).build(0).block;
         assert_eq!(block.transactions, [pay(0, 0, 1, 1), pay(0, 1, 1, 1)]);
         assert!(block.body_matches());
@@ -226,7 +249,12 @@ mod tests {
         assert_eq!(template.search(nonce, 1).unwrap(), block);
         assert!(template.search(0, nonce).is_none() && template.search(0, 0).is_none());
         // Continues with 0 after the last nonce.
-        assert_eq!(template.search(u64::MAX - 2, nonce + 4).map(|block| block.header.has_work(&block.id())), Some(true));
+        assert_eq!(
+            template
+                .search(u64::MAX - 2, nonce + 4)
+                .map(|block| block.header.has_work(&block.id())),
+            Some(true)
+        );
         job.difficulties = vec![u64::MAX];
         assert!(job.build(0).search(u64::MAX, 100).is_none());
     }
@@ -234,7 +262,9 @@ mod tests {
     #[test]
     fn reward_that_overflows_the_balance_does_not_panic() {
         let mut builder = Builder::new(easy_spec());
-        builder.state = builder.state.with(&[(AccountId([1; 32]), crate::chain::Account { balance: u64::MAX, nonce: 0 })]);
+        builder.state = builder
+            .state
+            .with(&[(AccountId([1; 32]), crate::chain::Account { balance: u64::MAX, nonce: 0 })]);
         assert!(builder.job(vec![pay(0, 0, 1, 1)], 1).build(0).block.transactions.is_empty());
     }
 }

@@ -1,7 +1,8 @@
 //! The ledger: blocks, accounts, validation, fork choice and the mempool.
 //!
-//! Transfers between accounts are signed with Ed25519, and the accounts form a Merkle tree. Blocks are sealed by proof of work, proof
-//! of space or a lottery, and the chain with the most work is the main chain.
+//! Transfers between accounts are signed with Ed25519, and the accounts form a Merkle tree. Blocks
+//! are sealed by proof of work, proof of space or a lottery, and the chain with the most work is
+//! the main chain.
 //!
 //! Everything here is deterministic. Times are arguments: Unix time in milliseconds.
 
@@ -25,10 +26,14 @@ mod undo;
 mod validate;
 
 pub use block::{Block, Header, transaction_root};
-pub use error::{BlockError, ExecutionError, HeaderError, HeaderRule, PoolError, RestoreError, TransactionError};
+pub use error::{
+    BlockError, ExecutionError, HeaderError, HeaderRule, PoolError, RestoreError, TransactionError,
+};
 pub use ids::{AccountId, BlockId, Hash256, NodeId, TxId, decode_hex};
 pub use keys::{KeyPair, Signature};
-pub use ledger::{Branch, Connected, Ledger, Need, ProtocolData, RefusalReason, Reorg, Snapshot, Stored, Tip};
+pub use ledger::{
+    Branch, Connected, Ledger, Need, ProtocolData, RefusalReason, Reorg, Snapshot, Stored, Tip,
+};
 pub(crate) use ledger::{Jump, Readiness};
 pub use mempool::Mempool;
 pub(crate) use miner_plan::Planner;

@@ -12,13 +12,16 @@ pub struct Payment {
     pub status: PaymentStatus,
     /// When it got this status, in Unix milliseconds.
     pub since: u64,
-    /// Whether a user submitted it to this node, which therefore keeps it until it is deep in the chain.
+    /// Whether a user submitted it to this node, which therefore keeps it until it is deep in the
+    /// chain.
     pub is_kept: bool,
-    /// The height of the block that contained it, if a reorg dropped that block and it is in no other one.
+    /// The height of the block that contained it, if a reorg dropped that block and it is in no
+    /// other one.
     pub dropped_at: Option<u64>,
 }
 
-/// Where a payment is, as seen from a node's main chain. Every status can change with the next reorg.
+/// Where a payment is, as seen from a node's main chain. Every status can change with the next
+/// reorg.
 #[derive(
     Clone,
     Copy,
@@ -50,13 +53,14 @@ pub enum PaymentStatus {
     Returned,
     /// The payer's balance does not cover it together with the payer's earlier payments.
     Unaffordable,
-    /// Another payment with the same nonce took its place: one that differs only in its fee, one with which the user replaced it through
-    /// this node, or any other while neither is in a block.
+    /// Another payment with the same nonce took its place: one that differs only in its fee, one
+    /// with which the user replaced it through this node, or any other while neither is in a block.
     Replaced {
         /// The other payment.
         by: Rival,
     },
-    /// A different payment with the same nonce is in a block, and the user did not replace this one with it through this node.
+    /// A different payment with the same nonce is in a block, and the user did not replace this one
+    /// with it through this node.
     Conflict {
         /// The other payment.
         by: Rival,
@@ -68,12 +72,24 @@ pub enum PaymentStatus {
     },
     /// It left the mempool, because it expired or the mempool was full. Kept payments never do.
     Dropped,
-    /// Its nonce is used in a block that the node has not seen, as after a start from a snapshot. That block decides when it arrives.
+    /// Its nonce is used in a block that the node has not seen, as after a start from a snapshot.
+    /// That block decides when it arrives.
     Unknown,
 }
 
-/// A payment that has the same payer and nonce as another one. A chain can contain only one of them.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize, bincode::Encode, bincode::Decode)]
+/// A payment that has the same payer and nonce as another one. A chain can contain only one of
+/// them.
+#[derive(
+    Clone,
+    Copy,
+    Debug,
+    PartialEq,
+    Eq,
+    serde::Serialize,
+    serde::Deserialize,
+    bincode::Encode,
+    bincode::Decode,
+)]
 pub struct Rival {
     /// Its id.
     pub id: TxId,
@@ -97,7 +113,8 @@ impl PaymentStatus {
         matches!(self, Self::Unaffordable | Self::Reversed { by: None })
     }
 
-    /// Whether its nonce is still its own: it is in no block, and no other payment has taken its place.
+    /// Whether its nonce is still its own: it is in no block, and no other payment has taken its
+    /// place.
     pub fn is_open(&self) -> bool {
         self.is_waiting() || self.lacks_funds()
     }
@@ -160,6 +177,9 @@ impl StoredPayments {
 
 impl From<StoredPayments> for PaymentChanges {
     fn from(StoredPayments { payments, mempool }: StoredPayments) -> Self {
-        Self { payments: payments.into_iter().map(|(id, payment)| (id, Some(payment))).collect(), mempool: Some(mempool) }
+        Self {
+            payments: payments.into_iter().map(|(id, payment)| (id, Some(payment))).collect(),
+            mempool: Some(mempool),
+        }
     }
 }

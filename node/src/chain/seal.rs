@@ -1,9 +1,10 @@
 //! Seals of blocks: proof of work with its difficulty, proof of space, and a lottery.
 //!
-//! With the last two, a miner does not search, but waits. More space or weight shortens the mean wait. The wait does not depend on
-//! the rest of the header, so that miners cannot shorten it by trying other transactions. It begins when the miner learns of the
-//! parent, as a search does. Others can only check that it fits between the times of the two blocks, and nobody signs these seals,
-//! so they suit experiments only.
+//! With the last two, a miner does not search, but waits. More space or weight shortens the mean
+//! wait. The wait does not depend on the rest of the header, so that miners cannot shorten it by
+//! trying other transactions. It begins when the miner learns of the parent, as a search does.
+//! Others can only check that it fits between the times of the two blocks, and nobody signs these
+//! seals, so they suit experiments only.
 
 use super::limits::{MAX_BLOCK_TIME_MS, MAX_SOLVE_BLOCK_TIMES, RETARGET_BLOCKS};
 use super::{AccountId, BlockId, ChainSpec, Header};
@@ -13,11 +14,13 @@ const CHALLENGE_TAG: &[u8] = b"rumormill/challenge/1";
 const PLOT_TAG: &[u8] = b"rumormill/plot/1";
 const LOTTERY_TAG: &[u8] = b"rumormill/lottery/1";
 
-/// Hashes for an entry of a plot. So many that storing an entry is cheaper than computing it for every block, and few enough to
-/// verify a proof in less than 50 µs without instructions for SHA-256.
+/// Hashes for an entry of a plot. So many that storing an entry is cheaper than computing it for
+/// every block, and few enough to verify a proof in less than 50 µs without instructions for
+/// SHA-256.
 const ENTRY_HASHES: u32 = 64;
 
-/// Proof that makes a header costly to forge. All encodings have the same size: a code and a number.
+/// Proof that makes a header costly to forge. All encodings have the same size: a code and a
+/// number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Seal {
     /// Proof of work: the header's id meets its difficulty.
@@ -78,7 +81,8 @@ impl Seal {
 
 /// Whether a header has the seal that its stream requires. Its difficulty was checked before.
 pub(super) fn is_valid(spec: &ChainSpec, parent: &Header, id: &BlockId, header: &Header) -> bool {
-    let is_right_kind = spec.stream(header.stream).is_some_and(|stream| stream.seal == header.seal.kind());
+    let is_right_kind =
+        spec.stream(header.stream).is_some_and(|stream| stream.seal == header.seal.kind());
     is_right_kind
         && match header.seal {
             Seal::Work { .. } => meets(id, header.difficulty),
@@ -88,22 +92,26 @@ pub(super) fn is_valid(spec: &ChainSpec, parent: &Header, id: &BlockId, header: 
         }
 }
 
-/// How long the miner of a header with a seal that needs space or time has to wait, in milliseconds. `None`: forever.
+/// How long the miner of a header with a seal that needs space or time has to wait, in
+/// milliseconds. `None`: forever.
 pub(super) fn wait(spec: &ChainSpec, parent: &Header, header: &Header) -> Option<u64> {
     let stream = spec.stream(header.stream)?;
     let challenge = challenge(parent, header.stream);
     // In units of 2^-64 of `difficulty` block times.
     let share = match header.seal {
         Seal::Work { .. } => return None,
-        Seal::Space { index } => u128::from(plot_entry(&header.miner, index).wrapping_sub(challenge)),
-        Seal::Clock => exponential(lottery_ticket(&header.miner, challenge)).checked_div(spec.weight(&header.miner).into())?,
+        Seal::Space { index } => {
+            u128::from(plot_entry(&header.miner, index).wrapping_sub(challenge))
+        }
+        Seal::Clock => exponential(lottery_ticket(&header.miner, challenge))
+            .checked_div(spec.weight(&header.miner).into())?,
     };
     let block_times = share.checked_mul(header.difficulty.into())? >> 32;
     u64::try_from(block_times.checked_mul(stream.block_time_ms.into())? >> 32).ok()
 }
 
-/// What the miners of a block compare their plots with. Depends on the parent's miner and seal only, because the miner could choose
-/// the rest of the parent freely.
+/// What the miners of a block compare their plots with. Depends on the parent's miner and seal
+/// only, because the miner could choose the rest of the parent freely.
 pub(super) fn challenge(parent: &Header, stream: u8) -> u64 {
     let hash = Sha256::new()
         .chain_update(CHALLENGE_TAG)
@@ -126,13 +134,24 @@ pub(crate) fn check_entry(miner: &AccountId, entry: &PlotEntry) -> Result<(), St
 }
 
 fn plot_entry(miner: &AccountId, index: u64) -> u64 {
-    let first = Sha256::new().chain_update(PLOT_TAG).chain_update(miner.0).chain_update(index.to_le_bytes()).finalize();
-    first_number(&(1..ENTRY_HASHES).fold(first.into(), |hash: [u8; 32], _| Sha256::digest(hash).into()))
+    let first = Sha256::new()
+        .chain_update(PLOT_TAG)
+        .chain_update(miner.0)
+        .chain_update(index.to_le_bytes())
+        .finalize();
+    first_number(
+        &(1..ENTRY_HASHES).fold(first.into(), |hash: [u8; 32], _| Sha256::digest(hash).into()),
+    )
 }
 
 fn lottery_ticket(miner: &AccountId, challenge: u64) -> u64 {
     first_number(
-        &Sha256::new().chain_update(LOTTERY_TAG).chain_update(miner.0).chain_update(challenge.to_le_bytes()).finalize().into(),
+        &Sha256::new()
+            .chain_update(LOTTERY_TAG)
+            .chain_update(miner.0)
+            .chain_update(challenge.to_le_bytes())
+            .finalize()
+            .into(),
     )
 }
 
@@ -140,8 +159,9 @@ fn first_number(hash: &[u8; 32]) -> u64 {
     u64::from_le_bytes(*hash.first_chunk().unwrap_or(&[0; 8]))
 }
 
-/// Turns a uniformly distributed number into an exponentially distributed one with a mean of 2^64: the negative natural logarithm
-/// of `uniform` / 2^64. Only uses integers, so that all nodes get the same result.
+/// Turns a uniformly distributed number into an exponentially distributed one with a mean of 2^64:
+/// the negative natural logarithm of `uniform` / 2^64. Only uses integers, so that all nodes get
+/// the same result.
 fn exponential(uniform: u64) -> u128 {
     /// ln 2 in units of 2^-32.
     const LN_2: u128 = 2_977_044_472;
@@ -162,8 +182,8 @@ fn exponential(uniform: u64) -> u128 {
     ((64u128 << 32) - logarithm) * LN_2
 }
 
-/// Turns a uniformly distributed number into the tries that a search for a proof of work takes: geometrically distributed, with the
-/// difficulty as their mean.
+/// Turns a uniformly distributed number into the tries that a search for a proof of work takes:
+/// geometrically distributed, with the difficulty as their mean.
 pub(crate) fn tries_until_found(difficulty: u64, uniform: u64) -> u128 {
     /// From here on, -ln(1 - p) differs from p by less than [`exponential`] can tell.
     const LARGE: u64 = 1 << 16;
@@ -172,7 +192,8 @@ pub(crate) fn tries_until_found(difficulty: u64, uniform: u64) -> u128 {
     exponential(uniform).div_ceil(per_try).max(1)
 }
 
-/// Entries of one account's plot, sorted by value, so that the one closest to a challenge is found quickly.
+/// Entries of one account's plot, sorted by value, so that the one closest to a challenge is found
+/// quickly.
 pub struct Plot {
     miner: AccountId,
     entries: Vec<PlotEntry>,
@@ -190,7 +211,8 @@ pub struct PlotEntry {
 impl Plot {
     /// Computes the entries with these numbers: 64 hashes for each.
     pub fn new(miner: AccountId, indexes: std::ops::Range<u64>) -> Self {
-        let mut entries: Vec<_> = indexes.map(|index| PlotEntry { value: plot_entry(&miner, index), index }).collect();
+        let mut entries: Vec<_> =
+            indexes.map(|index| PlotEntry { value: plot_entry(&miner, index), index }).collect();
         entries.sort_unstable();
         Self { miner, entries }
     }
@@ -205,7 +227,8 @@ impl Plot {
 pub trait PlotSource: Send + Sync {
     /// The account that the plot belongs to.
     fn miner(&self) -> AccountId;
-    /// The first entry at or above the challenge, or the lowest one if there is none. `None` if the plot is empty.
+    /// The first entry at or above the challenge, or the lowest one if there is none. `None` if the
+    /// plot is empty.
     ///
     /// # Errors
     /// The plot cannot be read, or is damaged.
@@ -226,7 +249,8 @@ impl PlotSource for Plot {
 
 /// Whether an id, as a big-endian number, is less than 2^256 / `difficulty`.
 ///
-/// Compares the upper 128 bits with `u128::MAX / difficulty`. Difficulty 0 counts as 1, which every id meets.
+/// Compares the upper 128 bits with `u128::MAX / difficulty`. Difficulty 0 counts as 1, which every
+/// id meets.
 pub(crate) fn meets(id: &BlockId, difficulty: u64) -> bool {
     upper_bits(&id.0) <= target(difficulty)
 }
@@ -240,16 +264,24 @@ pub(super) fn upper_bits(hash: &[u8; 32]) -> u128 {
     hash[..16].iter().fold(0, |value, byte| value << 8 | u128::from(*byte))
 }
 
-/// The difficulty of the next block, from the difficulty of its parent and the times of parent and grandparent.
+/// The difficulty of the next block, from the difficulty of its parent and the times of parent and
+/// grandparent.
 ///
-/// It follows the hash rate by a weighted-target exponential moving average (WTEMA, analyzed for Bitcoin Cash by zawy12 and Jacob
-/// Eliosoff, <https://github.com/zawy12/difficulty-algorithms/issues/76>), which does not oscillate.
+/// It follows the hash rate by a weighted-target exponential moving average (WTEMA, analyzed for
+/// Bitcoin Cash by zawy12 and Jacob Eliosoff,
+/// <https://github.com/zawy12/difficulty-algorithms/issues/76>), which does not oscillate.
 ///
-/// `next = d · N·T / (N·T + solve − T)`, where `N` is [`RETARGET_BLOCKS`], `T` the target block time, and `solve` the solve time,
-/// limited to ±[`MAX_SOLVE_BLOCK_TIMES`] · `T`. Solve times may be negative; otherwise miners could lower the difficulty with
-/// alternating times. The result is at least 1. Small difficulties, which rounding would keep constant, change by 1 if the solve
+/// `next = d · N·T / (N·T + solve − T)`, where `N` is [`RETARGET_BLOCKS`], `T` the target block
+/// time, and `solve` the solve time, limited to ±[`MAX_SOLVE_BLOCK_TIMES`] · `T`. Solve times may
+/// be negative; otherwise miners could lower the difficulty with alternating times. The result is
+/// at least 1. Small difficulties, which rounding would keep constant, change by 1 if the solve
 /// time is below a quarter or above twice the target.
-pub fn next_difficulty(parent: u64, parent_time: u64, grandparent_time: u64, block_time_ms: u64) -> u64 {
+pub fn next_difficulty(
+    parent: u64,
+    parent_time: u64,
+    grandparent_time: u64,
+    block_time_ms: u64,
+) -> u64 {
     let target_time = i128::from(block_time_ms.clamp(1, MAX_BLOCK_TIME_MS));
     let bound = target_time * i128::from(MAX_SOLVE_BLOCK_TIMES);
     let solve = (i128::from(parent_time) - i128::from(grandparent_time)).clamp(-bound, bound);
@@ -277,14 +309,25 @@ mod tests {
     use std::sync::Arc;
 
     fn spec(seal: SealKind, weights: &[u64]) -> Arc<ChainSpec> {
-        let mut weights: Vec<_> = (0..).zip(weights).map(|(miner, weight)| (keys(miner).account_id(), *weight)).collect();
+        let mut weights: Vec<_> =
+            (0..).zip(weights).map(|(miner, weight)| (keys(miner).account_id(), *weight)).collect();
         weights.sort_unstable();
         let total = weights.iter().map(|(_, weight)| weight).sum::<u64>().max(1);
-        Arc::new(ChainSpec { seal, weights, initial_difficulty: total, constant_difficulty: true, ..(*easy_spec()).clone() })
+        Arc::new(ChainSpec {
+            seal,
+            weights,
+            initial_difficulty: total,
+            constant_difficulty: true,
+            ..(*easy_spec()).clone()
+        })
     }
 
     /// The next block of each miner and its time; without a plot, `None` for proofs of space.
-    fn next_block(ledger: &Ledger, miner: u8, plot: Option<&Plot>) -> Option<(u64, crate::chain::Block)> {
+    fn next_block(
+        ledger: &Ledger,
+        miner: u8,
+        plot: Option<&Plot>,
+    ) -> Option<(u64, crate::chain::Block)> {
         let job: MiningJob = ledger.mining_job(keys(miner).account_id());
         let template: Template = job.build(0);
         template.wait(plot.map(|plot| plot as _)).unwrap()
@@ -298,8 +341,8 @@ mod tests {
         assert_eq!((Seal::from_code(2, 1), Seal::from_code(3, 0)), (None, None));
     }
 
-    /// A miner gains nothing from a time in which it did not know the parent. Otherwise a new chain would get thousands of blocks at
-    /// once: its genesis block is months old.
+    /// A miner gains nothing from a time in which it did not know the parent. Otherwise a new chain
+    /// would get thousands of blocks at once: its genesis block is months old.
     #[test]
     fn wait_begins_when_the_miner_learns_of_the_parent() {
         let ledger = Ledger::new(spec(SealKind::Clock, &[1, 1]));
@@ -315,7 +358,11 @@ mod tests {
         // The parent's miner may have a faster clock.
         assert_eq!(turn(genesis - 1), genesis + wait);
         assert_eq!(turn(genesis + 1_000_000), genesis + 1_000_000 + wait);
-        let ahead = MiningJob { clock_skew: 500, ..job.clone() }.build(genesis).wait(None).unwrap().unwrap();
+        let ahead = MiningJob { clock_skew: 500, ..job.clone() }
+            .build(genesis)
+            .wait(None)
+            .unwrap()
+            .unwrap();
         assert_eq!((ahead.0, ahead.1.header.time), (genesis + wait, genesis + wait + 500));
     }
 
@@ -327,7 +374,9 @@ mod tests {
         assert!(exponential(1 << 63).abs_diff(mean * 693_147 / 1_000_000) < mean / 1_000_000);
         assert!(exponential(0).abs_diff(mean * 44_361_420 / 1_000_000) < mean / 1_000);
         let steps = 10_000;
-        let sum: u128 = (0..steps).map(|step| exponential(u64::MAX / steps * step + u64::MAX / steps / 2)).sum();
+        let sum: u128 = (0..steps)
+            .map(|step| exponential(u64::MAX / steps * step + u64::MAX / steps / 2))
+            .sum();
         assert!((sum / u128::from(steps)).abs_diff(mean) < mean / 1_000);
     }
 
@@ -351,15 +400,22 @@ mod tests {
         let miners = plots.len().max(spec.weights.len());
         let mut blocks = vec![0; miners];
         for _ in 0..2_000 {
-            let next = (0..miners).filter_map(|miner| Some((next_block(&ledger, miner as u8, plots.get(miner))?, miner)));
+            let next = (0..miners).filter_map(|miner| {
+                Some((next_block(&ledger, miner as u8, plots.get(miner))?, miner))
+            });
             let ((time, block), miner) = next.min_by_key(|((time, _), _)| *time).unwrap();
             let early = crate::chain::Header { time: block.header.time - 1, ..block.header };
             let error = ledger.insert_header(&early, time).unwrap_err();
-            assert!(matches!(error, HeaderError::Invalid(HeaderRule::Seal | HeaderRule::MedianTime)), "{error}");
+            assert!(
+                matches!(error, HeaderError::Invalid(HeaderRule::Seal | HeaderRule::MedianTime)),
+                "{error}"
+            );
             ledger.insert_header(&block.header, time).unwrap();
             let id = block.id();
             assert!(ledger.insert_body(id, Arc::new(block)));
-            let crate::chain::Need::Validate(job) = ledger.next_need() else { panic!("nothing to validate") };
+            let crate::chain::Need::Validate(job) = ledger.next_need() else {
+                panic!("nothing to validate")
+            };
             ledger.connect(&job.run());
             ledger.stored(&id);
             blocks[miner] += 1;
@@ -371,13 +427,19 @@ mod tests {
     #[test]
     fn blocks_are_shared_by_weight() {
         let (shares, block_time) = mine(&spec(SealKind::Clock, &[10, 30, 60]), &[]);
-        assert!(shares[0].abs_diff(10) <= 3 && shares[1].abs_diff(30) <= 4 && shares[2].abs_diff(60) <= 4, "{shares:?}");
+        assert!(
+            shares[0].abs_diff(10) <= 3
+                && shares[1].abs_diff(30) <= 4
+                && shares[2].abs_diff(60) <= 4,
+            "{shares:?}"
+        );
         assert!(block_time.abs_diff(BLOCK_TIME) < BLOCK_TIME / 10, "{block_time}");
     }
 
     #[test]
     fn blocks_are_shared_by_space() {
-        let plots = [(0, 250), (1, 750)].map(|(miner, entries)| Plot::new(keys(miner).account_id(), 0..entries));
+        let plots = [(0, 250), (1, 750)]
+            .map(|(miner, entries)| Plot::new(keys(miner).account_id(), 0..entries));
         let spec = ChainSpec { initial_difficulty: 1_000, ..(*spec(SealKind::Space, &[])).clone() };
         let (shares, block_time) = mine(&Arc::new(spec), &plots);
         assert!(shares[0].abs_diff(25) <= 4, "{shares:?}");
@@ -392,7 +454,9 @@ mod tests {
         let ledger = Ledger::new(spec(SealKind::Space, &[]));
         let plot = Plot::new(keys(0).account_id(), 0..10);
         assert!(next_block(&ledger, 0, Some(&plot)).is_some());
-        assert!(next_block(&ledger, 0, None).is_none() && next_block(&ledger, 1, Some(&plot)).is_none());
+        assert!(
+            next_block(&ledger, 0, None).is_none() && next_block(&ledger, 1, Some(&plot)).is_none()
+        );
     }
 
     #[test]
@@ -405,8 +469,14 @@ mod tests {
             ledger.insert_header(&header, time).unwrap_err()
         };
         let seal = Err::<(), _>(HeaderError::Invalid(HeaderRule::Seal));
-        assert_eq!(Err::<(), _>(error(&mut ledger, &|header| header.seal = Seal::Work { nonce: 0 })), seal);
-        assert_eq!(Err::<(), _>(error(&mut ledger, &|header| header.miner = AccountId([9; 32]))), seal);
+        assert_eq!(
+            Err::<(), _>(error(&mut ledger, &|header| header.seal = Seal::Work { nonce: 0 })),
+            seal
+        );
+        assert_eq!(
+            Err::<(), _>(error(&mut ledger, &|header| header.miner = AccountId([9; 32]))),
+            seal
+        );
         // A miner with a fast clock gains at most a block time.
         let late = error(&mut ledger, &|header| header.time = time + BLOCK_TIME + 1);
         assert!(matches!(late, HeaderError::FromTheFuture { allowed: BLOCK_TIME, .. }), "{late}");
@@ -415,8 +485,20 @@ mod tests {
     #[test]
     fn streams_have_their_own_difficulty_limits_and_rewards() {
         let more_streams = vec![
-            Stream { seal: SealKind::Work, block_time_ms: 1_000, initial_difficulty: 3, reward: 25, max_transactions: 1 },
-            Stream { seal: SealKind::Clock, block_time_ms: 100, initial_difficulty: 1, reward: 0, max_transactions: 0 },
+            Stream {
+                seal: SealKind::Work,
+                block_time_ms: 1_000,
+                initial_difficulty: 3,
+                reward: 25,
+                max_transactions: 1,
+            },
+            Stream {
+                seal: SealKind::Clock,
+                block_time_ms: 100,
+                initial_difficulty: 1,
+                reward: 0,
+                max_transactions: 0,
+            },
         ];
         let spec = Arc::new(ChainSpec { more_streams, ..(*easy_spec()).clone() });
         assert_ne!(spec.genesis_id(), easy_spec().genesis_id());
@@ -427,7 +509,10 @@ mod tests {
             let mut job = ledger.mining_job(miner);
             job.transactions = vec![pay(0, height / 3 * 3, 1, 1), pay(0, height / 3 * 3 + 1, 1, 1)];
             let templates = job.build_all(ledger.tip().time + 1_000);
-            assert_eq!(templates.iter().map(|template| template.block.header.stream).collect::<Vec<_>>(), [0, 1, 2]);
+            assert_eq!(
+                templates.iter().map(|template| template.block.header.stream).collect::<Vec<_>>(),
+                [0, 1, 2]
+            );
             let template = &templates[height as usize % 3];
             let block = match template.needs_work() {
                 true => template.search(0, u64::MAX).unwrap(),
@@ -440,7 +525,9 @@ mod tests {
             let before = ledger.state().get(&miner).unwrap_or_default().balance;
             ledger.insert_header(&header, header.time).unwrap();
             ledger.insert_body(id, Arc::new(block));
-            let crate::chain::Need::Validate(validation) = ledger.next_need() else { panic!("nothing to validate") };
+            let crate::chain::Need::Validate(validation) = ledger.next_need() else {
+                panic!("nothing to validate")
+            };
             assert!(validation.run().result.is_ok());
             ledger.connect(&validation.run());
             ledger.stored(&id);
@@ -482,9 +569,15 @@ mod tests {
                 // With 2 tries per millisecond and 4 s per block the difficulty should be 8,000.
                 let run = simulate(start, 2.0, 1_100, seed);
                 let settled = mean(&run[100..]);
-                assert!((6_800.0..9_200.0).contains(&settled), "seed {seed}, from {start}: mean {settled}");
+                assert!(
+                    (6_800.0..9_200.0).contains(&settled),
+                    "seed {seed}, from {start}: mean {settled}"
+                );
                 let early = mean(&run[60..90]);
-                assert!((4_500.0..13_000.0).contains(&early), "seed {seed}, from {start}: {early} after 60 blocks");
+                assert!(
+                    (4_500.0..13_000.0).contains(&early),
+                    "seed {seed}, from {start}: {early} after 60 blocks"
+                );
             }
         }
     }
@@ -510,8 +603,12 @@ mod tests {
             for block_time in [0, 1, BLOCK_TIME, u64::MAX] {
                 for difficulty in [0, 1, 1_000_000, u64::MAX / 2, u64::MAX] {
                     let next = next_difficulty(difficulty, time, before, block_time);
-                    let (low, high) = (u128::from(difficulty) * 16 / 21, u128::from(difficulty) * 16 / 9 + 2);
-                    assert!(next >= 1 && u128::from(next) + 2 >= low && u128::from(next) <= high, "{difficulty} → {next}");
+                    let (low, high) =
+                        (u128::from(difficulty) * 16 / 21, u128::from(difficulty) * 16 / 9 + 2);
+                    assert!(
+                        next >= 1 && u128::from(next) + 2 >= low && u128::from(next) <= high,
+                        "{difficulty} → {next}"
+                    );
                 }
             }
         }
@@ -521,7 +618,8 @@ mod tests {
     #[test]
     fn negative_solve_time_raises_the_difficulty() {
         let ahead = next_difficulty(1_000_000, 10_000 + 6 * BLOCK_TIME, 10_000, BLOCK_TIME);
-        let back = next_difficulty(ahead, 10_000 + 2 * BLOCK_TIME, 10_000 + 6 * BLOCK_TIME, BLOCK_TIME);
+        let back =
+            next_difficulty(ahead, 10_000 + 2 * BLOCK_TIME, 10_000 + 6 * BLOCK_TIME, BLOCK_TIME);
         assert!(ahead < 800_000 && back > 1_000_000, "{ahead} {back}");
     }
 
@@ -541,12 +639,23 @@ mod tests {
     fn drawn_tries_are_distributed_like_those_of_a_search() {
         const DRAWS: u64 = 20_000;
         for difficulty in [1, 2, 7, 1_000, (1 << 16) - 1, 1 << 16, 1 << 40] {
-            let tries = || (0..DRAWS).map(|draw| tries_until_found(difficulty, u64::MAX / DRAWS * draw + u64::MAX / DRAWS / 2));
+            let tries = || {
+                (0..DRAWS).map(|draw| {
+                    tries_until_found(difficulty, u64::MAX / DRAWS * draw + u64::MAX / DRAWS / 2)
+                })
+            };
             let mean = tries().sum::<u128>() as f64 / DRAWS as f64;
-            assert!((mean / difficulty as f64 - 1.0).abs() < 0.001, "{mean} tries at difficulty {difficulty}");
-            let longer = tries().filter(|tries| *tries > difficulty.into()).count() as f64 / DRAWS as f64;
+            assert!(
+                (mean / difficulty as f64 - 1.0).abs() < 0.001,
+                "{mean} tries at difficulty {difficulty}"
+            );
+            let longer =
+                tries().filter(|tries| *tries > difficulty.into()).count() as f64 / DRAWS as f64;
             let expected = (1.0 - 1.0 / difficulty as f64).powf(difficulty as f64);
-            assert!((longer - expected).abs() < 0.001, "{longer} of the searches at difficulty {difficulty} take longer");
+            assert!(
+                (longer - expected).abs() < 0.001,
+                "{longer} of the searches at difficulty {difficulty} take longer"
+            );
         }
     }
 }

@@ -1,15 +1,18 @@
 //! Values that a thread computes once, however often its nodes need them.
 //!
-//! Each thread remembers the last transactions that entered a mempool, the ids of the last headers, and the last Merkle root. In a
-//! simulation, the thousands of nodes that get the same transaction then share its memory, and only the first node that gets a
-//! transaction or a block hashes it. A single node finds the ids of copies there, and the id of a block on its way from the
-//! connection to the store. A value is found only by its whole input, so what is remembered has no effect on any result.
+//! Each thread remembers the last transactions that entered a mempool, the ids of the last headers,
+//! and the last Merkle root. In a simulation, the thousands of nodes that get the same transaction
+//! then share its memory, and only the first node that gets a transaction or a block hashes it. A
+//! single node finds the ids of copies there, and the id of a block on its way from the connection
+//! to the store. A value is found only by its whole input, so what is remembered has no effect on
+//! any result.
 
 use super::{BlockId, Hash256, Header, Transaction, TxId};
 use std::cell::RefCell;
 use std::sync::Arc;
 
-/// Size of the table of transactions, which takes up to 1 MB. A transaction replaces the one in its slot.
+/// Size of the table of transactions, which takes up to 1 MB. A transaction replaces the one in its
+/// slot.
 const SLOTS: usize = 4_096;
 /// The same for headers. Only few blocks spread at a time.
 const HEADER_SLOTS: usize = 32;
@@ -80,24 +83,34 @@ mod tests {
         let header = Header { time: 77, ..easy_spec().genesis().0.header };
         let in_same_slot = Header { difficulty: header.difficulty + 1, ..header };
         let ids = [(header, 1), (header, 2), (in_same_slot, 3), (header, 4)];
-        assert_eq!(ids.map(|(header, byte)| header_id(&header, || BlockId([byte; 32])).0[0]), [1, 1, 3, 4]);
+        assert_eq!(
+            ids.map(|(header, byte)| header_id(&header, || BlockId([byte; 32])).0[0]),
+            [1, 1, 3, 4]
+        );
     }
 
     #[test]
     fn last_root_is_computed_once_unless_its_list_is_long() {
         let (short, long) = ([TxId([1; 32]), TxId([2; 32])], vec![TxId([1; 32]); SLOTS + 1]);
         let lists = [(&short[..], 1), (&short, 2), (&long, 3), (&long, 4), (&short[..1], 5)];
-        assert_eq!(lists.map(|(ids, byte)| transaction_root(ids, || Hash256([byte; 32])).0[0]), [1, 1, 3, 4, 5]);
+        assert_eq!(
+            lists.map(|(ids, byte)| transaction_root(ids, || Hash256([byte; 32])).0[0]),
+            [1, 1, 3, 4, 5]
+        );
     }
 
     #[test]
     fn equal_transactions_share_memory_and_others_keep_their_own_id() {
         let transaction = pay(0, 0, 1, 1);
-        let forged = Transaction { transfer: Transfer { amount: 2, ..transaction.transfer }, ..transaction };
+        let forged =
+            Transaction { transfer: Transfer { amount: 2, ..transaction.transfer }, ..transaction };
         let ids = (transaction.id(), forged.id());
         let shared = share(ids.0, transaction);
         assert!(Arc::ptr_eq(&shared, &share(ids.0, transaction)));
         assert_eq!((known_id(&transaction), known_id(&forged)), (Some(ids.0), None));
-        assert_eq!((share(ids.1, forged).transaction, transaction.id(), forged.id()), (forged, ids.0, ids.1));
+        assert_eq!(
+            (share(ids.1, forged).transaction, transaction.id(), forged.id()),
+            (forged, ids.0, ids.1)
+        );
     }
 }

@@ -20,7 +20,8 @@ use super::{Account, AccountId, Block, BlockId, Header, KeyPair, Seal, SealKind,
 )]
 pub struct ChainId(pub u32);
 
-/// Parameters of a stream: blocks of one chain with their own difficulty. Every block follows the last one of any stream.
+/// Parameters of a stream: blocks of one chain with their own difficulty. Every block follows the
+/// last one of any stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Stream {
     /// What seals its blocks.
@@ -36,8 +37,8 @@ pub struct Stream {
 }
 
 impl Stream {
-    /// How far the time of a block may be ahead of the local clock, in milliseconds. Miners whose turn depends on the time must not
-    /// gain from a fast clock.
+    /// How far the time of a block may be ahead of the local clock, in milliseconds. Miners whose
+    /// turn depends on the time must not gain from a fast clock.
     pub(super) fn max_future_ms(&self) -> u64 {
         match self.seal {
             SealKind::Work => MAX_FUTURE_MS,
@@ -57,7 +58,8 @@ pub struct ChainSpec {
     pub block_time_ms: u64,
     /// Difficulty of the first blocks.
     pub initial_difficulty: u64,
-    /// All blocks have the initial difficulty, for experiments in which the hash power does not change.
+    /// All blocks have the initial difficulty, for experiments in which the hash power does not
+    /// change.
     pub constant_difficulty: bool,
     /// New coins for the miner of a block, in the smallest unit.
     pub reward: u64,
@@ -67,9 +69,11 @@ pub struct ChainSpec {
     pub genesis_time: u64,
     /// Initial balances, sorted by account.
     pub allocation: Vec<(AccountId, u64)>,
-    /// Streams besides the first, whose parameters are above. At most [`MAX_STREAMS`](super::limits::MAX_STREAMS) together.
+    /// Streams besides the first, whose parameters are above. At most
+    /// [`MAX_STREAMS`](super::limits::MAX_STREAMS) together.
     pub more_streams: Vec<Stream>,
-    /// Weights in the lottery of [`Seal::Clock`], sorted by account. If it is empty, all accounts have a weight of 1.
+    /// Weights in the lottery of [`Seal::Clock`], sorted by account. If it is empty, all accounts
+    /// have a weight of 1.
     pub weights: Vec<(AccountId, u64)>,
 }
 
@@ -85,7 +89,8 @@ const LAB_GENESIS_TIME: u64 = 1_767_225_600_000;
 impl ChainSpec {
     /// The lab chain: a block every 4 s, and a faucet account with a public key pair.
     ///
-    /// The initial difficulty suits one miner with the default hash rate. [`ChainSpec::with_miners`] sets it for others.
+    /// The initial difficulty suits one miner with the default hash rate.
+    /// [`ChainSpec::with_miners`] sets it for others.
     pub fn lab() -> Self {
         Self {
             chain: ChainId(1),
@@ -117,7 +122,9 @@ impl ChainSpec {
     pub fn stream(&self, number: u8) -> Option<Stream> {
         match number {
             0 => Some(self.first_stream()),
-            number => self.more_streams.iter().take(MAX_STREAMS - 1).nth(usize::from(number) - 1).copied(),
+            number => {
+                self.more_streams.iter().take(MAX_STREAMS - 1).nth(usize::from(number) - 1).copied()
+            }
         }
     }
 
@@ -136,7 +143,9 @@ impl ChainSpec {
         if self.weights.is_empty() {
             return 1;
         }
-        self.weights.binary_search_by_key(account, |(account, _)| *account).map_or(0, |position| self.weights[position].1)
+        self.weights
+            .binary_search_by_key(account, |(account, _)| *account)
+            .map_or(0, |position| self.weights[position].1)
     }
 
     /// The key pair of the lab chain's faucet.
@@ -144,7 +153,8 @@ impl ChainSpec {
         KeyPair::from_seed(LAB_FAUCET_SEED)
     }
 
-    /// Sets the block time in milliseconds, and the initial difficulty for the total hash rate of all miners.
+    /// Sets the block time in milliseconds, and the initial difficulty for the total hash rate of
+    /// all miners.
     pub fn with_miners(self, block_time_ms: u64, tries_per_second_total: u64) -> Self {
         let tries = u128::from(block_time_ms) * u128::from(tries_per_second_total) / 1000;
         let initial_difficulty = u64::try_from(tries).unwrap_or(u64::MAX).max(1);
@@ -153,10 +163,14 @@ impl ChainSpec {
 
     /// Creates the genesis block and the state after it.
     ///
-    /// The block has no seal and no transactions. Its header commits to all parameters: the transaction root is a hash of the
-    /// parameters, the state root is that of the allocation. Expensive for large allocations.
+    /// The block has no seal and no transactions. Its header commits to all parameters: the
+    /// transaction root is a hash of the parameters, the state root is that of the allocation.
+    /// Expensive for large allocations.
     pub fn genesis(&self) -> (Block, State) {
-        let accounts = self.allocation.iter().map(|(id, balance)| (*id, Account { balance: *balance, nonce: 0 }));
+        let accounts = self
+            .allocation
+            .iter()
+            .map(|(id, balance)| (*id, Account { balance: *balance, nonce: 0 }));
         let state = State::from_accounts(accounts);
         let header = Header {
             version: HEADER_VERSION,
@@ -217,7 +231,10 @@ mod tests {
     #[test]
     fn genesis_state_contains_the_faucet() {
         let (block, state) = ChainSpec::lab().genesis();
-        assert_eq!(state.get(&ChainSpec::lab_faucet().account_id()).map(|account| account.balance), Some(LAB_FAUCET_BALANCE));
+        assert_eq!(
+            state.get(&ChainSpec::lab_faucet().account_id()).map(|account| account.balance),
+            Some(LAB_FAUCET_BALANCE)
+        );
         assert_eq!(block.header.state_root, state.root());
         assert!(block.transactions.is_empty());
     }
@@ -225,6 +242,9 @@ mod tests {
     /// Nodes with another genesis id cannot connect to existing networks.
     #[test]
     fn genesis_id_of_the_lab_chain_does_not_change() {
-        assert_eq!(ChainSpec::lab().genesis_id().to_string(), "c2aa81d03f346258012f2a7f9bd0840b80fa8b87e6c9ac85205c7b6b6ebb5de7");
+        assert_eq!(
+            ChainSpec::lab().genesis_id().to_string(),
+            "c2aa81d03f346258012f2a7f9bd0840b80fa8b87e6c9ac85205c7b6b6ebb5de7"
+        );
     }
 }

@@ -15,7 +15,17 @@ impl fmt::Display for Coins {
 }
 
 /// A transfer between accounts. Amounts are in the smallest unit.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize, bincode::Encode, bincode::Decode)]
+#[derive(
+    Clone,
+    Copy,
+    Debug,
+    PartialEq,
+    Eq,
+    serde::Serialize,
+    serde::Deserialize,
+    bincode::Encode,
+    bincode::Decode,
+)]
 pub struct Transfer {
     /// The chain on which it is valid.
     pub chain: ChainId,
@@ -32,7 +42,17 @@ pub struct Transfer {
 }
 
 /// A transfer with the payer's signature.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize, bincode::Encode, bincode::Decode)]
+#[derive(
+    Clone,
+    Copy,
+    Debug,
+    PartialEq,
+    Eq,
+    serde::Serialize,
+    serde::Deserialize,
+    bincode::Encode,
+    bincode::Decode,
+)]
 pub struct Transaction {
     /// The signed transfer.
     pub transfer: Transfer,
@@ -51,12 +71,14 @@ impl Transfer {
         self.amount.checked_add(self.fee)
     }
 
-    /// Whether another transfer differs in nothing but its fee, so that it does not matter to the recipient which one is mined.
+    /// Whether another transfer differs in nothing but its fee, so that it does not matter to the
+    /// recipient which one is mined.
     pub fn pays_the_same(&self, other: &Self) -> bool {
         *self == Self { fee: self.fee, ..*other }
     }
 
-    /// The transfer that cancels this one, if it has a higher fee: it uses the nonce to pay nothing to the payer.
+    /// The transfer that cancels this one, if it has a higher fee: it uses the nonce to pay nothing
+    /// to the payer.
     #[must_use]
     pub fn cancellation(&self) -> Self {
         Self { to: self.from, amount: 0, ..*self }
@@ -103,7 +125,17 @@ mod tests {
 
     fn transfer(n: u64) -> (Transfer, KeyPair) {
         let keys = KeyPair::from_seed([n as u8 + 1; 32]);
-        (Transfer { chain: ChainId(1), from: keys.account_id(), to: AccountId([7; 32]), amount: n, fee: 1, nonce: 0 }, keys)
+        (
+            Transfer {
+                chain: ChainId(1),
+                from: keys.account_id(),
+                to: AccountId([7; 32]),
+                amount: n,
+                fee: 1,
+                nonce: 0,
+            },
+            keys,
+        )
     }
 
     fn signed(count: u64) -> Vec<Transaction> {
@@ -170,9 +202,12 @@ mod tests {
                 let mut signature = [0; 64];
                 signature[..32].copy_from_slice(&point);
                 let (transfer, _) = transfer(1);
-                let transaction =
-                    Transaction { transfer: Transfer { from: AccountId(key), ..transfer }, signature: Signature(signature) };
-                // Valid according to ZIP 215: s = 0, and both points are 0 when multiplied by the cofactor.
+                let transaction = Transaction {
+                    transfer: Transfer { from: AccountId(key), ..transfer },
+                    signature: Signature(signature),
+                };
+                // Valid according to ZIP 215: s = 0, and both points are 0 when multiplied by the
+                // cofactor.
                 assert!(transaction.has_valid_signature());
                 let mut batch = signed(3);
                 batch.push(transaction);
@@ -181,7 +216,8 @@ mod tests {
         }
     }
 
-    /// Points of order 1, 2 and 4, and non-canonical encodings of the first two, which RFC 8032 rejects.
+    /// Points of order 1, 2 and 4, and non-canonical encodings of the first two, which RFC 8032
+    /// rejects.
     fn small_order() -> Vec<[u8; 32]> {
         let mut one = [0; 32];
         one[0] = 1;

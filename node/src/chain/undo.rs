@@ -1,33 +1,50 @@
 //! Computes the state before a block from the state after it.
 //!
-//! A transfer can be reversed from its own fields, so this needs no undo data as in Bitcoin Core. Only one thing is lost: an account that
-//! ends up empty may have been created by the block, or have existed without coins. The parent's state root tells which.
+//! A transfer can be reversed from its own fields, so this needs no undo data as in Bitcoin Core.
+//! Only one thing is lost: an account that ends up empty may have been created by the block, or
+//! have existed without coins. The parent's state root tells which.
 
 use super::{Account, AccountId, Block, ChainSpec, Hash256, State};
 use std::collections::BTreeMap;
 
-/// Empty accounts of which each is tried as the one that existed before. Such an account is rare, and each try takes as long as the block.
+/// Empty accounts of which each is tried as the one that existed before. Such an account is rare,
+/// and each try takes as long as the block.
 const GUESSES: usize = 16;
 
-/// `None` if no state with this root is found: the block doesn't belong to the state, or it has paid several accounts that existed
-/// without coins.
-pub(super) fn state_before(spec: &ChainSpec, block: &Block, after: &State, root: Hash256) -> Option<State> {
+/// `None` if no state with this root is found: the block doesn't belong to the state, or it has
+/// paid several accounts that existed without coins.
+pub(super) fn state_before(
+    spec: &ChainSpec,
+    block: &Block,
+    after: &State,
+    root: Hash256,
+) -> Option<State> {
     let accounts = accounts_before(spec, block, after)?;
-    let empty: Vec<_> = accounts.iter().copied().filter(|(_, account)| *account == Account::default()).collect();
+    let empty: Vec<_> =
+        accounts.iter().copied().filter(|(_, account)| *account == Account::default()).collect();
     let without_empty = after.with(&accounts).without(&empty);
     if without_empty.root() == root {
         return Some(without_empty);
     }
-    empty.iter().take(GUESSES).map(|account| without_empty.with(&[*account])).find(|state| state.root() == root)
+    empty
+        .iter()
+        .take(GUESSES)
+        .map(|account| without_empty.with(&[*account]))
+        .find(|state| state.root() == root)
 }
 
 /// The accounts that a block changes, sorted by id.
-fn accounts_before(spec: &ChainSpec, block: &Block, after: &State) -> Option<Vec<(AccountId, Account)>> {
+fn accounts_before(
+    spec: &ChainSpec,
+    block: &Block,
+    after: &State,
+) -> Option<Vec<(AccountId, Account)>> {
     let mut changed = BTreeMap::new();
     let transfers = block.transactions.iter().map(|transaction| transaction.transfer);
 
     let reward = spec.stream(block.header.stream)?.reward;
-    let income = transfers.clone().try_fold(reward, |sum, transfer| sum.checked_add(transfer.fee))?;
+    let income =
+        transfers.clone().try_fold(reward, |sum, transfer| sum.checked_add(transfer.fee))?;
     let miner = account_to_change(&mut changed, after, block.header.miner)?;
     miner.balance = miner.balance.checked_sub(income)?;
 
@@ -43,7 +60,11 @@ fn accounts_before(spec: &ChainSpec, block: &Block, after: &State) -> Option<Vec
 }
 
 /// Copies an account from the state at its first change. `None` if the state lacks it.
-fn account_to_change<'a>(changed: &'a mut BTreeMap<AccountId, Account>, state: &State, id: AccountId) -> Option<&'a mut Account> {
+fn account_to_change<'a>(
+    changed: &'a mut BTreeMap<AccountId, Account>,
+    state: &State,
+    id: AccountId,
+) -> Option<&'a mut Account> {
     Some(changed.entry(id).or_insert(state.get(&id)?))
 }
 
@@ -61,7 +82,8 @@ mod tests {
     fn can_undo(builder: &mut Builder, transactions: Vec<Transaction>) -> bool {
         let before = builder.state.clone();
         let block = builder.mine(transactions, 1);
-        state_before(&builder.spec, &block, &builder.state, before.root()).is_some_and(|state| state.iter().eq(before.iter()))
+        state_before(&builder.spec, &block, &builder.state, before.root())
+            .is_some_and(|state| state.iter().eq(before.iter()))
     }
 
     #[test]
@@ -69,10 +91,17 @@ mod tests {
         let mut builder = Builder::new(easy_spec());
         assert!(can_undo(&mut builder, Vec::new()), "it creates the miner's");
         // Enough to split buckets, which have to be joined again.
-        assert!(can_undo(&mut builder, (0..250).map(|nonce| pay_to(nonce as u8 + 2, nonce, 5)).collect()));
+        assert!(can_undo(
+            &mut builder,
+            (0..250).map(|nonce| pay_to(nonce as u8 + 2, nonce, 5)).collect()
+        ));
 
-        let to_itself = Transfer { to: keys(1).account_id(), ..pay(1, 0, 7, 2).transfer }.sign(&keys(1));
-        assert!(can_undo(&mut builder, vec![to_itself, pay(1, 1, 900, 3), pay(2, 0, 1_000_500, 0)]));
+        let to_itself =
+            Transfer { to: keys(1).account_id(), ..pay(1, 0, 7, 2).transfer }.sign(&keys(1));
+        assert!(can_undo(
+            &mut builder,
+            vec![to_itself, pay(1, 1, 900, 3), pay(2, 0, 1_000_500, 0)]
+        ));
     }
 
     #[test]
@@ -80,6 +109,9 @@ mod tests {
         let mut builder = Builder::new(easy_spec());
         assert!(can_undo(&mut builder, vec![pay_to(2, 0, 0), pay_to(3, 1, 0), pay_to(4, 2, 0)]));
         assert!(can_undo(&mut builder, vec![pay_to(2, 3, 5), pay_to(9, 4, 5)]));
-        assert!(!can_undo(&mut builder, vec![pay_to(3, 5, 5), pay_to(4, 6, 5)]), "no wrong state is returned");
+        assert!(
+            !can_undo(&mut builder, vec![pay_to(3, 5, 5), pay_to(4, 6, 5)]),
+            "no wrong state is returned"
+        );
     }
 }

@@ -1,12 +1,12 @@
 //! Validates the transactions of a block. The ledger has checked the header before.
 //!
-//! Most of the time goes into signatures, which are verified in a batch (Bernstein et al., "High-speed high-security signatures",
-//! 2012).
+//! Most of the time goes into signatures, which are verified in a batch (Bernstein et al.,
+//! "High-speed high-security signatures", 2012).
 
 use super::limits::MAX_BLOCK_BYTES;
 use super::{
-    Account, AccountId, Block, BlockError, BlockId, ChainSpec, ExecutionError, State, Transaction, TransactionError, Transfer,
-    encode,
+    Account, AccountId, Block, BlockError, BlockId, ChainSpec, ExecutionError, State, Transaction,
+    TransactionError, Transfer, encode,
 };
 use ed25519_zebra::{VerificationKeyBytes, batch};
 use rand::SeedableRng;
@@ -15,7 +15,8 @@ use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// The validation of a block. Expensive, so it runs outside the state machine. Its result depends on the block only.
+/// The validation of a block. Expensive, so it runs outside the state machine. Its result depends
+/// on the block only.
 #[derive(Clone)]
 pub struct ValidationJob {
     /// Parameters of the chain.
@@ -34,7 +35,8 @@ pub struct ValidationJob {
 
 /// The result of a [`ValidationJob`].
 ///
-/// Nodes can share it by block id, except [`BlockError::BodyMismatch`]: another body with the same id may be valid.
+/// Nodes can share it by block id, except [`BlockError::BodyMismatch`]: another body with the same
+/// id may be valid.
 #[derive(Clone)]
 pub struct Verdict {
     /// The block.
@@ -66,15 +68,20 @@ impl ValidationJob {
             return Err(BlockError::BodyMismatch);
         }
         // The header was checked, so its stream exists.
-        let most = self.spec.stream(self.block.header.stream).map_or(0, |stream| stream.max_transactions);
+        let most =
+            self.spec.stream(self.block.header.stream).map_or(0, |stream| stream.max_transactions);
         if transactions.len() > most || self.block.size() > MAX_BLOCK_BYTES {
             return Err(BlockError::TooManyTransactions(transactions.len()));
         }
         for (index, transaction) in transactions.iter().enumerate() {
-            transaction.transfer.check(self.spec.chain).map_err(|error| BlockError::Transaction { index, error })?;
+            transaction
+                .transfer
+                .check(self.spec.chain)
+                .map_err(|error| BlockError::Transaction { index, error })?;
         }
         if self.check_signatures {
-            let invalid = |index| BlockError::Transaction { index, error: TransactionError::BadSignature };
+            let invalid =
+                |index| BlockError::Transaction { index, error: TransactionError::BadSignature };
             verify_signatures(transactions.iter()).map_err(invalid)?;
         }
         self.execute()
@@ -84,16 +91,22 @@ impl ValidationJob {
         let header = &self.block.header;
         let mut execution = Execution::new(&self.parent_state);
         for (index, transaction) in self.block.transactions.iter().enumerate() {
-            execution.apply(&transaction.transfer).map_err(|error| BlockError::Execution { index, error })?;
+            execution
+                .apply(&transaction.transfer)
+                .map_err(|error| BlockError::Execution { index, error })?;
         }
         let reward = self.spec.stream(header.stream).map_or(0, |stream| stream.reward);
-        let state = execution.finish(&header.miner, reward).map_err(|_| BlockError::MinerOverflow)?;
+        let state =
+            execution.finish(&header.miner, reward).map_err(|_| BlockError::MinerOverflow)?;
         if state.root() == header.state_root { Ok(state) } else { Err(BlockError::WrongStateRoot) }
     }
 }
 
-/// Verifies the signatures of several transactions in a batch. The error is the index of the first invalid one.
-pub fn verify_signatures<'a>(mut transactions: impl Iterator<Item = &'a Transaction> + Clone) -> Result<(), usize> {
+/// Verifies the signatures of several transactions in a batch. The error is the index of the first
+/// invalid one.
+pub fn verify_signatures<'a>(
+    mut transactions: impl Iterator<Item = &'a Transaction> + Clone,
+) -> Result<(), usize> {
     if has_valid_signatures(transactions.clone()) {
         return Ok(());
     }
@@ -102,9 +115,11 @@ pub fn verify_signatures<'a>(mut transactions: impl Iterator<Item = &'a Transact
 
 /// Whether all signatures of these transactions are valid. One batch takes less time than several.
 ///
-/// Batch verification needs random coefficients that the signers cannot predict. They are derived from a hash of all keys, messages
-/// and signatures, so all nodes get the same result. (The transcripts of ed25519-dalek work the same way.) According to ZIP 215, a
-/// batch is valid if all its signatures are. The probability that a batch with an invalid signature is accepted is 2^-128.
+/// Batch verification needs random coefficients that the signers cannot predict. They are derived
+/// from a hash of all keys, messages and signatures, so all nodes get the same result. (The
+/// transcripts of ed25519-dalek work the same way.) According to ZIP 215, a batch is valid if all
+/// its signatures are. The probability that a batch with an invalid signature is accepted is
+/// 2^-128.
 pub fn has_valid_signatures<'a>(transactions: impl Iterator<Item = &'a Transaction>) -> bool {
     let mut transactions = transactions.peekable();
     if transactions.peek().is_none() {
@@ -140,7 +155,10 @@ impl<'a> Execution<'a> {
     pub(super) fn apply(&mut self, transfer: &Transfer) -> Result<(), ExecutionError> {
         let mut payer = self.account(&transfer.from);
         if payer.nonce != transfer.nonce {
-            return Err(ExecutionError::WrongNonce { found: transfer.nonce, expected: payer.nonce });
+            return Err(ExecutionError::WrongNonce {
+                found: transfer.nonce,
+                expected: payer.nonce,
+            });
         }
         let balance = transfer.cost().and_then(|cost| payer.balance.checked_sub(cost));
         payer.balance = balance.ok_or(ExecutionError::InsufficientBalance(payer.balance))?;
@@ -151,7 +169,10 @@ impl<'a> Execution<'a> {
             payer.balance += transfer.amount;
         } else {
             let mut recipient = self.account(&transfer.to);
-            recipient.balance = recipient.balance.checked_add(transfer.amount).ok_or(ExecutionError::RecipientOverflow)?;
+            recipient.balance = recipient
+                .balance
+                .checked_add(transfer.amount)
+                .ok_or(ExecutionError::RecipientOverflow)?;
             self.changed.insert(transfer.to, recipient);
         }
         self.changed.insert(transfer.from, payer);
@@ -160,10 +181,15 @@ impl<'a> Execution<'a> {
     }
 
     /// Pays the miner, and returns the state after the block.
-    pub(super) fn finish(mut self, miner: &AccountId, reward: u64) -> Result<State, ExecutionError> {
+    pub(super) fn finish(
+        mut self,
+        miner: &AccountId,
+        reward: u64,
+    ) -> Result<State, ExecutionError> {
         let mut account = self.account(miner);
         let income = reward.checked_add(self.fees).ok_or(ExecutionError::MinerOverflow)?;
-        account.balance = account.balance.checked_add(income).ok_or(ExecutionError::MinerOverflow)?;
+        account.balance =
+            account.balance.checked_add(income).ok_or(ExecutionError::MinerOverflow)?;
         self.changed.insert(*miner, account);
         Ok(self.state.with(&Vec::from_iter(self.changed)))
     }
@@ -176,7 +202,9 @@ impl<'a> Execution<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::chain::{Account, AccountId, ChainId, ExecutionError, Hash256, Transfer, transaction_root};
+    use crate::chain::{
+        Account, AccountId, ChainId, ExecutionError, Hash256, Transfer, transaction_root,
+    };
     use crate::testing::chain::*;
 
     fn job(builder: &Builder, block: Block) -> ValidationJob {
@@ -210,7 +238,8 @@ mod tests {
     #[test]
     fn valid_block_transfers_coins() {
         let builder = Builder::new(easy_spec());
-        let block = template(&builder, vec![pay(0, 0, 100, 3), pay(0, 1, 50, 2), pay(1, 0, 1_000_100, 0)]);
+        let block =
+            template(&builder, vec![pay(0, 0, 100, 3), pay(0, 1, 50, 2), pay(1, 0, 1_000_100, 0)]);
         assert_eq!(block.transactions.len(), 3);
         let state = job(&builder, block).run().result.unwrap();
         let account = |address: &AccountId| state.get(address).unwrap_or_default();
@@ -223,15 +252,22 @@ mod tests {
     #[test]
     fn first_invalid_signature_of_a_large_block_is_reported() {
         let builder = Builder::new(easy_spec());
-        let transactions: Vec<_> = (0..20).flat_map(|from| (0..60).map(move |nonce| pay(from, nonce, 1, 1))).collect();
+        let transactions: Vec<_> =
+            (0..20).flat_map(|from| (0..60).map(move |nonce| pay(from, nonce, 1, 1))).collect();
         let good = template(&builder, transactions.clone());
         assert_eq!(good.transactions.len(), 1_200);
         let mut wrong = transactions;
         wrong[1_100].signature.0[0] ^= 1;
         wrong[700].signature.0[0] ^= 1;
         let wrong = with_transactions(&builder, wrong);
-        assert_eq!(job(&builder, good.clone()).run().result.unwrap().root(), good.header.state_root);
-        assert_eq!(error(&builder, wrong), BlockError::Transaction { index: 700, error: TransactionError::BadSignature });
+        assert_eq!(
+            job(&builder, good.clone()).run().result.unwrap().root(),
+            good.header.state_root
+        );
+        assert_eq!(
+            error(&builder, wrong),
+            BlockError::Transaction { index: 700, error: TransactionError::BadSignature }
+        );
     }
 
     #[test]
@@ -277,9 +313,14 @@ mod tests {
         }
         let overflow = pay(0, 0, u64::MAX, 1);
         let other_chain = Transfer { chain: ChainId(7), ..pay(0, 0, 1, 1).transfer }.sign(&keys(0));
-        for (transaction, expected) in [(overflow, TransactionError::Overflow), (other_chain, TransactionError::WrongChain(7))] {
+        for (transaction, expected) in
+            [(overflow, TransactionError::Overflow), (other_chain, TransactionError::WrongChain(7))]
+        {
             let block = with_transactions(&builder, vec![transaction]);
-            assert_eq!(error(&builder, block), BlockError::Transaction { index: 0, error: expected });
+            assert_eq!(
+                error(&builder, block),
+                BlockError::Transaction { index: 0, error: expected }
+            );
         }
     }
 
@@ -288,13 +329,20 @@ mod tests {
         let spec = Arc::new(ChainSpec { max_transactions: 2, ..(*easy_spec()).clone() });
         let builder = Builder::new(spec);
         let three = vec![pay(0, 0, 1, 1), pay(1, 0, 1, 1), pay(2, 0, 1, 1)];
-        assert_eq!(error(&builder, with_transactions(&builder, three.clone())), BlockError::TooManyTransactions(3));
+        assert_eq!(
+            error(&builder, with_transactions(&builder, three.clone())),
+            BlockError::TooManyTransactions(3)
+        );
         assert_eq!(template(&builder, three).transactions.len(), 2);
         // The size is limited, too.
         let spec = Arc::new(ChainSpec { max_transactions: usize::MAX, ..(*easy_spec()).clone() });
         let builder = Builder::new(spec);
-        let many = vec![pay(0, 0, 1, 1); (MAX_BLOCK_BYTES - Block::EMPTY_SIZE) / Transaction::SIZE + 1];
-        assert_eq!(error(&builder, with_transactions(&builder, many)), BlockError::TooManyTransactions(107_546));
+        let many =
+            vec![pay(0, 0, 1, 1); (MAX_BLOCK_BYTES - Block::EMPTY_SIZE) / Transaction::SIZE + 1];
+        assert_eq!(
+            error(&builder, with_transactions(&builder, many)),
+            BlockError::TooManyTransactions(107_546)
+        );
     }
 
     #[test]
@@ -320,11 +368,19 @@ mod tests {
         assert_eq!(error(&builder, miner_overflows), BlockError::MinerOverflow);
         let fees = with_transactions(
             &builder,
-            vec![pay(2, 0, 0, 10), Transfer { to: AccountId([1; 32]), ..pay(0, 0, 0, u64::MAX).transfer }.sign(&keys(0))],
+            vec![
+                pay(2, 0, 0, 10),
+                Transfer { to: AccountId([1; 32]), ..pay(0, 0, 0, u64::MAX).transfer }
+                    .sign(&keys(0)),
+            ],
         );
-        assert_eq!(error(&builder, fees), BlockError::Execution { index: 1, error: ExecutionError::MinerOverflow });
+        assert_eq!(
+            error(&builder, fees),
+            BlockError::Execution { index: 1, error: ExecutionError::MinerOverflow }
+        );
         // A transfer to the payer itself does not overflow.
-        let own = Transfer { to: keys(0).account_id(), ..pay(0, 0, u64::MAX, 0).transfer }.sign(&keys(0));
+        let own =
+            Transfer { to: keys(0).account_id(), ..pay(0, 0, u64::MAX, 0).transfer }.sign(&keys(0));
         let block = template(&builder, vec![own]);
         let state = job(&builder, block).run().result.unwrap();
         assert_eq!(state.get(&keys(0).account_id()), Some(Account { balance: u64::MAX, nonce: 1 }));
@@ -333,8 +389,12 @@ mod tests {
     #[test]
     fn last_nonce_cannot_be_used() {
         let mut builder = Builder::new(easy_spec());
-        builder.state = builder.state.with(&[(keys(0).account_id(), Account { balance: 10, nonce: u64::MAX })]);
+        builder.state =
+            builder.state.with(&[(keys(0).account_id(), Account { balance: 10, nonce: u64::MAX })]);
         let block = with_transactions(&builder, vec![pay(0, u64::MAX, 1, 1)]);
-        assert_eq!(error(&builder, block), BlockError::Execution { index: 0, error: ExecutionError::NonceOverflow });
+        assert_eq!(
+            error(&builder, block),
+            BlockError::Execution { index: 0, error: ExecutionError::NonceOverflow }
+        );
     }
 }

@@ -1,6 +1,7 @@
 //! The sockets of a node: those of TCP, and with the transport QUIC also those of UDP.
 //!
-//! A node with QUIC still listens on TCP, only to tell a dialer with another transport what is wrong.
+//! A node with QUIC still listens on TCP, only to tell a dialer with another transport what is
+//! wrong.
 
 use super::StartError;
 use super::limits::QUIC_PORT_TRIES;
@@ -44,7 +45,11 @@ pub(super) enum Incoming {
 
 impl Listener {
     /// Takes the port: for TCP, and with QUIC for UDP too.
-    pub(super) fn bind(wanted: SocketAddr, transport: Transport, traversal: NatTraversal) -> Result<Self, StartError> {
+    pub(super) fn bind(
+        wanted: SocketAddr,
+        transport: Transport,
+        traversal: NatTraversal,
+    ) -> Result<Self, StartError> {
         let mut tries_left = if wanted.port() == 0 { QUIC_PORT_TRIES } else { 1 };
         loop {
             let (tcp, address) = listener::bind(wanted)?;
@@ -54,7 +59,9 @@ impl Listener {
             tries_left -= 1;
             match (transport == Transport::Quic).then(|| sockets::bind_udp(address)).transpose() {
                 Ok(udp) => return Ok(Self { address, tcp, udp }),
-                Err(source) if tries_left == 0 => return Err(StartError::Listen { address, source }),
+                Err(source) if tries_left == 0 => {
+                    return Err(StartError::Listen { address, source });
+                }
                 Err(_) => {}
             }
         }
@@ -92,33 +99,50 @@ impl Carrier {
     }
 
     #[cfg_attr(not(feature = "quic"), expect(unused_variables, reason = "for QUIC"))]
-    pub(super) fn listen(&self, listener: Listener, keys: &KeyPair) -> Result<Acceptor, StartError> {
+    pub(super) fn listen(
+        &self,
+        listener: Listener,
+        keys: &KeyPair,
+    ) -> Result<Acceptor, StartError> {
         let address = listener.address;
         Ok(Acceptor {
             address,
             tcp: listener.tcp,
             #[cfg(feature = "quic")]
-            quic: (self.quic.as_ref().zip(listener.udp).map(|(endpoints, udp)| endpoints.listen(udp, keys)).transpose())
-                .map_err(|source| StartError::Listen { address, source })?,
+            quic: (self
+                .quic
+                .as_ref()
+                .zip(listener.udp)
+                .map(|(endpoints, udp)| endpoints.listen(udp, keys))
+                .transpose())
+            .map_err(|source| StartError::Listen { address, source })?,
         })
     }
 
-    /// Makes a TCP connection: from any port, or as [`Output::DialFromPort`](crate::proto::Output::DialFromPort) says.
-    pub(super) async fn connect(&self, address: SocketAddr, from_port: Option<Direction>) -> io::Result<TcpStream> {
+    /// Makes a TCP connection: from any port, or as
+    /// [`Output::DialFromPort`](crate::proto::Output::DialFromPort) says.
+    pub(super) async fn connect(
+        &self,
+        address: SocketAddr,
+        from_port: Option<Direction>,
+    ) -> io::Result<TcpStream> {
         let shared = match self.listening.filter(|_| from_port.is_some()) {
             Some(listening) => shared_port::connect(listening, address).await,
             None => None,
         };
         let stream = match shared {
             Some(result) => result?,
-            None if from_port == Some(Direction::Inbound) => return Err(io::ErrorKind::AddrInUse.into()),
+            None if from_port == Some(Direction::Inbound) => {
+                return Err(io::ErrorKind::AddrInUse.into());
+            }
             None => match own_source(self.listening, address) {
                 Some(source) => shared_port::connect_from(source, address).await?,
                 None => TcpStream::connect(address).await?,
             },
         };
-        // Connections gather frames into large writes, so the system must not delay them. On macOS, this fails if the peer has
-        // reset the connection already, which the handshake reports more clearly.
+        // Connections gather frames into large writes, so the system must not delay them. On macOS,
+        // this fails if the peer has reset the connection already, which the handshake reports more
+        // clearly.
         let _ = stream.set_nodelay(true);
         Ok(stream)
     }
@@ -129,13 +153,22 @@ impl Carrier {
     }
 
     /// Performs the handshake of an inbound connection. It has no timeout.
-    pub(super) async fn accept(&self, incoming: Incoming) -> Result<(Stream, Secured), SecureError> {
+    pub(super) async fn accept(
+        &self,
+        incoming: Incoming,
+    ) -> Result<(Stream, Secured), SecureError> {
         match incoming {
             Incoming::Tcp(stream) => {
                 // Without it, the connection is only slower.
                 let _ = stream.set_nodelay(true);
                 let mut stream = Stream::accept(stream, &self.origins).await?;
-                let secured = secure_until(&mut stream, &self.credentials, Direction::Inbound, std::future::pending()).await?;
+                let secured = secure_until(
+                    &mut stream,
+                    &self.credentials,
+                    Direction::Inbound,
+                    std::future::pending(),
+                )
+                .await?;
                 Ok((stream, secured))
             }
             // Boxed, so that the connection's task does not keep the memory of its handshake.
@@ -157,7 +190,9 @@ impl Source for Acceptor {
     type Stream = Incoming;
 
     async fn accept(&mut self) -> io::Result<(Incoming, SocketAddr)> {
-        let tcp = async { self.tcp.accept().await.map(|(stream, address)| (Incoming::Tcp(stream), address)) };
+        let tcp = async {
+            self.tcp.accept().await.map(|(stream, address)| (Incoming::Tcp(stream), address))
+        };
         #[cfg(feature = "quic")]
         if let Some(endpoint) = &self.quic {
             return tokio::select! {

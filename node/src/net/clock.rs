@@ -13,9 +13,9 @@ type SystemClock = Arc<dyn Fn() -> Duration + Send + Sync + RefUnwindSafe>;
 
 /// Unix time that never goes back, for intervals. Clones share one clock.
 ///
-/// The system time is read at the start; from then on the monotonic clock counts. That clock stops while the machine is
-/// suspended, so this one catches up when the system time is ahead. If the system clock is set back, [`Clock::lead`] tells by how
-/// much, for the times of blocks.
+/// The system time is read at the start; from then on the monotonic clock counts. That clock stops
+/// while the machine is suspended, so this one catches up when the system time is ahead. If the
+/// system clock is set back, [`Clock::lead`] tells by how much, for the times of blocks.
 #[derive(Clone)]
 pub(super) struct Clock {
     start: Time,
@@ -25,17 +25,22 @@ pub(super) struct Clock {
     system: SystemClock,
 }
 
-/// Nodes that start after the system clock was set back must not be behind the others and those who observe them.
-static PROCESS: LazyLock<Clock> =
-    LazyLock::new(|| Clock::with_system(Arc::new(|| SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default())));
+/// Nodes that start after the system clock was set back must not be behind the others and those who
+/// observe them.
+static PROCESS: LazyLock<Clock> = LazyLock::new(|| {
+    Clock::with_system(Arc::new(|| {
+        SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default()
+    }))
+});
 
-/// The time of all nodes in this process, as in their events: Unix time that never goes back, unlike that of the system clock.
+/// The time of all nodes in this process, as in their events: Unix time that never goes back,
+/// unlike that of the system clock.
 pub fn node_time() -> Time {
     PROCESS.now()
 }
 
-/// Sets [`node_time`] forward to that of another process of the same run, which may have started before the system clock was set
-/// back.
+/// Sets [`node_time`] forward to that of another process of the same run, which may have started
+/// before the system clock was set back.
 pub fn catch_up_with(time: Time) {
     PROCESS.catch_up(time);
 }
@@ -47,7 +52,12 @@ impl Clock {
     }
 
     pub(super) fn with_system(system: SystemClock) -> Self {
-        Self { start: Time::default() + system(), anchor: Instant::now(), missed: Arc::default(), system }
+        Self {
+            start: Time::default() + system(),
+            anchor: Instant::now(),
+            missed: Arc::default(),
+            system,
+        }
     }
 
     pub(super) fn now(&self) -> Time {
@@ -63,7 +73,8 @@ impl Clock {
 
     fn catch_up(&self, time: Time) {
         let missed = time.since(self.start + self.anchor.elapsed());
-        self.missed.fetch_max(u64::try_from(missed.as_micros()).unwrap_or(u64::MAX), Ordering::Relaxed);
+        self.missed
+            .fetch_max(u64::try_from(missed.as_micros()).unwrap_or(u64::MAX), Ordering::Relaxed);
     }
 
     /// How far this clock is ahead of the system time, because that was set back.
@@ -89,7 +100,9 @@ mod tests {
     fn clock() -> (Arc<AtomicU64>, Clock) {
         let system = Arc::new(AtomicU64::new(1_800_000_000_000_000));
         let read = Arc::clone(&system);
-        let clock = Clock::with_system(Arc::new(move || Duration::from_micros(read.load(Ordering::Relaxed))));
+        let clock = Clock::with_system(Arc::new(move || {
+            Duration::from_micros(read.load(Ordering::Relaxed))
+        }));
         (system, clock)
     }
 

@@ -1,4 +1,5 @@
-//! State that the node task and a connection's task share: the outbox, link conditions, and whether to close.
+//! State that the node task and a connection's task share: the outbox, link conditions, and whether
+//! to close.
 
 use super::limits::TURN_DELAY;
 use super::pause_control::PauseControl;
@@ -7,8 +8,8 @@ use crate::capture::{Frame, Way};
 use crate::link::{LinkConditions, Packets, Shaper};
 use crate::proto::limits::SMALL_CHUNK;
 use crate::proto::{
-    Backlog, Bandwidth, CloseReason, Outbox, OutboxFull, OutboxStats, Pacer, Priority, ReceiveLimits, Time, is_reported,
-    is_request,
+    Backlog, Bandwidth, CloseReason, Outbox, OutboxFull, OutboxStats, Pacer, Priority,
+    ReceiveLimits, Time, is_reported, is_request,
 };
 use crate::util::lock;
 use crate::wire::limits::{LENGTH_BYTES, MAX_CHUNK};
@@ -24,7 +25,8 @@ use tokio::time::Instant;
 #[derive(Clone)]
 struct QueuedFrame {
     frame: Bytes,
-    /// The message to report if the frame is dropped. Only those that are [reported](is_reported) are kept.
+    /// The message to report if the frame is dropped. Only those that are [reported](is_reported)
+    /// are kept.
     message: Option<Arc<Message>>,
     /// [`ConnectionHandle::written`] when it was queued.
     written: u64,
@@ -34,7 +36,8 @@ struct QueuedFrame {
 struct SharedState {
     outbox: Outbox<QueuedFrame>,
     pacer: Pacer,
-    /// Until when the pacers have held back the frame that [`ConnectionHandle::pop_frames`] last tried to take.
+    /// Until when the pacers have held back the frame that [`ConnectionHandle::pop_frames`] last
+    /// tried to take.
     held_until: Time,
     /// When the connection last used the uplink for a frame that wasn't urgent.
     last_turn: Time,
@@ -70,18 +73,21 @@ pub struct Uplink {
 
 /// The bandwidth for all peers, and whose turn it is.
 ///
-/// Connections that wait with the same priority would all wake at the same time, and the same one could win each race. So all but the
-/// one that has waited longest wake [`TURN_DELAY`] later. If that one doesn't show up, no bandwidth is lost.
+/// Connections that wait with the same priority would all wake at the same time, and the same one
+/// could win each race. So all but the one that has waited longest wake [`TURN_DELAY`] later. If
+/// that one doesn't show up, no bandwidth is lost.
 struct Line {
     pacer: Pacer,
-    /// For each priority, the earliest last turn among the connections that have been refused since its last frame.
+    /// For each priority, the earliest last turn among the connections that have been refused since
+    /// its last frame.
     longest_waiting: [Option<Time>; Priority::ALL.len()],
 }
 
 impl Line {
     /// When a connection whose last turn was at this time may send.
     fn ready(&self, priority: Priority, last_turn: Time) -> Time {
-        let is_behind = self.longest_waiting[priority as usize].is_some_and(|other| other < last_turn);
+        let is_behind =
+            self.longest_waiting[priority as usize].is_some_and(|other| other < last_turn);
         self.pacer.ready(priority) + if is_behind { TURN_DELAY } else { Duration::ZERO }
     }
 
@@ -136,12 +142,22 @@ fn datagram_shaper(conditions: LinkConditions, seed: u64) -> Box<Shaper> {
 }
 
 impl ConnectionHandle {
-    pub(super) fn new(pause: Arc<PauseControl>, uplink: Arc<Uplink>, conditions: LinkConditions, seed: u64) -> Self {
+    pub(super) fn new(
+        pause: Arc<PauseControl>,
+        uplink: Arc<Uplink>,
+        conditions: LinkConditions,
+        seed: u64,
+    ) -> Self {
         let new_conditions = Some(conditions).filter(|conditions| !conditions.is_clear());
         let datagrams = new_conditions.map(|conditions| datagram_shaper(conditions, seed));
         let pacer = Pacer::new(uplink.bandwidth.peer);
         Self {
-            state: Mutex::new(SharedState { new_conditions, pacer, datagrams, ..SharedState::default() }),
+            state: Mutex::new(SharedState {
+                new_conditions,
+                pacer,
+                datagrams,
+                ..SharedState::default()
+            }),
             seed,
             pause,
             uplink,
@@ -175,7 +191,8 @@ impl ConnectionHandle {
         Capabilities(self.capabilities.load(Ordering::Relaxed)).has(feature)
     }
 
-    /// Whether messages to the peer are compressed: without a limited bandwidth, that would only take time.
+    /// Whether messages to the peer are compressed: without a limited bandwidth, that would only
+    /// take time.
     pub fn compresses(&self) -> bool {
         self.uplink.bandwidth != Bandwidth::default() && self.supports(Capabilities::COMPRESSION)
     }
@@ -184,15 +201,20 @@ impl ConnectionHandle {
     pub fn set_conditions(&self, conditions: LinkConditions) {
         let mut state = lock(&self.state);
         state.new_conditions = Some(conditions);
-        state.datagrams.get_or_insert_with(|| datagram_shaper(conditions, self.seed)).conditions = conditions;
+        state.datagrams.get_or_insert_with(|| datagram_shaper(conditions, self.seed)).conditions =
+            conditions;
         drop(state);
         self.wake.notify_one();
     }
 
-    /// How long each copy of a datagram waits before it is queued, and whether the link is cut. There is no copy if the link loses it.
+    /// How long each copy of a datagram waits before it is queued, and whether the link is cut.
+    /// There is no copy if the link loses it.
     pub(super) fn datagram_copies(&self) -> ([Option<Duration>; 2], bool) {
         let unshaped = ([Some(Duration::ZERO), None], false);
-        lock(&self.state).datagrams.as_mut().map_or(unshaped, |shaper| (shaper.datagram_copies(), shaper.conditions.cut))
+        lock(&self.state)
+            .datagrams
+            .as_mut()
+            .map_or(unshaped, |shaper| (shaper.datagram_copies(), shaper.conditions.cut))
     }
 
     /// The conditions, if they have changed since the last call.
@@ -208,8 +230,8 @@ impl ConnectionHandle {
         self.enqueue(self.queued(frame, None), priority, now, &mut |_| {})
     }
 
-    /// Queues the frame of a message like [`ConnectionHandle::push`], and adds the [reported](is_reported) messages that the outbox drops
-    /// to `dropped`.
+    /// Queues the frame of a message like [`ConnectionHandle::push`], and adds the
+    /// [reported](is_reported) messages that the outbox drops to `dropped`.
     pub(super) fn push_and_report(
         &self,
         frame: &Bytes,
@@ -219,17 +241,24 @@ impl ConnectionHandle {
         dropped: &mut Vec<Arc<Message>>,
     ) -> Result<(), OutboxFull> {
         let message = is_reported(message, priority).then(|| Arc::clone(message));
-        self.enqueue(self.queued(frame, message), priority, now, &mut |queued| dropped.extend(queued.message))
+        self.enqueue(self.queued(frame, message), priority, now, &mut |queued| {
+            dropped.extend(queued.message)
+        })
     }
 
-    /// Queues a datagram that its link has delayed, or loses it if there is no room. It displaces nothing, because only the node task
-    /// could report that.
+    /// Queues a datagram that its link has delayed, or loses it if there is no room. It displaces
+    /// nothing, because only the node task could report that.
     pub(super) fn push_delayed_datagram(&self, frame: &Bytes, priority: Priority, now: Instant) {
         let mut state = lock(&self.state);
         if state.close.is_some() || !state.outbox.has_room(frame.len()) {
             return;
         }
-        state.outbox.push_unbounded(self.queued(frame, None), frame.len(), priority, self.time(now));
+        state.outbox.push_unbounded(
+            self.queued(frame, None),
+            frame.len(),
+            priority,
+            self.time(now),
+        );
         drop(state);
         self.wake.notify_one();
     }
@@ -259,17 +288,22 @@ impl ConnectionHandle {
         }
         drop(state);
 
-        // Otherwise the task is awake, or waits until it may send a frame that is at least as urgent.
+        // Otherwise the task is awake, or waits until it may send a frame that is at least as
+        // urgent.
         if is_next {
             self.wake.notify_one();
         }
         Ok(())
     }
 
-    /// Closes the connection. The first reason counts, but an abrupt close overrides a graceful one.
+    /// Closes the connection. The first reason counts, but an abrupt close overrides a graceful
+    /// one.
     pub fn close(&self, reason: CloseReason) {
         let mut state = lock(&self.state);
-        let overrides = matches!((&state.close, &reason), (Some(CloseReason::Graceful(_)), CloseReason::Abrupt(_)));
+        let overrides = matches!(
+            (&state.close, &reason),
+            (Some(CloseReason::Graceful(_)), CloseReason::Abrupt(_))
+        );
         if state.close.is_none() || overrides {
             state.close = Some(reason);
         }
@@ -281,9 +315,15 @@ impl ConnectionHandle {
         lock(&self.state).close.clone()
     }
 
-    /// Moves frames from the outbox to `into`, in its order, until they reach `bytes` or the bandwidth is used up. Long
-    /// frames are moved in chunks if the peer supports that. Returns whether there were any.
-    pub(super) fn pop_frames(&self, now: Instant, bytes: usize, into: &mut VecDeque<Bytes>) -> bool {
+    /// Moves frames from the outbox to `into`, in its order, until they reach `bytes` or the
+    /// bandwidth is used up. Long frames are moved in chunks if the peer supports that. Returns
+    /// whether there were any.
+    pub(super) fn pop_frames(
+        &self,
+        now: Instant,
+        bytes: usize,
+        into: &mut VecDeque<Bytes>,
+    ) -> bool {
         let mut state = lock(&self.state);
         let SharedState { outbox, pacer, held_until, last_turn, backlog, .. } = &mut *state;
         let mut total = self.uplink.bandwidth.total.map(|_| lock(&self.uplink.line));
@@ -295,7 +335,9 @@ impl ConnectionHandle {
         {
             let takes_turns = turn.paced_as >= Priority::Normal;
             let link_ready = pacer.ready(turn.paced_as);
-            let ready = total.as_ref().map_or(link_ready, |total| total.ready(turn.paced_as, *last_turn).max(link_ready));
+            let ready = total
+                .as_ref()
+                .map_or(link_ready, |total| total.ready(turn.paced_as, *last_turn).max(link_ready));
             if ready > time {
                 *held_until = ready;
                 backlog.is_refused_by_uplink = ready > link_ready;
@@ -333,7 +375,10 @@ impl ConnectionHandle {
                 && chunk.is_last
                 && let Some([code, payload @ ..]) = chunk.message.frame.get(LENGTH_BYTES..)
             {
-                tap.on_sent(|| Frame { is_chunked: !chunk.is_whole(), ..Frame::from_wire(Way::Sent, *code, payload) });
+                tap.on_sent(|| Frame {
+                    is_chunked: !chunk.is_whole(),
+                    ..Frame::from_wire(Way::Sent, *code, payload)
+                });
             }
             taken += data.len();
             pacer.spend(data.len(), time);
@@ -342,19 +387,22 @@ impl ConnectionHandle {
         taken > 0
     }
 
-    /// The connection's task has taken all the frames that it can for now. Returns whether it has to tell the node task of a change.
+    /// The connection's task has taken all the frames that it can for now. Returns whether it has
+    /// to tell the node task of a change.
     pub(super) fn update_backlog(&self) -> bool {
         let mut state = lock(&self.state);
         let SharedState { outbox, backlog, .. } = &mut *state;
         let is_refused_by_uplink = std::mem::take(&mut backlog.is_refused_by_uplink);
         backlog.is_link_full = !outbox.is_empty() && !is_refused_by_uplink;
 
-        let has_news = !backlog.is_signaled && outbox.backlog(backlog.is_link_full) != backlog.taken;
+        let has_news =
+            !backlog.is_signaled && outbox.backlog(backlog.is_link_full) != backlog.taken;
         backlog.is_signaled |= has_news;
         has_news
     }
 
-    /// The node task has got the signal of [`Self::update_backlog`], so the next change needs another one.
+    /// The node task has got the signal of [`Self::update_backlog`], so the next change needs
+    /// another one.
     pub(super) fn clear_backlog_signal(&self) {
         lock(&self.state).backlog.is_signaled = false;
     }
@@ -378,10 +426,15 @@ impl ConnectionHandle {
         }
         let state = lock(&self.state);
         let priority = state.outbox.next_turn(|_| false)?.paced_as;
-        let total = self.uplink.bandwidth.total.map_or(Time(0), |_| lock(&self.uplink.line).ready(priority, state.last_turn));
+        let total = self
+            .uplink
+            .bandwidth
+            .total
+            .map_or(Time(0), |_| lock(&self.uplink.line).ready(priority, state.last_turn));
         let ready = state.pacer.ready(priority).max(total);
 
-        // Another connection may have made it this one's turn since `pop_frames` gave up. The task still needs a timer then.
+        // Another connection may have made it this one's turn since `pop_frames` gave up. The task
+        // still needs a timer then.
         let time = self.time(now);
         let wait = if ready > time { ready.since(time) } else { state.held_until.since(time) };
         (!wait.is_zero()).then(|| now + wait)
@@ -395,10 +448,13 @@ impl ConnectionHandle {
         self.written.fetch_add(bytes as u64, Ordering::Relaxed);
     }
 
-    /// Since when the oldest message of critical or high priority waits, and how many bytes the peer has accepted since then.
+    /// Since when the oldest message of critical or high priority waits, and how many bytes the
+    /// peer has accepted since then.
     pub(super) fn oldest_urgent(&self) -> Option<(Instant, u64)> {
         let state = lock(&self.state);
-        let urgent = [Priority::Critical, Priority::High].into_iter().filter_map(|priority| state.outbox.oldest(priority));
+        let urgent = [Priority::Critical, Priority::High]
+            .into_iter()
+            .filter_map(|priority| state.outbox.oldest(priority));
         let (oldest, since) = urgent.min_by_key(|(_, since)| *since)?;
         let written = self.written.load(Ordering::Relaxed).saturating_sub(oldest.written);
         Some((self.uplink.started + since.since(Time(0)), written))

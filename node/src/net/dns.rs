@@ -15,7 +15,8 @@ const MAX_NAME: usize = 253;
 /// Maximum length of a resolver's error message in a [`NameError`].
 const MAX_ERROR: usize = 200;
 
-type Lookup = dyn Fn(String) -> Pin<Box<dyn Future<Output = io::Result<Vec<IpAddr>>> + Send>> + Send + Sync;
+type Lookup =
+    dyn Fn(String) -> Pin<Box<dyn Future<Output = io::Result<Vec<IpAddr>>> + Send>> + Send + Sync;
 
 /// Resolves host names. Clones share one limit on concurrent lookups.
 #[derive(Clone)]
@@ -45,7 +46,10 @@ impl DnsResolver {
     /// Uses the operating system's resolver.
     pub fn system() -> Self {
         Self::custom(|name| async move {
-            Ok(tokio::net::lookup_host((name.as_str(), 0)).await?.map(|address| address.ip()).collect())
+            Ok(tokio::net::lookup_host((name.as_str(), 0))
+                .await?
+                .map(|address| address.ip())
+                .collect())
         })
     }
 
@@ -54,26 +58,37 @@ impl DnsResolver {
     where
         F: Future<Output = io::Result<Vec<IpAddr>>> + Send + 'static,
     {
-        Self { lookup: Arc::new(move |name| Box::pin(lookup(name))), slots: Arc::new(Semaphore::new(CONCURRENT_LOOKUPS)) }
+        Self {
+            lookup: Arc::new(move |name| Box::pin(lookup(name))),
+            slots: Arc::new(Semaphore::new(CONCURRENT_LOOKUPS)),
+        }
     }
 
-    /// Returns up to [`LOOKUP_ADDRESSES`] distinct addresses of a host. IP addresses, also in brackets, resolve to themselves.
+    /// Returns up to [`LOOKUP_ADDRESSES`] distinct addresses of a host. IP addresses, also in
+    /// brackets, resolve to themselves.
     ///
-    /// At most [`CONCURRENT_LOOKUPS`] lookups run concurrently; each is limited to [`LOOKUP_TIMEOUT`].
+    /// At most [`CONCURRENT_LOOKUPS`] lookups run concurrently; each is limited to
+    /// [`LOOKUP_TIMEOUT`].
     pub async fn look_up(&self, name: &str) -> Result<Vec<IpAddr>, NameError> {
         let bare = name.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).unwrap_or(name);
         if let Ok(address) = bare.parse() {
             return Ok(vec![address]);
         }
         let length = name.trim_end_matches('.').len();
-        if length == 0 || length > MAX_NAME || name.chars().any(|c| c.is_control() || c.is_whitespace()) {
+        if length == 0
+            || length > MAX_NAME
+            || name.chars().any(|c| c.is_control() || c.is_whitespace())
+        {
             return Err(NameError::Malformed);
         }
         // The semaphore is never closed.
         let _slot = self.slots.acquire().await;
-        let found =
-            timeout(LOOKUP_TIMEOUT, (self.lookup)(name.to_owned())).await.map_err(|_| NameError::TimedOut(LOOKUP_TIMEOUT))?;
-        let found = found.map_err(|error| NameError::Failed(error.to_string().chars().take(MAX_ERROR).collect()))?;
+        let found = timeout(LOOKUP_TIMEOUT, (self.lookup)(name.to_owned()))
+            .await
+            .map_err(|_| NameError::TimedOut(LOOKUP_TIMEOUT))?;
+        let found = found.map_err(|error| {
+            NameError::Failed(error.to_string().chars().take(MAX_ERROR).collect())
+        })?;
         let mut addresses = Vec::new();
         for address in found.iter().map(IpAddr::to_canonical) {
             if addresses.len() < LOOKUP_ADDRESSES && !addresses.contains(&address) {
@@ -101,13 +116,17 @@ mod tests {
 
     #[tokio::test]
     async fn duplicate_and_mapped_addresses_are_merged() {
-        let found = fixed(["10.1.2.3", "::1", "10.1.2.3", "::ffff:10.1.2.4", "10.1.2.4"]).look_up("both.test").await;
+        let found = fixed(["10.1.2.3", "::1", "10.1.2.3", "::ffff:10.1.2.4", "10.1.2.4"])
+            .look_up("both.test")
+            .await;
         assert_eq!(found.unwrap(), addresses(["10.1.2.3", "::1", "10.1.2.4"]));
     }
 
     #[tokio::test]
     async fn number_of_addresses_is_limited() {
-        let many: Vec<IpAddr> = (0..1_000_u32).map(|number| std::net::Ipv4Addr::from(0x0a00_0000 + number).into()).collect();
+        let many: Vec<IpAddr> = (0..1_000_u32)
+            .map(|number| std::net::Ipv4Addr::from(0x0a00_0000 + number).into())
+            .collect();
         let resolver = DnsResolver::custom(move |_| std::future::ready(Ok(many.clone())));
         assert_eq!(resolver.look_up("many.test").await.unwrap().len(), LOOKUP_ADDRESSES);
     }
@@ -126,8 +145,11 @@ mod tests {
     #[tokio::test]
     async fn errors_are_reported_and_shortened() {
         assert_eq!(fixed([]).look_up("empty.test").await, Err(NameError::Empty));
-        let resolver = DnsResolver::custom(|_| std::future::ready(Err(io::Error::other("x".repeat(1_000)))));
-        let Err(NameError::Failed(reason)) = resolver.look_up("failing.test").await else { panic!("it did not fail") };
+        let resolver =
+            DnsResolver::custom(|_| std::future::ready(Err(io::Error::other("x".repeat(1_000)))));
+        let Err(NameError::Failed(reason)) = resolver.look_up("failing.test").await else {
+            panic!("it did not fail")
+        };
         assert_eq!(reason.len(), MAX_ERROR);
     }
 

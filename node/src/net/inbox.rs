@@ -1,7 +1,8 @@
 //! The queue from the connections to the node task.
 //!
-//! The queue is bounded by weight: a connection whose input does not fit stops reading until it does. Each connection has a share
-//! of the total, so a flood from one delays the inputs of others only briefly.
+//! The queue is bounded by weight: a connection whose input does not fit stops reading until it
+//! does. Each connection has a share of the total, so a flood from one delays the inputs of others
+//! only briefly.
 
 use super::connection_handle::ConnectionHandle;
 use super::limits::{INBOX_SHARE, INBOX_WEIGHT, INPUT_WEIGHT};
@@ -61,12 +62,13 @@ pub type InboxReceiver = mpsc::UnboundedReceiver<QueuedItem>;
 pub fn inbox() -> (Inbox, InboxReceiver) {
     // Bounded by the permits.
     let (queue, receiver) = mpsc::unbounded_channel();
-    let (total, share) = (Arc::new(Semaphore::new(INBOX_WEIGHT)), Arc::new(Semaphore::new(INBOX_SHARE)));
+    let (total, share) =
+        (Arc::new(Semaphore::new(INBOX_WEIGHT)), Arc::new(Semaphore::new(INBOX_SHARE)));
     (Inbox { queue, total, share }, receiver)
 }
 
-/// Returns what an input of this many bytes takes of the queue and of its connection's share. The largest input takes all of
-/// both.
+/// Returns what an input of this many bytes takes of the queue and of its connection's share. The
+/// largest input takes all of both.
 fn weights(bytes: usize) -> (u32, u32) {
     let weight = bytes.saturating_add(INPUT_WEIGHT);
     (weight.min(INBOX_WEIGHT) as u32, weight.min(INBOX_SHARE) as u32)
@@ -82,7 +84,11 @@ impl Inbox {
     ///
     /// # Errors
     /// As [`Self::send`].
-    pub fn try_send(&self, input: Input, bytes: usize) -> Result<Option<(Input, PermitFuture)>, DisconnectReason> {
+    pub fn try_send(
+        &self,
+        input: Input,
+        bytes: usize,
+    ) -> Result<Option<(Input, PermitFuture)>, DisconnectReason> {
         let (weight, share_weight) = weights(bytes);
         let (total, share) = (Arc::clone(&self.total), Arc::clone(&self.share));
         if let Ok(share) = Arc::clone(&share).try_acquire_many_owned(share_weight)
@@ -150,7 +156,10 @@ mod tests {
         flooding.send(Item::Input(blocked), Some(permit)).unwrap();
         // Once everything is handled, all room is free.
         while receiver.try_recv().is_ok() {}
-        assert_eq!((flooding.total.available_permits(), flooding.share.available_permits()), (INBOX_WEIGHT, INBOX_SHARE));
+        assert_eq!(
+            (flooding.total.available_permits(), flooding.share.available_permits()),
+            (INBOX_WEIGHT, INBOX_SHARE)
+        );
         assert!(quiet.try_send(input(), 16 << 20).unwrap().is_none());
     }
 
@@ -161,6 +170,9 @@ mod tests {
         let (_, permit) = inbox.try_send(input(), 1).unwrap().expect("the share is taken");
         drop(receiver);
         let permit = permit.await.unwrap();
-        assert!(inbox.send(Item::Input(input()), Some(permit)).is_err() && inbox.try_send(input(), 1).is_err());
+        assert!(
+            inbox.send(Item::Input(input()), Some(permit)).is_err()
+                && inbox.try_send(input(), 1).is_err()
+        );
     }
 }

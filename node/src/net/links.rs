@@ -1,4 +1,5 @@
-//! Link conditions of a node's connections: which apply to a peer, and the frames in transit over a link with conditions.
+//! Link conditions of a node's connections: which apply to a peer, and the frames in transit over a
+//! link with conditions.
 
 use super::connection_handle::{ConnectionHandle, Uplink};
 use super::limits::{MAX_TIMER, TRANSIT_AHEAD, TRANSIT_BYTES, TRANSIT_FRAMES};
@@ -47,8 +48,19 @@ struct ConditionedLink {
 
 impl LinkTable {
     /// Each direction of a link draws its losses from `seed` and both node ids.
-    pub(super) fn new(seed: u64, node: NodeId, pause: Arc<PauseControl>, bandwidth: Bandwidth) -> Self {
-        Self { seed, node, pause, uplink: Arc::new(Uplink::new(bandwidth)), state: Mutex::default() }
+    pub(super) fn new(
+        seed: u64,
+        node: NodeId,
+        pause: Arc<PauseControl>,
+        bandwidth: Bandwidth,
+    ) -> Self {
+        Self {
+            seed,
+            node,
+            pause,
+            uplink: Arc::new(Uplink::new(bandwidth)),
+            state: Mutex::default(),
+        }
     }
 
     pub(super) fn set(&self, peer: NodeId, conditions: LinkConditions) {
@@ -58,7 +70,12 @@ impl LinkTable {
         } else {
             state.conditioned.get_or_default(peer).conditions = conditions;
         }
-        for handle in state.connections.iter().filter(|(id, _)| *id == peer).filter_map(|(_, handle)| handle.upgrade()) {
+        for handle in state
+            .connections
+            .iter()
+            .filter(|(id, _)| *id == peer)
+            .filter_map(|(_, handle)| handle.upgrade())
+        {
             handle.set_conditions(state.conditions(&peer));
         }
     }
@@ -89,8 +106,12 @@ impl LinkTable {
         // Each direction and each connection loses other packets.
         let mut seed = crate::util::FixedHasher::default();
         (self.seed, self.node, peer, number).hash(&mut seed);
-        let handle =
-            Arc::new(ConnectionHandle::new(Arc::clone(&self.pause), Arc::clone(&self.uplink), conditions, seed.finish()));
+        let handle = Arc::new(ConnectionHandle::new(
+            Arc::clone(&self.pause),
+            Arc::clone(&self.uplink),
+            conditions,
+            seed.finish(),
+        ));
         state.connections.retain(|(_, handle)| handle.strong_count() > 0);
         state.connections.push((peer, Arc::downgrade(&handle)));
         Some(handle)
@@ -116,7 +137,12 @@ pub(super) struct DelayQueue {
 
 impl DelayQueue {
     pub(super) fn new(conditions: LinkConditions, seed: u64, now: Instant) -> Self {
-        Self { shaper: Shaper::new(conditions, seed), anchor: now, queue: VecDeque::new(), bytes: 0 }
+        Self {
+            shaper: Shaper::new(conditions, seed),
+            anchor: now,
+            queue: VecDeque::new(),
+            bytes: 0,
+        }
     }
 
     /// Whether frames can bypass the queue: the link is clear and nothing is in transit.
@@ -143,12 +169,21 @@ impl DelayQueue {
     pub(super) fn push(&mut self, frame: Bytes, now: Instant) {
         let transmission = self.shaper.transmit(self.time(now), frame.len());
         self.bytes += frame.len();
-        self.queue.push_back(FrameInTransit { arrives: transmission.arrives, frame, corrupted: transmission.corrupted });
+        self.queue.push_back(FrameInTransit {
+            arrives: transmission.arrives,
+            frame,
+            corrupted: transmission.corrupted,
+        });
     }
 
-    /// Moves frames that have arrived by `now` to `into`, until they exceed `max_bytes`. A corrupted frame is returned alone,
-    /// with `true`.
-    pub(super) fn pop_arrived(&mut self, now: Instant, max_bytes: usize, into: &mut VecDeque<Bytes>) -> bool {
+    /// Moves frames that have arrived by `now` to `into`, until they exceed `max_bytes`. A
+    /// corrupted frame is returned alone, with `true`.
+    pub(super) fn pop_arrived(
+        &mut self,
+        now: Instant,
+        max_bytes: usize,
+        into: &mut VecDeque<Bytes>,
+    ) -> bool {
         let now = self.time(now);
         let mut taken = 0;
         while taken < max_bytes
@@ -175,7 +210,8 @@ impl DelayQueue {
         }
         let now_here = self.time(now);
         let arrives = self.queue.front().map(|first| first.arrives);
-        let free = Some(self.shaper.free()).filter(|free| self.has_room() && *free > now_here + TRANSIT_AHEAD);
+        let free = Some(self.shaper.free())
+            .filter(|free| self.has_room() && *free > now_here + TRANSIT_AHEAD);
         // Frames that have arrived already wait for the socket, which wakes the task itself.
         let next = [arrives, free].into_iter().flatten().filter(|at| *at > now_here).min()?;
         Some(now + next.since(now_here).min(MAX_TIMER))
@@ -245,7 +281,8 @@ mod tests {
             let (there, back) = (table(1), table(2));
             there.set(two, slow());
             back.set(one, slow());
-            [there.connect(two), back.connect(one), there.connect(two)].map(|handle| handle.unwrap().seed)
+            [there.connect(two), back.connect(one), there.connect(two)]
+                .map(|handle| handle.unwrap().seed)
         };
         let seeds = run();
         assert_eq!(seeds, run());
@@ -281,7 +318,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn bandwidth_delays_the_next_frame() {
-        let (mut queue, now) = queue(LinkConditions { bandwidth: Some(1_000), ..Default::default() });
+        let (mut queue, now) =
+            queue(LinkConditions { bandwidth: Some(1_000), ..Default::default() });
         queue.push(frame(1_000), now);
         assert!(!queue.accepts(now));
         // Timers are coarse: frames are accepted a little ahead, so that no bandwidth is lost.
@@ -293,7 +331,8 @@ mod tests {
     async fn corrupted_frames_are_returned_alone() {
         let (mut queue, now) = queue(LinkConditions { latency: MS, ..Default::default() });
         queue.push(frame(1), now);
-        queue.shaper.conditions = LinkConditions { latency: MS, corrupt: crate::link::MILLION, ..Default::default() };
+        queue.shaper.conditions =
+            LinkConditions { latency: MS, corrupt: crate::link::MILLION, ..Default::default() };
         queue.push(frame(2), now);
         queue.shaper.conditions = LinkConditions::default();
         queue.push(frame(3), now);
@@ -310,7 +349,11 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn extreme_conditions_saturate() {
-        let (mut queue, now) = queue(LinkConditions { latency: Duration::MAX, bandwidth: Some(1), ..Default::default() });
+        let (mut queue, now) = queue(LinkConditions {
+            latency: Duration::MAX,
+            bandwidth: Some(1),
+            ..Default::default()
+        });
         queue.push(frame(1_000_000), now);
         assert_eq!(queue.next_deadline(now), Some(now + MAX_TIMER));
         assert!(!queue.pop_arrived(now + Duration::from_secs(1 << 30), 1, &mut VecDeque::new()));

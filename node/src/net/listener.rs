@@ -1,4 +1,5 @@
-//! Accepts TCP connections, and filters them before any cryptography: banned addresses, connections per address, a full node.
+//! Accepts TCP connections, and filters them before any cryptography: banned addresses, connections
+//! per address, a full node.
 
 use super::StartError;
 use super::limits::{ACCEPT_RECOVERY, ACCEPT_RETRY, FULL_REFUSAL_READ, REFERRALS};
@@ -55,8 +56,8 @@ impl Source for TcpListener {
         TcpListener::accept(self).await
     }
 
-    /// Does not wait: the ten bytes fit into the buffer of a new socket. Reads what has arrived, because closing with unread data
-    /// would reset the connection and discard the refusal.
+    /// Does not wait: the ten bytes fit into the buffer of a new socket. Reads what has arrived,
+    /// because closing with unread data would reset the connection and discard the refusal.
     fn refuse(&mut self, stream: TcpStream, refusal: Option<Refusal>) {
         let (Some(refusal), Ok(mut stream)) = (refusal, stream.into_std()) else { return };
         // If either fails, the connection closes without a refusal.
@@ -65,11 +66,13 @@ impl Source for TcpListener {
     }
 }
 
-/// Accepts connections until the task is aborted. Each must complete its handshake within `handshake`.
+/// Accepts connections until the task is aborted. Each must complete its handshake within
+/// `handshake`.
 ///
-/// While all slots for pending connections are taken and none can be evicted, further connections wait in the system's queue.
-/// `report` is called with an error when connections cannot be accepted, and with `None` when that is over. `warn` gets
-/// the refusals that the user may not intend.
+/// While all slots for pending connections are taken and none can be evicted, further connections
+/// wait in the system's queue. `report` is called with an error when connections cannot be
+/// accepted, and with `None` when that is over. `warn` gets the refusals that the user may not
+/// intend.
 pub(super) async fn accept_connections<S: Source>(
     mut source: S,
     filter: Arc<ConnectionFilter>,
@@ -109,14 +112,24 @@ pub(super) async fn accept_connections<S: Source>(
                 };
                 pending.slot_available().await;
                 let pending_slot = pending.add(address.ip(), handshake);
-                if accepted.send(Accepted { stream, address, pending_slot, address_slot }).await.is_err() {
+                if accepted
+                    .send(Accepted { stream, address, pending_slot, address_slot })
+                    .await
+                    .is_err()
+                {
                     return;
                 }
             }
-            // The peer closed the connection before it was accepted. On macOS, it may then have no valid address.
-            Err(error) if matches!(error.kind(), io::ErrorKind::ConnectionAborted | io::ErrorKind::InvalidInput) => {}
+            // The peer closed the connection before it was accepted. On macOS, it may then have no
+            // valid address.
+            Err(error)
+                if matches!(
+                    error.kind(),
+                    io::ErrorKind::ConnectionAborted | io::ErrorKind::InvalidInput
+                ) => {}
             Err(error) => {
-                // Most likely there are no free file descriptors. They are freed as connections end.
+                // Most likely there are no free file descriptors. They are freed as connections
+                // end.
                 if recovers.replace(Instant::now() + ACCEPT_RECOVERY).is_none() {
                     report(Some(format!("cannot accept connections: {error}")));
                 }
@@ -220,7 +233,9 @@ mod tests {
         Err(io::Error::from_raw_os_error(24))
     }
 
-    fn start(script: VecDeque<io::Result<u32>>) -> (mpsc::Receiver<Accepted<u32>>, tokio::task::JoinHandle<()>) {
+    fn start(
+        script: VecDeque<io::Result<u32>>,
+    ) -> (mpsc::Receiver<Accepted<u32>>, tokio::task::JoinHandle<()>) {
         start_with(script, |_| {})
     }
 
@@ -229,7 +244,18 @@ mod tests {
         report: impl Fn(Option<String>) + Send + Sync + 'static,
     ) -> (mpsc::Receiver<Accepted<u32>>, tokio::task::JoinHandle<()>) {
         let (sender, accepted) = mpsc::channel(2 * PENDING_INBOUND);
-        (accepted, tokio::spawn(accept_connections(Script(script), Arc::default(), Arc::default(), sender, LONG, report, drop)))
+        (
+            accepted,
+            tokio::spawn(accept_connections(
+                Script(script),
+                Arc::default(),
+                Arc::default(),
+                sender,
+                LONG,
+                report,
+                drop,
+            )),
+        )
     }
 
     #[tokio::test(start_paused = true)]
@@ -237,10 +263,14 @@ mod tests {
         let (sender, mut reports) = mpsc::unbounded_channel();
         let script = [no_descriptors(), no_descriptors(), Ok(1), no_descriptors()].into();
         let began = Instant::now();
-        let (_accepted, task) = start_with(script, move |report| sender.send((began.elapsed(), report)).unwrap());
+        let (_accepted, task) =
+            start_with(script, move |report| sender.send((began.elapsed(), report)).unwrap());
         let (at, error) = reports.recv().await.unwrap();
         assert!(
-            at.is_zero() && error.as_ref().is_some_and(|error| error.starts_with("cannot accept connections: ")),
+            at.is_zero()
+                && error
+                    .as_ref()
+                    .is_some_and(|error| error.starts_with("cannot accept connections: ")),
             "{error:?}"
         );
         // A minute after the last of three errors.
@@ -252,7 +282,8 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn accept_errors_are_retried_with_growing_pauses() {
         let errors = |count| (0..count).map(|_| no_descriptors());
-        let (mut accepted, task) = start(errors(7).chain([Ok(1)]).chain(errors(1)).chain([Ok(2)]).collect());
+        let (mut accepted, task) =
+            start(errors(7).chain([Ok(1)]).chain(errors(1)).chain([Ok(2)]).collect());
         let began = Instant::now();
         let first = accepted.recv().await.unwrap();
         // 50 + 100 + 200 + 400 + 800 + 1,000 + 1,000.
@@ -301,7 +332,10 @@ mod tests {
         filter.set_admission(Admission { per_ip: Some(3), ..Admission::default() });
         assert!(accept(&filter, "10.0.0.1").is_none() && accept(&filter, "10.0.0.2").is_some());
         slots.truncate(3);
-        assert!(matches!(filter.check(ip("10.0.0.1"), Time::default()), Err(Rejection::PerAddress(3))));
+        assert!(matches!(
+            filter.check(ip("10.0.0.1"), Time::default()),
+            Err(Rejection::PerAddress(3))
+        ));
         slots.truncate(2);
         assert!(accept(&filter, "10.0.0.1").is_some());
         slots.clear();
@@ -330,15 +364,27 @@ mod tests {
     fn ipv6_addresses_of_one_host_count_together() {
         let filter = Arc::new(ConnectionFilter::default());
         filter.set_admission(Admission { per_ip: Some(2), ..Admission::default() });
-        let mut slots = vec![accept(&filter, "2001:db8:1:2::1").unwrap(), accept(&filter, "2001:db8:1:2:ffff::9").unwrap()];
-        assert!(accept(&filter, "2001:db8:1:2::3").is_none() && accept(&filter, "2001:db8:1:3::1").is_some());
+        let mut slots = vec![
+            accept(&filter, "2001:db8:1:2::1").unwrap(),
+            accept(&filter, "2001:db8:1:2:ffff::9").unwrap(),
+        ];
+        assert!(
+            accept(&filter, "2001:db8:1:2::3").is_none()
+                && accept(&filter, "2001:db8:1:3::1").is_some()
+        );
         slots.pop();
         slots.push(accept(&filter, "2001:db8:1:2::3").unwrap());
         // Unique local addresses count separately: the nodes of a lab may share a /64.
         slots.extend((1..5).map(|n| accept(&filter, &format!("fd00::{n}")).unwrap()));
         slots.clear();
         assert!(lock(&filter.state).connections.is_empty());
-        filter.set_admission(Admission { banned: [ip("2001:db8:1:2::")].into(), ..Admission::default() });
-        assert!(matches!(filter.check(ip("2001:db8:1:2::1"), Time::default()), Err(Rejection::Banned)));
+        filter.set_admission(Admission {
+            banned: [ip("2001:db8:1:2::")].into(),
+            ..Admission::default()
+        });
+        assert!(matches!(
+            filter.check(ip("2001:db8:1:2::1"), Time::default()),
+            Err(Rejection::Banned)
+        ));
     }
 }

@@ -23,7 +23,8 @@ pub(super) type Job = Option<Box<MiningJob>>;
 pub(super) struct MinerOptions {
     /// Threads that search for proofs of work. They share the tries per second.
     pub threads: NonZeroUsize,
-    /// The miner's plot, for proofs of space. Default: one in memory with the entries that the job names, up to 100,000.
+    /// The miner's plot, for proofs of space. Default: one in memory with the entries that the job
+    /// names, up to 100,000.
     pub plot: Option<Arc<dyn PlotSource>>,
 }
 
@@ -59,7 +60,8 @@ pub(super) struct Miner {
 }
 
 impl Miner {
-    /// Starts the threads. They pass their results to `results`: one block for each job, and whether the plot can be used.
+    /// Starts the threads. They pass their results to `results`: one block for each job, and
+    /// whether the plot can be used.
     pub(super) fn start(
         options: &MinerOptions,
         clock: &Clock,
@@ -89,7 +91,15 @@ impl Miner {
             Ok(sender)
         };
         let threads = (0..count).map(start).collect::<std::io::Result<_>>()?;
-        Ok(Self { clock: clock.clone(), pause: Arc::clone(pause), threads, current, jobs: 0, received: 0, withdrawn: 0 })
+        Ok(Self {
+            clock: clock.clone(),
+            pause: Arc::clone(pause),
+            threads,
+            current,
+            jobs: 0,
+            received: 0,
+            withdrawn: 0,
+        })
     }
 
     /// Replaces the current job.
@@ -97,7 +107,8 @@ impl Miner {
         let number = self.current.fetch_add(1, Ordering::Relaxed) + 1;
         self.jobs += 1;
         let given = (self.clock.now(), self.pause.paused());
-        let assignment = job.map(|job| Arc::new(Assignment { number, job, given, templates: OnceLock::new() }));
+        let assignment =
+            job.map(|job| Arc::new(Assignment { number, job, given, templates: OnceLock::new() }));
         for thread in &self.threads {
             // Fails only if the thread has panicked.
             let _ = thread.send(assignment.clone());
@@ -117,7 +128,8 @@ impl Miner {
     }
 }
 
-/// The rate of a job. A machine that is too slow makes up for the tries of a tenth of a second, and skips the others.
+/// The rate of a job. A machine that is too slow makes up for the tries of a tenth of a second, and
+/// skips the others.
 fn rate(tries_per_second: u64) -> Rate {
     let burst = if tries_per_second == 0 { 0 } else { tries_per_second / 10 + 2 };
     Rate { burst, count: tries_per_second, per: Duration::from_secs(1) }
@@ -137,7 +149,8 @@ struct MinerThread<R> {
     planner: Planner,
     /// The node's pauses that the planner knows of.
     paused: Duration,
-    /// The stream that was mined last. They take turns, also when blocks are found faster than that.
+    /// The stream that was mined last. They take turns, also when blocks are found faster than
+    /// that.
     stream: usize,
     /// Whether the plot could not be used for the last block.
     plot_fails: bool,
@@ -145,8 +158,8 @@ struct MinerThread<R> {
     speed: u64,
 }
 
-/// How long a miner sleeps between two slices of work. All miners start with a new tip, so with long slices many would find the next
-/// block of a fast stream at the same time.
+/// How long a miner sleeps between two slices of work. All miners start with a new tip, so with
+/// long slices many would find the next block of a fast stream at the same time.
 fn slice(spec: &ChainSpec) -> Duration {
     let shortest = spec.streams().map(|(_, stream)| stream.block_time_ms).min().unwrap_or(0);
     Duration::from_millis(shortest / 20).clamp(MINING_SLICE.0, MINING_SLICE.1)
@@ -173,11 +186,18 @@ impl<R: Fn(Input)> MinerThread<R> {
     }
 
     /// Works on a job until a block is found or there is another job, which it returns.
-    fn mine(&mut self, assignment: &Assignment, tries: &mut TokenBucket) -> Result<Option<Arc<Assignment>>, RecvError> {
+    fn mine(
+        &mut self,
+        assignment: &Assignment,
+        tries: &mut TokenBucket,
+    ) -> Result<Option<Arc<Assignment>>, RecvError> {
         let job = &assignment.job;
         let mut updated = self.clock.now();
-        let build = |(number, _)| Some(job.build_for(number, &job.spec.stream(number)?, updated.as_millis()));
-        let templates = assignment.templates.get_or_init(|| job.searches().filter_map(build).collect());
+        let build = |(number, _)| {
+            Some(job.build_for(number, &job.spec.stream(number)?, updated.as_millis()))
+        };
+        let templates =
+            assignment.templates.get_or_init(|| job.searches().filter_map(build).collect());
         let mut turn = None;
         if self.thread == 0 {
             let (given, paused) = assignment.given;
@@ -189,7 +209,8 @@ impl<R: Fn(Input)> MinerThread<R> {
         let all = job.searches().map(|(_, rate)| rate).fold(0, u64::saturating_add);
         let rate = rate(all / self.threads + u64::from(self.thread < all % self.threads));
         if std::mem::replace(&mut self.speed, rate.count) != rate.count {
-            // A slow search would take long to earn what a fast one has used, and a full bucket may find a block at once.
+            // A slow search would take long to earn what a fast one has used, and a full bucket may
+            // find a block at once.
             *tries = TokenBucket::empty(&rate, updated);
         }
         let (mut nonce, slice) = (self.first_nonce, slice(&job.spec));
@@ -205,7 +226,8 @@ impl<R: Fn(Input)> MinerThread<R> {
                 return self.jobs.recv();
             }
             let now = self.clock.now();
-            let count = if templates.is_empty() { 0 } else { tries.take_up_to(MINING_STRIDE, &rate, now) };
+            let count =
+                if templates.is_empty() { 0 } else { tries.take_up_to(MINING_STRIDE, &rate, now) };
             pause = if count < MINING_STRIDE { slice } else { Duration::ZERO };
             if self.pause.is_suspended() {
                 continue;
@@ -228,7 +250,8 @@ impl<R: Fn(Input)> MinerThread<R> {
                 updated = now;
             }
             self.stream = (self.stream + 1) % templates.len();
-            if let Some(block) = templates[self.stream].search_at(updated.as_millis(), nonce, count) {
+            if let Some(block) = templates[self.stream].search_at(updated.as_millis(), nonce, count)
+            {
                 self.report(assignment, block);
                 return Ok(None);
             }
@@ -257,7 +280,11 @@ impl<R: Fn(Input)> MinerThread<R> {
     /// Reports a block, unless another thread was faster or there is another job.
     fn report(&self, assignment: &Assignment, block: Block) {
         let number = assignment.number;
-        if self.current.compare_exchange(number, number + 1, Ordering::Relaxed, Ordering::Relaxed).is_ok() {
+        if self
+            .current
+            .compare_exchange(number, number + 1, Ordering::Relaxed, Ordering::Relaxed)
+            .is_ok()
+        {
             (self.results)(Input::Mined(Arc::new(block)));
         }
     }
@@ -346,7 +373,10 @@ mod tests {
             }
             fn closest(&self, challenge: u64) -> Result<Option<PlotEntry>, String> {
                 let entry = Plot::new(self.0, 0..1).closest(challenge)?;
-                Ok(entry.map(|entry| PlotEntry { value: entry.value ^ self.1.load(Ordering::Relaxed), ..entry }))
+                Ok(entry.map(|entry| PlotEntry {
+                    value: entry.value ^ self.1.load(Ordering::Relaxed),
+                    ..entry
+                }))
             }
         }
         let (sender, results) = channel();
@@ -354,10 +384,14 @@ mod tests {
         let damage = Arc::new(AtomicU64::new(1));
         let plot = Arc::new(OneEntry(AccountId([1; 32]), Arc::clone(&damage)));
         let options = MinerOptions { plot: Some(plot), ..MinerOptions::default() };
-        let mut miner = Miner::start(&options, &Clock::of_process(), &Arc::default(), sender).unwrap();
-        let job = Ledger::new(Arc::new(ChainSpec { seal: SealKind::Space, ..ChainSpec::lab() })).mining_job(AccountId([1; 32]));
+        let mut miner =
+            Miner::start(&options, &Clock::of_process(), &Arc::default(), sender).unwrap();
+        let job = Ledger::new(Arc::new(ChainSpec { seal: SealKind::Space, ..ChainSpec::lab() }))
+            .mining_job(AccountId([1; 32]));
         let next_report = || loop {
-            if let Input::Command(Command::Report { part, error }) = results.recv_timeout(TIMEOUT).unwrap() {
+            if let Input::Command(Command::Report { part, error }) =
+                results.recv_timeout(TIMEOUT).unwrap()
+            {
                 assert_eq!(part, Failure::MINING);
                 return error;
             }
@@ -379,8 +413,9 @@ mod tests {
         while now < begin + Duration::from_secs(seconds) {
             let count = tries.take_up_to(MINING_STRIDE, &rate, now);
             made += count;
-            now =
-                now + cost * u32::try_from(count).unwrap() + if count < MINING_STRIDE { MINING_SLICE.1 } else { Duration::ZERO };
+            now = now
+                + cost * u32::try_from(count).unwrap()
+                + if count < MINING_STRIDE { MINING_SLICE.1 } else { Duration::ZERO };
         }
         made
     }

@@ -1,7 +1,7 @@
 //! Runs a node over TCP or QUIC: the tokio driver of the state machine in [`proto`](crate::proto).
 //!
-//! [`Node`] is the handle to a running node, and [`NodeBuilder`] starts it. The driver passes inputs to the state machine and
-//! executes its outputs. It knows no rules of the protocol.
+//! [`Node`] is the handle to a running node, and [`NodeBuilder`] starts it. The driver passes
+//! inputs to the state machine and executes its outputs. It knows no rules of the protocol.
 //!
 //! | Module | Content |
 //! |---|---|

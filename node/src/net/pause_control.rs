@@ -154,7 +154,10 @@ mod tests {
             // A deadline set during a pause has its full time afterwards.
             let during_pause = pause.deadline(second * 3);
             sleep(second * 100).await;
-            assert_eq!((first.due(), during_pause.due()), (began + second * 113, began + second * 114));
+            assert_eq!(
+                (first.due(), during_pause.due()),
+                (began + second * 113, began + second * 114)
+            );
             pause.set(RunMode::Running);
             sleep(second / 2).await;
             // Pauses add up.

@@ -1,7 +1,7 @@
 //! Inbound connections whose handshake is not complete.
 //!
-//! Their number is limited. When all slots are taken, a new connection evicts an old one, so a flood of silent connections cannot
-//! keep honest nodes out.
+//! Their number is limited. When all slots are taken, a new connection evicts an old one, so a
+//! flood of silent connections cannot keep honest nodes out.
 
 use super::connection_handle::ConnectionHandle;
 use super::limits::{PENDING_GRACE, PENDING_INBOUND};
@@ -72,12 +72,14 @@ impl PendingInbound {
         }
     }
 
-    /// Adds a connection from `ip`, which has `handshake` to complete its handshake. Evicts another one if all slots are taken.
+    /// Adds a connection from `ip`, which has `handshake` to complete its handshake. Evicts another
+    /// one if all slots are taken.
     pub(super) fn add(self: &Arc<Self>, ip: IpAddr, handshake: Duration) -> PendingSlot {
         let now = Instant::now();
         let mut state = lock(&self.state);
         if state.pending.len() >= PENDING_INBOUND
-            && let Some(pending) = state.select_eviction_candidate(now).and_then(|id| state.pending.remove(&id))
+            && let Some(pending) =
+                state.select_eviction_candidate(now).and_then(|id| state.pending.remove(&id))
         {
             pending.evicted.notify_one();
             // It may have completed its handshake by now.
@@ -87,25 +89,38 @@ impl PendingInbound {
         }
         let (id, evicted) = (state.next_id, Arc::<Notify>::default());
         state.next_id += 1;
-        let pending =
-            Pending { host: host(ip), grace: self.pause.deadline(PENDING_GRACE), evicted: Arc::clone(&evicted), handle: None };
+        let pending = Pending {
+            host: host(ip),
+            grace: self.pause.deadline(PENDING_GRACE),
+            evicted: Arc::clone(&evicted),
+            handle: None,
+        };
         state.pending.insert(id, pending);
-        PendingSlot { list: Arc::clone(self), id, deadline: self.pause.deadline(handshake), evicted }
+        PendingSlot {
+            list: Arc::clone(self),
+            id,
+            deadline: self.pause.deadline(handshake),
+            evicted,
+        }
     }
 }
 
 impl PendingConnections {
-    /// Selects the oldest connection of the host with the most pending ones, among those past their grace period.
+    /// Selects the oldest connection of the host with the most pending ones, among those past their
+    /// grace period.
     fn select_eviction_candidate(&self, now: Instant) -> Option<u64> {
         let mut per_host: SmallMap<IpAddr, usize> = SmallMap::new();
         self.pending.values().for_each(|pending| *per_host.get_or_default(pending.host) += 1);
         let candidates = self.pending.iter().filter(|(_, pending)| pending.grace.due() <= now);
-        candidates.max_by_key(|(id, pending)| (per_host.get(&pending.host).copied(), Reverse(**id))).map(|(id, _)| *id)
+        candidates
+            .max_by_key(|(id, pending)| (per_host.get(&pending.host).copied(), Reverse(**id)))
+            .map(|(id, _)| *id)
     }
 }
 
 impl PendingSlot {
-    /// Waits until the connection is evicted. After [`Self::set_handle`] the handle is closed instead.
+    /// Waits until the connection is evicted. After [`Self::set_handle`] the handle is closed
+    /// instead.
     pub async fn evicted(&self) {
         self.evicted.notified().await;
     }
@@ -156,7 +171,11 @@ mod tests {
         assert!(is_evicted(&flood[0]).await && !flood[0].set_handle(&handle));
         assert!(is_evicted(&flood[1]).await);
         assert_eq!(handle.close_reason(), Some(CloseReason::Abrupt(DisconnectReason::Evicted)));
-        assert!(!is_evicted(&honest).await && !is_evicted(&flood[2]).await && !is_evicted(&new[0]).await);
+        assert!(
+            !is_evicted(&honest).await
+                && !is_evicted(&flood[2]).await
+                && !is_evicted(&new[0]).await
+        );
         assert_eq!(lock(&list.state).pending.len(), PENDING_INBOUND);
     }
 
@@ -178,7 +197,8 @@ mod tests {
         timeout(Duration::ZERO, list.slot_available()).await.expect("a slot is free");
     }
 
-    /// Otherwise a host with a /64 would count as many hosts, and honest connections would be evicted before its own.
+    /// Otherwise a host with a /64 would count as many hosts, and honest connections would be
+    /// evicted before its own.
     #[tokio::test(start_paused = true)]
     async fn ipv6_addresses_of_one_host_count_together() {
         let list = Arc::new(PendingInbound::default());

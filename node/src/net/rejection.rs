@@ -32,12 +32,20 @@ pub(super) struct RejectionLog {
 }
 
 impl RejectionLog {
-    /// Only the limit per address is worth a warning: honest nodes behind one router reach it, and get no answer.
-    pub(super) fn report(&mut self, rejection: Rejection, from: IpAddr, now: Time, warn: &dyn Fn(String)) {
+    /// Only the limit per address is worth a warning: honest nodes behind one router reach it, and
+    /// get no answer.
+    pub(super) fn report(
+        &mut self,
+        rejection: Rejection,
+        from: IpAddr,
+        now: Time,
+        warn: &dyn Fn(String),
+    ) {
         match rejection {
             Rejection::PerAddress(limit) if let Some(more) = self.per_address.check(now) => {
                 warn(format!(
-                    "refused {from}, which has reached the limit per IP address of {limit}{more}. --max-per-ip raises it"
+                    "refused {from}, which has reached the limit per IP address of {limit}{more}. \
+                     --max-per-ip raises it"
                 ));
             }
             Rejection::Banned if let Some(more) = self.banned.check(now) => {
@@ -62,15 +70,20 @@ mod tests {
         let mut log = RejectionLog::default();
         for second in [0, 59, 60] {
             for rejection in [Rejection::Banned, Rejection::Full, Rejection::PerAddress(3)] {
-                log.report(rejection, [192, 0, 2, 1].into(), Time::from_millis(second * 1_000), &|text| {
-                    warnings.borrow_mut().push(text)
-                });
+                log.report(
+                    rejection,
+                    [192, 0, 2, 1].into(),
+                    Time::from_millis(second * 1_000),
+                    &|text| warnings.borrow_mut().push(text),
+                );
             }
         }
 
         let expected = [
-            "refused 192.0.2.1, which has reached the limit per IP address of 3. --max-per-ip raises it",
-            "refused 192.0.2.1, which has reached the limit per IP address of 3 (1 similar warnings suppressed). --max-per-ip raises it",
+            "refused 192.0.2.1, which has reached the limit per IP address of 3. --max-per-ip \
+             raises it",
+            "refused 192.0.2.1, which has reached the limit per IP address of 3 (1 similar \
+             warnings suppressed). --max-per-ip raises it",
         ];
         assert_eq!(warnings.into_inner(), expected);
     }

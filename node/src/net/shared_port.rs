@@ -7,8 +7,9 @@ use tokio::net::{TcpListener, TcpSocket, TcpStream};
 
 /// Lets dials use the port of a listener.
 ///
-/// The option is set only after the listener is bound, and no other listener sets it before it binds. So a port that a node has taken
-/// is still an error for the next one, which would otherwise get half of its connections.
+/// The option is set only after the listener is bound, and no other listener sets it before it
+/// binds. So a port that a node has taken is still an error for the next one, which would otherwise
+/// get half of its connections.
 #[cfg_attr(not(unix), expect(unused_variables, reason = "nodes do not punch there"))]
 pub(super) fn share(listener: &TcpListener) {
     // Without it, dials use other ports.
@@ -16,10 +17,16 @@ pub(super) fn share(listener: &TcpListener) {
     let _ = socket2::SockRef::from(listener).set_reuse_port(true);
 }
 
-/// Connects from the port of `listening`. `None`: the system does not allow that, or these two ports are connected already.
-pub(super) async fn connect(listening: SocketAddr, address: SocketAddr) -> Option<io::Result<TcpStream>> {
+/// Connects from the port of `listening`. `None`: the system does not allow that, or these two
+/// ports are connected already.
+pub(super) async fn connect(
+    listening: SocketAddr,
+    address: SocketAddr,
+) -> Option<io::Result<TcpStream>> {
     let result = bind(listening, address).ok()?.connect(address).await;
-    let is_taken = |error: &io::Error| matches!(error.kind(), io::ErrorKind::AddrInUse | io::ErrorKind::AddrNotAvailable);
+    let is_taken = |error: &io::Error| {
+        matches!(error.kind(), io::ErrorKind::AddrInUse | io::ErrorKind::AddrNotAvailable)
+    };
     (!result.as_ref().is_err_and(is_taken)).then_some(result)
 }
 
@@ -61,6 +68,8 @@ mod tests {
         assert_eq!(other.accept().await.unwrap().1, listening);
         assert!(connect(listening, address).await.is_none(), "these ports are connected already");
         let second = listener::bind(listening);
-        assert!(matches!(second, Err(StartError::Listen { source, .. }) if source.kind() == io::ErrorKind::AddrInUse));
+        assert!(
+            matches!(second, Err(StartError::Listen { source, .. }) if source.kind() == io::ErrorKind::AddrInUse)
+        );
     }
 }

@@ -1,4 +1,5 @@
-//! Opens the sockets of servers. `::` stands for all addresses on every system: IPv4 too, and only that where there is no IPv6.
+//! Opens the sockets of servers. `::` stands for all addresses on every system: IPv4 too, and only
+//! that where there is no IPv6.
 
 use socket2::{Domain, Socket, Type};
 use std::io;
@@ -17,7 +18,9 @@ pub fn bind_tcp(address: SocketAddr) -> io::Result<TcpListener> {
     }
 
     let socket = match bind(address, Type::STREAM) {
-        Err(error) if is_without_ipv6(&address, &error) => bind((Ipv4Addr::UNSPECIFIED, address.port()).into(), Type::STREAM),
+        Err(error) if is_without_ipv6(&address, &error) => {
+            bind((Ipv4Addr::UNSPECIFIED, address.port()).into(), Type::STREAM)
+        }
         result => result,
     }?;
     socket.listen(BACKLOG)?;
@@ -26,9 +29,13 @@ pub fn bind_tcp(address: SocketAddr) -> io::Result<TcpListener> {
 
 /// Fails if another program has the port on an address that overlaps with this one.
 ///
-/// Linux refuses such a port by itself. macOS and Windows refuse only the very same address, so a node on `127.0.0.1` would take the
-/// local connections of a server on `0.0.0.0`, or the other way round. Binding that other address for a moment finds the server.
-fn check_overlap(address: SocketAddr, try_bind: &dyn Fn(SocketAddr) -> io::Result<()>) -> io::Result<()> {
+/// Linux refuses such a port by itself. macOS and Windows refuse only the very same address, so a
+/// node on `127.0.0.1` would take the local connections of a server on `0.0.0.0`, or the other way
+/// round. Binding that other address for a moment finds the server.
+fn check_overlap(
+    address: SocketAddr,
+    try_bind: &dyn Fn(SocketAddr) -> io::Result<()>,
+) -> io::Result<()> {
     if address.port() == 0 {
         return Ok(());
     }
@@ -36,9 +43,11 @@ fn check_overlap(address: SocketAddr, try_bind: &dyn Fn(SocketAddr) -> io::Resul
     let overlapping: &[IpAddr] = match address.ip() {
         IpAddr::V4(Ipv4Addr::UNSPECIFIED) => &[IpAddr::V4(Ipv4Addr::LOCALHOST)],
         IpAddr::V4(_) => &[IpAddr::V4(Ipv4Addr::UNSPECIFIED)],
-        IpAddr::V6(Ipv6Addr::UNSPECIFIED) => {
-            &[IpAddr::V6(Ipv6Addr::LOCALHOST), IpAddr::V4(Ipv4Addr::LOCALHOST), IpAddr::V4(Ipv4Addr::UNSPECIFIED)]
-        }
+        IpAddr::V6(Ipv6Addr::UNSPECIFIED) => &[
+            IpAddr::V6(Ipv6Addr::LOCALHOST),
+            IpAddr::V4(Ipv4Addr::LOCALHOST),
+            IpAddr::V4(Ipv4Addr::UNSPECIFIED),
+        ],
         IpAddr::V6(_) => &[IpAddr::V6(Ipv6Addr::UNSPECIFIED)],
     };
     for &ip in overlapping {
@@ -58,10 +67,12 @@ pub(super) fn bind_udp(address: SocketAddr) -> io::Result<UdpSocket> {
 fn bind(address: SocketAddr, kind: Type) -> io::Result<Socket> {
     let socket = Socket::new(Domain::for_address(address), kind, None)?;
     if address.ip() == Ipv6Addr::UNSPECIFIED {
-        // Windows, and Linux with `net.ipv6.bindv6only`, have another default. A system that refuses it still has IPv6.
+        // Windows, and Linux with `net.ipv6.bindv6only`, have another default. A system that
+        // refuses it still has IPv6.
         let _ = socket.set_only_v6(false);
     }
-    // A server can start again while its old connections wait for their end. On Windows the option would let others take the port.
+    // A server can start again while its old connections wait for their end. On Windows the option
+    // would let others take the port.
     socket.set_reuse_address(cfg!(unix) && kind == Type::STREAM)?;
     socket.set_nonblocking(true)?;
     socket.bind(&address.into())?;
@@ -70,7 +81,8 @@ fn bind(address: SocketAddr, kind: Type) -> io::Result<Socket> {
 
 /// Whether listening on `::` failed because the system has no IPv6.
 pub fn is_without_ipv6(address: &SocketAddr, error: &io::Error) -> bool {
-    let is_taken = matches!(error.kind(), io::ErrorKind::AddrInUse | io::ErrorKind::PermissionDenied);
+    let is_taken =
+        matches!(error.kind(), io::ErrorKind::AddrInUse | io::ErrorKind::PermissionDenied);
     address.ip() == Ipv6Addr::UNSPECIFIED && !is_taken
 }
 
@@ -78,7 +90,8 @@ pub fn is_without_ipv6(address: &SocketAddr, error: &io::Error) -> bool {
 mod tests {
     use super::*;
 
-    /// Whether a port is found to be taken on a system that refuses only the very same address, and has no IPv6 loopback.
+    /// Whether a port is found to be taken on a system that refuses only the very same address, and
+    /// has no IPv6 loopback.
     fn is_noticed(held: &str, wanted: &str) -> bool {
         let held: SocketAddr = held.parse().unwrap();
         let try_bind = |address: SocketAddr| match address {
@@ -110,7 +123,8 @@ mod tests {
     #[test]
     fn this_system_refuses_loopback_beside_a_server_on_all_addresses() {
         let server = TcpListener::bind((Ipv4Addr::UNSPECIFIED, 0)).unwrap();
-        let error = bind_tcp((Ipv4Addr::LOCALHOST, server.local_addr().unwrap().port()).into()).unwrap_err();
+        let error = bind_tcp((Ipv4Addr::LOCALHOST, server.local_addr().unwrap().port()).into())
+            .unwrap_err();
         assert_eq!(error.kind(), io::ErrorKind::AddrInUse);
     }
 }

@@ -1,9 +1,11 @@
 //! The IP address that a dial comes from.
 //!
-//! Peers take the source of a connection for the address at which they can dial the node. So a node that listens on one address dials
-//! from it wherever the route leads through that address's network. On other networks, the answers wouldn't find their way back.
+//! Peers take the source of a connection for the address at which they can dial the node. So a node
+//! that listens on one address dials from it wherever the route leads through that address's
+//! network. On other networks, the answers wouldn't find their way back.
 //!
-//! A *floating* address, as clouds and keepalived hand out, has no network of its own, so it counts for all those of its interface.
+//! A *floating* address, as clouds and keepalived hand out, has no network of its own, so it counts
+//! for all those of its interface.
 
 use if_addrs::IfAddr;
 use std::io;
@@ -13,7 +15,8 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 pub(super) fn own_source(listening: Option<SocketAddr>, address: SocketAddr) -> Option<IpAddr> {
     let own = listening?.ip();
     let is_link_local = matches!(own, IpAddr::V6(own) if own.is_unicast_link_local());
-    let is_same_kind = own.is_ipv4() == address.is_ipv4() && own.is_loopback() == address.ip().is_loopback();
+    let is_same_kind =
+        own.is_ipv4() == address.is_ipv4() && own.is_loopback() == address.ip().is_loopback();
     if !is_same_kind || is_link_local || own == any_source(address) {
         return None;
     }
@@ -31,7 +34,8 @@ pub(super) fn any_source(address: SocketAddr) -> IpAddr {
     }
 }
 
-/// The IP address from which the system sends to `address`. It is the same for all transports, and no packet is sent to find it.
+/// The IP address from which the system sends to `address`. It is the same for all transports, and
+/// no packet is sent to find it.
 pub(super) fn system_source(address: SocketAddr) -> io::Result<IpAddr> {
     let socket = UdpSocket::bind((any_source(address), 0))?;
     socket.connect(address)?;
@@ -48,11 +52,14 @@ fn is_on_route(own: IpAddr, address: SocketAddr) -> bool {
 
     // Of several addresses on one network, the system always chooses the same.
     let interfaces = if_addrs::get_if_addrs().unwrap_or_default();
-    let Some(route) = interfaces.iter().find(|interface| interface.ip() == chosen) else { return false };
+    let Some(route) = interfaces.iter().find(|interface| interface.ip() == chosen) else {
+        return false;
+    };
 
     // A labeled address has its own name, but shares the index of its interface.
     let mut beside_route = interfaces.iter().filter(|interface| interface.index == route.index);
-    contains(&route.addr, own) || beside_route.any(|interface| interface.ip() == own && is_floating(&interface.addr))
+    contains(&route.addr, own)
+        || beside_route.any(|interface| interface.ip() == own && is_floating(&interface.addr))
 }
 
 fn is_floating(address: &IfAddr) -> bool {
@@ -64,8 +71,12 @@ fn is_floating(address: &IfAddr) -> bool {
 
 fn contains(network: &IfAddr, ip: IpAddr) -> bool {
     match (network, ip) {
-        (IfAddr::V4(network), IpAddr::V4(ip)) => ip & network.netmask == network.ip & network.netmask,
-        (IfAddr::V6(network), IpAddr::V6(ip)) => ip & network.netmask == network.ip & network.netmask,
+        (IfAddr::V4(network), IpAddr::V4(ip)) => {
+            ip & network.netmask == network.ip & network.netmask
+        }
+        (IfAddr::V6(network), IpAddr::V6(ip)) => {
+            ip & network.netmask == network.ip & network.netmask
+        }
         _ => false,
     }
 }
@@ -88,7 +99,11 @@ mod tests {
         ] {
             let listening: SocketAddr = listening.parse().unwrap();
             let expected = is_source.then(|| listening.ip());
-            assert_eq!(own_source(Some(listening), dialed.parse().unwrap()), expected, "{listening} to {dialed}");
+            assert_eq!(
+                own_source(Some(listening), dialed.parse().unwrap()),
+                expected,
+                "{listening} to {dialed}"
+            );
         }
     }
 }

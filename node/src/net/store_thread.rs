@@ -43,7 +43,10 @@ pub(super) struct StoreThread {
 
 impl StoreThread {
     /// Starts the thread. It passes its results to `results`.
-    pub(super) fn start(storage: Storage, results: impl Fn(Input) + Send + 'static) -> std::io::Result<Self> {
+    pub(super) fn start(
+        storage: Storage,
+        results: impl Fn(Input) + Send + 'static,
+    ) -> std::io::Result<Self> {
         let (sender, receiver) = channel();
         let (finish, finished) = oneshot::channel();
         let abandoned = Arc::new(AtomicBool::new(false));
@@ -67,7 +70,11 @@ impl StoreThread {
 
     /// Waits for a limited time until the queue is committed and the store closed.
     pub(super) async fn finish_in_time(self) -> Result<(), StopError> {
-        let limit = if self.has_snapshot.load(Ordering::Relaxed) { SNAPSHOT_SHUTDOWN } else { STORE_SHUTDOWN };
+        let limit = if self.has_snapshot.load(Ordering::Relaxed) {
+            SNAPSHOT_SHUTDOWN
+        } else {
+            STORE_SHUTDOWN
+        };
         tokio::time::timeout(limit, self.finish()).await.unwrap_or_else(|_| {
             let error = "the disk is too slow. They are downloaded again after the next start";
             tracing::error!(error);
@@ -97,7 +104,8 @@ struct Queue {
     error: Option<String>,
 }
 
-/// Handles requests until their sender is dropped and the queue is empty, or until the thread is abandoned.
+/// Handles requests until their sender is dropped and the queue is empty, or until the thread is
+/// abandoned.
 fn run(
     storage: Storage,
     requests: &Receiver<StoreRequest>,
@@ -118,7 +126,8 @@ fn run(
                 // Loads see the blocks that were stored before them.
                 StoreRequest::Load(number, ids) => {
                     queue.commit(&mut *store, &results);
-                    let blocks = ids.into_iter().map(|id| (id, read(&*store, &id, &results))).collect();
+                    let blocks =
+                        ids.into_iter().map(|id| (id, read(&*store, &id, &results))).collect();
                     results(Input::Loaded { request: number, blocks });
                 }
                 StoreRequest::Read(id, reply) => {
@@ -139,7 +148,9 @@ fn run(
         waiting.into_iter().for_each(|confirm| confirm(queue.batches.is_empty()));
         // After the blocks, which are harder to recover.
         if let (Some(file), Some(addresses)) = (&address_file, addresses) {
-            let saved = file.save(&addresses).inspect_err(|error| tracing::warn!(%error, "cannot save the address book"));
+            let saved = file
+                .save(&addresses)
+                .inspect_err(|error| tracing::warn!(%error, "cannot save the address book"));
             results(Input::AddressesSaved(saved.map_err(|error| error.to_string())));
         }
     }
@@ -229,7 +240,11 @@ mod tests {
 
     fn blocks(count: u8) -> Vec<Arc<Block>> {
         let ledger = Ledger::new(Arc::new(ChainSpec::lab()));
-        (0..count).map(|number| Arc::new(ledger.mining_job(AccountId([number; 32])).build(u64::from(number)).block)).collect()
+        (0..count)
+            .map(|number| {
+                Arc::new(ledger.mining_job(AccountId([number; 32])).build(u64::from(number)).block)
+            })
+            .collect()
     }
 
     fn batch(block: &Arc<Block>) -> Batch {
@@ -271,7 +286,10 @@ mod tests {
         assert_eq!(log.blocks.len(), 20);
         assert!(log.commits.len() < 20, "{} commits", log.commits.len());
         assert_eq!(log.commits.last().unwrap().1, blocks[19].id());
-        let stored: Vec<_> = results.iter().flat_map(|input| if let Input::Stored(ids) = input { ids } else { vec![] }).collect();
+        let stored: Vec<_> = results
+            .iter()
+            .flat_map(|input| if let Input::Stored(ids) = input { ids } else { vec![] })
+            .collect();
         assert_eq!(stored, blocks.iter().map(|block| block.id()).collect::<Vec<_>>());
     }
 
@@ -290,12 +308,15 @@ mod tests {
         is_held.recv().unwrap();
 
         usual.thread.request(StoreRequest::Store(batch(block).into()));
-        with_snapshot.thread.request(StoreRequest::Store(Batch { headers: vec![block.header], ..batch(block) }.into()));
+        with_snapshot.thread.request(StoreRequest::Store(
+            Batch { headers: vec![block.header], ..batch(block) }.into(),
+        ));
         let patient = tokio::spawn(with_snapshot.thread.finish_in_time());
         tokio::task::yield_now().await;
         assert!(usual.thread.finish_in_time().await.is_err());
 
-        // The other wait began earlier, so with the same limit it would be over once its task has run.
+        // The other wait began earlier, so with the same limit it would be over once its task has
+        // run.
         tokio::task::yield_now().await;
         release.send(()).unwrap();
         assert_eq!(patient.await.unwrap(), Ok(()));
@@ -309,7 +330,9 @@ mod tests {
         thread.request(StoreRequest::Store(batch(&blocks[0]).into()));
         thread.request(StoreRequest::Load(5, vec![blocks[1].id(), blocks[0].id()]));
         assert!(matches!(results.recv_timeout(TIMEOUT), Ok(Input::Stored(_))));
-        let Ok(Input::Loaded { request: 5, blocks: loaded }) = results.recv_timeout(TIMEOUT) else { panic!("not loaded") };
+        let Ok(Input::Loaded { request: 5, blocks: loaded }) = results.recv_timeout(TIMEOUT) else {
+            panic!("not loaded")
+        };
         assert!(loaded[0].1.is_none() && loaded[1].1.as_ref() == Some(&blocks[0]));
         // The thread ends without `finish`, too.
         drop(thread);
@@ -322,30 +345,41 @@ mod tests {
         log.lock().unwrap().failures = 1;
         let blocks = blocks(2);
         thread.request(StoreRequest::Store(batch(&blocks[0]).into()));
-        assert!(matches!(results.recv_timeout(TIMEOUT), Ok(Input::StoreFailed(reason)) if reason.contains("no space")));
+        assert!(
+            matches!(results.recv_timeout(TIMEOUT), Ok(Input::StoreFailed(reason)) if reason.contains("no space"))
+        );
         thread.request(StoreRequest::Store(batch(&blocks[1]).into()));
         let Ok(Input::Stored(ids)) = results.recv_timeout(TIMEOUT) else { panic!("not stored") };
         assert_eq!(ids, [blocks[0].id(), blocks[1].id()]);
     }
 
-    /// Like a node, the test sends all unacknowledged blocks again with each new one, and loads a block in between.
+    /// Like a node, the test sends all unacknowledged blocks again with each new one, and loads a
+    /// block in between.
     #[tokio::test]
     async fn everything_is_stored_once_a_full_disk_has_room_again() {
         let disk = SimulatedDisk::default();
         let mut store = disk.store().unwrap();
         store.load().unwrap();
         let (sender, results) = channel();
-        let thread = StoreThread::start(storage(Box::new(store)), move |input| sender.send(input).unwrap_or_default()).unwrap();
+        let thread = StoreThread::start(storage(Box::new(store)), move |input| {
+            sender.send(input).unwrap_or_default()
+        })
+        .unwrap();
         let mut chain = Chain::new();
         let mut all = chain.batch_of(30);
         disk.lock().full_at = Some(0);
         for _ in 0..60 {
             thread.request(StoreRequest::Store(all.clone().into()));
-            assert!(matches!(results.recv_timeout(TIMEOUT), Ok(Input::StoreFailed(reason)) if reason.contains("no space")));
-            // A load does not repeat the commit. It fails too, because reopening the file takes room.
+            assert!(
+                matches!(results.recv_timeout(TIMEOUT), Ok(Input::StoreFailed(reason)) if reason.contains("no space"))
+            );
+            // A load does not repeat the commit. It fails too, because reopening the file takes
+            // room.
             thread.request(StoreRequest::Load(1, vec![all.tip]));
             assert!(matches!(results.recv_timeout(TIMEOUT), Ok(Input::ReadFailed(_))));
-            assert!(matches!(results.recv_timeout(TIMEOUT), Ok(Input::Loaded { blocks, .. }) if blocks[0].1.is_none()));
+            assert!(
+                matches!(results.recv_timeout(TIMEOUT), Ok(Input::Loaded { blocks, .. }) if blocks[0].1.is_none())
+            );
             let next = chain.batch();
             all = Batch { blocks: all.blocks.into_iter().chain(next.blocks).collect(), ..next };
         }
@@ -377,7 +411,11 @@ mod tests {
         thread.abandoned.store(true, Ordering::Release);
         drop(held);
         thread.abandon().await;
-        assert_eq!(log.lock().unwrap().commits, [(1, blocks[0].id())], "only the commit in progress completes");
+        assert_eq!(
+            log.lock().unwrap().commits,
+            [(1, blocks[0].id())],
+            "only the commit in progress completes"
+        );
         assert_eq!(Arc::strong_count(&log), 1, "the store is closed");
         drop(results);
     }

@@ -18,7 +18,10 @@ pub struct SharedCapture {
 
 impl SharedCapture {
     pub(super) fn new(scope: Scope, transport: &'static str, clock: Clock) -> Self {
-        Self { capture: Arc::new(Mutex::new(Capture::new(scope, Some(transport), clock.now()))), clock }
+        Self {
+            capture: Arc::new(Mutex::new(Capture::new(scope, Some(transport), clock.now()))),
+            clock,
+        }
     }
 
     /// See [`Capture::read`].
@@ -59,8 +62,9 @@ impl Tap {
         lock(&self.shared.capture).add_frame(now, self.connection, frame);
     }
 
-    /// A frame has arrived. It enters the capture only when the node handles it, so that its consequences follow it directly, and so
-    /// that a flood cannot push out the frame that got the peer banned.
+    /// A frame has arrived. It enters the capture only when the node handles it, so that its
+    /// consequences follow it directly, and so that a flood cannot push out the frame that got the
+    /// peer banned.
     pub(super) fn on_arrived(&self, raw: RawFrame<'_>, is_chunked: bool) {
         let frame = match raw {
             RawFrame::Whole { code, payload } => Frame::from_wire(Way::Received, code, payload),

@@ -1,6 +1,8 @@
-//! Peers in web pages, which cannot open TCP connections: a WebSocket (RFC 6455) carries the same bytes as a TCP connection would.
+//! Peers in web pages, which cannot open TCP connections: a WebSocket (RFC 6455) carries the same
+//! bytes as a TCP connection would.
 //!
-//! Its messages have no meaning. The handshake, the encryption and the limits are those of other connections.
+//! Its messages have no meaning. The handshake, the encryption and the limits are those of other
+//! connections.
 
 pub use super::stream::Stream;
 
@@ -11,7 +13,10 @@ use std::net::IpAddr;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
-use tokio::io::{AsyncBufRead, AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader, ReadBuf};
+use tokio::io::{
+    AsyncBufRead, AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader,
+    ReadBuf,
+};
 use tokio::net::TcpStream;
 use tungstenite::handshake::derive_accept_key;
 
@@ -55,7 +60,8 @@ pub struct WebSocket<S> {
     incoming: Incoming,
     /// What has arrived of the content of a control frame.
     control: Vec<u8>,
-    /// A control frame that waits for the end of the frame that is being sent. Only the last ping needs an answer.
+    /// A control frame that waits for the end of the frame that is being sent. Only the last ping
+    /// needs an answer.
     reply: Option<(u8, Vec<u8>)>,
     /// Headers and control frames that are sent before the next content.
     unsent: Vec<u8>,
@@ -77,7 +83,10 @@ struct Incoming {
 impl Incoming {
     /// Decodes a complete header.
     fn new(header: &[u8]) -> io::Result<Self> {
-        let (Some([first, second]), Some(mask)) = (header.first_chunk(), header.last_chunk()) else { return Err(malformed()) };
+        let (Some([first, second]), Some(mask)) = (header.first_chunk(), header.last_chunk())
+        else {
+            return Err(malformed());
+        };
         let extended = header.get(2..header.len() - 4).unwrap_or_default();
         let missing = match extended {
             [] => u64::from(second & 0x7f),
@@ -119,7 +128,8 @@ fn malformed() -> io::Error {
 }
 
 impl<S: AsyncRead + AsyncWrite + Unpin> WebSocket<S> {
-    /// Answers the request of a client. A page must come from the host that it connects to, or from a `trusted` origin.
+    /// Answers the request of a client. A page must come from the host that it connects to, or from
+    /// a `trusted` origin.
     ///
     /// # Errors
     /// It was refused.
@@ -145,8 +155,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> WebSocket<S> {
         let length = error.len() + 1;
         // A client with another version learns which one to try.
         let head = format!(
-            "HTTP/1.1 {status}\r\nContent-Type: text/plain\r\nContent-Length: {length}\r\nConnection: close\r\n\
-             Sec-WebSocket-Version: 13\r\n\r\n"
+            "HTTP/1.1 {status}\r\nContent-Type: text/plain\r\nContent-Length: \
+             {length}\r\nConnection: close\r\nSec-WebSocket-Version: 13\r\n\r\n"
         );
         stream.write_all(format!("{head}{error}\n").as_bytes()).await?;
         stream.shutdown().await?;
@@ -160,7 +170,13 @@ impl<S: AsyncRead + AsyncWrite + Unpin> WebSocket<S> {
             if missing == 0 {
                 self.incoming = Incoming::new(&self.header).inspect_err(|_| {
                     let is_text = self.header.first().is_some_and(|first| first & 0xf == TEXT);
-                    self.send_reply(cx, CLOSE, if is_text { UNSUPPORTED_DATA } else { PROTOCOL_ERROR }.to_be_bytes().into());
+                    self.send_reply(
+                        cx,
+                        CLOSE,
+                        if is_text { UNSUPPORTED_DATA } else { PROTOCOL_ERROR }
+                            .to_be_bytes()
+                            .into(),
+                    );
                 })?;
                 self.header.clear();
                 return Poll::Ready(Ok(true));
@@ -202,7 +218,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> WebSocket<S> {
         }
     }
 
-    /// Sends a control frame as far as that is possible without waiting. The writer sends the rest before its next frame.
+    /// Sends a control frame as far as that is possible without waiting. The writer sends the rest
+    /// before its next frame.
     fn send_reply(&mut self, cx: &mut Context<'_>, opcode: u8, content: Vec<u8>) {
         self.reply = Some((opcode, content));
         // Otherwise the writer waits, and must remain the one that is woken.
@@ -239,7 +256,11 @@ impl<S: AsyncRead + AsyncWrite + Unpin> WebSocket<S> {
 }
 
 impl<S: AsyncRead + AsyncWrite + Unpin> AsyncRead for WebSocket<S> {
-    fn poll_read(self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
+    fn poll_read(
+        self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        buf: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
         let this = self.get_mut();
         while !this.is_closed {
             if this.incoming.missing == 0 {
@@ -249,7 +270,9 @@ impl<S: AsyncRead + AsyncWrite + Unpin> AsyncRead for WebSocket<S> {
             } else if this.incoming.opcode >= CLOSE {
                 ready!(this.poll_control(cx))?;
             } else {
-                let most = buf.remaining().min(usize::try_from(this.incoming.missing).unwrap_or(usize::MAX));
+                let most = buf
+                    .remaining()
+                    .min(usize::try_from(this.incoming.missing).unwrap_or(usize::MAX));
                 let mut content = ReadBuf::new(buf.initialize_unfilled_to(most));
                 ready!(Pin::new(&mut this.stream).poll_read(cx, &mut content))?;
                 this.incoming.unmask(content.filled_mut());
@@ -266,8 +289,13 @@ impl<S: AsyncRead + AsyncWrite + Unpin> AsyncRead for WebSocket<S> {
 }
 
 impl<S: AsyncRead + AsyncWrite + Unpin> AsyncWrite for WebSocket<S> {
-    /// The caller continues with the same bytes if not all were accepted, so a frame can begin before all of it is sent.
-    fn poll_write(self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
+    /// The caller continues with the same bytes if not all were accepted, so a frame can begin
+    /// before all of it is sent.
+    fn poll_write(
+        self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        buf: &[u8],
+    ) -> Poll<io::Result<usize>> {
         let this = self.get_mut();
         if buf.is_empty() {
             return Poll::Ready(Ok(0));
@@ -325,7 +353,10 @@ async fn read_request(stream: &mut (impl AsyncBufRead + Unpin)) -> io::Result<Ve
     let (mut request, mut lines) = (Vec::new(), stream.take(UPGRADE_REQUEST));
     while !request.ends_with(b"\n\r\n") && !request.ends_with(b"\n\n") {
         if lines.read_until(b'\n', &mut request).await? == 0 {
-            return Err(io::Error::new(ErrorKind::InvalidData, "incomplete or too long HTTP request"));
+            return Err(io::Error::new(
+                ErrorKind::InvalidData,
+                "incomplete or too long HTTP request",
+            ));
         }
     }
     Ok(request)
@@ -333,41 +364,52 @@ async fn read_request(stream: &mut (impl AsyncBufRead + Unpin)) -> io::Result<Ve
 
 /// The answer that opens the WebSocket, or a status and the reason why there is none.
 fn answer(request: &[u8], trusted: &[String]) -> Result<String, (&'static str, &'static str)> {
-    const NO_PAGE: (&str, &str) = ("400 Bad Request", "This port is for nodes, and for pages that are nodes. It has no page.");
+    const NO_PAGE: (&str, &str) = (
+        "400 Bad Request",
+        "This port is for nodes, and for pages that are nodes. It has no page.",
+    );
     let mut headers = vec![httparse::EMPTY_HEADER; request.split(|byte| *byte == b'\n').count()];
     let mut parsed = httparse::Request::new(&mut headers);
     if !parsed.parse(request).is_ok_and(|status| status.is_complete()) {
         return Err(NO_PAGE);
     }
     let header = |name: &str| {
-        let header = parsed.headers.iter().rfind(|header| header.name.eq_ignore_ascii_case(name))?;
+        let header =
+            parsed.headers.iter().rfind(|header| header.name.eq_ignore_ascii_case(name))?;
         Some(String::from_utf8_lossy(header.value))
     };
     let [upgrade, version, key, host] =
-        ["upgrade", "sec-websocket-version", "sec-websocket-key", "host"].map(|name| header(name).unwrap_or_default());
+        ["upgrade", "sec-websocket-version", "sec-websocket-key", "host"]
+            .map(|name| header(name).unwrap_or_default());
     if !upgrade.eq_ignore_ascii_case("websocket") || key.is_empty() || version != "13" {
         return Err(NO_PAGE);
     }
-    let is_trusted = |origin: &str| is_same_host(origin, &host) || trusted.iter().any(|own| own.eq_ignore_ascii_case(origin));
+    let is_trusted = |origin: &str| {
+        is_same_host(origin, &host) || trusted.iter().any(|own| own.eq_ignore_ascii_case(origin))
+    };
     if header("origin").is_some_and(|origin| !is_trusted(&origin)) {
         return Err((
             "403 Forbidden",
-            "Only a page from the IP address of this node, or from a trusted origin, can connect to it.",
+            "Only a page from the IP address of this node, or from a trusted origin, can connect \
+             to it.",
         ));
     }
     let accept = derive_accept_key(key.as_bytes());
     Ok(format!(
-        "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Accept: {accept}\r\n\r\n"
+        "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: \
+         Upgrade\r\nSec-WebSocket-Accept: {accept}\r\n\r\n"
     ))
 }
 
-/// Whether a page comes from the host that it connects to. Any other page that somebody opens could use their browser to reach nodes in
-/// their network. A name does not count, because its owner can let it point to any address.
+/// Whether a page comes from the host that it connects to. Any other page that somebody opens could
+/// use their browser to reach nodes in their network. A name does not count, because its owner can
+/// let it point to any address.
 fn is_same_host(origin: &str, host: &str) -> bool {
-    let name = |authority: &str| match authority.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
-        Some((address, _)) => address.to_owned(),
-        None => authority.split(':').next().unwrap_or_default().to_owned(),
-    };
+    let name =
+        |authority: &str| match authority.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
+            Some((address, _)) => address.to_owned(),
+            None => authority.split(':').next().unwrap_or_default().to_owned(),
+        };
     let (Some((_, origin)), host) = (origin.split_once("://"), name(host)) else { return false };
     name(origin) == host && (host == "localhost" || host.parse::<IpAddr>().is_ok())
 }
@@ -379,10 +421,11 @@ mod tests {
     use tokio::io::{DuplexStream, duplex};
 
     /// The example of RFC 6455, section 1.3.
-    const REQUEST: &str = "GET / HTTP/1.1\r\nHost: 127.0.0.1:8080\r\nUpgrade: WebSocket\r\nConnection: keep-alive, Upgrade\r\n\
-         Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n";
-    const ANSWER: &str = "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n\
-         Sec-WebSocket-Accept: s3pPLMBiTxaQ9kYGzzhZRbK+xOo=\r\n\r\n";
+    const REQUEST: &str = "GET / HTTP/1.1\r\nHost: 127.0.0.1:8080\r\nUpgrade: \
+                           WebSocket\r\nConnection: keep-alive, Upgrade\r\nSec-WebSocket-Version: \
+                           13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n";
+    const ANSWER: &str = "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: \
+                          Upgrade\r\nSec-WebSocket-Accept: s3pPLMBiTxaQ9kYGzzhZRbK+xOo=\r\n\r\n";
     const MASK: [u8; 4] = [0x80, 1, 0xfe, 7];
 
     /// A frame from a client.
@@ -466,7 +509,12 @@ mod tests {
     #[tokio::test]
     async fn control_frames_are_answered_while_nothing_is_written() {
         let (mut socket, mut client) = open().await;
-        client.write_all(&[masked(LAST | PING, b"one"), masked(LAST | CLOSE, b"\x03\xe9bye")].concat()).await.unwrap();
+        client
+            .write_all(
+                &[masked(LAST | PING, b"one"), masked(LAST | CLOSE, b"\x03\xe9bye")].concat(),
+            )
+            .await
+            .unwrap();
         assert_eq!(socket.read(&mut [0; 9]).await.unwrap(), 0);
         assert_eq!(socket.write(b"late").await.unwrap_err().kind(), ErrorKind::BrokenPipe);
         drop(socket);
@@ -479,11 +527,16 @@ mod tests {
     async fn malformed_frames_end_the_connection() {
         let unmasked = vec![LAST | BINARY, 1, b'x', 0, 0, 0];
         let endless = [&[LAST | BINARY, 0xff][..], &[0xff; 12]].concat();
-        let (text, reserved, long_ping) = (masked(LAST | TEXT, b"x"), masked(0xc2, b"x"), masked(LAST | PING, &[0; 126]));
+        let (text, reserved, long_ping) =
+            (masked(LAST | TEXT, b"x"), masked(0xc2, b"x"), masked(LAST | PING, &[0; 126]));
         for frame in [unmasked, endless, text, reserved, long_ping, masked(PING, b"x")] {
             let (mut socket, mut client) = open().await;
             client.write_all(&frame).await.unwrap();
-            assert_eq!(socket.read(&mut [0; 9]).await.unwrap_err().kind(), ErrorKind::InvalidData, "{frame:?}");
+            assert_eq!(
+                socket.read(&mut [0; 9]).await.unwrap_err().kind(),
+                ErrorKind::InvalidData,
+                "{frame:?}"
+            );
             let code = if frame[0] == LAST | TEXT { UNSUPPORTED_DATA } else { PROTOCOL_ERROR };
             assert_eq!(client.read_u32().await.unwrap(), 0x8802_0000 | u32::from(code));
         }
@@ -492,7 +545,10 @@ mod tests {
     #[tokio::test]
     async fn browsers_and_endless_requests_are_refused() {
         let (answer, _) = refused("GET / HTTP/1.1\r\nHost: 127.0.0.1:8080\r\n\r\n").await;
-        assert!(answer.starts_with("HTTP/1.1 400 ") && answer.contains("This port is for nodes"), "{answer}");
+        assert!(
+            answer.starts_with("HTTP/1.1 400 ") && answer.contains("This port is for nodes"),
+            "{answer}"
+        );
         let (answer, _) = refused(&format!("{REQUEST}no header\r\n\r\n")).await;
         assert!(answer.starts_with("HTTP/1.1 400 "), "{answer}");
         let (answer, error) = refused(&"GET / ".repeat(9_000)).await;
@@ -514,7 +570,8 @@ mod tests {
             ("http://example.org:8080", "example.org:8080", false),
             ("null", "127.0.0.1:8080", false),
         ] {
-            let request = format!("{REQUEST}Origin: {origin}\r\n\r\n").replace("Host: 127.0.0.1:8080", &format!("Host: {host}"));
+            let request = format!("{REQUEST}Origin: {origin}\r\n\r\n")
+                .replace("Host: 127.0.0.1:8080", &format!("Host: {host}"));
             let (server, mut client) = duplex(1 << 16);
             client.write_all(request.as_bytes()).await.unwrap();
             assert_eq!(

@@ -2,7 +2,8 @@
 
 use super::limits::{LEAST_BATCH, SIGNATURES, VERDICT_TRANSACTIONS, VERDICTS};
 use crate::chain::{
-    Block, BlockError, BlockId, ChainId, Transaction, TransactionError, Transfer, ValidationJob, Verdict, has_valid_signatures,
+    Block, BlockError, BlockId, ChainId, Transaction, TransactionError, Transfer, ValidationJob,
+    Verdict, has_valid_signatures,
 };
 use crate::util::{RecentMap, catch_panic, lock};
 use std::collections::hash_map::Entry;
@@ -18,8 +19,9 @@ type Reply = Box<dyn FnOnce(Arc<Verdict>) + Send>;
 
 /// A thread pool for validation and signature checks, to be shared by the nodes of a process.
 ///
-/// Each block is validated once per pool: nodes that validate the same block share the verdict and the resulting state. The signature
-/// of a transaction that was checked before is not verified again in blocks. The threads end when the last clone is dropped.
+/// Each block is validated once per pool: nodes that validate the same block share the verdict and
+/// the resulting state. The signature of a transaction that was checked before is not verified
+/// again in blocks. The threads end when the last clone is dropped.
 #[derive(Clone)]
 pub struct Workers {
     jobs: Sender<Job>,
@@ -58,13 +60,22 @@ impl Workers {
         let mut start_error = None;
         for number in 0..threads.max(1) {
             let queue = Arc::clone(&queue);
-            let spawned = thread::Builder::new().name(format!("worker-{number}")).spawn(move || work(&queue));
+            let spawned =
+                thread::Builder::new().name(format!("worker-{number}")).spawn(move || work(&queue));
             if let Err(error) = spawned {
-                start_error = Some(format!("cannot start all {threads} threads that check blocks and transactions: {error}"));
+                start_error = Some(format!(
+                    "cannot start all {threads} threads that check blocks and transactions: \
+                     {error}"
+                ));
             }
         }
         let signatures = Mutex::new(RecentMap::new(SIGNATURES));
-        let results = Results { threads: threads.max(1), start_error, verdicts: Mutex::default(), signatures };
+        let results = Results {
+            threads: threads.max(1),
+            start_error,
+            verdicts: Mutex::default(),
+            signatures,
+        };
         Self { jobs, results: Arc::new(results) }
     }
 
@@ -78,8 +89,13 @@ impl Workers {
         self.results.start_error.clone()
     }
 
-    /// Validates a block, unless its verdict is known or another node's validation of it is in progress.
-    pub(super) fn validate(&self, job: ValidationJob, reply: impl FnOnce(Arc<Verdict>) + Send + 'static) {
+    /// Validates a block, unless its verdict is known or another node's validation of it is in
+    /// progress.
+    pub(super) fn validate(
+        &self,
+        job: ValidationJob,
+        reply: impl FnOnce(Arc<Verdict>) + Send + 'static,
+    ) {
         if !job.check_signatures {
             // The signatures are skipped, so other nodes must not use this verdict.
             return self.submit(move || reply(validate(&job)));
@@ -92,10 +108,14 @@ impl Workers {
                 drop(verdicts);
                 reply(verdict);
             }
-            Some(Slot::Running(block, waiting)) if *block == job.block => waiting.push(Box::new(reply)),
+            Some(Slot::Running(block, waiting)) if *block == job.block => {
+                waiting.push(Box::new(reply))
+            }
             Some(_) => self.submit(move || reply(validate(&job))),
             None => {
-                verdicts.slots.insert(job.id, Slot::Running(Arc::clone(&job.block), vec![Box::new(reply)]));
+                verdicts
+                    .slots
+                    .insert(job.id, Slot::Running(Arc::clone(&job.block), vec![Box::new(reply)]));
                 let results = Arc::clone(&self.results);
                 self.submit(move || results.validate(job));
             }
@@ -132,8 +152,8 @@ fn work(queue: &Mutex<Receiver<Job>>) {
 }
 
 impl Verdicts {
-    /// Adds a verdict and returns the callbacks that wait for it. Verdicts about a wrong body or after a panic are not kept,
-    /// because the right body must still be validated.
+    /// Adds a verdict and returns the callbacks that wait for it. Verdicts about a wrong body or
+    /// after a panic are not kept, because the right body must still be validated.
     fn finish(&mut self, id: BlockId, verdict: &Arc<Verdict>) -> Vec<Reply> {
         let waiting = match self.slots.remove(&id) {
             Some(Slot::Running(_, waiting)) => waiting,
@@ -143,8 +163,12 @@ impl Verdicts {
             self.transactions += verdict.block.transactions.len();
             self.order.push_back(id);
             self.slots.insert(id, Slot::Done(Arc::clone(verdict)));
-            while self.order.len() > VERDICTS || (self.transactions > VERDICT_TRANSACTIONS && self.order.len() > 1) {
-                if let Some(Slot::Done(old)) = self.order.pop_front().and_then(|oldest| self.slots.remove(&oldest)) {
+            while self.order.len() > VERDICTS
+                || (self.transactions > VERDICT_TRANSACTIONS && self.order.len() > 1)
+            {
+                if let Some(Slot::Done(old)) =
+                    self.order.pop_front().and_then(|oldest| self.slots.remove(&oldest))
+                {
                     self.transactions -= old.block.transactions.len();
                 }
             }
@@ -158,8 +182,10 @@ impl Results {
     fn validate(&self, mut job: ValidationJob) {
         let blocks = || iter::once(&job.block).chain(job.following.iter().map(|(_, block)| block));
         // First, so that a wrong body costs no signature checks.
-        let is_signed =
-            || blocks().all(|block| block.body_matches()) && self.verify_new(blocks().flat_map(|block| &block.transactions));
+        let is_signed = || {
+            blocks().all(|block| block.body_matches())
+                && self.verify_new(blocks().flat_map(|block| &block.transactions))
+        };
         job.check_signatures = attempt(is_signed) != Some(true);
         loop {
             let verdict = validate(&job);
@@ -170,7 +196,9 @@ impl Results {
             let Some(next) = job.next(&verdict) else { return };
             // The node requests it as soon as it has processed this verdict.
             match lock(&self.verdicts).slots.entry(next.id) {
-                Entry::Vacant(slot) => slot.insert(Slot::Running(Arc::clone(&next.block), Vec::new())),
+                Entry::Vacant(slot) => {
+                    slot.insert(Slot::Running(Arc::clone(&next.block), Vec::new()))
+                }
                 Entry::Occupied(_) => return,
             };
             job = next;
@@ -178,36 +206,49 @@ impl Results {
     }
 
     /// Returns the result of each transaction's check, without those whose check panicked.
-    fn check(&self, chain: ChainId, transactions: Vec<Transaction>) -> Vec<(Transaction, Result<(), TransactionError>)> {
+    fn check(
+        &self,
+        chain: ChainId,
+        transactions: Vec<Transaction>,
+    ) -> Vec<(Transaction, Result<(), TransactionError>)> {
         // A batch verifies signatures only.
         let is_well_formed = |transaction: &Transaction| transaction.transfer.check(chain).is_ok();
-        let all_valid =
-            attempt(|| transactions.iter().all(is_well_formed) && self.verify_new(transactions.iter())).unwrap_or(false);
+        let all_valid = attempt(|| {
+            transactions.iter().all(is_well_formed) && self.verify_new(transactions.iter())
+        })
+        .unwrap_or(false);
         if all_valid {
             let mut known = lock(&self.signatures);
-            transactions.iter().for_each(|transaction| known.insert(transaction.signature.0, transaction.transfer));
+            transactions.iter().for_each(|transaction| {
+                known.insert(transaction.signature.0, transaction.transfer)
+            });
         }
         transactions
             .into_iter()
             .filter_map(|transaction| {
-                let result = if all_valid { Some(Ok(())) } else { attempt(|| transaction.verify(chain)) };
+                let result =
+                    if all_valid { Some(Ok(())) } else { attempt(|| transaction.verify(chain)) };
                 result.map(|result| (transaction, result))
             })
             .collect()
     }
 
-    /// Verifies the signatures that are not known to be valid, in one batch for each thread. Other jobs may wait for this one, so it
-    /// does not wait for a thread of the pool.
+    /// Verifies the signatures that are not known to be valid, in one batch for each thread. Other
+    /// jobs may wait for this one, so it does not wait for a thread of the pool.
     fn verify_new<'a>(&self, transactions: impl Iterator<Item = &'a Transaction>) -> bool {
         let known = lock(&self.signatures);
-        let is_new = |transaction: &&Transaction| known.get(&transaction.signature.0) != Some(&transaction.transfer);
+        let is_new = |transaction: &&Transaction| {
+            known.get(&transaction.signature.0) != Some(&transaction.transfer)
+        };
         let new: Vec<_> = transactions.filter(is_new).collect();
         drop(known);
         let mut batches = new.chunks(new.len().div_ceil(self.threads).max(LEAST_BATCH));
         let is_valid = |batch: &[&Transaction]| has_valid_signatures(batch.iter().copied());
         let first = batches.next().unwrap_or_default();
         thread::scope(|scope| {
-            let others: Vec<_> = batches.map(|batch| scope.spawn(move || attempt(|| is_valid(batch)) == Some(true))).collect();
+            let others: Vec<_> = batches
+                .map(|batch| scope.spawn(move || attempt(|| is_valid(batch)) == Some(true)))
+                .collect();
             is_valid(first) && others.into_iter().all(|other| other.join().unwrap_or(false))
         })
     }
@@ -215,11 +256,15 @@ impl Results {
 
 fn validate(job: &ValidationJob) -> Arc<Verdict> {
     let result = attempt(|| job.run());
-    Arc::new(result.unwrap_or_else(|| Verdict { block: Arc::clone(&job.block), id: job.id, result: Err(BlockError::Unchecked) }))
+    Arc::new(result.unwrap_or_else(|| Verdict {
+        block: Arc::clone(&job.block),
+        id: job.id,
+        result: Err(BlockError::Unchecked),
+    }))
 }
 
-/// Runs a check that should not panic. If it does, it is repeated once. `None` after the second panic, so that the caller gets an
-/// answer and no peer is penalized.
+/// Runs a check that should not panic. If it does, it is repeated once. `None` after the second
+/// panic, so that the caller gets an answer and no peer is penalized.
 fn attempt<T>(work: impl Fn() -> T) -> Option<T> {
     for _ in 0..2 {
         let done = catch_panic(&work);
@@ -242,7 +287,15 @@ mod tests {
 
     fn transfer(spec: &ChainSpec, nonce: u64) -> Transaction {
         let faucet = ChainSpec::lab_faucet();
-        Transfer { chain: spec.chain, from: faucet.account_id(), to: AccountId([9; 32]), amount: 1, fee: 1, nonce }.sign(&faucet)
+        Transfer {
+            chain: spec.chain,
+            from: faucet.account_id(),
+            to: AccountId([9; 32]),
+            amount: 1,
+            fee: 1,
+            nonce,
+        }
+        .sign(&faucet)
     }
 
     /// The validation of the first block of a chain.
@@ -250,9 +303,11 @@ mod tests {
         let spec = Arc::new(ChainSpec { initial_difficulty: 1, ..ChainSpec::lab() });
         let mut ledger = Ledger::new(Arc::clone(&spec));
         let mut mining = ledger.mining_job(AccountId([1; 32]));
-        mining.transactions = (0..transactions as u64).map(|nonce| transfer(&spec, nonce)).collect();
+        mining.transactions =
+            (0..transactions as u64).map(|nonce| transfer(&spec, nonce)).collect();
         let now = spec.genesis_time + 10_000;
-        let block = mining.build(now).search(0, u64::MAX).expect("every nonce seals at difficulty 1");
+        let block =
+            mining.build(now).search(0, u64::MAX).expect("every nonce seals at difficulty 1");
         ledger.insert_header(&block.header, now).unwrap();
         let id = block.id();
         assert!(ledger.insert_body(id, Arc::new(block)));
@@ -273,7 +328,8 @@ mod tests {
         let workers = Workers::new(2);
         let job = job(20);
         let replies: Vec<_> = (0..8).map(|_| validate(&workers, &job)).collect();
-        let verdicts: Vec<_> = replies.iter().map(|reply| reply.recv_timeout(TIMEOUT).unwrap()).collect();
+        let verdicts: Vec<_> =
+            replies.iter().map(|reply| reply.recv_timeout(TIMEOUT).unwrap()).collect();
         assert!(verdicts[0].result.is_ok());
         let later = validate(&workers, &job).recv_timeout(TIMEOUT).unwrap();
         assert!(verdicts.iter().all(|verdict| Arc::ptr_eq(verdict, &later)));
@@ -283,14 +339,22 @@ mod tests {
     fn following_blocks_are_validated_in_advance() {
         let mut builder = Builder::new(easy_spec());
         let (spec, parent_state) = (easy_spec(), builder.state.clone());
-        let mut blocks: Vec<_> = (0..3).map(|nonce| builder.mine(vec![pay(0, nonce, 1, 1)], 1)).collect();
+        let mut blocks: Vec<_> =
+            (0..3).map(|nonce| builder.mine(vec![pay(0, nonce, 1, 1)], 1)).collect();
         // The batch of signatures fails because of the last block.
         let last = Arc::make_mut(&mut blocks[2]);
         last.transactions[0].signature.0[5] ^= 1;
         last.header.tx_root = transaction_root(&last.transaction_ids());
         let following = blocks[1..].iter().map(|block| (block.id(), Arc::clone(block))).collect();
         let block = Arc::clone(&blocks[0]);
-        let job = ValidationJob { spec, id: block.id(), block, parent_state, check_signatures: true, following };
+        let job = ValidationJob {
+            spec,
+            id: block.id(),
+            block,
+            parent_state,
+            check_signatures: true,
+            following,
+        };
 
         let workers = Workers::new(1);
         let first = validate(&workers, &job).recv_timeout(TIMEOUT).unwrap();
@@ -299,10 +363,21 @@ mod tests {
         done.recv_timeout(TIMEOUT).unwrap();
         let second = job.next(&first).unwrap();
         let third = second.clone().next(&validate(&workers, &second).recv().unwrap()).unwrap();
-        let is_done = |job: &ValidationJob| matches!(lock(&workers.results.verdicts).slots.get(&job.id), Some(Slot::Done(_)));
+        let is_done = |job: &ValidationJob| {
+            matches!(lock(&workers.results.verdicts).slots.get(&job.id), Some(Slot::Done(_)))
+        };
         assert!(is_done(&second) && is_done(&third));
-        let error = validate(&workers, &third).recv_timeout(TIMEOUT).unwrap().result.as_ref().err().cloned();
-        assert_eq!(error, Some(BlockError::Transaction { index: 0, error: TransactionError::BadSignature }));
+        let error = validate(&workers, &third)
+            .recv_timeout(TIMEOUT)
+            .unwrap()
+            .result
+            .as_ref()
+            .err()
+            .cloned();
+        assert_eq!(
+            error,
+            Some(BlockError::Transaction { index: 0, error: TransactionError::BadSignature })
+        );
     }
 
     #[test]
@@ -315,7 +390,10 @@ mod tests {
         mutated.block = Arc::new(block);
         for _ in 0..3 {
             let (bad, good) = (validate(&workers, &mutated), validate(&workers, &job));
-            assert!(matches!(bad.recv_timeout(TIMEOUT).unwrap().result, Err(BlockError::BodyMismatch)));
+            assert!(matches!(
+                bad.recv_timeout(TIMEOUT).unwrap().result,
+                Err(BlockError::BodyMismatch)
+            ));
             assert!(good.recv_timeout(TIMEOUT).unwrap().result.is_ok());
         }
     }
@@ -340,9 +418,11 @@ mod tests {
         transactions[8].transfer.chain = ChainId(spec.chain.0 + 1);
         transactions[9].transfer.amount = u64::MAX;
         let (sender, receiver) = channel();
-        workers.check(spec.chain, transactions.clone(), move |results| sender.send(results).unwrap());
+        workers
+            .check(spec.chain, transactions.clone(), move |results| sender.send(results).unwrap());
         let results = receiver.recv_timeout(TIMEOUT).unwrap();
-        for (at, ((result, verdict), transaction)) in results.iter().zip(&transactions).enumerate() {
+        for (at, ((result, verdict), transaction)) in results.iter().zip(&transactions).enumerate()
+        {
             assert!(result == transaction);
             let expected = match at {
                 7 => Err(TransactionError::BadSignature),
@@ -363,7 +443,9 @@ mod tests {
         other.transfer.amount += 1;
         let check = |transaction: Transaction| {
             let (sender, receiver) = channel();
-            workers.check(spec.chain, vec![transaction], move |results| sender.send(results[0].1).unwrap());
+            workers.check(spec.chain, vec![transaction], move |results| {
+                sender.send(results[0].1).unwrap()
+            });
             receiver.recv_timeout(TIMEOUT).unwrap()
         };
         let remembered = || lock(&workers.results.signatures).get(&valid.signature.0).copied();
@@ -379,8 +461,12 @@ mod tests {
         block.transactions[0].transfer.amount += 1;
         block.header.tx_root = transaction_root(&block.transaction_ids());
         job.id = job.block.id();
-        let error = validate(&workers, &job).recv_timeout(TIMEOUT).unwrap().result.as_ref().err().cloned();
-        assert_eq!(error, Some(BlockError::Transaction { index: 0, error: TransactionError::BadSignature }));
+        let error =
+            validate(&workers, &job).recv_timeout(TIMEOUT).unwrap().result.as_ref().err().cloned();
+        assert_eq!(
+            error,
+            Some(BlockError::Transaction { index: 0, error: TransactionError::BadSignature })
+        );
     }
 
     #[test]
@@ -393,7 +479,10 @@ mod tests {
             id[..8].copy_from_slice(&number.to_le_bytes());
             verdicts.finish(BlockId(id), &verdict);
         }
-        assert_eq!((verdicts.slots.len(), verdicts.order.len(), verdicts.transactions), (VERDICTS, VERDICTS, VERDICTS));
+        assert_eq!(
+            (verdicts.slots.len(), verdicts.order.len(), verdicts.transactions),
+            (VERDICTS, VERDICTS, VERDICTS)
+        );
     }
 
     #[test]
@@ -411,16 +500,26 @@ mod tests {
             let tries = &tries;
             attempt(move || {
                 tries.set(tries.get() + 1);
-                assert!(crate::util::is_panic_caught(), "otherwise the panic hook ends the process");
+                assert!(
+                    crate::util::is_panic_caught(),
+                    "otherwise the panic hook ends the process"
+                );
                 assert!(tries.get() > times, "on purpose");
                 tries.get()
             })
         };
-        assert_eq!((failing(0), failing(1), failing(2), failing(100)), (Some(1), Some(2), None, None));
+        assert_eq!(
+            (failing(0), failing(1), failing(2), failing(100)),
+            (Some(1), Some(2), None, None)
+        );
         assert_eq!(tries.get(), 2);
 
         let job = job(1);
-        let unchecked = Arc::new(Verdict { block: Arc::clone(&job.block), id: job.id, result: Err(BlockError::Unchecked) });
+        let unchecked = Arc::new(Verdict {
+            block: Arc::clone(&job.block),
+            id: job.id,
+            result: Err(BlockError::Unchecked),
+        });
         let mut verdicts = Verdicts::default();
         let (sender, answered) = channel();
         let reply: Reply = Box::new(move |verdict| sender.send(verdict).unwrap());
@@ -428,7 +527,10 @@ mod tests {
         for reply in verdicts.finish(job.id, &unchecked) {
             reply(Arc::clone(&unchecked));
         }
-        assert_eq!(answered.try_recv().unwrap().result.as_ref().err(), Some(&BlockError::Unchecked));
+        assert_eq!(
+            answered.try_recv().unwrap().result.as_ref().err(),
+            Some(&BlockError::Unchecked)
+        );
         assert!(verdicts.slots.is_empty() && verdicts.order.is_empty());
     }
 }

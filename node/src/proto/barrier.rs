@@ -1,7 +1,8 @@
-//! Holds back the messages of custom protocols until what they have stored or made final is durable.
+//! Holds back the messages of custom protocols until what they have stored or made final is
+//! durable.
 //!
-//! A message can reveal any earlier change, and the relay and the receipts repeat messages later. So all of them wait, and not only
-//! those of the input that has made the change.
+//! A message can reveal any earlier change, and the relay and the receipts repeat messages later.
+//! So all of them wait, and not only those of the input that has made the change.
 
 use super::limits::HELD_MESSAGES;
 use super::{Event, MessageStep, Output};
@@ -15,7 +16,8 @@ pub(super) struct Barrier {
     durable: u64,
     /// In the order in which they were sent, each with the change that it waits for.
     held: VecDeque<(u64, Output)>,
-    /// How many of them are not traces. Those do not count for the limit, or watching a node would change what it does.
+    /// How many of them are not traces. Those do not count for the limit, or watching a node would
+    /// change what it does.
     messages: usize,
 }
 
@@ -35,8 +37,8 @@ impl Barrier {
         self.durable = self.durable.max(change);
     }
 
-    /// Takes the messages that have to wait out of the outputs from `first` on, and adds those that no longer have to. While the store
-    /// fails, they are dropped instead.
+    /// Takes the messages that have to wait out of the outputs from `first` on, and adds those that
+    /// no longer have to. While the store fails, they are dropped instead.
     pub(super) fn filter(&mut self, out: &mut Vec<Output>, first: usize, store_fails: bool) {
         if self.pending().is_none() && self.held.is_empty() {
             return;
@@ -62,7 +64,10 @@ fn comes_from_protocol(output: &Output) -> bool {
     match output {
         Output::Send { message, .. } => matches!(
             **message,
-            Message::Custom { .. } | Message::Receipt { .. } | Message::Publish { .. } | Message::AnnouncePublished { .. }
+            Message::Custom { .. }
+                | Message::Receipt { .. }
+                | Message::Publish { .. }
+                | Message::AnnouncePublished { .. }
         ),
         Output::SendDatagram { .. } | Output::Event(Event::Agreed { .. }) => true,
         _ => is_trace(output),
@@ -79,14 +84,24 @@ mod tests {
     use super::*;
 
     fn claim(key: &str) -> Output {
-        Output::Event(Event::Agreed { protocol: String::new(), key: key.to_owned(), value: String::new() })
+        Output::Event(Event::Agreed {
+            protocol: String::new(),
+            key: key.to_owned(),
+            value: String::new(),
+        })
     }
 
     /// The keys of the claims that leave, and `other` for anything else.
     fn pass(barrier: &mut Barrier, mut out: Vec<Output>, store_fails: bool) -> Vec<String> {
         barrier.filter(&mut out, 0, store_fails);
         out.into_iter()
-            .map(|output| if let Output::Event(Event::Agreed { key, .. }) = output { key } else { "other".into() })
+            .map(|output| {
+                if let Output::Event(Event::Agreed { key, .. }) = output {
+                    key
+                } else {
+                    "other".into()
+                }
+            })
             .collect()
     }
 

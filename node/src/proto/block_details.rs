@@ -15,7 +15,10 @@ pub struct HeaderDetails {
 
 impl From<&Header> for HeaderDetails {
     fn from(header: &Header) -> Self {
-        Self { tx_root: header.tx_root, nonce: if let Seal::Work { nonce } = header.seal { Some(nonce) } else { None } }
+        Self {
+            tx_root: header.tx_root,
+            nonce: if let Seal::Work { nonce } = header.seal { Some(nonce) } else { None },
+        }
     }
 }
 
@@ -33,6 +36,10 @@ pub struct ChangedBody {
 
 impl ChangedBody {
     pub(super) fn new(peer: NodeId, block: &Block) -> Self {
-        Self { peer, transactions: block.transactions.len(), tx_root: transaction_root(&block.transaction_ids()) }
+        Self {
+            peer,
+            transactions: block.transactions.len(),
+            tx_root: transaction_root(&block.transaction_ids()),
+        }
     }
 }

@@ -1,7 +1,8 @@
 //! Counts the blocks that users request; see [`Command::MineBlock`](super::Command::MineBlock).
 //!
-//! Requests are served in order, each by a block of its own that has joined the main chain. While a block is validated, another one with
-//! the same parent can become the tip. Its request then waits for the next block.
+//! Requests are served in order, each by a block of its own that has joined the main chain. While a
+//! block is validated, another one with the same parent can become the tip. Its request then waits
+//! for the next block.
 
 use crate::chain::{BlockId, Ledger};
 
@@ -48,7 +49,8 @@ impl BlockRequests {
         self.last_served.map_or(0, |request| request.number)
     }
 
-    /// The node has mined a block. Of several with the same parent, only one can join the main chain.
+    /// The node has mined a block. Of several with the same parent, only one can join the main
+    /// chain.
     pub(super) fn on_found(&mut self, id: BlockId) {
         if self.waiting > 0 && self.found.is_none() {
             self.waiting -= 1;
@@ -56,7 +58,8 @@ impl BlockRequests {
         }
     }
 
-    /// The node has mined a block that it withholds. Such a block may never join the main chain, so it serves a request at once.
+    /// The node has mined a block that it withholds. Such a block may never join the main chain, so
+    /// it serves a request at once.
     pub(super) fn on_withheld(&mut self, block: BlockId) {
         if self.waiting > 0 {
             self.waiting -= 1;
@@ -66,7 +69,9 @@ impl BlockRequests {
 
     pub(super) fn on_new_tip(&mut self, ledger: &Ledger) {
         let Some(block) = self.found.take() else { return };
-        let has_joined = ledger.header(&block).is_some_and(|header| ledger.at_height(header.height) == Some(block));
+        let has_joined = ledger
+            .header(&block)
+            .is_some_and(|header| ledger.at_height(header.height) == Some(block));
         if has_joined {
             self.last_served = Some(ServedRequest { number: self.served() + 1, block });
         } else {

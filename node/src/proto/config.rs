@@ -1,8 +1,8 @@
 //! Configuration of a node.
 
 use super::limits::{
-    ADDRESSES_PER_SUBNET, BOOK_ADDRESSES, CHECK_RETRY_INTERVALS, INITIAL_DOWNLOAD, LARGEST_WINDOW, NEW_ADDRESSES, REFUSAL,
-    SEEN_TIME, SPAM_BURST, SPAM_RATE,
+    ADDRESSES_PER_SUBNET, BOOK_ADDRESSES, CHECK_RETRY_INTERVALS, INITIAL_DOWNLOAD, LARGEST_WINDOW,
+    NEW_ADDRESSES, REFUSAL, SEEN_TIME, SPAM_BURST, SPAM_RATE,
 };
 use super::{HostPeer, Situation, canonical};
 use crate::chain::{AccountId, NodeId};
@@ -35,13 +35,14 @@ pub struct Config {
     pub max_inbound: usize,
     /// The node dials known addresses until it has this many peers.
     pub min_peers: usize,
-    /// The only nodes that this one is linked with, besides those at bootstrap addresses, and where they listen, if they do;
-    /// `None`: any. [`super::Command::Neighbors`] changes it.
+    /// The only nodes that this one is linked with, besides those at bootstrap addresses, and where
+    /// they listen, if they do; `None`: any. [`super::Command::Neighbors`] changes it.
     pub neighbors: Option<BTreeMap<NodeId, Option<SocketAddr>>>,
-    /// Peers from which no new blocks and transactions are taken. [`super::Command::Ignore`] changes it.
+    /// Peers from which no new blocks and transactions are taken. [`super::Command::Ignore`]
+    /// changes it.
     pub ignored: BTreeSet<NodeId>,
-    /// Limit of inbound connections from one IP address, or one /64 of IPv6; `None` for no limit, as on loopback, where all nodes
-    /// share an address.
+    /// Limit of inbound connections from one IP address, or one /64 of IPv6; `None` for no limit,
+    /// as on loopback, where all nodes share an address.
     pub max_per_ip: Option<usize>,
     /// Which addresses are stored, dialed and sent to peers.
     pub address_scope: AddressScope,
@@ -55,47 +56,59 @@ pub struct Config {
     pub sync: Sync,
     /// What a low reputation leads to.
     pub reputation: Reputation,
-    /// Of two branches with equal work, the node continues on one that ends with a block of these miners, sorted by account. For
-    /// experiments: normally it continues on the first one.
+    /// Of two branches with equal work, the node continues on one that ends with a block of these
+    /// miners, sorted by account. For experiments: normally it continues on the first one.
     pub preferred_miners: Arc<[AccountId]>,
-    /// Whether the node emits [`Event::Transfers`](super::Event::Transfers) for received blocks too,
-    /// [`Event::Payment`](super::Event::Payment) for the payments of others, [`Event::Relayed`](super::Event::Relayed) and
-    /// [`Event::Balances`](super::Event::Balances). For a node whose peers are not observed. It also reports its own
-    /// [lost rewards](super::Event::RewardsLost) and [earlier payments](super::Event::EarlierPayment).
+    /// Whether the node emits [`Event::Transfers`](super::Event::Transfers) for received blocks
+    /// too, [`Event::Payment`](super::Event::Payment) for the payments of others,
+    /// [`Event::Relayed`](super::Event::Relayed) and [`Event::Balances`](super::Event::Balances).
+    /// For a node whose peers are not observed. It also reports its own [lost
+    /// rewards](super::Event::RewardsLost) and [earlier payments](super::Event::EarlierPayment).
     pub reports_transfers: bool,
-    /// Whether the node counts the messages of each peer by kind, for [`Event::PeerMessages`](super::Event::PeerMessages).
+    /// Whether the node counts the messages of each peer by kind, for
+    /// [`Event::PeerMessages`](super::Event::PeerMessages).
     pub reports_peer_messages: bool,
     /// Intervals and deadlines.
     pub timing: Timing,
     /// What the node does about routers between it and others.
     pub traversal: NatTraversal,
-    /// The IP address that the node listens on, which may be unspecified. The driver on sockets sets it.
+    /// The IP address that the node listens on, which may be unspecified. The driver on sockets
+    /// sets it.
     pub listen: Option<IpAddr>,
-    /// The IP address or host name, and the port, at which others reach the node from outside its network.
+    /// The IP address or host name, and the port, at which others reach the node from outside its
+    /// network.
     pub announce: Option<(String, u16)>,
-    /// Makes a plot in memory smaller; see [`Mining::plot_entries`]. All nodes of a network need the same, so that their shares stay.
+    /// Makes a plot in memory smaller; see [`Mining::plot_entries`]. All nodes of a network need
+    /// the same, so that their shares stay.
     pub plot_divisor: u64,
     /// What custom protocols are told about this node and its cluster.
     pub situation: Option<Arc<Situation>>,
-    /// The node dials only its bootstrap addresses and host names, whatever else its address book has.
+    /// The node dials only its bootstrap addresses and host names, whatever else its address book
+    /// has.
     pub dials_only_given: bool,
-    /// Keeps networks apart that have the same chain and keys, as a cluster and its copy do. Nodes connect only if theirs are equal.
+    /// Keeps networks apart that have the same chain and keys, as a cluster and its copy do. Nodes
+    /// connect only if theirs are equal.
     pub realm: Option<String>,
-    /// If set, only these nodes need a realm, and any other may dial in without one. Versions before 0.1.4 never have one.
+    /// If set, only these nodes need a realm, and any other may dial in without one. Versions
+    /// before 0.1.4 never have one.
     pub realm_required_of: Option<Arc<[NodeId]>>,
     /// How much the node accepts from peers, and how much of it it remembers.
     pub limits: Limits,
-    /// Whether the user has chosen [`Timing::announce`]. Otherwise, the long batches of [`Timing::PUBLIC`] apply only if
-    /// [`Relay::push_transactions`] or [`Relay::announce_transactions`] is set.
+    /// Whether the user has chosen [`Timing::announce`]. Otherwise, the long batches of
+    /// [`Timing::PUBLIC`] apply only if [`Relay::push_transactions`] or
+    /// [`Relay::announce_transactions`] is set.
     pub has_explicit_delay: bool,
-    /// Whether the user has chosen [`Relay::fan_out`]. Any number other than the default counts as chosen anyway.
+    /// Whether the user has chosen [`Relay::fan_out`]. Any number other than the default counts as
+    /// chosen anyway.
     pub has_explicit_fan_out: bool,
 }
 
 impl Config {
-    /// The least time between two batches of pushed items. Seconds at every hop would defeat the purpose of pushing.
+    /// The least time between two batches of pushed items. Seconds at every hop would defeat the
+    /// purpose of pushing.
     pub(super) fn push_delay(&self) -> Duration {
-        let is_public_default = self.timing.announce == Timing::PUBLIC.announce && !self.has_explicit_delay;
+        let is_public_default =
+            self.timing.announce == Timing::PUBLIC.announce && !self.has_explicit_delay;
         if is_public_default { Timing::LAB.announce } else { self.timing.announce }
     }
 
@@ -107,7 +120,8 @@ impl Config {
     /// The bytes that the uplink sends in this time; [`usize::MAX`] without a limit.
     pub(super) fn uplink_bytes(&self, time: Duration) -> usize {
         let Some(rate) = self.bandwidth.total else { return usize::MAX };
-        usize::try_from(u128::from(rate).saturating_mul(time.as_micros()) / 1_000_000).unwrap_or(usize::MAX)
+        usize::try_from(u128::from(rate).saturating_mul(time.as_micros()) / 1_000_000)
+            .unwrap_or(usize::MAX)
     }
 
     /// How long the uplink takes for these bytes; zero without a limit.
@@ -117,16 +131,18 @@ impl Config {
     }
 }
 
-/// The [limits](super::limits) that can be changed. Start from the default, and assign the fields that should differ.
+/// The [limits](super::limits) that can be changed. Start from the default, and assign the fields
+/// that should differ.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Limits {
-    /// Unrequested messages that a peer may send per second. Further ones are ignored, and each second's worth of those costs the
-    /// peer reputation.
+    /// Unrequested messages that a peer may send per second. Further ones are ignored, and each
+    /// second's worth of those costs the peer reputation.
     pub message_rate: u64,
     /// Unrequested messages that a peer may send at once.
     pub message_burst: u64,
-    /// Addresses in the address book, at most [`MAX_BOOK_ADDRESSES`](super::limits::MAX_BOOK_ADDRESSES).
+    /// Addresses in the address book, at most
+    /// [`MAX_BOOK_ADDRESSES`](super::limits::MAX_BOOK_ADDRESSES).
     pub addresses: usize,
     /// Addresses of one public /24 (IPv4) or /48 (IPv6) among them.
     pub addresses_per_subnet: usize,
@@ -136,10 +152,15 @@ pub struct Limits {
 
 impl Limits {
     pub(super) fn unrequested_messages(&self) -> Rate {
-        Rate { burst: self.message_burst.max(1), count: self.message_rate.max(1), per: Duration::from_secs(1) }
+        Rate {
+            burst: self.message_burst.max(1),
+            count: self.message_rate.max(1),
+            per: Duration::from_secs(1),
+        }
     }
 
-    /// The part of the address book for addresses that have never answered. It is the same share of any book.
+    /// The part of the address book for addresses that have never answered. It is the same share of
+    /// any book.
     pub(super) const fn new_addresses(&self) -> usize {
         self.addresses.saturating_mul(NEW_ADDRESSES) / BOOK_ADDRESSES
     }
@@ -168,14 +189,15 @@ pub enum NatTraversal {
     /// Nothing: it assumes that all nodes can dial each other.
     #[default]
     Off,
-    /// It has peers check whether it can be dialed, and spreads no address that fails such a check. It connects to nodes behind its own
-    /// router over the local network.
+    /// It has peers check whether it can be dialed, and spreads no address that fails such a check.
+    /// It connects to nodes behind its own router over the local network.
     Checks,
     /// In addition, it connects to other nodes behind routers by hole punching. That takes TCP.
     Punching,
 }
 
-/// Limits of what a node sends, in bytes per second; `None` for no limit. Below 35,000 they are inexact.
+/// Limits of what a node sends, in bytes per second; `None` for no limit. Below 35,000 they are
+/// inexact.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Bandwidth {
     /// To one peer.
@@ -199,7 +221,8 @@ pub enum AddressScope {
     Routable,
 }
 
-/// How addresses are found. With all sources off, only [`super::Command::Connect`] makes connections.
+/// How addresses are found. With all sources off, only [`super::Command::Connect`] makes
+/// connections.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Discovery {
     /// Whether the bootstrap addresses are dialed until they answer.
@@ -214,7 +237,8 @@ pub struct Discovery {
 
 impl Discovery {
     /// Only bootstrap addresses: the fixed topology of a preset.
-    pub const FIXED: Self = Self { bootstrap: true, dns_seeds: Vec::new(), exchange: false, kademlia: false };
+    pub const FIXED: Self =
+        Self { bootstrap: true, dns_seeds: Vec::new(), exchange: false, kademlia: false };
 
     /// Whether a node learns addresses from others.
     pub(super) fn learns(&self) -> bool {
@@ -231,20 +255,22 @@ impl Default for Discovery {
 /// How blocks and transactions are sent to peers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Relay {
-    /// Number of peers that get a new block in full. The others get its header, and request the block if they need it.
+    /// Number of peers that get a new block in full. The others get its header, and request the
+    /// block if they need it.
     ///
-    /// Unless the number is [chosen](Config::has_explicit_fan_out), a tiny block goes to all peers, and a large one goes to one peer
-    /// at a time if [`Bandwidth::total`] is the limit.
+    /// Unless the number is [chosen](Config::has_explicit_fan_out), a tiny block goes to all peers,
+    /// and a large one goes to one peer at a time if [`Bandwidth::total`] is the limit.
     pub fan_out: usize,
-    /// Whether transactions are sent in full to all peers. Otherwise, peers that have them already from others ask for only
-    /// their ids.
+    /// Whether transactions are sent in full to all peers. Otherwise, peers that have them already
+    /// from others ask for only their ids.
     pub push_transactions: bool,
     /// Whether peers get only the ids of transactions, and request those that they need.
     pub announce_transactions: bool,
-    /// Whether larger blocks are sent as short ids of their transactions, which peers take from their mempools.
+    /// Whether larger blocks are sent as short ids of their transactions, which peers take from
+    /// their mempools.
     pub compact_blocks: bool,
-    /// Number of peers that get published messages in full from the start. The others get their ids, and request those that they
-    /// miss. Later, each node chooses the peers that push to it.
+    /// Number of peers that get published messages in full from the start. The others get their
+    /// ids, and request those that they miss. Later, each node chooses the peers that push to it.
     pub mesh: usize,
 }
 
@@ -273,7 +299,13 @@ impl Relay {
 
 impl Default for Relay {
     fn default() -> Self {
-        Self { fan_out: 3, push_transactions: false, announce_transactions: false, compact_blocks: true, mesh: 6 }
+        Self {
+            fan_out: 3,
+            push_transactions: false,
+            announce_transactions: false,
+            compact_blocks: true,
+            mesh: 6,
+        }
     }
 }
 
@@ -282,16 +314,18 @@ impl Default for Relay {
 pub struct Sync {
     /// How a new node joins a long chain.
     pub mode: SyncMode,
-    /// Limit of blocks requested from one peer at a time. Below it, their number follows the line. More than the default has no effect.
+    /// Limit of blocks requested from one peer at a time. Below it, their number follows the line.
+    /// More than the default has no effect.
     pub parallel_downloads: usize,
     /// Time before a block is requested again from a peer that did not send it.
     pub retry: Duration,
-    /// A node that is more blocks behind than this leaves transactions for later, until it has caught up.
+    /// A node that is more blocks behind than this leaves transactions for later, until it has
+    /// caught up.
     pub initial_download: u64,
     /// Limit of the bytes of downloaded blocks per second; `None` for no limit.
     pub bandwidth: Option<u64>,
-    /// Number of recent blocks that are kept; `None` for all. Peers cannot download older ones from this node. The blocks after
-    /// the last two snapshots are always kept.
+    /// Number of recent blocks that are kept; `None` for all. Peers cannot download older ones from
+    /// this node. The blocks after the last two snapshots are always kept.
     pub keep_blocks: Option<u64>,
 }
 
@@ -329,20 +363,24 @@ pub enum SyncMode {
     /// It validates all blocks.
     #[default]
     Full,
-    /// It downloads the state after a recent block, and validates the blocks after it. Older ones follow in the background.
+    /// It downloads the state after a recent block, and validates the blocks after it. Older ones
+    /// follow in the background.
     Snapshot,
 }
 
 /// Intervals and deadlines.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timing {
-    /// Timeout of a TCP connection attempt. The default is shortened to a second for loopback addresses.
+    /// Timeout of a TCP connection attempt. The default is shortened to a second for loopback
+    /// addresses.
     pub connect: Duration,
     /// Timeout of the handshake; on sockets, it includes the transport's handshake.
     pub handshake: Duration,
-    /// Timeout of a whole frame, in addition to the time for its bytes at the lowest accepted rate. Only with sockets.
+    /// Timeout of a whole frame, in addition to the time for its bytes at the lowest accepted rate.
+    /// Only with sockets.
     pub frame: Duration,
-    /// How long a peer may take nothing of what is sent to it, and how long an urgent message may wait. Only with sockets.
+    /// How long a peer may take nothing of what is sent to it, and how long an urgent message may
+    /// wait. Only with sockets.
     pub stalled: Duration,
     /// Interval between pings.
     pub ping: Duration,
@@ -358,7 +396,8 @@ pub struct Timing {
     pub peer_exchange: Duration,
     /// How long all requests for addresses get the same answer.
     pub answer: Duration,
-    /// Interval between announcements of addresses, and time until the same address is announced again.
+    /// Interval between announcements of addresses, and time until the same address is announced
+    /// again.
     pub gossip: (Duration, Duration),
     /// Interval between lookups that refresh the routing table.
     pub lookup: Duration,
@@ -376,19 +415,23 @@ pub struct Timing {
     pub bans: [Duration; 3],
     /// How long new transactions are collected; see also [`Config::has_explicit_delay`].
     pub announce: Duration,
-    /// Intervals at which the node reports [`Counters::Traffic`](super::Counters) and [`Counters::Statistics`](super::Counters) by
-    /// itself. Zero: only on [`Command::Read`](super::Command::Read).
+    /// Intervals at which the node reports [`Counters::Traffic`](super::Counters) and
+    /// [`Counters::Statistics`](super::Counters) by itself. Zero: only on
+    /// [`Command::Read`](super::Command::Read).
     pub report: (Duration, Duration),
-    /// Interval between requests for introductions, and the pause after failed hole punching and between checks of the address.
+    /// Interval between requests for introductions, and the pause after failed hole punching and
+    /// between checks of the address.
     pub traversal: (Duration, Duration),
-    /// How many pings in a row the node can skip for a peer that has dialed it, as long as that peer's own pings keep arriving.
+    /// How many pings in a row the node can skip for a peer that has dialed it, as long as that
+    /// peer's own pings keep arriving.
     pub skipped_pings: u32,
 }
 
 impl Timing {
     /// For loopback and presets.
     pub const LAB: Self = Self {
-        // A round trip by satellite can exceed a second, and a lost first packet is sent again after one (RFC 6298).
+        // A round trip by satellite can exceed a second, and a lost first packet is sent again
+        // after one (RFC 6298).
         connect: Duration::from_secs(3),
         handshake: Duration::from_secs(3),
         frame: Duration::from_secs(10),
@@ -423,11 +466,11 @@ impl Timing {
         handshake: Duration::from_secs(3),
         frame: Duration::from_secs(10),
         stalled: Duration::from_secs(10),
-        // Some gateways forget a connection that was idle for four minutes. A prime, so that it does not coincide with jobs that run
-        // every minute.
+        // Some gateways forget a connection that was idle for four minutes. A prime, so that it
+        // does not coincide with jobs that run every minute.
         ping: Duration::from_secs(211),
-        // A connection with two seconds of latency that loses a packet four times in a row takes this long. A missing pong proves
-        // nothing before.
+        // A connection with two seconds of latency that loses a packet four times in a row takes
+        // this long. A missing pong proves nothing before.
         pong: Duration::from_secs(90),
         request: (Duration::from_secs(2), Duration::from_secs(20)),
         redial: (Duration::from_secs(1), Duration::from_secs(300)),
@@ -443,7 +486,11 @@ impl Timing {
         anchors: true,
         save_addresses: Duration::from_secs(900),
         idle: Duration::from_secs(1_200),
-        bans: [Duration::from_secs(600), Duration::from_secs(86_400), Duration::from_secs(7 * 86_400)],
+        bans: [
+            Duration::from_secs(600),
+            Duration::from_secs(86_400),
+            Duration::from_secs(7 * 86_400),
+        ],
         announce: Duration::from_secs(2),
         report: (Duration::from_secs(1), Duration::from_secs(10)),
         traversal: (Duration::from_secs(15), Duration::from_secs(1_800)),
@@ -488,7 +535,8 @@ impl Timing {
         self.traversal.0 * CHECK_RETRY_INTERVALS
     }
 
-    /// Interval between checks of this node's address, lookups of the name that it announces, and local introductions of a peer.
+    /// Interval between checks of this node's address, lookups of the name that it announces, and
+    /// local introductions of a peer.
     pub(super) const fn check_interval(&self) -> Duration {
         self.traversal.1
     }
@@ -507,7 +555,10 @@ impl Timing {
 impl Config {
     /// The only node that is accepted at an address, if there is one.
     pub(crate) fn pinned_at(&self, address: SocketAddr) -> Option<NodeId> {
-        self.pinned.iter().find(|(pinned, _)| canonical(*pinned) == canonical(address)).map(|(_, node)| *node)
+        self.pinned
+            .iter()
+            .find(|(pinned, _)| canonical(*pinned) == canonical(address))
+            .map(|(_, node)| *node)
     }
 
     /// Accepts only this node at an address, instead of any that was pinned there before.
@@ -580,7 +631,8 @@ impl Mining {
     /// The default speed: enough for an occasional block, with little CPU usage.
     pub const DEFAULT_TRIES: u64 = 2_000;
 
-    /// Entries of this miner's plot in memory: one for every `divisor` tries per second, and at least one.
+    /// Entries of this miner's plot in memory: one for every `divisor` tries per second, and at
+    /// least one.
     pub fn plot_entries(self, divisor: u64) -> u64 {
         (self.tries_per_second / divisor.max(1)).max(1)
     }

@@ -5,9 +5,11 @@ use crate::wire::{Message, MessageKind};
 use std::fmt;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
-/// Identifies a connection. A driver never reuses a number within a node's life, so that a late input cannot reach a newer
-/// connection.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
+/// Identifies a connection. A driver never reuses a number within a node's life, so that a late
+/// input cannot reach a newer connection.
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize,
+)]
 #[serde(transparent)]
 pub struct ConnectionId(pub u64);
 
@@ -42,10 +44,11 @@ impl fmt::Display for HostPeer {
     }
 }
 
-/// Limits for incoming frames of one connection. A driver reports each message it sends or receives; its frame reader applies the
-/// limits.
+/// Limits for incoming frames of one connection. A driver reports each message it sends or
+/// receives; its frame reader applies the limits.
 ///
-/// Until the handshake is complete, frames are small. A large block is accepted only as the answer to a request.
+/// Until the handshake is complete, frames are small. A large block is accepted only as the answer
+/// to a request.
 #[derive(Default)]
 pub struct ReceiveLimits {
     established: AtomicBool,
@@ -71,7 +74,11 @@ impl ReceiveLimits {
             Message::HandshakeAck { .. } if direction == Direction::Outbound => self.establish(),
             Message::Block { .. } | Message::CompactBlock { answer: true, .. } => {
                 // Does nothing if no block was requested.
-                let _ = self.requested_blocks.fetch_update(Ordering::AcqRel, Ordering::Acquire, |count| count.checked_sub(1));
+                let _ = self.requested_blocks.fetch_update(
+                    Ordering::AcqRel,
+                    Ordering::Acquire,
+                    |count| count.checked_sub(1),
+                );
             }
             _ => {}
         }

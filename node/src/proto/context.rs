@@ -24,7 +24,8 @@ pub(super) struct Context {
     pub(super) genesis: BlockId,
     /// Shift of the node's clock in milliseconds.
     pub(super) clock_skew: i64,
-    /// Bytes that each block takes on links in addition to its own. Nodes relay it like a block of the whole size.
+    /// Bytes that each block takes on links in addition to its own. Nodes relay it like a block of
+    /// the whole size.
     pub(super) block_padding: usize,
     /// Set by [`Command::Shutdown`](super::Command::Shutdown): no new connections, no new work.
     pub(super) stopping: bool,
@@ -48,16 +49,26 @@ pub(super) fn longest_jitter(interval: Duration) -> Duration {
     interval / 10
 }
 
-/// The id by which the nodes of a realm name their genesis block. All other nodes take it for another chain, even those of releases
-/// that know no realms.
+/// The id by which the nodes of a realm name their genesis block. All other nodes take it for
+/// another chain, even those of releases that know no realms.
 pub(super) fn genesis_in_realm(genesis: BlockId, realm: Option<&str>) -> BlockId {
     let Some(realm) = realm else { return genesis };
-    let digest = Sha256::new().chain_update(b"rumormill/realm/1").chain_update(genesis.0).chain_update(realm);
+    let digest = Sha256::new()
+        .chain_update(b"rumormill/realm/1")
+        .chain_update(genesis.0)
+        .chain_update(realm);
     BlockId(digest.finalize().into())
 }
 
 impl Context {
-    pub(super) fn new(config: Config, keys: KeyPair, chain: ChainId, genesis: BlockId, seed: u64, now: Time) -> Self {
+    pub(super) fn new(
+        config: Config,
+        keys: KeyPair,
+        chain: ChainId,
+        genesis: BlockId,
+        seed: u64,
+        now: Time,
+    ) -> Self {
         let genesis = genesis_in_realm(genesis, config.realm.as_deref());
         Self {
             now,
@@ -90,12 +101,18 @@ impl Context {
     }
 
     /// Reports a block, transaction or published message that the node does not relay.
-    pub(super) fn report_dropped(&mut self, id: Hash256, connection: ConnectionId, reason: DropReason) {
+    pub(super) fn report_dropped(
+        &mut self,
+        id: Hash256,
+        connection: ConnectionId,
+        reason: DropReason,
+    ) {
         self.metrics.count_drop(reason);
         self.event(Event::Dropped { id, connection, reason });
     }
 
-    /// Reports to whom a block, a transaction or a published message went on, if anybody follows them.
+    /// Reports to whom a block, a transaction or a published message went on, if anybody follows
+    /// them.
     pub(crate) fn report_relayed(&mut self, id: Hash256, to: &[ConnectionId]) {
         if self.config.reports_transfers && !to.is_empty() {
             self.event(Event::Relayed { id, to: to.to_vec() });
@@ -157,7 +174,8 @@ impl Context {
         self.timers.set(self.now + after, timer);
     }
 
-    /// Sets a timer with a tenth of random delay, so that nodes that started together do not act together. Returns when it fires.
+    /// Sets a timer with a tenth of random delay, so that nodes that started together do not act
+    /// together. Returns when it fires.
     pub(super) fn set_timer_with_jitter(&mut self, after: Duration, timer: Timer) -> Time {
         let at = self.now + after + self.jitter(longest_jitter(after));
         self.timers.set(at, timer);
@@ -169,7 +187,8 @@ impl Context {
         Duration::from_micros(self.rng.random_range(0..=most.as_micros() as u64))
     }
 
-    /// The node's own clock, in Unix milliseconds. Intervals are not measured with it, because it may be wrong.
+    /// The node's own clock, in Unix milliseconds. Intervals are not measured with it, because it
+    /// may be wrong.
     pub(super) fn clock(&self) -> u64 {
         self.now.as_millis().saturating_add_signed(self.clock_skew)
     }

@@ -69,7 +69,8 @@ pub(super) struct Metrics {
 }
 
 impl MessageKind {
-    /// Which of the two pongs a peer gets depends only on its version, so counters have one row for both.
+    /// Which of the two pongs a peer gets depends only on its version, so counters have one row for
+    /// both.
     pub fn counted_as(self) -> Self {
         if self == Self::TipPong { Self::Pong } else { self }
     }
@@ -102,15 +103,22 @@ impl MessageCounts {
         *counted = counted.saturating_sub(1);
     }
 
-    /// The counts of a message's kind. If there are too many custom kinds, further ones are counted together.
+    /// The counts of a message's kind. If there are too many custom kinds, further ones are counted
+    /// together.
     fn entry(&mut self, message: &Message) -> &mut KindCount {
-        if let Message::Custom { protocol, kind, .. } | Message::Publish { topic: protocol, kind, .. } = message {
-            let order = |(other, name, _): &(String, String, _)| (other, name).cmp(&(protocol, kind));
+        if let Message::Custom { protocol, kind, .. }
+        | Message::Publish { topic: protocol, kind, .. } = message
+        {
+            let order =
+                |(other, name, _): &(String, String, _)| (other, name).cmp(&(protocol, kind));
             match self.custom.binary_search_by(order) {
                 Ok(index) => return &mut self.custom[index].2,
                 Err(index) if self.custom.len() < CUSTOM_KINDS => {
                     let name = if protocol.is_empty() { message.kind().name() } else { protocol };
-                    let counts = KindCount { kind: Cow::Owned(format!("{name} {kind}")), ..KindCount::default() };
+                    let counts = KindCount {
+                        kind: Cow::Owned(format!("{name} {kind}")),
+                        ..KindCount::default()
+                    };
                     self.custom.insert(index, (protocol.clone(), kind.clone(), counts));
                     return &mut self.custom[index].2;
                 }
@@ -128,7 +136,11 @@ impl MessageCounts {
 
     /// The kinds that were sent or received.
     pub(super) fn counts(&self) -> Vec<KindCount> {
-        self.kinds.values().chain(self.custom.iter().map(|(_, _, counts)| counts)).cloned().collect()
+        self.kinds
+            .values()
+            .chain(self.custom.iter().map(|(_, _, counts)| counts))
+            .cloned()
+            .collect()
     }
 }
 
@@ -154,7 +166,12 @@ fn add_drops(counts: &mut KindCount, drops: Drops) {
 
 impl Default for Metrics {
     fn default() -> Self {
-        Self { counts: [0; NAMES.len()], duplicates: 0, drops: Drops::default(), messages: MessageCounts::default() }
+        Self {
+            counts: [0; NAMES.len()],
+            duplicates: 0,
+            drops: Drops::default(),
+            messages: MessageCounts::default(),
+        }
     }
 }
 
@@ -200,7 +217,11 @@ impl Metrics {
 
     /// Every counter with its name, always in the same order.
     pub(super) fn named(&self) -> Vec<NamedCount> {
-        NAMES.iter().zip(self.counts).map(|(name, count)| NamedCount { name: Cow::Borrowed(name), count }).collect()
+        NAMES
+            .iter()
+            .zip(self.counts)
+            .map(|(name, count)| NamedCount { name: Cow::Borrowed(name), count })
+            .collect()
     }
 }
 
@@ -232,14 +253,28 @@ mod tests {
     #[test]
     fn messages_of_custom_protocols_are_counted_by_their_names() {
         let mut counts = MessageCounts::default();
-        let custom =
-            |kind: usize| Message::Custom { receipt: 0, protocol: "chat".to_owned(), kind: kind.to_string(), data: Bytes::new() };
+        let custom = |kind: usize| Message::Custom {
+            receipt: 0,
+            protocol: "chat".to_owned(),
+            kind: kind.to_string(),
+            data: Bytes::new(),
+        };
         for kind in (0..CUSTOM_KINDS + 5).chain([3]) {
             counts.add_received(&custom(kind), 10);
         }
         let counted = counts.counts();
         assert_eq!(counted.len(), CUSTOM_KINDS + 1, "a peer cannot fill the memory with names");
-        assert!(counted.contains(&KindCount { kind: "custom".into(), count: 5, bytes: 50, ..KindCount::default() }));
-        assert!(counted.contains(&KindCount { kind: "chat 3".into(), count: 2, bytes: 20, ..KindCount::default() }));
+        assert!(counted.contains(&KindCount {
+            kind: "custom".into(),
+            count: 5,
+            bytes: 50,
+            ..KindCount::default()
+        }));
+        assert!(counted.contains(&KindCount {
+            kind: "chat 3".into(),
+            count: 2,
+            bytes: 20,
+            ..KindCount::default()
+        }));
     }
 }

@@ -1,7 +1,7 @@
 //! The dials that have no result yet, each with its purpose.
 //!
-//! A driver names only the address in its result. If an address is dialed for several purposes at once, each takes one result, in the
-//! order of [`DialPurpose`].
+//! A driver names only the address in its result. If an address is dialed for several purposes at
+//! once, each takes one result, in the order of [`DialPurpose`].
 
 use super::ConnectionId;
 use crate::chain::NodeId;
@@ -16,7 +16,8 @@ pub(super) enum DialPurpose {
     Check(ConnectionId),
     /// For the attempt at hole punching with this number.
     Punch(u64),
-    /// For a permanent connection with a node behind the same router, which the peer on `via` has introduced.
+    /// For a permanent connection with a node behind the same router, which the peer on `via` has
+    /// introduced.
     Local { node: NodeId, via: ConnectionId },
     /// To test whether an address of the address book answers.
     Feeler,
@@ -36,7 +37,8 @@ impl Dials {
         self.pending.push((address, purpose));
     }
 
-    /// Ends a dial of this address. One that a wrapper around the state machine has begun counts as that of a peer.
+    /// Ends a dial of this address. One that a wrapper around the state machine has begun counts as
+    /// that of a peer.
     pub(super) fn end(&mut self, address: SocketAddr) -> DialPurpose {
         let same = self.pending.iter().enumerate().filter(|(_, (dialed, _))| *dialed == address);
         let first = same.min_by_key(|(_, (_, purpose))| *purpose).map(|(index, _)| index);
@@ -49,7 +51,9 @@ impl Dials {
 
     /// The addresses that are dialed to check them for peers.
     pub(super) fn checks(&self) -> impl Iterator<Item = SocketAddr> + '_ {
-        self.iter().filter(|(_, purpose)| matches!(purpose, DialPurpose::Check(_))).map(|(address, _)| address)
+        self.iter()
+            .filter(|(_, purpose)| matches!(purpose, DialPurpose::Check(_)))
+            .map(|(address, _)| address)
     }
 }
 

@@ -1,17 +1,29 @@
-//! Events: the one stream from which the dashboard, log lines, recordings, metrics and subscriptions are made.
+//! Events: the one stream from which the dashboard, log lines, recordings, metrics and
+//! subscriptions are made.
 
 use super::{
-    BanReason, BookEntry, ChangedBody, Condition, ConnectionId, DialError, Direction, DisconnectReason, DropReason,
-    HeaderDetails, KindCount, NamedCount, OutboxStats, PeerTraffic, ProtocolValue, PunchError, Reachability, ReputationReason,
-    Requested, SubmitError,
+    BanReason, BookEntry, ChangedBody, Condition, ConnectionId, DialError, Direction,
+    DisconnectReason, DropReason, HeaderDetails, KindCount, NamedCount, OutboxStats, PeerTraffic,
+    ProtocolValue, PunchError, Reachability, ReputationReason, Requested, SubmitError,
 };
-use crate::chain::{AccountId, BlockError, BlockId, Hash256, NodeId, PaymentStatus, Transfer, TxId};
+use crate::chain::{
+    AccountId, BlockError, BlockId, Hash256, NodeId, PaymentStatus, Transfer, TxId,
+};
 use std::fmt;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
-/// Something that happened in a node. Later versions can add kinds and fields, so match with `_` and `..`.
-#[derive(Clone, Debug, PartialEq, serde::Serialize, serde::Deserialize, strum::IntoStaticStr, strum::VariantNames)]
+/// Something that happened in a node. Later versions can add kinds and fields, so match with `_`
+/// and `..`.
+#[derive(
+    Clone,
+    Debug,
+    PartialEq,
+    serde::Serialize,
+    serde::Deserialize,
+    strum::IntoStaticStr,
+    strum::VariantNames,
+)]
 #[serde(tag = "event", rename_all = "kebab-case")]
 #[strum(serialize_all = "kebab-case")]
 pub enum Event {
@@ -30,7 +42,8 @@ pub enum Event {
         /// Hashes per second, if it mines.
         mining: Option<u64>,
     },
-    /// The last blocks of the stored chain, the lowest one first. Emitted after [`Event::Started`], if there are any.
+    /// The last blocks of the stored chain, the lowest one first. Emitted after [`Event::Started`],
+    /// if there are any.
     StoredBlocks {
         /// The blocks.
         blocks: Vec<StoredBlock>,
@@ -114,7 +127,8 @@ pub enum Event {
         /// The measured round-trip time.
         time: Duration,
     },
-    /// The height that a peer has proved with headers or blocks has changed. [`Event::PeerTip`] has the height to show.
+    /// The height that a peer has proved with headers or blocks has changed. [`Event::PeerTip`] has
+    /// the height to show.
     PeerHeight {
         /// The connection.
         connection: ConnectionId,
@@ -162,12 +176,14 @@ pub enum Event {
         /// The IP address.
         address: IpAddr,
     },
-    /// Health scores that changed since the last report. One of [`Counters::Statistics`](super::Counters).
+    /// Health scores that changed since the last report. One of
+    /// [`Counters::Statistics`](super::Counters).
     Health {
         /// Each connection with its score in percent.
         scores: Vec<(ConnectionId, u8)>,
     },
-    /// Counters of discovery and connections, if one changed. One of [`Counters::Statistics`](super::Counters).
+    /// Counters of discovery and connections, if one changed. One of
+    /// [`Counters::Statistics`](super::Counters).
     Connectivity {
         /// Addresses in the address book.
         known: usize,
@@ -185,7 +201,8 @@ pub enum Event {
         /// Addresses now in the address book.
         known: usize,
     },
-    /// A block mined by this node joined the main chain. One that a custom protocol has requested is reported on any branch.
+    /// A block mined by this node joined the main chain. One that a custom protocol has requested
+    /// is reported on any branch.
     BlockMined {
         /// The block.
         id: BlockId,
@@ -242,16 +259,17 @@ pub enum Event {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         header: Option<Box<HeaderDetails>>,
     },
-    /// The transfers in a block that joined the main chain, in their order; of very large blocks, the first ones. Emitted by the
-    /// miner of the block after [`Event::BlockMined`], and by other nodes with [`Config::reports_transfers`](super::Config).
+    /// The transfers in a block that joined the main chain, in their order; of very large blocks,
+    /// the first ones. Emitted by the miner of the block after [`Event::BlockMined`], and by other
+    /// nodes with [`Config::reports_transfers`](super::Config).
     Transfers {
         /// The block.
         id: BlockId,
         /// Its transfers, in the order of the block.
         transfers: Vec<Transfer>,
     },
-    /// The node passed on a block, a transaction or a published message, in full or as an announcement. Emitted only with
-    /// [`Config::reports_transfers`](super::Config).
+    /// The node passed on a block, a transaction or a published message, in full or as an
+    /// announcement. Emitted only with [`Config::reports_transfers`](super::Config).
     Relayed {
         /// The block, the transaction or the message.
         id: Hash256,
@@ -278,8 +296,8 @@ pub enum Event {
         /// Transactions on the main chain.
         transactions: u64,
     },
-    /// The balances of the peers' accounts at the tip. Emitted after a new tip and after a handshake, only with
-    /// [`Config::reports_transfers`](super::Config).
+    /// The balances of the peers' accounts at the tip. Emitted after a new tip and after a
+    /// handshake, only with [`Config::reports_transfers`](super::Config).
     Balances {
         /// Each peer with its balance, in the smallest unit.
         peers: Vec<(NodeId, u64)>,
@@ -319,9 +337,10 @@ pub enum Event {
         /// Why.
         reason: SubmitError,
     },
-    /// A payment has a new status. Emitted for payments that were submitted to this node, for those from and to its account, and
-    /// with [`Config::reports_transfers`](super::Config) for others too. After a start, it is repeated for stored payments that
-    /// are still open or were reversed recently.
+    /// A payment has a new status. Emitted for payments that were submitted to this node, for those
+    /// from and to its account, and with [`Config::reports_transfers`](super::Config) for others
+    /// too. After a start, it is repeated for stored payments that are still open or were reversed
+    /// recently.
     Payment {
         /// The transaction.
         id: TxId,
@@ -337,7 +356,8 @@ pub enum Event {
         #[serde(default, skip_serializing_if = "Duration::is_zero")]
         age: Duration,
     },
-    /// An attempt of this node to spend coins twice has reached a stage; see [`Command::DoubleSpend`](super::Command::DoubleSpend).
+    /// An attempt of this node to spend coins twice has reached a stage; see
+    /// [`Command::DoubleSpend`](super::Command::DoubleSpend).
     DoubleSpend {
         /// The stage.
         stage: DoubleSpendStage,
@@ -352,8 +372,8 @@ pub enum Event {
         /// Blocks of the public branch since the fork.
         public: u64,
     },
-    /// A published message arrived for the first time, or this node published it. The same goes for a rumor that a protocol has
-    /// [heard](super::ProtocolContext::heard).
+    /// A published message arrived for the first time, or this node published it. The same goes for
+    /// a rumor that a protocol has [heard](super::ProtocolContext::heard).
     Published {
         /// The message.
         id: Hash256,
@@ -366,8 +386,8 @@ pub enum Event {
         /// The connection that it came from; `None` if this node published it.
         from: Option<ConnectionId>,
     },
-    /// A peer sent a block, transaction or published message that the node does not relay. An invalid block is an
-    /// [`Event::BlockInvalid`].
+    /// A peer sent a block, transaction or published message that the node does not relay. An
+    /// invalid block is an [`Event::BlockInvalid`].
     Dropped {
         /// What was dropped.
         id: Hash256,
@@ -409,8 +429,8 @@ pub enum Event {
         /// Expected number of hashes for the next block, if each block takes hashes.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         hashes: Option<u64>,
-        /// How far the last blocks are ahead of this node's clock, if that is so much that no valid block can follow yet. In
-        /// whole minutes.
+        /// How far the last blocks are ahead of this node's clock, if that is so much that no valid
+        /// block can follow yet. In whole minutes.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         ahead: Option<Duration>,
     },
@@ -435,8 +455,8 @@ pub enum Event {
         #[serde(default, skip_serializing_if = "is_zero")]
         history: u64,
     },
-    /// Blocks that are being downloaded and validated. Emitted after [`Event::Sync`] in the phases `Blocks` and `Validating`, at
-    /// most four times a second.
+    /// Blocks that are being downloaded and validated. Emitted after [`Event::Sync`] in the phases
+    /// `Blocks` and `Validating`, at most four times a second.
     Downloads {
         /// Every peer whose handshake completed.
         peers: Vec<PeerDownloads>,
@@ -445,7 +465,8 @@ pub enum Event {
         /// The same for blocks that wait for validation.
         downloaded: Vec<(u64, u64)>,
     },
-    /// Traffic counters, and the condition of the node. Emitted as [`Counters::Traffic`](super::Counters), and before the node stops.
+    /// Traffic counters, and the condition of the node. Emitted as
+    /// [`Counters::Traffic`](super::Counters), and before the node stops.
     TrafficStats {
         /// Counters of each connection since it was made.
         peers: Vec<PeerTraffic>,
@@ -455,7 +476,8 @@ pub enum Event {
         mempool: usize,
         /// Bytes of the mempool.
         mempool_bytes: usize,
-        /// Messages sent and received since the start, by kind and in the order of the kinds' codes.
+        /// Messages sent and received since the start, by kind and in the order of the kinds'
+        /// codes.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         messages: Vec<KindCount>,
         /// Limit of the bytes sent to one peer per second.
@@ -464,11 +486,13 @@ pub enum Event {
         /// What the node knows of its own condition.
         #[serde(default, skip_serializing_if = "Condition::is_default")]
         condition: Condition,
-        /// How many transactions of the mempool the node would put into its next block; `None` in old recordings.
+        /// How many transactions of the mempool the node would put into its next block; `None` in
+        /// old recordings.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         next_block: Option<usize>,
     },
-    /// Packets lost on a simulated link, if the counts changed. Emitted by the driver after [`Event::TrafficStats`].
+    /// Packets lost on a simulated link, if the counts changed. Emitted by the driver after
+    /// [`Event::TrafficStats`].
     Loss {
         /// The connection that sends over the link.
         connection: ConnectionId,
@@ -477,7 +501,8 @@ pub enum Event {
         /// Those of them that were lost.
         lost: u64,
     },
-    /// Messages that wait to be sent, if the counts changed. Emitted by the driver after [`Event::TrafficStats`].
+    /// Messages that wait to be sent, if the counts changed. Emitted by the driver after
+    /// [`Event::TrafficStats`].
     Outbox {
         /// The connection.
         connection: ConnectionId,
@@ -540,15 +565,16 @@ pub enum Event {
         /// How long no further attempt with this node is made, if this was the last one.
         pause: Option<Duration>,
     },
-    /// A custom protocol has changed a value; see [`ProtocolContext::set_value`](super::ProtocolContext::set_value).
+    /// A custom protocol has changed a value; see
+    /// [`ProtocolContext::set_value`](super::ProtocolContext::set_value).
     Value {
         /// Its name.
         name: String,
         /// The new value.
         value: ProtocolValue,
     },
-    /// The most important entries of the address book, if it has changed. Emitted after [`Event::TrafficStats`], only with
-    /// [`Config::reports_transfers`](super::Config).
+    /// The most important entries of the address book, if it has changed. Emitted after
+    /// [`Event::TrafficStats`], only with [`Config::reports_transfers`](super::Config).
     AddressBook {
         /// Those that the user gave, then those that have answered, then the others.
         entries: Vec<BookEntry>,
@@ -558,15 +584,16 @@ pub enum Event {
         /// The address.
         address: SocketAddr,
     },
-    /// A custom protocol has made a block final, and with it all before it, and that is on disk. A node also reports its stored final
-    /// block when it starts.
+    /// A custom protocol has made a block final, and with it all before it, and that is on disk. A
+    /// node also reports its stored final block when it starts.
     Finalized {
         /// The block.
         id: BlockId,
         /// Its height.
         height: u64,
     },
-    /// The block that a custom protocol has requested is mined and validated. It need not be on the main chain.
+    /// The block that a custom protocol has requested is mined and validated. It need not be on the
+    /// main chain.
     BlockBuilt {
         /// The block.
         id: BlockId,
@@ -578,14 +605,16 @@ pub enum Event {
         /// The block, the decision that was refused, and the reason.
         refusal: super::Refusal,
     },
-    /// The block that a custom protocol has named is downloaded and validated. It need not be on the main chain.
+    /// The block that a custom protocol has named is downloaded and validated. It need not be on
+    /// the main chain.
     BlockFetched {
         /// The block.
         id: BlockId,
         /// Its height.
         height: u64,
     },
-    /// A custom protocol claims that a key has this value on all nodes. The end of a long text is replaced by a hash.
+    /// A custom protocol claims that a key has this value on all nodes. The end of a long text is
+    /// replaced by a hash.
     Agreed {
         /// The protocol.
         protocol: String,
@@ -603,9 +632,11 @@ pub enum Event {
         /// Further lines, such as a traceback.
         details: String,
     },
-    /// A message of a custom protocol was sent, received or lost. Emitted only for those that are [traced](super::ProtocolFactories::traced).
+    /// A message of a custom protocol was sent, received or lost. Emitted only for those that are
+    /// [traced](super::ProtocolFactories::traced).
     ProtocolMessage(Box<super::MessageStep>),
-    /// A peer has told or shown the node where its tip is, which may be lower than before. This is a claim, so it is only for display.
+    /// A peer has told or shown the node where its tip is, which may be lower than before. This is
+    /// a claim, so it is only for display.
     PeerTip {
         /// The connection.
         connection: ConnectionId,
@@ -615,13 +646,15 @@ pub enum Event {
         #[serde(default, skip_serializing_if = "is_zero")]
         is_lower_bound: bool,
     },
-    /// What the node would put into its next block. Emitted as [`Counters::NextBlock`](super::Counters).
+    /// What the node would put into its next block. Emitted as
+    /// [`Counters::NextBlock`](super::Counters).
     NextBlock {
         /// The transactions in the order of the block; of a very large one, the first ones.
         transactions: Vec<TxId>,
     },
-    /// What a connection has carried, if that has changed. Emitted after [`Event::TrafficStats`] and before [`Event::Disconnected`], only
-    /// with [`Config::reports_peer_messages`](super::Config).
+    /// What a connection has carried, if that has changed. Emitted after [`Event::TrafficStats`]
+    /// and before [`Event::Disconnected`], only with
+    /// [`Config::reports_peer_messages`](super::Config).
     PeerMessages {
         /// The connection.
         connection: ConnectionId,
@@ -630,7 +663,8 @@ pub enum Event {
         /// The requests that the peer has answered in time, and all that it has answered or missed.
         requests: (u64, u64),
     },
-    /// The receipt for a [`Command::Deliver`](super::Command::Deliver) has arrived, or the node has stopped waiting for it.
+    /// The receipt for a [`Command::Deliver`](super::Command::Deliver) has arrived, or the node has
+    /// stopped waiting for it.
     Delivery {
         /// The number in the command.
         request: u64,
@@ -644,7 +678,8 @@ pub enum Event {
         /// What it does, as a preset calls that behavior; `None`: it is honest again.
         behavior: Option<String>,
     },
-    /// A cluster has had this node forgive a peer that the user had made misbehave. Its reputation starts again at 0.
+    /// A cluster has had this node forgive a peer that the user had made misbehave. Its reputation
+    /// starts again at 0.
     Pardoned {
         /// The peer that was forgiven.
         peer: NodeId,
@@ -658,8 +693,9 @@ pub enum Event {
         /// Up to 80 characters, none of which is a control character.
         text: String,
     },
-    /// A reorg has dropped blocks that paid this node's account. Emitted after its [`Event::Reorg`], as soon as their fees are known,
-    /// and only with [`Config::reports_transfers`](super::Config).
+    /// A reorg has dropped blocks that paid this node's account. Emitted after its
+    /// [`Event::Reorg`], as soon as their fees are known, and only with
+    /// [`Config::reports_transfers`](super::Config).
     RewardsLost {
         /// As in the reorg.
         depth: u64,
@@ -674,8 +710,9 @@ pub enum Event {
         /// Whether the new chain has more work. Otherwise it has a final block, or has won a tie.
         has_more_work: bool,
     },
-    /// A payment of this node's account or its users that is no news: it comes from the store, or from an old block during a
-    /// download. Emitted in no particular order, and only with [`Config::reports_transfers`](super::Config).
+    /// A payment of this node's account or its users that is no news: it comes from the store, or
+    /// from an old block during a download. Emitted in no particular order, and only with
+    /// [`Config::reports_transfers`](super::Config).
     EarlierPayment {
         /// The transaction.
         id: TxId,
@@ -725,7 +762,10 @@ impl Event {
             size: block.size(),
             difficulty: header.difficulty,
             stream: header.stream,
-            reward: block.transactions.iter().fold(reward, |sum, transaction| sum.saturating_add(transaction.transfer.fee)),
+            reward: block
+                .transactions
+                .iter()
+                .fold(reward, |sum, transaction| sum.saturating_add(transaction.transfer.fee)),
             header: Some(Box::new(header.into())),
         }
     }
@@ -735,7 +775,8 @@ impl Event {
         self.into()
     }
 
-    /// Whether it only reports counters or traffic: how many of these events there are depends on who reads them.
+    /// Whether it only reports counters or traffic: how many of these events there are depends on
+    /// who reads them.
     pub fn is_reading(&self) -> bool {
         Self::READINGS.contains(&self.name())
     }

@@ -1,8 +1,12 @@
 //! Inputs and outputs of the state machine.
 
-use super::{ConnectionId, Counters, DialError, Direction, DisconnectReason, Event, HostPeer, Mining, SubmitError, Time};
+use super::{
+    ConnectionId, Counters, DialError, Direction, DisconnectReason, Event, HostPeer, Mining,
+    SubmitError, Time,
+};
 use crate::chain::{
-    AccountId, Block, BlockId, Hash256, MiningJob, NodeId, Transaction, TransactionError, ValidationJob, Verdict,
+    AccountId, Block, BlockId, Hash256, MiningJob, NodeId, Transaction, TransactionError,
+    ValidationJob, Verdict,
 };
 use crate::store::{Batch, SavedAddresses};
 use crate::wire::{Message, Priority, WireError};
@@ -24,8 +28,8 @@ pub enum CloseReason {
 /// A command of the user or of a program.
 #[derive(Clone, Debug, PartialEq, serde::Serialize, serde::Deserialize)]
 pub enum Command {
-    /// Signs a transfer with the node's key and the next free nonce, and submits it. The node keeps it until it is deep in
-    /// the chain, and reports its status with [`Event::Payment`].
+    /// Signs a transfer with the node's key and the next free nonce, and submits it. The node keeps
+    /// it until it is deep in the chain, and reports its status with [`Event::Payment`].
     Transfer {
         /// The receiving account.
         to: AccountId,
@@ -49,7 +53,8 @@ pub enum Command {
         to: AccountId,
         /// The amount, in the smallest unit.
         amount: u64,
-        /// The miner's fee. See [`Mempool::replacement_fee`](crate::chain::Mempool::replacement_fee).
+        /// The miner's fee. See
+        /// [`Mempool::replacement_fee`](crate::chain::Mempool::replacement_fee).
         fee: u64,
         /// The nonce of the transfer to replace.
         nonce: u64,
@@ -78,23 +83,28 @@ pub enum Command {
     },
     /// Starts mining at this speed, or stops it.
     Mine(Option<Mining>),
-    /// Mines one block as fast as possible, whether the node mines or not. [`State::blocks_at_once`](super::State::blocks_at_once) says how
-    /// many can follow each other without raising the difficulty.
+    /// Mines one block as fast as possible, whether the node mines or not.
+    /// [`State::blocks_at_once`](super::State::blocks_at_once) says how many can follow each other
+    /// without raising the difficulty.
     MineBlock,
-    /// Stops or continues the requests for headers and blocks. Blocks that peers send without a request are still accepted.
+    /// Stops or continues the requests for headers and blocks. Blocks that peers send without a
+    /// request are still accepted.
     PauseSync(bool),
-    /// Looks a node up by its id. What is found goes into the address book; see [`super::State::looked_up`].
+    /// Looks a node up by its id. What is found goes into the address book; see
+    /// [`super::State::looked_up`].
     LookUp(NodeId),
     /// Dials an address, and dials it again whenever the connection is lost.
     Connect(SocketAddr),
-    /// The same for a host name, whose addresses can change: the node looks it up whenever it is not connected, and dials all of them.
+    /// The same for a host name, whose addresses can change: the node looks it up whenever it is
+    /// not connected, and dials all of them.
     ConnectHost(HostPeer),
     /// Accepts only this node at an address. It replaces any node that was pinned there before.
     Pin(SocketAddr, NodeId),
-    /// Links this node only with these nodes, which it dials where they listen, and with those at bootstrap addresses; `None`: with
-    /// any.
+    /// Links this node only with these nodes, which it dials where they listen, and with those at
+    /// bootstrap addresses; `None`: with any.
     Neighbors(Option<BTreeMap<NodeId, Option<SocketAddr>>>),
-    /// Takes no new blocks and transactions from these peers, in place of the ones before. It still sends its own to them.
+    /// Takes no new blocks and transactions from these peers, in place of the ones before. It still
+    /// sends its own to them.
     Ignore(BTreeSet<NodeId>),
     /// Closes every connection with a peer. It may connect again.
     Disconnect(NodeId),
@@ -116,12 +126,14 @@ pub enum Command {
     },
     /// Ends an IP address's ban.
     UnbanAddress(IpAddr),
-    /// Shifts the node's clock. This changes header times, their checks and what is sent to peers, but no intervals.
+    /// Shifts the node's clock. This changes header times, their checks and what is sent to peers,
+    /// but no intervals.
     SkewClock {
         /// The shift in milliseconds, forward or (negative) back.
         millis: i64,
     },
-    /// Reports that a part of the program around the node fails, or with `None` that it works again. See [`Failure`](super::Failure).
+    /// Reports that a part of the program around the node fails, or with `None` that it works
+    /// again. See [`Failure`](super::Failure).
     Report {
         /// The name of the part.
         part: Cow<'static, str>,
@@ -130,13 +142,13 @@ pub enum Command {
     },
     /// Reports counters as events. This has no effect on what the node does.
     Read(Counters),
-    /// Begins an attempt to spend coins twice. The state machine is honest and only warns: the attack is a
-    /// [`NodeBehavior`](super::NodeBehavior) around the nodes of a cluster.
+    /// Begins an attempt to spend coins twice. The state machine is honest and only warns: the
+    /// attack is a [`NodeBehavior`](super::NodeBehavior) around the nodes of a cluster.
     DoubleSpend(DoubleSpend),
     /// Disconnects from all peers and stops. [`Event::Stopped`] is the last event.
     Shutdown,
-    /// Removes an address from the address book, also one that was given, together with a host name that has led to it. A connection
-    /// with it stays open.
+    /// Removes an address from the address book, also one that was given, together with a host name
+    /// that has led to it. A connection with it stays open.
     Forget(SocketAddr),
     /// The same for a host name and all of its addresses. The node id does not matter.
     ForgetHost(HostPeer),
@@ -146,7 +158,8 @@ pub enum Command {
     RequestBlock(Option<BlockId>),
     /// See [`ProtocolContext::fetch_block`](super::ProtocolContext::fetch_block).
     FetchBlock(BlockId),
-    /// Sends a message to a peer, and again until the peer confirms it. The peer gets it at most once.
+    /// Sends a message to a peer, and again until the peer confirms it. The peer gets it at most
+    /// once.
     Deliver {
         /// Any number, which [`Event::Delivery`] repeats together with the result.
         request: u64,
@@ -170,15 +183,18 @@ pub struct DoubleSpend {
     pub give_up: u64,
 }
 
-/// Which inbound connections the listener accepts, decided before any cryptography. Until the first [`Output::Admit`] it accepts
-/// all.
+/// Which inbound connections the listener accepts, decided before any cryptography. Until the first
+/// [`Output::Admit`] it accepts all.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Admission {
-    /// No inbound slot is free, and no peer can be evicted: the listener sends a refusal and closes new connections.
+    /// No inbound slot is free, and no peer can be evicted: the listener sends a refusal and closes
+    /// new connections.
     pub full: bool,
-    /// Banned addresses in the form of [`host`](super::host), sorted. The listener closes their connections without an answer.
+    /// Banned addresses in the form of [`host`](super::host), sorted. The listener closes their
+    /// connections without an answer.
     pub banned: Arc<[IpAddr]>,
-    /// Limit of connections from one address ([`host`](super::host)), pending ones included; `None`: no limit.
+    /// Limit of connections from one address ([`host`](super::host)), pending ones included;
+    /// `None`: no limit.
     pub per_ip: Option<usize>,
 }
 
@@ -209,7 +225,8 @@ pub enum Input {
         /// The connection.
         connection: ConnectionId,
     },
-    /// In place of this message, the driver sent a [shorter](super::shortened) one, because much waited for the peer.
+    /// In place of this message, the driver sent a [shorter](super::shortened) one, because much
+    /// waited for the peer.
     Shortened {
         /// The connection.
         connection: ConnectionId,
@@ -290,16 +307,18 @@ pub enum Input {
     },
     /// These blocks are written to the store.
     Stored(Vec<BlockId>),
-    /// The store could not write blocks, with an error message. The node continues in memory and warns.
+    /// The store could not write blocks, with an error message. The node continues in memory and
+    /// warns.
     StoreFailed(String),
-    /// The store could not read a block, with an error message. It comes before the `Loaded` that holds `None` for the block,
-    /// which the node reads again later.
+    /// The store could not read a block, with an error message. It comes before the `Loaded` that
+    /// holds `None` for the block, which the node reads again later.
     ReadFailed(String),
-    /// The driver knows that it will find the block of the last [`Output::Mine`] at this time, as a simulation does. From then on, the
-    /// node selects transactions only shortly before such a time.
+    /// The driver knows that it will find the block of the last [`Output::Mine`] at this time, as a
+    /// simulation does. From then on, the node selects transactions only shortly before such a
+    /// time.
     BlockDue(Time),
-    /// The address from which this machine has dialed a connection. It may follow `Connected`. If the peer sees another one, a router is
-    /// in between.
+    /// The address from which this machine has dialed a connection. It may follow `Connected`. If
+    /// the peer sees another one, a router is in between.
     LocalAddress {
         /// The connection.
         connection: ConnectionId,
@@ -343,10 +362,12 @@ pub enum Output {
         /// The transactions.
         transactions: Vec<Transaction>,
     },
-    /// Mine on this template instead of any before; `None`: stop mining. Answered by `Mined` when a block is found.
+    /// Mine on this template instead of any before; `None`: stop mining. Answered by `Mined` when a
+    /// block is found.
     Mine(Option<Box<MiningJob>>),
-    /// Store blocks and payments. Answered by `Stored` or `StoreFailed`. After a failure, the node sends the blocks again, and the
-    /// driver adds the payments and the data of protocols to the next batch.
+    /// Store blocks and payments. Answered by `Stored` or `StoreFailed`. After a failure, the node
+    /// sends the blocks again, and the driver adds the payments and the data of protocols to the
+    /// next batch.
     Store(Batch),
     /// Save the address book in place of the one before. Answered by `AddressesSaved`.
     SaveAddresses(Box<SavedAddresses>),
@@ -359,24 +380,28 @@ pub enum Output {
     },
     /// Something happened.
     Event(Event),
-    /// Dial an address from the listening port, as hole punching needs it. `Connected` follows if a connection results.
+    /// Dial an address from the listening port, as hole punching needs it. `Connected` follows if a
+    /// connection results.
     DialFromPort {
         /// The address.
         address: SocketAddr,
-        /// The role in the handshakes. An outbound dial uses another port if the system does not allow this one, and `DialFailed`
-        /// reports its failure. An inbound one fails silently.
+        /// The role in the handshakes. An outbound dial uses another port if the system does not
+        /// allow this one, and `DialFailed` reports its failure. An inbound one fails silently.
         direction: Direction,
     },
-    /// Send a message that the conditions of the link may lose, duplicate or reorder, and that a cut link drops.
+    /// Send a message that the conditions of the link may lose, duplicate or reorder, and that a
+    /// cut link drops.
     SendDatagram {
         /// The receiver.
         to: ConnectionId,
         /// The message.
         message: Arc<Message>,
-        /// The number under which the driver reports that it is lost or duplicated, if it is traced.
+        /// The number under which the driver reports that it is lost or duplicated, if it is
+        /// traced.
         traced: Option<u64>,
     },
-    /// Answered by `Confirmed` with this number once all batches before it are durable, and not at all if that fails.
+    /// Answered by `Confirmed` with this number once all batches before it are durable, and not at
+    /// all if that fails.
     Confirm(u64),
 }
 
@@ -391,7 +416,8 @@ pub struct NodeEvent {
     pub event: Event,
 }
 
-/// Receives a driver's events. It is called from the node's own thread or task and must return quickly.
+/// Receives a driver's events. It is called from the node's own thread or task and must return
+/// quickly.
 pub type EventSink = Arc<dyn Fn(NodeEvent) + Send + Sync>;
 
 /// Decides whether an event is reported. It is called from the node's own thread.

@@ -1,4 +1,5 @@
-//! Limits and intervals of the state machine, each with its unit and reason. A few are only the defaults of [`Limits`](super::Limits).
+//! Limits and intervals of the state machine, each with its unit and reason. A few are only the
+//! defaults of [`Limits`](super::Limits).
 
 use super::Mining;
 use crate::wire::limits::MAX_PAYLOAD;
@@ -9,84 +10,99 @@ pub use crate::compat::{DUPLICATE_KEY_PINGS, PUBLISH_TIMEOUTS, TRANSACTION_REQUE
 
 /// Limit of messages that wait for one peer.
 pub const OUTBOX_MESSAGES: usize = 1_000;
-/// Limit of bytes that wait for one peer. A message above 12 MiB counts as 12 MiB, so that the largest block fits.
+/// Limit of bytes that wait for one peer. A message above 12 MiB counts as 12 MiB, so that the
+/// largest block fits.
 pub const OUTBOX_BYTES: usize = 16 << 20;
-/// Messages that are not urgent and have waited this long are dropped when another one is queued. By then, requests for them have
-/// timed out.
+/// Messages that are not urgent and have waited this long are dropped when another one is queued.
+/// By then, requests for them have timed out.
 pub const OUTBOX_AGE: Duration = LONGEST_ANSWER_TIMEOUT;
 /// Bytes of a chunk over a link with limited bandwidth: 2 s over the slowest accepted connection.
 pub const SMALL_CHUNK: usize = 16 << 10;
-/// With limited bandwidth, a node may send the bytes of this time at once. Long enough for timers with a resolution of a
-/// millisecond.
+/// With limited bandwidth, a node may send the bytes of this time at once. Long enough for timers
+/// with a resolution of a millisecond.
 pub const SEND_BURST: Duration = Duration::from_micros(31_250);
 
-/// Gossip queues what a limited uplink sends in this time, and chooses the rest later. Enough to keep it busy between two reports.
+/// Gossip queues what a limited uplink sends in this time, and chooses the rest later. Enough to
+/// keep it busy between two reports.
 pub(super) const UPLINK_QUEUE: Duration = Duration::from_millis(15);
-/// A link is congested if items wait for longer than this on their way. One retransmission usually fits.
+/// A link is congested if items wait for longer than this on their way. One retransmission usually
+/// fits.
 pub(super) const LONGEST_QUEUE: Duration = Duration::from_millis(500);
 
-/// If a timer fires this late, this node itself did not run. Far above scheduling delays on a loaded machine.
+/// If a timer fires this late, this node itself did not run. Far above scheduling delays on a
+/// loaded machine.
 pub const OWN_PAUSE: Duration = Duration::from_secs(1);
 
-/// The slowest acceptable connection, in bytes per second. A pong may take the time that such a connection needs for what is sent
-/// before it.
+/// The slowest acceptable connection, in bytes per second. A pong may take the time that such a
+/// connection needs for what is sent before it.
 pub const SLOWEST_CONNECTION: u64 = 8 * 1024;
 /// Longest extra time for a pong. A slower connection counts as dead.
 pub const LONGEST_PONG: Duration = Duration::from_secs(60);
 /// Longest time for a message: that of the largest one over the slowest acceptable connection.
 pub const LONGEST_MESSAGE: Duration = Duration::from_secs(MAX_PAYLOAD as u64 / SLOWEST_CONNECTION);
 
-/// Lost peers that are remembered until they return or are replaced: more than the default number of connections.
+/// Lost peers that are remembered until they return or are replaced: more than the default number
+/// of connections.
 pub const LOST_PEERS: usize = 64;
-/// This many peers must have sent something before a failed dial counts against an address, as in Bitcoin Core.
+/// This many peers must have sent something before a failed dial counts against an address, as in
+/// Bitcoin Core.
 pub const ONLINE_PEERS: usize = 2;
-/// An address that has not answered for long is dialed at most once in this share of that time: after 10 minutes every 20 s.
+/// An address that has not answered for long is dialed at most once in this share of that time:
+/// after 10 minutes every 20 s.
 pub const DEAD_ADDRESS_SHARE: u32 = 32;
-/// Longest pause between two dials of an address that does not answer, unless it waits for the budget of redials.
+/// Longest pause between two dials of an address that does not answer, unless it waits for the
+/// budget of redials.
 pub const DEAD_ADDRESS_PAUSE: Duration = Duration::from_secs(300);
 /// Failures in a row after which an address is dialed again without using the budget of redials.
 pub(super) const FREE_REDIALS: u32 = 2;
 /// Redials that the budget allows at once: enough for a few peers that are away for minutes.
 pub(super) const REDIAL_BURST: u32 = 128;
-/// Time after which it allows another one. Two dead addresses stay within that at the lab profile's back-off.
+/// Time after which it allows another one. Two dead addresses stay within that at the lab profile's
+/// back-off.
 pub(super) const REDIAL_INTERVAL: Duration = Duration::from_secs(2);
 /// A connection of this length resets the failures of its address.
 pub const HEALTHY_CONNECTION: Duration = Duration::from_secs(60);
-/// An evicted node redials as after this many failures, so that two nodes do not evict each other in turn.
+/// An evicted node redials as after this many failures, so that two nodes do not evict each other
+/// in turn.
 pub const EVICTED_BACK_OFF: u32 = 5;
 /// Time in which an extra peer has to earn a slot, unless its headers are on their way.
 pub(super) const EXTRA_PEER_TRIAL: Duration = Duration::from_secs(10);
 /// Connections that the user may request beyond the outbound slots.
 pub const USER_CONNECTIONS: usize = 8;
-/// How long an address is not dialed again after it led to a node with this node's key, or to a peer of one. Until one of the
-/// two nodes gets a new key, every connection ends the same way.
+/// How long an address is not dialed again after it led to a node with this node's key, or to a
+/// peer of one. Until one of the two nodes gets a new key, every connection ends the same way.
 pub const DUPLICATE_KEY_RETRY: Duration = Duration::from_secs(600);
-/// A peer that refuses this node as a duplicate for more than this many timeouts of a pong is connected to another node with the same
-/// key.
+/// A peer that refuses this node as a duplicate for more than this many timeouts of a pong is
+/// connected to another node with the same key.
 pub const DUPLICATE_KEY_PONGS: u32 = 3;
-/// How long a connection may stay silent after a ping if its peer has connected again. A lost packet is sent twice more in this time.
+/// How long a connection may stay silent after a ping if its peer has connected again. A lost
+/// packet is sent twice more in this time.
 pub(super) const SIGN_OF_LIFE: Duration = Duration::from_secs(5);
-/// A peer is reported as silent once it has sent nothing after a ping for this long, plus [`SILENT_TRIPS`] round trips.
+/// A peer is reported as silent once it has sent nothing after a ping for this long, plus
+/// [`SILENT_TRIPS`] round trips.
 pub(super) const SILENCE: Duration = Duration::from_secs(1);
 /// Enough for a lost packet in each direction.
 pub(super) const SILENT_TRIPS: u32 = 3;
-/// A node that is refused as a duplicate dials again after at most this time, by which a dead connection has failed that test.
+/// A node that is refused as a duplicate dials again after at most this time, by which a dead
+/// connection has failed that test.
 pub(super) const DUPLICATE_REDIAL: Duration = Duration::from_secs(6);
 /// After a connection with slow answers, refusals as a duplicate do not count for this long.
 pub const SLOW_PEER_REFUSALS: Duration = Duration::from_secs(60);
 /// Remembered peers that refuse this node as a duplicate.
 pub const REFUSING_PEERS: usize = 64;
-/// Limit of bans, for node ids and for IP addresses. Beyond it the oldest is dropped. One takes about 150 bytes.
+/// Limit of bans, for node ids and for IP addresses. Beyond it the oldest is dropped. One takes
+/// about 150 bytes.
 pub const BANS: usize = 20_000;
 /// An IP address with more banned ids than this is banned itself.
 pub const BANNED_IDS_PER_ADDRESS: usize = 5;
-/// One in this many inbound peers is protected from eviction by each of five properties: 4 of 32. Half of the others are
-/// protected by their age, which leaves a few candidates.
+/// One in this many inbound peers is protected from eviction by each of five properties: 4 of 32.
+/// Half of the others are protected by their age, which leaves a few candidates.
 pub const PROTECTED_SHARE: usize = 8;
-/// A peer cannot be evicted for this long after connecting. It is the time for a handshake and, in the lab profile, a few pings.
-/// A flood of connections replaces peers no faster than this.
+/// A peer cannot be evicted for this long after connecting. It is the time for a handshake and, in
+/// the lab profile, a few pings. A flood of connections replaces peers no faster than this.
 pub const EVICTION_GRACE: Duration = Duration::from_secs(10);
-/// Inbound slots are scarce when this percentage is taken: with 32 slots, from 29 on. Then idle peers are disconnected.
+/// Inbound slots are scarce when this percentage is taken: with 32 slots, from 29 on. Then idle
+/// peers are disconnected.
 pub const SCARCE_PERCENT: usize = 90;
 /// Round-trip times up to this are equally good: two ends of a continent.
 pub const NEAR: Duration = Duration::from_millis(50);
@@ -94,14 +110,15 @@ pub const NEAR: Duration = Duration::from_millis(50);
 pub const BOOK_ADDRESSES: usize = 10_000;
 /// The largest address book that can be configured. Its file must still be read at the next start.
 pub const MAX_BOOK_ADDRESSES: usize = 100_000;
-/// Limit of addresses that never answered; the rest is for tried ones. The ratio is that of Bitcoin Core's tables.
+/// Limit of addresses that never answered; the rest is for tried ones. The ratio is that of Bitcoin
+/// Core's tables.
 pub const NEW_ADDRESSES: usize = 8_000;
 /// Limit of addresses that answered once.
 pub const TRIED_ADDRESSES: usize = BOOK_ADDRESSES - NEW_ADDRESSES;
 /// Limit of new addresses from one source: as many as one answer contains.
 pub const ADDRESSES_PER_SOURCE: usize = 1_000;
-/// Remembered previous sources of an address. The oldest stay, so that an attacker with many networks cannot replace an honest
-/// one.
+/// Remembered previous sources of an address. The oldest stay, so that an attacker with many
+/// networks cannot replace an honest one.
 pub const PREVIOUS_SOURCES: usize = 3;
 /// Limit of addresses in one subnet, a /24 or /48.
 pub const ADDRESSES_PER_SUBNET: usize = 10;
@@ -109,7 +126,8 @@ pub const ADDRESSES_PER_SUBNET: usize = 10;
 pub const ADDRESSES_PER_GROUP: usize = 256;
 /// Limit of tried addresses in one network group.
 pub const TRIED_PER_GROUP: usize = 64;
-/// Limit of tried addresses that wait for a test, as Bitcoin Core's `ADDRMAN_SET_TRIED_COLLISION_SIZE`.
+/// Limit of tried addresses that wait for a test, as Bitcoin Core's
+/// `ADDRMAN_SET_TRIED_COLLISION_SIZE`.
 pub const TRIED_CHALLENGES: usize = 10;
 /// Limit of remembered own addresses. A machine has few, but an attacker may claim many.
 pub const OWN_ADDRESSES: usize = 64;
@@ -121,15 +139,18 @@ pub const STALE_NEW: Duration = Duration::from_secs(24 * 3_600);
 pub const STALE_TRIED: Duration = Duration::from_secs(30 * 24 * 3_600);
 /// Interval between searches for addresses to remove.
 pub const STALE_CHECK: Duration = Duration::from_secs(600);
-/// Interval at which the address book is saved if only dates changed: far below the time after which addresses are removed.
+/// Interval at which the address book is saved if only dates changed: far below the time after
+/// which addresses are removed.
 pub const DATES_SAVED: Duration = Duration::from_secs(3_600);
 /// The date of an address changes by at least this much. Smaller changes are ignored.
 pub const SEEN_STEP: Duration = Duration::from_secs(60);
 /// From this many attempts on, an address must have [`LEAST_QUALITY`].
 pub const LEAST_ATTEMPTS: u16 = 5;
-/// Least quality, in successes per thousand attempts. Bootstrap addresses and those that have answered are kept anyway.
+/// Least quality, in successes per thousand attempts. Bootstrap addresses and those that have
+/// answered are kept anyway.
 pub const LEAST_QUALITY: u16 = 300;
-/// Quality of an address that was never dialed: better than one that failed, worse than one that mostly answers.
+/// Quality of an address that was never dialed: better than one that failed, worse than one that
+/// mostly answers.
 pub const UNTESTED_QUALITY: u16 = 500;
 /// After this many attempts the counts of an address are halved, so that recent ones count more.
 pub const ADDRESS_MEMORY: u16 = 32;
@@ -139,18 +160,21 @@ pub const SELECT_DRAWS: usize = 256;
 pub const FAILURES_WEIGHED: u32 = 8;
 /// Number of anchors, as Bitcoin Core's `MAX_BLOCK_RELAY_ONLY_ANCHORS`.
 pub const ANCHORS: usize = 2;
-/// How often the pause between requests for a peer's addresses can double. Gossip still announces new nodes meanwhile.
+/// How often the pause between requests for a peer's addresses can double. Gossip still announces
+/// new nodes meanwhile.
 pub(super) const EXCHANGE_DOUBLINGS: u32 = 5;
 /// Least number of addresses in an answer, so that the nodes of a small network find each other.
 pub const PEERS_ANSWER_LEAST: usize = 20;
-/// Percentage of the address book in an answer, as Bitcoin Core's `MAX_PCT_ADDR_TO_SEND`. One request must not reveal the whole
-/// address book.
+/// Percentage of the address book in an answer, as Bitcoin Core's `MAX_PCT_ADDR_TO_SEND`. One
+/// request must not reveal the whole address book.
 pub const PEERS_ANSWER_PERCENT: usize = 23;
-/// Addresses that a node without a free slot names to a peer. They fit into a message before the handshake is complete.
+/// Addresses that a node without a free slot names to a peer. They fit into a message before the
+/// handshake is complete.
 pub const REFERRED_ADDRESSES: usize = 16;
 /// Limit of addresses announced to a peer, and accepted from it, in one interval.
 pub const GOSSIP_ADDRESSES: usize = 20;
-/// Number of peers to which a new address is announced, as in Bitcoin's `addr` relay. With two it reaches all nodes.
+/// Number of peers to which a new address is announced, as in Bitcoin's `addr` relay. With two it
+/// reaches all nodes.
 pub const GOSSIP_PEERS: usize = 2;
 /// An address is announced if it was seen within this time.
 pub const GOSSIP_FRESH: Duration = Duration::from_secs(600);
@@ -163,21 +187,22 @@ pub const SEED_ADDRESSES: usize = 64;
 pub const SEED_PORT: u16 = 8080;
 /// Seeds are queried if there are too few peers and fewer untried addresses than this.
 pub const SEED_UNTRIED: usize = 8;
-/// How long a node with known addresses waits for a peer before it queries the seeds, as Bitcoin Core's 11 s. A seed's operator
-/// learns which nodes query it.
+/// How long a node with known addresses waits for a peer before it queries the seeds, as Bitcoin
+/// Core's 11 s. A seed's operator learns which nodes query it.
 pub const SEED_DELAY: Duration = Duration::from_secs(11);
 /// Longest pause before a failed seed is queried again.
 pub const SEED_LONGEST_PAUSE: Duration = Duration::from_secs(3_600);
 
 /// How often a node checks whether the peers with host names are connected.
 pub const HOST_CHECK: Duration = Duration::from_secs(1);
-/// Shortest and longest pause before the name of a peer that is not connected is resolved again. In between it is an eighth of the
-/// time without a connection.
+/// Shortest and longest pause before the name of a peer that is not connected is resolved again. In
+/// between it is an eighth of the time without a connection.
 pub const HOST_PAUSE: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(60));
-/// For how long a name is still resolved after its peer has connected. Name servers cache the old address of a container for about
-/// 30 seconds.
+/// For how long a name is still resolved after its peer has connected. Name servers cache the old
+/// address of a container for about 30 seconds.
 pub(crate) const HOST_CONFIRMATION: Duration = Duration::from_secs(60);
-/// How much later the IPv6 addresses of a name are dialed than the IPv4 addresses (RFC 8305, section 5).
+/// How much later the IPv6 addresses of a name are dialed than the IPv4 addresses (RFC 8305,
+/// section 5).
 pub const HOST_FAMILY_DELAY: Duration = Duration::from_millis(250);
 
 /// Number of peers that must agree on this node's IP address.
@@ -191,7 +216,8 @@ pub const ALPHA: usize = 3;
 pub const BUCKET_PER_SUBNET: usize = 2;
 /// The same limit for the whole table, and for the candidates of a lookup.
 pub const TABLE_PER_SUBNET: usize = 10;
-/// After this many unanswered queries in a row a node is removed from the table, even without a replacement.
+/// After this many unanswered queries in a row a node is removed from the table, even without a
+/// replacement.
 pub const TABLE_FAILURES: u32 = 3;
 /// Least time between two tests of the oldest node in a full bucket.
 pub const BUCKET_PROBE: Duration = Duration::from_secs(60);
@@ -201,9 +227,11 @@ pub const LOOKUP_CANDIDATES: usize = 64;
 pub const LOOKUP_QUERIES: usize = 60;
 /// Limit of concurrent lookups: one refresh, and a few requested by the user.
 pub const LOOKUPS: usize = 4;
-/// How soon after its first Kademlia peer a new node looks itself up. More peers may connect meanwhile.
+/// How soon after its first Kademlia peer a new node looks itself up. More peers may connect
+/// meanwhile.
 pub const JOIN_PAUSE: Duration = Duration::from_millis(500);
-/// Longest pause between refreshes that find nothing new, in intervals: an hour in the public profile, as in Kademlia's paper.
+/// Longest pause between refreshes that find nothing new, in intervals: an hour in the public
+/// profile, as in Kademlia's paper.
 pub const LOOKUP_INTERVALS: u32 = 6;
 /// Limit of outbound query connections: enough for two lookups.
 pub const QUERY_CONNECTIONS: usize = 2 * ALPHA;
@@ -221,19 +249,22 @@ pub const FIND_NODE_PAUSE: Duration = Duration::from_secs(1);
 pub const RECORD_RENEWAL: Duration = Duration::from_secs(3_600);
 /// A record of this age is expired.
 pub const RECORD_STALE: Duration = Duration::from_secs(24 * 3_600);
-/// How far from the future a record may be. A node with a wrong clock must still find peers, from whom it learns of that.
+/// How far from the future a record may be. A node with a wrong clock must still find peers, from
+/// whom it learns of that.
 pub const RECORD_AHEAD: Duration = Duration::from_secs(600);
 /// Limit of remembered verified records. One takes about 200 bytes.
 pub const VERIFIED_RECORDS: usize = 512;
 
-/// A difference of clocks above this is reported, in milliseconds: from there on, the slower node refuses the other's new blocks.
+/// A difference of clocks above this is reported, in milliseconds: from there on, the slower node
+/// refuses the other's new blocks.
 pub const CLOCK_WARNING: u64 = crate::chain::limits::MAX_FUTURE_MS;
 
 /// Limit of messages of unknown types on a connection. A newer peer may send a few.
 pub const UNKNOWN_MESSAGES: u32 = 100;
 
-/// Unrequested messages that a peer may send at once: twice as many as relay at 1,000 transactions per second and a joining node
-/// cause together. Answers do not count, and requests are limited by the bytes of their answers.
+/// Unrequested messages that a peer may send at once: twice as many as relay at 1,000 transactions
+/// per second and a joining node cause together. Answers do not count, and requests are limited by
+/// the bytes of their answers.
 pub const SPAM_BURST: u64 = 5_000;
 /// Unrequested messages that a peer may send per second over a longer time.
 pub const SPAM_RATE: u64 = 1_000;
@@ -241,18 +272,22 @@ pub const SPAM_RATE: u64 = 1_000;
 pub const PING_BURST: u64 = OUTBOX_MESSAGES as u64 / 2;
 /// Pings that are answered per second over a longer time.
 pub const PING_RATE: u64 = SPAM_RATE;
-/// Bytes of headers, bodies and transactions that a peer may request at once: a window of the largest bodies.
+/// Bytes of headers, bodies and transactions that a peer may request at once: a window of the
+/// largest bodies.
 pub const SERVED_BURST: u64 = 256 << 20;
-/// Bytes that a peer may request per second over a longer time: three times what an honest peer can validate.
+/// Bytes that a peer may request per second over a longer time: three times what an honest peer can
+/// validate.
 pub const SERVED_RATE: u64 = 64 << 20;
 
-/// The headers of a chain are stored if its work is at most this many blocks below the tip's. Forks in practice are no deeper,
-/// and timestamps cannot be stretched far enough within it to make headers cheap.
+/// The headers of a chain are stored if its work is at most this many blocks below the tip's. Forks
+/// in practice are no deeper, and timestamps cannot be stretched far enough within it to make
+/// headers cheap.
 pub const LOW_WORK_SLACK: u128 = 16;
-/// A chain of low work is followed for twice this node's height and this many headers: five messages. An honest chain ends before
-/// that, unless its blocks are much lighter than this node's.
+/// A chain of low work is followed for twice this node's height and this many headers: five
+/// messages. An honest chain ends before that, unless its blocks are much lighter than this node's.
 pub const LOW_WORK_HEADERS: u64 = 10_000;
-/// Headers are cheap if they have less than this share of the chain's initial difficulty, on average.
+/// Headers are cheap if they have less than this share of the chain's initial difficulty, on
+/// average.
 pub(super) const CHEAP_HEADER_DIVISOR: u128 = 4;
 
 /// Limit of transactions in the inventory. Published messages have an inventory of the same size.
@@ -260,39 +295,52 @@ pub const SEEN_IDS: usize = 100_000;
 /// How long transactions stay in the inventory; at least half of it.
 pub const SEEN_TIME: Duration = Duration::from_secs(300);
 
-/// Limit of transactions requested from one peer. Further ones wait, unless another peer sends them first.
+/// Limit of transactions requested from one peer. Further ones wait, unless another peer sends them
+/// first.
 pub const TRANSACTIONS_IN_FLIGHT: usize = 100;
 /// Announced transactions that wait for each peer: about 700 KB. Polls bring back any beyond that.
 pub(super) const OFFERED_TRANSACTIONS: usize = 4_096;
-/// Rejected transactions whose reasons are looked at after each block. Older ones can be fetched again at once.
+/// Rejected transactions whose reasons are looked at after each block. Older ones can be fetched
+/// again at once.
 pub(super) const REJECTIONS: usize = 2_000;
-/// A node polls one mempool in this many ping intervals, which adds little to the pings of all its peers.
+/// A node polls one mempool in this many ping intervals, which adds little to the pings of all its
+/// peers.
 pub(super) const POLL_PINGS: u32 = 2;
 /// Bounds of that interval, however the pings are configured.
-pub(super) const POLL_INTERVAL: (Duration, Duration) = (Duration::from_secs(4), Duration::from_secs(240));
+pub(super) const POLL_INTERVAL: (Duration, Duration) =
+    (Duration::from_secs(4), Duration::from_secs(240));
 /// Least time between two turns of the same peer.
 pub(super) const POLL_REPEAT: Duration = Duration::from_secs(30);
-/// Pause for each known id in the answer to a poll, so that routine polls take at most half of [`REPAIR_RATE`].
+/// Pause for each known id in the answer to a poll, so that routine polls take at most half of
+/// [`REPAIR_RATE`].
 pub(super) const POLL_PAUSE_PER_ID: Duration = Duration::from_millis(64);
-/// Bytes per second that all repairs of a node may take: an eighth of the slowest acceptable connection.
+/// Bytes per second that all repairs of a node may take: an eighth of the slowest acceptable
+/// connection.
 pub(super) const REPAIR_RATE: u64 = SLOWEST_CONNECTION / 8;
 /// Bytes that repairs may take at once: four full lists of ids.
 pub(super) const REPAIR_BURST: u64 = 128 << 10;
-/// Blocks after which a peer is polled if its list was full. The first answers may be from before the block.
+/// Blocks after which a peer is polled if its list was full. The first answers may be from before
+/// the block.
 pub(super) const BACKLOG_POLLS: u8 = 3;
-/// Longest time before an item is requested from another peer. The largest one takes 8 s over the slowest acceptable connection.
+/// Longest time before an item is requested from another peer. The largest one takes 8 s over the
+/// slowest acceptable connection.
 pub(super) const LONGEST_FETCH: Duration = Duration::from_secs(10);
-/// How long a peer that has failed to deliver an item is asked last, unless it delivers another one in time.
+/// How long a peer that has failed to deliver an item is asked last, unless it delivers another one
+/// in time.
 pub(super) const FAILED_FETCH_MEMORY: Duration = Duration::from_secs(300);
-/// Limit of transactions whose signatures are being checked. Beyond it new ones are dropped without a penalty.
+/// Limit of transactions whose signatures are being checked. Beyond it new ones are dropped without
+/// a penalty.
 pub const TRANSACTIONS_CHECKING: usize = 20_000;
-/// Peers that a node asks to push transactions or published messages. With fewer, these take much longer to reach all nodes.
+/// Peers that a node asks to push transactions or published messages. With fewer, these take much
+/// longer to reach all nodes.
 pub const FULL_LINKS: usize = 3;
-/// The interval of final announcements and the longest one of prompt ones, unless transactions are collected for longer.
+/// The interval of final announcements and the longest one of prompt ones, unless transactions are
+/// collected for longer.
 pub const LATE_ANNOUNCEMENT: Duration = Duration::from_secs(2);
 /// Transactions announced to a new peer.
 pub const ANNOUNCE_TO_NEW: usize = 1_000;
-/// Bytes of transactions in one message: far below its limit, so that other messages do not wait long.
+/// Bytes of transactions in one message: far below its limit, so that other messages do not wait
+/// long.
 pub const TRANSACTIONS_BYTES: usize = 64 * 1024;
 /// Number of peers of a typical node.
 #[deprecated(since = "0.1.1", note = "nothing depends on it")]
@@ -302,131 +350,161 @@ pub const MEMPOOL_ANSWER: Duration = Duration::from_secs(1);
 /// Interval at which transactions older than an hour are removed from the mempool.
 pub const MEMPOOL_EXPIRY_CHECK: Duration = Duration::from_secs(600);
 
-/// Payments that a node keeps for its users, waiting and confirmed ones together: as many as its mempool holds.
+/// Payments that a node keeps for its users, waiting and confirmed ones together: as many as its
+/// mempool holds.
 pub const KEPT_PAYMENTS: usize = 100_000;
-/// Blocks on top of a kept payment's block, after which the node stops to follow it. A deeper reorg returns it like any other payment.
+/// Blocks on top of a kept payment's block, after which the node stops to follow it. A deeper reorg
+/// returns it like any other payment.
 pub const KEPT_CONFIRMATIONS: u64 = 100;
-/// Earlier payments that a node reports of each kind: kept ones, small ones and others. A dashboard keeps as many.
+/// Earlier payments that a node reports of each kind: kept ones, small ones and others. A dashboard
+/// keeps as many.
 pub(crate) const EARLIER_PAYMENTS: usize = 256;
-/// The largest payment that may be an automatic one, in the smallest unit. Nothing else tells those from a user's.
+/// The largest payment that may be an automatic one, in the smallest unit. Nothing else tells those
+/// from a user's.
 #[doc(hidden)]
 pub const SMALL_PAYMENT: u64 = 25;
-/// Stored blocks with payments that a node searches for its own after a start: 11 hours of a lab chain that is never idle.
-/// Unit tests cross lower limits, here and below.
+/// Stored blocks with payments that a node searches for its own after a start: 11 hours of a lab
+/// chain that is never idle. Unit tests cross lower limits, here and below.
 pub(crate) const SEARCHED_BLOCKS: usize = if cfg!(test) { 40 } else { 10_000 };
 /// It reads no further blocks once it has seen this many payments, which take about 40 MB on disk.
 pub(crate) const SEARCHED_PAYMENTS: usize = if cfg!(test) { 600 } else { 250_000 };
 /// Payments in the mempool that a node follows only to report them. A dashboard shows far fewer.
 pub const FOLLOWED_PAYMENTS: usize = 2_000;
-/// Followed payments with the same payer and nonce, unless a user submits more. Each new one updates all the others.
+/// Followed payments with the same payer and nonce, unless a user submits more. Each new one
+/// updates all the others.
 pub(super) const FOLLOWED_RIVALS: usize = 32;
-/// Followed payments that are not kept, with those of dropped blocks: two full blocks of the lab chain, about 8 MB.
+/// Followed payments that are not kept, with those of dropped blocks: two full blocks of the lab
+/// chain, about 8 MB.
 pub const RETURNED_PAYMENTS: usize = 20_000;
-/// Records of payments that have lost against a rival or were reversed. The oldest ones of other accounts are removed first.
+/// Records of payments that have lost against a rival or were reversed. The oldest ones of other
+/// accounts are removed first.
 pub const FAILED_PAYMENTS: usize = 1_000;
-/// The first and the longest interval between announcements of a payment that is in no block. It doubles each time. The longest
-/// one exceeds [`SEEN_TIME`], so that even a peer that has rejected the payment checks it again.
-pub const REANNOUNCEMENT: (Duration, Duration) = (Duration::from_secs(15), Duration::from_secs(600));
+/// The first and the longest interval between announcements of a payment that is in no block. It
+/// doubles each time. The longest one exceeds [`SEEN_TIME`], so that even a peer that has rejected
+/// the payment checks it again.
+pub const REANNOUNCEMENT: (Duration, Duration) =
+    (Duration::from_secs(15), Duration::from_secs(600));
 /// Payments that are announced again at a time: 64 KB of ids for each peer.
 pub const REANNOUNCED: usize = 2_000;
 /// How long a reversed payment needs the attention of the node's user.
 pub const REVERSAL_WARNING: Duration = Duration::from_secs(3_600);
 
-/// Blocks up to this size are sent in full without a request. Larger ones are sent as compact blocks, or announced by their headers.
+/// Blocks up to this size are sent in full without a request. Larger ones are sent as compact
+/// blocks, or announced by their headers.
 pub const EAGER_BLOCK_BYTES: usize = 64 * 1024;
 // Peers accept larger ones too, because other programs may have another limit.
 const _: () = assert!(EAGER_BLOCK_BYTES < crate::wire::limits::MAX_UNREQUESTED_BLOCK);
-/// Larger blocks are sent in the compact form. For smaller ones, a missing transaction would cost more than the form saves.
+/// Larger blocks are sent in the compact form. For smaller ones, a missing transaction would cost
+/// more than the form saves.
 pub const COMPACT_BLOCK_BYTES: usize = 8 * 1024;
-/// All peers get a new block, whole or compact, if that takes at most this many bytes. It fits into one packet, as its header would.
+/// All peers get a new block, whole or compact, if that takes at most this many bytes. It fits into
+/// one packet, as its header would.
 pub(super) const TINY_BLOCK_BYTES: usize = 1_200;
-/// On a slow uplink, it must also leave within this time, or be at most twice as large as its header. Payments wait for all copies.
+/// On a slow uplink, it must also leave within this time, or be at most twice as large as its
+/// header. Payments wait for all copies.
 pub(super) const TINY_BLOCK_TIME: Duration = Duration::from_millis(10);
 /// Blocks at most this far from both the tip and the best header are requested in the compact form.
 pub const COMPACT_BLOCK_DISTANCE: u64 = 3;
-/// If this many bytes wait for a peer, it gets only the headers of new blocks. Unrequested blocks would delay the answers that it
-/// waits for. Four seconds at 32 kbit/s.
+/// If this many bytes wait for a peer, it gets only the headers of new blocks. Unrequested blocks
+/// would delay the answers that it waits for. Four seconds at 32 kbit/s.
 pub const EAGER_BACKLOG: usize = 16 * 1024;
 /// Remembered blocks that a peer has.
 pub const KNOWN_BLOCKS_PER_PEER: usize = 64;
 /// Limit of blocks that are read from the store for one peer at a time.
 pub const LOADS_PER_PEER: usize = 32;
-/// Requests for blocks that wait for each peer: the most that any version can be set to make. One `NotFound` can decline them all.
+/// Requests for blocks that wait for each peer: the most that any version can be set to make. One
+/// `NotFound` can decline them all.
 pub(super) const QUEUED_REQUESTS: usize = crate::wire::limits::MAX_IDS;
-/// Bytes of blocks that are on their way to a peer: what it [requests](LONG_LINE_BYTES) on purpose, and what it has yet to confirm.
+/// Bytes of blocks that are on their way to a peer: what it [requests](LONG_LINE_BYTES) on purpose,
+/// and what it has yet to confirm.
 pub(super) const UNCONFIRMED_BYTES: usize = LONG_LINE_BYTES + 2 * MARKED_BYTES;
 const _: () = assert!(UNCONFIRMED_BYTES < OUTBOX_BYTES);
 /// Bytes of blocks that one ping confirms.
 pub(super) const MARKED_BYTES: usize = 1 << 20;
-/// Requests that still wait once that limit is reached. They keep the line busy until the peer asks again.
+/// Requests that still wait once that limit is reached. They keep the line busy until the peer asks
+/// again.
 pub(super) const KEPT_REQUESTS: usize = 4;
 
-/// Bodies requested from one peer at a time, until its answers show that the line has room for more.
+/// Bodies requested from one peer at a time, until its answers show that the line has room for
+/// more.
 pub const BODIES_PER_PEER: usize = 16;
-/// The most that this window grows to. The requests and their answers must fit into the outboxes, beside other messages.
+/// The most that this window grows to. The requests and their answers must fit into the outboxes,
+/// beside other messages.
 pub(super) const LARGEST_WINDOW: usize = OUTBOX_MESSAGES / 5 * 4;
 /// What each prompt answer adds to a window, which quadruples it in a round trip.
 pub(super) const WINDOW_GROWTH: usize = 3;
-/// Time that a window covers beyond its round trips, for the peer's disk and the scheduling on both ends.
+/// Time that a window covers beyond its round trips, for the peer's disk and the scheduling on both
+/// ends.
 pub(super) const WINDOW_SLACK: Duration = Duration::from_millis(100);
-/// Limit of bytes requested from one peer at a time, unless a long line needs more. It is half of the outbox of an older peer, which
-/// drops what does not fit.
+/// Limit of bytes requested from one peer at a time, unless a long line needs more. It is half of
+/// the outbox of an older peer, which drops what does not fit.
 pub const REQUESTED_BYTES: usize = 4 << 20;
-/// The limit on a long, fast line, if the peer queues requests. It fills 100 Mbit/s with blocks of 3 MB and round trips of 0.7 s.
+/// The limit on a long, fast line, if the peer queues requests. It fills 100 Mbit/s with blocks of
+/// 3 MB and round trips of 0.7 s.
 pub(super) const LONG_LINE_BYTES: usize = 12 << 20;
-/// Limit of bytes and blocks before a snapshot that are downloaded and not stored yet. Each commit takes as long as the disk needs.
+/// Limit of bytes and blocks before a snapshot that are downloaded and not stored yet. Each commit
+/// takes as long as the disk needs.
 pub const HISTORY_BYTES: usize = 16 << 20;
 /// The same limit in blocks, which applies to small ones.
 pub const HISTORY_BLOCKS: usize = 1_024;
 /// The expected size of a body before the first one has arrived.
 pub const EXPECTED_BODY: usize = 1 << 20;
-/// What a peer sends within this time may be requested from it at a time. Many times the longest round trip, so that requests do
-/// not interrupt the transfer, and short enough for the next block not to wait long behind it.
+/// What a peer sends within this time may be requested from it at a time. Many times the longest
+/// round trip, so that requests do not interrupt the transfer, and short enough for the next block
+/// not to wait long behind it.
 pub const REQUESTED_TIME: Duration = Duration::from_secs(8);
 /// What may be requested at a time from a peer whose throughput is unknown.
 pub const UNMEASURED_BYTES: usize = (SLOWEST_CONNECTION * REQUESTED_TIME.as_secs()) as usize;
 /// For how long the throughput of a peer is measured. The older half counts less.
 pub const THROUGHPUT_MEMORY: Duration = Duration::from_secs(16);
-/// A peer that sends other data may take this many times the expected time for a body: the throughput may fall meanwhile.
+/// A peer that sends other data may take this many times the expected time for a body: the
+/// throughput may fall meanwhile.
 pub const LATE_FACTOR: u32 = 4;
 /// Bodies are requested up to this many blocks above the last validated one.
 pub const BODY_WINDOW: usize = 1_024;
-/// Blocks above the tip that are requested from reliable peers only, at least: two requests to each of eight peers arrive meanwhile.
+/// Blocks above the tip that are requested from reliable peers only, at least: two requests to each
+/// of eight peers arrive meanwhile.
 pub const URGENT_BODIES: u64 = 256;
-/// The next block to validate is requested from another peer after this many times the usual time of other peers.
+/// The next block to validate is requested from another peer after this many times the usual time
+/// of other peers.
 pub const STALL_FACTOR: u32 = 4;
 /// Parts of a state requested from one peer at a time: 200 KB, which keep a fast connection busy.
 pub const STATE_PARTS_PER_PEER: usize = 4;
 /// Time for a part of a state. Then it is requested from another peer.
 pub const STATE_PART_TIMEOUT: Duration = Duration::from_secs(5);
-/// Round trips after which headers are requested from another peer too: 2,000 headers take a few on a usual connection.
+/// Round trips after which headers are requested from another peer too: 2,000 headers take a few on
+/// a usual connection.
 pub const HEADERS_TRIPS: u32 = 8;
-/// The same time while the round trip is unknown: a long one, and a chunk over the slowest acceptable connection. A peer that
-/// claims the most work and sends nothing delays the others no longer than this.
+/// The same time while the round trip is unknown: a long one, and a chunk over the slowest
+/// acceptable connection. A peer that claims the most work and sends nothing delays the others no
+/// longer than this.
 pub const HEADERS_PATIENCE: Duration = Duration::from_secs(4);
-/// A peer that has sent no part of a requested block for this long no longer keeps a node from counting as in sync with the others.
+/// A peer that has sent no part of a requested block for this long no longer keeps a node from
+/// counting as in sync with the others.
 pub(super) const WITHHELD_PATIENCE: Duration = HEADERS_PATIENCE;
 /// Longest time for an answer. After it the request is given up.
 pub const ANSWER_TIMEOUT: Duration = Duration::from_secs(20);
-/// Longest time for an answer while no other peer answers either, because this node's own connection may be slow. 2,000 headers
-/// take 41 s on the slowest acceptable connection.
+/// Longest time for an answer while no other peer answers either, because this node's own
+/// connection may be slow. 2,000 headers take 41 s on the slowest acceptable connection.
 pub const LONGEST_ANSWER_TIMEOUT: Duration = Duration::from_secs(64);
-/// How long a new node waits for proof of what its peers claim: the time for the first headers over the slowest acceptable
-/// connection.
+/// How long a new node waits for proof of what its peers claim: the time for the first headers over
+/// the slowest acceptable connection.
 pub const CLAIM_TIMEOUT: Duration = LONGEST_ANSWER_TIMEOUT;
-/// Time for the other peers to send an old block that one does not have. Then it counts as dropped by all of them.
+/// Time for the other peers to send an old block that one does not have. Then it counts as dropped
+/// by all of them.
 pub const DROPPED_TIMEOUT: Duration = Duration::from_secs(5);
 /// Pause between two searches for a snapshot after a dropped block. Each costs the peers a request.
 pub const SNAPSHOT_RETRY: Duration = Duration::from_secs(30);
 /// How long a body is not requested again from a peer that did not send it.
 pub const REFUSAL: Duration = Duration::from_secs(5);
-/// Remembered senders of bodies that are not validated yet. Without one there is neither a penalty nor a reward.
+/// Remembered senders of bodies that are not validated yet. Without one there is neither a penalty
+/// nor a reward.
 pub const BODY_SOURCES: usize = 4_096;
-/// A block of this node that left the main chain is remembered while it is at most this many blocks below the tip. A reorg may
-/// bring it back.
+/// A block of this node that left the main chain is remembered while it is at most this many blocks
+/// below the tip. A reorg may bring it back.
 pub const MINED_KEPT: u64 = 100;
-/// A node that is more blocks behind than this begins to catch up, and leaves transactions for later. That is two minutes of the lab
-/// chain, and more than an ordinary fork.
+/// A node that is more blocks behind than this begins to catch up, and leaves transactions for
+/// later. That is two minutes of the lab chain, and more than an ordinary fork.
 pub const INITIAL_DOWNLOAD: u64 = 32;
 /// Interval at which a node that is catching up announces its tip to other newcomers.
 pub(super) const SHARING: Duration = Duration::from_secs(1);
@@ -434,14 +512,17 @@ pub(super) const SHARING: Duration = Duration::from_secs(1);
 pub(super) const PROMPT_SHARING: Duration = Duration::from_millis(100);
 /// A peer that has announced no old block for this long has finished its catch-up, or is stuck.
 pub(super) const SHARING_TIMEOUT: Duration = Duration::from_secs(3);
-/// Peers that a node downloads from at once even over the slowest line, so that one sends while the other gets its next requests.
+/// Peers that a node downloads from at once even over the slowest line, so that one sends while the
+/// other gets its next requests.
 pub(super) const FEWEST_SOURCES: usize = 2;
-/// Further peers are asked for blocks as long as less than this is requested from all of them. Small blocks wait for round trips, not
-/// for the line.
+/// Further peers are asked for blocks as long as less than this is requested from all of them.
+/// Small blocks wait for round trips, not for the line.
 pub(super) const SMALL_DOWNLOAD: usize = 2 * SMALL_CHUNK;
-/// If no old block was validated for this long, the node mines although there is a heavier branch: its bodies may not exist.
+/// If no old block was validated for this long, the node mines although there is a heavier branch:
+/// its bodies may not exist.
 pub const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(10);
-/// A validated block that is older than this many block times counts as old: the node is catching up.
+/// A validated block that is older than this many block times counts as old: the node is catching
+/// up.
 pub const RECENT_BLOCK_TIMES: u64 = 3;
 /// A node that is more blocks behind than this does not mine, because it would only create forks.
 pub const MINING_LAG: u64 = 2;
@@ -449,26 +530,29 @@ pub const MINING_LAG: u64 = 2;
 pub const MINING_DELAY: Duration = Duration::from_secs(2);
 /// Least time between two updates of health scores, slots and requests for missing blocks.
 pub const MAINTENANCE: Duration = Duration::from_secs(1);
-/// The chain has stalled after this many block times without a block, or after [`STALLED`] if that is longer. By chance, that happens
-/// once in 100,000 blocks.
+/// The chain has stalled after this many block times without a block, or after [`STALLED`] if that
+/// is longer. By chance, that happens once in 100,000 blocks.
 pub const STALLED_BLOCK_TIMES: u32 = 12;
 /// See [`STALLED_BLOCK_TIMES`].
 pub const STALLED: Duration = Duration::from_secs(30);
 /// Speed at which a block is mined at the request of the user: more than a machine can do.
 pub const URGENT_MINING: Mining = Mining { tries_per_second: 100_000_000 };
-/// If requested blocks have raised the difficulty, their miner makes a block itself when none was found for this many block times. More
-/// would lower the difficulty with fewer blocks, but each would take longer.
+/// If requested blocks have raised the difficulty, their miner makes a block itself when none was
+/// found for this many block times. More would lower the difficulty with fewer blocks, but each
+/// would take longer.
 pub const LOWERING_BLOCK_TIMES: u64 = 2;
-/// Blocks on request may raise the difficulty to this many percent. It varies by a sixth anyway, and a few blocks at once are always
-/// possible.
+/// Blocks on request may raise the difficulty to this many percent. It varies by a sixth anyway,
+/// and a few blocks at once are always possible.
 pub const REQUESTED_DIFFICULTY_PERCENT: u64 = 117;
 /// Of a very low difficulty, this many hashes more are allowed.
 pub const REQUESTED_HASHES: u64 = 16;
-/// The difficulty has adjusted this many blocks after each requested one. Lowering it takes about as many blocks as raising it.
+/// The difficulty has adjusted this many blocks after each requested one. Lowering it takes about
+/// as many blocks as raising it.
 pub const REQUEST_ADJUSTMENT: u64 = 3;
 /// Least interval between templates with new transactions.
 pub const TEMPLATE_RENEWAL: Duration = Duration::from_secs(1);
-/// Old blocks that a node collects for one commit. Each commit rewrites whole pages, however small its blocks are.
+/// Old blocks that a node collects for one commit. Each commit rewrites whole pages, however small
+/// its blocks are.
 pub(super) const COLLECTED_BLOCKS: usize = 4_096;
 /// The same limit in bytes.
 pub(super) const COLLECTED_BYTES: usize = 1 << 20;
@@ -476,57 +560,77 @@ pub(super) const COLLECTED_BYTES: usize = 1 << 20;
 pub(super) const COLLECTED_TIME: Duration = Duration::from_millis(500);
 /// Pause before a failed read or write of the store is repeated.
 pub const STORE_RETRY: Duration = Duration::from_secs(5);
-/// A synchronized node counts as such until it is more blocks behind than this. Short delays and forks are common.
+/// A synchronized node counts as such until it is more blocks behind than this. Short delays and
+/// forks are common.
 pub const STEADY_LAG: u64 = 2;
-/// The first and the longest pause between checks of a peer whose height the node can't explain. It doubles each time.
-pub(super) const TIP_CHECK: (Duration, Duration) = (Duration::from_secs(4), Duration::from_secs(60));
-/// Interval at which a peer on a rival branch is asked whether it still is. One header answers that.
+/// The first and the longest pause between checks of a peer whose height the node can't explain. It
+/// doubles each time.
+pub(super) const TIP_CHECK: (Duration, Duration) =
+    (Duration::from_secs(4), Duration::from_secs(60));
+/// Interval at which a peer on a rival branch is asked whether it still is. One header answers
+/// that.
 pub(super) const RIVAL_PROBE: Duration = Duration::from_secs(5);
-/// Interval at which such a branch is weighed again while it is the lighter one, in case an announcement was missed.
+/// Interval at which such a branch is weighed again while it is the lighter one, in case an
+/// announcement was missed.
 pub(super) const RIVAL_WEIGHING: Duration = Duration::from_secs(30);
-/// Time that a peer gets to leave a rival branch before that is reported. It usually learns of the final block a moment later.
+/// Time that a peer gets to leave a rival branch before that is reported. It usually learns of the
+/// final block a moment later.
 pub(super) const RIVAL_GRACE: Duration = Duration::from_secs(10);
 /// Least time between two reports of the same phase.
 pub const SYNC_REPORT: Duration = Duration::from_millis(250);
-/// The latest blocks, which a node reports: those of its stored chain when it starts, and the transfers in them during a download.
+/// The latest blocks, which a node reports: those of its stored chain when it starts, and the
+/// transfers in them during a download.
 pub const REPORTED_BLOCKS: u64 = 100;
 /// Transfers of a block that a node reports: about half a megabyte.
 pub const REPORTED_TRANSFERS: usize = 5_000;
 /// Entries of the address book in an event: what a screen shows.
 pub(super) const REPORTED_ADDRESSES: usize = 48;
-/// Branches whose downloads are reported, those with the most work. Withheld branches take more work than most adversaries have.
+/// Branches whose downloads are reported, those with the most work. Withheld branches take more
+/// work than most adversaries have.
 pub const REPORTED_BRANCHES: usize = 4;
-/// Messages of custom protocols and their relay that a peer may send at once. Honest peers that pass on what many others publish
-/// stay below it.
+/// Messages of custom protocols and their relay that a peer may send at once. Honest peers that
+/// pass on what many others publish stay below it.
 pub const PROTOCOL_BURST: u64 = 50_000;
 /// The same per second: a few percent of a core.
 pub const PROTOCOL_RATE: u64 = 12_000;
-/// New published messages that are accepted from a peer at once, each counted as one and another one for each KiB. Further ones
-/// are fetched later. The sum over all peers is below [`PROTOCOL_BURST`], since every peer gets these messages.
+/// New published messages that are accepted from a peer at once, each counted as one and another
+/// one for each KiB. Further ones are fetched later. The sum over all peers is below
+/// [`PROTOCOL_BURST`], since every peer gets these messages.
 pub const PUBLISH_BURST: u64 = 1_000;
 /// The same per second.
 pub const PUBLISH_RATE: u64 = 250;
-/// What a published message with this many bytes of data counts against [`PUBLISH_BURST`] and [`PUBLISH_RATE`].
+/// What a published message with this many bytes of data counts against [`PUBLISH_BURST`] and
+/// [`PUBLISH_RATE`].
 pub const fn publish_cost(bytes: usize) -> u64 {
     1 + bytes as u64 / 1_024
 }
 /// Announcements of unknown messages that are accepted from a peer: at once, and per second.
-#[deprecated(since = "0.1.6", note = "a node remembers the last `PUBLICATIONS` announcements of every peer")]
+#[deprecated(
+    since = "0.1.6",
+    note = "a node remembers the last `PUBLICATIONS` announcements of every peer"
+)]
 pub const ANNOUNCE_BURST: u64 = 2_000;
 /// See [`ANNOUNCE_BURST`].
-#[deprecated(since = "0.1.6", note = "a node remembers the last `PUBLICATIONS` announcements of every peer")]
+#[deprecated(
+    since = "0.1.6",
+    note = "a node remembers the last `PUBLICATIONS` announcements of every peer"
+)]
 pub const ANNOUNCE_RATE: u64 = 1_000;
-/// Published messages with more data are announced instead of pushed. They exceed what TCP sends in its first flight, so their
-/// redundant copies would cost more than the round trip that they save.
+/// Published messages with more data are announced instead of pushed. They exceed what TCP sends in
+/// its first flight, so their redundant copies would cost more than the round trip that they save.
 pub(super) const PUSHED_DATA: usize = 16 << 10;
 /// The shortest interval of late announcements.
 pub const PUBLISH_ANNOUNCE: Duration = Duration::from_millis(100);
 /// Published messages that are kept for peers that missed them: at most 64 MiB.
 pub const PUBLICATIONS: usize = 1_024;
-/// Former peers that a node on a public network remembers, so that it can offer them its rumors when they return.
+/// Former peers that a node on a public network remembers, so that it can offer them its rumors
+/// when they return.
 pub(super) const FORMER_READERS: usize = 4_096;
 /// Peers remembered for each announced message.
-#[deprecated(since = "0.1.6", note = "a node remembers the last `PUBLICATIONS` announcements of every peer")]
+#[deprecated(
+    since = "0.1.6",
+    note = "a node remembers the last `PUBLICATIONS` announcements of every peer"
+)]
 pub const ANNOUNCERS: usize = 8;
 /// Kinds of custom messages that are counted separately. Peers choose their names.
 pub const CUSTOM_KINDS: usize = 32;
@@ -536,8 +640,8 @@ pub const RECEIPT_TIMEOUT: Duration = Duration::from_secs(3);
 pub const RECEIPT_TRIES: u32 = 3;
 /// Messages that wait for a receipt: at most 64 MiB.
 pub const UNCONFIRMED_MESSAGES: usize = 1_024;
-/// Received messages that are remembered, so that a repeated one is not delivered again. One peer cannot replace them before the
-/// last repetition.
+/// Received messages that are remembered, so that a repeated one is not delivered again. One peer
+/// cannot replace them before the last repetition.
 pub const CONFIRMED_MESSAGES: usize = 100_000;
 
 /// Values that the protocols of a node can set: more than a screen has columns for.
@@ -561,10 +665,12 @@ pub const DIAL_BACKS: usize = 16;
 /// Checks that a peer may request at once: one, and another after its port has changed.
 pub const DIAL_BACK_BURST: u64 = 2;
 
-/// Attempts at hole punching with one node before a long pause. If the routers allow it at all, the first one usually succeeds.
+/// Attempts at hole punching with one node before a long pause. If the routers allow it at all, the
+/// first one usually succeeds.
 pub const PUNCH_ATTEMPTS: u32 = 3;
 
-/// Failed dials that one common peer can cause at once, and in each long pause: all attempts at hole punching with two nodes.
+/// Failed dials that one common peer can cause at once, and in each long pause: all attempts at
+/// hole punching with two nodes.
 pub const PUNCH_BUDGET_OF_PEER: u64 = 2 * PUNCH_ATTEMPTS as u64;
 
 /// The same for all peers together, because a peer that connects again has a new budget.
@@ -573,10 +679,12 @@ pub const PUNCH_BUDGET: u64 = 3 * PUNCH_BUDGET_OF_PEER;
 /// How long peers cannot bring back an address that the user has removed.
 pub(crate) const FORGOTTEN_ADDRESS: Duration = Duration::from_secs(86_400);
 
-/// Blocks that a protocol waits for, because they have not arrived or are not validated. Later ones usually descend from earlier ones.
+/// Blocks that a protocol waits for, because they have not arrived or are not validated. Later ones
+/// usually descend from earlier ones.
 pub(crate) const FINAL_CANDIDATES: usize = 64;
 
-/// Headers that the search for such a block holds until they connect to the ledger: 2 MB, and one round trip for each.
+/// Headers that the search for such a block holds until they connect to the ledger: 2 MB, and one
+/// round trip for each.
 pub(crate) const SOUGHT_HEADERS: usize = 10_000;
 
 /// Bytes of a value that a protocol stores. Each change writes the whole value again.
@@ -585,16 +693,21 @@ pub const MAX_STORED_VALUE: usize = 128 << 10;
 /// Bytes of all keys and values that a protocol stores on a node. They stay in memory.
 pub const STORED_BYTES: usize = 16 << 20;
 
-/// Messages of protocols that wait for a commit, and those that a node has sent to itself. A program sends half as many in a second.
+/// Messages of protocols that wait for a commit, and those that a node has sent to itself. A
+/// program sends half as many in a second.
 pub(crate) const HELD_MESSAGES: usize = 10_000;
 
-/// How long the message of a node to itself takes, like one over loopback. With none, answers to answers would stop the time.
+/// How long the message of a node to itself takes, like one over loopback. With none, answers to
+/// answers would stop the time.
 pub(crate) const OWN_MESSAGE_DELAY: Duration = Duration::from_micros(50);
 
-/// Bytes of a key in [`Event::Agreed`](super::Event::Agreed): room for a few ids, and little enough to keep many.
+/// Bytes of a key in [`Event::Agreed`](super::Event::Agreed): room for a few ids, and little enough
+/// to keep many.
 pub(crate) const MAX_AGREED_KEY: usize = 256;
-/// Bytes of its value. A violation can only show where two values differ if it has them up to there.
+/// Bytes of its value. A violation can only show where two values differ if it has them up to
+/// there.
 pub(crate) const MAX_AGREED_VALUE: usize = 16 << 10;
 
-/// Bytes of a message's data in [`Event::ProtocolMessage`](super::Event::ProtocolMessage): as much as a panel of the dashboard shows.
+/// Bytes of a message's data in [`Event::ProtocolMessage`](super::Event::ProtocolMessage): as much
+/// as a panel of the dashboard shows.
 pub(crate) const MAX_TRACED_DATA: usize = 1_024;

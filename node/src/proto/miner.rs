@@ -3,8 +3,8 @@
 use super::block_requests::BlockRequests;
 use super::context::Context;
 use super::limits::{
-    LOWERING_BLOCK_TIMES, MINED_KEPT, MINING_DELAY, REQUEST_ADJUSTMENT, REQUESTED_DIFFICULTY_PERCENT, REQUESTED_HASHES,
-    TEMPLATE_RENEWAL, URGENT_MINING,
+    LOWERING_BLOCK_TIMES, MINED_KEPT, MINING_DELAY, REQUEST_ADJUSTMENT,
+    REQUESTED_DIFFICULTY_PERCENT, REQUESTED_HASHES, TEMPLATE_RENEWAL, URGENT_MINING,
 };
 use super::report::ahead_of_clock;
 use super::timers::Timer;
@@ -64,7 +64,8 @@ pub(super) struct Miner {
     renewable: Time,
     /// The time of [`Timer::Template`], if the template lacks transactions.
     renewal: Option<Time>,
-    /// When the block will be found, if the driver knows that; see [`Input::BlockDue`](super::Input::BlockDue).
+    /// When the block will be found, if the driver knows that; see
+    /// [`Input::BlockDue`](super::Input::BlockDue).
     due: Option<Time>,
     started: Option<Time>,
     /// The blocks that are to be mined as fast as possible.
@@ -75,9 +76,15 @@ pub(super) struct Miner {
 }
 
 impl Miner {
-    /// Starts mining. A node with bootstrap addresses first waits for a peer for a while, so that it does not fork off from an
-    /// old tip.
-    pub(super) fn start(&mut self, cx: &mut Context, ledger: &Ledger, mempool: &mut Mempool, conditions: &Conditions) {
+    /// Starts mining. A node with bootstrap addresses first waits for a peer for a while, so that
+    /// it does not fork off from an old tip.
+    pub(super) fn start(
+        &mut self,
+        cx: &mut Context,
+        ledger: &Ledger,
+        mempool: &mut Mempool,
+        conditions: &Conditions,
+    ) {
         self.started.get_or_insert(cx.now);
         if !self.is_running {
             self.update(cx, ledger, mempool, conditions);
@@ -85,15 +92,30 @@ impl Miner {
     }
 
     /// Mines one block as fast as possible.
-    pub(super) fn mine_block(&mut self, cx: &mut Context, ledger: &Ledger, mempool: &mut Mempool, conditions: &Conditions) {
+    pub(super) fn mine_block(
+        &mut self,
+        cx: &mut Context,
+        ledger: &Ledger,
+        mempool: &mut Mempool,
+        conditions: &Conditions,
+    ) {
         if ledger.spec().seal != SealKind::Work {
-            return cx.warn("a block cannot be mined on request: on this chain it takes time, not hashes".to_owned());
+            return cx.warn(
+                "a block cannot be mined on request: on this chain it takes time, not hashes"
+                    .to_owned(),
+            );
         }
         self.requested.add();
         let (height, from) = (ledger.tip().height, ledger.difficulty());
         let waiting = self.requested.waiting();
         let is_too_much = self.requests_at_once(ledger, cx.clock(), waiting) < waiting;
-        let new = Raised { from, by_requests: false, is_high: false, requested_at: height, adjusted_at: height };
+        let new = Raised {
+            from,
+            by_requests: false,
+            is_high: false,
+            requested_at: height,
+            adjusted_at: height,
+        };
         let raised = self.raised.get_or_insert(new);
         raised.by_requests |= is_too_much;
         raised.requested_at = height;
@@ -101,11 +123,12 @@ impl Miner {
         self.update(cx, ledger, mempool, conditions);
     }
 
-    /// How many blocks on request, up to `count`, can follow each other at once without raising the difficulty noticeably. `now` is Unix
-    /// milliseconds.
+    /// How many blocks on request, up to `count`, can follow each other at once without raising the
+    /// difficulty noticeably. `now` is Unix milliseconds.
     pub(super) fn requests_at_once(&self, ledger: &Ledger, now: u64, count: u32) -> u32 {
         let usual = self.usual_difficulty(ledger);
-        let highest = (usual.saturating_mul(REQUESTED_DIFFICULTY_PERCENT) / 100).max(usual.saturating_add(REQUESTED_HASHES));
+        let highest = (usual.saturating_mul(REQUESTED_DIFFICULTY_PERCENT) / 100)
+            .max(usual.saturating_add(REQUESTED_HASHES));
         ledger.requests_without_exceeding(highest, usual, now, count)
     }
 
@@ -114,9 +137,14 @@ impl Miner {
         self.raised.as_ref().map_or_else(|| ledger.difficulty(), |raised| raised.from)
     }
 
-    /// How long until this node makes a block itself, if blocks on request have raised the difficulty. At its usual speed, the search
-    /// could take hours.
-    fn time_to_lower_difficulty(&mut self, cx: &mut Context, ledger: &Ledger, conditions: &Conditions) -> Option<Duration> {
+    /// How long until this node makes a block itself, if blocks on request have raised the
+    /// difficulty. At its usual speed, the search could take hours.
+    fn time_to_lower_difficulty(
+        &mut self,
+        cx: &mut Context,
+        ledger: &Ledger,
+        conditions: &Conditions,
+    ) -> Option<Duration> {
         let raised = self.raised.as_mut()?;
         let (height, difficulty) = (ledger.tip().height, ledger.difficulty());
         if self.requested.waiting() > 0 {
@@ -127,17 +155,20 @@ impl Miner {
         let limit = if raised.is_high { raised.from.saturating_mul(3) / 2 } else { raised.from };
         // The dates of requested blocks lower and raise it by turns.
         let is_settled = height >= raised.requested_at + MEDIAN_SPAN as u64;
-        let is_over = height >= raised.adjusted_at || is_settled && (!raised.by_requests || difficulty <= limit);
+        let is_over = height >= raised.adjusted_at
+            || is_settled && (!raised.by_requests || difficulty <= limit);
         let is_high = raised.is_high && !is_over;
         if is_over {
             self.raised = None;
         }
-        let interval = Duration::from_millis(ledger.spec().block_time_ms.saturating_mul(LOWERING_BLOCK_TIMES));
+        let interval =
+            Duration::from_millis(ledger.spec().block_time_ms.saturating_mul(LOWERING_BLOCK_TIMES));
         let problem = is_high.then(|| {
             let seconds = interval.as_secs();
             format!(
-                "blocks on request have raised the difficulty: until it is back, there may be only one block every {seconds} s. Wait before \
-                 you request more, or start more miners"
+                "blocks on request have raised the difficulty: until it is back, there may be \
+                 only one block every {seconds} s. Wait before you request more, or start more \
+                 miners"
             )
         });
         cx.report(Failure::DIFFICULTY.into(), problem);
@@ -145,19 +176,37 @@ impl Miner {
     }
 
     /// The main chain has changed.
-    pub(super) fn on_new_tip(&mut self, cx: &mut Context, ledger: &Ledger, mempool: &mut Mempool, conditions: &Conditions) {
+    pub(super) fn on_new_tip(
+        &mut self,
+        cx: &mut Context,
+        ledger: &Ledger,
+        mempool: &mut Mempool,
+        conditions: &Conditions,
+    ) {
         self.requested.on_new_tip(ledger);
         self.update(cx, ledger, mempool, conditions);
     }
 
     /// Makes a new template for the current tip, or stops mining.
-    pub(super) fn update(&mut self, cx: &mut Context, ledger: &Ledger, mempool: &mut Mempool, conditions: &Conditions) {
+    pub(super) fn update(
+        &mut self,
+        cx: &mut Context,
+        ledger: &Ledger,
+        mempool: &mut Mempool,
+        conditions: &Conditions,
+    ) {
         // Most simulated miners lose the race, and never need transactions.
         self.make_template(cx, ledger, mempool, conditions, self.due.is_none());
     }
 
     /// Makes a template with the best transactions, when [`Timer::Template`] is due.
-    pub(super) fn renew_template(&mut self, cx: &mut Context, ledger: &Ledger, mempool: &mut Mempool, conditions: &Conditions) {
+    pub(super) fn renew_template(
+        &mut self,
+        cx: &mut Context,
+        ledger: &Ledger,
+        mempool: &mut Mempool,
+        conditions: &Conditions,
+    ) {
         self.make_template(cx, ledger, mempool, conditions, true);
     }
 
@@ -174,7 +223,8 @@ impl Miner {
         if let Some(wait) = wait.filter(|wait| !wait.is_zero()) {
             cx.set_timer(wait, Timer::Mine);
         }
-        let is_urgent = self.request.is_some() || self.requested.waiting() > 0 || wait == Some(Duration::ZERO);
+        let is_urgent =
+            self.request.is_some() || self.requested.waiting() > 0 || wait == Some(Duration::ZERO);
         let mining = if is_urgent { Some(URGENT_MINING) } else { cx.config.mining };
         let Some(mining) = mining.filter(|_| !cx.stopping) else { return self.stop(cx) };
         if let Some(until) = conditions.catching_up_until {
@@ -190,16 +240,25 @@ impl Miner {
             return self.stop(cx);
         }
         let miner = cx.id.account();
-        let for_protocol = self.request.and_then(|parent| ledger.requested_mining_job_on(&parent.id(ledger), miner, cx.clock()));
+        let for_protocol = self.request.and_then(|parent| {
+            ledger.requested_mining_job_on(&parent.id(ledger), miner, cx.clock())
+        });
         let mut job = for_protocol.unwrap_or_else(|| match wait {
-            _ if self.requested.waiting() > 0 => ledger.requested_mining_job(miner, self.usual_difficulty(ledger), cx.clock()),
-            Some(Duration::ZERO) => ledger.lowering_mining_job(miner, cx.clock(), LOWERING_BLOCK_TIMES),
+            _ if self.requested.waiting() > 0 => {
+                ledger.requested_mining_job(miner, self.usual_difficulty(ledger), cx.clock())
+            }
+            Some(Duration::ZERO) => {
+                ledger.lowering_mining_job(miner, cx.clock(), LOWERING_BLOCK_TIMES)
+            }
             _ => ledger.mining_job(miner),
         });
         job.clock_skew = job.clock_skew.saturating_add(cx.clock_skew);
         job.tries_per_second = mining.tries_per_second;
         // A block on request is searched faster, but with the same plot.
-        job.plot_entries = cx.config.mining.map_or(job.plot_entries, |mining| mining.plot_entries(cx.config.plot_divisor));
+        job.plot_entries = cx
+            .config
+            .mining
+            .map_or(job.plot_entries, |mining| mining.plot_entries(cx.config.plot_divisor));
         if let Some(ahead) = ahead_of_clock(cx, job.earliest_time) {
             cx.set_timer(ahead.saturating_sub(Duration::from_millis(MAX_FUTURE_MS)), Timer::Mine);
             return self.stop(cx);
@@ -211,7 +270,10 @@ impl Miner {
         } else if !mempool.is_empty() {
             self.schedule_renewal(cx);
         }
-        cx.event(Event::Mining { height: job.parent.height.saturating_add(1), difficulty: job.difficulty(0) });
+        cx.event(Event::Mining {
+            height: job.parent.height.saturating_add(1),
+            difficulty: job.difficulty(0),
+        });
         cx.out.push(Output::Mine(Some(Box::new(job))));
     }
 
@@ -223,7 +285,10 @@ impl Miner {
 
     /// The node did not run for this long, and its timers were postponed.
     pub(super) fn extend_deadlines(&mut self, pause: Duration) {
-        [&mut self.renewal, &mut self.due].into_iter().flatten().for_each(|time| *time = *time + pause);
+        [&mut self.renewal, &mut self.due]
+            .into_iter()
+            .flatten()
+            .for_each(|time| *time = *time + pause);
     }
 
     /// There are new transactions. The template is renewed soon, but not too often.
@@ -243,8 +308,10 @@ impl Miner {
 
     fn schedule_renewal(&mut self, cx: &mut Context) {
         self.cancel_renewal(cx);
-        // When the block is found, its template is as old as one that is renewed all the time is on average.
-        let last_moment = cx.now + self.due.map_or(Duration::ZERO, |due| due.since(cx.now + TEMPLATE_RENEWAL / 2));
+        // When the block is found, its template is as old as one that is renewed all the time is on
+        // average.
+        let last_moment = cx.now
+            + self.due.map_or(Duration::ZERO, |due| due.since(cx.now + TEMPLATE_RENEWAL / 2));
         cx.timers.set(*self.renewal.insert(last_moment.max(self.renewable)), Timer::Template);
     }
 
@@ -254,8 +321,15 @@ impl Miner {
         }
     }
 
-    pub(super) fn on_timer(&mut self, cx: &mut Context, ledger: &Ledger, mempool: &mut Mempool, conditions: &Conditions) {
-        let lowers_difficulty = self.time_to_lower_difficulty(cx, ledger, conditions) == Some(Duration::ZERO);
+    pub(super) fn on_timer(
+        &mut self,
+        cx: &mut Context,
+        ledger: &Ledger,
+        mempool: &mut Mempool,
+        conditions: &Conditions,
+    ) {
+        let lowers_difficulty =
+            self.time_to_lower_difficulty(cx, ledger, conditions) == Some(Duration::ZERO);
         if !self.is_running || lowers_difficulty {
             self.update(cx, ledger, mempool, conditions);
         }
@@ -266,17 +340,20 @@ impl Miner {
         self.request.is_some_and(|requested| requested.id(ledger) == *parent)
     }
 
-    /// This node mined a block, or a user has submitted one. Blocks far below the tip are forgotten.
+    /// This node mined a block, or a user has submitted one. Blocks far below the tip are
+    /// forgotten.
     pub(super) fn note_mined(&mut self, ledger: &Ledger, id: BlockId) {
         let tip = ledger.tip().height;
-        self.unreported.retain(|id| ledger.header(id).is_some_and(|header| header.height + MINED_KEPT >= tip));
+        self.unreported
+            .retain(|id| ledger.header(id).is_some_and(|header| header.height + MINED_KEPT >= tip));
         // Two requests in one millisecond can give the same block.
         if ledger.body(&id).is_none() {
             self.unreported.insert(id);
         }
     }
 
-    /// A block joined the main chain, or is validated for a protocol. Reports it once if this node mined it, and returns whether it did.
+    /// A block joined the main chain, or is validated for a protocol. Reports it once if this node
+    /// mined it, and returns whether it did.
     pub(super) fn report_own(&mut self, cx: &mut Context, ledger: &Ledger, block: &Block) -> bool {
         let id = ledger.id_of(&block.header);
         let is_own = self.unreported.remove(&id);
@@ -296,7 +373,12 @@ mod tests {
     use crate::testing::chain::{Builder, easy_spec, pay};
     use std::time::Duration;
 
-    const READY: Conditions = Conditions { has_peers: true, has_bootstrap: true, catching_up_until: None, tip_since: Time(0) };
+    const READY: Conditions = Conditions {
+        has_peers: true,
+        has_bootstrap: true,
+        catching_up_until: None,
+        tip_since: Time(0),
+    };
 
     fn fixture() -> (Context, Ledger, Mempool, Miner) {
         let ledger = Ledger::new(easy_spec());
@@ -305,9 +387,13 @@ mod tests {
         (context(config), ledger, mempool, Miner::default())
     }
 
-    /// Whether the last output starts a job, and with how many transactions; `None` if it stops mining or nothing happened.
+    /// Whether the last output starts a job, and with how many transactions; `None` if it stops
+    /// mining or nothing happened.
     fn job(cx: &mut Context) -> Option<usize> {
-        let mut jobs = cx.out.drain(..).filter_map(|output| if let Output::Mine(job) = output { Some(job) } else { None });
+        let mut jobs = cx
+            .out
+            .drain(..)
+            .filter_map(|output| if let Output::Mine(job) = output { Some(job) } else { None });
         jobs.next_back().flatten().map(|job| job.transactions.len())
     }
 
@@ -351,9 +437,18 @@ mod tests {
         miner.start(&mut cx, &ledger, &mut mempool, &READY);
         assert_eq!(job(&mut cx), Some(0));
         let until = cx.now + Duration::from_secs(10);
-        miner.update(&mut cx, &ledger, &mut mempool, &Conditions { catching_up_until: Some(until), ..READY });
+        miner.update(
+            &mut cx,
+            &ledger,
+            &mut mempool,
+            &Conditions { catching_up_until: Some(until), ..READY },
+        );
         assert!(matches!(cx.out.last(), Some(Output::Mine(None))));
-        assert_eq!(cx.timers.pop_due(until), Some(Timer::Mine), "it continues if no more blocks arrive");
+        assert_eq!(
+            cx.timers.pop_due(until),
+            Some(Timer::Mine),
+            "it continues if no more blocks arrive"
+        );
     }
 
     #[test]
@@ -388,7 +483,10 @@ mod tests {
         assert_eq!(job(&mut cx), Some(0));
         miner.on_block_due(&mut cx, soon);
         cx.now = cx.timers.next();
-        assert_eq!((soon.since(cx.now), cx.timers.pop_due(cx.now)), (TEMPLATE_RENEWAL / 2, Some(Timer::Template)));
+        assert_eq!(
+            (soon.since(cx.now), cx.timers.pop_due(cx.now)),
+            (TEMPLATE_RENEWAL / 2, Some(Timer::Template))
+        );
         miner.renew_template(&mut cx, &ledger, &mut mempool, &READY);
         assert_eq!((job(&mut cx), cx.timers.next()), (Some(1), Time::MAX));
     }
@@ -402,7 +500,9 @@ mod tests {
         for block in [&own, &other, &own] {
             miner.report_own(&mut cx, &ledger, block);
         }
-        let [Output::Event(Event::BlockMined { id, reward, .. })] = &cx.out[..] else { panic!("{} outputs", cx.out.len()) };
+        let [Output::Event(Event::BlockMined { id, reward, .. })] = &cx.out[..] else {
+            panic!("{} outputs", cx.out.len())
+        };
         assert_eq!((*id, *reward), (own.id(), ledger.spec().reward + 3));
     }
 

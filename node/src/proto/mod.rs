@@ -1,10 +1,11 @@
 //! The state machine of a node, without any I/O.
 //!
-//! [`State::handle`] takes one [`Input`] and the current time, and appends [`Output`]s. Time is an argument, all randomness comes
-//! from one seeded generator, and no collection is iterated in hash order: the same inputs always give the same outputs.
+//! [`State::handle`] takes one [`Input`] and the current time, and appends [`Output`]s. Time is an
+//! argument, all randomness comes from one seeded generator, and no collection is iterated in hash
+//! order: the same inputs always give the same outputs.
 //!
-//! `State` owns eight components. Each has its own state and receives a `Context` (time, configuration, randomness, timers,
-//! outputs) and the parts of the others that it needs.
+//! `State` owns eight components. Each has its own state and receives a `Context` (time,
+//! configuration, randomness, timers, outputs) and the parts of the others that it needs.
 //!
 //! | Component | Topic |
 //! |---|---|
@@ -17,8 +18,9 @@
 //! | `miner` | decides when to mine, and on which template |
 //! | `protocols` | custom protocols, and the relay of published messages |
 //!
-//! `peers` is below the other components: `peer_data` has what they remember about each peer. `relay` and `protocols` share
-//! `gossip`, which spreads their items and fetches the missing ones. No two modules use each other.
+//! `peers` is below the other components: `peer_data` has what they remember about each peer.
+//! `relay` and `protocols` share `gossip`, which spreads their items and fetches the missing ones.
+//! No two modules use each other.
 
 mod barrier;
 mod block_details;
@@ -59,27 +61,32 @@ mod value;
 
 pub use block_details::{ChangedBody, HeaderDetails};
 pub use config::Mining;
-pub use config::{AddressScope, Bandwidth, Config, Discovery, Limits, NatTraversal, Relay, Reputation, Sync, SyncMode, Timing};
+pub use config::{
+    AddressScope, Bandwidth, Config, Discovery, Limits, NatTraversal, Relay, Reputation, Sync,
+    SyncMode, Timing,
+};
 pub use connection::ReceiveLimits;
 pub use connection::{ConnectionId, Direction, HostPeer};
 pub use discovery::kademlia::LookedUp;
 pub(crate) use discovery::kademlia::VerifiedRecords;
 pub use event::{DoubleSpendStage, Event, PeerDownloads, StoredBlock, SyncPhase};
-pub use io::{Admission, CloseReason, Command, DoubleSpend, EventFilter, EventSink, Input, NodeEvent, Output};
+pub use io::{
+    Admission, CloseReason, Command, DoubleSpend, EventFilter, EventSink, Input, NodeEvent, Output,
+};
 pub use outbox::{Backlog, Chunk, Outbox, OutboxFull, OutboxStats, Pacer, shortened};
 pub(crate) use outbox::{is_reported, is_request};
 pub use peers::reputation::decayed;
 pub use protocols::{
-    ChainReorg, Delivery, DeliveryResult, MessageCause, MessageContent, MessageLoss, MessageStep, Protocol, ProtocolContext,
-    ProtocolFactories, Situation, StorageError,
+    ChainReorg, Delivery, DeliveryResult, MessageCause, MessageContent, MessageLoss, MessageStep,
+    Protocol, ProtocolContext, ProtocolFactories, Situation, StorageError,
 };
 pub use readings::{
-    BookEntry, Condition, Counters, DialState, Failure, KindCount, KindTraffic, NamedCount, Obstacle, PeerCondition, PeerTraffic,
-    Reachability,
+    BookEntry, Condition, Counters, DialState, Failure, KindCount, KindTraffic, NamedCount,
+    Obstacle, PeerCondition, PeerTraffic, Reachability,
 };
 pub use reason::{
-    BanReason, ChainTag, Contribution, Decision, DialError, DisconnectReason, DropReason, Misbehavior, PunchError, Refusal,
-    ReputationReason, Requested, SubmitError,
+    BanReason, ChainTag, Contribution, Decision, DialError, DisconnectReason, DropReason,
+    Misbehavior, PunchError, Refusal, ReputationReason, Requested, SubmitError,
 };
 pub use scope::{canonical, host, host_name};
 pub use state::{BehaviorWrapper, NodeBehavior, Order, State};

@@ -1,7 +1,8 @@
 //! Reads blocks again after the store has failed to read them.
 //!
-//! The node also requests such a block from its peers. But none of them may have it, and a failure can pass: a full disk, for example,
-//! keeps the database from being reopened. The node can't tell that from lasting damage, so it never gives up.
+//! The node also requests such a block from its peers. But none of them may have it, and a failure
+//! can pass: a full disk, for example, keeps the database from being reopened. The node can't tell
+//! that from lasting damage, so it never gives up.
 
 use super::Output;
 use super::context::Context;
@@ -19,7 +20,8 @@ pub(super) struct ReadRetries {
     /// Whether the store has reported a failure since its last answer.
     has_failed: bool,
     unreadable: BTreeSet<BlockId>,
-    /// The block that was tried last. The next attempt continues after it, so that damaged blocks don't hold up the others.
+    /// The block that was tried last. The next attempt continues after it, so that damaged blocks
+    /// don't hold up the others.
     last_tried: BlockId,
     /// The request of the attempt in progress.
     pub(super) loading: Option<u64>,
@@ -36,8 +38,13 @@ impl ReadRetries {
         }
     }
 
-    /// Takes note of any answer of the store. Returns whether a read has failed, so that the blocks that the answer lacks may well exist.
-    pub(super) fn note_answer(&mut self, cx: &mut Context, blocks: &[(BlockId, Option<Arc<Block>>)]) -> bool {
+    /// Takes note of any answer of the store. Returns whether a read has failed, so that the blocks
+    /// that the answer lacks may well exist.
+    pub(super) fn note_answer(
+        &mut self,
+        cx: &mut Context,
+        blocks: &[(BlockId, Option<Arc<Block>>)],
+    ) -> bool {
         if !std::mem::take(&mut self.has_failed) {
             return false;
         }
@@ -55,7 +62,8 @@ impl ReadRetries {
         self.try_next(cx);
     }
 
-    /// The store has answered an attempt. Returns whether it has found a block, or has found out that one doesn't exist.
+    /// The store has answered an attempt. Returns whether it has found a block, or has found out
+    /// that one doesn't exist.
     pub(super) fn on_loaded(
         &mut self,
         cx: &mut Context,
@@ -86,7 +94,11 @@ impl ReadRetries {
         }
 
         let later = self.unreadable.range((Bound::Excluded(self.last_tried), Bound::Unbounded));
-        let ids: Vec<_> = later.chain(self.unreadable.range(..=self.last_tried)).take(LOAD_BATCH).copied().collect();
+        let ids: Vec<_> = later
+            .chain(self.unreadable.range(..=self.last_tried))
+            .take(LOAD_BATCH)
+            .copied()
+            .collect();
         if let Some(last) = ids.last() {
             self.last_tried = *last;
             let request = *self.loading.insert(cx.next_request());

@@ -10,12 +10,17 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 /// What [`Command::Read`](super::Command::Read) reports.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize,
+)]
 #[serde(rename_all = "kebab-case")]
 pub enum Counters {
-    /// Traffic of each connection and of all messages, and the condition of the node: [`Event::TrafficStats`](super::Event::TrafficStats).
+    /// Traffic of each connection and of all messages, and the condition of the node:
+    /// [`Event::TrafficStats`](super::Event::TrafficStats).
     Traffic,
-    /// A summary ([`Event::Statistics`](super::Event::Statistics)), and what has changed in [`Event::Health`](super::Event::Health) and [`Event::Connectivity`](super::Event::Connectivity).
+    /// A summary ([`Event::Statistics`](super::Event::Statistics)), and what has changed in
+    /// [`Event::Health`](super::Event::Health) and
+    /// [`Event::Connectivity`](super::Event::Connectivity).
     Statistics,
     /// What the miner would put into its next block: [`Event::NextBlock`](super::Event::NextBlock).
     NextBlock,
@@ -24,7 +29,8 @@ pub enum Counters {
 /// What a node knows of its own condition.
 #[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Condition {
-    /// The node was given no address, and no other node has joined it. It is the first of its network, and needs no peers.
+    /// The node was given no address, and no other node has joined it. It is the first of its
+    /// network, and needs no peers.
     #[serde(default)]
     pub is_first: bool,
     /// What fails at the moment.
@@ -47,7 +53,8 @@ pub struct PeerCondition {
     /// How long the peer has sent nothing, if a pong is overdue.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub silence: Option<Duration>,
-    /// How many seconds its clock is ahead by its own account, if the clocks differ enough for one side to refuse the other's blocks.
+    /// How many seconds its clock is ahead by its own account, if the clocks differ enough for one
+    /// side to refuse the other's blocks.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub clock_offset: Option<i64>,
     /// Why the node cannot follow the chain that the peer has proved.
@@ -63,7 +70,9 @@ impl PeerCondition {
 }
 
 /// Why a node cannot follow a chain whose headers it has verified.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize, strum::IntoStaticStr)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize, strum::IntoStaticStr,
+)]
 #[serde(tag = "cause", rename_all = "kebab-case")]
 #[strum(serialize_all = "kebab-case")]
 #[non_exhaustive]
@@ -142,12 +151,14 @@ pub enum Reachability {
         /// Whether that is the port on which the node listens.
         keeps_port: bool,
     },
-    /// Peers have failed to dial the node, although they see it at its own address. A firewall may be the cause.
+    /// Peers have failed to dial the node, although they see it at its own address. A firewall may
+    /// be the cause.
     Blocked {
         /// Where a peer sees the node's connection come from.
         address: SocketAddr,
     },
-    /// No peer can test it, because the node listens on IPv4 and reaches its peers over IPv6, or the other way round.
+    /// No peer can test it, because the node listens on IPv4 and reaches its peers over IPv6, or
+    /// the other way round.
     WrongFamily {
         /// Where the node listens.
         address: SocketAddr,
@@ -170,7 +181,9 @@ impl Reachability {
     pub const fn address(&self) -> Option<SocketAddr> {
         match self {
             Self::Unknown | Self::WrongFamily { .. } => None,
-            Self::Reachable { address } | Self::Blocked { address } | Self::BehindRouter { address, .. } => Some(*address),
+            Self::Reachable { address }
+            | Self::Blocked { address }
+            | Self::BehindRouter { address, .. } => Some(*address),
         }
     }
 
@@ -185,22 +198,30 @@ impl fmt::Display for Reachability {
         match self {
             Self::Unknown => f.write_str("unknown: no peer has tested it"),
             Self::Reachable { address } => write!(f, "reachable at {address}"),
-            Self::BehindRouter { address, .. } => write!(f, "behind a router or firewall at {}", address.ip()),
+            Self::BehindRouter { address, .. } => {
+                write!(f, "behind a router or firewall at {}", address.ip())
+            }
             Self::Blocked { address } => {
-                write!(f, "peers cannot dial this node at {}: check its firewall and --listen", address.ip())
+                write!(
+                    f,
+                    "peers cannot dial this node at {}: check its firewall and --listen",
+                    address.ip()
+                )
             }
             Self::WrongFamily { address } => {
                 let (own, other) = if address.is_ipv4() { (4, 6) } else { (6, 4) };
                 write!(
                     f,
-                    "peers cannot dial this node: it listens on IPv{own} only, and they use IPv{other}. Use --listen :: for both"
+                    "peers cannot dial this node: it listens on IPv{own} only, and they use \
+                     IPv{other}. Use --listen :: for both"
                 )
             }
         }
     }
 }
 
-/// A part of a node that fails until it is reported to work again. [`Event::Warning`](super::Event::Warning) reports the beginning and the end.
+/// A part of a node that fails until it is reported to work again.
+/// [`Event::Warning`](super::Event::Warning) reports the beginning and the end.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Failure {
     /// The part: one of the constants below, or the name that a program gives to its own.
@@ -253,7 +274,8 @@ pub struct PeerTraffic {
     /// How long the peer took to confirm the last message that was sent with a receipt.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub receipt: Option<Duration>,
-    /// The peer's reputation, in hundredths. Only in [`Event::TrafficStats`](super::Event::TrafficStats), and not in old recordings.
+    /// The peer's reputation, in hundredths. Only in
+    /// [`Event::TrafficStats`](super::Event::TrafficStats), and not in old recordings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reputation: Option<i32>,
     /// Milliseconds since anything arrived from the peer; `None` in old recordings.
@@ -290,7 +312,8 @@ pub struct KindCount {
     pub count: u64,
     /// Bytes of their frames.
     pub bytes: u64,
-    /// Number of sent messages, each receiver counted. Those that a full outbox dropped later are included.
+    /// Number of sent messages, each receiver counted. Those that a full outbox dropped later are
+    /// included.
     #[serde(default)]
     pub sent: u64,
     /// Blocks, transactions, ids and published messages in received messages that were not new.

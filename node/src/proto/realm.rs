@@ -1,8 +1,9 @@
 //! Realms, which keep networks with the same chain and keys apart.
 //!
-//! The nodes of a realm name their genesis block by another id, so everybody else takes it for another chain. A realm can be open to
-//! *visitors*, which name the real id because they know no realms. A visitor is answered with that id too. Its address isn't kept,
-//! because it would refuse a dial, and it exchanges no node records, whose signatures cover the id.
+//! The nodes of a realm name their genesis block by another id, so everybody else takes it for
+//! another chain. A realm can be open to *visitors*, which name the real id because they know no
+//! realms. A visitor is answered with that id too. Its address isn't kept, because it would refuse
+//! a dial, and it exchanges no node records, whose signatures cover the id.
 
 use super::context::{Context, genesis_in_realm};
 use crate::wire::{Capabilities, Hello};
@@ -14,8 +15,10 @@ const NOT_FOR_VISITORS: u64 = Capabilities::DHT.0
     | Capabilities::PUNCHING.0
     | Capabilities::LOCAL_ADDRESSES.0;
 
-/// Why a node of a realm was refused. The peer can't tell, because it doesn't recognize the realm's id.
-pub(super) const PEER_IS_OUTSIDE: &str = "it isn't in this copy of the cluster, or is older than 0.1.4";
+/// Why a node of a realm was refused. The peer can't tell, because it doesn't recognize the realm's
+/// id.
+pub(super) const PEER_IS_OUTSIDE: &str =
+    "it isn't in this copy of the cluster, or is older than 0.1.4";
 
 /// Whether this node is in a realm, and the sender is on the same chain without one.
 fn lacks_realm(cx: &Context, hello: &Hello) -> bool {
@@ -33,12 +36,14 @@ pub(super) fn with_visitor(capabilities: Capabilities) -> Capabilities {
     Capabilities(capabilities.0 & !NOT_FOR_VISITORS)
 }
 
-/// Why a Hello for another chain or realm is refused. The sender's user reads this after "refused by the peer".
+/// Why a Hello for another chain or realm is refused. The sender's user reads this after "refused
+/// by the peer".
 pub(super) fn refusal(cx: &Context, hello: &Hello) -> &'static str {
     if cx.config.realm.is_none() {
         "it uses a different --network or --chain"
     } else if lacks_realm(cx, hello) {
-        "it belongs to a copy of the cluster, so join that copy with --cluster, using 0.1.4 or later"
+        "it belongs to a copy of the cluster, so join that copy with --cluster, using 0.1.4 or \
+         later"
     } else {
         "it belongs to another cluster, or to another copy of this one"
     }

@@ -66,7 +66,10 @@ pub enum DisconnectReason {
     #[error("expected node {}, but another node answers at this address", .0.short())]
     NotPinned(NodeId),
     /// The peer is on another chain.
-    #[error("it uses a different --network or --chain, or another copy of a cluster ({theirs}, not {ours})")]
+    #[error(
+        "it uses a different --network or --chain, or another copy of a cluster ({theirs}, not \
+         {ours})"
+    )]
     WrongChain {
         /// The peer's chain.
         theirs: ChainTag,
@@ -164,7 +167,8 @@ impl DisconnectReason {
         }
     }
 
-    /// Whether one side ended the connection as the protocol intends, with nothing wrong on either side.
+    /// Whether one side ended the connection as the protocol intends, with nothing wrong on either
+    /// side.
     pub const fn is_orderly(&self) -> bool {
         matches!(
             self,
@@ -233,7 +237,8 @@ pub enum ReputationReason {
     Contribution(Contribution),
 }
 
-/// What lowers a peer's reputation. Only what the sender could have known is here; a duplicate costs nothing.
+/// What lowers a peer's reputation. Only what the sender could have known is here; a duplicate
+/// costs nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Misbehavior {
@@ -309,7 +314,8 @@ pub enum DialError {
     /// The connection was reset during the handshake.
     #[error("connection reset")]
     ConnectionReset,
-    /// The other side speaks another transport or protocol. The address is not dialed again for long.
+    /// The other side speaks another transport or protocol. The address is not dialed again for
+    /// long.
     #[error("{0}")]
     Incompatible(String),
     /// The transport's handshake or something else failed.
@@ -325,7 +331,10 @@ pub enum DialError {
 #[serde(rename_all = "kebab-case")]
 pub enum PunchError {
     /// The common peer sees another port than the one that this node dials from.
-    #[error("this node's router changes the port of each connection: forward a port to this node, or use --upnp")]
+    #[error(
+        "this node's router changes the port of each connection: forward a port to this node, or \
+         use --upnp"
+    )]
     OwnPortChanges,
     /// The same is true of the other node.
     #[error("its router changes the port of each connection")]
@@ -334,7 +343,10 @@ pub enum PunchError {
     #[error("{0}")]
     Dial(DialError),
     /// The common peer sees both nodes at one IP address.
-    #[error("it is behind the same router, which does not loop traffic back: connect to its address in the local network")]
+    #[error(
+        "it is behind the same router, which does not loop traffic back: connect to its address \
+         in the local network"
+    )]
     SameRouter,
 }
 
@@ -345,7 +357,8 @@ pub enum PunchError {
 pub enum Decision {
     /// To make it final.
     Finalize,
-    /// To build on it. That also stands for the block that was built, if it has become a rival before it was validated.
+    /// To build on it. That also stands for the block that was built, if it has become a rival
+    /// before it was validated.
     Build,
     /// To download and validate it.
     Fetch,
@@ -388,15 +401,21 @@ pub enum SubmitError {
     #[error("the node cannot store it: see the problems in its status, or use another node")]
     StoreFails,
     /// The node keeps as many payments as it can.
-    #[error("the node keeps {KEPT_PAYMENTS} payments already: wait until some are deep in the chain, or use another node")]
+    #[error(
+        "the node keeps {KEPT_PAYMENTS} payments already: wait until some are deep in the chain, \
+         or use another node"
+    )]
     TooManyKept,
     /// Too many signatures wait to be checked.
     #[error("the node is overloaded with signature checks: try again")]
     Overloaded,
 }
 
-/// Why a node ignored a message from a peer, or did not relay a block, transaction or published message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, thiserror::Error, Serialize, Deserialize)]
+/// Why a node ignored a message from a peer, or did not relay a block, transaction or published
+/// message.
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, thiserror::Error, Serialize, Deserialize,
+)]
 #[serde(rename_all = "kebab-case")]
 pub enum DropReason {
     /// The node had it already.
@@ -420,7 +439,9 @@ impl From<SubmitError> for DropReason {
     fn from(error: SubmitError) -> Self {
         match error {
             SubmitError::Invalid(_) => Self::Invalid,
-            SubmitError::Mempool(_) | SubmitError::StoreFails | SubmitError::TooManyKept => Self::Mempool,
+            SubmitError::Mempool(_) | SubmitError::StoreFails | SubmitError::TooManyKept => {
+                Self::Mempool
+            }
             SubmitError::Overloaded => Self::Overloaded,
         }
     }

@@ -1,12 +1,19 @@
-//! What a node reports of itself: its counters when somebody reads them, a chain that has stalled, and a clock that is behind it.
+//! What a node reports of itself: its counters when somebody reads them, a chain that has stalled,
+//! and a clock that is behind it.
 
 use super::context::Context;
 use super::discovery::Discovery;
-use super::limits::{MAINTENANCE, REPORTED_ADDRESSES, REPORTED_BLOCKS, REPORTED_TRANSFERS, STALLED, STALLED_BLOCK_TIMES};
+use super::limits::{
+    MAINTENANCE, REPORTED_ADDRESSES, REPORTED_BLOCKS, REPORTED_TRANSFERS, STALLED,
+    STALLED_BLOCK_TIMES,
+};
 use super::peers::{Peer, Peers};
 use super::storage::Storage;
 use super::timers::Timer;
-use super::{BookEntry, Condition, ConnectionId, Counters, DialState, Event, Failure, PeerCondition, StoredBlock, Time};
+use super::{
+    BookEntry, Condition, ConnectionId, Counters, DialState, Event, Failure, PeerCondition,
+    StoredBlock, Time,
+};
 use crate::chain::limits::MAX_FUTURE_MS;
 use crate::chain::{Block, Ledger, Mempool, NodeId, SealKind};
 use crate::small_set::SmallSet;
@@ -27,7 +34,8 @@ pub(super) struct Report {
     unstored: u64,
     /// The last [`Event::Connectivity`].
     connectivity: Option<Event>,
-    /// The revision of the address book in the last [`Event::AddressBook`], and the peers at that time.
+    /// The revision of the address book in the last [`Event::AddressBook`], and the peers at that
+    /// time.
     listed_book: Option<(u64, Vec<ConnectionId>)>,
     /// When the last [`Event::TrafficStats`] was emitted.
     last_traffic: Time,
@@ -62,7 +70,8 @@ impl Report {
         });
         let stored = |height| {
             let id = ledger.at_height(height)?;
-            let (transactions, size) = ledger.body(&id).map_or((0, 0), |block| (block.transactions.len(), block.size()));
+            let (transactions, size) =
+                ledger.body(&id).map_or((0, 0), |block| (block.transactions.len(), block.size()));
             ledger.header(&id).map(|header| StoredBlock {
                 id,
                 parent: header.parent,
@@ -75,7 +84,9 @@ impl Report {
                 header: Some(header.into()),
             })
         };
-        let blocks: Vec<_> = (tip.height.saturating_sub(REPORTED_BLOCKS) + 1..=tip.height).filter_map(stored).collect();
+        let blocks: Vec<_> = (tip.height.saturating_sub(REPORTED_BLOCKS) + 1..=tip.height)
+            .filter_map(stored)
+            .collect();
         if !blocks.is_empty() {
             let bodies: Vec<_> = blocks.iter().filter_map(|block| ledger.body(&block.id)).collect();
             cx.event(Event::StoredBlocks { blocks });
@@ -83,8 +94,13 @@ impl Report {
                 bodies.iter().for_each(|block| report_transfers(cx, block));
             }
         }
-        ledger.final_block().into_iter().for_each(|block| cx.event(Event::Finalized { id: block.id, height: block.height }));
-        [Counters::Traffic, Counters::Statistics].into_iter().for_each(|counters| set_report_timer(cx, counters));
+        ledger
+            .final_block()
+            .into_iter()
+            .for_each(|block| cx.event(Event::Finalized { id: block.id, height: block.height }));
+        [Counters::Traffic, Counters::Statistics]
+            .into_iter()
+            .for_each(|counters| set_report_timer(cx, counters));
         cx.set_timer(stall_time(ledger).1, Timer::Stall);
     }
 
@@ -96,8 +112,11 @@ impl Report {
         connected: &[Arc<Block>],
         disconnected: &[Arc<Block>],
     ) {
-        let count = |blocks: &[Arc<Block>]| blocks.iter().map(|block| block.transactions.len() as u64).sum::<u64>();
-        self.transactions = (self.transactions + count(connected)).saturating_sub(count(disconnected));
+        let count = |blocks: &[Arc<Block>]| {
+            blocks.iter().map(|block| block.transactions.len() as u64).sum::<u64>()
+        };
+        self.transactions =
+            (self.transactions + count(connected)).saturating_sub(count(disconnected));
         (self.tip_since, self.stall) = (cx.now, None);
         let tip = ledger.tip();
         let (balance, transactions) = (balance(cx.id, ledger), self.transactions);
@@ -118,7 +137,10 @@ impl Report {
         mempool: &Mempool,
         line_busy_at: Option<Time>,
     ) {
-        let failures = cx.failures.iter().map(|(part, error)| Failure { part: part.clone(), error: error.clone() });
+        let failures = cx
+            .failures
+            .iter()
+            .map(|(part, error)| Failure { part: part.clone(), error: error.clone() });
         let of_peer = |(connection, peer): (&ConnectionId, &Peer)| PeerCondition {
             connection: *connection,
             silence: peer.silence(cx.now, line_busy_at),
@@ -128,7 +150,11 @@ impl Report {
         let condition = Condition {
             is_first: !self.knows_others,
             failures: failures.collect(),
-            peers: peers.ready().map(of_peer).filter(|peer| *peer != PeerCondition::new(peer.connection)).collect(),
+            peers: peers
+                .ready()
+                .map(of_peer)
+                .filter(|peer| *peer != PeerCondition::new(peer.connection))
+                .collect(),
             is_receiving: peers.ready().any(|(_, peer)| peer.has_sent_long(self.last_traffic)),
         };
 
@@ -145,15 +171,25 @@ impl Report {
         });
     }
 
-    pub(super) fn report_address_book(&mut self, cx: &mut Context, discovery: &Discovery, peers: &Peers) {
+    pub(super) fn report_address_book(
+        &mut self,
+        cx: &mut Context,
+        discovery: &Discovery,
+        peers: &Peers,
+    ) {
         if !cx.config.reports_transfers {
             return;
         }
 
-        let listed = Some((discovery.book.revision, peers.ready().map(|(connection, _)| *connection).collect()));
+        let listed = Some((
+            discovery.book.revision,
+            peers.ready().map(|(connection, _)| *connection).collect(),
+        ));
         if self.listed_book != listed {
             self.listed_book = listed;
-            cx.event(Event::AddressBook { entries: list_addresses(discovery, peers, cx.now, REPORTED_ADDRESSES) });
+            cx.event(Event::AddressBook {
+                entries: list_addresses(discovery, peers, cx.now, REPORTED_ADDRESSES),
+            });
         }
     }
 
@@ -201,8 +237,13 @@ impl Report {
         }
         let (spec, job) = (ledger.spec(), ledger.mining_job(cx.id.account()));
         let takes_hashes = spec.seal == SealKind::Work && spec.more_streams.is_empty();
-        let ahead = ahead_of_clock(cx, job.earliest_time).map(|ahead| Duration::from_secs(ahead.as_secs().div_ceil(60) * 60));
-        let stall = Event::ChainStalled { block_time, hashes: takes_hashes.then(|| job.difficulty(0)), ahead };
+        let ahead = ahead_of_clock(cx, job.earliest_time)
+            .map(|ahead| Duration::from_secs(ahead.as_secs().div_ceil(60) * 60));
+        let stall = Event::ChainStalled {
+            block_time,
+            hashes: takes_hashes.then(|| job.difficulty(0)),
+            ahead,
+        };
         if self.stall.as_ref() != Some(&stall) {
             self.stall = Some(stall.clone());
             cx.event(stall);
@@ -211,9 +252,14 @@ impl Report {
     }
 }
 
-/// The entries of the address book. The book only follows the connections that the node has dialed, so the peers decide which
-/// addresses are connected.
-pub(super) fn list_addresses(discovery: &Discovery, peers: &Peers, now: Time, limit: usize) -> Vec<BookEntry> {
+/// The entries of the address book. The book only follows the connections that the node has dialed,
+/// so the peers decide which addresses are connected.
+pub(super) fn list_addresses(
+    discovery: &Discovery,
+    peers: &Peers,
+    now: Time,
+    limit: usize,
+) -> Vec<BookEntry> {
     let connected: SmallSet<_> = peers.ready().filter_map(|(_, peer)| peer.listens).collect();
     let mut entries = discovery.book.list(now, limit);
     for entry in &mut entries {
@@ -238,7 +284,12 @@ pub(super) fn report_next_block(cx: &mut Context, ledger: &Ledger, mempool: &mut
 /// Reports the transfers in a block.
 pub(super) fn report_transfers(cx: &mut Context, block: &Block) {
     if !block.transactions.is_empty() {
-        let transfers = block.transactions.iter().take(REPORTED_TRANSFERS).map(|transaction| transaction.transfer).collect();
+        let transfers = block
+            .transactions
+            .iter()
+            .take(REPORTED_TRANSFERS)
+            .map(|transaction| transaction.transfer)
+            .collect();
         cx.event(Event::Transfers { id: block.id(), transfers });
     }
 }
@@ -248,7 +299,8 @@ pub(super) fn report_balances(cx: &mut Context, ledger: &Ledger, peers: &Peers) 
     if !cx.config.reports_transfers {
         return;
     }
-    let peers: Vec<_> = peers.ready().map(|(_, peer)| (peer.id, balance(peer.id, ledger))).collect();
+    let peers: Vec<_> =
+        peers.ready().map(|(_, peer)| (peer.id, balance(peer.id, ledger))).collect();
     if !peers.is_empty() {
         cx.event(Event::Balances { peers });
     }
@@ -265,20 +317,24 @@ pub(super) fn set_report_timer(cx: &mut Context, counters: Counters) {
 
 /// The shortest block time of all streams, and how long after a block the chain has stalled.
 fn stall_time(ledger: &Ledger) -> (Duration, Duration) {
-    let block_time = ledger.spec().streams().map(|(_, stream)| stream.block_time_ms).min().unwrap_or(0);
+    let block_time =
+        ledger.spec().streams().map(|(_, stream)| stream.block_time_ms).min().unwrap_or(0);
     let block_time = Duration::from_millis(block_time);
     (block_time, STALLED.max(block_time.saturating_mul(STALLED_BLOCK_TIMES)))
 }
 
-/// How far the last blocks are ahead of the node's clock, if that is so much that no valid block can follow yet.
+/// How far the last blocks are ahead of the node's clock, if that is so much that no valid block
+/// can follow yet.
 pub(super) fn ahead_of_clock(cx: &Context, earliest_time: u64) -> Option<Duration> {
     let allowed = cx.clock().saturating_add(MAX_FUTURE_MS);
     (earliest_time > allowed).then(|| Duration::from_millis(earliest_time - cx.clock()))
 }
 
-/// Reports a failure while the node's own last blocks would be too far in the future for it to accept them. Returns whether they are.
+/// Reports a failure while the node's own last blocks would be too far in the future for it to
+/// accept them. Returns whether they are.
 ///
-/// That begins only at a start, or when the clock is set back. From then on, it has to be checked once a second.
+/// That begins only at a start, or when the clock is set back. From then on, it has to be checked
+/// once a second.
 pub(super) fn check_clock(cx: &mut Context, ledger: &Ledger) -> bool {
     // Blocks on request can be dated after the tip.
     let latest = ledger.tip().time.max(ledger.earliest_time());
@@ -288,12 +344,17 @@ pub(super) fn check_clock(cx: &mut Context, ledger: &Ledger) -> bool {
     }
 
     // Unlike the difference, the date stays the same, so there is only one warning.
-    let date = |time: u64| humantime::format_rfc3339_seconds(UNIX_EPOCH + Duration::from_millis(time.min(LAST_DATE_MS)));
+    let date = |time: u64| {
+        humantime::format_rfc3339_seconds(
+            UNIX_EPOCH + Duration::from_millis(time.min(LAST_DATE_MS)),
+        )
+    };
     let reached = date(latest);
     // Rounded up, because the date has no milliseconds.
     let resumes = date(latest.saturating_sub(MAX_FUTURE_MS).saturating_add(999));
     let error = format!(
-        "the clock is behind the chain, which has reached {reached}. Correct the clock. If it's right, mining resumes by {resumes}"
+        "the clock is behind the chain, which has reached {reached}. Correct the clock. If it's \
+         right, mining resumes by {resumes}"
     );
     cx.report(Failure::CLOCK.into(), Some(error));
     cx.set_timer(MAINTENANCE, Timer::Maintenance);

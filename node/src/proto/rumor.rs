@@ -1,4 +1,5 @@
-//! A line that somebody has typed for everyone to read. It is an ordinary published message, so nodes that don't show it still relay it.
+//! A line that somebody has typed for everyone to read. It is an ordinary published message, so
+//! nodes that don't show it still relay it.
 
 use super::Command;
 use crate::util::sanitize;

@@ -1,4 +1,5 @@
-//! Properties of IP addresses: whether they are routable, and which ones probably have the same owner.
+//! Properties of IP addresses: whether they are routable, and which ones probably have the same
+//! owner.
 
 use crate::proto::AddressScope;
 use crate::wire::mapped;
@@ -13,7 +14,8 @@ pub(crate) const GROUP: Prefix = [16, 32];
 /// What one customer of a provider has.
 pub(crate) const SUBNET: Prefix = [24, 48];
 
-/// What one host has: it chooses the last 64 bits of an IPv6 address freely (RFC 4291, section 2.5.4).
+/// What one host has: it chooses the last 64 bits of an IPv6 address freely (RFC 4291, section
+/// 2.5.4).
 const HOST: Prefix = [32, 64];
 
 /// How far away the owner of an address can be.
@@ -33,7 +35,8 @@ impl Range {
         }
     }
 
-    /// Whether an address may travel over a connection of this range. One of a narrower range would mean nothing at the other end.
+    /// Whether an address may travel over a connection of this range. One of a narrower range would
+    /// mean nothing at the other end.
     pub(crate) fn carries(self, ip: IpAddr) -> bool {
         Self::of(ip) >= self
     }
@@ -46,17 +49,19 @@ impl AddressScope {
     }
 }
 
-/// IPv4 mapped into IPv6 becomes IPv4. The flow label is removed, and so is the scope id, except for link-local addresses: without
-/// their interface, they cannot be dialed.
+/// IPv4 mapped into IPv6 becomes IPv4. The flow label is removed, and so is the scope id, except
+/// for link-local addresses: without their interface, they cannot be dialed.
 pub fn canonical(address: SocketAddr) -> SocketAddr {
     match address {
-        SocketAddr::V6(v6) if v6.ip().is_unicast_link_local() => SocketAddrV6::new(*v6.ip(), v6.port(), 0, v6.scope_id()).into(),
+        SocketAddr::V6(v6) if v6.ip().is_unicast_link_local() => {
+            SocketAddrV6::new(*v6.ip(), v6.port(), 0, v6.scope_id()).into()
+        }
         _ => SocketAddr::new(address.ip().to_canonical(), address.port()),
     }
 }
 
-/// The first address of the network group; `None` for loopback, private and connection-local addresses, where groups do not
-/// indicate the owner.
+/// The first address of the network group; `None` for loopback, private and connection-local
+/// addresses, where groups do not indicate the owner.
 pub(crate) fn group(ip: IpAddr) -> Option<IpAddr> {
     (!is_local(ip)).then(|| span(ip, GROUP).0.ip())
 }
@@ -69,14 +74,16 @@ pub(crate) fn subnet(ip: IpAddr) -> Option<IpAddr> {
 /// The first and the last address in the network of `ip`.
 pub(crate) fn span(ip: IpAddr, [v4, v6]: Prefix) -> (SocketAddr, SocketAddr) {
     let length = if ip.to_canonical().is_ipv4() { 96 + v4 } else { v6 };
-    let (bits, rest) = (u128::from_be_bytes(mapped(ip)), u128::MAX.checked_shr(length).unwrap_or(0));
+    let (bits, rest) =
+        (u128::from_be_bytes(mapped(ip)), u128::MAX.checked_shr(length).unwrap_or(0));
     let address = |bits, port| canonical((Ipv6Addr::from_bits(bits), port).into());
     (address(bits & !rest, 0), address(bits | rest, u16::MAX))
 }
 
-/// What counts as one address for connection limits and bans. IPv4 mapped into IPv6 is IPv4. IPv6 addresses become the first one
-/// of their /64, because one host can use all of them. Loopback, connection-local and unique local IPv6 addresses stay as they
-/// are, because many hosts may share a /64.
+/// What counts as one address for connection limits and bans. IPv4 mapped into IPv6 is IPv4. IPv6
+/// addresses become the first one of their /64, because one host can use all of them. Loopback,
+/// connection-local and unique local IPv6 addresses stay as they are, because many hosts may share
+/// a /64.
 pub fn host(ip: IpAddr) -> IpAddr {
     if is_local(ip) { ip.to_canonical() } else { span(ip, HOST).0.ip() }
 }
@@ -94,10 +101,15 @@ pub(crate) fn is_dialable(address: SocketAddr) -> bool {
     let ip = address.ip();
     let broadcast = matches!(ip, IpAddr::V4(v4) if v4.is_broadcast());
     let without_interface = matches!(address, SocketAddr::V6(v6) if v6.ip().is_unicast_link_local() && v6.scope_id() == 0);
-    address.port() != 0 && !ip.is_unspecified() && !ip.is_multicast() && !broadcast && !without_interface
+    address.port() != 0
+        && !ip.is_unspecified()
+        && !ip.is_multicast()
+        && !broadcast
+        && !without_interface
 }
 
-/// Whether a router may have given the address to a machine behind it. That excludes loopback and link-local addresses.
+/// Whether a router may have given the address to a machine behind it. That excludes loopback and
+/// link-local addresses.
 pub(crate) fn is_private(ip: IpAddr) -> bool {
     let is_link_local = match ip.to_canonical() {
         IpAddr::V4(v4) => v4.is_link_local(),
@@ -106,21 +118,28 @@ pub(crate) fn is_private(ip: IpAddr) -> bool {
     Range::of(ip) == Range::PrivateNetwork && !is_link_local
 }
 
-/// Whether a socket that listens on `listen` takes connections of the address family of `ip`. On `::` it takes both.
+/// Whether a socket that listens on `listen` takes connections of the address family of `ip`. On
+/// `::` it takes both.
 pub(crate) fn accepts_family(listen: IpAddr, ip: IpAddr) -> bool {
-    listen == Ipv6Addr::UNSPECIFIED || listen.to_canonical().is_ipv4() == ip.to_canonical().is_ipv4()
+    listen == Ipv6Addr::UNSPECIFIED
+        || listen.to_canonical().is_ipv4() == ip.to_canonical().is_ipv4()
 }
 
 fn is_local(ip: IpAddr) -> bool {
     match ip.to_canonical() {
         // The last block is shared by a carrier's customers (RFC 6598).
-        IpAddr::V4(v4) => v4.is_loopback() || v4.is_private() || v4.is_link_local() || matches!(v4.octets(), [100, 64..=127, ..]),
+        IpAddr::V4(v4) => {
+            v4.is_loopback()
+                || v4.is_private()
+                || v4.is_link_local()
+                || matches!(v4.octets(), [100, 64..=127, ..])
+        }
         IpAddr::V6(v6) => v6.is_loopback() || v6.is_unique_local() || v6.is_unicast_link_local(),
     }
 }
 
-/// Whether the Internet routes an address, according to IANA's registries of special-purpose addresses (RFC 6890 and its
-/// updates).
+/// Whether the Internet routes an address, according to IANA's registries of special-purpose
+/// addresses (RFC 6890 and its updates).
 pub(crate) fn is_routable(ip: IpAddr) -> bool {
     match ip.to_canonical() {
         IpAddr::V4(v4) => is_routable_v4(v4),
@@ -177,7 +196,11 @@ mod tests {
             ("fd00:1:2:3::4", "fd00:1:2:3::4", "fd00:1:2:3::4"),
             ("fe80::7", "fe80::7", "fe80::7"),
         ] {
-            assert_eq!((host(ip(address)), host_name(ip(address)).as_str()), (ip(counts_as), name), "{address}");
+            assert_eq!(
+                (host(ip(address)), host_name(ip(address)).as_str()),
+                (ip(counts_as), name),
+                "{address}"
+            );
             assert_eq!(host(host(ip(address))), host(ip(address)));
         }
     }
@@ -266,7 +289,16 @@ mod tests {
         assert_eq!(group(ip("2a00:1450:1::1")), group(ip("2a00:1450:ffff::9")));
         assert_ne!(subnet(ip("2a00:1450:1::1")), subnet(ip("2a00:1450:2::1")));
         assert_eq!(subnet(ip("8.8.4.4")), subnet(ip("8.8.4.200")));
-        for local in ["127.0.0.1", "10.0.0.1", "192.168.7.7", "169.254.0.9", "::1", "fd00::1", "fe80::2", "::ffff:10.1.2.3"] {
+        for local in [
+            "127.0.0.1",
+            "10.0.0.1",
+            "192.168.7.7",
+            "169.254.0.9",
+            "::1",
+            "fd00::1",
+            "fe80::2",
+            "::ffff:10.1.2.3",
+        ] {
             assert_eq!((group(ip(local)), subnet(ip(local))), (None, None), "{local}");
         }
     }
@@ -275,10 +307,20 @@ mod tests {
     fn mapped_address_has_one_canonical_form() {
         let one = canonical("[::ffff:1.2.3.4]:80".parse().unwrap());
         assert_eq!(one, "1.2.3.4:80".parse().unwrap());
-        assert_eq!(canonical("[2001:db8::1%3]:80".parse().unwrap()), "[2001:db8::1]:80".parse().unwrap());
+        assert_eq!(
+            canonical("[2001:db8::1%3]:80".parse().unwrap()),
+            "[2001:db8::1]:80".parse().unwrap()
+        );
         let link_local = "[fe80::1%3]:80".parse().unwrap();
         assert_eq!(canonical(link_local), link_local, "it cannot be dialed without its interface");
-        for never in ["1.2.3.4:0", "0.0.0.0:80", "224.0.0.1:80", "255.255.255.255:80", "[::]:80", "[ff02::1]:80"] {
+        for never in [
+            "1.2.3.4:0",
+            "0.0.0.0:80",
+            "224.0.0.1:80",
+            "255.255.255.255:80",
+            "[::]:80",
+            "[ff02::1]:80",
+        ] {
             assert!(!is_dialable(never.parse().unwrap()), "{never}");
         }
     }

@@ -1,8 +1,8 @@
-//! Stores validated blocks, changes to payments, and the data of protocols. If the store fails, they stay in memory and are stored again
-//! later.
+//! Stores validated blocks, changes to payments, and the data of protocols. If the store fails,
+//! they stay in memory and are stored again later.
 //!
-//! During a catch-up, blocks are collected for a moment. They join the next batch, whatever causes it, so the store never has a tip
-//! without its blocks.
+//! During a catch-up, blocks are collected for a moment. They join the next batch, whatever causes
+//! it, so the store never has a tip without its blocks.
 
 use super::barrier::Barrier;
 use super::context::Context;
@@ -32,8 +32,8 @@ pub(super) struct Storage {
     barrier: Barrier,
     /// Final blocks that are not reported yet, each with the change that makes it durable.
     final_blocks: Vec<(u64, Tip)>,
-    /// Whether the headers before the snapshot that the node started from go into the next batch. The driver keeps them until they
-    /// are stored.
+    /// Whether the headers before the snapshot that the node started from go into the next batch.
+    /// The driver keeps them until they are stored.
     has_new_headers: bool,
     /// Whether the store hasn't confirmed them.
     lacks_headers: bool,
@@ -51,7 +51,8 @@ impl Storage {
             cx.timers.set(due, Timer::Store);
         }
 
-        let collected = self.collected.get_or_insert(Collected { blocks: Vec::new(), bytes: 0, due });
+        let collected =
+            self.collected.get_or_insert(Collected { blocks: Vec::new(), bytes: 0, due });
         collected.blocks.extend_from_slice(blocks);
         collected.bytes += blocks.iter().map(|block| block.size()).sum::<usize>();
         collected.blocks.len() >= COLLECTED_BLOCKS || collected.bytes >= COLLECTED_BYTES
@@ -61,8 +62,14 @@ impl Storage {
         self.collected.is_some()
     }
 
-    /// The collected blocks and then `blocks`, which all await the store's confirmation from now on.
-    fn hand_over(&mut self, cx: &mut Context, ledger: &Ledger, blocks: &[Arc<Block>]) -> Vec<Arc<Block>> {
+    /// The collected blocks and then `blocks`, which all await the store's confirmation from now
+    /// on.
+    fn hand_over(
+        &mut self,
+        cx: &mut Context,
+        ledger: &Ledger,
+        blocks: &[Arc<Block>],
+    ) -> Vec<Arc<Block>> {
         let mut all = Vec::new();
         if let Some(collected) = self.collected.take() {
             cx.timers.cancel(collected.due, Timer::Store);
@@ -70,7 +77,10 @@ impl Storage {
         }
 
         all.extend_from_slice(blocks);
-        self.unconfirmed.extend(all.iter().map(|block| ((block.header.height, ledger.id_of(&block.header)), block.clone())));
+        self.unconfirmed.extend(
+            all.iter()
+                .map(|block| ((block.header.height, ledger.id_of(&block.header)), block.clone())),
+        );
         all
     }
 
@@ -89,7 +99,8 @@ impl Storage {
     pub(super) fn store_snapshot(&mut self, cx: &mut Context, ledger: &Ledger) {
         self.has_new_headers = true;
         self.lacks_headers = true;
-        // Even while the store fails. In one batch with the older blocks that follow, it would remove them.
+        // Even while the store fails. In one batch with the older blocks that follow, it would
+        // remove them.
         let collected = self.hand_over(cx, ledger, &[]);
         self.write(cx, ledger, collected);
     }
@@ -100,7 +111,8 @@ impl Storage {
         self.barrier.on_change();
     }
 
-    /// A block has become final. It is reported once the next batch is durable, so that no crash can take it back.
+    /// A block has become final. It is reported once the next batch is durable, so that no crash
+    /// can take it back.
     pub(super) fn add_final_block(&mut self, block: Tip) {
         self.final_blocks.push((self.barrier.on_change(), block));
     }
@@ -112,7 +124,8 @@ impl Storage {
         }
     }
 
-    /// Lets the messages of protocols among the outputs from `first` on leave only if their data is durable.
+    /// Lets the messages of protocols among the outputs from `first` on leave only if their data is
+    /// durable.
     pub(super) fn hold_messages(&mut self, cx: &mut Context, first: usize) {
         self.barrier.filter(&mut cx.out, first, self.waits_for_retry);
     }
@@ -124,8 +137,10 @@ impl Storage {
 
     fn problem(&self, error: &str) -> String {
         let (count, seconds) = (self.unconfirmed.len(), STORE_RETRY.as_secs());
-        let protocols =
-            self.barrier.pending().map_or("", |_| "the data of a protocol is not stored, so its messages are dropped; ");
+        let protocols = self
+            .barrier
+            .pending()
+            .map_or("", |_| "the data of a protocol is not stored, so its messages are dropped; ");
         format!("{protocols}blocks not stored: {count}; {error}. Trying again every {seconds} s")
     }
 
@@ -157,7 +172,8 @@ impl Storage {
 
     /// Whether the store has confirmed everything.
     pub(super) fn is_complete(&self) -> bool {
-        let has_changes = self.is_collecting() || !self.payments.is_empty() || self.barrier.pending().is_some();
+        let has_changes =
+            self.is_collecting() || !self.payments.is_empty() || self.barrier.pending().is_some();
         self.unconfirmed.is_empty() && !self.lacks_headers && !has_changes && self.error.is_none()
     }
 
@@ -171,12 +187,18 @@ impl Storage {
 
     fn write(&mut self, cx: &mut Context, ledger: &Ledger, blocks: Vec<Arc<Block>>) {
         cx.out.push(Output::Store(Batch {
-            headers: if std::mem::take(&mut self.has_new_headers) { ledger.headers_before_first() } else { Vec::new() },
+            headers: if std::mem::take(&mut self.has_new_headers) {
+                ledger.headers_before_first()
+            } else {
+                Vec::new()
+            },
             blocks,
             tip: ledger.tip().id,
             state: ledger.state().clone(),
             first_block: ledger.first_unpruned_block(),
-            snapshot: ledger.snapshot().map(|(tip, state)| Snapshot { id: tip.id, state: state.clone() }),
+            snapshot: ledger
+                .snapshot()
+                .map(|(tip, state)| Snapshot { id: tip.id, state: state.clone() }),
             payments: std::mem::take(&mut self.payments),
             finalized: ledger.final_block().map(|block| block.id),
             protocols: std::mem::take(&mut self.protocols),
@@ -209,7 +231,9 @@ mod tests {
         // As at a stop.
         storage.store_unconfirmed(&mut cx, &ledger);
 
-        let headers = |output: &Output| if let Output::Store(batch) = output { Some(batch.headers.len()) } else { None };
+        let headers = |output: &Output| {
+            if let Output::Store(batch) = output { Some(batch.headers.len()) } else { None }
+        };
         assert_eq!(cx.out.iter().filter_map(headers).collect::<Vec<_>>(), [20, 0, 0]);
     }
 }

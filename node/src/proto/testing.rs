@@ -32,11 +32,14 @@ impl Fixture {
         Self { cx: context(config), peers: Peers::new(1) }
     }
 
-    /// Adds connection `n` with peer `n`, which is in its own network. Its handshake has not completed.
+    /// Adds connection `n` with peer `n`, which is in its own network. Its handshake has not
+    /// completed.
     pub(crate) fn connect(&mut self, n: u8, direction: Direction) -> ConnectionId {
-        let (connection, address) = (ConnectionId(n.into()), SocketAddr::from(([81, n, 1, 1], 9_000)));
+        let (connection, address) =
+            (ConnectionId(n.into()), SocketAddr::from(([81, n, 1, 1], 9_000)));
         let id = peer_keys(n).node_id();
-        self.peers.insert(connection, Peer::new(id, address, direction, Purpose::Peer, self.cx.now));
+        self.peers
+            .insert(connection, Peer::new(id, address, direction, Purpose::Peer, self.cx.now));
         connection
     }
 
@@ -85,7 +88,9 @@ impl Fixture {
     /// Removes all outputs and returns the events among them.
     pub(crate) fn take_events(&mut self) -> Vec<Event> {
         let outputs = self.cx.out.drain(..);
-        outputs.filter_map(|output| if let Output::Event(event) = output { Some(event) } else { None }).collect()
+        outputs
+            .filter_map(|output| if let Output::Event(event) = output { Some(event) } else { None })
+            .collect()
     }
 
     pub(crate) fn reputation(&self, peer: &NodeId) -> i32 {

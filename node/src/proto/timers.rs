@@ -2,8 +2,8 @@
 //!
 //! Timers are one ordered set, from which the driver learns when to call again.
 //!
-//! The handler of a timer checks whether its condition still holds. Timers for answers that usually arrive in time are
-//! [cancelled](Timers::cancel), because a needless call would cost more.
+//! The handler of a timer checks whether its condition still holds. Timers for answers that usually
+//! arrive in time are [cancelled](Timers::cancel), because a needless call would cost more.
 
 use super::feed::{Feed, Stage};
 use super::{ConnectionId, Counters, Time};
@@ -155,9 +155,13 @@ impl Timers {
         Some(timer)
     }
 
-    /// If the first timer is overdue by more than `tolerance`, this node itself did not run. Postpones all timers by the length
-    /// of that pause and returns it.
-    pub(super) fn postpone_after_pause(&mut self, now: Time, tolerance: Duration) -> Option<Duration> {
+    /// If the first timer is overdue by more than `tolerance`, this node itself did not run.
+    /// Postpones all timers by the length of that pause and returns it.
+    pub(super) fn postpone_after_pause(
+        &mut self,
+        now: Time,
+        tolerance: Duration,
+    ) -> Option<Duration> {
         let pause = now.since(self.next());
         if pause <= tolerance {
             return None;
@@ -203,7 +207,10 @@ mod tests {
         timers.set(Time(2_000_000), Timer::Stall);
         assert_eq!(timers.postpone_after_pause(Time(1_500_000), Duration::from_secs(1)), None);
         assert_eq!(timers.next(), Time(1_000_000), "half a second is within the tolerance");
-        assert_eq!(timers.postpone_after_pause(Time(11_000_000), Duration::from_secs(1)), Some(Duration::from_secs(10)));
+        assert_eq!(
+            timers.postpone_after_pause(Time(11_000_000), Duration::from_secs(1)),
+            Some(Duration::from_secs(10))
+        );
         assert_eq!(timers.next(), Time(11_000_000));
         assert_eq!(timers.pop_due(Time(11_000_000)), Some(Timer::Dial));
         assert_eq!(timers.pop_due(Time(11_000_000)), None, "the second timer is postponed as well");

@@ -5,7 +5,8 @@ use crate::chain::NodeId;
 use std::cmp::Ordering;
 use std::fmt;
 
-/// A value that a protocol has set; see [`ProtocolContext::set_value`](super::ProtocolContext::set_value). Numbers sort before texts.
+/// A value that a protocol has set; see
+/// [`ProtocolContext::set_value`](super::ProtocolContext::set_value). Numbers sort before texts.
 #[derive(Clone, Debug, serde::Serialize, serde::Deserialize)]
 #[serde(untagged)]
 pub enum ProtocolValue {
@@ -40,9 +41,12 @@ impl ProtocolValue {
     /// # Errors
     /// Which of the two it cannot have.
     pub fn check(&self, name: &str) -> Result<(), ValueError> {
-        let is_allowed = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'_';
+        let is_allowed =
+            |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'_';
         match self {
-            _ if !(1..=MAX_VALUE_NAME).contains(&name.len()) || !name.bytes().all(is_allowed) => Err(ValueError::Name),
+            _ if !(1..=MAX_VALUE_NAME).contains(&name.len()) || !name.bytes().all(is_allowed) => {
+                Err(ValueError::Name)
+            }
             Self::Number(number) if !number.is_finite() => Err(ValueError::Content),
             Self::Text(text) if text.len() > MAX_VALUE_TEXT => Err(ValueError::Content),
             _ => Ok(()),
@@ -81,9 +85,13 @@ impl fmt::Display for ProtocolValue {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match *self {
             Self::Text(ref text) => f.write_str(text),
-            Self::Number(number) if number != 0.0 && !(1e-4..1e15).contains(&number.abs()) => write!(f, "{number:.2e}"),
+            Self::Number(number) if number != 0.0 && !(1e-4..1e15).contains(&number.abs()) => {
+                write!(f, "{number:.2e}")
+            }
             Self::Number(number) if number.fract() == 0.0 => write!(f, "{}", number + 0.0),
-            Self::Number(number) => write!(f, "{number:.*}", (2.0 - number.abs().log10().floor()) as usize),
+            Self::Number(number) => {
+                write!(f, "{number:.*}", (2.0 - number.abs().log10().floor()) as usize)
+            }
         }
     }
 }
@@ -118,7 +126,8 @@ mod tests {
 
     #[test]
     fn numbers_are_short() {
-        let texts = [7.0, -0.0, 0.012_345, 3.141_9, 1_234.56, 1e300].map(|number| ProtocolValue::from(number).to_string());
+        let texts = [7.0, -0.0, 0.012_345, 3.141_9, 1_234.56, 1e300]
+            .map(|number| ProtocolValue::from(number).to_string());
         assert_eq!(texts, ["7", "0", "0.0123", "3.14", "1235", "1.00e300"]);
     }
 

@@ -1,8 +1,10 @@
-//! When the next event of each node is due, in a tournament tree: the earliest one is found without looking at all nodes.
+//! When the next event of each node is due, in a tournament tree: the earliest one is found without
+//! looking at all nodes.
 
 use crate::proto::Time;
 
-/// A complete binary tree in an array. The second half has the times of the nodes, and each other place the earlier of its children.
+/// A complete binary tree in an array. The second half has the times of the nodes, and each other
+/// place the earlier of its children.
 pub(super) struct Agenda {
     tree: Vec<Time>,
 }
@@ -50,7 +52,9 @@ impl Agenda {
 
     pub(super) fn set(&mut self, index: usize, mut time: Time) {
         if index >= self.times().len() {
-            *self = Self::new((0..index + 1).map(|index| self.times().get(index).copied().unwrap_or(Time::MAX)));
+            *self = Self::new(
+                (0..index + 1).map(|index| self.times().get(index).copied().unwrap_or(Time::MAX)),
+            );
         }
         let mut place = self.times().len() + index;
         while std::mem::replace(&mut self.tree[place], time) != time && place > ROOT {

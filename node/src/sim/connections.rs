@@ -1,6 +1,7 @@
 //! The connections of a node.
 //!
-//! Each node owns its end of a connection and the [`SimLink`] toward its peer. Messages in one direction stay in order, as in TCP.
+//! Each node owns its end of a connection and the [`SimLink`] toward its peer. Messages in one
+//! direction stay in order, as in TCP.
 
 use super::host::{Context, Host};
 use super::link::{Lane, Lanes, Payload, Sent, SimLink};
@@ -8,13 +9,15 @@ use super::queue::SimEvent;
 use super::world::LOOPBACK;
 use crate::capture::{Frame, Way};
 use crate::proto::{
-    ConnectionId, DialError, Direction, DisconnectReason, Event, Input, OutboxFull, Pacer, Priority, Time, is_reported,
+    ConnectionId, DialError, Direction, DisconnectReason, Event, Input, OutboxFull, Pacer,
+    Priority, Time, is_reported,
 };
 use crate::util::derived_seed;
 use crate::wire::encoded_len;
 use std::time::Duration;
 
-/// Time between the notices to peers that wait for an upload: much less than the longest time for an answer.
+/// Time between the notices to peers that wait for an upload: much less than the longest time for
+/// an answer.
 const UPLOAD_NOTICE: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -41,13 +44,21 @@ pub(super) fn other(connection: ConnectionId) -> ConnectionId {
 }
 
 impl Host {
-    pub(super) fn connect(&mut self, connection: ConnectionId, peer: usize, phase: Phase, cx: &Context<'_>) {
+    pub(super) fn connect(
+        &mut self,
+        connection: ConnectionId,
+        peer: usize,
+        phase: Phase,
+        cx: &Context<'_>,
+    ) {
         let seed = derived_seed(cx.world.seed, connection.0);
-        let link = SimLink::new(cx.world.conditions(self.index, peer), self.config.bandwidth.peer, seed);
+        let link =
+            SimLink::new(cx.world.conditions(self.index, peer), self.config.bandwidth.peer, seed);
         self.connections.insert(connection, ConnectionEnd { peer, phase, link });
     }
 
-    /// Sends a message over an open connection. The node learns what the outbox drops, so the caller must update the deadline.
+    /// Sends a message over an open connection. The node learns what the outbox drops, so the
+    /// caller must update the deadline.
     ///
     /// # Errors
     /// [`OutboxFull`] if the peer does not read. The caller closes the connection.
@@ -58,7 +69,9 @@ impl Host {
         priority: Priority,
         cx: &mut Context<'_>,
     ) -> Result<(), OutboxFull> {
-        let Some(connection) = self.connections.get_mut(&id).filter(|connection| connection.phase == Phase::Open) else {
+        let Some(connection) =
+            self.connections.get_mut(&id).filter(|connection| connection.phase == Phase::Open)
+        else {
             return Ok(());
         };
         if self.uplink.is_none()
@@ -66,12 +79,18 @@ impl Host {
         {
             let peer = connection.peer;
             self.capture_frame(Way::Sent, id, &payload, cx);
-            self.send_event(peer, arrives + LOOPBACK, SimEvent::Deliver { connection: other(id), payload }, cx);
+            self.send_event(
+                peer,
+                arrives + LOOPBACK,
+                SimEvent::Deliver { connection: other(id), payload },
+                cx,
+            );
             return Ok(());
         }
 
         let mut on_dropped = |dropped| {
-            if let (Some(node), Payload::Message { message, priority, .. }) = (&mut self.node, dropped)
+            if let (Some(node), Payload::Message { message, priority, .. }) =
+                (&mut self.node, dropped)
                 && is_reported(&message, priority)
             {
                 node.on_dropped(cx.now, id, &message);
@@ -82,16 +101,33 @@ impl Host {
         Ok(())
     }
 
-    /// Sends a message beside the stream of an open connection. Returns how many copies arrive, and whether the link is cut.
-    pub(super) fn send_datagram(&mut self, id: ConnectionId, payload: &Payload, cx: &mut Context<'_>) -> (usize, bool) {
-        let Some(connection) = self.connections.get_mut(&id).filter(|connection| connection.phase == Phase::Open) else {
+    /// Sends a message beside the stream of an open connection. Returns how many copies arrive, and
+    /// whether the link is cut.
+    pub(super) fn send_datagram(
+        &mut self,
+        id: ConnectionId,
+        payload: &Payload,
+        cx: &mut Context<'_>,
+    ) -> (usize, bool) {
+        let Some(connection) =
+            self.connections.get_mut(&id).filter(|connection| connection.phase == Phase::Open)
+        else {
             return (0, false);
         };
         let (peer, is_cut) = (connection.peer, connection.link.is_cut());
-        let copies = connection.link.send_datagram(payload.bytes(), cx.now, self.uplink.as_deref_mut()).into_iter().flatten();
+        let copies = connection
+            .link
+            .send_datagram(payload.bytes(), cx.now, self.uplink.as_deref_mut())
+            .into_iter()
+            .flatten();
         for arrives in copies.clone() {
             self.capture_frame(Way::Sent, id, payload, cx);
-            self.send_event(peer, arrives + LOOPBACK, SimEvent::Deliver { connection: other(id), payload: payload.clone() }, cx);
+            self.send_event(
+                peer,
+                arrives + LOOPBACK,
+                SimEvent::Deliver { connection: other(id), payload: payload.clone() },
+                cx,
+            );
         }
         (copies.count(), is_cut)
     }
@@ -104,14 +140,21 @@ impl Host {
 
     pub(super) fn transmit_to(&mut self, id: ConnectionId, cx: &mut Context<'_>) {
         while let Some(connection) = self.connections.get_mut(&id) {
-            let taken: Lanes<bool> = self.uploading.map(|uploading| uploading.is_some_and(|other| other != id));
-            let (peer, total) = (connection.peer, self.uplink.as_deref_mut().filter(|total| total.is_limited()));
+            let taken: Lanes<bool> =
+                self.uploading.map(|uploading| uploading.is_some_and(|other| other != id));
+            let (peer, total) =
+                (connection.peer, self.uplink.as_deref_mut().filter(|total| total.is_limited()));
             match connection.link.next(cx.now, total, taken) {
                 Some(Sent::Arrives(time, payload)) => {
                     self.capture_frame(Way::Sent, id, &payload, cx);
                     self.on_upload(id, &payload);
                     self.notify_waiting(cx);
-                    self.send_event(peer, time + LOOPBACK, SimEvent::Deliver { connection: other(id), payload }, cx);
+                    self.send_event(
+                        peer,
+                        time + LOOPBACK,
+                        SimEvent::Deliver { connection: other(id), payload },
+                        cx,
+                    );
                 }
                 Some(Sent::Wait(time)) => self.schedule(time, SimEvent::LinkFree(id)),
                 None => {
@@ -132,7 +175,11 @@ impl Host {
 
     /// The link to a peer may be free for the next message.
     pub(super) fn on_link_free(&mut self, id: ConnectionId, cx: &mut Context<'_>) {
-        if self.connections.get_mut(&id).is_some_and(|connection| connection.link.start_check(cx.now)) {
+        if self
+            .connections
+            .get_mut(&id)
+            .is_some_and(|connection| connection.link.start_check(cx.now))
+        {
             self.transmit(id, cx);
         }
     }
@@ -143,14 +190,28 @@ impl Host {
     }
 
     /// New events about the link of a connection; see [`SimLink::take_events`].
-    pub(super) fn take_events(&mut self, id: ConnectionId, now: Time) -> impl Iterator<Item = Event> + use<> {
-        self.connections.get_mut(&id).map(|connection| connection.link.take_events(id, now)).into_iter().flatten()
+    pub(super) fn take_events(
+        &mut self,
+        id: ConnectionId,
+        now: Time,
+    ) -> impl Iterator<Item = Event> + use<> {
+        self.connections
+            .get_mut(&id)
+            .map(|connection| connection.link.take_events(id, now))
+            .into_iter()
+            .flatten()
     }
 
     /// Payload reaches the node, or the line with limited bandwidth before it.
-    pub(super) fn on_arrival(&mut self, id: ConnectionId, payload: Payload, cx: &mut Context<'_>) -> Option<Input> {
+    pub(super) fn on_arrival(
+        &mut self,
+        id: ConnectionId,
+        payload: Payload,
+        cx: &mut Context<'_>,
+    ) -> Option<Input> {
         let is_open = |connection: &ConnectionEnd| connection.phase != Phase::Closed;
-        let downlink = self.downlink.as_mut().filter(|_| self.connections.get(&id).is_some_and(is_open));
+        let downlink =
+            self.downlink.as_mut().filter(|_| self.connections.get(&id).is_some_and(is_open));
         let Some(downlink) = downlink else { return self.on_payload(id, payload, cx) };
         if let Some(time) = downlink.push(id, payload, cx.now) {
             self.schedule(time, SimEvent::DownlinkFree);
@@ -169,7 +230,12 @@ impl Host {
     }
 
     /// Payload arrives. Returns the resulting input, if the connection still exists.
-    fn on_payload(&mut self, id: ConnectionId, payload: Payload, cx: &mut Context<'_>) -> Option<Input> {
+    fn on_payload(
+        &mut self,
+        id: ConnectionId,
+        payload: Payload,
+        cx: &mut Context<'_>,
+    ) -> Option<Input> {
         if let Payload::End(reason) = payload {
             self.trace(cx.now, "end", id.0);
             if let Some(failed) = self.on_dial_failed(id, DialError::ConnectionReset) {
@@ -187,12 +253,21 @@ impl Host {
                 let mut address = cx.world.address_of(connection.peer);
                 address.set_port(port);
                 let peer = *cx.world.ids.get(connection.peer)?;
-                Some(Input::Connected { connection: id, address, direction: Direction::Inbound, peer })
+                Some(Input::Connected {
+                    connection: id,
+                    address,
+                    direction: Direction::Inbound,
+                    peer,
+                })
             }
             Payload::Message { message, bytes, .. } if connection.phase == Phase::Open => {
                 self.delivered += 1;
                 self.trace(cx.now, "deliver", (id.0, u64::from(bytes)));
-                Some(Input::Received { connection: id, bytes: encoded_len(&message) + cx.world.padding(&message), message })
+                Some(Input::Received {
+                    connection: id,
+                    bytes: encoded_len(&message) + cx.world.padding(&message),
+                    message,
+                })
             }
             Payload::Chunk { bytes, .. } if connection.phase == Phase::Open => {
                 if let Some(node) = &mut self.node {
@@ -205,16 +280,28 @@ impl Host {
     }
 
     fn capture_frame(&mut self, way: Way, id: ConnectionId, payload: &Payload, cx: &Context<'_>) {
-        let (Some(capture), Payload::Message { message, bytes, .. }) = (&mut self.capture, payload) else { return };
+        let (Some(capture), Payload::Message { message, bytes, .. }) = (&mut self.capture, payload)
+        else {
+            return;
+        };
         capture.add_frame(cx.now, id, || {
             let wire_size = (*bytes as usize).saturating_sub(cx.world.padding(message));
-            Frame { is_chunked: payload.ends_transfer(), ..Frame::of_message(way, message, wire_size) }
+            Frame {
+                is_chunked: payload.ends_transfer(),
+                ..Frame::of_message(way, message, wire_size)
+            }
         });
     }
 
-    /// Closes this end. The peer learns of it after all waiting messages (`flush`), or immediately. Returns whether the connection
-    /// was open.
-    pub(super) fn close(&mut self, id: ConnectionId, reason: DisconnectReason, flush: bool, cx: &mut Context<'_>) -> bool {
+    /// Closes this end. The peer learns of it after all waiting messages (`flush`), or immediately.
+    /// Returns whether the connection was open.
+    pub(super) fn close(
+        &mut self,
+        id: ConnectionId,
+        reason: DisconnectReason,
+        flush: bool,
+        cx: &mut Context<'_>,
+    ) -> bool {
         let Some(connection) = self.connections.get_mut(&id) else { return false };
         let phase = std::mem::replace(&mut connection.phase, Phase::Closed);
         self.downlink.iter_mut().for_each(|downlink| downlink.remove(id));
@@ -233,9 +320,13 @@ impl Host {
         }
     }
 
-    /// The conditions of links to one node, or to all, have changed. Messages that waited on a cut link are sent.
+    /// The conditions of links to one node, or to all, have changed. Messages that waited on a cut
+    /// link are sent.
     pub(super) fn update_links(&mut self, to: Option<usize>, cx: &mut Context<'_>) {
-        let connections = self.connections.iter().filter(|(_, connection)| to.is_none_or(|to| connection.peer == to));
+        let connections = self
+            .connections
+            .iter()
+            .filter(|(_, connection)| to.is_none_or(|to| connection.peer == to));
         let changed: Vec<_> = connections.map(|(id, connection)| (*id, connection.peer)).collect();
         for (id, peer) in changed {
             if let Some(connection) = self.connections.get_mut(&id) {
@@ -264,7 +355,8 @@ impl Host {
         }
     }
 
-    /// If the last upload of a lane is over, the next one is that which has waited for the longest time.
+    /// If the last upload of a lane is over, the next one is that which has waited for the longest
+    /// time.
     pub(super) fn start_next_uploads(&mut self, cx: &mut Context<'_>) {
         // A link that starts its upload in one lane may finish one in the other.
         while self.sequential_uploads
@@ -274,7 +366,8 @@ impl Host {
         }
     }
 
-    /// Gives a lane to the next connection and returns that, unless the current upload goes on or none waits.
+    /// Gives a lane to the next connection and returns that, unless the current upload goes on or
+    /// none waits.
     fn pass_on_lane(&mut self, lane: Lane) -> Option<ConnectionId> {
         let total = self.total();
         let transfer = |connection: &ConnectionEnd| connection.link.waiting_transfer(lane, total);
@@ -283,28 +376,38 @@ impl Host {
             return None;
         }
 
-        let waiting = self.connections.iter().filter_map(|(id, other)| Some((transfer(other)?, *id)));
+        let waiting =
+            self.connections.iter().filter_map(|(id, other)| Some((transfer(other)?, *id)));
         let next = waiting.min().map(|(_, id)| id);
         self.uploading[lane as usize] = next;
         next
     }
 
-    /// During an upload, the peers that wait for theirs learn now and then that the node is busy, and not silent.
+    /// During an upload, the peers that wait for theirs learn now and then that the node is busy,
+    /// and not silent.
     fn notify_waiting(&mut self, cx: &mut Context<'_>) {
-        if self.uploading.iter().all(Option::is_none) || cx.now.since(self.notified) < UPLOAD_NOTICE {
+        if self.uploading.iter().all(Option::is_none) || cx.now.since(self.notified) < UPLOAD_NOTICE
+        {
             return;
         }
         self.notified = cx.now;
         let total = self.total();
         let is_waiting = |id, link: &SimLink| {
-            let waits_in = |lane| self.uploading[lane as usize] != Some(id) && link.waiting_transfer(lane, total).is_some();
+            let waits_in = |lane| {
+                self.uploading[lane as usize] != Some(id)
+                    && link.waiting_transfer(lane, total).is_some()
+            };
             Lane::ALL.into_iter().any(waits_in)
         };
-        let waiting = self.connections.iter().filter(|(id, connection)| is_waiting(**id, &connection.link));
+        let waiting =
+            self.connections.iter().filter(|(id, connection)| is_waiting(**id, &connection.link));
         let waiting: Vec<_> = waiting.map(|(id, connection)| (*id, connection.peer)).collect();
         for (id, peer) in waiting {
             if let Some(trip) = cx.world.trip(self.index, peer) {
-                let event = SimEvent::Deliver { connection: other(id), payload: Payload::chunk(0, Priority::Low) };
+                let event = SimEvent::Deliver {
+                    connection: other(id),
+                    payload: Payload::chunk(0, Priority::Low),
+                };
                 self.send_event(peer, cx.now + trip, event, cx);
             }
         }

@@ -10,7 +10,8 @@ use crate::proto::{ConnectionId, DialError, Direction, DisconnectReason, Input, 
 use crate::util::derived_seed;
 use std::net::SocketAddr;
 
-/// Latencies until the dialer's end is encrypted: one round trip for TCP, one for the first two messages of Noise XX.
+/// Latencies until the dialer's end is encrypted: one round trip for TCP, one for the first two
+/// messages of Noise XX.
 const DIALER_TRIPS: u32 = 4;
 
 /// A dial without an answer yet.
@@ -34,29 +35,49 @@ pub(super) struct Syn {
 
 impl Host {
     /// Dials from any port, or with `from_listener` from the listening port and in that role.
-    pub(super) fn dial(&mut self, address: SocketAddr, from_listener: Option<Direction>, cx: &Context<'_>) {
+    pub(super) fn dial(
+        &mut self,
+        address: SocketAddr,
+        from_listener: Option<Direction>,
+        cx: &Context<'_>,
+    ) {
         let connection = ConnectionId(self.connection_numbers.next() << 1);
         let random = || derived_seed(cx.world.seed, connection.0);
         let source_port = source_port(cx.world.router(self.index), from_listener.is_some(), random);
         let direction = from_listener.unwrap_or(Direction::Outbound);
         self.dials.insert(connection, Dial { address, source_port, direction });
-        // In a separate event, because the node at this address may be added later at the same virtual time.
+        // In a separate event, because the node at this address may be added later at the same
+        // virtual time.
         self.schedule(cx.now, SimEvent::Dial(connection));
         if direction == Direction::Inbound {
-            self.schedule(cx.now + DIAL_TIMEOUT, SimEvent::DialFailed { connection, error: DialError::TimedOut });
+            self.schedule(
+                cx.now + DIAL_TIMEOUT,
+                SimEvent::DialFailed { connection, error: DialError::TimedOut },
+            );
         }
     }
 
     pub(super) fn on_dial(&mut self, connection: ConnectionId, cx: &mut Context<'_>) {
-        let Some(&Dial { address, source_port, direction }) = self.dials.get(&connection) else { return };
-        let Some(target) = cx.world.find(address).or_else(|| cx.world.find_router(address.ip())) else {
+        let Some(&Dial { address, source_port, direction }) = self.dials.get(&connection) else {
+            return;
+        };
+        let Some(target) = cx.world.find(address).or_else(|| cx.world.find_router(address.ip()))
+        else {
             let failed = SimEvent::DialFailed { connection, error: DialError::Refused };
             return self.schedule(cx.now + LOOPBACK * 2, failed);
         };
         let syn = Syn { from: self.index, source_port, port: address.port(), direction };
         match cx.world.trip(self.index, target) {
-            Some(trip) => self.send_event(target, cx.now + trip, SimEvent::Dialed { connection: other(connection), syn }, cx),
-            None => self.schedule(cx.now + DIAL_TIMEOUT, SimEvent::DialFailed { connection, error: DialError::TimedOut }),
+            Some(trip) => self.send_event(
+                target,
+                cx.now + trip,
+                SimEvent::Dialed { connection: other(connection), syn },
+                cx,
+            ),
+            None => self.schedule(
+                cx.now + DIAL_TIMEOUT,
+                SimEvent::DialFailed { connection, error: DialError::TimedOut },
+            ),
         }
     }
 
@@ -74,24 +95,43 @@ impl Host {
             Some(back) if self.node.is_none() => (back, DialError::Refused),
             Some(_) => {
                 self.connect(connection, from, Phase::Handshake { port: syn.source_port }, cx);
-                // Half of the messages go each way. The first trip, the dial itself, is already over.
-                let latencies = cx.world.conditions(from, self.index).latency + cx.world.conditions(self.index, from).latency;
+                // Half of the messages go each way. The first trip, the dial itself, is already
+                // over.
+                let latencies = cx.world.conditions(from, self.index).latency
+                    + cx.world.conditions(self.index, from).latency;
                 let time = cx.now + (latencies / 2 + LOOPBACK) * (DIALER_TRIPS - 1);
-                return self.send_event(from, time, SimEvent::Accepted { connection: other(connection), by: self.index }, cx);
+                return self.send_event(
+                    from,
+                    time,
+                    SimEvent::Accepted { connection: other(connection), by: self.index },
+                    cx,
+                );
             }
         };
-        self.send_event(from, cx.now + wait, SimEvent::DialFailed { connection: other(connection), error }, cx);
+        self.send_event(
+            from,
+            cx.now + wait,
+            SimEvent::DialFailed { connection: other(connection), error },
+            cx,
+        );
     }
 
-    /// Whether a dial comes through this node's router and becomes a connection. That takes a dial in the opposite direction,
-    /// between the same ports. Of the two, the initiator's stands for the connection.
+    /// Whether a dial comes through this node's router and becomes a connection. That takes a dial
+    /// in the opposite direction, between the same ports. Of the two, the initiator's stands for
+    /// the connection.
     fn passes_router(&mut self, syn: Syn, cx: &mut Context<'_>) -> bool {
         let source = SocketAddr::new(cx.world.address_of(syn.from).ip(), syn.source_port);
-        let opposite = self.dials.iter().find(|(_, dial)| dial.address == source && dial.source_port == syn.port);
-        let Some((own, direction)) = opposite.map(|(own, dial)| (*own, dial.direction)) else { return false };
+        let opposite = self
+            .dials
+            .iter()
+            .find(|(_, dial)| dial.address == source && dial.source_port == syn.port);
+        let Some((own, direction)) = opposite.map(|(own, dial)| (*own, dial.direction)) else {
+            return false;
+        };
         match (direction, syn.direction) {
             (Direction::Inbound, Direction::Outbound) => return self.dials.remove(&own).is_some(),
-            // This node's first packet may have come too early for the other router, but its answer does not.
+            // This node's first packet may have come too early for the other router, but its answer
+            // does not.
             (Direction::Outbound, Direction::Inbound) => self.on_dial(own, cx),
             // With equal roles the handshake fails.
             _ => {}
@@ -99,8 +139,14 @@ impl Host {
         false
     }
 
-    /// The dialer's end is encrypted. The listener's end follows when the last message of the handshake arrives.
-    pub(super) fn on_accepted(&mut self, connection: ConnectionId, by: usize, cx: &mut Context<'_>) -> Option<Input> {
+    /// The dialer's end is encrypted. The listener's end follows when the last message of the
+    /// handshake arrives.
+    pub(super) fn on_accepted(
+        &mut self,
+        connection: ConnectionId,
+        by: usize,
+        cx: &mut Context<'_>,
+    ) -> Option<Input> {
         let Some(Dial { address, .. }) = self.dials.remove(&connection) else {
             // This node was killed since, and the listener waits in vain.
             let reset = Payload::End(Box::new(DisconnectReason::ConnectionReset));
@@ -114,8 +160,13 @@ impl Host {
         Some(Input::Connected { connection, address, direction: Direction::Outbound, peer })
     }
 
-    pub(super) fn on_dial_failed(&mut self, connection: ConnectionId, error: DialError) -> Option<Input> {
-        let dial = self.dials.remove(&connection).filter(|dial| dial.direction == Direction::Outbound)?;
+    pub(super) fn on_dial_failed(
+        &mut self,
+        connection: ConnectionId,
+        error: DialError,
+    ) -> Option<Input> {
+        let dial =
+            self.dials.remove(&connection).filter(|dial| dial.direction == Direction::Outbound)?;
         Some(Input::DialFailed { address: dial.address, error })
     }
 }

@@ -1,4 +1,5 @@
-//! A node's disk. It answers at once, unless it's slow. Then requests wait, and their batches merge as they do on the store's thread.
+//! A node's disk. It answers at once, unless it's slow. Then requests wait, and their batches merge
+//! as they do on the store's thread.
 
 use super::host::{Context, Host};
 use super::queue::SimEvent;
@@ -53,7 +54,11 @@ impl Host {
         answers
     }
 
-    fn serve_disk(&mut self, requests: impl IntoIterator<Item = DiskRequest>, answers: &mut VecDeque<Input>) {
+    fn serve_disk(
+        &mut self,
+        requests: impl IntoIterator<Item = DiskRequest>,
+        answers: &mut VecDeque<Input>,
+    ) {
         let mut requests = requests.into_iter().peekable();
         while let Some(request) = requests.next() {
             match request {
@@ -69,7 +74,8 @@ impl Host {
                     }
                 }
                 DiskRequest::Load(request, ids) => {
-                    let blocks = ids.into_iter().map(|id| (id, self.read_block(&id, answers))).collect();
+                    let blocks =
+                        ids.into_iter().map(|id| (id, self.read_block(&id, answers))).collect();
                     answers.push_back(Input::Loaded { request, blocks });
                 }
             }

@@ -33,7 +33,8 @@ impl Backlog {
 
 /// What arrives over a line with limited bandwidth. The connections take turns, a chunk at a time.
 ///
-/// With TCP, what has no room on the line waits at its sender, whose outbox decides the order. Here it waits in the same order.
+/// With TCP, what has no room on the line waits at its sender, whose outbox decides the order. Here
+/// it waits in the same order.
 pub(super) struct Downlink {
     /// Bytes per second.
     bandwidth: u64,
@@ -41,7 +42,8 @@ pub(super) struct Downlink {
     waiting: SmallMap<ConnectionId, Backlog>,
     /// What arrives when the chunk that uses the line is through.
     current: Option<(ConnectionId, Payload)>,
-    /// What rounding the time of the last chunk to microseconds left over, so that the errors do not add up.
+    /// What rounding the time of the last chunk to microseconds left over, so that the errors do
+    /// not add up.
     remainder: u64,
 }
 
@@ -64,8 +66,12 @@ impl Downlink {
         if self.current.is_some() { None } else { self.start_after(id, now) }
     }
 
-    /// The current chunk is through. Returns it, or the payload that it completes, and when the next one is through.
-    pub(super) fn complete(&mut self, now: Time) -> (Option<(ConnectionId, Payload)>, Option<Time>) {
+    /// The current chunk is through. Returns it, or the payload that it completes, and when the
+    /// next one is through.
+    pub(super) fn complete(
+        &mut self,
+        now: Time,
+    ) -> (Option<(ConnectionId, Payload)>, Option<Time>) {
         let Some((id, arrived)) = self.current.take() else { return (None, None) };
         (Some((id, arrived)), self.start_after(id, now))
     }
@@ -82,7 +88,8 @@ impl Downlink {
 
     /// The turn passes to the next connection after this one.
     fn start_after(&mut self, last: ConnectionId, now: Time) -> Option<Time> {
-        let mut following = self.waiting.iter().skip_while(|(id, _)| **id <= last).chain(&self.waiting);
+        let mut following =
+            self.waiting.iter().skip_while(|(id, _)| **id <= last).chain(&self.waiting);
         let id = *following.next()?.0;
         let backlog = self.waiting.get_mut(&id)?;
         let (payload, bytes) = backlog.pop(Pacer::new(Some(self.bandwidth)).max_chunk(None))?;

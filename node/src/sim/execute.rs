@@ -5,7 +5,8 @@ use super::host::{Context, Host};
 use super::link::Payload;
 use super::queue::SimEvent;
 use crate::proto::{
-    CloseReason, ConnectionId, DisconnectReason, Event, Input, MessageStep, NodeEvent, OutboxFull, Output, shortened,
+    CloseReason, ConnectionId, DisconnectReason, Event, Input, MessageStep, NodeEvent, OutboxFull,
+    Output, shortened,
 };
 use crate::wire::{append, compress, encoded_len};
 use std::hash::Hasher;
@@ -26,7 +27,9 @@ impl Host {
                 self.stop();
                 cx.worker.answers.clear();
             }
-            let (Some(node), Some(input)) = (&mut self.node, cx.worker.answers.pop_front()) else { break };
+            let (Some(node), Some(input)) = (&mut self.node, cx.worker.answers.pop_front()) else {
+                break;
+            };
             if let Some(capture) = &mut self.capture {
                 capture.on_input(cx.now, &input);
             }
@@ -39,9 +42,12 @@ impl Host {
     fn execute(&mut self, output: Output, cx: &mut Context<'_>) {
         let answer = match output {
             Output::Dial(address) => return self.dial(address, None, cx),
-            Output::DialFromPort { address, direction } => return self.dial(address, Some(direction), cx),
+            Output::DialFromPort { address, direction } => {
+                return self.dial(address, Some(direction), cx);
+            }
             Output::Resolve(name) => {
-                let addresses = cx.world.names.get(&name).cloned().ok_or_else(|| "no such name".to_owned());
+                let addresses =
+                    cx.world.names.get(&name).cloned().ok_or_else(|| "no such name".to_owned());
                 Input::Resolved { name, addresses }
             }
             // Admission only saves the cost of handshakes, and there is none here.
@@ -52,15 +58,22 @@ impl Host {
                 self.trace(cx.now, "send", to.len() as u64);
                 self.trace.write(&cx.worker.encoded);
                 // As over TCP, messages are compressed if the bandwidth is limited.
-                let compressed = if self.uplink.is_some() { compress(&cx.worker.encoded) } else { None };
-                let bytes = compressed.map_or(bytes, |frame| frame.len()) + cx.world.padding(&message);
-                let brief = shortened(&message).map(|message| (encoded_len(&message), Arc::new(message)));
+                let compressed =
+                    if self.uplink.is_some() { compress(&cx.worker.encoded) } else { None };
+                let bytes =
+                    compressed.map_or(bytes, |frame| frame.len()) + cx.world.padding(&message);
+                let brief =
+                    shortened(&message).map(|message| (encoded_len(&message), Arc::new(message)));
                 for connection in to {
                     let brief = brief.as_ref().filter(|_| self.is_backed_up(connection));
                     if brief.is_some() {
-                        cx.worker.answers.push_back(Input::Shortened { connection, message: Arc::clone(&message) });
+                        cx.worker.answers.push_back(Input::Shortened {
+                            connection,
+                            message: Arc::clone(&message),
+                        });
                     }
-                    let (bytes, message) = brief.map_or((bytes, &message), |(bytes, message)| (*bytes, message));
+                    let (bytes, message) =
+                        brief.map_or((bytes, &message), |(bytes, message)| (*bytes, message));
                     let payload = Payload::message(message, bytes, priority);
                     if let Err(OutboxFull) = self.send(connection, payload, priority, cx) {
                         self.disconnect(connection, DisconnectReason::OutboxFull, false, cx);
@@ -73,8 +86,14 @@ impl Host {
                 let bytes = append(&message, &mut cx.worker.encoded);
                 self.trace(cx.now, "datagram", to.0);
                 self.trace.write(&cx.worker.encoded);
-                let (copies, is_cut) = self.send_datagram(to, &Payload::message(&message, bytes, message.kind().priority()), cx);
-                return MessageStep::of_datagram(traced, copies, is_cut).into_iter().for_each(|event| self.report(event, cx));
+                let (copies, is_cut) = self.send_datagram(
+                    to,
+                    &Payload::message(&message, bytes, message.kind().priority()),
+                    cx,
+                );
+                return MessageStep::of_datagram(traced, copies, is_cut)
+                    .into_iter()
+                    .for_each(|event| self.report(event, cx));
             }
             Output::Close { connection, reason: CloseReason::Graceful(reason) } => {
                 return self.disconnect(connection, reason, true, cx);
@@ -89,9 +108,10 @@ impl Host {
                 }
                 Input::Validated(verdict)
             }
-            Output::CheckTransactions { request, transactions } => {
-                Input::TransactionsChecked { request, results: cx.worker.check(cx.world.genesis.spec.chain, transactions) }
-            }
+            Output::CheckTransactions { request, transactions } => Input::TransactionsChecked {
+                request,
+                results: cx.worker.check(cx.world.genesis.spec.chain, transactions),
+            },
             Output::Mine(job) => return cx.worker.answers.extend(self.mine(job, cx.now)),
             Output::Store(batch) => return self.use_disk(DiskRequest::Store(batch), cx),
             Output::Confirm(number) => return self.use_disk(DiskRequest::Confirm(number), cx),
@@ -99,7 +119,9 @@ impl Host {
                 let result = self.check_disk().map(|()| self.addresses = Some(addresses));
                 Input::AddressesSaved(result.map_err(|error| error.to_string()))
             }
-            Output::Load { request, ids } => return self.use_disk(DiskRequest::Load(request, ids), cx),
+            Output::Load { request, ids } => {
+                return self.use_disk(DiskRequest::Load(request, ids), cx);
+            }
             Output::Event(event) => {
                 if let Some(submission) = event.submission() {
                     cx.worker.submission = Some(submission);
@@ -120,7 +142,9 @@ impl Host {
         let (at, node) = (cx.now, u32::try_from(self.index).unwrap_or(u32::MAX));
         // The driver's own events about links follow each report of the node.
         let links = match &event {
-            Event::TrafficStats { peers, .. } => peers.iter().map(|peer| ConnectionId(peer.connection)).collect(),
+            Event::TrafficStats { peers, .. } => {
+                peers.iter().map(|peer| ConnectionId(peer.connection)).collect()
+            }
             _ => Vec::new(),
         };
         let mut push = |event| {
@@ -136,7 +160,13 @@ impl Host {
     }
 
     /// Closes a connection on both sides.
-    fn disconnect(&mut self, connection: ConnectionId, reason: DisconnectReason, flush: bool, cx: &mut Context<'_>) {
+    fn disconnect(
+        &mut self,
+        connection: ConnectionId,
+        reason: DisconnectReason,
+        flush: bool,
+        cx: &mut Context<'_>,
+    ) {
         if self.close(connection, DisconnectReason::ClosedByPeer, flush, cx) {
             cx.worker.answers.push_back(Input::Disconnected { connection, reason });
         }

@@ -13,8 +13,8 @@ use super::world::{Genesis, World};
 use crate::capture::{Capture, Scope};
 use crate::chain::{Hash256, KeyPair, Ledger, MiningJob, ProtocolData, StoredPayments};
 use crate::proto::{
-    Bandwidth, BehaviorWrapper, Command, Config, ConnectionId, Counters, Input, NodeBehavior, Order, Output, Pacer, State,
-    SubmitError, Time,
+    Bandwidth, BehaviorWrapper, Command, Config, ConnectionId, Counters, Input, NodeBehavior,
+    Order, Output, Pacer, State, SubmitError, Time,
 };
 use crate::small_map::SmallMap;
 use crate::store::{SavedAddresses, Store, StoreError};
@@ -39,7 +39,8 @@ pub(super) struct Host {
     pub(super) disk: Disk,
     /// The saved address book, which survives restarts.
     pub(super) addresses: Option<Box<SavedAddresses>>,
-    /// Boxed like other large fields that are rarely used, so that the others share few cache lines.
+    /// Boxed like other large fields that are rarely used, so that the others share few cache
+    /// lines.
     pub(super) config: Box<Config>,
     keys: Box<KeyPair>,
     starts: u64,
@@ -84,7 +85,13 @@ enum Waiting {
 }
 
 impl Host {
-    pub(super) fn new(index: usize, config: Config, keys: KeyPair, store: Box<dyn Store>, seed: u64) -> Self {
+    pub(super) fn new(
+        index: usize,
+        config: Config,
+        keys: KeyPair,
+        store: Box<dyn Store>,
+        seed: u64,
+    ) -> Self {
         Self {
             index,
             node: None,
@@ -100,7 +107,8 @@ impl Host {
             connections: SmallMap::new(),
             connection_numbers: Numbers::new(index),
             dials: SmallMap::new(),
-            uplink: (config.bandwidth != Bandwidth::default()).then(|| Box::new(Pacer::new(config.bandwidth.total))),
+            uplink: (config.bandwidth != Bandwidth::default())
+                .then(|| Box::new(Pacer::new(config.bandwidth.total))),
             downlink: None,
             sequential_uploads: false,
             uploading: Lanes::default(),
@@ -127,8 +135,10 @@ impl Host {
         }
         ledger.read_last_bodies(|id| self.store.block(id).ok().flatten());
         // Each start has another seed.
-        let seed = derived_seed(cx.world.seed, self.index as u64) ^ self.starts.wrapping_mul(0xd1b5_4a32_d192_ed03);
-        let mut state = State::new((*self.config).clone(), (*self.keys).clone(), ledger, seed, cx.now);
+        let seed = derived_seed(cx.world.seed, self.index as u64)
+            ^ self.starts.wrapping_mul(0xd1b5_4a32_d192_ed03);
+        let mut state =
+            State::new((*self.config).clone(), (*self.keys).clone(), ledger, seed, cx.now);
         state.set_block_padding(cx.world.block_padding);
         state.share_records(&cx.world.records);
         state.restore_payments(payments);
@@ -140,7 +150,10 @@ impl Host {
             Some(wrap) => wrap(state),
             None => Box::new(state),
         };
-        self.capture = self.capture_scope.as_deref().map(|scope| Box::new(Capture::new(scope.clone(), None, cx.now)));
+        self.capture = self
+            .capture_scope
+            .as_deref()
+            .map(|scope| Box::new(Capture::new(scope.clone(), None, cx.now)));
         self.trace(cx.now, "start", ());
         let mut outputs = std::mem::take(&mut cx.worker.outputs);
         node.start(cx.now, &mut outputs);
@@ -150,7 +163,10 @@ impl Host {
     }
 
     /// What the store holds.
-    fn load(&mut self, genesis: &Genesis) -> Result<(Ledger, (StoredPayments, ProtocolData)), StoreError> {
+    fn load(
+        &mut self,
+        genesis: &Genesis,
+    ) -> Result<(Ledger, (StoredPayments, ProtocolData)), StoreError> {
         // To read the whole chain at each start would take longer and longer.
         if let Some(ledger) = self.stored_ledger.take()
             && let Some(mut stored) = self.store.load_without_headers()?
@@ -158,10 +174,17 @@ impl Host {
         {
             return Ok((ledger, stored.take_beside_chain()));
         }
-        let ledger = Ledger::with_genesis(genesis.spec.clone(), genesis.block.clone(), genesis.state.clone());
+        let ledger = Ledger::with_genesis(
+            genesis.spec.clone(),
+            genesis.block.clone(),
+            genesis.state.clone(),
+        );
         let Some(mut stored) = self.store.load()? else { return Ok((ledger, Default::default())) };
         let beside = stored.take_beside_chain();
-        Ok((ledger.with_stored(stored).map_err(|error| StoreError::Damaged(error.to_string()))?, beside))
+        Ok((
+            ledger.with_stored(stored).map_err(|error| StoreError::Damaged(error.to_string()))?,
+            beside,
+        ))
     }
 
     /// Ends the node's process. Only its store and the system's connections remain.
@@ -232,7 +255,11 @@ impl Host {
         let Some((time, event)) = self.queue.pop(own) else {
             cx.now = own;
             // The deadline comes first, because the node may have transactions for the block.
-            return if own == self.deadline { self.handle(Input::Deadline, cx) } else { self.finish_block(cx) };
+            return if own == self.deadline {
+                self.handle(Input::Deadline, cx)
+            } else {
+                self.finish_block(cx)
+            };
         };
         cx.now = time;
         let input = match event {
@@ -261,7 +288,8 @@ impl Host {
 
     fn handle(&mut self, input: Input, cx: &mut Context<'_>) {
         if self.paused_since.is_some() {
-            // Frames are captured when they arrive, so the log of their connection can't wait for the node.
+            // Frames are captured when they arrive, so the log of their connection can't wait for
+            // the node.
             if let (Some(capture), Input::Connected { .. }) = (&mut self.capture, &input) {
                 capture.on_input(cx.now, &input);
             }
@@ -287,7 +315,11 @@ impl Host {
         self.execute_all(outputs, cx);
     }
 
-    pub(super) fn originate(&mut self, command: Command, cx: &mut Context<'_>) -> Result<Option<Hash256>, SubmitError> {
+    pub(super) fn originate(
+        &mut self,
+        command: Command,
+        cx: &mut Context<'_>,
+    ) -> Result<Option<Hash256>, SubmitError> {
         if self.paused_since.is_some() {
             self.handle(Input::Command(command), cx);
             return Ok(None);
@@ -301,9 +333,14 @@ impl Host {
         id
     }
 
-    /// Handles a command that submits a transaction at once. Returns `None` if the node is paused or does not run.
+    /// Handles a command that submits a transaction at once. Returns `None` if the node is paused
+    /// or does not run.
     #[cfg(feature = "tcp")]
-    pub(super) fn submit(&mut self, command: Command, cx: &mut Context<'_>) -> Option<super::Submission> {
+    pub(super) fn submit(
+        &mut self,
+        command: Command,
+        cx: &mut Context<'_>,
+    ) -> Option<super::Submission> {
         if self.paused_since.is_some() {
             return None;
         }
@@ -326,7 +363,13 @@ impl Host {
     }
 
     /// Adds an event of any node.
-    pub(super) fn send_event(&mut self, to: usize, time: Time, event: SimEvent, cx: &mut Context<'_>) {
+    pub(super) fn send_event(
+        &mut self,
+        to: usize,
+        time: Time,
+        event: SimEvent,
+        cx: &mut Context<'_>,
+    ) {
         if to == self.index {
             self.schedule(time, event);
         } else {

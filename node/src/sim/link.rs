@@ -2,7 +2,8 @@
 
 use crate::link::{DATAGRAM_QUEUE, LinkConditions, Packets, Shaper};
 use crate::proto::{
-    Backlog, ConnectionId, DisconnectReason, Event, Outbox, OutboxFull, OutboxStats, Pacer, Priority, Time, is_request,
+    Backlog, ConnectionId, DisconnectReason, Event, Outbox, OutboxFull, OutboxStats, Pacer,
+    Priority, Time, is_request,
 };
 use crate::wire::Message;
 use std::sync::Arc;
@@ -13,7 +14,8 @@ const LAST_HANDSHAKE_BYTES: usize = 180;
 
 #[derive(Clone)]
 pub(super) enum Payload {
-    /// A message with the size of its frame, and how many bytes of it were sent before, in other chunks.
+    /// A message with the size of its frame, and how many bytes of it were sent before, in other
+    /// chunks.
     Message { message: Arc<Message>, bytes: u32, before: u32, priority: Priority },
     /// A chunk of a message, except the last, with its size and the message's priority.
     Chunk { bytes: u32, priority: Priority },
@@ -67,8 +69,8 @@ fn clamped(bytes: usize) -> u32 {
     u32::try_from(bytes).unwrap_or(u32::MAX)
 }
 
-/// A line in which long messages wait for each other if uploads are sequential. Low priority has its own, so that it gets its share
-/// during an upload, and holds up no block.
+/// A line in which long messages wait for each other if uploads are sequential. Low priority has
+/// its own, so that it gets its share during an upload, and holds up no block.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Lane {
     Main,
@@ -143,7 +145,8 @@ impl SimLink {
         self.shaper.conditions = conditions;
     }
 
-    /// Sends a message without using the outbox, if nothing waits and the link is free. Returns when it arrives.
+    /// Sends a message without using the outbox, if nothing waits and the link is free. Returns
+    /// when it arrives.
     pub(super) fn try_send_now(&mut self, payload: &Payload, now: Time) -> Option<Time> {
         let conditions = &self.shaper.conditions;
         let is_clear = !conditions.cut && conditions.corrupt == 0 && self.shaper.free() <= now;
@@ -156,20 +159,33 @@ impl SimLink {
         self.shaper.conditions.cut
     }
 
-    /// Sends a datagram. Returns when its copies arrive. `total` is the bandwidth that the sender uses for all peers.
-    pub(super) fn send_datagram(&mut self, bytes: usize, now: Time, total: Option<&mut Pacer>) -> [Option<Time>; 2] {
+    /// Sends a datagram. Returns when its copies arrive. `total` is the bandwidth that the sender
+    /// uses for all peers.
+    pub(super) fn send_datagram(
+        &mut self,
+        bytes: usize,
+        now: Time,
+        total: Option<&mut Pacer>,
+    ) -> [Option<Time>; 2] {
         let pacers = [Some(&self.pacer), total.as_deref()].into_iter().flatten();
-        let start = pacers.map(|pacer| pacer.ready(Priority::Normal)).fold(now.max(self.shaper.free()), Time::max);
+        let start = pacers
+            .map(|pacer| pacer.ready(Priority::Normal))
+            .fold(now.max(self.shaper.free()), Time::max);
         if start.since(now) > DATAGRAM_QUEUE || self.ended {
             return [None; 2];
         }
-        [Some(&mut self.pacer), total].into_iter().flatten().for_each(|pacer| pacer.spend(bytes, now));
+        [Some(&mut self.pacer), total]
+            .into_iter()
+            .flatten()
+            .for_each(|pacer| pacer.spend(bytes, now));
         self.shaper.transmit_datagram(start, bytes)
     }
 
-    /// Bytes that are sent at once. A link without limits is free again immediately, so chunks would make no difference.
+    /// Bytes that are sent at once. A link without limits is free again immediately, so chunks
+    /// would make no difference.
     fn max_chunk(&self, total: Option<&Pacer>) -> usize {
-        if total.is_some() || self.pacer.is_limited() || self.shaper.conditions.bandwidth.is_some() {
+        if total.is_some() || self.pacer.is_limited() || self.shaper.conditions.bandwidth.is_some()
+        {
             self.pacer.max_chunk(total)
         } else {
             usize::MAX
@@ -193,7 +209,8 @@ impl SimLink {
         self.outbox.as_ref().is_some_and(|outbox| outbox.is_backed_up())
     }
 
-    /// Queues a message. After the end of the connection it is discarded. `on_dropped` gets the messages that the outbox drops.
+    /// Queues a message. After the end of the connection it is discarded. `on_dropped` gets the
+    /// messages that the outbox drops.
     pub(super) fn push(
         &mut self,
         payload: Payload,
@@ -206,7 +223,8 @@ impl SimLink {
         }
         let bytes = payload.bytes();
         let outbox = self.outbox.get_or_insert_default();
-        let is_request = matches!(&payload, Payload::Message { message, .. } if is_request(message));
+        let is_request =
+            matches!(&payload, Payload::Message { message, .. } if is_request(message));
         let result = outbox.push_and_report(payload, bytes, priority, now, on_dropped);
         if is_request {
             outbox.mark_request(priority);
@@ -232,21 +250,26 @@ impl SimLink {
 
     /// The backlog, if it has changed since the last call.
     pub(super) fn take_backlog(&mut self) -> Option<Backlog> {
-        let backlog = self.outbox.as_ref().map_or_else(Backlog::default, |outbox| outbox.backlog(!self.waits_for_uplink));
+        let backlog = self
+            .outbox
+            .as_ref()
+            .map_or_else(Backlog::default, |outbox| outbox.backlog(!self.waits_for_uplink));
         (std::mem::replace(&mut self.reported.backlog, backlog) != backlog).then_some(backlog)
     }
 
     /// Events about what changed since the last call.
-    pub(super) fn take_events(&mut self, connection: ConnectionId, now: Time) -> impl Iterator<Item = Event> + use<> {
-        let stats = self.outbox.as_ref().map_or_else(OutboxStats::default, |outbox| outbox.stats(now));
+    pub(super) fn take_events(
+        &mut self,
+        connection: ConnectionId,
+        now: Time,
+    ) -> impl Iterator<Item = Event> + use<> {
+        let stats =
+            self.outbox.as_ref().map_or_else(OutboxStats::default, |outbox| outbox.stats(now));
         let has_changed = std::mem::replace(&mut self.reported.outbox, stats) != stats;
         let waits = has_changed.then_some(Event::Outbox { connection, stats });
         let packets = self.shaper.packets();
-        let loss = (std::mem::replace(&mut self.reported.packets, packets) != packets).then_some(Event::Loss {
-            connection,
-            sent: packets.sent,
-            lost: packets.lost,
-        });
+        let loss = (std::mem::replace(&mut self.reported.packets, packets) != packets)
+            .then_some(Event::Loss { connection, sent: packets.sent, lost: packets.lost });
         waits.into_iter().chain(loss)
     }
 
@@ -255,16 +278,25 @@ impl SimLink {
         self.next_check.take_if(|at| *at <= now).is_some()
     }
 
-    /// Sends the next message, or returns when the link is free. `None` if nothing waits, a check is queued already, or the link
-    /// is cut. `total` is the bandwidth that the sender uses for all peers, if it is limited. Long messages stay in the outbox while
-    /// another link has `taken` their lane.
-    pub(super) fn next(&mut self, now: Time, total: Option<&mut Pacer>, taken: Lanes<bool>) -> Option<Sent> {
+    /// Sends the next message, or returns when the link is free. `None` if nothing waits, a check
+    /// is queued already, or the link is cut. `total` is the bandwidth that the sender uses for all
+    /// peers, if it is limited. Long messages stay in the outbox while another link has `taken`
+    /// their lane.
+    pub(super) fn next(
+        &mut self,
+        now: Time,
+        total: Option<&mut Pacer>,
+        taken: Lanes<bool>,
+    ) -> Option<Sent> {
         self.waits_for_uplink = false;
         if self.shaper.conditions.cut || (!self.waits && self.end.is_none()) {
             return None;
         }
 
-        let is_held = |priority| taken[Lane::of(priority) as usize] && self.waiting_chunks(priority, total.as_deref()).is_some();
+        let is_held = |priority| {
+            taken[Lane::of(priority) as usize]
+                && self.waiting_chunks(priority, total.as_deref()).is_some()
+        };
         let turn = self.outbox.as_ref().and_then(|outbox| outbox.next_turn(is_held));
         if self.waits && turn.is_none() {
             return None;
@@ -285,7 +317,8 @@ impl SimLink {
             return is_earlier.then(|| Sent::Wait(*self.next_check.insert(free)));
         }
         let max_chunk = self.max_chunk(total.as_deref());
-        let chunk = self.outbox.as_mut().and_then(|outbox| outbox.pop_turn(turn?, max_chunk, now, total));
+        let chunk =
+            self.outbox.as_mut().and_then(|outbox| outbox.pop_turn(turn?, max_chunk, now, total));
         self.waits = self.outbox.as_ref().is_some_and(|outbox| !outbox.is_empty());
         let Some(chunk) = chunk else {
             self.ended = true;

@@ -3,7 +3,8 @@
 use super::queue::RemoteEvent;
 use crate::proto::{NodeEvent, Time};
 
-/// The events of one partition. Its buffers are reused, because new ones would have to grow in each run.
+/// The events of one partition. Its buffers are reused, because new ones would have to grow in each
+/// run.
 #[derive(Default)]
 pub(super) struct Mailbox {
     /// Events for other nodes, by partition: the index of the node modulo the number of partitions.

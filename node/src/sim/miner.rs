@@ -1,9 +1,11 @@
-//! A simulated miner. It first works out when it will find its block, and builds and seals that block only then.
+//! A simulated miner. It first works out when it will find its block, and builds and seals that
+//! block only then.
 //!
-//! In a large network, nearly every job is replaced before it yields a block, so these jobs cost next to nothing. The wait for a proof
-//! of space or for the lottery does not depend on the block's content. For a proof of work, the miner draws the number of tries from
-//! their geometric distribution. The search has no memory, so that number stays valid when the transactions change. The proof itself is
-//! real: the miner whose time has come searches for it, in no virtual time.
+//! In a large network, nearly every job is replaced before it yields a block, so these jobs cost
+//! next to nothing. The wait for a proof of space or for the lottery does not depend on the block's
+//! content. For a proof of work, the miner draws the number of tries from their geometric
+//! distribution. The search has no memory, so that number stays valid when the transactions change.
+//! The proof itself is real: the miner whose time has come searches for it, in no virtual time.
 
 use crate::chain::{Block, MiningJob, Planner, SealKind, seal};
 use crate::proto::Time;
@@ -50,15 +52,24 @@ impl Miner {
         self.task.as_ref().and_then(Task::turn).map_or(Time::MAX, |(time, _)| time)
     }
 
-    /// Begins a job. If it has the parent and the odds of the one before it, the time of the block stays the same.
+    /// Begins a job. If it has the parent and the odds of the one before it, the time of the block
+    /// stays the same.
     pub(super) fn start(&mut self, job: Box<MiningJob>, now: Time) {
         self.planner.start(&job, now.since(Time(0)));
         let previous = self.task.take().filter(|task| task.job.parent_id == job.parent_id);
-        let has_same_odds =
-            |task: &Task| task.job.tries_per_second == job.tries_per_second && task.job.difficulties == job.difficulties;
-        let search = previous.filter(has_same_odds).map_or_else(|| self.draw_search(&job, now), |task| task.search);
+        let has_same_odds = |task: &Task| {
+            task.job.tries_per_second == job.tries_per_second
+                && task.job.difficulties == job.difficulties
+        };
+        let search = previous
+            .filter(has_same_odds)
+            .map_or_else(|| self.draw_search(&job, now), |task| task.search);
         // A plot in memory cannot fail.
-        let wait = self.planner.turn(&job).0.map(|turn| (Time::from_millis(turn.time).max(now), turn.stream));
+        let wait = self
+            .planner
+            .turn(&job)
+            .0
+            .map(|turn| (Time::from_millis(turn.time).max(now), turn.stream));
         self.task = Some(Task { job, search, wait });
     }
 
@@ -82,7 +93,9 @@ impl Miner {
         let (now, number) = task.turn()?;
         let stream = task.job.spec.stream(number)?;
         let block = match stream.seal {
-            SealKind::Work => task.job.build_for(number, &stream, now.as_millis()).search(0, u64::MAX),
+            SealKind::Work => {
+                task.job.build_for(number, &stream, now.as_millis()).search(0, u64::MAX)
+            }
             SealKind::Space | SealKind::Clock => self.planner.seal(&task.job, number),
         };
         self.planner.stop();
@@ -92,7 +105,8 @@ impl Miner {
     fn draw_search(&mut self, job: &MiningJob, now: Time) -> Option<Turn> {
         let turn = |(number, rate): (u8, u64)| {
             let tries = seal::tries_until_found(job.difficulty(number), self.random.next_u64());
-            // Without this, miners that begin at the same time would make each try at the same time.
+            // Without this, miners that begin at the same time would make each try at the same
+            // time.
             let head_start = u128::from(self.random.random_range(0..MICROS_PER_SECOND as u64));
             let micros = (tries * MICROS_PER_SECOND - head_start).div_ceil(rate.into());
             (now + Duration::from_micros(u64::try_from(micros).unwrap_or(u64::MAX)), number)
@@ -113,7 +127,12 @@ mod tests {
     /// A ledger whose only miner finds a block every 100 s, with one try a second.
     fn ledger(seal: SealKind) -> (Ledger, Time) {
         let initial_difficulty = if seal == SealKind::Work { 100 } else { 1 };
-        let spec = ChainSpec { seal, initial_difficulty, block_time_ms: 100_000, ..(*easy_spec()).clone() };
+        let spec = ChainSpec {
+            seal,
+            initial_difficulty,
+            block_time_ms: 100_000,
+            ..(*easy_spec()).clone()
+        };
         let start = Time::from_millis(spec.genesis_time) + SECOND;
         (Ledger::new(Arc::new(spec)), start)
     }
@@ -137,7 +156,10 @@ mod tests {
             assert_eq!(miner.due(), due, "{seal:?}");
             miner.postpone(SECOND);
             let block = miner.finish().unwrap();
-            assert_eq!((block.header.time, &block.transactions[..]), ((due + SECOND).as_millis(), &[pay(0, 0, 1, 1)][..]));
+            assert_eq!(
+                (block.header.time, &block.transactions[..]),
+                ((due + SECOND).as_millis(), &[pay(0, 0, 1, 1)][..])
+            );
             assert!(block.body_matches() && miner.due() == Time::MAX);
             assert_eq!(ledger.insert_header(&block.header, block.header.time), Ok(()), "{seal:?}");
         }
@@ -149,10 +171,17 @@ mod tests {
         let mut miner = Miner::new(7, 0);
         // Each speed replaces the search before it.
         let mut seconds = |tries_per_second| {
-            miner.start(Box::new(MiningJob { tries_per_second, ..*job(&ledger, Vec::new()) }), start);
+            miner.start(
+                Box::new(MiningJob { tries_per_second, ..*job(&ledger, Vec::new()) }),
+                start,
+            );
             miner.due().since(start).as_secs_f64()
         };
-        let (slow, fast) = (0..4_000).fold((0.0, 0.0), |(slow, fast), _| (slow + seconds(1), fast + seconds(50)));
-        assert!((slow / 4_000.0 - 100.0).abs() < 5.0 && (fast / 4_000.0 - 2.0).abs() < 0.1, "{slow} {fast}");
+        let (slow, fast) =
+            (0..4_000).fold((0.0, 0.0), |(slow, fast), _| (slow + seconds(1), fast + seconds(50)));
+        assert!(
+            (slow / 4_000.0 - 100.0).abs() < 5.0 && (fast / 4_000.0 - 2.0).abs() < 0.1,
+            "{slow} {fast}"
+        );
     }
 }

@@ -1,12 +1,15 @@
-//! The simulation driver: runs many nodes in virtual time. The same seed always gives the same trace, on any number of threads.
+//! The simulation driver: runs many nodes in virtual time. The same seed always gives the same
+//! trace, on any number of threads.
 //!
-//! The nodes are the same [`State`]s that `net` runs over TCP. Work that a real node does outside its state machine (validation,
-//! signatures, disk) takes no virtual time, unless a time is set for it, and its results are shared by the nodes of a thread.
+//! The nodes are the same [`State`]s that `net` runs over TCP. Work that a real node does outside
+//! its state machine (validation, signatures, disk) takes no virtual time, unless a time is set for
+//! it, and its results are shared by the nodes of a thread.
 //!
-//! It is a conservative parallel discrete-event simulation, whose lookahead is the latency of the links.
-//! Each node has its own event queue, ordered by time. Nodes have an effect on each other only through messages, which take at
-//! least the latency of a link. So each node runs alone for a window of that length, and then they exchange their messages. Nodes
-//! must not share state in any other way.
+//! It is a conservative parallel discrete-event simulation, whose lookahead is the latency of the
+//! links. Each node has its own event queue, ordered by time. Nodes have an effect on each other
+//! only through messages, which take at least the latency of a link. So each node runs alone for a
+//! window of that length, and then they exchange their messages. Nodes must not share state in any
+//! other way.
 //!
 //! | File | Topic |
 //! |---|---|
@@ -41,7 +44,8 @@ use crate::capture::{Capture, Scope};
 use crate::chain::{Block, BlockId, ChainSpec, Hash256, KeyPair, NodeId};
 use crate::link::LinkConditions;
 use crate::proto::{
-    BehaviorWrapper, Command, Config, Counters, EventFilter, EventSink, NodeBehavior, Order, State, SubmitError, Time,
+    BehaviorWrapper, Command, Config, Counters, EventFilter, EventSink, NodeBehavior, Order, State,
+    SubmitError, Time,
 };
 use crate::store::{MemoryStore, SavedAddresses, Store, StoreError};
 use agenda::Agenda;
@@ -59,15 +63,16 @@ use windows::Load;
 use worker::Worker;
 use world::{PORT, World};
 
-/// Replaces the default agent of simulated nodes. Handshakes are part of the trace and of the byte counts, which a new version number
-/// alone must not change.
+/// Replaces the default agent of simulated nodes. Handshakes are part of the trace and of the byte
+/// counts, which a new version number alone must not change.
 const AGENT: &str = "rumormill/0.1.0";
 
 /// A network of nodes in virtual time.
 ///
-/// It judges nothing: a protocol's [`agree`](crate::ProtocolContext::agree) and [`fail`](crate::ProtocolContext::fail) are only
-/// events here, so a violation goes unnoticed. To test a protocol, use `ProtocolTest` from the crate `rumormill-scenario`, whose first
-/// page has an example. It injects faults, and fails the test with the seed.
+/// It judges nothing: a protocol's [`agree`](crate::ProtocolContext::agree) and
+/// [`fail`](crate::ProtocolContext::fail) are only events here, so a violation goes unnoticed. To
+/// test a protocol, use `ProtocolTest` from the crate `rumormill-scenario`, whose first page has an
+/// example. It injects faults, and fails the test with the seed.
 pub struct Simulation {
     now: Time,
     started: Time,
@@ -113,7 +118,8 @@ impl Simulation {
         }
     }
 
-    /// Sets the number of threads, which does not change the results. By default a simulation uses all cores while much happens.
+    /// Sets the number of threads, which does not change the results. By default a simulation uses
+    /// all cores while much happens.
     pub fn set_threads(&mut self, count: usize) {
         self.threads = Some(count);
     }
@@ -123,7 +129,8 @@ impl Simulation {
         self.world.events = Some(events);
     }
 
-    /// Sets what decides which events are reported. Each thread calls it for the nodes that it runs, before the events of all are sorted.
+    /// Sets what decides which events are reported. Each thread calls it for the nodes that it
+    /// runs, before the events of all are sorted.
     pub fn set_event_filter(&mut self, filter: EventFilter) {
         self.world.filter = Some(filter);
     }
@@ -133,7 +140,8 @@ impl Simulation {
         World::address(index)
     }
 
-    /// Gives a node that has not been started yet an address in a public network, a /16. Numbers beyond 20,000 repeat.
+    /// Gives a node that has not been started yet an address in a public network, a /16. Numbers
+    /// beyond 20,000 repeat.
     pub fn set_network(&mut self, index: usize, network: u32) {
         self.world.set_network(index, network);
     }
@@ -144,8 +152,8 @@ impl Simulation {
         self.world.swap_addresses(one, other);
     }
 
-    /// Puts a node that has not been started yet behind a router. See [`NatTraversal`](crate::proto::NatTraversal) for what it does
-    /// about that.
+    /// Puts a node that has not been started yet behind a router. See
+    /// [`NatTraversal`](crate::proto::NatTraversal) for what it does about that.
     pub fn set_router(&mut self, index: usize, router: Router) {
         self.world.routers.insert(index, router);
     }
@@ -157,7 +165,8 @@ impl Simulation {
         }
     }
 
-    /// Limits what a node receives from all peers together, in bytes per second; `None` for no limit. Set it before the node starts.
+    /// Limits what a node receives from all peers together, in bytes per second; `None` for no
+    /// limit. Set it before the node starts.
     pub fn set_download_bandwidth(&mut self, index: usize, bandwidth: Option<u64>) {
         if let Some(host) = self.hosts.get_mut(index) {
             host.downlink = bandwidth.map(|bandwidth| Box::new(Downlink::new(bandwidth)));
@@ -182,39 +191,65 @@ impl Simulation {
     ///
     /// # Errors
     /// If the store cannot be read or holds another chain.
-    pub fn add(&mut self, config: Config, keys: KeyPair, store: Box<dyn Store>) -> Result<usize, StoreError> {
+    pub fn add(
+        &mut self,
+        config: Config,
+        keys: KeyPair,
+        store: Box<dyn Store>,
+    ) -> Result<usize, StoreError> {
         let index = self.add_stopped(config, keys, store);
         self.restart(index)?;
         Ok(index)
     }
 
     /// Adds a node without starting it. Returns its index; [`Simulation::restart`] starts it.
-    pub fn add_stopped(&mut self, mut config: Config, keys: KeyPair, store: Box<dyn Store>) -> usize {
+    pub fn add_stopped(
+        &mut self,
+        mut config: Config,
+        keys: KeyPair,
+        store: Box<dyn Store>,
+    ) -> usize {
         if config.agent == Config::default().agent {
             AGENT.clone_into(&mut config.agent);
         }
         let index = self.hosts.len();
         self.world.add(keys.node_id());
-        self.hosts.push(Host::new(index, Config { port: PORT, ..config }, keys, store, self.world.seed));
+        self.hosts.push(Host::new(
+            index,
+            Config { port: PORT, ..config },
+            keys,
+            store,
+            self.world.seed,
+        ));
         self.agenda.set(index, Time::MAX);
         index
     }
 
-    /// Has a node tell its peers from its next start on that it does not listen, because nobody outside of the simulation can dial it.
+    /// Has a node tell its peers from its next start on that it does not listen, because nobody
+    /// outside of the simulation can dial it.
     pub fn stop_listening(&mut self, index: usize) {
         if let Some(host) = self.hosts.get_mut(index) {
             host.config.port = 0;
         }
     }
 
-    /// Adds a node that stands for one outside of the simulation, with its id and address. `behavior` exchanges messages with it.
-    /// Returns the index.
+    /// Adds a node that stands for one outside of the simulation, with its id and address.
+    /// `behavior` exchanges messages with it. Returns the index.
     ///
     /// # Errors
     /// Those of [`Simulation::restart`].
-    pub fn add_gateway(&mut self, outside: NodeId, address: SocketAddr, behavior: BehaviorWrapper) -> Result<usize, StoreError> {
+    pub fn add_gateway(
+        &mut self,
+        outside: NodeId,
+        address: SocketAddr,
+        behavior: BehaviorWrapper,
+    ) -> Result<usize, StoreError> {
         // Its own key and store are not used.
-        let index = self.add_stopped(Config::default(), KeyPair::from_seed(outside.0), Box::new(MemoryStore::default()));
+        let index = self.add_stopped(
+            Config::default(),
+            KeyPair::from_seed(outside.0),
+            Box::new(MemoryStore::default()),
+        );
         self.world.set_outside(index, outside, address);
         self.set_behavior(index, Some(behavior));
         self.restart(index)?;
@@ -233,7 +268,8 @@ impl Simulation {
         }
     }
 
-    /// Has a node capture its messages from its next start on. This has no effect on what happens in the simulation.
+    /// Has a node capture its messages from its next start on. This has no effect on what happens
+    /// in the simulation.
     pub fn set_capture(&mut self, index: usize, scope: Scope) {
         if let Some(host) = self.hosts.get_mut(index) {
             host.capture_scope = Some(Box::new(scope));
@@ -250,11 +286,14 @@ impl Simulation {
     /// # Errors
     /// If the store cannot be read or holds another chain.
     pub fn restart(&mut self, index: usize) -> Result<(), StoreError> {
-        let start = |host: &mut Host, cx: &mut Context<'_>| if host.node.is_none() { host.start(cx) } else { Ok(()) };
+        let start = |host: &mut Host, cx: &mut Context<'_>| {
+            if host.node.is_none() { host.start(cx) } else { Ok(()) }
+        };
         self.with_host(index, start).unwrap_or(Ok(()))
     }
 
-    /// Kills a node like `kill -9`. Only its store remains. Its peers notice that the connections are reset.
+    /// Kills a node like `kill -9`. Only its store remains. Its peers notice that the connections
+    /// are reset.
     pub fn kill(&mut self, index: usize) {
         self.with_host(index, Host::kill);
     }
@@ -272,7 +311,8 @@ impl Simulation {
         }
     }
 
-    /// Sets how long reads and writes wait for a node's disk. A node that is killed loses the writes that still wait.
+    /// Sets how long reads and writes wait for a node's disk. A node that is killed loses the
+    /// writes that still wait.
     pub fn set_disk_latency(&mut self, index: usize, latency: Duration) {
         if let Some(host) = self.hosts.get_mut(index) {
             host.disk.latency = latency;
@@ -308,20 +348,22 @@ impl Simulation {
         self.world.validation_time = time;
     }
 
-    /// Makes each block larger on links, as if it had more transactions, which its receivers do not know yet.
+    /// Makes each block larger on links, as if it had more transactions, which its receivers do not
+    /// know yet.
     pub fn set_block_padding(&mut self, bytes: usize) {
         self.world.block_padding = bytes;
     }
 
-    /// Cuts or heals the link between two nodes. On a cut link messages wait, as TCP would retransmit them, and dials time out.
+    /// Cuts or heals the link between two nodes. On a cut link messages wait, as TCP would
+    /// retransmit them, and dials time out.
     pub fn set_cut(&mut self, a: usize, b: usize, cut: bool) {
         for (from, to) in [(a, b), (b, a)] {
             self.set_link(from, to, LinkConditions { cut, ..self.link(from, to) });
         }
     }
 
-    /// Cuts all links between nodes of different groups, and heals those within a group. Nodes without a group form one more. Without
-    /// groups, it heals all links.
+    /// Cuts all links between nodes of different groups, and heals those within a group. Nodes
+    /// without a group form one more. Without groups, it heals all links.
     pub fn partition(&mut self, groups: &[&[usize]]) {
         let group_of = |index: usize| groups.iter().position(|group| group.contains(&index));
         for (a, b) in (0..self.len()).flat_map(|a| (0..a).map(move |b| (a, b))) {
@@ -334,7 +376,9 @@ impl Simulation {
 
     /// Sends a command to a node.
     pub fn command(&mut self, index: usize, command: Command) {
-        self.with_host(index, |host, cx| host.schedule(cx.now, SimEvent::Command(Box::new(command))));
+        self.with_host(index, |host, cx| {
+            host.schedule(cx.now, SimEvent::Command(Box::new(command)))
+        });
     }
 
     /// Sends an order to a node, after the commands so far.
@@ -343,14 +387,19 @@ impl Simulation {
         self.with_host(index, |host, cx| host.schedule(cx.now, SimEvent::Order(Box::new(order))));
     }
 
-    /// Has a node handle a command now, and returns the id of the payment or message that it has created, if any. A paused node
-    /// handles it when it resumes, so there is no id.
+    /// Has a node handle a command now, and returns the id of the payment or message that it has
+    /// created, if any. A paused node handles it when it resumes, so there is no id.
     #[doc(hidden)]
-    pub fn originate(&mut self, index: usize, command: Command) -> Result<Option<Hash256>, SubmitError> {
+    pub fn originate(
+        &mut self,
+        index: usize,
+        command: Command,
+    ) -> Result<Option<Hash256>, SubmitError> {
         self.with_host(index, |host, cx| host.originate(command, cx)).unwrap_or(Ok(None))
     }
 
-    /// Has a node handle a command that submits a transaction now. Returns `None` if it is paused or does not run.
+    /// Has a node handle a command that submits a transaction now. Returns `None` if it is paused
+    /// or does not run.
     #[cfg(feature = "tcp")]
     pub(crate) fn submit(&mut self, index: usize, command: Command) -> Option<Submission> {
         self.with_host(index, |host, cx| host.submit(command, cx)).flatten()
@@ -426,8 +475,14 @@ impl Simulation {
         self.run_to(self.now + duration, || true);
     }
 
-    /// Runs until `done` returns true, but not longer than `limit`. Checks every `interval`. Returns whether it did.
-    pub fn run_until(&mut self, limit: Duration, interval: Duration, mut done: impl FnMut(&Self) -> bool) -> bool {
+    /// Runs until `done` returns true, but not longer than `limit`. Checks every `interval`.
+    /// Returns whether it did.
+    pub fn run_until(
+        &mut self,
+        limit: Duration,
+        interval: Duration,
+        mut done: impl FnMut(&Self) -> bool,
+    ) -> bool {
         let end = self.now + limit;
         while !done(self) {
             if self.now >= end {
@@ -445,9 +500,15 @@ impl Simulation {
     }
 
     /// Changes a node, and delivers what it sends and reports.
-    fn with_host<T>(&mut self, index: usize, action: impl FnOnce(&mut Host, &mut Context<'_>) -> T) -> Option<T> {
-        let (host, worker, mailbox) = (self.hosts.get_mut(index)?, self.workers.first_mut()?, self.mailboxes.first_mut()?);
-        let result = action(host, &mut Context { now: self.now, world: &self.world, worker, mailbox });
+    fn with_host<T>(
+        &mut self,
+        index: usize,
+        action: impl FnOnce(&mut Host, &mut Context<'_>) -> T,
+    ) -> Option<T> {
+        let (host, worker, mailbox) =
+            (self.hosts.get_mut(index)?, self.workers.first_mut()?, self.mailboxes.first_mut()?);
+        let result =
+            action(host, &mut Context { now: self.now, world: &self.world, worker, mailbox });
         self.agenda.set(index, host.next());
         self.deliver();
         Some(result)

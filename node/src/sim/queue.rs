@@ -51,7 +51,8 @@ pub(super) struct RemoteEvent {
     pub(super) event: SimEvent,
 }
 
-/// The lowest bits of a number are the index of the node that it comes from. There can be a million nodes.
+/// The lowest bits of a number are the index of the node that it comes from. There can be a million
+/// nodes.
 const INDEX_BITS: u32 = 20;
 
 /// Increasing numbers that no other node uses. They do not depend on the order in which nodes run.
@@ -88,7 +89,9 @@ impl Queue {
 
     /// Removes the next event if it is not after `latest`.
     pub(super) fn pop(&mut self, latest: Time) -> Option<(Time, SimEvent)> {
-        (self.next() <= latest).then(|| self.events.pop_front())?.map(|((time, _), event)| (time, event))
+        (self.next() <= latest)
+            .then(|| self.events.pop_front())?
+            .map(|((time, _), event)| (time, event))
     }
 
     /// Time of the next event; [`Time::MAX`] if there is none.

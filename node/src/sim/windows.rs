@@ -1,5 +1,5 @@
-//! Runs the nodes in windows of time no longer than the latency of any link. Within a window no node has an effect on another, so
-//! each can run alone, on any thread, with the same result.
+//! Runs the nodes in windows of time no longer than the latency of any link. Within a window no
+//! node has an effect on another, so each can run alone, on any thread, with the same result.
 
 use super::Simulation;
 use super::agenda::Agenda;
@@ -16,17 +16,19 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 use std::thread::{self, Scope};
 use std::time::Duration;
 
-/// Events in a window from which several threads are used. With fewer, waking the threads and moving nodes between the caches of
-/// their cores costs more than it saves.
+/// Events in a window from which several threads are used. With fewer, waking the threads and
+/// moving nodes between the caches of their cores costs more than it saves.
 const MIN_THREADED: u64 = 200;
 
 /// Partitions for each thread. A thread that is done early runs one more.
 const PARTITIONS: usize = 4;
 
-/// Maximum length of a window times the number of nodes. Such a window takes about 20 ms of processor time.
+/// Maximum length of a window times the number of nodes. Such a window takes about 20 ms of
+/// processor time.
 const MAX_WINDOW: Duration = Duration::from_secs(200);
 
-/// How busy the last windows were. A block keeps a quiet network busy for only a few windows, so this has to follow quickly.
+/// How busy the last windows were. A block keeps a quiet network busy for only a few windows, so
+/// this has to follow quickly.
 #[derive(Default)]
 pub(super) struct Load {
     /// A moving average of the events in a window.
@@ -49,7 +51,8 @@ impl Load {
 /// Some of the nodes, which run on one thread at a time.
 struct Partition<'a> {
     index: usize,
-    /// When the next event of each node is due. Most nodes have none in a window, and their memory is not read.
+    /// When the next event of each node is due. Most nodes have none in a window, and their memory
+    /// is not read.
     next: Vec<Time>,
     hosts: Vec<&'a mut Host>,
     mailbox: &'a mut Mailbox,
@@ -84,7 +87,8 @@ impl<'a> Partition<'a> {
         let count = self.mailbox.received.len();
         for event in self.mailbox.received.iter_mut().flat_map(|events| events.drain(..)) {
             let place = event.to / count;
-            if let (Some(next), Some(host)) = (self.next.get_mut(place), self.hosts.get_mut(place)) {
+            if let (Some(next), Some(host)) = (self.next.get_mut(place), self.hosts.get_mut(place))
+            {
                 *next = event.key.0.min(*next);
                 host.receive(event);
             }
@@ -136,22 +140,30 @@ fn exchange(partitions: &mut [Partition<'_>]) -> Time {
         for to in 0..partitions.len() {
             // The buffers that it receives in return are empty.
             let sent = std::mem::take(&mut partitions[from].mailbox.sent[to]);
-            partitions[from].mailbox.sent[to] = std::mem::replace(&mut partitions[to].mailbox.received[from], sent);
+            partitions[from].mailbox.sent[to] =
+                std::mem::replace(&mut partitions[to].mailbox.received[from], sent);
         }
     }
-    let first =
-        |partition: &mut Partition<'_>| partition.first.min(std::mem::replace(&mut partition.mailbox.first_sent, Time::MAX));
+    let first = |partition: &mut Partition<'_>| {
+        partition.first.min(std::mem::replace(&mut partition.mailbox.first_sent, Time::MAX))
+    };
     partitions.iter_mut().map(first).min().unwrap_or(Time::MAX)
 }
 
 impl Simulation {
-    /// Processes all events up to `end`. Calls `proceed` every few milliseconds, while other threads continue, and stops if it returns
-    /// false. Returns false if that stopped it.
+    /// Processes all events up to `end`. Calls `proceed` every few milliseconds, while other
+    /// threads continue, and stops if it returns false. Returns false if that stopped it.
     pub fn run_to(&mut self, end: Time, mut proceed: impl FnMut() -> bool) -> bool {
-        let window = self.world.lookahead().min(MAX_WINDOW / u32::try_from(self.len()).unwrap_or(u32::MAX).max(1));
+        let window = self
+            .world
+            .lookahead()
+            .min(MAX_WINDOW / u32::try_from(self.len()).unwrap_or(u32::MAX).max(1));
         let mut proceeds = true;
         while proceeds && self.next().is_some_and(|next| next <= end) {
-            let threads = self.threads.unwrap_or(if self.load.is_high { self.cores } else { 1 }).clamp(1, self.len().max(1));
+            let threads = self
+                .threads
+                .unwrap_or(if self.load.is_high { self.cores } else { 1 })
+                .clamp(1, self.len().max(1));
             proceeds = match threads {
                 1 => self.run_alone(end, window, &mut proceed),
                 _ => self.run_threads(end, window, threads, &mut proceed),
@@ -163,12 +175,22 @@ impl Simulation {
         proceeds
     }
 
-    /// Processes events on this thread until the load changes. A node without events takes no time. Returns false if `proceed` did.
-    fn run_alone(&mut self, end: Time, window: Duration, proceed: &mut impl FnMut() -> bool) -> bool {
+    /// Processes events on this thread until the load changes. A node without events takes no time.
+    /// Returns false if `proceed` did.
+    fn run_alone(
+        &mut self,
+        end: Time,
+        window: Duration,
+        proceed: &mut impl FnMut() -> bool,
+    ) -> bool {
         let mut proceeds = true;
         while proceeds && self.agenda.first() <= end {
             let window_end = (self.agenda.first() + window).min(end + Duration::from_micros(1));
-            let (Some(worker), Some(mailbox)) = (self.workers.first_mut(), self.mailboxes.first_mut()) else { return false };
+            let (Some(worker), Some(mailbox)) =
+                (self.workers.first_mut(), self.mailboxes.first_mut())
+            else {
+                return false;
+            };
             let cx = &mut Context { now: window_end, world: &self.world, worker, mailbox };
             let mut events = 0;
             while let Some(index) = self.agenda.before(window_end) {
@@ -187,14 +209,21 @@ impl Simulation {
     }
 
     /// The same on this number of threads.
-    fn run_threads(&mut self, end: Time, window: Duration, threads: usize, proceed: &mut impl FnMut() -> bool) -> bool {
+    fn run_threads(
+        &mut self,
+        end: Time,
+        window: Duration,
+        threads: usize,
+        proceed: &mut impl FnMut() -> bool,
+    ) -> bool {
         let (nodes, count) = (self.len(), (threads * PARTITIONS).min(self.len()));
         self.workers.resize_with(threads.max(self.workers.len()), Worker::default);
         let Some((own, others)) = self.workers.split_first_mut() else { return false };
         let world = &self.world;
         self.mailboxes.resize_with(count.max(self.mailboxes.len()), Mailbox::default);
         let mailboxes = self.mailboxes.iter_mut().take(count).enumerate();
-        let mut partitions: Vec<_> = mailboxes.map(|(index, mailbox)| Partition::new(index, count, mailbox)).collect();
+        let mut partitions: Vec<_> =
+            mailboxes.map(|(index, mailbox)| Partition::new(index, count, mailbox)).collect();
         for (index, (host, next)) in self.hosts.iter_mut().zip(self.agenda.times()).enumerate() {
             partitions[index % count].next.push(*next);
             partitions[index % count].hosts.push(host);
@@ -204,7 +233,8 @@ impl Simulation {
         let mut events = Vec::new();
         thread::scope(|scope| {
             let others = others.iter_mut().take(threads - 1);
-            let threads: Vec<_> = others.map(|worker| spawn(scope, &waiting, world, worker)).collect();
+            let threads: Vec<_> =
+                others.map(|worker| spawn(scope, &waiting, world, worker)).collect();
             let mut next = self.agenda.first();
             while proceeds && next <= end {
                 let window_end = (next + window).min(end + Duration::from_micros(1));
@@ -216,12 +246,19 @@ impl Simulation {
                 // The other threads do not have to wait for this.
                 world.report(&mut events);
                 proceeds = proceed();
-                // From the other end, so that most partitions stay on one core, whose cache has them.
+                // From the other end, so that most partitions stay on one core, whose cache has
+                // them.
                 partitions = run_waiting(|| lock(&waiting).pop_back(), window_end, world, own);
-                partitions.extend(threads.iter().filter_map(|(_, results)| results.recv().ok()).flatten());
+                partitions.extend(
+                    threads.iter().filter_map(|(_, results)| results.recv().ok()).flatten(),
+                );
                 partitions.shared_sort_by_key(|partition| partition.index);
                 next = exchange(&mut partitions);
-                events.extend(partitions.iter_mut().flat_map(|partition| partition.mailbox.reported.drain(..)));
+                events.extend(
+                    partitions
+                        .iter_mut()
+                        .flat_map(|partition| partition.mailbox.reported.drain(..)),
+                );
                 self.now = Time(window_end.0 - 1);
 
                 if self.load.add(partitions.iter().map(|partition| partition.events).sum()) {
@@ -231,7 +268,8 @@ impl Simulation {
         });
         world.report(&mut events);
         partitions.iter_mut().for_each(Partition::receive);
-        self.agenda = Agenda::new((0..nodes).map(|index| partitions[index % count].next[index / count]));
+        self.agenda =
+            Agenda::new((0..nodes).map(|index| partitions[index % count].next[index / count]));
         proceeds
     }
 }

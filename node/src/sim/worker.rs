@@ -1,6 +1,9 @@
-//! What the nodes of one thread share: buffers, and the results of validations and signature checks.
+//! What the nodes of one thread share: buffers, and the results of validations and signature
+//! checks.
 
-use crate::chain::{BlockError, BlockId, ChainId, Transaction, TransactionError, TxId, ValidationJob, Verdict};
+use crate::chain::{
+    BlockError, BlockId, ChainId, Transaction, TransactionError, TxId, ValidationJob, Verdict,
+};
 use crate::proto::{Input, Output, SubmitError};
 use crate::util::RecentMap;
 use std::collections::VecDeque;
@@ -41,7 +44,8 @@ impl Default for Worker {
 impl Worker {
     /// Validates a block, or returns the verdict of an equal one.
     pub(super) fn validate(&mut self, job: &ValidationJob) -> Arc<Verdict> {
-        // The id covers only the header. A mutated body must not get the verdict of the valid one, and must not replace it.
+        // The id covers only the header. A mutated body must not get the verdict of the valid one,
+        // and must not replace it.
         if let Some(known) = self.verdicts.get(&job.id)
             && (Arc::ptr_eq(&known.block, &job.block) || known.block == job.block)
         {

@@ -1,4 +1,5 @@
-//! The simulated network: addresses, DNS names and link conditions. It does not change while the nodes run.
+//! The simulated network: addresses, DNS names and link conditions. It does not change while the
+//! nodes run.
 
 use super::router::Router;
 use crate::chain::{self, Block, ChainSpec, NodeId};
@@ -21,7 +22,8 @@ const FIRST_NETWORK: u32 = 0x1400_0000;
 const NETWORKS: u32 = 78 << 8;
 /// Least latency of every link: about that between two processes on one machine.
 pub(super) const LOOPBACK: Duration = Duration::from_micros(50);
-/// Limit of remembered verified node records: as many as a simulation has nodes. One takes about 200 bytes.
+/// Limit of remembered verified node records: as many as a simulation has nodes. One takes about
+/// 200 bytes.
 const VERIFIED_RECORDS: usize = 20_000;
 /// Timeout of a dial.
 pub(super) const DIAL_TIMEOUT: Duration = Duration::from_secs(1);
@@ -96,7 +98,8 @@ impl World {
         self.lookahead = None;
     }
 
-    /// Gives a node the id and the address of one outside of the simulation. An earlier one at this address is gone.
+    /// Gives a node the id and the address of one outside of the simulation. An earlier one at this
+    /// address is gone.
     pub(super) fn set_outside(&mut self, index: usize, id: NodeId, address: SocketAddr) {
         if let Some(own) = self.ids.get_mut(index) {
             *own = id;
@@ -189,18 +192,24 @@ impl World {
         (!conditions.cut).then_some(conditions.latency + LOOPBACK)
     }
 
-    /// The shortest time after which a node can affect another one: the lowest latency of all links, at most [`DIAL_TIMEOUT`].
+    /// The shortest time after which a node can affect another one: the lowest latency of all
+    /// links, at most [`DIAL_TIMEOUT`].
     pub(super) fn lookahead(&mut self) -> Duration {
         if let Some(known) = self.lookahead {
             return known;
         }
         let count = self.ids.len();
-        let own = || self.conditions.iter().filter(|((from, to), _)| from != to && (*from).max(*to) < count);
-        let default = (own().count() < count * count.saturating_sub(1)).then_some(&self.default_conditions);
+        let own = || {
+            self.conditions.iter().filter(|((from, to), _)| from != to && (*from).max(*to) < count)
+        };
+        let default =
+            (own().count() < count * count.saturating_sub(1)).then_some(&self.default_conditions);
         let links = own().map(|(_, conditions)| conditions).chain(default);
-        let lowest = links.filter(|conditions| !conditions.cut).map(|conditions| conditions.latency).min();
+        let lowest =
+            links.filter(|conditions| !conditions.cut).map(|conditions| conditions.latency).min();
         // A dial that times out has an effect after that time.
-        let lookahead = lowest.map_or(DIAL_TIMEOUT, |latency| (latency + LOOPBACK).min(DIAL_TIMEOUT));
+        let lookahead =
+            lowest.map_or(DIAL_TIMEOUT, |latency| (latency + LOOPBACK).min(DIAL_TIMEOUT));
         *self.lookahead.insert(lookahead)
     }
 }

@@ -1,7 +1,8 @@
 //! The address book file: JSON, replaced atomically.
 //!
-//! A file that is not a valid address book is renamed, and the node starts with an empty book. A file that cannot be read, e.g.
-//! because of a disk error, may be valid: the node neither renames nor overwrites it.
+//! A file that is not a valid address book is renamed, and the node starts with an empty book. A
+//! file that cannot be read, e.g. because of a disk error, may be valid: the node neither renames
+//! nor overwrites it.
 
 use super::addresses::VERSION;
 use super::directory::replace_file;
@@ -31,7 +32,8 @@ enum Place {
 }
 
 impl AddressFile {
-    /// A file in a data directory. The directory must exist and should be locked by a [`DataDirectory`](super::DataDirectory).
+    /// A file in a data directory. The directory must exist and should be locked by a
+    /// [`DataDirectory`](super::DataDirectory).
     pub fn in_directory(directory: &Path) -> Self {
         Self::new(Place::File(directory.join(ADDRESSES_FILE)))
     }
@@ -58,15 +60,18 @@ impl AddressFile {
             Place::File(path) => path,
         };
         let result = read(path);
-        let is_invalid = |error: &Error| matches!(error.kind(), ErrorKind::InvalidData | ErrorKind::UnexpectedEof);
-        self.unreadable.store(result.as_ref().is_err_and(|error| !is_invalid(error)), Ordering::Release);
+        let is_invalid = |error: &Error| {
+            matches!(error.kind(), ErrorKind::InvalidData | ErrorKind::UnexpectedEof)
+        };
+        self.unreadable
+            .store(result.as_ref().is_err_and(|error| !is_invalid(error)), Ordering::Release);
         match result {
             Ok(saved) => (saved, None),
             Err(error) if is_invalid(&error) => (None, Some(set_aside(path, &error))),
             Err(error) => {
                 let warning = format!(
-                    "cannot read the address book {}: {error}. This run does not save addresses, so that the file is not lost. Make \
-                     it readable and restart the node",
+                    "cannot read the address book {}: {error}. This run does not save addresses, \
+                     so that the file is not lost. Make it readable and restart the node",
                     path.display()
                 );
                 (None, Some(warning))
@@ -77,7 +82,8 @@ impl AddressFile {
     /// Replaces the saved address book atomically.
     ///
     /// # Errors
-    /// [`StoreError::Full`], or [`StoreError::NotWritable`], also if the last [`AddressFile::load`] could not read the file.
+    /// [`StoreError::Full`], or [`StoreError::NotWritable`], also if the last [`AddressFile::load`]
+    /// could not read the file.
     pub fn save(&self, saved: &SavedAddresses) -> Result<(), StoreError> {
         if self.disk.is_full() {
             return Err(StoreError::Full { path: PathBuf::from(ADDRESSES_FILE) });
@@ -92,10 +98,14 @@ impl AddressFile {
         let written = if self.unreadable.load(Ordering::Acquire) {
             Err(Error::other("the existing file could not be read and may be valid"))
         } else {
-            serde_json::to_vec(saved).map_err(Error::from).and_then(|bytes| replace_file(path, &bytes))
+            serde_json::to_vec(saved)
+                .map_err(Error::from)
+                .and_then(|bytes| replace_file(path, &bytes))
         };
         written.map_err(|error| match error.kind() {
-            ErrorKind::StorageFull | ErrorKind::QuotaExceeded => StoreError::Full { path: path.clone() },
+            ErrorKind::StorageFull | ErrorKind::QuotaExceeded => {
+                StoreError::Full { path: path.clone() }
+            }
             _ => StoreError::NotWritable { path: path.clone(), reason: error.to_string() },
         })
     }
@@ -124,7 +134,9 @@ fn read(path: &Path) -> Result<Option<SavedAddresses>, Error> {
     }
     let Version { version } = serde_json::from_str(&text)?;
     if version != VERSION {
-        return invalid(format!("it has format {version}, and this version reads format {VERSION}"));
+        return invalid(format!(
+            "it has format {version}, and this version reads format {VERSION}"
+        ));
     }
     Ok(Some(serde_json::from_str(&text)?))
 }
@@ -133,13 +145,17 @@ fn read(path: &Path) -> Result<Option<SavedAddresses>, Error> {
 fn set_aside(path: &Path, reason: &Error) -> String {
     // If all names are taken, the last one is overwritten.
     let name = |number| path.with_file_name(format!("{ADDRESSES_FILE}.broken-{number}"));
-    let free = (1..ADDRESSES_KEPT_ASIDE).map(name).find(|name| std::fs::symlink_metadata(name).is_err());
+    let free =
+        (1..ADDRESSES_KEPT_ASIDE).map(name).find(|name| std::fs::symlink_metadata(name).is_err());
     let renamed = free.unwrap_or_else(|| name(ADDRESSES_KEPT_ASIDE));
     let result = match std::fs::rename(path, &renamed) {
         Ok(()) => format!("It was renamed to {}", renamed.display()),
         Err(error) => format!("It cannot be renamed: {error}"),
     };
-    format!("invalid address book {}: {reason}. {result}. The node starts with an empty one", path.display())
+    format!(
+        "invalid address book {}: {reason}. {result}. The node starts with an empty one",
+        path.display()
+    )
 }
 
 #[cfg(test)]
@@ -168,12 +184,18 @@ mod tests {
             attempts: n,
             successes: n / 2,
         });
-        SavedAddresses { anchors: vec![address(1), address(2)], addresses: addresses.collect(), ..SavedAddresses::default() }
+        SavedAddresses {
+            anchors: vec![address(1), address(2)],
+            addresses: addresses.collect(),
+            ..SavedAddresses::default()
+        }
     }
 
     fn file_names(directory: &Path) -> Vec<String> {
-        let mut names: Vec<_> =
-            fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect();
+        let mut names: Vec<_> = fs::read_dir(directory)
+            .unwrap()
+            .map(|entry| entry.unwrap().file_name().into_string().unwrap())
+            .collect();
         names.sort();
         names
     }
@@ -205,7 +227,10 @@ mod tests {
         assert_eq!((&saved, &warning), (&marked.0, &None));
         let saved = saved.unwrap();
         assert_eq!(saved.anchors, ["8.8.8.8:1".parse().unwrap()]);
-        assert_eq!((&saved.addresses[0].source, saved.addresses[0].seen), (&AddressSource::Ipv4([8, 8]), 5));
+        assert_eq!(
+            (&saved.addresses[0].source, saved.addresses[0].seen),
+            (&AddressSource::Ipv4([8, 8]), 5)
+        );
     }
 
     #[test]
@@ -222,7 +247,10 @@ mod tests {
             (b"\x00\xff\xfe not text", "expected value"),
             (b"{\"peers\": []}", "version"),
             (b"{\"version\": 2, \"anchors\": [], \"addresses\": []}", "format 2"),
-            (b"{\"version\": 1, \"anchors\": [], \"addresses\": [{\"address\": \"nowhere\"}]}", "invalid socket address"),
+            (
+                b"{\"version\": 1, \"anchors\": [], \"addresses\": [{\"address\": \"nowhere\"}]}",
+                "invalid socket address",
+            ),
             (b"[[[[[[", "invalid type"),
             (&long, "longer than"),
         ];
@@ -247,10 +275,14 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let file = AddressFile::in_directory(directory.path());
         for number in 0..=ADDRESSES_KEPT_ASIDE {
-            fs::write(directory.path().join("addresses.json"), format!("invalid {number}")).unwrap();
+            fs::write(directory.path().join("addresses.json"), format!("invalid {number}"))
+                .unwrap();
             assert!(file.load().1.is_some());
         }
-        assert_eq!(file_names(directory.path()).len(), usize::try_from(ADDRESSES_KEPT_ASIDE).unwrap());
+        assert_eq!(
+            file_names(directory.path()).len(),
+            usize::try_from(ADDRESSES_KEPT_ASIDE).unwrap()
+        );
     }
 
     #[test]

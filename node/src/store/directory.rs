@@ -19,10 +19,13 @@ impl DataDirectory {
     /// # Errors
     /// [`StoreError::Locked`] if another process has locked it.
     pub fn open(path: &Path) -> Result<Self, StoreError> {
-        let not_writable = |reason: String| StoreError::NotWritable { path: path.to_owned(), reason };
-        create_private(path).map_err(|error| match path.ancestors().find(|part| part.exists() && !part.is_dir()) {
-            Some(file) => StoreError::NotADirectory { path: file.to_owned() },
-            None => not_writable(error.to_string()),
+        let not_writable =
+            |reason: String| StoreError::NotWritable { path: path.to_owned(), reason };
+        create_private(path).map_err(|error| {
+            match path.ancestors().find(|part| part.exists() && !part.is_dir()) {
+                Some(file) => StoreError::NotADirectory { path: file.to_owned() },
+                None => not_writable(error.to_string()),
+            }
         })?;
         let mut lock = OpenOptions::new()
             .read(true)
@@ -32,11 +35,16 @@ impl DataDirectory {
             .open(path.join(LOCK_FILE))
             .map_err(|error| not_writable(error.to_string()))?;
         lock.try_lock().map_err(|error| match error {
-            TryLockError::WouldBlock => StoreError::Locked { path: path.to_owned(), pid: lock_holder(path) },
+            TryLockError::WouldBlock => {
+                StoreError::Locked { path: path.to_owned(), pid: lock_holder(path) }
+            }
             TryLockError::Error(error) => not_writable(format!("it cannot be locked: {error}")),
         })?;
         // The process id only improves the error message of other processes.
-        let _ = lock.set_len(0).and_then(|()| lock.rewind()).and_then(|()| writeln!(lock, "{}", std::process::id()));
+        let _ = lock
+            .set_len(0)
+            .and_then(|()| lock.rewind())
+            .and_then(|()| writeln!(lock, "{}", std::process::id()));
         Ok(Self { path: path.to_owned(), _lock: lock })
     }
 
@@ -62,7 +70,8 @@ impl DataDirectory {
         self.path.join(KEY_FILE)
     }
 
-    /// Renames the chain database, so that the node starts with an empty one. Returns the new path, which no file had before.
+    /// Renames the chain database, so that the node starts with an empty one. Returns the new path,
+    /// which no file had before.
     ///
     /// # Errors
     /// [`StoreError::NotWritable`].
@@ -74,27 +83,39 @@ impl DataDirectory {
         }
         std::fs::rename(self.path.join(CHAIN_FILE), name(number))
             .and_then(|()| sync_directory(&self.path))
-            .map_err(|error| StoreError::NotWritable { path: self.path.clone(), reason: error.to_string() })?;
+            .map_err(|error| StoreError::NotWritable {
+                path: self.path.clone(),
+                reason: error.to_string(),
+            })?;
         Ok(name(number))
     }
 }
 
-/// The default data directories of a node: `rumormill/<chain>/<port>` in the platform's data directory.
+/// The default data directories of a node: `rumormill/<chain>/<port>` in the platform's data
+/// directory.
 ///
 /// Nodes on any free port (port 0) use the first that is not locked of `0`, `0-2`, `0-3` and so on.
 pub fn default_paths(chain: &str, port: u16) -> Result<Vec<PathBuf>, StoreError> {
     use etcetera::BaseStrategy;
-    let strategy = etcetera::choose_base_strategy().map_err(|error| StoreError::NoDataDirectory(error.to_string()))?;
-    // Windows copies its data directory to a server when the user logs off. Chains and plots are too large for that, so new ones are
-    // in the local directory, which etcetera calls the cache.
+    let strategy = etcetera::choose_base_strategy()
+        .map_err(|error| StoreError::NoDataDirectory(error.to_string()))?;
+    // Windows copies its data directory to a server when the user logs off. Chains and plots are
+    // too large for that, so new ones are in the local directory, which etcetera calls the cache.
     let local = cfg!(windows).then(|| strategy.cache_dir());
-    Ok(existing_or_local(paths_in(&strategy.data_dir(), chain, port), local.map(|local| paths_in(&local, chain, port))))
+    Ok(existing_or_local(
+        paths_in(&strategy.data_dir(), chain, port),
+        local.map(|local| paths_in(&local, chain, port)),
+    ))
 }
 
 /// Earlier versions used only the first directories. What exists there is used further.
 fn existing_or_local(paths: Vec<PathBuf>, local: Option<Vec<PathBuf>>) -> Vec<PathBuf> {
     let Some(local) = local else { return paths };
-    paths.into_iter().zip(local).map(|(path, local)| if path.exists() { path } else { local }).collect()
+    paths
+        .into_iter()
+        .zip(local)
+        .map(|(path, local)| if path.exists() { path } else { local })
+        .collect()
 }
 
 fn paths_in(base: &Path, chain: &str, port: u16) -> Vec<PathBuf> {
@@ -106,12 +127,16 @@ fn paths_in(base: &Path, chain: &str, port: u16) -> Vec<PathBuf> {
         .collect()
 }
 
-/// Creates a directory and its missing parents, on Unix accessible by their owner only. They survive a crash.
+/// Creates a directory and its missing parents, on Unix accessible by their owner only. They
+/// survive a crash.
 pub fn create_private(path: &Path) -> std::io::Result<()> {
     create_and_sync(path, &mut sync_directory)
 }
 
-fn create_and_sync(path: &Path, sync: &mut dyn FnMut(&Path) -> std::io::Result<()>) -> std::io::Result<()> {
+fn create_and_sync(
+    path: &Path,
+    sync: &mut dyn FnMut(&Path) -> std::io::Result<()>,
+) -> std::io::Result<()> {
     // The last ancestor of a relative path is empty and stands for the working directory.
     let missing: Vec<PathBuf> = path
         .ancestors()
@@ -131,7 +156,8 @@ fn create_and_sync(path: &Path, sync: &mut dyn FnMut(&Path) -> std::io::Result<(
     Ok(())
 }
 
-/// Writes a file that only its owner can read. It gets its name when it is complete, so a crash leaves no partial file.
+/// Writes a file that only its owner can read. It gets its name when it is complete, so a crash
+/// leaves no partial file.
 pub fn replace_file(path: &Path, bytes: &[u8]) -> std::io::Result<()> {
     let mut temporary = path.to_owned().into_os_string();
     temporary.push(".new");
@@ -141,7 +167,9 @@ pub fn replace_file(path: &Path, bytes: &[u8]) -> std::io::Result<()> {
     options.write(true).create_new(true);
     #[cfg(unix)]
     std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-    let written = options.open(&temporary).and_then(|mut file| file.write_all(bytes).and_then(|()| sync_file(&file)));
+    let written = options
+        .open(&temporary)
+        .and_then(|mut file| file.write_all(bytes).and_then(|()| sync_file(&file)));
     if let Err(error) = written.and_then(|()| std::fs::rename(&temporary, path)) {
         // It would only take space on a disk that may be full.
         let _ = std::fs::remove_file(&temporary);
@@ -150,7 +178,8 @@ pub fn replace_file(path: &Path, bytes: &[u8]) -> std::io::Result<()> {
     path.parent().map_or(Ok(()), sync_directory)
 }
 
-/// Waits until a file is on its disk, as far as its file system can tell. macOS asks for a full sync, which SMB and exFAT lack.
+/// Waits until a file is on its disk, as far as its file system can tell. macOS asks for a full
+/// sync, which SMB and exFAT lack.
 ///
 /// # Errors
 /// If the data cannot be written, as on a full disk.
@@ -180,7 +209,8 @@ pub(super) fn is_unsupported(error: &std::io::Error) -> bool {
     }
 }
 
-/// Makes created and renamed files in a directory survive a crash. Does nothing on systems where directories cannot be opened.
+/// Makes created and renamed files in a directory survive a crash. Does nothing on systems where
+/// directories cannot be opened.
 pub(super) fn sync_directory(path: &Path) -> std::io::Result<()> {
     match File::open(path) {
         Ok(directory) if cfg!(unix) => sync_file(&directory),
@@ -219,7 +249,10 @@ mod tests {
         }
         let error = DataDirectory::open(&path).unwrap_err();
         let holder = cfg!(unix).then(std::process::id);
-        assert!(matches!(&error, StoreError::Locked { path: locked, pid } if *locked == path && *pid == holder), "{error}");
+        assert!(
+            matches!(&error, StoreError::Locked { path: locked, pid } if *locked == path && *pid == holder),
+            "{error}"
+        );
         drop(locked);
         DataDirectory::open(&path).unwrap();
     }
@@ -230,7 +263,9 @@ mod tests {
         let file = directory.path().join("file");
         std::fs::write(&file, "x").unwrap();
         for path in [&file, &file.join("data")] {
-            assert!(matches!(DataDirectory::open(path), Err(StoreError::NotADirectory { path }) if path == file));
+            assert!(
+                matches!(DataDirectory::open(path), Err(StoreError::NotADirectory { path }) if path == file)
+            );
         }
     }
 
@@ -247,8 +282,12 @@ mod tests {
     fn nodes_on_any_free_port_use_different_directories() {
         let base = tempfile::tempdir().unwrap();
         let paths = paths_in(base.path(), "lab", 0);
-        let mut locked: Vec<_> = (0..3).map(|_| DataDirectory::open_first(&paths).unwrap()).collect();
-        let names: Vec<_> = locked.iter().map(|locked| locked.path().file_name().unwrap().to_str().unwrap()).collect();
+        let mut locked: Vec<_> =
+            (0..3).map(|_| DataDirectory::open_first(&paths).unwrap()).collect();
+        let names: Vec<_> = locked
+            .iter()
+            .map(|locked| locked.path().file_name().unwrap().to_str().unwrap())
+            .collect();
         assert_eq!(names, ["0", "0-2", "0-3"]);
         // A restarted node finds its data.
         let first = locked.remove(0).path().to_owned();
@@ -267,7 +306,11 @@ mod tests {
         let path = base.path().join("a/b/c");
         create_and_sync(&path, &mut sync).unwrap();
         create_and_sync(&path, &mut sync).unwrap();
-        assert_eq!(synced, [base.path().to_owned(), base.path().join("a"), base.path().join("a/b")], "once each");
+        assert_eq!(
+            synced,
+            [base.path().to_owned(), base.path().join("a"), base.path().join("a/b")],
+            "once each"
+        );
         let mut failing = |_: &Path| Err(std::io::Error::other("power failure"));
         assert!(create_and_sync(&path.join("d"), &mut failing).is_err());
     }
@@ -277,7 +320,9 @@ mod tests {
     fn existing_directories_are_used_further() {
         let base = tempfile::tempdir().unwrap();
         let (roaming, local) = (base.path().join("roaming"), base.path().join("local"));
-        let paths = || existing_or_local(paths_in(&roaming, "lab", 8080), Some(paths_in(&local, "lab", 8080)));
+        let paths = || {
+            existing_or_local(paths_in(&roaming, "lab", 8080), Some(paths_in(&local, "lab", 8080)))
+        };
         assert!(paths()[0].starts_with(&local));
         std::fs::create_dir_all(&paths_in(&roaming, "lab", 8080)[0]).unwrap();
         assert!(paths()[0].starts_with(&roaming));

@@ -11,8 +11,9 @@ pub enum StoreError {
     Io(String),
     /// The stored chain cannot be read.
     #[error(
-        "the stored chain is damaged: {0}. Restore a backup, or run `rumormill store reset` with this node's own directory: it \
-         keeps the key, moves the store aside, and says what the node will forget"
+        "the stored chain is damaged: {0}. Restore a backup, or run `rumormill store reset` with \
+         this node's own directory: it keeps the key, moves the store aside, and says what the \
+         node will forget"
     )]
     Damaged(String),
     /// The directory or a file in it cannot be created or written.
@@ -71,7 +72,9 @@ pub enum StoreError {
         path: PathBuf,
     },
     /// A batch is inconsistent. Nothing was stored.
-    #[error("cannot store an inconsistent batch: {0}. This is a bug in rumormill, please report it")]
+    #[error(
+        "cannot store an inconsistent batch: {0}. This is a bug in rumormill, please report it"
+    )]
     InvalidBatch(String),
     /// Other users can read the key file.
     #[error("other users can read the key in {path}. Run: chmod 600 '{path}'", path = path.display())]

@@ -1,7 +1,10 @@
 //! A reproducible chain for tests of stores. Each block has a transfer to a new account.
 
 use super::{Batch, Store};
-use crate::chain::{AccountId, Block, BlockId, ChainSpec, Header, KeyPair, MiningJob, State, Transfer, ValidationJob};
+use crate::chain::{
+    AccountId, Block, BlockId, ChainSpec, Header, KeyPair, MiningJob, State, Transfer,
+    ValidationJob,
+};
 use std::sync::Arc;
 
 /// A chain on which every nonce is a valid seal.
@@ -83,7 +86,8 @@ impl Chain {
     }
 }
 
-/// Checks that a store contains a complete chain. Returns id and height of the tip, or `None` if the store is empty.
+/// Checks that a store contains a complete chain. Returns id and height of the tip, or `None` if
+/// the store is empty.
 pub(crate) fn check(store: &mut dyn Store) -> Option<(BlockId, u64)> {
     let stored = store.load().unwrap()?;
     let find = |id: BlockId| stored.headers.iter().find(|header| header.id() == id).unwrap();

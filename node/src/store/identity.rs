@@ -1,7 +1,7 @@
 //! The key file: a node's identity and the key to its account.
 //!
-//! A text file with comments and the Ed25519 seed as 64 hexadecimal digits. It is created once, readable by its owner only, and
-//! never overwritten.
+//! A text file with comments and the Ed25519 seed as 64 hexadecimal digits. It is created once,
+//! readable by its owner only, and never overwritten.
 
 use super::StoreError;
 use super::directory::replace_file;
@@ -18,17 +18,21 @@ const COMMENT: &str = "\
 # Anyone who has it can impersonate the node and spend its coins. Keep it secret, and keep a backup.
 ";
 
-/// Loads a key file, or creates it with a random key. The directory must exist and should be locked by a
-/// [`DataDirectory`](super::DataDirectory).
+/// Loads a key file, or creates it with a random key. The directory must exist and should be locked
+/// by a [`DataDirectory`](super::DataDirectory).
 pub fn load_or_create(path: &Path) -> Result<KeyPair, StoreError> {
     load(path)?.map_or_else(|| create(path), Ok)
 }
 
 /// Loads a key file. Returns `None` if it does not exist.
 pub fn load(path: &Path) -> Result<Option<KeyPair>, StoreError> {
-    let damaged = |reason: &str| StoreError::KeyDamaged { path: path.to_owned(), reason: reason.to_owned() };
+    let damaged =
+        |reason: &str| StoreError::KeyDamaged { path: path.to_owned(), reason: reason.to_owned() };
     let io_error = |error: std::io::Error| {
-        StoreError::Io(format!("cannot read {}: {error}. Make it readable, or choose another --data-dir", path.display()))
+        StoreError::Io(format!(
+            "cannot read {}: {error}. Make it readable, or choose another --data-dir",
+            path.display()
+        ))
     };
     let file = match File::open(path) {
         Ok(file) => file,
@@ -46,7 +50,9 @@ pub fn load(path: &Path) -> Result<Option<KeyPair>, StoreError> {
         use std::os::unix::fs::{MetadataExt, PermissionsExt};
         let others = metadata.mode() & 0o077;
         // Kubernetes gives the group access to all files of a volume when it mounts it.
-        let is_repaired = || others & 0o007 == 0 && file.set_permissions(PermissionsExt::from_mode(0o600)).is_ok();
+        let is_repaired = || {
+            others & 0o007 == 0 && file.set_permissions(PermissionsExt::from_mode(0o600)).is_ok()
+        };
         if others != 0 && !is_repaired() {
             return Err(StoreError::KeyExposed { path: path.to_owned() });
         }
@@ -54,35 +60,44 @@ pub fn load(path: &Path) -> Result<Option<KeyPair>, StoreError> {
     if metadata.len() > KEY_FILE_BYTES {
         return Err(damaged("it is too long"));
     }
-    let text = text_of(file, KEY_FILE_BYTES).map(Zeroizing::new).map_err(|error| match error.kind() {
-        ErrorKind::InvalidData => damaged("it is not a text file"),
-        _ => io_error(error),
-    })?;
-    let mut lines = text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
+    let text =
+        text_of(file, KEY_FILE_BYTES).map(Zeroizing::new).map_err(|error| match error.kind() {
+            ErrorKind::InvalidData => damaged("it is not a text file"),
+            _ => io_error(error),
+        })?;
+    let mut lines =
+        text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
     let (Some(line), None) = (lines.next(), lines.next()) else {
         return Err(damaged("expected one line besides comments"));
     };
     let mut seed = Zeroizing::new([0; 32]);
-    hex::decode_to_slice(line, seed.as_mut()).map_err(|_| damaged("expected 64 hexadecimal digits"))?;
+    hex::decode_to_slice(line, seed.as_mut())
+        .map_err(|_| damaged("expected 64 hexadecimal digits"))?;
     Ok(Some(KeyPair::from_seed(*seed)))
 }
 
 /// Generates a random key.
 pub fn generate() -> Result<KeyPair, StoreError> {
     let mut seed = Zeroizing::new([0; 32]);
-    getrandom::fill(seed.as_mut()).map_err(|error| StoreError::Io(format!("the system provides no random numbers: {error}")))?;
+    getrandom::fill(seed.as_mut()).map_err(|error| {
+        StoreError::Io(format!("the system provides no random numbers: {error}"))
+    })?;
     Ok(KeyPair::from_seed(*seed))
 }
 
 fn create(path: &Path) -> Result<KeyPair, StoreError> {
     let keys = generate()?;
-    // Each buffer has its final size from the start: one that grows would leave a copy of the key in memory.
+    // Each buffer has its final size from the start: one that grows would leave a copy of the key
+    // in memory.
     let mut digits = Zeroizing::new([0; 64]);
     let encoded = hex::encode_to_slice(keys.seed().as_slice(), digits.as_mut_slice());
     debug_assert!(encoded.is_ok(), "there are two digits for each byte");
     let text = Zeroizing::new([COMMENT.as_bytes(), digits.as_slice(), b"\n"].concat());
     let written = replace_file(path, &text);
-    written.map_err(|error| StoreError::NotWritable { path: path.to_owned(), reason: error.to_string() })?;
+    written.map_err(|error| StoreError::NotWritable {
+        path: path.to_owned(),
+        reason: error.to_string(),
+    })?;
     Ok(keys)
 }
 
@@ -108,12 +123,19 @@ mod tests {
         assert!(load(&path).unwrap().is_none());
         let created = load_or_create(&path).unwrap().node_id();
         #[cfg(unix)]
-        assert_eq!(std::os::unix::fs::MetadataExt::mode(&std::fs::metadata(&path).unwrap()) & 0o777, 0o600);
+        assert_eq!(
+            std::os::unix::fs::MetadataExt::mode(&std::fs::metadata(&path).unwrap()) & 0o777,
+            0o600
+        );
         assert_eq!(load_or_create(&path).unwrap().node_id(), created);
         assert_eq!(load(&path).unwrap().unwrap().node_id(), created);
         let text = std::fs::read_to_string(&path).unwrap();
         assert!(text.starts_with('#') && text.lines().last().unwrap().len() == 64);
-        assert_eq!(std::fs::read_dir(directory.path()).unwrap().count(), 1, "no temporary file is left");
+        assert_eq!(
+            std::fs::read_dir(directory.path()).unwrap().count(),
+            1,
+            "no temporary file is left"
+        );
         assert_ne!(load_or_create(&directory.path().join("other")).unwrap().node_id(), created);
     }
 
@@ -187,6 +209,9 @@ mod tests {
         // As Kubernetes mounts a volume with `fsGroup`.
         set_mode(&path, 0o660);
         assert!(load_or_create(&path).is_ok());
-        assert_eq!(std::os::unix::fs::MetadataExt::mode(&std::fs::metadata(&path).unwrap()) & 0o777, 0o600);
+        assert_eq!(
+            std::os::unix::fs::MetadataExt::mode(&std::fs::metadata(&path).unwrap()) & 0o777,
+            0o600
+        );
     }
 }

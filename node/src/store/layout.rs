@@ -10,11 +10,13 @@
 //! | `payments` | id, or no bytes for the mempool | first 8 bytes of the value's SHA-256, payment or list of transactions |
 //! | `protocols` | name of a custom protocol, key | first 8 bytes of the value's SHA-256, value |
 //!
-//! Format 1 has no `first-block` and no snapshot. The tables `payments` and `protocols` and the key `final` are optional in both formats, and
-//! versions without them leave them alone. In `protocols`, the empty name holds the node's own record of unfinished reorgs.
+//! Format 1 has no `first-block` and no snapshot. The tables `payments` and `protocols` and the key
+//! `final` are optional in both formats, and versions without them leave them alone. In
+//! `protocols`, the empty name holds the node's own record of unfinished reorgs.
 //!
-//! Headers and blocks are encoded by bincode, as on the wire. Everything is verified when it is read: a header against the id in
-//! its key, a block against its checksum and id, the accounts against the state root of the tip.
+//! Headers and blocks are encoded by bincode, as on the wire. Everything is verified when it is
+//! read: a header against the id in its key, a block against its checksum and id, the accounts
+//! against the state root of the tip.
 
 use super::StoreError;
 use super::limits::CHECKSUM_BYTES;
@@ -26,15 +28,18 @@ use sha2::{Digest, Sha256};
 pub(super) const META: TableDefinition<'_, &str, &[u8]> = TableDefinition::new("meta");
 pub(super) const HEADERS: TableDefinition<'_, &[u8; 40], &[u8]> = TableDefinition::new("headers");
 pub(super) const BLOCKS: TableDefinition<'_, &[u8; 32], &[u8]> = TableDefinition::new("blocks");
-pub(super) const ACCOUNTS: TableDefinition<'_, &[u8; 32], &[u8; 16]> = TableDefinition::new("accounts");
+pub(super) const ACCOUNTS: TableDefinition<'_, &[u8; 32], &[u8; 16]> =
+    TableDefinition::new("accounts");
 
-pub(super) const SNAPSHOT_ACCOUNTS: TableDefinition<'_, &[u8; 32], &[u8; 16]> = TableDefinition::new("snapshot-accounts");
+pub(super) const SNAPSHOT_ACCOUNTS: TableDefinition<'_, &[u8; 32], &[u8; 16]> =
+    TableDefinition::new("snapshot-accounts");
 
 pub(super) const PAYMENTS: TableDefinition<'_, &[u8], &[u8]> = TableDefinition::new("payments");
 /// The key of the mempool in [`PAYMENTS`].
 pub(super) const MEMPOOL: &[u8] = &[];
 
-pub(super) const PROTOCOLS: TableDefinition<'_, (&str, &str), &[u8]> = TableDefinition::new("protocols");
+pub(super) const PROTOCOLS: TableDefinition<'_, (&str, &str), &[u8]> =
+    TableDefinition::new("protocols");
 
 pub(super) fn header_key(height: u64, id: &BlockId) -> [u8; 40] {
     let mut key = [0; 40];
@@ -50,10 +55,14 @@ pub(super) fn encode(value: &impl Encoding) -> Vec<u8> {
 }
 
 pub(super) fn decode_header(key: &[u8; 40], bytes: &[u8]) -> Result<(BlockId, Header), StoreError> {
-    let header = decode_value::<Header>(bytes).map_err(|error| StoreError::Damaged(format!("a header: {error}")))?;
+    let header = decode_value::<Header>(bytes)
+        .map_err(|error| StoreError::Damaged(format!("a header: {error}")))?;
     let id = header.id();
     if header_key(header.height, &id) != *key {
-        return Err(StoreError::Damaged(format!("header {} has the key of another one", id.short())));
+        return Err(StoreError::Damaged(format!(
+            "header {} has the key of another one",
+            id.short()
+        )));
     }
     Ok((id, header))
 }
@@ -75,12 +84,17 @@ pub(super) fn decode_block(id: &BlockId, bytes: &[u8]) -> Result<Block, StoreErr
 /// Encodes a value of [`PAYMENTS`].
 pub(super) fn encode_record(record: &impl bincode::Encode) -> Result<Vec<u8>, StoreError> {
     let bytes = bincode::encode_to_vec(record, bincode::config::standard());
-    bytes.map(|bytes| with_checksum(&bytes)).map_err(|error| StoreError::InvalidBatch(error.to_string()))
+    bytes
+        .map(|bytes| with_checksum(&bytes))
+        .map_err(|error| StoreError::InvalidBatch(error.to_string()))
 }
 
 pub(super) fn decode_record<T: bincode::Decode<()>>(bytes: &[u8]) -> Result<T, StoreError> {
     let damaged = |what: &str| StoreError::Damaged(format!("a payment: {what}"));
-    let record = bincode::decode_from_slice(without_checksum(bytes).map_err(damaged)?, bincode::config::standard());
+    let record = bincode::decode_from_slice(
+        without_checksum(bytes).map_err(damaged)?,
+        bincode::config::standard(),
+    );
     record.map(|(record, _)| record).map_err(|error| damaged(&error.to_string()))
 }
 

@@ -1,7 +1,7 @@
 //! Names and limits of stored files, each limit with its unit and reason.
 
-/// Page cache of redb in bytes. Small, since a node is to use less than 20 MiB and rarely reads blocks; the system caches the
-/// file too.
+/// Page cache of redb in bytes. Small, since a node is to use less than 20 MiB and rarely reads
+/// blocks; the system caches the file too.
 pub const CACHE_BYTES: usize = 1 << 20;
 /// Format of the chain database. Increased when older versions cannot read it.
 pub const FORMAT: u32 = 2;

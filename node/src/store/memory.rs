@@ -9,7 +9,8 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
-/// Stores blocks in memory. Shares them with the ledgers of the process, so a block takes memory once for all simulated nodes.
+/// Stores blocks in memory. Shares them with the ledgers of the process, so a block takes memory
+/// once for all simulated nodes.
 #[derive(Default)]
 pub struct MemoryStore {
     blocks: BTreeMap<BlockId, Arc<Block>>,
@@ -32,8 +33,14 @@ impl MemoryStore {
 
 impl Store for MemoryStore {
     fn load(&mut self) -> Result<Option<Stored>, StoreError> {
-        let mut headers: Vec<_> = self.headers.values().copied().chain(self.blocks.values().map(|block| block.header)).collect();
-        // The sort is stable and the map is ordered by id, so the order depends on the set of blocks only.
+        let mut headers: Vec<_> = self
+            .headers
+            .values()
+            .copied()
+            .chain(self.blocks.values().map(|block| block.header))
+            .collect();
+        // The sort is stable and the map is ordered by id, so the order depends on the set of
+        // blocks only.
         headers.shared_sort_by_key(|header| header.height);
         Ok(self.load_without_headers()?.map(|stored| Stored { headers, ..stored }))
     }
@@ -58,7 +65,12 @@ impl Store for MemoryStore {
     }
 
     fn missing_blocks(&self, from_height: u64) -> Result<Vec<BlockId>, StoreError> {
-        Ok(self.headers.iter().filter(|(_, header)| header.height >= from_height).map(|(id, _)| *id).collect())
+        Ok(self
+            .headers
+            .iter()
+            .filter(|(_, header)| header.height >= from_height)
+            .map(|(id, _)| *id)
+            .collect())
     }
 
     fn commit(&mut self, batch: &Batch) -> Result<(), StoreError> {
@@ -70,7 +82,8 @@ impl Store for MemoryStore {
             self.blocks.insert(id, Arc::clone(block));
         }
         if batch.first_block > self.first_block {
-            let removed = self.blocks.extract_if(.., |_, block| block.header.height < batch.first_block);
+            let removed =
+                self.blocks.extract_if(.., |_, block| block.header.height < batch.first_block);
             self.headers.extend(removed.map(|(id, block)| (id, block.header)));
         }
         self.tip = Some((batch.tip, batch.state.clone()));
@@ -106,8 +119,8 @@ impl DiskSwitch {
     }
 }
 
-/// A handle to a store that outlives its node, so that a killed node can restart with its data. Clones refer to the same store;
-/// two nodes must not use it at the same time.
+/// A handle to a store that outlives its node, so that a killed node can restart with its data.
+/// Clones refer to the same store; two nodes must not use it at the same time.
 #[derive(Clone)]
 pub struct SharedStore {
     store: Arc<Mutex<Box<dyn Store>>>,
@@ -118,7 +131,11 @@ pub struct SharedStore {
 impl SharedStore {
     /// Wraps a store.
     pub fn new(store: Box<dyn Store>) -> Self {
-        Self { store: Arc::new(Mutex::new(store)), disk: DiskSwitch::default(), path: PathBuf::new() }
+        Self {
+            store: Arc::new(Mutex::new(store)),
+            disk: DiskSwitch::default(),
+            path: PathBuf::new(),
+        }
     }
 
     /// Simulates a disk that can be filled. Errors name `path` as the full directory.
@@ -135,7 +152,17 @@ impl SharedStore {
     /// Those of the store.
     pub fn copy(&self) -> Result<Option<Batch>, StoreError> {
         let mut store = lock(&self.store);
-        let Some(Stored { headers, tip, state, first_block, snapshot, payments, finalized, protocols }) = store.load()? else {
+        let Some(Stored {
+            headers,
+            tip,
+            state,
+            first_block,
+            snapshot,
+            payments,
+            finalized,
+            protocols,
+        }) = store.load()?
+        else {
             return Ok(None);
         };
         let (mut blocks, mut missing) = (Vec::new(), Vec::new());
@@ -145,8 +172,21 @@ impl SharedStore {
                 None => missing.push(header),
             }
         }
-        let (payments, protocols) = (payments.into(), protocols.into_iter().map(|(key, value)| (key, Some(value))).collect());
-        Ok(Some(Batch { headers: missing, blocks, tip, state, first_block, snapshot, payments, finalized, protocols }))
+        let (payments, protocols) = (
+            payments.into(),
+            protocols.into_iter().map(|(key, value)| (key, Some(value))).collect(),
+        );
+        Ok(Some(Batch {
+            headers: missing,
+            blocks,
+            tip,
+            state,
+            first_block,
+            snapshot,
+            payments,
+            finalized,
+            protocols,
+        }))
     }
 
     /// Replaces the store. No node may use it at the moment.
@@ -231,7 +271,9 @@ mod tests {
         store.commit(&first).unwrap();
         disk.set_full(true);
         let second = chain.batch();
-        assert!(matches!(store.commit(&second), Err(StoreError::Full { path: full }) if full == path));
+        assert!(
+            matches!(store.commit(&second), Err(StoreError::Full { path: full }) if full == path)
+        );
         assert!(store.block(&second.blocks[0].id()).unwrap().is_none());
         assert_eq!(store.load().unwrap().unwrap().tip, first.tip);
         disk.set_full(false);

@@ -1,6 +1,7 @@
 //! Stores blocks, states, payments, keys and addresses, in memory or in a node's data directory.
 //!
-//! A [`Store`] commits blocks and the changes to the state atomically. On disk it is a redb database, which is a copy-on-write B-tree.
+//! A [`Store`] commits blocks and the changes to the state atomically. On disk it is a redb
+//! database, which is a copy-on-write B-tree.
 //!
 //! | Module | Content |
 //! |---|---|
@@ -55,7 +56,8 @@ pub(crate) mod fixture;
 /// Blocks and a state to store in one transaction.
 #[derive(Clone)]
 pub struct Batch {
-    /// Headers of validated blocks that come without their bodies, parents first. The store may have some of them already.
+    /// Headers of validated blocks that come without their bodies, parents first. The store may
+    /// have some of them already.
     pub headers: Vec<Header>,
     /// Validated blocks, parents first.
     pub blocks: Vec<Arc<Block>>,
@@ -63,11 +65,13 @@ pub struct Batch {
     pub tip: BlockId,
     /// The state after the tip. The store writes the difference to the last batch.
     pub state: State,
-    /// All blocks of the main chain from this height on are stored. The store removes earlier ones if it was lower before.
+    /// All blocks of the main chain from this height on are stored. The store removes earlier ones
+    /// if it was lower before.
     pub first_block: u64,
     /// The newest snapshot.
     pub snapshot: Option<Snapshot>,
-    /// Changes to the payments. They belong to the same transaction, so that the status of a payment always agrees with the tip.
+    /// Changes to the payments. They belong to the same transaction, so that the status of a
+    /// payment always agrees with the tip.
     pub payments: PaymentChanges,
     /// The last block that a protocol has made final. `None` leaves the stored one as it is.
     pub finalized: Option<BlockId>,
@@ -75,7 +79,8 @@ pub struct Batch {
     pub protocols: ProtocolChanges,
 }
 
-/// New values in [`ProtocolData`](crate::chain::ProtocolData), and `None` for those that are removed.
+/// New values in [`ProtocolData`](crate::chain::ProtocolData), and `None` for those that are
+/// removed.
 pub type ProtocolChanges = BTreeMap<(String, String), Option<Vec<u8>>>;
 
 impl Batch {
@@ -105,7 +110,8 @@ pub trait Store: Send {
     }
     /// Loads a block.
     fn block(&self, id: &BlockId) -> Result<Option<Arc<Block>>, StoreError>;
-    /// The blocks from a height on of which the store has only the headers. A node fetches those of its main chain again.
+    /// The blocks from a height on of which the store has only the headers. A node fetches those of
+    /// its main chain again.
     ///
     /// By default there are none, and the node notices a missing block only when it reads it.
     fn missing_blocks(&self, _from_height: u64) -> Result<Vec<BlockId>, StoreError> {
@@ -113,7 +119,7 @@ pub trait Store: Send {
     }
     /// Stores a batch atomically. It survives a crash once this returns `Ok`.
     ///
-    /// After an error the store contains what it contained before, and remains usable. The caller retries with the same blocks;
-    /// blocks that are already stored are ignored.
+    /// After an error the store contains what it contained before, and remains usable. The caller
+    /// retries with the same blocks; blocks that are already stored are ignored.
     fn commit(&mut self, batch: &Batch) -> Result<(), StoreError>;
 }

@@ -1,7 +1,8 @@
 //! Plots on disk.
 //!
-//! A file begins with `rumormill plot 1` and the id of the account. Then follow runs of 65,536 entries, each sorted by value. An
-//! entry has 16 bytes: value and index, big-endian. An interrupted run is replaced when the plot grows again.
+//! A file begins with `rumormill plot 1` and the id of the account. Then follow runs of 65,536
+//! entries, each sorted by value. An entry has 16 bytes: value and index, big-endian. An
+//! interrupted run is replaced when the plot grows again.
 
 use crate::chain::seal::check_entry;
 use crate::chain::{AccountId, Plot, PlotEntry, PlotSource};
@@ -19,7 +20,8 @@ const RUN_ENTRIES: u64 = 1 << 16;
 /// Size of a run in bytes: plots grow by this much.
 pub const RUN_BYTES: u64 = RUN_ENTRIES * ENTRY_BYTES;
 
-/// Entries that are checked when a plot is opened, at equal distances: a few seconds on a hard disk.
+/// Entries that are checked when a plot is opened, at equal distances: a few seconds on a hard
+/// disk.
 const SAMPLES: u64 = 256;
 
 /// A plot on disk. Its entries are read when they are needed.
@@ -44,13 +46,21 @@ impl PlotFile {
     /// The file cannot be used, or is the plot of another account. The message contains the path.
     pub fn open_or_create(path: &Path, miner: AccountId) -> io::Result<Self> {
         let open = || {
-            let file = OpenOptions::new().read(true).write(true).create(true).truncate(false).open(path)?;
+            let file = OpenOptions::new()
+                .read(true)
+                .write(true)
+                .create(true)
+                .truncate(false)
+                .open(path)?;
             if file.metadata()?.len() == 0 {
                 (&file).write_all(&[&MAGIC[..], &miner.0].concat())?;
             }
             let plot = Self::read(Ok(file))?;
             if plot.miner != miner {
-                return Err(invalid(format!("this is the plot of another account, {}", plot.miner.short())));
+                return Err(invalid(format!(
+                    "this is the plot of another account, {}",
+                    plot.miner.short()
+                )));
             }
             Ok(plot)
         };
@@ -133,7 +143,8 @@ fn check_sample(file: &mut File, miner: &AccountId, runs: u64) -> io::Result<()>
 
 /// The first entry of a run at or above a value; the lowest one if there is none.
 ///
-/// Damaged entries lead the search to a distant place. Its end is right if the entries on both sides of it are intact.
+/// Damaged entries lead the search to a distant place. Its end is right if the entries on both
+/// sides of it are intact.
 fn closest_in(file: &mut File, miner: &AccountId, run: u64, value: u64) -> io::Result<PlotEntry> {
     let (mut low, mut high) = (0, RUN_ENTRIES);
     let mut before = None;
@@ -147,7 +158,11 @@ fn closest_in(file: &mut File, miner: &AccountId, run: u64, value: u64) -> io::R
         }
     }
     let found = read_entry(file, run, low % RUN_ENTRIES)?;
-    before.iter().chain([&found]).try_for_each(|entry| check_entry(miner, entry)).map_err(invalid)?;
+    before
+        .iter()
+        .chain([&found])
+        .try_for_each(|entry| check_entry(miner, entry))
+        .map_err(invalid)?;
     Ok(found)
 }
 
@@ -158,7 +173,9 @@ impl PlotSource for PlotFile {
 
     fn closest(&self, challenge: u64) -> Result<Option<PlotEntry>, String> {
         let mut file = lock(&self.file);
-        let found = (0..self.runs).map(|run| closest_in(&mut file, &self.miner, run, challenge)).collect::<io::Result<Vec<_>>>();
+        let found = (0..self.runs)
+            .map(|run| closest_in(&mut file, &self.miner, run, challenge))
+            .collect::<io::Result<Vec<_>>>();
         let found = found.map_err(|error| error.to_string())?;
         Ok(found.into_iter().min_by_key(|entry| entry.value.wrapping_sub(challenge)))
     }

@@ -5,8 +5,9 @@ use crate::chain::{Block, BlockId};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// Joins batches into one, and keeps that through a failed commit: the node sends changes only once, and the blocks that it sends
-/// before it learns of the failure build on those of the failed batch.
+/// Joins batches into one, and keeps that through a failed commit: the node sends changes only
+/// once, and the blocks that it sends before it learns of the failure build on those of the failed
+/// batch.
 #[derive(Default)]
 pub(crate) struct WriteQueue {
     queued: Option<Box<Queued>>,
@@ -18,16 +19,28 @@ struct Queued {
     batch: Batch,
     /// Those of the blocks in `batch`, in their order.
     ids: Vec<BlockId>,
-    /// The same as a set, once a second batch has joined. The node sends unconfirmed blocks again; each is queued once.
+    /// The same as a set, once a second batch has joined. The node sends unconfirmed blocks again;
+    /// each is queued once.
     known: BTreeSet<BlockId>,
-    /// Blocks below the first one that have joined since that last rose. A commit that raises it would remove them too.
+    /// Blocks below the first one that have joined since that last rose. A commit that raises it
+    /// would remove them too.
     history: BTreeMap<BlockId, Arc<Block>>,
 }
 
 impl Queued {
     /// Appends the batch's new blocks. The last tip and state count.
     fn join(&mut self, later: Batch) {
-        let Batch { headers, blocks, tip, state, first_block, snapshot, payments, finalized, protocols } = later;
+        let Batch {
+            headers,
+            blocks,
+            tip,
+            state,
+            first_block,
+            snapshot,
+            payments,
+            finalized,
+            protocols,
+        } = later;
         if self.known.is_empty() {
             self.known.extend(&self.ids);
         }
@@ -67,7 +80,8 @@ impl WriteQueue {
             return queued.join(batch);
         }
         let ids = batch.blocks.iter().map(|block| block.id()).collect();
-        self.queued = Some(Box::new(Queued { batch, ids, known: BTreeSet::new(), history: BTreeMap::new() }));
+        self.queued =
+            Some(Box::new(Queued { batch, ids, known: BTreeSet::new(), history: BTreeMap::new() }));
     }
 
     /// Commits the queue with `write`, unless it is empty. Returns the ids of its blocks.
@@ -81,8 +95,11 @@ impl WriteQueue {
         let mut result = write(batch);
         if result.is_ok() && first_block > self.first_block && !history.is_empty() {
             let blocks = history.values().cloned().collect();
-            result =
-                write(&Batch { first_block, finalized: batch.finalized, ..Batch::new(blocks, batch.tip, batch.state.clone()) });
+            result = write(&Batch {
+                first_block,
+                finalized: batch.finalized,
+                ..Batch::new(blocks, batch.tip, batch.state.clone())
+            });
         }
         if let Err(error) = result {
             return Some(Err(error));

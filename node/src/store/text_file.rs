@@ -1,5 +1,5 @@
-//! Text files as people save them. Editors and shells on Windows also write UTF-16, and begin a file with a byte-order mark. Some
-//! programs for the Mac end lines with CR.
+//! Text files as people save them. Editors and shells on Windows also write UTF-16, and begin a
+//! file with a byte-order mark. Some programs for the Mac end lines with CR.
 
 use std::fs::File;
 use std::io::{self, BufReader, Chain, Cursor, ErrorKind, Read};
@@ -8,7 +8,8 @@ use std::path::Path;
 /// How far the first line end is searched.
 const FIRST_LINE: usize = 1 << 16;
 
-/// Capacity of a text before its length is known. A key file is not longer, so no copies of it remain in memory.
+/// Capacity of a text before its length is known. A key file is not longer, so no copies of it
+/// remain in memory.
 const CAPACITY: u64 = super::limits::KEY_FILE_BYTES;
 
 /// Reads a text file of at most `limit` bytes.
@@ -32,14 +33,18 @@ pub fn text_of(input: impl Read, limit: u64) -> io::Result<String> {
     String::from_utf8(bytes).map_err(|error| {
         let valid = &error.as_bytes()[..error.utf8_error().valid_up_to()];
         let line = valid.iter().filter(|byte| **byte == b'\n').count() + 1;
-        io::Error::new(ErrorKind::InvalidData, format!("line {line} is not valid UTF-8: save the file with the encoding UTF-8"))
+        io::Error::new(
+            ErrorKind::InvalidData,
+            format!("line {line} is not valid UTF-8: save the file with the encoding UTF-8"),
+        )
     })
 }
 
 /// Reads a code unit of UTF-16 from its two bytes.
 type Unit = fn([u8; 2]) -> u16;
 
-/// Reads a text as UTF-8 without a byte-order mark and without CR as the end of lines, however it was saved. CRLF remains.
+/// Reads a text as UTF-8 without a byte-order mark and without CR as the end of lines, however it
+/// was saved. CRLF remains.
 pub struct TextReader<R> {
     input: BufReader<Chain<Cursor<Vec<u8>>, R>>,
     /// Reads a code unit of UTF-16; `None` if the input is UTF-8.
@@ -64,7 +69,8 @@ impl<R: Read> TextReader<R> {
             [0xef, 0xbb, 0xbf] => (None, 3),
             [0xff, 0xfe, ..] => (Some(u16::from_le_bytes), 2),
             [0xfe, 0xff, ..] => (Some(u16::from_be_bytes), 2),
-            // Without a mark. Text contains no zeros, and the files of this program begin with ASCII characters.
+            // Without a mark. Text contains no zeros, and the files of this program begin with
+            // ASCII characters.
             [1..=255, 0, ..] => (Some(u16::from_le_bytes), 0),
             [0, 1..=255, ..] => (Some(u16::from_be_bytes), 0),
             _ => (None, 0),
@@ -76,7 +82,13 @@ impl<R: Read> TextReader<R> {
         start.extend_from_slice(&next[..length]);
         let ends_with_cr = start.contains(&b'\r') && !start.contains(&b'\n');
         let input = BufReader::new(Cursor::new(start).chain(input));
-        Ok(Self { input, utf16, ends_with_cr, rest: Vec::new(), is_converted: utf16.is_some() || mark > 0 || ends_with_cr })
+        Ok(Self {
+            input,
+            utf16,
+            ends_with_cr,
+            rest: Vec::new(),
+            is_converted: utf16.is_some() || mark > 0 || ends_with_cr,
+        })
     }
 
     /// The next code unit of UTF-16; `None` at the end.
@@ -114,7 +126,10 @@ impl<R: Read> Read for TextReader<R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let length = self.read_utf8(buffer)?;
         if self.ends_with_cr {
-            buffer[..length].iter_mut().filter(|byte| **byte == b'\r').for_each(|byte| *byte = b'\n');
+            buffer[..length]
+                .iter_mut()
+                .filter(|byte| **byte == b'\r')
+                .for_each(|byte| *byte = b'\n');
         }
         Ok(length)
     }
@@ -148,7 +163,8 @@ mod tests {
             assert_eq!(read(&bytes).unwrap(), TEXT, "{bytes:?}");
             assert_eq!(TextReader::new(&bytes[..]).unwrap().is_converted, is_converted);
             // A buffer that is shorter than a character.
-            let single: Result<Vec<u8>, _> = BufReader::with_capacity(1, TextReader::new(&bytes[..]).unwrap()).bytes().collect();
+            let single: Result<Vec<u8>, _> =
+                BufReader::with_capacity(1, TextReader::new(&bytes[..]).unwrap()).bytes().collect();
             assert_eq!(single.unwrap(), TEXT.as_bytes());
         }
     }
@@ -157,7 +173,8 @@ mod tests {
     fn lines_can_end_with_cr() {
         let text = TEXT.replace("\r\n", "\n");
         let old = text.replace('\n', "\r");
-        for bytes in [old.clone().into_bytes(), utf16(&format!("\u{feff}{old}"), u16::to_le_bytes)] {
+        for bytes in [old.clone().into_bytes(), utf16(&format!("\u{feff}{old}"), u16::to_le_bytes)]
+        {
             assert_eq!(read(&bytes).unwrap(), text);
             assert!(TextReader::new(&bytes[..]).unwrap().is_converted);
         }

@@ -18,8 +18,8 @@ pub fn random(state: &mut u64, bound: usize) -> usize {
     (*state % bound as u64) as usize
 }
 
-/// Returns the processor time of this process, including the system's, on Linux. Other programs do not affect it. It has a
-/// resolution of 10 ms.
+/// Returns the processor time of this process, including the system's, on Linux. Other programs do
+/// not affect it. It has a resolution of 10 ms.
 pub fn processor_time() -> Option<Duration> {
     let status = std::fs::read_to_string("/proc/self/stat").ok()?;
     // The fields follow the program's name, which may contain anything.

@@ -10,7 +10,13 @@ pub fn easy_spec() -> Arc<ChainSpec> {
     // Tests need it thousands of times, and deriving the keys is slow.
     static SPEC: LazyLock<Arc<ChainSpec>> = LazyLock::new(|| {
         let allocation = (0..20).map(|n| (keys(n).account_id(), 1_000_000)).collect();
-        Arc::new(ChainSpec { initial_difficulty: 1, reward: 50, genesis_time: 1_000_000, allocation, ..ChainSpec::lab() })
+        Arc::new(ChainSpec {
+            initial_difficulty: 1,
+            reward: 50,
+            genesis_time: 1_000_000,
+            allocation,
+            ..ChainSpec::lab()
+        })
     });
     Arc::clone(&SPEC)
 }
@@ -21,8 +27,15 @@ pub fn keys(n: u8) -> KeyPair {
 
 pub fn pay(from: u8, nonce: u64, amount: u64, fee: u64) -> Transaction {
     let keys_from = keys(from);
-    Transfer { chain: ChainId(1), from: keys_from.account_id(), to: keys(from + 1).account_id(), amount, fee, nonce }
-        .sign(&keys_from)
+    Transfer {
+        chain: ChainId(1),
+        from: keys_from.account_id(),
+        to: keys(from + 1).account_id(),
+        amount,
+        fee,
+        nonce,
+    }
+    .sign(&keys_from)
 }
 
 /// Builds chains without a ledger.
@@ -60,14 +73,24 @@ impl Builder {
         match self.blocks.as_slice() {
             [.., before, parent] if parent.header.height >= 2 => {
                 let parent = parent.header;
-                next_difficulty(parent.difficulty, parent.time, before.header.time, self.spec.block_time_ms)
+                next_difficulty(
+                    parent.difficulty,
+                    parent.time,
+                    before.header.time,
+                    self.spec.block_time_ms,
+                )
             }
             _ => self.spec.initial_difficulty,
         }
     }
 
     /// Adds a block `after` milliseconds after the last one.
-    pub fn mine_after(&mut self, transactions: Vec<Transaction>, miner: u8, after: u64) -> Arc<Block> {
+    pub fn mine_after(
+        &mut self,
+        transactions: Vec<Transaction>,
+        miner: u8,
+        after: u64,
+    ) -> Arc<Block> {
         let job = self.job(transactions, miner);
         let template = job.build(job.parent.time + after);
         let block = Arc::new(template.search(0, u64::MAX).unwrap());

@@ -84,7 +84,11 @@ impl TestGateway {
                 };
                 let answer = match behavior {
                     GatewayBehavior::Garbage => vec![0xff; 1_400],
-                    _ => format!("HTTP/1.1 200 OK\r\nEXT:\r\nLOCATION: {location}\r\nST: upnp:rootdevice\r\n\r\n").into_bytes(),
+                    _ => format!(
+                        "HTTP/1.1 200 OK\r\nEXT:\r\nLOCATION: {location}\r\nST: \
+                         upnp:rootdevice\r\n\r\n"
+                    )
+                    .into_bytes(),
                 };
                 let _ = udp.send_to(&answer, from).await;
             }
@@ -106,15 +110,26 @@ impl TestGateway {
     }
 }
 
-async fn serve(mut stream: TcpStream, behavior: GatewayBehavior, state: Arc<Mutex<GatewayState>>, unanswered: Arc<Notify>) {
+async fn serve(
+    mut stream: TcpStream,
+    behavior: GatewayBehavior,
+    state: Arc<Mutex<GatewayState>>,
+    unanswered: Arc<Notify>,
+) {
     let Some((head, body)) = request(&mut stream).await else { return };
     let path = head.split(' ').nth(1).unwrap_or_default();
     let (status, text) = match path {
         "/root.xml" => match behavior {
-            GatewayBehavior::HugeDescription => ("200 OK", format!("<root>{}</root>", "<a>x</a>".repeat(400_000))),
+            GatewayBehavior::HugeDescription => {
+                ("200 OK", format!("<root>{}</root>", "<a>x</a>".repeat(400_000)))
+            }
             GatewayBehavior::NestedDescription => ("200 OK", "<a>".repeat(100_000)),
-            GatewayBehavior::Redirecting => ("302 Found\r\nLocation: http://127.0.0.2:80/root.xml", String::new()),
-            GatewayBehavior::ForeignControl => ("200 OK", description("http://127.0.0.2:80/control")),
+            GatewayBehavior::Redirecting => {
+                ("302 Found\r\nLocation: http://127.0.0.2:80/root.xml", String::new())
+            }
+            GatewayBehavior::ForeignControl => {
+                ("200 OK", description("http://127.0.0.2:80/control"))
+            }
             _ => ("200 OK", description("/control")),
         },
         "/actions.xml" => ("200 OK", actions()),
@@ -128,8 +143,10 @@ async fn serve(mut stream: TcpStream, behavior: GatewayBehavior, state: Arc<Mute
         },
     };
     let length = text.len();
-    let answer =
-        format!("HTTP/1.1 {status}\r\nContent-Type: text/xml\r\nContent-Length: {length}\r\nConnection: close\r\n\r\n{text}");
+    let answer = format!(
+        "HTTP/1.1 {status}\r\nContent-Type: text/xml\r\nContent-Length: {length}\r\nConnection: \
+         close\r\n\r\n{text}"
+    );
     let _ = stream.write_all(answer.as_bytes()).await;
 }
 
@@ -166,16 +183,24 @@ async fn request(stream: &mut TcpStream) -> Option<(String, String)> {
 
 fn description(control: &str) -> String {
     let service = format!(
-        "<serviceList><service><serviceType>urn:schemas-upnp-org:service:WANIPConnection:1</serviceType>\
-         <controlURL>{control}</controlURL><SCPDURL>/actions.xml</SCPDURL></service></serviceList>"
+        "<serviceList><service><serviceType>urn:schemas-upnp-org:service:WANIPConnection:1</\
+         serviceType><controlURL>{control}</controlURL><SCPDURL>/actions.xml</SCPDURL></service></\
+         serviceList>"
     );
-    format!("<?xml version=\"1.0\"?><root><device><deviceList><device>{service}</device></deviceList></device></root>")
+    format!(
+        "<?xml version=\"1.0\"?><root><device><deviceList><device>{service}</device></\
+         deviceList></device></root>"
+    )
 }
 
 fn actions() -> String {
     let action = |name: &str, arguments: &[&str]| {
-        let arguments: String =
-            arguments.iter().map(|name| format!("<argument><name>{name}</name><direction>in</direction></argument>")).collect();
+        let arguments: String = arguments
+            .iter()
+            .map(|name| {
+                format!("<argument><name>{name}</name><direction>in</direction></argument>")
+            })
+            .collect();
         format!("<action><name>{name}</name><argumentList>{arguments}</argumentList></action>")
     };
     let port_arguments = ["NewRemoteHost", "NewExternalPort", "NewProtocol"];
@@ -189,7 +214,8 @@ fn actions() -> String {
         "NewPortMappingDescription",
         "NewLeaseDuration",
     ];
-    let all = action("AddPortMapping", &mapping_arguments) + &action("DeletePortMapping", &port_arguments);
+    let all = action("AddPortMapping", &mapping_arguments)
+        + &action("DeletePortMapping", &port_arguments);
     format!("<?xml version=\"1.0\"?><scpd><actionList>{all}</actionList></scpd>")
 }
 
@@ -200,15 +226,32 @@ fn element<'a>(body: &'a str, name: &str) -> &'a str {
     rest.split_once(&close).map_or("", |(text, _)| text)
 }
 
-fn answer(head: &str, body: &str, behavior: GatewayBehavior, state: &mut GatewayState) -> (&'static str, String) {
+fn answer(
+    head: &str,
+    body: &str,
+    behavior: GatewayBehavior,
+    state: &mut GatewayState,
+) -> (&'static str, String) {
     let refuse = |code: u16| {
-        let error = format!("<UPnPError><errorCode>{code}</errorCode><errorDescription>no</errorDescription></UPnPError>");
-        ("500 Internal Server Error", envelope(&format!("<s:Fault><detail>{error}</detail></s:Fault>")))
+        let error = format!(
+            "<UPnPError><errorCode>{code}</errorCode><errorDescription>no</errorDescription></\
+             UPnPError>"
+        );
+        (
+            "500 Internal Server Error",
+            envelope(&format!("<s:Fault><detail>{error}</detail></s:Fault>")),
+        )
     };
-    let respond = |name: &str, content: &str| ("200 OK", envelope(&format!("<u:{name} xmlns:u=\"urn:x\">{content}</u:{name}>")));
+    let respond = |name: &str, content: &str| {
+        ("200 OK", envelope(&format!("<u:{name} xmlns:u=\"urn:x\">{content}</u:{name}>")))
+    };
     if head.contains("#GetExternalIPAddress") {
-        let external = if behavior == GatewayBehavior::PrivateAddress { "192.168.178.2" } else { "8.8.4.4" };
-        return respond("GetExternalIPAddressResponse", &format!("<NewExternalIPAddress>{external}</NewExternalIPAddress>"));
+        let external =
+            if behavior == GatewayBehavior::PrivateAddress { "192.168.178.2" } else { "8.8.4.4" };
+        return respond(
+            "GetExternalIPAddressResponse",
+            &format!("<NewExternalIPAddress>{external}</NewExternalIPAddress>"),
+        );
     }
     let port: u16 = element(body, "NewExternalPort").parse().unwrap();
     assert_eq!(element(body, "NewProtocol"), "TCP");
@@ -218,7 +261,11 @@ fn answer(head: &str, body: &str, behavior: GatewayBehavior, state: &mut Gateway
         return respond("DeletePortMappingResponse", "");
     }
     let to = format!("{}:{}", element(body, "NewInternalClient"), element(body, "NewInternalPort"));
-    let mapping = Mapping { port, to: to.parse().unwrap(), lease: element(body, "NewLeaseDuration").parse().unwrap() };
+    let mapping = Mapping {
+        port,
+        to: to.parse().unwrap(),
+        lease: element(body, "NewLeaseDuration").parse().unwrap(),
+    };
     match behavior {
         GatewayBehavior::Forbidding => refuse(606),
         GatewayBehavior::Taken if port == mapping.to.port() => refuse(718),

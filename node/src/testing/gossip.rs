@@ -70,7 +70,10 @@ pub fn shortest_time(links: &[Link], from: usize) -> Duration {
 pub fn percentile(times: &[Duration], percent: usize) -> Duration {
     let mut sorted = times.to_vec();
     sorted.sort_unstable();
-    sorted.get((sorted.len() * percent).div_ceil(100).saturating_sub(1)).copied().unwrap_or_default()
+    sorted
+        .get((sorted.len() * percent).div_ceil(100).saturating_sub(1))
+        .copied()
+        .unwrap_or_default()
 }
 
 /// Data that doesn't compress.
@@ -79,7 +82,8 @@ pub fn noise(bytes: usize) -> Vec<u8> {
     (0..bytes).map(|_| random(&mut seed, 256) as u8).collect()
 }
 
-/// Whose turn it is to send an item. The stride is a prime, so that all get a turn, but not in the order of the graph.
+/// Whose turn it is to send an item. The stride is a prime, so that all get a turn, but not in the
+/// order of the graph.
 pub fn sender(senders: &[usize], number: usize) -> usize {
     senders[number * 10_037 % senders.len()]
 }
@@ -140,13 +144,16 @@ impl Observed {
             Event::Published { id, from, .. } => (id.0, from),
             Event::TransactionAccepted { id, from } => (id.0, from),
             Event::TrafficStats { peers, .. } => {
-                return self.bytes_out.extend(peers.iter().map(|peer| ((node, peer.connection), peer.bytes_out)));
+                return self
+                    .bytes_out
+                    .extend(peers.iter().map(|peer| ((node, peer.connection), peer.bytes_out)));
             }
             _ => return,
         };
 
         if from.is_none() {
-            self.spreads.insert(id, Spread { origin: node as usize, first: at, last: at, nodes: 1 });
+            self.spreads
+                .insert(id, Spread { origin: node as usize, first: at, last: at, nodes: 1 });
         } else if let Some(spread) = self.spreads.get_mut(&id) {
             spread.last = at;
             spread.nodes += 1;
@@ -165,7 +172,8 @@ pub struct Network {
 impl Network {
     pub fn new(links: Vec<Link>, config: &Config) -> Self {
         let nodes = links.iter().map(|link| link.dialer.max(link.listener) + 1).max().unwrap_or(0);
-        let mut allocation: Vec<_> = (0..nodes).map(|node| (keys(node).account_id(), 1_000_000)).collect();
+        let mut allocation: Vec<_> =
+            (0..nodes).map(|node| (keys(node).account_id(), 1_000_000)).collect();
         allocation.sort_unstable();
         let mut sim = Simulation::new(Arc::new(ChainSpec { allocation, ..ChainSpec::lab() }), 1);
 
@@ -176,13 +184,19 @@ impl Network {
         for node in 0..nodes {
             let dialed = links.iter().filter(|link| link.dialer == node);
             let bootstrap = dialed.map(|link| Simulation::address(link.listener)).collect();
-            let config =
-                Config { bootstrap, discovery: Discovery::FIXED, max_inbound: nodes, max_outbound: nodes, ..config.clone() };
+            let config = Config {
+                bootstrap,
+                discovery: Discovery::FIXED,
+                max_inbound: nodes,
+                max_outbound: nodes,
+                ..config.clone()
+            };
             sim.add(config, keys(node), Box::new(MemoryStore::new())).unwrap();
         }
 
         let mut network = Self { sim, links, alive: (0..nodes).collect(), observed };
-        network.change_links(|delay| LinkConditions { latency: delay, ..LinkConditions::default() });
+        network
+            .change_links(|delay| LinkConditions { latency: delay, ..LinkConditions::default() });
         network.sim.run_for(Duration::from_secs(5));
         network
     }
@@ -216,10 +230,14 @@ impl Network {
     pub fn send(&mut self, load: Load, count: usize) {
         for number in 0..count {
             let command = match load.item {
-                Item::Payment => Command::SampleTransfer { to: AccountId([9; 32]), amount: 1, fee: 1 },
-                Item::Message(bytes) => {
-                    Command::Publish { topic: "bench".to_owned(), kind: "data".to_owned(), data: noise(bytes) }
+                Item::Payment => {
+                    Command::SampleTransfer { to: AccountId([9; 32]), amount: 1, fee: 1 }
                 }
+                Item::Message(bytes) => Command::Publish {
+                    topic: "bench".to_owned(),
+                    kind: "data".to_owned(),
+                    data: noise(bytes),
+                },
             };
             self.sim.command(load.sender.unwrap_or(sender(&self.alive, number)), command);
             self.sim.run_for(Duration::from_secs(1) / load.per_second);
@@ -240,8 +258,10 @@ impl Network {
         let bytes = self.bytes_out() - before;
         let missed = wanted - self.arrivals();
         let spreads = &self.observed.lock().unwrap().spreads;
-        let times: Vec<_> = spreads.values().map(|spread| spread.last.since(spread.first)).collect();
-        let shortest: Vec<_> = spreads.values().map(|spread| shortest_time(&self.links, spread.origin)).collect();
+        let times: Vec<_> =
+            spreads.values().map(|spread| spread.last.since(spread.first)).collect();
+        let shortest: Vec<_> =
+            spreads.values().map(|spread| shortest_time(&self.links, spread.origin)).collect();
         Outcome {
             median: percentile(&times, 50),
             p95: percentile(&times, 95),

@@ -1,4 +1,5 @@
-//! Helpers that the unit tests, the integration tests and the benchmarks of this crate share. They panic when something fails.
+//! Helpers that the unit tests, the integration tests and the benchmarks of this crate share. They
+//! panic when something fails.
 
 #![allow(missing_docs, clippy::new_without_default, reason = "no part of the API")]
 #![allow(clippy::disallowed_methods, reason = "nodes on sockets use the real clock")]

@@ -5,7 +5,8 @@ use crate::chain::{BlockId, ChainSpec, KeyPair};
 use crate::net::open_files;
 use crate::net::{NodeBuilder, Workers};
 use crate::proto::{
-    Admission, BehaviorWrapper, Config, Event, EventSink, Input, Mining, NodeBehavior, NodeEvent, Output, State, Time, Timing,
+    Admission, BehaviorWrapper, Config, Event, EventSink, Input, Mining, NodeBehavior, NodeEvent,
+    Output, State, Time, Timing,
 };
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
@@ -17,8 +18,16 @@ use tokio::time::timeout;
 pub const TIMEOUT: Duration = Duration::from_secs(60);
 /// Longer than any test.
 pub const NEVER: Duration = Duration::from_secs(3_600);
-/// No timeout of a connection passes during a test. So if a connection ends, the node did not just wait, however slow the machine is.
-pub const PATIENT: Timing = Timing { connect: NEVER, handshake: NEVER, frame: NEVER, stalled: NEVER, pong: NEVER, ..Timing::LAB };
+/// No timeout of a connection passes during a test. So if a connection ends, the node did not just
+/// wait, however slow the machine is.
+pub const PATIENT: Timing = Timing {
+    connect: NEVER,
+    handshake: NEVER,
+    frame: NEVER,
+    stalled: NEVER,
+    pong: NEVER,
+    ..Timing::LAB
+};
 /// Tries per second of a miner.
 pub const MINING_RATE: u64 = 20_000;
 
@@ -80,7 +89,12 @@ impl Lab {
         (builder, events)
     }
 
-    pub async fn start(&self, number: u32, bootstrap: &[SocketAddr], mines: bool) -> (Node, EventLog) {
+    pub async fn start(
+        &self,
+        number: u32,
+        bootstrap: &[SocketAddr],
+        mines: bool,
+    ) -> (Node, EventLog) {
         self.start_with(number, config(bootstrap, mines)).await
     }
 
@@ -133,7 +147,9 @@ impl EventLog {
     pub fn new() -> (EventSink, Self) {
         let (sender, receiver) = watch::channel(Vec::new());
         let sink = move |event: NodeEvent| {
-            sender.send_modify(|log: &mut Vec<LoggedEvent>| log.push(LoggedEvent { at: Instant::now(), event: event.event }));
+            sender.send_modify(|log: &mut Vec<LoggedEvent>| {
+                log.push(LoggedEvent { at: Instant::now(), event: event.event })
+            });
         };
         (Arc::new(sink), Self(receiver))
     }
@@ -157,7 +173,11 @@ impl EventLog {
     }
 
     /// Waits until `find` returns a result for the whole log. Panics with `what` after [`TIMEOUT`].
-    pub async fn wait_until<T>(&self, what: &str, mut find: impl FnMut(&[LoggedEvent]) -> Option<T>) -> T {
+    pub async fn wait_until<T>(
+        &self,
+        what: &str,
+        mut find: impl FnMut(&[LoggedEvent]) -> Option<T>,
+    ) -> T {
         let (mut receiver, mut found) = (self.0.clone(), None);
         let search = receiver.wait_for(|log| {
             found = find(log);
@@ -170,7 +190,11 @@ impl EventLog {
         };
         match (found, failure) {
             (Some(found), None) => found,
-            (_, failure) => panic!("{what} did not come {}; last events: {:#?}", failure.unwrap_or_default(), self.last()),
+            (_, failure) => panic!(
+                "{what} did not come {}; last events: {:#?}",
+                failure.unwrap_or_default(),
+                self.last()
+            ),
         }
     }
 
@@ -180,7 +204,12 @@ impl EventLog {
     }
 
     /// Like [`Self::find`], from event number `from` on.
-    pub async fn find_after<T>(&self, mut from: usize, what: &str, mut find: impl FnMut(&Event) -> Option<T>) -> T {
+    pub async fn find_after<T>(
+        &self,
+        mut from: usize,
+        what: &str,
+        mut find: impl FnMut(&Event) -> Option<T>,
+    ) -> T {
         self.wait_until(what, |log| {
             let found = log[from..].iter().find_map(|logged| find(&logged.event));
             from = log.len();
@@ -195,7 +224,12 @@ impl EventLog {
     }
 
     /// Like [`Self::wait_for`], from event number `from` on.
-    pub async fn wait_for_after(&self, from: usize, what: &str, mut matches: impl FnMut(&Event) -> bool) {
+    pub async fn wait_for_after(
+        &self,
+        from: usize,
+        what: &str,
+        mut matches: impl FnMut(&Event) -> bool,
+    ) {
         self.find_after(from, what, |event| matches(event).then_some(())).await;
     }
 
@@ -212,13 +246,19 @@ impl EventLog {
 
     /// Waits until this block is or was the tip.
     pub async fn reaches_tip(&self, id: BlockId) {
-        self.wait_for(&format!("tip {id}"), |event| matches!(event, Event::TipChanged { id: tip, .. } if *tip == id)).await;
+        self.wait_for(
+            &format!("tip {id}"),
+            |event| matches!(event, Event::TipChanged { id: tip, .. } if *tip == id),
+        )
+        .await;
     }
 
     /// The node's tip and its height.
     pub fn tip(&self) -> (BlockId, u64) {
         let tip = |logged: &LoggedEvent| match &logged.event {
-            Event::TipChanged { id, height, .. } | Event::Started { tip: id, height, .. } => Some((*id, *height)),
+            Event::TipChanged { id, height, .. } | Event::Started { tip: id, height, .. } => {
+                Some((*id, *height))
+            }
             _ => None,
         };
         self.read(|log| log.iter().rev().find_map(tip)).expect("the first event has a tip")
@@ -226,7 +266,9 @@ impl EventLog {
 
     /// The last few events.
     pub fn last(&self) -> Vec<Event> {
-        self.read(|log| log[log.len().saturating_sub(12)..].iter().map(|logged| logged.event.clone()).collect())
+        self.read(|log| {
+            log[log.len().saturating_sub(12)..].iter().map(|logged| logged.event.clone()).collect()
+        })
     }
 
     /// Waits until no more events can come, and checks that the last one is [`Event::Stopped`].

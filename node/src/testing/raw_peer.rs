@@ -6,7 +6,9 @@ use crate::net::quic::Endpoints;
 use crate::net::secure::{Channel, Credentials, SecureError, Secured, secure};
 use crate::net::stream::Stream;
 use crate::proto::Direction;
-use crate::wire::{Capabilities, Frame, FrameReader, GoodbyeReason, Hello, Message, decode, encode};
+use crate::wire::{
+    Capabilities, Frame, FrameReader, GoodbyeReason, Hello, Message, decode, encode,
+};
 use bytes::BytesMut;
 use std::net::SocketAddr;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -61,7 +63,8 @@ impl RawPeer {
         Ok((Stream::Tcp(stream), secured))
     }
 
-    /// Connects to a node. Returns `None` if the node is full, whether it said so before or after the transport's handshake.
+    /// Connects to a node. Returns `None` if the node is full, whether it said so before or after
+    /// the transport's handshake.
     pub async fn connect(&self, node: SocketAddr) -> Option<(Stream, Box<Channel>)> {
         let (mut stream, mut channel) = match self.secure(node).await {
             Ok((stream, Secured { channel, .. })) => (stream, Box::new(channel)),
@@ -72,7 +75,8 @@ impl RawPeer {
         channel.seal(&self.hello, &mut sealed).unwrap();
         // This fails if the node has sent `Goodbye` and closed. The message can still be read.
         let _ = stream.write_all(&sealed).await;
-        let (mut received, mut plain, mut frames) = (Vec::new(), BytesMut::new(), FrameReader::default());
+        let (mut received, mut plain, mut frames) =
+            (Vec::new(), BytesMut::new(), FrameReader::default());
         loop {
             while let Some(length) = channel.next(&received).unwrap() {
                 channel.open(&received[..length], &mut plain).unwrap();

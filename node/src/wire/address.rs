@@ -69,8 +69,8 @@ impl Introduction {
 /// Starts the signed bytes, so that no other signature of the same key is valid for a record.
 const DOMAIN: &[u8] = b"rumormill/node-record/1";
 
-/// A node's address, signed by the node: what Kademlia lookups return. Like the signed records of Ethereum (EIP-778), in another
-/// format.
+/// A node's address, signed by the node: what Kademlia lookups return. Like the signed records of
+/// Ethereum (EIP-778), in another format.
 #[derive(Clone, Copy, PartialEq, Eq, bincode::Encode, bincode::Decode)]
 pub struct NodeRecord {
     /// The node, which is also the signer.
@@ -79,7 +79,8 @@ pub struct NodeRecord {
     pub ip: [u8; 16],
     /// TCP port.
     pub port: u16,
-    /// Unix time of the signature in seconds. Of two records of a node, the one with the higher number is valid.
+    /// Unix time of the signature in seconds. Of two records of a node, the one with the higher
+    /// number is valid.
     pub sequence: u64,
     /// Covers the other fields, and the chain that the node is on.
     pub signature: Signature,
@@ -87,7 +88,13 @@ pub struct NodeRecord {
 
 impl NodeRecord {
     /// Signs a record for the node of `keys`.
-    pub fn sign(keys: &KeyPair, chain: ChainId, genesis: &BlockId, address: SocketAddr, sequence: u64) -> Self {
+    pub fn sign(
+        keys: &KeyPair,
+        chain: ChainId,
+        genesis: &BlockId,
+        address: SocketAddr,
+        sequence: u64,
+    ) -> Self {
         let (node, ip, port) = (keys.node_id(), mapped(address.ip()), address.port());
         let mut record = Self { node, ip, port, sequence, signature: Signature([0; 64]) };
         record.signature = keys.sign(&record.signed_bytes(chain, genesis));
@@ -129,7 +136,13 @@ mod tests {
     const GENESIS: BlockId = BlockId([7; 32]);
 
     fn record() -> NodeRecord {
-        NodeRecord::sign(&KeyPair::from_seed([1; 32]), ChainId(1), &GENESIS, "1.2.3.4:8080".parse().unwrap(), 1_000)
+        NodeRecord::sign(
+            &KeyPair::from_seed([1; 32]),
+            ChainId(1),
+            &GENESIS,
+            "1.2.3.4:8080".parse().unwrap(),
+            1_000,
+        )
     }
 
     #[test]

@@ -31,18 +31,21 @@ impl Capabilities {
     pub const ANNOUNCE_ONLY: Self = Self(1 << 11);
     /// Answers `CheckAddress`.
     pub const ADDRESS_CHECKS: Self = Self(1 << 12);
-    /// The sender does not know that the port of this Hello can be dialed. A receiver that checks addresses waits for the result.
+    /// The sender does not know that the port of this Hello can be dialed. A receiver that checks
+    /// addresses waits for the result.
     pub const UNCHECKED_PORT: Self = Self(1 << 13);
     /// Takes part in hole punching, and introduces its peers to each other.
     pub const PUNCHING: Self = Self(1 << 14);
-    /// Exchanges local addresses through a common peer, and introduces peers that it sees at one IP address.
+    /// Exchanges local addresses through a common peer, and introduces peers that it sees at one IP
+    /// address.
     pub const LOCAL_ADDRESSES: Self = Self(1 << 15);
     /// Accepts a `TipPong` in place of a `Pong`.
     pub const TIP_PONGS: Self = Self(1 << 16);
-    /// Fetches announced published messages at once, so large ones needn't be pushed to it. Only its empty requests ask
-    /// for pushes.
+    /// Fetches announced published messages at once, so large ones needn't be pushed to it. Only
+    /// its empty requests ask for pushes.
     pub const PROMPT_FETCHES: Self = Self(1 << 17);
-    /// Queues requests for blocks and answers them in order, so a `NotFound` out of turn only means that it is busy.
+    /// Queues requests for blocks and answers them in order, so a `NotFound` out of turn only means
+    /// that it is busy.
     pub const QUEUED_BLOCKS: Self = Self(1 << 18);
     /// What every peer of this version supports.
     pub const PEER: Self = Self(

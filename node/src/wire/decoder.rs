@@ -1,15 +1,18 @@
 //! Turns the bytes of a connection into messages, without I/O or a clock.
 //!
-//! The stream consists of frames. Most hold a whole message. A long frame can also be cut into *chunks*, so that more urgent messages
-//! can pass it. The chunks of each priority form a stream of their own, which is read in the same way, except that it can't contain
-//! further chunks.
+//! The stream consists of frames. Most hold a whole message. A long frame can also be cut into
+//! *chunks*, so that more urgent messages can pass it. The chunks of each priority form a stream of
+//! their own, which is read in the same way, except that it can't contain further chunks.
 
 use super::{Frame, FrameReader, Message, Priority, WireError, decode};
 
 /// What the next bytes of a stream have turned out to be.
 #[derive(Debug, PartialEq)]
 #[non_exhaustive]
-#[allow(clippy::large_enum_variant, reason = "nearly all are messages, and a box would cost each an allocation")]
+#[allow(
+    clippy::large_enum_variant,
+    reason = "nearly all are messages, and a box would cost each an allocation"
+)]
 pub enum Decoded {
     /// A whole message, which may have come in chunks.
     Message(Message),
@@ -32,7 +35,10 @@ pub enum Decoded {
 }
 
 /// A frame as it was on the wire.
-#[cfg_attr(not(feature = "tcp"), allow(dead_code, reason = "only connections over sockets capture them"))]
+#[cfg_attr(
+    not(feature = "tcp"),
+    allow(dead_code, reason = "only connections over sockets capture them")
+)]
 pub(crate) enum RawFrame<'a> {
     Whole {
         code: u8,
@@ -71,7 +77,12 @@ pub struct Decoder {
 impl Decoder {
     /// For a new connection, with the limits of [`FrameReader::new`].
     pub fn new(largest_block: usize) -> Self {
-        Self { frames: FrameReader::new(largest_block), chunked: Default::default(), largest_block, is_block_requested: false }
+        Self {
+            frames: FrameReader::new(largest_block),
+            chunked: Default::default(),
+            largest_block,
+            is_block_requested: false,
+        }
     }
 
     /// See [`FrameReader::set_established`].
@@ -85,7 +96,8 @@ impl Decoder {
         self.frames.set_block_requested(is_requested);
     }
 
-    /// Takes at most one frame from the front of `input`. The limits can change between calls, since a message may lift them.
+    /// Takes at most one frame from the front of `input`. The limits can change between calls,
+    /// since a message may lift them.
     ///
     /// # Errors
     /// If the frame is malformed or too long. The rest of the stream can't be decoded after that.
@@ -93,7 +105,8 @@ impl Decoder {
         self.decode_and_inspect(input, &mut |_, _| {})
     }
 
-    /// The same, but `inspect` gets the frame behind each message, skipped frame or error, and whether that came in chunks.
+    /// The same, but `inspect` gets the frame behind each message, skipped frame or error, and
+    /// whether that came in chunks.
     pub(crate) fn decode_and_inspect(
         &mut self,
         input: &mut &[u8],
@@ -105,7 +118,9 @@ impl Decoder {
             Ok(Some(Frame::Chunk { priority, data })) => {
                 let taken = &start[..start.len() - input.len()];
                 let data = &taken[taken.len() - data.len()..];
-                self.decode_chunk(Priority::ALL[priority], data, taken, &mut |raw| inspect(raw, true))
+                self.decode_chunk(Priority::ALL[priority], data, taken, &mut |raw| {
+                    inspect(raw, true)
+                })
             }
             Ok(Some(frame)) => decode_frame(frame, &mut |raw| inspect(raw, false)),
             Err(error) => {
@@ -119,7 +134,8 @@ impl Decoder {
         decoded
     }
 
-    /// Adds `data` to the chunked frame of a priority. `taken` includes the chunk's header, if that has just arrived too.
+    /// Adds `data` to the chunked frame of a priority. `taken` includes the chunk's header, if that
+    /// has just arrived too.
     fn decode_chunk(
         &mut self,
         priority: Priority,
@@ -129,9 +145,11 @@ impl Decoder {
     ) -> Result<Decoded, WireError> {
         let slot = &mut self.chunked[priority as usize];
         let is_first = slot.is_none();
-        let mut reader = slot.take().unwrap_or_else(|| Box::new(FrameReader::new(self.largest_block)));
+        let mut reader =
+            slot.take().unwrap_or_else(|| Box::new(FrameReader::new(self.largest_block)));
         reader.set_established();
-        // Blocks have this priority. With others, a peer could make the node buffer several at a time.
+        // Blocks have this priority. With others, a peer could make the node buffer several at a
+        // time.
         reader.set_block_requested(self.is_block_requested && priority == Priority::Normal);
 
         let error = match reader.next(&mut data) {
@@ -150,7 +168,8 @@ impl Decoder {
         Err(error)
     }
 
-    /// The size of the frame or chunk that is arriving, as far as it's known; `None` between two of them.
+    /// The size of the frame or chunk that is arriving, as far as it's known; `None` between two of
+    /// them.
     #[cfg(feature = "tcp")]
     pub(crate) fn partial(&self) -> Option<usize> {
         self.frames.partial()
@@ -163,7 +182,10 @@ impl Decoder {
     }
 }
 
-fn decode_frame(frame: Frame<'_>, inspect: &mut dyn FnMut(RawFrame<'_>)) -> Result<Decoded, WireError> {
+fn decode_frame(
+    frame: Frame<'_>,
+    inspect: &mut dyn FnMut(RawFrame<'_>),
+) -> Result<Decoded, WireError> {
     match frame {
         Frame::Known { code, payload, bytes } => {
             inspect(RawFrame::Whole { code, payload });
@@ -220,7 +242,11 @@ mod tests {
 
         let stream = parts.concat();
         for size in 1..=stream.len() {
-            assert_eq!(messages(&stream, size), Ok([1, 2, 3].map(request).to_vec()), "in pieces of {size}");
+            assert_eq!(
+                messages(&stream, size),
+                Ok([1, 2, 3].map(request).to_vec()),
+                "in pieces of {size}"
+            );
         }
     }
 

@@ -1,12 +1,16 @@
 //! Splits the bytes of a frame into its fields, for people to read.
 //!
-//! The layout follows from the table of messages and from the types of their fields, so a new message needs nothing here. Unlike the
-//! decoder, this accepts any bytes, and explains them as far as they go.
+//! The layout follows from the table of messages and from the types of their fields, so a new
+//! message needs nothing here. Unlike the decoder, this accepts any bytes, and explains them as far
+//! as they go.
 
 use super::codec::{Element, Encoding, Fixed, decode_start};
 use super::limits::{FRAME_HEADER, LENGTH_BYTES};
 use super::{Capabilities, ErrorCode, GoodbyeReason, MessageKind};
-use crate::chain::{AccountId, Block, BlockId, ChainId, Hash256, Header, NodeId, Seal, Signature, Transaction, Transfer, TxId};
+use crate::chain::{
+    AccountId, Block, BlockId, ChainId, Hash256, Header, NodeId, Seal, Signature, Transaction,
+    Transfer, TxId,
+};
 use bytes::Bytes;
 use std::borrow::Cow;
 use std::net::{IpAddr, SocketAddr};
@@ -18,7 +22,8 @@ use std::sync::Arc;
 pub struct Dissection {
     /// `None` if its code is unknown or missing.
     pub kind: Option<MessageKind>,
-    /// The length, the code, and then those of the message. A struct or a list is followed by its parts.
+    /// The length, the code, and then those of the message. A struct or a list is followed by its
+    /// parts.
     pub fields: Vec<Field>,
 }
 
@@ -103,7 +108,11 @@ impl Dissector<'_> {
     }
 
     /// The same for the field of a struct, whose type follows from `_accessor`.
-    pub(super) fn field_of<S, T: Dissect>(&mut self, name: &'static str, _accessor: fn(&S) -> &T) -> Option<()> {
+    pub(super) fn field_of<S, T: Dissect>(
+        &mut self,
+        name: &'static str,
+        _accessor: fn(&S) -> &T,
+    ) -> Option<()> {
         self.field::<T>(name)
     }
 
@@ -135,21 +144,30 @@ impl Dissector<'_> {
         self.fields.push(Field { name, depth: self.depth, bytes, value });
     }
 
-    fn leaf<T: Fixed>(&mut self, name: Cow<'static, str>, value: impl FnOnce(T) -> Value) -> Option<()> {
+    fn leaf<T: Fixed>(
+        &mut self,
+        name: Cow<'static, str>,
+        value: impl FnOnce(T) -> Value,
+    ) -> Option<()> {
         if self.bytes.len() - self.position < T::ENCODED_SIZE {
             return None;
         }
 
         let decoded = self.peek();
         let is_valid = decoded.is_some();
-        self.add(name, T::ENCODED_SIZE, decoded.map_or_else(|| Value::Word("invalid".to_owned()), value));
+        self.add(
+            name,
+            T::ENCODED_SIZE,
+            decoded.map_or_else(|| Value::Word("invalid".to_owned()), value),
+        );
         is_valid.then_some(())
     }
 
     fn list<T: Dissect>(&mut self, name: Cow<'static, str>) -> Option<()> {
         let count: u64 = self.peek()?;
         self.group(name, u64::ENCODED_SIZE, Value::List(count), |dissector| {
-            (0..count).try_for_each(|position| T::dissect(format!("[{position}]").into(), dissector))
+            (0..count)
+                .try_for_each(|position| T::dissect(format!("[{position}]").into(), dissector))
         })
     }
 
@@ -162,7 +180,8 @@ impl Dissector<'_> {
 
         let text = data.utf8_chunks().next().map_or("", |chunk| chunk.valid());
         // The bytes can end within a character.
-        let is_text = !text.contains('\0') && data.len() - text.len() < if is_whole { 1 } else { char::MAX.len_utf8() };
+        let is_text = !text.contains('\0')
+            && data.len() - text.len() < if is_whole { 1 } else { char::MAX.len_utf8() };
         let value = if is_text { Value::Text(text.to_owned()) } else { Value::Bytes(length) };
         self.add(name, u64::ENCODED_SIZE + data.len(), value);
         is_whole.then_some(())
@@ -216,7 +235,9 @@ impl<T: Fixed + Dissect> Dissect for Option<T> {
         if dissector.peek::<bool>() != Some(true) {
             return dissector.leaf(name, |_: bool| Value::Word("none".to_owned()));
         }
-        dissector.group(name, bool::ENCODED_SIZE, Value::Word("some".to_owned()), |dissector| dissector.field::<T>("value"))
+        dissector.group(name, bool::ENCODED_SIZE, Value::Word("some".to_owned()), |dissector| {
+            dissector.field::<T>("value")
+        })
     }
 }
 

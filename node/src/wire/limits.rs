@@ -11,7 +11,8 @@ pub const VERSION_HIGHEST: u16 = 1;
 pub use crate::chain::limits::MAX_LOCATOR;
 /// Accounts in a part of a state.
 pub use crate::chain::limits::PART_ACCOUNTS as MAX_ACCOUNTS;
-/// Headers in a message: about 330 KiB, which a home connection transfers in a fraction of a second.
+/// Headers in a message: about 330 KiB, which a home connection transfers in a fraction of a
+/// second.
 pub const MAX_HEADERS: usize = 2_000;
 /// Blocks in the answer to one request by height.
 pub const MAX_BLOCKS: u64 = 16;
@@ -29,12 +30,14 @@ pub const MAX_TEXT: usize = 256;
 /// Data of a published message or of a custom protocol's, in bytes.
 pub const MAX_DATA: usize = 64 << 10;
 
-/// Size of any payload in bytes: that of the largest block. Messages with an unknown code may be this large.
+/// Size of any payload in bytes: that of the largest block. Messages with an unknown code may be
+/// this large.
 pub const MAX_PAYLOAD: usize = MAX_BLOCK_BYTES + 1024;
-/// Size of the payload of a block that was not requested, in bytes: 128 KiB. Nodes send such blocks up to 64 KiB, and larger
-/// ones only in the compact form.
+/// Size of the payload of a block that was not requested, in bytes: 128 KiB. Nodes send such blocks
+/// up to 64 KiB, and larger ones only in the compact form.
 pub const MAX_UNREQUESTED_BLOCK: usize = 128 << 10;
-/// Bytes of a longer message in a chunk: as many as a node writes at once. Receivers do not buffer them.
+/// Bytes of a longer message in a chunk: as many as a node writes at once. Receivers do not buffer
+/// them.
 pub const MAX_CHUNK: usize = 256 << 10;
 /// Smallest frame that is compressed, in bytes. Smaller ones fit into one packet.
 pub const MIN_COMPRESSED: usize = 1 << 10;

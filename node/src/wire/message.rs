@@ -1,10 +1,13 @@
-//! The messages of the protocol: the single table that codec, limits, priorities, metrics and explanations derive from.
+//! The messages of the protocol: the single table that codec, limits, priorities, metrics and
+//! explanations derive from.
 
 use super::codec::{DecodeError, Decoder, Encoding};
 use super::dissection::Dissector;
 use super::limits::{MAX_PAYLOAD, MAX_UNREQUESTED_BLOCK};
 use super::{Capabilities, Introduction, NodeRecord, PeerAddress};
-use crate::chain::{Account, AccountId, Block, BlockId, ChainId, Hash256, Header, NodeId, Prefix, Transaction, TxId};
+use crate::chain::{
+    Account, AccountId, Block, BlockId, ChainId, Hash256, Header, NodeId, Prefix, Transaction, TxId,
+};
 use bytes::Bytes;
 use std::sync::Arc;
 
@@ -48,8 +51,19 @@ pub struct StateEntry {
     pub account: Account,
 }
 
-/// Why a node closes a connection that has no error. The number on the wire is the position of the variant.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize, bincode::Encode, bincode::Decode)]
+/// Why a node closes a connection that has no error. The number on the wire is the position of the
+/// variant.
+#[derive(
+    Clone,
+    Copy,
+    Debug,
+    PartialEq,
+    Eq,
+    serde::Serialize,
+    serde::Deserialize,
+    bincode::Encode,
+    bincode::Decode,
+)]
 #[serde(rename_all = "kebab-case")]
 pub enum GoodbyeReason {
     /// The node shuts down.
@@ -67,7 +81,17 @@ pub enum GoodbyeReason {
 }
 
 /// Why a node rejects a peer. The number on the wire is the position of the variant.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize, bincode::Encode, bincode::Decode)]
+#[derive(
+    Clone,
+    Copy,
+    Debug,
+    PartialEq,
+    Eq,
+    serde::Serialize,
+    serde::Deserialize,
+    bincode::Encode,
+    bincode::Decode,
+)]
 #[serde(rename_all = "kebab-case")]
 pub enum ErrorCode {
     /// Another chain, or another genesis block.
@@ -120,9 +144,11 @@ struct Properties {
     request: bool,
 }
 
-/// Generates [`Message`] and [`MessageKind`] from the table of messages. Fields are encoded in the order of their declaration.
+/// Generates [`Message`] and [`MessageKind`] from the table of messages. Fields are encoded in the
+/// order of their declaration.
 ///
-/// The first line of a message's comment is its [purpose](MessageKind::purpose), which users see: one plain sentence without links.
+/// The first line of a message's comment is its [purpose](MessageKind::purpose), which users see:
+/// one plain sentence without links.
 macro_rules! messages {
     ($(
         #[doc = $purpose:literal]
@@ -216,20 +242,22 @@ use Unrequested::{Always, Never, UnlessAnswer};
 const KIB: usize = 1024;
 
 messages! {
-    /// Opens the conversation: the node that dialed says who it is, which chain it follows, and how far it has got.
+    /// Opens the conversation: the node that dialed says who it is, which chain it follows, and how
+    /// far it has got.
     Handshake {
         /// Identity of the sender.
         hello: Hello,
     } = 0x01 { name: "handshake", max_payload: KIB, priority: Critical, unrequested: Never, request: false }
 
-    /// Accepts a handshake: the node that was dialed says who it is, and how far its own chain has got.
+    /// Accepts a handshake: the node that was dialed says who it is, and how far its own chain has
+    /// got.
     HandshakeAck {
         /// Identity of the sender.
         hello: Hello,
         /// Selected protocol version: the highest that both support.
         version: u16,
-        /// IP address of the dialing node as the sender sees it, in the form of a [`PeerAddress`]. Nodes learn their own address
-        /// from it.
+        /// IP address of the dialing node as the sender sees it, in the form of a [`PeerAddress`].
+        /// Nodes learn their own address from it.
         seen: [u8; 16],
     } = 0x02 { name: "handshake-ack", max_payload: KIB, priority: Critical, unrequested: Never, request: false }
 
@@ -257,13 +285,15 @@ messages! {
 
     /// Tells the receiver where other nodes listen, so that it can dial them.
     Peers {
-        /// Whether this answers a `GetPeers`. An announcement may overtake the answer and must not be mistaken for it.
+        /// Whether this answers a `GetPeers`. An announcement may overtake the answer and must not
+        /// be mistaken for it.
         answer: bool,
         /// At most [`MAX_PEERS`](super::limits::MAX_PEERS).
         addresses: Vec<PeerAddress>,
     } = 0x11 { name: "peers", max_payload: 64 * KIB, priority: Normal, unrequested: UnlessAnswer, request: false }
 
-    /// Asks for the nodes whose ids are closest to a target, by XOR distance, as one step of a Kademlia lookup.
+    /// Asks for the nodes whose ids are closest to a target, by XOR distance, as one step of a
+    /// Kademlia lookup.
     FindNode {
         /// Returned in the answer.
         nonce: u64,
@@ -279,7 +309,8 @@ messages! {
         nonce: u64,
         /// Record of the sender, if it knows its address.
         own: Option<NodeRecord>,
-        /// The closest nodes that the sender knows, at most [`MAX_RECORDS`](super::limits::MAX_RECORDS).
+        /// The closest nodes that the sender knows, at most
+        /// [`MAX_RECORDS`](super::limits::MAX_RECORDS).
         records: Vec<NodeRecord>,
     } = 0x13 { name: "nodes", max_payload: 4 * KIB, priority: Normal, unrequested: Never, request: false }
 
@@ -291,15 +322,19 @@ messages! {
         known: Vec<PeerAddress>,
     } = 0x14 { name: "get-peers-except", max_payload: 64 * KIB, priority: Normal, unrequested: Always, request: false }
 
-    /// Asks for the headers after the last block that both nodes have, which is how a download begins.
+    /// Asks for the headers after the last block that both nodes have, which is how a download
+    /// begins.
     GetHeaders {
-        /// Ids of the sender's chain from its end, increasingly far apart; at most [`MAX_LOCATOR`](super::limits::MAX_LOCATOR).
+        /// Ids of the sender's chain from its end, increasingly far apart; at most
+        /// [`MAX_LOCATOR`](super::limits::MAX_LOCATOR).
         locator: Vec<BlockId>,
     } = 0x20 { name: "get-headers", max_payload: 4 * KIB, priority: Normal, unrequested: Always, request: true }
 
-    /// Delivers the headers of consecutive blocks, so that the receiver can check a chain before it downloads the blocks.
+    /// Delivers the headers of consecutive blocks, so that the receiver can check a chain before it
+    /// downloads the blocks.
     Headers {
-        /// Whether this answers a `GetHeaders`. An announcement may overtake the answer and must not be mistaken for it.
+        /// Whether this answers a `GetHeaders`. An announcement may overtake the answer and must
+        /// not be mistaken for it.
         answer: bool,
         /// At most [`MAX_HEADERS`](super::limits::MAX_HEADERS), each the child of the one before.
         headers: Vec<Header>,
@@ -317,7 +352,8 @@ messages! {
         block: Arc<Block>,
     } = 0x23 { name: "block", max_payload: MAX_PAYLOAD, priority: Normal, unrequested: Never, request: false }
 
-    /// Asks for a range of blocks on the main chain by their height, each of which comes in a message of its own.
+    /// Asks for a range of blocks on the main chain by their height, each of which comes in a
+    /// message of its own.
     GetBlocks {
         /// Height of the first block.
         height: u64,
@@ -341,7 +377,8 @@ messages! {
         locator: Vec<BlockId>,
     } = 0x27 { name: "get-headers-until", max_payload: 4 * KIB, priority: Normal, unrequested: Always, request: true }
 
-    /// Asks for a part of the accounts as they were after a block, in order to start from that snapshot.
+    /// Asks for a part of the accounts as they were after a block, in order to start from that
+    /// snapshot.
     GetStatePart {
         /// The block.
         block: BlockId,
@@ -355,7 +392,8 @@ messages! {
         block: BlockId,
         /// The subtree.
         prefix: Prefix,
-        /// The hashes of its 16 subtrees, if it has many accounts; zeros for those without accounts.
+        /// The hashes of its 16 subtrees, if it has many accounts; zeros for those without
+        /// accounts.
         children: Vec<Hash256>,
         /// Its accounts, at most [`MAX_ACCOUNTS`](super::limits::MAX_ACCOUNTS).
         accounts: Vec<StateEntry>,
@@ -391,7 +429,8 @@ messages! {
         ids: Vec<TxId>,
     } = 0x35 { name: "get-data", max_payload: 33 * KIB, priority: Low, unrequested: Always, request: true }
 
-    /// Sends a block with only a short id for each payment, because the receiver has most of them in its mempool.
+    /// Sends a block with only a short id for each payment, because the receiver has most of them
+    /// in its mempool.
     CompactBlock {
         /// Whether this answers a `GetCompactBlock`.
         answer: bool,
@@ -419,16 +458,19 @@ messages! {
         transactions: Vec<Transaction>,
     } = 0x38 { name: "block-transactions", max_payload: 160 * KIB, priority: High, unrequested: Never, request: false }
 
-    /// Asks for a new block with only short ids in place of its payments, although a small block is sent whole.
+    /// Asks for a new block with only short ids in place of its payments, although a small block is
+    /// sent whole.
     GetCompactBlock {
         /// The block's id.
         id: BlockId,
     } = 0x39 { name: "get-compact-block", max_payload: 32, priority: High, unrequested: Never, request: true }
 
-    /// Asks the receiver to announce new payments instead of sending them, because the sender gets them sooner elsewhere.
+    /// Asks the receiver to announce new payments instead of sending them, because the sender gets
+    /// them sooner elsewhere.
     AnnounceOnly = 0x3a { name: "announce-only", max_payload: 0, priority: Normal, unrequested: Never, request: false }
 
-    /// Announces a block that the sender mined with a proof of space, which peers request if they accept the proof.
+    /// Announces a block that the sender mined with a proof of space, which peers request if they
+    /// accept the proof.
     ProofSubmission {
         /// The block's header, which contains the proof.
         header: Header,
@@ -474,13 +516,15 @@ messages! {
         number: u64,
     } = 0x52 { name: "receipt", max_payload: 8, priority: Normal, unrequested: Never, request: false }
 
-    /// Lists the ids of published messages, so that the receiver can ask for those that it has missed.
+    /// Lists the ids of published messages, so that the receiver can ask for those that it has
+    /// missed.
     AnnouncePublished {
         /// At most [`MAX_IDS`](super::limits::MAX_IDS).
         ids: Vec<Hash256>,
     } = 0x53 { name: "announce-published", max_payload: 33 * KIB, priority: Low, unrequested: Never, request: false }
 
-    /// Asks for published messages that were announced or, without any ids, for later ones to be pushed.
+    /// Asks for published messages that were announced or, without any ids, for later ones to be
+    /// pushed.
     GetPublished {
         /// At most [`MAX_IDS`](super::limits::MAX_IDS).
         ids: Vec<Hash256>,
@@ -499,7 +543,8 @@ messages! {
     AddressChecked {
         /// The IP address at which the sender sees the receiver, in the form of a [`PeerAddress`].
         ip: [u8; 16],
-        /// The port at which the sender has reached the receiver, or else the one that this connection comes from.
+        /// The port at which the sender has reached the receiver, or else the one that this
+        /// connection comes from.
         port: u16,
         /// Whether the sender has reached the receiver.
         reachable: bool,
@@ -517,7 +562,8 @@ messages! {
         introduction: Introduction,
     } = 0x5b { name: "introduce", max_payload: 54, priority: Critical, unrequested: Always, request: false }
 
-    /// Asks for the receiver's address in its local network, because another node is behind the same router.
+    /// Asks for the receiver's address in its local network, because another node is behind the
+    /// same router.
     GetLocalAddress {
         /// The other node.
         node: NodeId,
@@ -562,7 +608,9 @@ impl Message {
     pub const fn is_answer(&self) -> bool {
         matches!(
             self,
-            Self::Peers { answer: true, .. } | Self::Headers { answer: true, .. } | Self::CompactBlock { answer: true, .. }
+            Self::Peers { answer: true, .. }
+                | Self::Headers { answer: true, .. }
+                | Self::CompactBlock { answer: true, .. }
         )
     }
 
@@ -592,8 +640,8 @@ impl MessageKind {
         self.properties().unrequested
     }
 
-    /// Whether it requests a part of the chain or of the mempool. Pings and requests for addresses do not count: every peer gets
-    /// them.
+    /// Whether it requests a part of the chain or of the mempool. Pings and requests for addresses
+    /// do not count: every peer gets them.
     pub const fn is_request(self) -> bool {
         self.properties().request
     }

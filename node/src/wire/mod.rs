@@ -1,10 +1,11 @@
 //! The wire protocol: messages, their encoding and size caps, and frames.
 //!
-//! A frame is a length, a message code and a payload. Payloads are encoded by bincode, and large ones may be compressed with LZ4.
-//! [`encode`] turns a message into a frame, and a [`Decoder`] turns a stream of them back into messages.
+//! A frame is a length, a message code and a payload. Payloads are encoded by bincode, and large
+//! ones may be compressed with LZ4. [`encode`] turns a message into a frame, and a [`Decoder`]
+//! turns a stream of them back into messages.
 //!
-//! `docs/internals/protocol.md` describes it for other implementations. To add a message, add an entry to the table in `message.rs` and a
-//! handler in [`proto`](crate::proto).
+//! `docs/internals/protocol.md` describes it for other implementations. To add a message, add an
+//! entry to the table in `message.rs` and a handler in [`proto`](crate::proto).
 
 mod address;
 mod capabilities;
@@ -28,4 +29,6 @@ pub use dissection::{Dissection, Field, Value, dissect};
 pub use frame::compress;
 pub(crate) use frame::expand;
 pub use frame::{Frame, FrameReader, chunk_header};
-pub use message::{ErrorCode, GoodbyeReason, Hello, Message, MessageKind, Priority, StateEntry, Unrequested};
+pub use message::{
+    ErrorCode, GoodbyeReason, Hello, Message, MessageKind, Priority, StateEntry, Unrequested,
+};

@@ -65,7 +65,14 @@ fn frames(stream: &[u8], is_sent: bool) -> Vec<Frame> {
             frame = encode(&decode(frame[4], &frame[5..]).unwrap().unwrap()).to_vec();
         }
         let start = frame[..frame.len().min(FRAME_START)].into();
-        frames.push(Frame { index: 0, is_sent, size: frame.len() as u32, compressed, is_chunked, start });
+        frames.push(Frame {
+            index: 0,
+            is_sent,
+            size: frame.len() as u32,
+            compressed,
+            is_chunked,
+            start,
+        });
     }
     frames
 }
@@ -74,7 +81,8 @@ fn frames(stream: &[u8], is_sent: bool) -> Vec<Frame> {
 async fn captured_frames_are_those_that_the_connection_has_carried() {
     let lab = Lab::new();
     let start = async |number, bootstrap: &[SocketAddr]| {
-        // A limited bandwidth turns on compression and small chunks. Without pings, nothing is displaced on a slow machine.
+        // A limited bandwidth turns on compression and small chunks. Without pings, nothing is
+        // displaced on a slow machine.
         let config = Config {
             bandwidth: Bandwidth { peer: Some(400_000), total: None },
             timing: rumormill_node::proto::Timing { ping: NEVER, ..PATIENT },
@@ -96,7 +104,9 @@ async fn captured_frames_are_those_that_the_connection_has_carried() {
     let carried = tokio::spawn(proxy(listener, address(&alice)));
     bob_events.reaches_height(3).await;
 
-    let noise: Vec<u8> = (0..1_250_u32).flat_map(|number| rumormill_node::testing::nodes::keys(number).node_id().0).collect();
+    let noise: Vec<u8> = (0..1_250_u32)
+        .flat_map(|number| rumormill_node::testing::nodes::keys(number).node_id().0)
+        .collect();
     for (kind, data) in [("zeros", vec![0; 5_000]), ("noise", noise)] {
         for (node, events) in [(&alice, &bob_events), (&bob, &alice_events)] {
             let known = events.count();
@@ -112,14 +122,24 @@ async fn captured_frames_are_those_that_the_connection_has_carried() {
     bob.stop().await.unwrap();
 
     let entries = capture.read(Query::default()).into_iter();
-    let captured: Vec<Frame> =
-        entries.filter_map(|entry| if let Content::Frame(frame) = entry.content { Some(frame) } else { None }).collect();
+    let captured: Vec<Frame> = entries
+        .filter_map(
+            |entry| if let Content::Frame(frame) = entry.content { Some(frame) } else { None },
+        )
+        .collect();
     assert!(captured.iter().zip(0..).all(|(frame, index)| frame.index == index));
 
     for (is_sent, stream) in [(true, sent), (false, received)] {
-        let own: Vec<Frame> =
-            captured.iter().filter(|frame| frame.is_sent == is_sent).map(|frame| Frame { index: 0, ..frame.clone() }).collect();
+        let own: Vec<Frame> = captured
+            .iter()
+            .filter(|frame| frame.is_sent == is_sent)
+            .map(|frame| Frame { index: 0, ..frame.clone() })
+            .collect();
         assert_eq!(own, frames(&stream, is_sent));
-        assert!(own.iter().any(|frame| frame.compressed.is_some()) && own.iter().any(|frame| frame.is_chunked), "{own:?}");
+        assert!(
+            own.iter().any(|frame| frame.compressed.is_some())
+                && own.iter().any(|frame| frame.is_chunked),
+            "{own:?}"
+        );
     }
 }

@@ -27,7 +27,8 @@ async fn warning(events: &EventLog) -> String {
 async fn node_connects_to_a_dns_seed() {
     let lab = Lab::new();
     let (first, one) = lab.start(1, &[], false).await;
-    let resolver = DnsResolver::custom(|_| std::future::ready(Ok(vec![Ipv4Addr::LOCALHOST.into()])));
+    let resolver =
+        DnsResolver::custom(|_| std::future::ready(Ok(vec![Ipv4Addr::LOCALHOST.into()])));
     let (builder, two) = with_seeds(2, &[format!("seeds.test:{}", address(&first).port())]);
     let second = builder.dns(resolver).spawn().await.unwrap();
     let peer = two.find("a peer", |event| match event {
@@ -41,7 +42,8 @@ async fn node_connects_to_a_dns_seed() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn unresolvable_dns_seed_is_reported() {
-    let resolver = DnsResolver::custom(|_| std::future::ready(Err(std::io::Error::other("unknown name"))));
+    let resolver =
+        DnsResolver::custom(|_| std::future::ready(Err(std::io::Error::other("unknown name"))));
     let (builder, events) = with_seeds(3, &["nobody.test:1".to_owned()]);
     let node = builder.dns(resolver).spawn().await.unwrap();
     assert!(warning(&events).await.contains("unknown name"));
@@ -64,7 +66,8 @@ async fn pending_lookup_does_not_delay_a_stop() {
 
 #[tokio::test]
 async fn port_is_not_mapped_if_the_gateway_cannot_reach_the_node() {
-    let start = async |builder: NodeBuilder| match builder.upnp(Upnp::default()).spawn().await.err() {
+    let start = async |builder: NodeBuilder| match builder.upnp(Upnp::default()).spawn().await.err()
+    {
         Some(StartError::Upnp(error)) => error,
         other => panic!("{other:?}"),
     };
@@ -72,7 +75,10 @@ async fn port_is_not_mapped_if_the_gateway_cannot_reach_the_node() {
     let error = start(on_loopback).await;
     if cfg!(feature = "upnp") {
         assert_eq!(error, UpnpError::Loopback(Ipv4Addr::LOCALHOST.into()));
-        assert_eq!(start(rumormill_node::Node::builder(Lab::new().spec)).await, UpnpError::NotListening);
+        assert_eq!(
+            start(rumormill_node::Node::builder(Lab::new().spec)).await,
+            UpnpError::NotListening
+        );
     } else {
         assert_eq!(error, UpnpError::Unsupported);
     }
@@ -119,12 +125,16 @@ mod upnp {
         let gateway = TestGateway::start(GatewayBehavior::Normal).await;
         let (builder, events) = with_seeds(9, &[]);
         let node = builder.upnp(Upnp::at(gateway.search)).spawn().await.unwrap();
-        let mapped = |event: &Event| if let Event::Mapped { address } = event { Some(*address) } else { None };
+        let mapped = |event: &Event| {
+            if let Event::Mapped { address } = event { Some(*address) } else { None }
+        };
         let external = events.find("a mapping", mapped).await;
         // With a private external address, the mapping leads nowhere.
         gateway.set_behavior(GatewayBehavior::PrivateAddress);
         advance(RENEWAL).await;
-        let unmapped = |event: &Event| if let Event::Unmapped { address } = event { Some(*address) } else { None };
+        let unmapped = |event: &Event| {
+            if let Event::Unmapped { address } = event { Some(*address) } else { None }
+        };
         assert_eq!(events.find("the loss of the mapping", unmapped).await, external);
         let from = events.count();
         gateway.set_behavior(GatewayBehavior::Normal);
@@ -136,8 +146,11 @@ mod upnp {
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn failing_gateway_is_reported_and_does_not_delay_a_stop() {
         use GatewayBehavior::{Endless, PrivateAddress, Silent};
-        for (behavior, expected) in [(PrivateAddress, Some("another gateway")), (Endless, Some("invalid answer")), (Silent, None)]
-        {
+        for (behavior, expected) in [
+            (PrivateAddress, Some("another gateway")),
+            (Endless, Some("invalid answer")),
+            (Silent, None),
+        ] {
             let gateway = TestGateway::start(behavior).await;
             let (builder, events) = with_seeds(6, &[]);
             let node = builder.upnp(Upnp::at(gateway.search)).spawn().await.unwrap();

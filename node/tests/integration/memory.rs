@@ -20,8 +20,8 @@ const PAYMENT: Duration = Duration::from_millis(50);
 const PAYMENTS_PER_MINUTE: usize = 1_200;
 /// Memory of a block in one node without its body: the header and its index entries.
 const HEADER: usize = 512;
-/// Accepted growth in half an hour, in bytes: 10 for each transaction and node. The number of pending transactions varies by as
-/// much.
+/// Accepted growth in half an hour, in bytes: 10 for each transaction and node. The number of
+/// pending transactions varies by as much.
 const TOLERANCE: i64 = 1 << 20;
 
 fn keys(number: usize) -> KeyPair {
@@ -30,11 +30,15 @@ fn keys(number: usize) -> KeyPair {
 
 /// Creates a miner and other nodes, all connected.
 fn network() -> Simulation {
-    let mut allocation: Vec<_> = (0..ACCOUNTS).map(|account| (keys(account).account_id(), 1_000_000_000)).collect();
+    let mut allocation: Vec<_> =
+        (0..ACCOUNTS).map(|account| (keys(account).account_id(), 1_000_000_000)).collect();
     allocation.sort_unstable();
     let spec = ChainSpec { allocation, ..ChainSpec::lab() }.with_miners(4_000, TRIES);
     let mut sim = Simulation::new(Arc::new(spec), 1);
-    sim.set_links(LinkConditions { latency: Duration::from_millis(20), ..LinkConditions::default() });
+    sim.set_links(LinkConditions {
+        latency: Duration::from_millis(20),
+        ..LinkConditions::default()
+    });
     for node in 0..NODES {
         let config = Config {
             bootstrap: (0..node).map(Simulation::address).collect(),
@@ -57,7 +61,14 @@ fn run(minutes: usize) -> Vec<i64> {
             for payment in (minute - 1) * PAYMENTS_PER_MINUTE..minute * PAYMENTS_PER_MINUTE {
                 let [from, to] = [payment, payment + 1].map(|number| &accounts[number % ACCOUNTS]);
                 let nonce = (payment / ACCOUNTS) as u64;
-                let transfer = Transfer { chain, from: from.account_id(), to: to.account_id(), amount: 1, fee: 1, nonce };
+                let transfer = Transfer {
+                    chain,
+                    from: from.account_id(),
+                    to: to.account_id(),
+                    amount: 1,
+                    fee: 1,
+                    nonce,
+                };
                 sim.command(payment % NODES, Command::Submit(Box::new(transfer.sign(from))));
                 sim.run_for(PAYMENT);
             }
@@ -67,12 +78,16 @@ fn run(minutes: usize) -> Vec<i64> {
             assert_eq!(node.exceeded_limit(), None, "after {minute} minutes");
         }
         // The nodes and their stores share the blocks.
-        let blocks = sim.node(0).unwrap().ledger().tip().height as usize * (size_of::<Block>() + NODES * HEADER);
+        let blocks = sim.node(0).unwrap().ledger().tip().height as usize
+            * (size_of::<Block>() + NODES * HEADER);
         let transactions = minute * PAYMENTS_PER_MINUTE * size_of::<Transaction>();
         allocated - (blocks + transactions) as i64
     };
     let allocated: Vec<_> = (1..=minutes).map(&mut after_minute).collect();
-    println!("KiB after each minute: {:?}", allocated.iter().map(|bytes| bytes >> 10).collect::<Vec<_>>());
+    println!(
+        "KiB after each minute: {:?}",
+        allocated.iter().map(|bytes| bytes >> 10).collect::<Vec<_>>()
+    );
     allocated
 }
 

@@ -14,7 +14,8 @@ const MINER: AccountId = AccountId([5; 32]);
 
 /// A run takes long to compute, so the tests share two.
 fn runs() -> &'static [Plot; 2] {
-    static RUNS: std::sync::LazyLock<[Plot; 2]> = std::sync::LazyLock::new(|| [compute_run(MINER, 0), compute_run(MINER, 1)]);
+    static RUNS: std::sync::LazyLock<[Plot; 2]> =
+        std::sync::LazyLock::new(|| [compute_run(MINER, 0), compute_run(MINER, 1)]);
     &RUNS
 }
 
@@ -33,7 +34,9 @@ fn plot_grows_and_finds_the_closest_entry_of_all_runs() {
     plot.append(&runs()[1]).unwrap();
     let plot = PlotFile::open(&path).unwrap();
     assert_eq!((plot.runs(), plot.miner()), (2, MINER));
-    for challenge in [0, 1 << 63, u64::MAX, runs()[0].entries()[9].value, runs()[1].entries()[9].value + 1] {
+    for challenge in
+        [0, 1 << 63, u64::MAX, runs()[0].entries()[9].value, runs()[1].entries()[9].value + 1]
+    {
         let in_memory = runs().iter().filter_map(|run| run.closest(challenge).unwrap());
         let expected = in_memory.min_by_key(|entry| entry.value.wrapping_sub(challenge));
         assert_eq!(plot.closest(challenge).unwrap(), expected, "{challenge}");
@@ -56,13 +59,18 @@ fn damage_is_an_error() {
     for byte in [0, 0xff] {
         damaged_plot(&path, byte, RUN_ENTRIES / 2..RUN_ENTRIES - 64);
         let error = PlotFile::open(&path).err().unwrap().to_string();
-        assert!(error.contains("plot: a part ") && error.ends_with("is damaged. Delete the plot, and make it again"), "{error}");
+        assert!(
+            error.contains("plot: a part ")
+                && error.ends_with("is damaged. Delete the plot, and make it again"),
+            "{error}"
+        );
         // Too small to be found at the start.
         let middle = RUN_ENTRIES / 2;
         damaged_plot(&path, byte, middle..middle + 1);
         let plot = PlotFile::open(&path).unwrap();
         // The search takes the wrong side in the middle, and ends beside it.
-        let [low, high] = [9, RUN_ENTRIES as usize - 9].map(|position| plot.closest(runs()[0].entries()[position].value));
+        let [low, high] = [9, RUN_ENTRIES as usize - 9]
+            .map(|position| plot.closest(runs()[0].entries()[position].value));
         let (wrong, right) = if byte == 0 { (low, high) } else { (high, low) };
         assert!(right.unwrap().is_some() && wrong.unwrap_err().contains("is damaged"), "{byte}");
     }

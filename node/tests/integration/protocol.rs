@@ -1,7 +1,8 @@
 //! Compares the tables, numbers and examples of `docs/internals/protocol.md` with the code.
 
 use rumormill_node::chain::{
-    Account, AccountId, ChainSpec, KeyPair, Signature, State, Transaction, Transfer, TxId, transaction_root, verify_signatures,
+    Account, AccountId, ChainSpec, KeyPair, Signature, State, Transaction, Transfer, TxId,
+    transaction_root, verify_signatures,
 };
 use rumormill_node::net::limits::PENDING_INBOUND;
 use rumormill_node::proto::{Timing, limits as proto};
@@ -12,26 +13,36 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 fn document() -> String {
-    std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../../docs/internals/protocol.md")).unwrap()
+    std::fs::read_to_string(concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../../../docs/internals/protocol.md"
+    ))
+    .unwrap()
 }
 
 /// Returns the cells of the table under a heading.
 fn rows(document: &str, heading: &str) -> Vec<Vec<String>> {
     let section = document.split(heading).nth(1).unwrap().split("\n## ").next().unwrap();
-    let cells = |row: &str| row.trim_matches('|').split('|').map(|cell| cell.trim().to_owned()).collect();
+    let cells =
+        |row: &str| row.trim_matches('|').split('|').map(|cell| cell.trim().to_owned()).collect();
     section.lines().filter(|line| line.starts_with("| 0x")).map(cells).collect()
 }
 
 /// Returns the text under a heading of the third level.
 fn section(heading: &str) -> String {
     let document = document();
-    let after = document.split(&format!("\n### {heading}")).nth(1).unwrap_or_else(|| panic!("no section {heading}"));
+    let after = document
+        .split(&format!("\n### {heading}"))
+        .nth(1)
+        .unwrap_or_else(|| panic!("no section {heading}"));
     after.split("\n##").next().unwrap().to_owned()
 }
 
 /// Returns the bytes of an example, which follow its name on an indented line.
 fn example(section: &str, name: &str) -> Vec<u8> {
-    let value = section.lines().find_map(|line| line.strip_prefix("    ")?.strip_prefix(name)?.strip_prefix("  "));
+    let value = section
+        .lines()
+        .find_map(|line| line.strip_prefix("    ")?.strip_prefix(name)?.strip_prefix("  "));
     unhex(value.unwrap_or_else(|| panic!("no example {name:?}")))
 }
 
@@ -53,10 +64,14 @@ fn code(text: &str) -> u8 {
 
 #[test]
 fn all_messages_are_documented_with_code_and_size_limit() {
-    let documented: Vec<(u8, String, usize)> =
-        rows(&document(), "\n## 4. Messages").into_iter().map(|row| (code(&row[0]), row[1].clone(), bytes(&row[2]))).collect();
-    let real: Vec<(u8, String, usize)> =
-        MessageKind::ALL.iter().map(|kind| (*kind as u8, format!("{kind:?}"), kind.max_payload())).collect();
+    let documented: Vec<(u8, String, usize)> = rows(&document(), "\n## 4. Messages")
+        .into_iter()
+        .map(|row| (code(&row[0]), row[1].clone(), bytes(&row[2])))
+        .collect();
+    let real: Vec<(u8, String, usize)> = MessageKind::ALL
+        .iter()
+        .map(|kind| (*kind as u8, format!("{kind:?}"), kind.max_payload()))
+        .collect();
     assert_eq!(documented, real);
 }
 
@@ -64,7 +79,9 @@ fn all_messages_are_documented_with_code_and_size_limit() {
 #[test]
 fn all_capability_bits_are_documented() {
     let source = include_str!("../../src/wire/capabilities.rs");
-    let defined = source.lines().filter_map(|line| line.split_once("Self(1 << ")?.1.split_once(')')?.0.parse().ok());
+    let defined = source
+        .lines()
+        .filter_map(|line| line.split_once("Self(1 << ")?.1.split_once(')')?.0.parse().ok());
     let defined: Vec<u32> = defined.collect();
     let constants = source.matches(": Self = ").count();
     assert_eq!(defined.len(), constants - 1, "each constant but PEER is written as a single bit");
@@ -72,15 +89,18 @@ fn all_capability_bits_are_documented() {
     let document = document();
     let (_, table) = document.split_once("| Capability bit |").unwrap();
     let rows = table.lines().skip(2).take_while(|line| line.starts_with('|'));
-    let documented: Vec<u32> = rows.map(|row| row.split('|').nth(1).unwrap().trim().parse().unwrap()).collect();
+    let documented: Vec<u32> =
+        rows.map(|row| row.split('|').nth(1).unwrap().trim().parse().unwrap()).collect();
     assert_eq!(documented, defined);
 }
 
 #[test]
 fn reserved_codes_are_unused() {
     let document = document();
-    let reserved: BTreeSet<u8> =
-        rows(&document, "\n## 14. Reserved").iter().flat_map(|row| row[0].split(", ").map(code).collect::<Vec<_>>()).collect();
+    let reserved: BTreeSet<u8> = rows(&document, "\n## 14. Reserved")
+        .iter()
+        .flat_map(|row| row[0].split(", ").map(code).collect::<Vec<_>>())
+        .collect();
     assert!(!reserved.is_empty());
     assert!(reserved.iter().all(|code| MessageKind::from_code(*code).is_none()));
 }
@@ -88,7 +108,12 @@ fn reserved_codes_are_unused() {
 /// A number as `10,000`.
 fn number(number: u64) -> String {
     let digits = number.to_string();
-    let groups: Vec<&str> = digits.as_bytes().rchunks(3).rev().map(|group| std::str::from_utf8(group).unwrap()).collect();
+    let groups: Vec<&str> = digits
+        .as_bytes()
+        .rchunks(3)
+        .rev()
+        .map(|group| std::str::from_utf8(group).unwrap())
+        .collect();
     groups.join(",")
 }
 
@@ -96,7 +121,9 @@ fn number(number: u64) -> String {
 fn time(time: Duration) -> String {
     match (time.as_secs(), time.subsec_millis()) {
         (0, millis @ 0..100) => format!("{millis} ms"),
-        (seconds, 0) if seconds >= 3_600 && seconds % 3_600 == 0 => format!("{} h", seconds / 3_600),
+        (seconds, 0) if seconds >= 3_600 && seconds % 3_600 == 0 => {
+            format!("{} h", seconds / 3_600)
+        }
         (seconds, 0) if seconds > 60 && seconds % 60 == 0 => format!("{} minutes", seconds / 60),
         _ => format!("{} s", time.as_secs_f64()),
     }
@@ -114,13 +141,17 @@ fn documented_times_are_those_of_the_profiles() {
         ("Frame timeout", |timing| time(timing.frame)),
         ("Write timeout", |timing| time(timing.stalled)),
         ("Longest wait of an urgent message", |timing| time(timing.stalled)),
-        ("Block request timeout", |timing| format!("{} and {}", time(timing.request.0), time(timing.request.1))),
+        ("Block request timeout", |timing| {
+            format!("{} and {}", time(timing.request.0), time(timing.request.1))
+        }),
         ("Idle timeout", |timing| time(timing.idle)),
         ("Batching of transactions", |timing| time(timing.announce)),
         ("`GetPeers` interval", |timing| time(timing.peer_exchange)),
         ("Cache lifetime", |timing| time(timing.answer)),
         ("Address announcement interval", |timing| time(timing.gossip.0)),
-        ("Redial back-off", |timing| format!("{} to {}", time(timing.redial.0), time(timing.redial.1))),
+        ("Redial back-off", |timing| {
+            format!("{} to {}", time(timing.redial.0), time(timing.redial.1))
+        }),
         ("Redial after a wrong chain", |timing| time(timing.refused)),
     ];
     let document = document();
@@ -129,7 +160,11 @@ fn documented_times_are_those_of_the_profiles() {
         let row = section.lines().find(|line| line.starts_with(&format!("| {what}"))).unwrap();
         let cells: Vec<&str> = row.split('|').map(str::trim).collect();
         assert!(cells[2].starts_with(&cell(&Timing::LAB)), "lab: {} in {row}", cell(&Timing::LAB));
-        assert!(cells[3].starts_with(&cell(&Timing::PUBLIC)), "public: {} in {row}", cell(&Timing::PUBLIC));
+        assert!(
+            cells[3].starts_with(&cell(&Timing::PUBLIC)),
+            "public: {} in {row}",
+            cell(&Timing::PUBLIC)
+        );
     }
 }
 
@@ -140,9 +175,16 @@ fn documented_limits_are_those_of_the_code() {
         format!("The protocol version is **{VERSION_HIGHEST}**"),
         format!("plus {} that the user requests", proto::USER_CONNECTIONS),
         format!("| Inbound handshakes in progress | {PENDING_INBOUND};"),
-        format!("up to {} messages and {} MiB.", number(proto::OUTBOX_MESSAGES as u64), proto::OUTBOX_BYTES >> 20),
+        format!(
+            "up to {} messages and {} MiB.",
+            number(proto::OUTBOX_MESSAGES as u64),
+            proto::OUTBOX_BYTES >> 20
+        ),
         format!("older than {} are dropped", time(proto::OUTBOX_AGE)),
-        format!("| Transactions awaiting verification | {};", number(proto::TRANSACTIONS_CHECKING as u64)),
+        format!(
+            "| Transactions awaiting verification | {};",
+            number(proto::TRANSACTIONS_CHECKING as u64)
+        ),
         format!("| {} ids, for ", number(proto::SEEN_IDS as u64)),
     ] {
         assert!(document.contains(&wanted), "the document does not contain: {wanted}");
@@ -174,25 +216,38 @@ fn lab_chain_is_as_documented() {
 #[test]
 fn example_of_a_frame_is_a_ping() {
     let document = document();
-    let frame = document.split("with nonce 7 and time 1,000 is `").nth(1).unwrap().split('`').next().unwrap();
+    let frame = document
+        .split("with nonce 7 and time 1,000 is `")
+        .nth(1)
+        .unwrap()
+        .split('`')
+        .next()
+        .unwrap();
     assert_eq!(unhex(frame), encode(&Message::Ping { nonce: 7, time: 1_000 }));
     assert_eq!(unhex(frame), vector("Ping"));
 }
 
 /// Returns the faucet's payment in the examples of sections 6.4 and 6.5.
 fn payment(nonce: u64) -> Transaction {
-    let (spec, faucet, to) = (ChainSpec::lab(), ChainSpec::lab_faucet(), KeyPair::from_seed([1; 32]).account_id());
-    Transfer { chain: spec.chain, from: faucet.account_id(), to, amount: 2_500, fee: 10, nonce }.sign(&faucet)
+    let (spec, faucet, to) =
+        (ChainSpec::lab(), ChainSpec::lab_faucet(), KeyPair::from_seed([1; 32]).account_id());
+    Transfer { chain: spec.chain, from: faucet.account_id(), to, amount: 2_500, fee: 10, nonce }
+        .sign(&faucet)
 }
 
 #[test]
 fn example_of_a_signed_transaction_is_encoded_and_decoded() {
     let section = section("6.4 ");
-    let fields = ["chain", "from", "to", "amount", "fee", "nonce", "signature"].map(|name| example(&section, name)).concat();
+    let fields = ["chain", "from", "to", "amount", "fee", "nonce", "signature"]
+        .map(|name| example(&section, name))
+        .concat();
     let message = Message::Transactions { transactions: vec![payment(0)] };
     let count = 1u64.to_le_bytes();
     assert_eq!(encode(&message)[5..], [&count[..], &fields].concat());
-    assert_eq!(decode(MessageKind::Transactions as u8, &[&count[..], &fields].concat()), Ok(Some(message)));
+    assert_eq!(
+        decode(MessageKind::Transactions as u8, &[&count[..], &fields].concat()),
+        Ok(Some(message))
+    );
     assert_eq!(payment(0).verify(ChainSpec::lab().chain), Ok(()));
     assert_eq!(payment(0).id().0[..], example(&section, "transaction id"));
 }
@@ -213,12 +268,15 @@ fn example_of_a_transaction_root_is_correct() {
 fn examples_of_state_roots_are_correct() {
     let section = section("6.7 ");
     let root = |accounts: &[u8]| {
-        let account = |n: &u8| (AccountId([*n; 32]), Account { balance: 100 * u64::from(*n), nonce: u64::from(*n) });
+        let account = |n: &u8| {
+            (AccountId([*n; 32]), Account { balance: 100 * u64::from(*n), nonce: u64::from(*n) })
+        };
         State::from_accounts(accounts.iter().map(account)).root()
     };
     let all: Vec<u8> = (1..=255).collect();
     for (accounts, count) in [("none", 0), ("1 to 16", 16), ("1 to 17", 17), ("1 to 255", 255)] {
-        let row = section.lines().find(|line| line.starts_with(&format!("| {accounts} |"))).unwrap();
+        let row =
+            section.lines().find(|line| line.starts_with(&format!("| {accounts} |"))).unwrap();
         assert!(row.contains(&format!("`{}`", root(&all[..count]))), "{row}");
     }
     // A bucket's hash does not depend on its position in the tree.
@@ -229,7 +287,8 @@ fn examples_of_state_roots_are_correct() {
 #[test]
 fn signatures_of_small_order_follow_zip_215() {
     let section = section("6.9 ");
-    let points: Vec<[u8; 32]> = section.lines().filter_map(|line| Some(id(&unhex(line.strip_prefix("    ")?)))).collect();
+    let points: Vec<[u8; 32]> =
+        section.lines().filter_map(|line| Some(id(&unhex(line.strip_prefix("    ")?)))).collect();
     assert_eq!(points.iter().collect::<BTreeSet<_>>().len(), 14);
     let scalars: Vec<([u8; 32], bool)> = section
         .lines()
@@ -242,8 +301,12 @@ fn signatures_of_small_order_follow_zip_215() {
             transfer: Transfer { from: AccountId(*key), ..payment(0).transfer },
             signature: Signature([*point, scalar].concat().try_into().unwrap()),
         };
-        let all: Vec<_> = points.iter().flat_map(|key| points.iter().map(|point| signed(key, point))).collect();
-        assert!(all.iter().all(|transaction| transaction.verify(ChainSpec::lab().chain).is_ok() == valid));
+        let all: Vec<_> =
+            points.iter().flat_map(|key| points.iter().map(|point| signed(key, point))).collect();
+        assert!(
+            all.iter()
+                .all(|transaction| transaction.verify(ChainSpec::lab().chain).is_ok() == valid)
+        );
         assert_eq!(verify_signatures(all.iter()), if valid { Ok(()) } else { Err(0) });
     }
     let no_point = section.split("is not a point").next().unwrap().rsplit('`').nth(1).unwrap();

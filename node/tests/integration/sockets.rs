@@ -1,6 +1,7 @@
 //! Nodes over TCP on loopback: synchronization, link conditions, pauses, shutdown.
 //!
-//! No test sleeps until something has happened: each waits for an event, with a timeout that only a bug reaches.
+//! No test sleeps until something has happened: each waits for an event, with a timeout that only a
+//! bug reaches.
 
 use rumormill_node::Node;
 use rumormill_node::chain::{AccountId, ChainSpec, Transfer};
@@ -9,7 +10,8 @@ use rumormill_node::net::limits::PENDING_INBOUND;
 use rumormill_node::net::secure::{Credentials, secure};
 use rumormill_node::net::{StartError, Transport};
 use rumormill_node::proto::{
-    Config, DialError, Direction, DisconnectReason, Event, Input, NodeBehavior, OutboxStats, Output, State, Time, Timing,
+    Config, DialError, Direction, DisconnectReason, Event, Input, NodeBehavior, OutboxStats,
+    Output, State, Time, Timing,
 };
 use rumormill_node::store::{Batch, MemoryStore, SharedStore, Store};
 use rumormill_node::testing::chain::{Builder, easy_spec};
@@ -41,7 +43,9 @@ async fn new_node_synchronizes_with_a_miner() {
     let (tip, _) = events.tip();
     miner_events.reaches_tip(tip).await;
     stop(miner, &miner_events).await;
-    events.wait_for("the end of the connection", |event| matches!(event, Event::Disconnected { .. })).await;
+    events
+        .wait_for("the end of the connection", |event| matches!(event, Event::Disconnected { .. }))
+        .await;
     assert!(!other.has_stopped());
     stop(other, &events).await;
 }
@@ -101,8 +105,14 @@ async fn three_nodes_converge_and_relay_a_transaction() {
     three.reaches_height(3).await;
     // From the faucet, whose balance no reorganization changes.
     let faucet = ChainSpec::lab_faucet();
-    let transfer =
-        Transfer { chain: lab.spec.chain, from: faucet.account_id(), to: AccountId([77; 32]), amount: 10, fee: 1, nonce: 0 };
+    let transfer = Transfer {
+        chain: lab.spec.chain,
+        from: faucet.account_id(),
+        to: AccountId([77; 32]),
+        amount: 10,
+        fee: 1,
+        nonce: 0,
+    };
     third.submit(transfer.sign(&faucet)).await.unwrap();
     let mined = |event: &Event| matches!(event, Event::TipChanged { transactions: 1.., .. });
     one.wait_for("the transaction in a block", mined).await;
@@ -143,7 +153,9 @@ async fn port_in_use_is_reported_and_free_after_a_stop() {
     let (first, events) = lab.start(1, &[], false).await;
     let taken = address(&first);
     let (builder, _) = lab.node(2, Config::default());
-    let Err(error) = builder.listen(taken).spawn().await else { panic!("two nodes listen on one port") };
+    let Err(error) = builder.listen(taken).spawn().await else {
+        panic!("two nodes listen on one port")
+    };
     assert!(matches!(&error, StartError::Listen { address, .. } if *address == taken));
     assert!(error.to_string().contains("choose another port"), "{error}");
     stop(first, &events).await;
@@ -158,7 +170,11 @@ async fn dropped_handle_stops_the_node() {
     let address = address(&node);
     drop(node);
     events.wait_for("the end", |event| matches!(event, Event::Stopped)).await;
-    assert!(timeout(TIMEOUT, async { while TcpStream::connect(address).await.is_ok() {} }).await.is_ok());
+    assert!(
+        timeout(TIMEOUT, async { while TcpStream::connect(address).await.is_ok() {} })
+            .await
+            .is_ok()
+    );
 }
 
 /// There are more of them than slots for pending connections.
@@ -173,7 +189,8 @@ async fn silent_connections_are_closed_and_do_not_block_others() {
     let (honest, honest_events) = lab.start(2, &[address(&node)], false).await;
     honest_events.has_peer().await;
     for mut stream in silent {
-        let read = timeout(TIMEOUT, stream.read(&mut [0; 1])).await.expect("the connection is still open");
+        let read =
+            timeout(TIMEOUT, stream.read(&mut [0; 1])).await.expect("the connection is still open");
         assert!(!matches!(read, Ok(1..)), "silent peers get no answer");
     }
     stop(honest, &honest_events).await;
@@ -205,7 +222,8 @@ async fn peers_that_do_not_read_do_not_delay_a_stop() {
 /// Starts a miner and a node that connects to it.
 async fn connected_pair(lab: &Lab, timing: Timing) -> [(Node, EventLog); 2] {
     let (first, one) = lab.start_with(1, Config { timing, ..config(&[], true) }).await;
-    let (second, two) = lab.start_with(2, Config { timing, ..config(&[address(&first)], false) }).await;
+    let (second, two) =
+        lab.start_with(2, Config { timing, ..config(&[address(&first)], false) }).await;
     for events in [&one, &two] {
         events.has_peer().await;
     }
@@ -229,8 +247,11 @@ fn round_trip(min: u64, max: u64) -> impl FnMut(&Event) -> bool {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn latency_applies_to_each_direction() {
     let lab = Lab::new();
-    let timing =
-        Timing { ping: Duration::from_millis(200), report: (Duration::from_millis(100), Duration::from_secs(10)), ..Timing::LAB };
+    let timing = Timing {
+        ping: Duration::from_millis(200),
+        report: (Duration::from_millis(100), Duration::from_secs(10)),
+        ..Timing::LAB
+    };
     let [(first, one), (second, two)] = connected_pair(&lab, timing).await;
     one.wait_for("a fast link", round_trip(0, 100)).await;
     first.set_link(second.id(), delay(150));
@@ -247,10 +268,14 @@ async fn latency_applies_to_each_direction() {
     // The outbox of a cut link fills, and empties when the link is restored.
     let from = one.count();
     first.set_link(second.id(), cut());
-    let waiting = |event: &Event| matches!(event, Event::Outbox { stats: OutboxStats { messages: 1.., bytes: 1.., .. }, .. });
+    let waiting = |event: &Event| {
+        matches!(event, Event::Outbox { stats: OutboxStats { messages: 1.., bytes: 1.., .. }, .. })
+    };
     one.wait_for_after(from, "a queued message", waiting).await;
     first.set_link(second.id(), LinkConditions::default());
-    let empty = |event: &Event| matches!(event, Event::Outbox { stats: OutboxStats { messages: 0, bytes: 0, .. }, .. });
+    let empty = |event: &Event| {
+        matches!(event, Event::Outbox { stats: OutboxStats { messages: 0, bytes: 0, .. }, .. })
+    };
     one.wait_for_after(from, "an empty outbox", empty).await;
     stop(second, &two).await;
     stop(first, &one).await;
@@ -259,8 +284,11 @@ async fn latency_applies_to_each_direction() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn packet_loss_is_reported_for_lossy_links_only() {
     let lab = Lab::new();
-    let timing =
-        Timing { ping: Duration::from_millis(50), report: (Duration::from_millis(100), Duration::from_secs(10)), ..Timing::LAB };
+    let timing = Timing {
+        ping: Duration::from_millis(50),
+        report: (Duration::from_millis(100), Duration::from_secs(10)),
+        ..Timing::LAB
+    };
     let [(first, one), (second, two)] = connected_pair(&lab, timing).await;
     first.set_link(second.id(), LinkConditions { loss: 300_000, ..Default::default() });
     let counted = |event: &Event| match event {
@@ -271,19 +299,27 @@ async fn packet_loss_is_reported_for_lossy_links_only() {
     assert!(lost * 10 > sent && lost * 2 < sent, "{lost} of {sent} at 30 %");
     stop(second, &two).await;
     stop(first, &one).await;
-    assert!(!two.contains(0, |event| matches!(event, Event::Loss { .. })), "the other direction is not lossy");
+    assert!(
+        !two.contains(0, |event| matches!(event, Event::Loss { .. })),
+        "the other direction is not lossy"
+    );
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn peers_reconnect_after_a_cut_link_is_restored() {
     let lab = Lab::new();
-    let timing = Timing { ping: Duration::from_millis(200), pong: Duration::from_secs(4), ..Timing::LAB };
+    let timing =
+        Timing { ping: Duration::from_millis(200), pong: Duration::from_secs(4), ..Timing::LAB };
     let [(first, one), (second, two)] = connected_pair(&lab, timing).await;
     let from = (one.count(), two.count());
     first.set_link(second.id(), cut());
     second.set_link(first.id(), cut());
     for (events, from) in [(&one, from.0), (&two, from.1)] {
-        events.wait_for_after(from, "the end of the connection", |event| matches!(event, Event::Disconnected { .. })).await;
+        events
+            .wait_for_after(from, "the end of the connection", |event| {
+                matches!(event, Event::Disconnected { .. })
+            })
+            .await;
     }
     // The second node's dials time out, and the first never sees them.
     let reason = two.find_after(two.count(), "a failed dial", |event| match event {
@@ -297,7 +333,9 @@ async fn peers_reconnect_after_a_cut_link_is_restored() {
     first.set_link(second.id(), LinkConditions::default());
     second.set_link(first.id(), LinkConditions::default());
     for (events, from) in [(&one, from.0), (&two, from.1)] {
-        events.wait_for_after(from, "the peer again", |event| matches!(event, Event::NewPeer { .. })).await;
+        events
+            .wait_for_after(from, "the peer again", |event| matches!(event, Event::NewPeer { .. }))
+            .await;
     }
     two.reaches_height(height + 1).await;
     for events in [&one, &two] {
@@ -328,7 +366,12 @@ async fn killed_node_restarts_from_its_store() {
     let stored = store.clone().load().unwrap().expect("some blocks are stored");
     let (builder, again) = lab.node(1, config(&[], true));
     let first = builder.listen(listened).store(store).spawn().await.unwrap();
-    again.wait_for("a start", |event| matches!(event, Event::Started { tip, .. } if *tip == stored.tip)).await;
+    again
+        .wait_for(
+            "a start",
+            |event| matches!(event, Event::Started { tip, .. } if *tip == stored.tip),
+        )
+        .await;
     again.has_peer().await;
     two.reaches_height(two.tip().1 + 2).await;
     assert_eq!(one.count(), count, "a killed node emits no events");
@@ -345,7 +388,8 @@ async fn paused_node_resumes_without_penalties() {
     two.reaches_height(2).await;
     let stats = |event: &Event| matches!(event, Event::TrafficStats { .. });
     first.set_paused(true);
-    // Inputs that the node had already received are handled within a whole second of the other node.
+    // Inputs that the node had already received are handled within a whole second of the other
+    // node.
     let two_reports = async || {
         for _ in 0..2 {
             two.wait_for_after(two.count(), "a second", stats).await;
@@ -441,11 +485,16 @@ async fn datagrams_are_duplicated_and_reordered_after_their_data_is_stored() {
     let (lab, mut store) = (Lab::new(), shared_store());
     let (builder, sender_events) = lab.node(1, config(&[], false));
     let sender = builder.protocol(Counts).store(store.clone()).spawn().await.unwrap();
-    sender.set_link(keys(2).node_id(), LinkConditions { duplicate: MILLION, reorder: MILLION, ..LinkConditions::default() });
+    sender.set_link(
+        keys(2).node_id(),
+        LinkConditions { duplicate: MILLION, reorder: MILLION, ..LinkConditions::default() },
+    );
     let (builder, events) = lab.node(2, config(&[address(&sender)], false));
     let receiver = builder.protocol(Counts).spawn().await.unwrap();
 
-    let text = |event: &Event| if let Event::Custom { text, .. } = event { Some(text.clone()) } else { None };
+    let text = |event: &Event| {
+        if let Event::Custom { text, .. } = event { Some(text.clone()) } else { None }
+    };
     events.find("a datagram", text).await;
     assert_eq!(store.load().unwrap().unwrap().protocols.into_values().collect::<Vec<_>>(), [[50]]);
     let mut received = Vec::new();

@@ -1,8 +1,9 @@
 //! Compares the share of stale blocks in the simulation with theory.
 //!
-//! Of `n` equal miners, one finds a competing block while a block is on its way to it with a probability of
-//! 1 - exp(-(1 - 1/n) * delay / interval). The default test compares a few thousand blocks for each ratio of delay to interval.
-//! For longer runs: `cargo test --release -p node-tests stale_blocks -- --ignored --nocapture`.
+//! Of `n` equal miners, one finds a competing block while a block is on its way to it with a
+//! probability of 1 - exp(-(1 - 1/n) * delay / interval). The default test compares a few thousand
+//! blocks for each ratio of delay to interval. For longer runs: `cargo test --release -p node-tests
+//! stale_blocks -- --ignored --nocapture`.
 
 use rumormill_node::chain::{BlockId, ChainSpec, KeyPair};
 use rumormill_node::link::LinkConditions;
@@ -33,7 +34,9 @@ impl Stats {
                 self.mined.insert(*id, event.at);
                 *self.at_height.entry(*height).or_default() += 1;
             }
-            Event::BlockReceived { id, height, .. } => self.received.push((*height, event.at.since(self.mined[id]))),
+            Event::BlockReceived { id, height, .. } => {
+                self.received.push((*height, event.at.since(self.mined[id])))
+            }
             _ => {}
         }
     }
@@ -43,16 +46,18 @@ impl Stats {
         self.received.clear();
     }
 
-    /// Returns the mean propagation time in seconds. Nodes request competing blocks only when they need them, so heights with
-    /// several blocks do not count.
+    /// Returns the mean propagation time in seconds. Nodes request competing blocks only when they
+    /// need them, so heights with several blocks do not count.
     fn delay(&self) -> f64 {
-        let uncontested = self.received.iter().filter(|(height, _)| self.at_height.get(height) == Some(&1));
+        let uncontested =
+            self.received.iter().filter(|(height, _)| self.at_height.get(height) == Some(&1));
         let times: Vec<_> = uncontested.map(|(_, time)| time.as_secs_f64()).collect();
         times.iter().sum::<f64>() / times.len() as f64
     }
 }
 
-/// Runs a full mesh of equal miners for about this many blocks. Returns the measured and the expected number of stale blocks.
+/// Runs a full mesh of equal miners for about this many blocks. Returns the measured and the
+/// expected number of stale blocks.
 fn stale_blocks(miners: u64, ratio: f64, blocks: u32) -> (f64, f64) {
     let keys = |index: u64| KeyPair::from_seed([u8::try_from(index).unwrap() + 1; 32]);
     let spec = ChainSpec::lab().with_miners(INTERVAL.as_millis() as u64, miners * TRIES);
@@ -73,7 +78,8 @@ fn stale_blocks(miners: u64, ratio: f64, blocks: u32) -> (f64, f64) {
     }
     // The first blocks are mined before the nodes are connected.
     sim.run_for(INTERVAL * 20);
-    let height = |sim: &Simulation| sim.nodes().map(|node| node.ledger().tip().height).max().unwrap();
+    let height =
+        |sim: &Simulation| sim.nodes().map(|node| node.ledger().tip().height).max().unwrap();
     let (begun, started) = (height(&sim), sim.now());
     stats.lock().unwrap().reset();
     sim.run_for(INTERVAL * blocks);
@@ -88,9 +94,14 @@ fn stale_blocks(miners: u64, ratio: f64, blocks: u32) -> (f64, f64) {
 /// The difference may be four standard deviations plus `tolerance` times the expected number.
 fn compare(miners: u64, ratio: f64, blocks: u32, tolerance: f64) {
     let (stale, expected) = stale_blocks(miners, ratio, blocks);
-    println!("{miners} miners, ratio {ratio}: {stale} stale blocks of {blocks}, {expected:.1} expected");
+    println!(
+        "{miners} miners, ratio {ratio}: {stale} stale blocks of {blocks}, {expected:.1} expected"
+    );
     let most = 4.0 * expected.sqrt() + tolerance * expected;
-    assert!((stale - expected).abs() <= most, "{miners} miners, ratio {ratio}: {stale} stale blocks instead of {expected:.1}");
+    assert!(
+        (stale - expected).abs() <= most,
+        "{miners} miners, ratio {ratio}: {stale} stale blocks instead of {expected:.1}"
+    );
 }
 
 #[test]

@@ -1,15 +1,19 @@
 //! Nodes over each transport, and connections that are refused before any cryptography.
 //!
-//! No test sleeps until something has happened: each waits for an event, with a timeout that only a bug reaches.
+//! No test sleeps until something has happened: each waits for an event, with a timeout that only a
+//! bug reaches.
 
 use crate::websocket_proxy;
 use rumormill_node::Node;
 use rumormill_node::net::Transport;
 use rumormill_node::net::limits::REFERRALS;
 use rumormill_node::net::secure::{Credentials, SecureError, secure};
-use rumormill_node::proto::{Admission, Config, DialError, Direction, DisconnectReason, Event, Timing};
+use rumormill_node::proto::{
+    Admission, Config, DialError, Direction, DisconnectReason, Event, Timing,
+};
 use rumormill_node::testing::nodes::{
-    EventLog, Lab, LoggedEvent, NEVER, PATIENT, TIMEOUT, address, config, key_seed, keys, with_admission,
+    EventLog, Lab, LoggedEvent, NEVER, PATIENT, TIMEOUT, address, config, key_seed, keys,
+    with_admission,
 };
 use rumormill_node::testing::raw_peer::RawPeer;
 use std::collections::BTreeSet;
@@ -22,7 +26,13 @@ use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-async fn start(lab: &Lab, number: u32, transport: Transport, bootstrap: &[SocketAddr], mines: bool) -> (Node, EventLog) {
+async fn start(
+    lab: &Lab,
+    number: u32,
+    transport: Transport,
+    bootstrap: &[SocketAddr],
+    mines: bool,
+) -> (Node, EventLog) {
     let (builder, events) = lab.node(number, config(bootstrap, mines));
     (builder.transport(transport).spawn().await.unwrap(), events)
 }
@@ -62,7 +72,12 @@ async fn nodes_synchronize_over_each_transport() {
         let (second, two) = start(&lab, 2, transport, &[address(&first)], false).await;
         let (third, three) = start(&lab, 3, transport, &[address(&second)], false).await;
         for (events, id) in [(&two, first.id()), (&three, second.id())] {
-            events.wait_for("the peer's id", |event| matches!(event, Event::NewPeer { peer, .. } if *peer == id)).await;
+            events
+                .wait_for(
+                    "the peer's id",
+                    |event| matches!(event, Event::NewPeer { peer, .. } if *peer == id),
+                )
+                .await;
         }
         for events in [&one, &two, &three] {
             events.reaches_height(4).await;
@@ -70,9 +85,15 @@ async fn nodes_synchronize_over_each_transport() {
         for node in [third, second, first] {
             node.stop().await.unwrap();
         }
-        let warning = |event: &Event| matches!(event, Event::Warning { text } if text.contains("not secured")).then_some(());
+        let warning = |event: &Event| {
+            matches!(event, Event::Warning { text } if text.contains("not secured")).then_some(())
+        };
         let warnings = one.collect(0, warning).len();
-        assert_eq!(warnings, usize::from(transport == Transport::Plain), "a node without encryption warns once");
+        assert_eq!(
+            warnings,
+            usize::from(transport == Transport::Plain),
+            "a node without encryption warns once"
+        );
     }
 }
 
@@ -84,7 +105,11 @@ async fn nodes_synchronize_over_a_websocket() {
         one.reaches_height(3).await;
         let proxy = websocket_proxy::start(address(&first)).await;
         let (second, two) = start(&lab, 2, transport, &[proxy], false).await;
-        two.wait_for("the peer's id", |event| matches!(event, Event::NewPeer { peer, .. } if *peer == first.id())).await;
+        two.wait_for(
+            "the peer's id",
+            |event| matches!(event, Event::NewPeer { peer, .. } if *peer == first.id()),
+        )
+        .await;
         two.reaches_height(5).await;
         for node in [second, first] {
             node.stop().await.unwrap();
@@ -102,7 +127,10 @@ async fn different_transports_are_reported_by_both_nodes() {
             let (reason, retry_in) = failed_dial(&dialer_events).await;
             let expected = SecureError::Incompatible { theirs: listens, ours: dials }.to_string();
             assert_eq!(reason, DialError::Incompatible(expected));
-            assert!(retry_in > Duration::from_secs(10), "later than after other failures: in {retry_in:?}");
+            assert!(
+                retry_in > Duration::from_secs(10),
+                "later than after other failures: in {retry_in:?}"
+            );
             let mismatch = format!("uses {dials}, this node uses {listens}");
             let warning = |event: &Event| matches!(event, Event::Warning { text } if text.contains(&mismatch));
             listener_events.wait_for("a warning", warning).await;
@@ -120,7 +148,8 @@ async fn read_to_end(stream: &mut TcpStream) -> Vec<u8> {
     received
 }
 
-/// Stops the clock of a runtime with one thread while `work` runs. Panics after [`TIMEOUT`] of real time.
+/// Stops the clock of a runtime with one thread while `work` runs. Panics after [`TIMEOUT`] of real
+/// time.
 pub(crate) async fn with_stopped_clock<T>(work: impl Future<Output = T>) -> T {
     // A paused clock skips to the next timer unless a blocking task runs.
     let (_running, ended) = std::sync::mpsc::channel::<()>();
@@ -134,8 +163,9 @@ pub(crate) async fn with_stopped_clock<T>(work: impl Future<Output = T>) -> T {
     result
 }
 
-/// Opens connections that send nothing until the node answers one. The clock stands still meanwhile: on a busy machine, the connections
-/// might never exceed the rate at which a full node accepts them.
+/// Opens connections that send nothing until the node answers one. The clock stands still
+/// meanwhile: on a busy machine, the connections might never exceed the rate at which a full node
+/// accepts them.
 async fn first_answer(node: SocketAddr) -> Vec<u8> {
     let connections = async {
         for _ in 0..2 * REFERRALS.burst {
@@ -156,7 +186,9 @@ async fn first_answer(node: SocketAddr) -> Vec<u8> {
 async fn full_node_refuses_connections_before_any_cryptography() {
     for transport in Transport::OVER_TCP {
         let lab = Lab::new();
-        let full = start_with_admission(&lab, transport, Admission { full: true, ..Admission::default() }).await;
+        let full =
+            start_with_admission(&lab, transport, Admission { full: true, ..Admission::default() })
+                .await;
         // It accepts some, to name other nodes to them.
         assert_eq!(first_answer(address(&full)).await, b"refused:f\n");
         full.stop().await.unwrap();
@@ -173,7 +205,10 @@ async fn full_node_refuses_connections_before_any_cryptography() {
         let (dialer, events) = start(&lab, 2, transport, &[address], false).await;
         let (reason, retry_in) = failed_dial(&events).await;
         assert_eq!(reason, DialError::Full);
-        assert!(retry_in < Duration::from_secs(10), "a slot may soon be free, but the next dial is in {retry_in:?}");
+        assert!(
+            retry_in < Duration::from_secs(10),
+            "a slot may soon be free, but the next dial is in {retry_in:?}"
+        );
         dialer.stop().await.unwrap();
         refuse.abort();
     }
@@ -203,7 +238,12 @@ async fn node_dials_from_the_address_on_which_it_listens() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn banned_addresses_and_excess_connections_get_no_answer() {
     let lab = Lab::new();
-    let node = start_with_admission(&lab, Transport::Noise, Admission { per_ip: Some(3), ..Admission::default() }).await;
+    let node = start_with_admission(
+        &lab,
+        Transport::Noise,
+        Admission { per_ip: Some(3), ..Admission::default() },
+    )
+    .await;
     let mut open = Vec::new();
     for _ in 0..3 {
         open.push(TcpStream::connect(address(&node)).await.unwrap());
@@ -225,7 +265,12 @@ async fn banned_addresses_and_excess_connections_get_no_answer() {
     node.stop().await.unwrap();
 
     let banned = [IpAddr::from(Ipv4Addr::LOCALHOST)].into();
-    let node = start_with_admission(&lab, Transport::Noise, Admission { banned, full: true, per_ip: None }).await;
+    let node = start_with_admission(
+        &lab,
+        Transport::Noise,
+        Admission { banned, full: true, per_ip: None },
+    )
+    .await;
     let mut stream = TcpStream::connect(address(&node)).await.unwrap();
     assert!(read_to_end(&mut stream).await.is_empty());
     node.stop().await.unwrap();
@@ -239,7 +284,8 @@ async fn inbound_limit_holds_against_two_thousand_dials() {
     let lab = Lab::new();
     // The clients do not answer pings.
     let timing = Timing { ping: NEVER, ..PATIENT };
-    let (node, events) = lab.start_with(1, Config { max_inbound: LIMIT, timing, ..Config::default() }).await;
+    let (node, events) =
+        lab.start_with(1, Config { max_inbound: LIMIT, timing, ..Config::default() }).await;
     let (concurrent, node_address) = (Arc::new(Semaphore::new(100)), address(&node));
     let mut dials = JoinSet::new();
     for number in 100..100 + DIALS {
@@ -262,9 +308,11 @@ async fn inbound_limit_holds_against_two_thousand_dials() {
     let accepted = connected.len();
     drop(connected);
     events.wait_until("no peers", |log| (peers(log) == 0).then_some(())).await;
-    // On a busy machine the dials last so long that early peers can be evicted. Their connections end after their slots are taken again.
-    let evicted =
-        events.collect(0, |event| matches!(event, Event::Disconnected { reason: DisconnectReason::Evicted, .. }).then_some(()));
+    // On a busy machine the dials last so long that early peers can be evicted. Their connections
+    // end after their slots are taken again.
+    let evicted = events.collect(0, |event| {
+        matches!(event, Event::Disconnected { reason: DisconnectReason::Evicted, .. }).then_some(())
+    });
     assert_eq!(accepted - evicted.len(), LIMIT, "each further peer replaces another one");
     node.stop().await.unwrap();
 }

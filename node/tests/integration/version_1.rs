@@ -1,19 +1,21 @@
 //! Compatibility with clients of protocol version 1.
 //!
-//! The vectors in `tests/vectors/protocol-1.txt` never change. If a test fails here, a change breaks existing clients: negotiate the new
-//! behavior by version or capability instead. `UPDATE_DOCS=1 cargo test` appends the vector of a new message.
+//! The vectors in `tests/vectors/protocol-1.txt` never change. If a test fails here, a change
+//! breaks existing clients: negotiate the new behavior by version or capability instead.
+//! `UPDATE_DOCS=1 cargo test` appends the vector of a new message.
 
 use crate::adversaries::client::{Session, connect};
 use crate::adversaries::noise::Identity;
 use rumormill_node::chain::{
-    Block, BlockId, ChainSpec, Hash256, Header, KeyPair, MiningJob, Prefix, Seal, Transaction, Transfer, ValidationJob,
+    Block, BlockId, ChainSpec, Hash256, Header, KeyPair, MiningJob, Prefix, Seal, Transaction,
+    Transfer, ValidationJob,
 };
 use rumormill_node::proto::Config;
 use rumormill_node::testing::nodes::{Lab, address, stop};
 use rumormill_node::testing::vectors::{self, find_vector, vector};
 use rumormill_node::wire::{
-    Capabilities, ErrorCode, GoodbyeReason, Hello, Introduction, Message, MessageKind, NodeRecord, PeerAddress, StateEntry,
-    decode, dissect, encode, mapped,
+    Capabilities, ErrorCode, GoodbyeReason, Hello, Introduction, Message, MessageKind, NodeRecord,
+    PeerAddress, StateEntry, decode, dissect, encode, mapped,
 };
 use sha2::{Digest, Sha256};
 use std::fs::OpenOptions;
@@ -33,7 +35,15 @@ fn chain() -> (Block, Block, Transaction) {
     let spec = Arc::new(ChainSpec::lab());
     let (faucet, (a, b)) = (ChainSpec::lab_faucet(), keys());
     let pay = |nonce| {
-        Transfer { chain: spec.chain, from: faucet.account_id(), to: a.account_id(), amount: 2_500, fee: 10, nonce }.sign(&faucet)
+        Transfer {
+            chain: spec.chain,
+            from: faucet.account_id(),
+            to: a.account_id(),
+            amount: 2_500,
+            fee: 10,
+            nonce,
+        }
+        .sign(&faucet)
     };
     let (genesis, mut state) = spec.genesis();
     let mut mine = |parent: &Block, transactions| {
@@ -99,8 +109,15 @@ fn basic_messages() -> Vec<Message> {
         ..hello.clone()
     };
     let seen = "192.0.2.1".parse().unwrap();
-    let record =
-        |keys: &KeyPair, port| NodeRecord::sign(keys, spec.chain, &genesis, (seen, port).into(), spec.genesis_time / 1_000 + 5);
+    let record = |keys: &KeyPair, port| {
+        NodeRecord::sign(
+            keys,
+            spec.chain,
+            &genesis,
+            (seen, port).into(),
+            spec.genesis_time / 1_000 + 5,
+        )
+    };
     let text = "malformed".to_owned();
     vec![
         Message::Handshake { hello },
@@ -109,7 +126,10 @@ fn basic_messages() -> Vec<Message> {
         Message::Ping { nonce: 7, time: 1_000 },
         Message::Pong { nonce: 7, time: 1_001 },
         Message::GetPeers,
-        Message::Peers { answer: true, addresses: vec![PeerAddress::new((seen, 8_080).into(), a.node_id(), 60)] },
+        Message::Peers {
+            answer: true,
+            addresses: vec![PeerAddress::new((seen, 8_080).into(), a.node_id(), 60)],
+        },
         Message::FindNode { nonce: 9, target: b.node_id(), own: Some(record(&a, 8_080)) },
         Message::Nodes { nonce: 9, own: None, records: vec![record(&b, 8_081)] },
         Message::GetHeaders { locator: vec![genesis] },
@@ -126,27 +146,36 @@ fn basic_messages() -> Vec<Message> {
     ]
 }
 
-/// Returns the messages that request ranges, snapshots and compact blocks, and the others about the chain that need a capability.
+/// Returns the messages that request ranges, snapshots and compact blocks, and the others about the
+/// chain that need a capability.
 fn chain_messages() -> Vec<Message> {
     let (genesis, state) = ChainSpec::lab().genesis();
     let (first, ..) = chain();
     let id = first.id();
     let accounts = state.iter().map(|(id, account)| StateEntry { id, account }).collect();
     let key = 0x2122_2324_2526_2728;
-    let short_ids = first.transactions.iter().map(|transaction| short_id(transaction, key)).collect();
+    let short_ids =
+        first.transactions.iter().map(|transaction| short_id(transaction, key)).collect();
 
     vec![
         Message::GetBlocks { height: 1, count: 2 },
         Message::GetHeadersUntil { last: id, limit: 500, locator: vec![genesis.id()] },
         Message::GetStatePart { block: genesis.id(), prefix: Prefix::default() },
-        Message::StatePart { block: genesis.id(), prefix: Prefix::default(), children: Vec::new(), accounts },
+        Message::StatePart {
+            block: genesis.id(),
+            prefix: Prefix::default(),
+            children: Vec::new(),
+            accounts,
+        },
         Message::GetMempool { limit: 100 },
         Message::CompactBlock { answer: true, header: first.header, key, ids: short_ids },
         Message::GetBlockTransactions { id, indexes: vec![2] },
         Message::BlockTransactions { id, transactions: vec![first.transactions[2]] },
         Message::GetCompactBlock { id },
         Message::AnnounceOnly,
-        Message::ProofSubmission { header: Header { seal: Seal::Space { index: 5 }, ..first.header } },
+        Message::ProofSubmission {
+            header: Header { seal: Seal::Space { index: 5 }, ..first.header },
+        },
         Message::BlockAccepted { id, height: 1 },
         Message::TipPong { nonce: 7, height: 1 },
     ]
@@ -164,12 +193,26 @@ fn protocol_messages() -> Vec<Message> {
     let nonce: u64 = 11;
     let length = 4u64.to_le_bytes();
     // As section 9.4 defines it.
-    let id = Sha256::digest([&origin.0[..], &nonce.to_le_bytes(), &length, b"chat", &length, b"line", b"hello"].concat());
+    let id = Sha256::digest(
+        [&origin.0[..], &nonce.to_le_bytes(), &length, b"chat", &length, b"line", b"hello"]
+            .concat(),
+    );
     let ids = vec![Hash256(id.into())];
 
     vec![
-        Message::Publish { origin, nonce, topic: "chat".to_owned(), kind: "line".to_owned(), data: "hello".into() },
-        Message::Custom { receipt: 12, protocol: "chat".to_owned(), kind: "line".to_owned(), data: "hello".into() },
+        Message::Publish {
+            origin,
+            nonce,
+            topic: "chat".to_owned(),
+            kind: "line".to_owned(),
+            data: "hello".into(),
+        },
+        Message::Custom {
+            receipt: 12,
+            protocol: "chat".to_owned(),
+            kind: "line".to_owned(),
+            data: "hello".into(),
+        },
         Message::Receipt { number: 12 },
         Message::AnnouncePublished { ids: ids.clone() },
         Message::GetPublished { ids },
@@ -182,10 +225,14 @@ fn address_messages() -> Vec<Message> {
     let node = keys().0.node_id();
     let outside = "192.0.2.1".parse().unwrap();
     let ip = mapped(outside);
-    let introduction = Introduction { node, ip, port: 8_080, keeps_port: true, initiator: false, delay: 40 };
+    let introduction =
+        Introduction { node, ip, port: 8_080, keeps_port: true, initiator: false, delay: 40 };
 
     vec![
-        Message::GetPeersExcept { limit: 20, known: vec![PeerAddress::new((outside, 8_080).into(), node, 60)] },
+        Message::GetPeersExcept {
+            limit: 20,
+            known: vec![PeerAddress::new((outside, 8_080).into(), node, 60)],
+        },
         Message::CheckAddress { port: 8_080 },
         Message::AddressChecked { ip, port: 8_080, reachable: true },
         Message::GetIntroduction { except: vec![node] },
@@ -199,7 +246,8 @@ fn address_messages() -> Vec<Message> {
 fn append_vector(name: &str, frame: &[u8]) {
     let mut lines = vec![String::new()];
     for field in dissect(frame).fields.iter().filter(|field| !field.bytes.is_empty()) {
-        let digits: String = frame[field.bytes.clone()].iter().map(|byte| format!("{byte:02x}")).collect();
+        let digits: String =
+            frame[field.bytes.clone()].iter().map(|byte| format!("{byte:02x}")).collect();
         match lines.last_mut() {
             Some(line) if line.len() + digits.len() < LINE_WIDTH => *line += &format!(" {digits}"),
             _ => lines.push(format!(" {digits}")),
@@ -213,11 +261,14 @@ fn append_vector(name: &str, frame: &[u8]) {
 /// The test mines the blocks and signs the transactions, so that their rules cannot change either.
 #[test]
 fn every_message_has_the_bytes_of_its_vector() {
-    let messages = [basic_messages(), chain_messages(), protocol_messages(), address_messages()].concat();
+    let messages =
+        [basic_messages(), chain_messages(), protocol_messages(), address_messages()].concat();
     for kind in MessageKind::ALL {
         let name = format!("{kind:?}");
         let message = messages.iter().find(|message| message.kind() == *kind);
-        let message = message.unwrap_or_else(|| panic!("{name} needs a vector: add a sample here, and run with UPDATE_DOCS=1"));
+        let message = message.unwrap_or_else(|| {
+            panic!("{name} needs a vector: add a sample here, and run with UPDATE_DOCS=1")
+        });
         if find_vector(&name).is_none() && std::env::var_os("UPDATE_DOCS").is_some() {
             append_vector(&name, &encode(message));
         }
@@ -237,7 +288,10 @@ fn ids_are_those_of_version_1() {
     assert_eq!(payment.id().0[..], vector("transaction id"));
     let payload = vector("genesis");
     assert_eq!(encode(&Message::Block { block: Arc::new(genesis.clone()) })[5..], payload);
-    assert_eq!(decode(MessageKind::Block as u8, &payload), Ok(Some(Message::Block { block: Arc::new(genesis) })));
+    assert_eq!(
+        decode(MessageKind::Block as u8, &payload),
+        Ok(Some(Message::Block { block: Arc::new(genesis) }))
+    );
 }
 
 /// Waits for exactly this frame.
@@ -246,8 +300,8 @@ async fn expect_frame(session: &mut Session, name: &str) {
     session.find(name, |message| (encode(&message) == wanted).then_some(())).await;
 }
 
-/// Sends frames of the vectors to a node, which answers with others: it requests block 1 from `a`, relays a payment of `a` to
-/// another client, and sends that client the block.
+/// Sends frames of the vectors to a node, which answers with others: it requests block 1 from `a`,
+/// relays a payment of `a` to another client, and sends that client the block.
 #[tokio::test]
 async fn client_of_version_1_connects_syncs_pays_and_relays() {
     let lab = Lab::on(ChainSpec::lab(), 1);

@@ -4,8 +4,9 @@ use std::net::SocketAddr;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 
-const REQUEST: &str = "GET / HTTP/1.1\r\nHost: localhost\r\nOrigin: http://localhost:8000\r\nUpgrade: websocket\r\n\
-     Connection: Upgrade\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n";
+const REQUEST: &str = "GET / HTTP/1.1\r\nHost: localhost\r\nOrigin: http://localhost:8000\r\nUpgrade: \
+     websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: \
+     dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n";
 const MASK: [u8; 4] = [1, 2, 3, 4];
 
 /// Forwards the first connection to the returned address.
@@ -30,7 +31,12 @@ pub(crate) async fn start(target: SocketAddr) -> SocketAddr {
                 let mut frame = vec![0x82, 0x80 | 126];
                 frame.extend((length as u16).to_be_bytes());
                 frame.extend(MASK);
-                frame.extend(content[..length].iter().zip(MASK.iter().cycle()).map(|(byte, mask)| byte ^ mask));
+                frame.extend(
+                    content[..length]
+                        .iter()
+                        .zip(MASK.iter().cycle())
+                        .map(|(byte, mask)| byte ^ mask),
+                );
                 if to_peer.write_all(&frame).await.is_err() {
                     return;
                 }

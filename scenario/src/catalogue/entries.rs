@@ -1,8 +1,9 @@
 //! The measures. To add one, add its entry here, and describe it in `docs/reference/stage.md`.
 //!
-//! An entry is `Name: Unit { options } = formula;`. Notes and claims know it by its name in snake case. The unit is a variant of
-//! [`Unit`](super::Unit), and decides the type of the formula's result. The options are the fields of [`Entry`](super::Entry).
-//! The formula gets a `Scope` from `measure/formulas.rs`, and returns `None` for as long as there is nothing to measure.
+//! An entry is `Name: Unit { options } = formula;`. Notes and claims know it by its name in snake
+//! case. The unit is a variant of [`Unit`](super::Unit), and decides the type of the formula's
+//! result. The options are the fields of [`Entry`](super::Entry). The formula gets a `Scope` from
+//! `measure/formulas.rs`, and returns `None` for as long as there is nothing to measure.
 
 /// Passes the entries to another macro.
 macro_rules! entries {
@@ -112,7 +113,8 @@ macro_rules! entries {
 
             BytesPerBlock: Bytes { needs_readings: true } = |run| ratio(run.traffic.bytes, run.facts.chain_growth());
 
-            /// The messages of all nodes that announce, request, carry or confirm a block, for each one that was found.
+            /// The messages of all nodes that announce, request, carry or confirm a block, for each
+            /// one that was found.
             BlockMessages: Ratio { needs_readings: true, label: "messages to spread a block" } =
                 |run| ratio(run.facts.block_messages(), run.facts.blocks.created);
 
@@ -131,7 +133,8 @@ macro_rules! entries {
             AdversaryShare: Share { label: "share of the main chain" } =
                 |run| run.facts.adversary_share_of(run.facts.chains.main());
 
-            /// Their share of the longest mined chain, even while that is secret. A run may end before they have published it.
+            /// Their share of the longest mined chain, even while that is secret. A run may end
+            /// before they have published it.
             AdversaryShareWithSecret: Share = |run| run.facts.adversary_share();
 
             /// Their share of the peers of honest nodes.
@@ -190,7 +193,8 @@ macro_rules! entries {
             /// The parts into which faults have split the network.
             Sides: Count = |run| Some(run.facts.network.side_count() as u64);
 
-            /// The faults of the preset and of the user so far, and the user's commands to single nodes.
+            /// The faults of the preset and of the user so far, and the user's commands to single
+            /// nodes.
             Faults: Count { label: "faults so far" } = |run| Some(run.story?.faults as u64);
 
             /// The most that the processes of the run have had resident.

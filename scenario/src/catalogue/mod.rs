@@ -1,10 +1,12 @@
-//! The catalogue of measures: the name, the unit and the formula of each number that describes a run.
+//! The catalogue of measures: the name, the unit and the formula of each number that describes a
+//! run.
 //!
-//! Notes, claims, the stage, expectations and reports all read it, so they can't disagree. The public enums `StageFigure`, `What`
-//! and `Figure` only name its entries.
+//! Notes, claims, the stage, expectations and reports all read it, so they can't disagree. The
+//! public enums `StageFigure`, `What` and `Figure` only name its entries.
 //!
-//! The reader of presets needs the names and units before any run exists, while a formula needs the facts of a run. So the table
-//! in `entries` is a macro with two readers: this file takes all but the formulas, and `measure/formulas.rs` takes those.
+//! The reader of presets needs the names and units before any run exists, while a formula needs the
+//! facts of a run. So the table in `entries` is a macro with two readers: this file takes all but
+//! the formulas, and `measure/formulas.rs` takes those.
 
 mod entries;
 mod unit;
@@ -18,7 +20,8 @@ use std::time::Duration;
 /// What the catalogue says about a measure, apart from its name and its formula.
 pub(crate) struct Entry {
     pub unit: Unit,
-    /// What it counts, in the singular. A note adds it to the number, so that the sentence is right for one as for several.
+    /// What it counts, in the singular. A note adds it to the number, so that the sentence is right
+    /// for one as for several.
     pub noun: &'static str,
     /// What the stage calls it. `{selected}` stands for the name of the selected node.
     pub label: &'static str,
@@ -29,7 +32,8 @@ pub(crate) struct Entry {
 }
 
 impl Entry {
-    const WITHOUT_OPTIONS: Self = Self { unit: Unit::Count, noun: "", label: "", is_spoken: false, needs_readings: false };
+    const WITHOUT_OPTIONS: Self =
+        Self { unit: Unit::Count, noun: "", label: "", is_spoken: false, needs_readings: false };
 }
 
 macro_rules! define_measures {
@@ -76,7 +80,9 @@ impl Measure {
     pub(crate) fn describe(self, value: Value) -> String {
         let Entry { unit, noun, is_spoken, .. } = self.entry();
         match value {
-            Value::Count(count) if !noun.is_empty() => format::plural(count, noun, &format!("{noun}s")),
+            Value::Count(count) if !noun.is_empty() => {
+                format::plural(count, noun, &format!("{noun}s"))
+            }
             Value::Time(time) if is_spoken => spoken_time(time),
             Value::Ratio(ratio) => format!("{ratio:.2}"),
             _ => unit.format(value.whole()),
@@ -103,22 +109,32 @@ mod tests {
 
     #[test]
     fn numbers_come_with_their_noun_or_unit() {
-        assert_eq!([1, 1_200].map(|count| Measure::Blocks.describe(Value::Count(count))), ["1 block", "1,200 blocks"]);
+        assert_eq!(
+            [1, 1_200].map(|count| Measure::Blocks.describe(Value::Count(count))),
+            ["1 block", "1,200 blocks"]
+        );
         assert_eq!(Measure::AdversaryPower.describe(Value::Share(0.35)), "35%");
         assert_eq!(Measure::MessagesPerBlock.describe(Value::Ratio(2.5)), "2.50");
 
-        let times =
-            [200, 1_000, 90_000, 600_000].map(|millis| Measure::Time.describe(Value::Time(Duration::from_millis(millis))));
+        let times = [200, 1_000, 90_000, 600_000]
+            .map(|millis| Measure::Time.describe(Value::Time(Duration::from_millis(millis))));
         assert_eq!(times, ["200 ms", "1 second", "90 seconds", "10 minutes"]);
     }
 
     #[test]
     fn every_measure_is_documented() {
-        let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/stage.md")).unwrap();
+        let page = std::fs::read_to_string(concat!(
+            env!("CARGO_MANIFEST_DIR"),
+            "/../docs/reference/stage.md"
+        ))
+        .unwrap();
         let (_, rest) = page.split_once("\n| Value | Meaning |\n").unwrap();
         let (table, _) = rest.split_once("\n\n").unwrap();
         for name in Measure::VARIANTS {
-            assert!(table.contains(&format!("`{name}`")), "docs/reference/stage.md does not describe the value {name}");
+            assert!(
+                table.contains(&format!("`{name}`")),
+                "docs/reference/stage.md does not describe the value {name}"
+            );
         }
     }
 }

@@ -86,5 +86,9 @@ impl Unit {
 
 fn format_mean_count(count: f64) -> String {
     // The mean of a rare event.
-    if count < 1.0 && count.fract() != 0.0 { format!("{count:.1}") } else { format::exact(count.round() as u64) }
+    if count < 1.0 && count.fract() != 0.0 {
+        format!("{count:.1}")
+    } else {
+        format::exact(count.round() as u64)
+    }
 }

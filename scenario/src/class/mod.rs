@@ -1,9 +1,11 @@
 //! A class: nodes on other machines that join a common dashboard.
 //!
-//! Members send their events as messages of a custom protocol, over connections that they dial themselves, so they need no open port.
-//! The teacher's dashboard limits each member with a token bucket, and corrects its clock by the least delay of its recent events. It
-//! answers with the names of the others and with [`Orders`]. These describe a state, not a change, and are a lease: a member returns
-//! to its own settings when they are not repeated. The ranking counts blocks on the dashboard's own chain, not what members claim.
+//! Members send their events as messages of a custom protocol, over connections that they dial
+//! themselves, so they need no open port. The teacher's dashboard limits each member with a token
+//! bucket, and corrects its clock by the least delay of its recent events. It answers with the
+//! names of the others and with [`Orders`]. These describe a state, not a change, and are a lease:
+//! a member returns to its own settings when they are not repeated. The ranking counts blocks on
+//! the dashboard's own chain, not what members claim.
 //!
 //! | Module | Contents |
 //! |---|---|
@@ -28,8 +30,12 @@ mod teacher;
 pub use member::Follower;
 pub use member::{Feed, Instruction, Missed, NextLine, Reporter};
 pub use orders::{LEASE, Orders, RENEWAL, added};
-pub use protocol::{EVENTS, FOLLOWS, FULL, INTERVAL, MAX_MEMBERS, NAMES, ORDERS, PROTOCOL, READS, REQUEST, WAITING};
+pub use protocol::{
+    EVENTS, FOLLOWS, FULL, INTERVAL, MAX_MEMBERS, NAMES, ORDERS, PROTOCOL, READS, REQUEST, WAITING,
+};
 #[cfg(feature = "tcp")]
 pub use report::ClassReport;
 #[cfg(feature = "tcp")]
-pub use teacher::{Aggregator, Class, Collector, MAX_NAME, Members, OfflineNode, SourceName, is_in_name};
+pub use teacher::{
+    Aggregator, Class, Collector, MAX_NAME, Members, OfflineNode, SourceName, is_in_name,
+};

@@ -1,6 +1,7 @@
 //! What the dashboard of a class asks of a member: the state that its node should be in.
 //!
-//! The dashboard repeats its orders. A member returns to its own settings when they stay away, whatever the reason is.
+//! The dashboard repeats its orders. A member returns to its own settings when they stay away,
+//! whatever the reason is.
 
 use rumormill_node::chain::NodeId;
 use rumormill_node::link::LinkConditions;
@@ -18,19 +19,21 @@ pub const LEASE: Duration = Duration::from_secs(20);
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Orders {
-    /// The only members that it is linked with, and where they listen, if they do; `None`: it finds its peers itself.
+    /// The only members that it is linked with, and where they listen, if they do; `None`: it finds
+    /// its peers itself.
     pub neighbors: Option<BTreeMap<NodeId, Option<SocketAddr>>>,
     /// Conditions of what it sends to other members.
     pub links: BTreeMap<NodeId, LinkConditions>,
-    /// Members that it bans, and for how many seconds. The node remembers a ban when it restarts, so it needs an end of
-    /// its own.
+    /// Members that it bans, and for how many seconds. The node remembers a ban when it restarts,
+    /// so it needs an end of its own.
     pub banned: BTreeMap<NodeId, u64>,
-    /// The number of each of these bans. It tells a ban that was given again, with the same duration, from the repetition of the orders.
-    /// Version 0.1.0 neither sends nor reads it.
+    /// The number of each of these bans. It tells a ban that was given again, with the same
+    /// duration, from the repetition of the orders. Version 0.1.0 neither sends nor reads it.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub ban_numbers: BTreeMap<NodeId, u64>,
     pub mining_paused: bool,
-    /// It takes blocks from members only. Otherwise the dashboard would be a shortcut between all of them.
+    /// It takes blocks from members only. Otherwise the dashboard would be a shortcut between all
+    /// of them.
     pub ignores_dashboard: bool,
 }
 
@@ -38,9 +41,13 @@ impl Orders {
     /// The bans that begin with these orders, or begin again, and their durations.
     pub fn new_bans(&self, before: &Self) -> impl Iterator<Item = (NodeId, Duration)> {
         let is_new = |(peer, seconds): &(&NodeId, &u64)| {
-            before.banned.get(peer) != Some(seconds) || before.ban_numbers.get(peer) != self.ban_numbers.get(peer)
+            before.banned.get(peer) != Some(seconds)
+                || before.ban_numbers.get(peer) != self.ban_numbers.get(peer)
         };
-        self.banned.iter().filter(is_new).map(|(peer, seconds)| (*peer, Duration::from_secs(*seconds)))
+        self.banned
+            .iter()
+            .filter(is_new)
+            .map(|(peer, seconds)| (*peer, Duration::from_secs(*seconds)))
     }
 
     /// What changes for the user of the member, as log lines.
@@ -51,7 +58,9 @@ impl Orders {
         {
             changes.push(match &self.neighbors {
                 None => "this node finds its peers itself again".to_owned(),
-                Some(neighbors) if neighbors.is_empty() => "the dashboard links this node with no other member".to_owned(),
+                Some(neighbors) if neighbors.is_empty() => {
+                    "the dashboard links this node with no other member".to_owned()
+                }
                 Some(neighbors) => {
                     let names: Vec<_> = neighbors.keys().map(&name).collect();
                     format!("the dashboard links this node with {}", names.join(", "))
@@ -64,7 +73,9 @@ impl Orders {
                 count => format!("the dashboard disturbs links of this node: {count}"),
             });
         }
-        changes.extend(self.new_bans(before).map(|(peer, _)| format!("the dashboard bans {}", name(&peer))));
+        changes.extend(
+            self.new_bans(before).map(|(peer, _)| format!("the dashboard bans {}", name(&peer))),
+        );
         match (before.mining_paused, self.mining_paused) {
             (false, true) => changes.push("the dashboard paused mining".to_owned()),
             (true, false) => changes.push("mining continues".to_owned()),
@@ -88,7 +99,8 @@ mod tests {
 
     #[test]
     fn longer_ban_is_a_change() {
-        let ban = |seconds| Orders { banned: [(NodeId([1; 32]), seconds)].into(), ..Orders::default() };
+        let ban =
+            |seconds| Orders { banned: [(NodeId([1; 32]), seconds)].into(), ..Orders::default() };
         assert_eq!(ban(300).changes(&ban(30), |_| "ben".to_owned()), ["the dashboard bans ben"]);
         assert_eq!(ban(30).changes(&ban(30), |_| "ben".to_owned()), [""; 0]);
     }

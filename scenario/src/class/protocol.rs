@@ -1,4 +1,5 @@
-//! The messages between a member and the dashboard, and their limits. They belong to a custom protocol of the peer-to-peer network.
+//! The messages between a member and the dashboard, and their limits. They belong to a custom
+//! protocol of the peer-to-peer network.
 
 use std::time::Duration;
 
@@ -10,7 +11,8 @@ pub const REQUEST: &str = "request";
 pub const EVENTS: &str = "events";
 /// The member carries out orders. Older versions do not send it.
 pub const FOLLOWS: &str = "follows";
-/// The member shows the names of others, and carries out no orders: a page has no other connections.
+/// The member shows the names of others, and carries out no orders: a page has no other
+/// connections.
 pub const READS: &str = "reads";
 /// Names of members: a JSON list of pairs of id and name. Names that were sent before remain valid.
 pub const NAMES: &str = "names";
@@ -20,7 +22,9 @@ pub const ORDERS: &str = "orders";
 pub const FULL: &str = "full";
 /// How often events are sent: as often as a dashboard changes.
 pub const INTERVAL: Duration = Duration::from_millis(250);
-/// Lines that wait for the dashboard. With more, the current state is sent instead: a few megabytes.
+/// Lines that wait for the dashboard. With more, the current state is sent instead: a few
+/// megabytes.
 pub const WAITING: usize = 10_000;
-/// Members at a time, with the dashboard. A node with a new key is a new member. Faults consider each pair of them.
+/// Members at a time, with the dashboard. A node with a new key is a new member. Faults consider
+/// each pair of them.
 pub const MAX_MEMBERS: usize = 300;

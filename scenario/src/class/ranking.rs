@@ -10,7 +10,8 @@ use std::cmp::Reverse;
 /// Blocks counted at a time, because the node waits for it. The others follow a second later.
 const BLOCKS: usize = 20_000;
 
-/// Counts the blocks of each miner on the main chain of the dashboard's own node, which decides, not what the members report.
+/// Counts the blocks of each miner on the main chain of the dashboard's own node, which decides,
+/// not what the members report.
 #[derive(Default)]
 pub(super) struct Ranking {
     /// The blocks after the first one, by height.
@@ -31,26 +32,40 @@ impl Ranking {
         }
         for _ in 0..BLOCKS {
             let next = ledger.at_height(self.chain.len() as u64 + 1);
-            let Some((id, header)) = next.and_then(|id| Some((id, ledger.header(&id)?))) else { return };
+            let Some((id, header)) = next.and_then(|id| Some((id, ledger.header(&id)?))) else {
+                return;
+            };
             self.chain.push((id, header.miner));
             *self.counts.get_or_default(header.miner) += 1;
         }
     }
 
     /// The members, given with their numbers, by mined blocks and then by balance.
-    pub(super) fn places(&mut self, state: &proto::State, members: &[(NodeId, u32)]) -> Vec<Standing> {
+    pub(super) fn places(
+        &mut self,
+        state: &proto::State,
+        members: &[(NodeId, u32)],
+    ) -> Vec<Standing> {
         self.update(state);
         let accounts = state.ledger().state();
         let standing = |(id, node): &(NodeId, u32)| {
             let account = id.account();
             let blocks = self.counts.get(&account).copied().unwrap_or(0);
-            Standing { place: 0, node: *node, blocks, balance: accounts.get(&account).unwrap_or_default().balance }
+            Standing {
+                place: 0,
+                node: *node,
+                blocks,
+                balance: accounts.get(&account).unwrap_or_default().balance,
+            }
         };
         let mut places: Vec<_> = members.iter().map(standing).collect();
-        places.shared_sort_by_key(|standing| (Reverse((standing.blocks, standing.balance)), standing.node));
+        places.shared_sort_by_key(|standing| {
+            (Reverse((standing.blocks, standing.balance)), standing.node)
+        });
         let mut last = Standing::default();
         for (position, standing) in (1..).zip(&mut places) {
-            let is_equal = (standing.blocks, standing.balance) == (last.blocks, last.balance) && last.place > 0;
+            let is_equal = (standing.blocks, standing.balance) == (last.blocks, last.balance)
+                && last.place > 0;
             standing.place = if is_equal { last.place } else { position };
             last = *standing;
         }

@@ -1,4 +1,5 @@
-//! The report of a class: that of a cluster with names and the ranking, as far as the members report the data.
+//! The report of a class: that of a cluster with names and the ranking, as far as the members
+//! report the data.
 
 use super::MAX_MEMBERS;
 use super::teacher::names;
@@ -12,7 +13,8 @@ use rumormill_node::proto::{Event, NodeEvent, Time};
 use rumormill_node::util::lock;
 use std::sync::Mutex;
 
-/// Blocks that a member can be ahead of the dashboard, for example after a partition. With more, it invents them.
+/// Blocks that a member can be ahead of the dashboard, for example after a partition. With more, it
+/// invents them.
 const AHEAD: u64 = 1_000;
 
 struct Measures {
@@ -30,20 +32,30 @@ pub struct ClassReport {
 impl ClassReport {
     pub fn new(start: Time) -> Self {
         let plan = Plan { count: MAX_MEMBERS as u32 + 1, ..Plan::default() };
-        Self { start, state: Mutex::new(Measures { checker: ExpectationChecker::new(&plan, start), height: 0 }) }
+        Self {
+            start,
+            state: Mutex::new(Measures {
+                checker: ExpectationChecker::new(&plan, start),
+                height: 0,
+            }),
+        }
     }
 
     /// Adds an event of a member. Those of the dashboard's own node do not count.
     pub fn add(&self, line: &Record) {
         let Measures { checker, height: tip } = &mut *lock(&self.state);
         match line {
-            Record::Event(NodeEvent { node: 0, event: Event::TipChanged { height, .. }, .. }) => *tip = *height,
+            Record::Event(NodeEvent {
+                node: 0, event: Event::TipChanged { height, .. }, ..
+            }) => *tip = *height,
             Record::Event(NodeEvent { node: 0, .. }) => {}
-            Record::Event(NodeEvent { event: Event::BlockMined { height, .. }, .. }) if *height > tip.saturating_add(AHEAD) => {}
+            Record::Event(NodeEvent { event: Event::BlockMined { height, .. }, .. })
+                if *height > tip.saturating_add(AHEAD) => {}
             Record::Event(event) => checker.on_event(event),
-            Record::Control { at, control: RunEvent::Down { node, .. } | RunEvent::Silent { node, .. } } => {
-                checker.on_node_down(at.since(self.start), *node)
-            }
+            Record::Control {
+                at,
+                control: RunEvent::Down { node, .. } | RunEvent::Silent { node, .. },
+            } => checker.on_node_down(at.since(self.start), *node),
             Record::Control { .. } => {}
         }
     }
@@ -103,7 +115,8 @@ mod tests {
         START + Duration::from_secs(seconds)
     }
 
-    /// The member mines a block, which the dashboard's node and the other member get a second later.
+    /// The member mines a block, which the dashboard's node and the other member get a second
+    /// later.
     fn mined(report: &ClassReport, miner: u32, height: u64) {
         let id = BlockId([height as u8; 32]);
         let event = |at, node, event| report.add(&Record::Event(NodeEvent { at, node, event }));
@@ -123,7 +136,9 @@ mod tests {
                 header: None,
             },
         );
-        for (node, time) in [(miner, height * 10), (3 - miner, height * 10 + 1), (0, height * 10 + 1)] {
+        for (node, time) in
+            [(miner, height * 10), (3 - miner, height * 10 + 1), (0, height * 10 + 1)]
+        {
             event(at(time), node, Event::TipChanged { id, height, balance: 0, transactions: 0 });
         }
     }
@@ -146,7 +161,12 @@ mod tests {
         };
         report.add(&Record::Event(NodeEvent { at: at(50), node: 2, event: invented }));
         report.sample(at(55));
-        let member = |index: u32, name: &str| Node { index, name: name.to_owned(), height: 4, ..Node::default() };
+        let member = |index: u32, name: &str| Node {
+            index,
+            name: name.to_owned(),
+            height: 4,
+            ..Node::default()
+        };
         let place = |place, node, blocks| Standing { place, node, blocks, balance: blocks * 5_000 };
         let last = Snapshot {
             nodes: vec![member(0, "dashboard"), member(1, "=anna"), member(2, "ben")],
@@ -154,10 +174,26 @@ mod tests {
             ..Snapshot::default()
         };
         let json = json!(report.data(&last, at(60)));
-        assert_eq!(json["ranking"][0], json!({ "place": 1, "name": "=anna", "blocks": 3, "share": 0.75, "coins": "150.00" }));
-        assert_eq!((&json["names"], &json["heights"]), (&json!(["dashboard", "=anna", "ben"]), &json!([4, 4, 4])));
-        assert_eq!((&json["figures"]["blocks"]["count"], &json["elapsed_us"]), (&json!(4), &json!(60_000_000)));
-        assert_eq!((&json["preset"], &json["title"], &json["engine"]), (&json!("class"), &json!("Class"), &json!("sockets")));
-        assert!(json["seed"].is_null() && json["preset_file"].is_null() && json["miners"].as_array().unwrap().is_empty());
+        assert_eq!(
+            json["ranking"][0],
+            json!({ "place": 1, "name": "=anna", "blocks": 3, "share": 0.75, "coins": "150.00" })
+        );
+        assert_eq!(
+            (&json["names"], &json["heights"]),
+            (&json!(["dashboard", "=anna", "ben"]), &json!([4, 4, 4]))
+        );
+        assert_eq!(
+            (&json["figures"]["blocks"]["count"], &json["elapsed_us"]),
+            (&json!(4), &json!(60_000_000))
+        );
+        assert_eq!(
+            (&json["preset"], &json["title"], &json["engine"]),
+            (&json!("class"), &json!("Class"), &json!("sockets"))
+        );
+        assert!(
+            json["seed"].is_null()
+                && json["preset_file"].is_null()
+                && json["miners"].as_array().unwrap().is_empty()
+        );
     }
 }

@@ -1,9 +1,10 @@
-//! The released types of commands, and their conversion to and from the [`HostCommand`] that the rest of the code uses.
+//! The released types of commands, and their conversion to and from the [`HostCommand`] that the
+//! rest of the code uses.
 
 use crate::preset::{DoubleSpend, Fault, TimedFault};
 use crate::state::model::{
-    ClassTopology, CommandSet, FaultRequest, Host, HostCommand, Misconduct, NodeRequest, PlaybackRequest, RunRequest, Transfer,
-    UndoTarget,
+    ClassTopology, CommandSet, FaultRequest, Host, HostCommand, Misconduct, NodeRequest,
+    PlaybackRequest, RunRequest, Transfer, UndoTarget,
 };
 use crate::values::Selection;
 use std::time::Duration;
@@ -88,7 +89,8 @@ pub enum UserCommand {
     /// Remove an address from a node's address book.
     Forget {
         node: u32,
-        /// As typed: `127.0.0.1:8081`, a host name with a port, or the name of a node of the cluster.
+        /// As typed: `127.0.0.1:8081`, a host name with a port, or the name of a node of the
+        /// cluster.
         address: String,
     },
     /// Mine blocks at once, whether the node mines or not.
@@ -98,10 +100,12 @@ pub enum UserCommand {
     },
     /// Remove a watched node that doesn't run from the dashboard, until it starts again.
     Dismiss(u32),
-    /// Show the messages between a node and the peer with this id or address, in place of any others; `None` when the user has left.
+    /// Show the messages between a node and the peer with this id or address, in place of any
+    /// others; `None` when the user has left.
     Listen(Option<(u32, String)>),
-    /// Go to the [slide](crate::state::model::Snapshot::slide) with this number, and pause there. A live run can only go to its next one. Asking for
-    /// that again while it is on its way skips the wait.
+    /// Go to the [slide](crate::state::model::Snapshot::slide) with this number, and pause there. A
+    /// live run can only go to its next one. Asking for that again while it is on its way skips the
+    /// wait.
     Slide(u32),
 }
 
@@ -114,7 +118,9 @@ impl UserCommand {
     pub fn duration_mut(&mut self) -> Option<&mut Option<Duration>> {
         match self {
             Self::Inject(fault) if fault.kind.is_edit() => None,
-            Self::Inject(TimedFault { duration, .. }) | Self::Ban { duration, .. } => Some(duration),
+            Self::Inject(TimedFault { duration, .. }) | Self::Ban { duration, .. } => {
+                Some(duration)
+            }
             _ => None,
         }
     }
@@ -133,7 +139,8 @@ pub enum RunCommand {
     },
     /// End that early, or the node's double spend.
     Behave(u32),
-    /// Attempt a double spend with hash power that is only lent for it. It is listed and undone like a fault.
+    /// Attempt a double spend with hash power that is only lent for it. It is listed and undone
+    /// like a fault.
     DoubleSpend {
         attacker: u32,
         attempt: DoubleSpend,
@@ -151,7 +158,8 @@ pub enum RunCommand {
         node: Option<u32>,
         is_on: bool,
     },
-    /// Take back the user's latest change, whether it is a fault or not. It passes over those that can't be undone.
+    /// Take back the user's latest change, whether it is a fault or not. It passes over those that
+    /// can't be undone.
     UndoLatest,
     /// [`UserCommand::SavePreset`] under a name.
     SaveAs(String),
@@ -187,14 +195,28 @@ impl From<UserCommand> for HostCommand {
             UserCommand::Listen(link) => Self::Playback(PlaybackRequest::Listen(link)),
 
             UserCommand::Publish(node) => Self::Node(node, NodeRequest::Publish),
-            UserCommand::Pay { node, to, name, amount, fee } => Self::Node(node, NodeRequest::Pay { to, name, amount, fee }),
-            UserCommand::Replace { node, transfer } => Self::Node(node, NodeRequest::Replace { transfer }),
+            UserCommand::Pay { node, to, name, amount, fee } => {
+                Self::Node(node, NodeRequest::Pay { to, name, amount, fee })
+            }
+            UserCommand::Replace { node, transfer } => {
+                Self::Node(node, NodeRequest::Replace { transfer })
+            }
             UserCommand::Mine { node, blocks } => Self::Node(node, NodeRequest::Mine { blocks }),
-            UserCommand::Connect { node, address } => Self::Node(node, NodeRequest::Connect { address }),
-            UserCommand::Forget { node, address } => Self::Node(node, NodeRequest::Forget { address }),
-            UserCommand::Disconnect { node, id, name } => Self::Node(node, NodeRequest::Disconnect { id, name }),
-            UserCommand::Ban { node, id, name, duration } => Self::Node(node, NodeRequest::Ban { id, name, duration }),
-            UserCommand::Unban { node, id, name } => Self::Node(node, NodeRequest::Unban { id, name }),
+            UserCommand::Connect { node, address } => {
+                Self::Node(node, NodeRequest::Connect { address })
+            }
+            UserCommand::Forget { node, address } => {
+                Self::Node(node, NodeRequest::Forget { address })
+            }
+            UserCommand::Disconnect { node, id, name } => {
+                Self::Node(node, NodeRequest::Disconnect { id, name })
+            }
+            UserCommand::Ban { node, id, name, duration } => {
+                Self::Node(node, NodeRequest::Ban { id, name, duration })
+            }
+            UserCommand::Unban { node, id, name } => {
+                Self::Node(node, NodeRequest::Unban { id, name })
+            }
 
             UserCommand::Inject(fault) => Self::inject(fault.kind, fault.duration),
             UserCommand::Resume(node) => Self::undo(UndoTarget::Pause(node)),
@@ -215,7 +237,9 @@ impl From<RunCommand> for HostCommand {
     fn from(command: RunCommand) -> Self {
         match command {
             RunCommand::User(command) => command.into(),
-            RunCommand::Misbehave { node, how, duration } => Self::Fault(FaultRequest::Misbehave { node, how, duration }),
+            RunCommand::Misbehave { node, how, duration } => {
+                Self::Fault(FaultRequest::Misbehave { node, how, duration })
+            }
             RunCommand::Behave(node) => Self::undo(UndoTarget::Misbehavior(node)),
             RunCommand::DoubleSpend { attacker, attempt, share } => {
                 Self::Fault(FaultRequest::DoubleSpend { attacker, attempt, share: Some(share) })
@@ -223,7 +247,9 @@ impl From<RunCommand> for HostCommand {
             RunCommand::AddSlowly { to, bandwidth } => {
                 Self::Fault(FaultRequest::Add { node: None, to, bandwidth: Some(bandwidth) })
             }
-            RunCommand::Mining { node: Some(node), is_on } => Self::Node(node, NodeRequest::Mining { is_on }),
+            RunCommand::Mining { node: Some(node), is_on } => {
+                Self::Node(node, NodeRequest::Mining { is_on })
+            }
             RunCommand::Mining { node: None, is_on } => Self::Run(RunRequest::AllMining { is_on }),
             RunCommand::UndoLatest => Self::undo(UndoTarget::Latest(None)),
             RunCommand::SaveAs(name) => Self::Run(RunRequest::SavePreset(Some(name))),
@@ -243,24 +269,34 @@ impl Host {
 }
 
 impl HostCommand {
-    /// The nearest [`RunCommand`], if there is one. `next_node` is the index that an added node would get.
+    /// The nearest [`RunCommand`], if there is one. `next_node` is the index that an added node
+    /// would get.
     pub fn into_run_command(self, next_node: u32) -> Option<RunCommand> {
         Some(match self {
-            Self::Fault(FaultRequest::Misbehave { node, how, duration }) => RunCommand::Misbehave { node, how, duration },
+            Self::Fault(FaultRequest::Misbehave { node, how, duration }) => {
+                RunCommand::Misbehave { node, how, duration }
+            }
             Self::Fault(FaultRequest::DoubleSpend { attacker, attempt, share: Some(share) }) => {
                 RunCommand::DoubleSpend { attacker, attempt, share }
             }
-            Self::Fault(FaultRequest::Add { to, bandwidth: Some(bandwidth), .. }) => RunCommand::AddSlowly { to, bandwidth },
-            Self::Fault(FaultRequest::Undo(UndoTarget::Misbehavior(node))) => RunCommand::Behave(node),
+            Self::Fault(FaultRequest::Add { to, bandwidth: Some(bandwidth), .. }) => {
+                RunCommand::AddSlowly { to, bandwidth }
+            }
+            Self::Fault(FaultRequest::Undo(UndoTarget::Misbehavior(node))) => {
+                RunCommand::Behave(node)
+            }
             Self::Fault(FaultRequest::Undo(UndoTarget::Latest(_))) => RunCommand::UndoLatest,
-            Self::Node(node, NodeRequest::Mining { is_on }) => RunCommand::Mining { node: Some(node), is_on },
+            Self::Node(node, NodeRequest::Mining { is_on }) => {
+                RunCommand::Mining { node: Some(node), is_on }
+            }
             Self::Run(RunRequest::AllMining { is_on }) => RunCommand::Mining { node: None, is_on },
             Self::Run(RunRequest::SavePreset(Some(name))) => RunCommand::SaveAs(name),
             command => RunCommand::User(command.into_user_command(next_node)?),
         })
     }
 
-    /// The nearest [`UserCommand`], if there is one. It lends no hash power and slows no newcomer, and undoes only faults.
+    /// The nearest [`UserCommand`], if there is one. It lends no hash power and slows no newcomer,
+    /// and undoes only faults.
     pub fn into_user_command(self, next_node: u32) -> Option<UserCommand> {
         match self {
             Self::Playback(request) => Some(from_playback(request)),
@@ -286,7 +322,9 @@ fn from_playback(request: PlaybackRequest) -> UserCommand {
 fn from_node(node: u32, request: NodeRequest) -> Option<UserCommand> {
     Some(match request {
         NodeRequest::Publish => UserCommand::Publish(node),
-        NodeRequest::Pay { to, name, amount, fee } => UserCommand::Pay { node, to, name, amount, fee },
+        NodeRequest::Pay { to, name, amount, fee } => {
+            UserCommand::Pay { node, to, name, amount, fee }
+        }
         NodeRequest::Replace { transfer } => UserCommand::Replace { node, transfer },
         NodeRequest::Mine { blocks } => UserCommand::Mine { node, blocks },
         NodeRequest::Connect { address } => UserCommand::Connect { node, address },
@@ -304,7 +342,9 @@ fn from_fault(request: FaultRequest, next_node: u32) -> Option<UserCommand> {
         FaultRequest::DoubleSpend { attacker, attempt, share: None } => {
             UserCommand::inject(Fault::DoubleSpend { attacker, attempt }, None)
         }
-        FaultRequest::Add { node, to, .. } => UserCommand::inject(Fault::Add { node: node.unwrap_or(next_node), to }, None),
+        FaultRequest::Add { node, to, .. } => {
+            UserCommand::inject(Fault::Add { node: node.unwrap_or(next_node), to }, None)
+        }
         FaultRequest::Undo(UndoTarget::Latest(_)) => UserCommand::Undo(None),
         FaultRequest::Undo(UndoTarget::Fault(number)) => UserCommand::Undo(number),
         FaultRequest::Undo(UndoTarget::AllFaults) => UserCommand::ClearFaults,

@@ -14,7 +14,9 @@ fn in_words(command: &HostCommand, answer: Answer) -> Result<String, String> {
     match answer {
         Ok(receipt) => Ok(receipt.text),
         // Programs rely on being able to clear an empty list of faults.
-        Err(Refusal::Needless(text)) if *command == HostCommand::undo(UndoTarget::AllFaults) => Ok(text),
+        Err(Refusal::Needless(text)) if *command == HostCommand::undo(UndoTarget::AllFaults) => {
+            Ok(text)
+        }
         Err(refusal) => Err(refusal.to_string()),
     }
 }
@@ -30,7 +32,9 @@ impl CommandRequest {
         let (reply, result) = oneshot::channel();
         let command = HostCommand::from(command);
         // The caller may have given up.
-        let request = Self::answering(command.clone(), move |answer| drop(reply.send(in_words(&command, answer))));
+        let request = Self::answering(command.clone(), move |answer| {
+            drop(reply.send(in_words(&command, answer)))
+        });
         (request, result)
     }
 }
@@ -70,7 +74,8 @@ impl Player {
 
 #[cfg(feature = "tcp")]
 impl crate::class::Class {
-    /// Carries out a command. Returns what was done, or why it was not; `None`: the command does not concern the members.
+    /// Carries out a command. Returns what was done, or why it was not; `None`: the command does
+    /// not concern the members.
     pub fn run(
         &mut self,
         command: &UserCommand,
@@ -91,16 +96,22 @@ pub struct NodeCommand {
     pub description: String,
 }
 
-/// Translates a dashboard command if it is about a node's peers. `address` returns where a node of this cluster listens.
+/// Translates a dashboard command if it is about a node's peers. `address` returns where a node of
+/// this cluster listens.
 ///
 /// # Errors
 /// A message for the user, if an address or id is invalid.
-pub fn node_command(command: &UserCommand, address: impl Fn(u32) -> Option<SocketAddr>) -> Option<Result<NodeCommand, String>> {
+pub fn node_command(
+    command: &UserCommand,
+    address: impl Fn(u32) -> Option<SocketAddr>,
+) -> Option<Result<NodeCommand, String>> {
     let HostCommand::Node(node, request) = command.clone().into() else { return None };
     Some(match Step::of(&request, &address, false) {
-        Ok(Step::Send(translation)) => {
-            Ok(NodeCommand { node, command: translation.command, description: translation.description })
-        }
+        Ok(Step::Send(translation)) => Ok(NodeCommand {
+            node,
+            command: translation.command,
+            description: translation.description,
+        }),
         Ok(Step::Mine(_) | Step::SwitchMining(_)) => return None,
         Err(reason) => Err(reason),
     })

@@ -8,8 +8,13 @@ mod undeclared_host;
 pub use crate::run::NodeAction as NodeControl;
 #[deprecated(since = "0.1.1", note = "use `RunListener`")]
 pub use crate::run::RunListener as RunObserver;
-#[deprecated(since = "0.1.1", note = "use `parse_bandwidth`, `parse_duration` and `parse_size` of `values`")]
-pub use crate::values::{parse_bandwidth as bandwidth_of, parse_duration as duration_of, parse_size as size_of};
+#[deprecated(
+    since = "0.1.1",
+    note = "use `parse_bandwidth`, `parse_duration` and `parse_size` of `values`"
+)]
+pub use crate::values::{
+    parse_bandwidth as bandwidth_of, parse_duration as duration_of, parse_size as size_of,
+};
 
 #[deprecated(since = "0.1.1", note = "use `state::diagnosis`")]
 pub mod diagnosis {
@@ -19,8 +24,8 @@ pub mod diagnosis {
 #[deprecated(since = "0.1.1", note = "use `measure`")]
 pub mod expectations {
     pub use crate::measure::{
-        Arrival, Block, BlockHistory, ExpectationChecker, Histogram, PlannedTransfers, Propagation, RoundTrips, RunFacts,
-        Tallies, TipStatus, Traffic,
+        Arrival, Block, BlockHistory, ExpectationChecker, Histogram, PlannedTransfers, Propagation,
+        RoundTrips, RunFacts, Tallies, TipStatus, Traffic,
     };
 }
 
@@ -42,7 +47,10 @@ pub mod format {
     pub use crate::values::{parse_coins, parse_moment};
 }
 
-#[deprecated(since = "0.1.1", note = "use `state::model`, where `Controls` is `Abilities` and `Fault` is `FaultLine`")]
+#[deprecated(
+    since = "0.1.1",
+    note = "use `state::model`, where `Controls` is `Abilities` and `Fault` is `FaultLine`"
+)]
 pub mod model {
     pub use crate::state::model::{Abilities as Controls, FaultLine as Fault, *};
 }
@@ -65,21 +73,25 @@ pub mod renamed {
 
 #[deprecated(
     since = "0.1.1",
-    note = "use `state`, `recording` and `measure`; `Observer` is `RunState`, `Control` is `RunEvent`, and `Line` is `Record`"
+    note = "use `state`, `recording` and `measure`; `Observer` is `RunState`, `Control` is \
+            `RunEvent`, and `Line` is `Record`"
 )]
 pub mod telemetry {
     pub use crate::measure::{LoadMeter, SpeedMeter, resident_memory};
     pub use crate::preset::NodeRole;
     pub use crate::recording::{Player, Reader, Recorder, RecordingError, peek};
     pub use crate::state::{
-        CurrentEvents, EventQueue, Format, Lines, LinkLine, Names, Queue, Record as Line, RunEvent as Control, RunInfo,
-        RunState as Observer, affects_lines, describe, level, limits, progress_bar, tee,
+        CurrentEvents, EventQueue, Format, Lines, LinkLine, Names, Queue, Record as Line,
+        RunEvent as Control, RunInfo, RunState as Observer, affects_lines, describe, level, limits,
+        progress_bar, tee,
     };
     pub use crate::values::Speed;
 
     pub mod recording {
         pub use crate::preset::NodeRole;
-        pub use crate::recording::{Player, Reader, Recorder, RecordingError, limits, peek, shiviz};
+        pub use crate::recording::{
+            Player, Reader, Recorder, RecordingError, limits, peek, shiviz,
+        };
         pub use crate::state::{LinkLine, Record as Line, RunEvent as Control, RunInfo};
     }
 }
@@ -87,7 +99,8 @@ pub mod telemetry {
 #[deprecated(since = "0.1.1", note = "use `preset`, and `values::LinkChange`")]
 pub mod timeline {
     pub use crate::preset::{
-        Adversaries, AttackKind, EngineKind, Fault, FaultRate, Moment, RandomFault, Scene, TimedFault, TimelineEntry,
+        Adversaries, AttackKind, EngineKind, Fault, FaultRate, Moment, RandomFault, Scene,
+        TimedFault, TimelineEntry,
     };
     pub use crate::values::LinkChange;
 }
@@ -112,7 +125,12 @@ pub(crate) mod moved_from_report {
 
     #[deprecated(since = "0.1.1", note = "use `to_dot`")]
     pub fn dot(runs: &[Value]) -> String {
-        to_dot(&runs.iter().map(|run| RunReport::deserialize(run).unwrap_or_default()).collect::<Vec<_>>())
+        to_dot(
+            &runs
+                .iter()
+                .map(|run| RunReport::deserialize(run).unwrap_or_default())
+                .collect::<Vec<_>>(),
+        )
     }
 }
 
@@ -132,7 +150,11 @@ mod untyped_reports {
     #[cfg(feature = "tcp")]
     impl crate::class::ClassReport {
         #[deprecated(since = "0.1.1", note = "use `data`")]
-        pub fn json(&self, last: &crate::state::model::Snapshot, now: rumormill_node::proto::Time) -> Result<Value, String> {
+        pub fn json(
+            &self,
+            last: &crate::state::model::Snapshot,
+            now: rumormill_node::proto::Time,
+        ) -> Result<Value, String> {
             Ok(json!(self.data(last, now)))
         }
     }

@@ -1,5 +1,5 @@
-//! Deduces the host where nobody has declared it: in a recording, and in the released functions that take only a [`Snapshot`].
-//! The diagnosis is among them.
+//! Deduces the host where nobody has declared it: in a recording, and in the released functions
+//! that take only a [`Snapshot`]. The diagnosis is among them.
 
 use crate::state::model::{Host, HostKind, RunKind, Snapshot};
 
@@ -10,7 +10,9 @@ impl Host {
             _ if snapshot.ranking.is_some() => HostKind::Class,
             RunKind::Node => HostKind::Node,
             RunKind::Watch => HostKind::Watch,
-            RunKind::Experiment if snapshot.seed.is_some() || snapshot.controls.faults => HostKind::Cluster,
+            RunKind::Experiment if snapshot.seed.is_some() || snapshot.controls.faults => {
+                HostKind::Cluster
+            }
             // The first releases recorded a single node as an experiment.
             RunKind::Experiment => HostKind::Node,
         };

@@ -24,14 +24,23 @@ pub(super) struct FinalBlocks {
 }
 
 impl FinalBlocks {
-    /// Adds a block and its ancestors, which are final with it. Returns the earlier and the later block of a conflict, if there is one.
-    pub(super) fn add(&mut self, mut block: FinalBlock, history: &BlockHistory) -> Option<[FinalBlock; 2]> {
+    /// Adds a block and its ancestors, which are final with it. Returns the earlier and the later
+    /// block of a conflict, if there is one.
+    pub(super) fn add(
+        &mut self,
+        mut block: FinalBlock,
+        history: &BlockHistory,
+    ) -> Option<[FinalBlock; 2]> {
         while !self.by_height.contains_key(&block.height) {
             self.by_height.insert(block.height, block);
             if self.by_height.len() > FINAL_HEIGHTS {
                 self.by_height.pop_first();
             }
-            block = FinalBlock { id: history.parent(block.height, block.id)?, height: block.height.checked_sub(1)?, ..block };
+            block = FinalBlock {
+                id: history.parent(block.height, block.id)?,
+                height: block.height.checked_sub(1)?,
+                ..block
+            };
         }
 
         let first = *self.by_height.get(&block.height)?;
@@ -64,13 +73,22 @@ mod tests {
         let id = |number: u8| BlockId([number; 32]);
         let mut history = BlockHistory::default();
         for (number, parent) in [(1, 0), (2, 1), (3, 2), (12, 1), (13, 12), (14, 13)] {
-            let block = Block { parent: id(parent), miner: 0, at: Duration::ZERO, arrivals: Vec::new() };
+            let block =
+                Block { parent: id(parent), miner: 0, at: Duration::ZERO, arrivals: Vec::new() };
             history.insert((u64::from(number % 10), id(number)), block, 0);
         }
 
         let mut all = FinalBlocks::default();
         let conflict = blocks.iter().find_map(|&(node, number)| {
-            all.add(FinalBlock { id: id(number), height: u64::from(number % 10), node, at: Duration::ZERO }, &history)
+            all.add(
+                FinalBlock {
+                    id: id(number),
+                    height: u64::from(number % 10),
+                    node,
+                    at: Duration::ZERO,
+                },
+                &history,
+            )
         });
         (conflict.map(|pair| pair.map(|block| block.id.0[0])), all.compared_height())
     }

@@ -1,6 +1,7 @@
 //! A histogram of durations in bounded memory, after HdrHistogram by Gil Tene.
 //!
-//! Values below two milliseconds are exact to the microsecond. Above, a bucket is a thousandth of its values wide.
+//! Values below two milliseconds are exact to the microsecond. Above, a bucket is a thousandth of
+//! its values wide.
 
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_map::SmallMap;
@@ -55,14 +56,24 @@ impl Histogram {
     pub(super) fn median_with(&self, mut others: Vec<Duration>) -> Option<Duration> {
         others.shared_sort();
         let total = self.count + others.len() as u64;
-        let mean = |lower: u64, bucket: &Bucket| Duration::from_micros(lower.saturating_add(bucket.offsets / bucket.count));
-        let mut own = self.buckets.iter().map(|(lower, bucket)| (mean(*lower, bucket), bucket.count)).peekable();
+        let mean = |lower: u64, bucket: &Bucket| {
+            Duration::from_micros(lower.saturating_add(bucket.offsets / bucket.count))
+        };
+        let mut own = self
+            .buckets
+            .iter()
+            .map(|(lower, bucket)| (mean(*lower, bucket), bucket.count))
+            .peekable();
         let mut others = others.into_iter().map(|value| (value, 1)).peekable();
-        let merged = || own.next_if(|own| others.peek().is_none_or(|other| own <= other)).or_else(|| others.next());
+        let merged = || {
+            own.next_if(|own| others.peek().is_none_or(|other| own <= other))
+                .or_else(|| others.next())
+        };
         lower_median(total, std::iter::from_fn(merged))
     }
 
-    /// The lowest value that is not below `percent` of all values, or the mean of the values in its bucket.
+    /// The lowest value that is not below `percent` of all values, or the mean of the values in its
+    /// bucket.
     pub fn percentile(&self, percent: u64) -> Option<Duration> {
         let buckets = self.buckets.iter().map(|(lower, bucket)| ((lower, bucket), bucket.count));
         let (lower, bucket) = percentile(self.count, percent, buckets)?;
@@ -75,9 +86,14 @@ pub(super) fn lower_median<T>(total: u64, counts: impl IntoIterator<Item = (T, u
     percentile(total, 50, counts)
 }
 
-fn percentile<T>(total: u64, percent: u64, counts: impl IntoIterator<Item = (T, u64)>) -> Option<T> {
+fn percentile<T>(
+    total: u64,
+    percent: u64,
+    counts: impl IntoIterator<Item = (T, u64)>,
+) -> Option<T> {
     let rank = u128::from(total) * u128::from(percent.min(100));
-    let mut rank = u64::try_from(rank.div_ceil(100)).unwrap_or(u64::MAX).max(1).min(total).checked_sub(1)?;
+    let mut rank =
+        u64::try_from(rank.div_ceil(100)).unwrap_or(u64::MAX).max(1).min(total).checked_sub(1)?;
     for (value, count) in counts {
         if rank < count {
             return Some(value);
@@ -103,7 +119,10 @@ mod tests {
         for extreme in [Duration::ZERO, Duration::MAX] {
             histogram.add(extreme);
         }
-        assert_eq!((histogram.median(), histogram.max()), (Some(Duration::from_millis(700)), Some(Duration::MAX)));
+        assert_eq!(
+            (histogram.median(), histogram.max()),
+            (Some(Duration::from_millis(700)), Some(Duration::MAX))
+        );
     }
 
     #[test]
@@ -136,7 +155,8 @@ mod tests {
         let mut histogram = Histogram::default();
         assert_eq!((histogram.mean(), histogram.percentile(90)), (None, None));
         (1..=1_000).for_each(|micros| histogram.add(Duration::from_micros(micros)));
-        let percentiles = [0, 10, 50, 90, 99, 100].map(|percent| histogram.percentile(percent).unwrap().as_micros());
+        let percentiles = [0, 10, 50, 90, 99, 100]
+            .map(|percent| histogram.percentile(percent).unwrap().as_micros());
         assert_eq!(percentiles, [1, 100, 500, 900, 990, 1_000]);
         assert_eq!(histogram.mean(), Some(Duration::from_nanos(500_500)));
     }

@@ -1,14 +1,15 @@
 //! Measurements of a run, for reports and expectations.
 //!
-//! [`RunFacts`] are updated with each event at its exact time: the propagation of blocks and transactions, traffic, the block tree,
-//! and series for charts. Durations go into log-linear histograms of bounded size, as in HdrHistogram. `formulas` computes the
-//! measures of the catalogue from them, and `chain` says what the main chain is. The [`ExpectationChecker`] has a probe and a time
-//! window for each expectation of the preset.
-//! Once a node is told to misbehave, a copy of the facts counts it as an adversary, for the stage and the closing summary.
-//! Several runs are compared by Student's confidence interval and Welch's t-test.
+//! [`RunFacts`] are updated with each event at its exact time: the propagation of blocks and
+//! transactions, traffic, the block tree, and series for charts. Durations go into log-linear
+//! histograms of bounded size, as in HdrHistogram. `formulas` computes the measures of the
+//! catalogue from them, and `chain` says what the main chain is. The [`ExpectationChecker`] has a
+//! probe and a time window for each expectation of the preset. Once a node is told to misbehave, a
+//! copy of the facts counts it as an adversary, for the stage and the closing summary. Several runs
+//! are compared by Student's confidence interval and Welch's t-test.
 //!
-//! A *measure* is a number that describes a run, and a *reading* is a node's report of its counters. The *warm-up* is the time before
-//! `measure_from`.
+//! A *measure* is a number that describes a run, and a *reading* is a node's report of its
+//! counters. The *warm-up* is the time before `measure_from`.
 
 mod chain;
 mod checker;

@@ -19,8 +19,8 @@ pub(crate) struct Network {
     pub(super) groups: Vec<u32>,
     /// For each node, whether the preset lists it as an adversary.
     adversaries: Vec<bool>,
-    /// The nodes that have been told to misbehave during the run, each with whether it still does. Only
-    /// [the facts on screen](super::RunFacts::on_screen) have any.
+    /// The nodes that have been told to misbehave during the run, each with whether it still does.
+    /// Only [the facts on screen](super::RunFacts::on_screen) have any.
     attackers: SmallMap<u32, bool>,
     /// See [`Plan::starved`].
     starved: BTreeSet<u32>,
@@ -81,7 +81,12 @@ impl Network {
 
     /// Notes the penalties and bans that a node gives to the run's other nodes.
     pub(super) fn on_sanction(&mut self, judge: u32, event: &Event) {
-        let (Event::Reputation { peer, .. } | Event::Banned { peer, .. } | Event::Unbanned { peer }) = event else { return };
+        let (Event::Reputation { peer, .. }
+        | Event::Banned { peer, .. }
+        | Event::Unbanned { peer }) = event
+        else {
+            return;
+        };
         let Some(peer) = self.index(peer) else { return };
         let Some(judge) = self.nodes.get_mut(judge as usize) else { return };
 
@@ -118,7 +123,10 @@ impl Network {
 
     /// For each node, whether it is honest and running.
     pub(super) fn audience(&self) -> Vec<bool> {
-        (0..).zip(&self.nodes).map(|(index, node)| node.is_running && self.is_honest(index)).collect()
+        (0..)
+            .zip(&self.nodes)
+            .map(|(index, node)| node.is_running && self.is_honest(index))
+            .collect()
     }
 
     /// Whether a node has a say in what the main chain is, and has to agree on it.
@@ -134,9 +142,12 @@ impl Network {
 
     /// The tips of the honest nodes, except those that the preset starves.
     pub(super) fn tips(&self) -> TipStatus {
-        let active =
-            (0..).zip(&self.nodes).filter(|(index, node)| (node.is_running || node.is_expected) && self.is_follower(*index));
-        TipStatus::new(active.map(|(index, node)| (index, node.is_running.then_some((node.tip, node.height)))))
+        let active = (0..).zip(&self.nodes).filter(|(index, node)| {
+            (node.is_running || node.is_expected) && self.is_follower(*index)
+        });
+        TipStatus::new(
+            active.map(|(index, node)| (index, node.is_running.then_some((node.tip, node.height)))),
+        )
     }
 
     /// Index, height and tip of each running node, and whether it considers itself synchronized.
@@ -145,25 +156,35 @@ impl Network {
         running.map(|(index, node)| (index, node.height, node.tip, node.phase == SyncPhase::Synced))
     }
 
-    /// The height that all honest nodes can reach: that of the highest one, or 0 if some nodes cannot reach each other.
+    /// The height that all honest nodes can reach: that of the highest one, or 0 if some nodes
+    /// cannot reach each other.
     pub(super) fn common_height(&self) -> u64 {
         if self.groups.iter().any(|group| Some(group) != self.groups.first()) {
             return 0;
         }
-        self.honest_nodes().filter(|(_, node)| node.is_running).map(|(_, node)| node.height).max().unwrap_or(0)
+        self.honest_nodes()
+            .filter(|(_, node)| node.is_running)
+            .map(|(_, node)| node.height)
+            .max()
+            .unwrap_or(0)
     }
 
     /// The part of the hash power of the running nodes that adversaries have.
     pub(crate) fn adversary_power(&self) -> Option<f64> {
         let running = || (0..).zip(&self.nodes).filter(|(_, node)| node.is_running);
         let all: u64 = running().map(|(_, node)| node.tries).sum();
-        let theirs: u64 = running().filter(|(index, _)| !self.is_honest(*index)).map(|(_, node)| node.tries).sum();
+        let theirs: u64 = running()
+            .filter(|(index, _)| !self.is_honest(*index))
+            .map(|(_, node)| node.tries)
+            .sum();
         (all > 0).then(|| theirs as f64 / all as f64)
     }
 
     /// For each running honest node, whether each of its peers is an adversary.
     pub(crate) fn adversary_peers(&self) -> impl Iterator<Item = Vec<bool>> {
-        let is_adversary = |connection: &OpenConnection| self.index(&connection.peer).is_some_and(|peer| !self.is_honest(peer));
+        let is_adversary = |connection: &OpenConnection| {
+            self.index(&connection.peer).is_some_and(|peer| !self.is_honest(peer))
+        };
         self.honest_nodes()
             .filter(|(_, node)| node.is_running)
             .map(move |(_, node)| node.ready_peers().map(is_adversary).collect())
@@ -171,7 +192,10 @@ impl Network {
 
     /// The nodes that do not run, and whether they should: they are still starting, or have failed.
     pub(crate) fn absent_nodes(&self) -> impl Iterator<Item = (u32, bool)> {
-        (0..).zip(&self.nodes).filter(|(_, node)| !node.is_running).map(|(index, node)| (index, node.is_expected))
+        (0..)
+            .zip(&self.nodes)
+            .filter(|(_, node)| !node.is_running)
+            .map(|(index, node)| (index, node.is_expected))
     }
 
     /// Adversaries that are down don't count.
@@ -186,7 +210,10 @@ impl Network {
 
     /// The number of groups of running nodes that cannot reach each other.
     pub(crate) fn side_count(&self) -> usize {
-        self.running_tips().map(|(node, ..)| self.groups.get(node as usize)).collect::<SmallSet<_>>().len()
+        self.running_tips()
+            .map(|(node, ..)| self.groups.get(node as usize))
+            .collect::<SmallSet<_>>()
+            .len()
     }
 
     /// Whether two nodes can reach each other.
@@ -214,13 +241,15 @@ impl Network {
     /// The number of a node's peers that are no adversaries.
     pub(super) fn honest_peers(&self, node: &NodeFacts) -> u64 {
         let peers: SmallSet<_> = node.ready_peers().map(|connection| connection.peer).collect();
-        peers.iter().filter(|peer| self.index(peer).is_none_or(|peer| self.is_honest(peer))).count() as u64
+        peers.iter().filter(|peer| self.index(peer).is_none_or(|peer| self.is_honest(peer))).count()
+            as u64
     }
 
     /// The number of honest peers to which a node has outbound connections.
     pub(super) fn honest_outbound(&self, node: &NodeFacts) -> u64 {
         let outbound = node.ready_peers().filter(|connection| connection.is_outbound);
-        let peers: SmallSet<_> = outbound.filter_map(|connection| self.index(&connection.peer)).collect();
+        let peers: SmallSet<_> =
+            outbound.filter_map(|connection| self.index(&connection.peer)).collect();
         peers.into_iter().filter(|peer| self.is_honest(*peer)).count() as u64
     }
 
@@ -236,8 +265,11 @@ impl Network {
 
         let mut ends: Vec<BlockKey> = Vec::new();
         for tip in tips.into_iter().rev() {
-            // The blocks that a chain starts with have no known ancestors, and all nodes share them.
-            let leads_to = |end: &BlockKey| history.common_height(*end, tip).is_none_or(|common| common == tip.0);
+            // The blocks that a chain starts with have no known ancestors, and all nodes share
+            // them.
+            let leads_to = |end: &BlockKey| {
+                history.common_height(*end, tip).is_none_or(|common| common == tip.0)
+            };
             if !ends.iter().any(leads_to) {
                 ends.push(tip);
             }

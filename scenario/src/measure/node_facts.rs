@@ -62,8 +62,13 @@ pub(super) struct NodeFacts {
 }
 
 impl NodeFacts {
-    /// Processes an event of this node, and adds its messages to `totals`. Returns the traffic that the event reports.
-    pub(super) fn on_event(&mut self, event: &Event, totals: &mut BTreeMap<Cow<'static, str>, KindTotals>) -> Traffic {
+    /// Processes an event of this node, and adds its messages to `totals`. Returns the traffic that
+    /// the event reports.
+    pub(super) fn on_event(
+        &mut self,
+        event: &Event,
+        totals: &mut BTreeMap<Cow<'static, str>, KindTotals>,
+    ) -> Traffic {
         let mut traffic = Traffic::default();
         match event {
             Event::Started { height, tip, mining, .. } => {
@@ -81,7 +86,12 @@ impl NodeFacts {
             Event::MiningChanged { tries_per_second } => self.tries = tries_per_second.unwrap_or(0),
             Event::Connected { connection, peer, direction, .. } => {
                 let is_outbound = *direction == Direction::Outbound;
-                let new = OpenConnection { peer: *peer, is_outbound, is_ready: false, traffic: PeerTraffic::default() };
+                let new = OpenConnection {
+                    peer: *peer,
+                    is_outbound,
+                    is_ready: false,
+                    traffic: PeerTraffic::default(),
+                };
                 self.connections.insert(*connection, new);
             }
             Event::NewPeer { connection, .. } => {
@@ -105,10 +115,12 @@ impl NodeFacts {
                 for peer in peers {
                     traffic.add(self.count_reading(peer));
                 }
-                traffic.duplicates = duplicates.saturating_sub(std::mem::replace(&mut self.duplicates, *duplicates));
+                traffic.duplicates =
+                    duplicates.saturating_sub(std::mem::replace(&mut self.duplicates, *duplicates));
                 self.count_messages(messages, totals);
                 let of_protocols = messages.iter().filter(|counts| is_of_protocol(&counts.kind));
-                self.protocol_duplicates = of_protocols.map(|counts| counts.duplicates).fold(0, u64::saturating_add);
+                self.protocol_duplicates =
+                    of_protocols.map(|counts| counts.duplicates).fold(0, u64::saturating_add);
             }
             Event::BlockReceived { .. } => {
                 traffic.deliveries = 1;
@@ -141,7 +153,11 @@ impl NodeFacts {
     }
 
     /// Adds the messages since the last statistics. The counters of a restarted node start at zero.
-    fn count_messages(&mut self, counts: &[KindCount], totals: &mut BTreeMap<Cow<'static, str>, KindTotals>) {
+    fn count_messages(
+        &mut self,
+        counts: &[KindCount],
+        totals: &mut BTreeMap<Cow<'static, str>, KindTotals>,
+    ) {
         // New kinds appear between the known ones.
         let mut before = std::mem::take(&mut self.messages).into_iter().peekable();
         for KindCount { kind, count, bytes, sent, .. } in counts {
@@ -150,16 +166,20 @@ impl NodeFacts {
             if new != old {
                 let total = totals.entry(kind.clone()).or_default();
                 total.sent = total.sent.saturating_add(new.sent.saturating_sub(old.sent));
-                total.received = total.received.saturating_add(new.received.saturating_sub(old.received));
+                total.received =
+                    total.received.saturating_add(new.received.saturating_sub(old.received));
                 total.bytes = total.bytes.saturating_add(new.bytes.saturating_sub(old.bytes));
             }
             self.messages.push((kind.clone(), new));
         }
     }
 
-    /// Takes a reading of a connection's counters. Returns what was sent on it since the previous one.
+    /// Takes a reading of a connection's counters. Returns what was sent on it since the previous
+    /// one.
     fn count_reading(&mut self, counters: &PeerTraffic) -> Traffic {
-        let Some(connection) = self.connections.get_mut(&ConnectionId(counters.connection)) else { return Traffic::default() };
+        let Some(connection) = self.connections.get_mut(&ConnectionId(counters.connection)) else {
+            return Traffic::default();
+        };
         let previous = std::mem::replace(&mut connection.traffic, *counters);
 
         let received = counters.bytes_in.saturating_sub(previous.bytes_in);
@@ -167,6 +187,10 @@ impl NodeFacts {
         self.bytes.received = self.bytes.received.saturating_add(received);
         self.bytes.sent = self.bytes.sent.saturating_add(sent);
 
-        Traffic { messages: counters.messages_out.saturating_sub(previous.messages_out), bytes: sent, ..Traffic::default() }
+        Traffic {
+            messages: counters.messages_out.saturating_sub(previous.messages_out),
+            bytes: sent,
+            ..Traffic::default()
+        }
     }
 }

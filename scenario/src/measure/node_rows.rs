@@ -1,6 +1,7 @@
 //! Where each node stands at the end of a run, for the table before its summary.
 //!
-//! The rows come from the facts that every run collects anyway. The dashboard's state has them too, but would triple the cost of a large run.
+//! The rows come from the facts that every run collects anyway. The dashboard's state has them too,
+//! but would triple the cost of a large run.
 
 use super::RunFacts;
 use super::network::Network;

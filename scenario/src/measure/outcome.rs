@@ -16,7 +16,8 @@ pub struct Outcome {
     /// When each expectation got its verdict.
     pub decided: Vec<Option<Duration>>,
     pub tips: TipStatus,
-    /// The height at which the nodes have to agree. Without miners that is genesis, otherwise the first block.
+    /// The height at which the nodes have to agree. Without miners that is genesis, otherwise the
+    /// first block.
     pub min_height: u64,
     /// The hash of the history, in a simulation.
     pub trace_hash: Option<Hash256>,
@@ -33,14 +34,15 @@ impl Outcome {
         self.tips.is_agreed_at(self.min_height)
     }
 
-    /// Whether the run has a verdict and it is negative: an expectation was missed, or the nodes do not agree although there are
-    /// no expectations or some are undecided.
+    /// Whether the run has a verdict and it is negative: an expectation was missed, or the nodes do
+    /// not agree although there are no expectations or some are undecided.
     pub fn has_failed(&self) -> bool {
         let is_open = self.count(Verdict::Pending) > 0 || self.lines.is_empty();
         self.has_verdict && (self.count(Verdict::Missed) > 0 || (is_open && !self.nodes_agree()))
     }
 
-    /// The verdict of the whole run: that of the expectations that it could decide. If there are none, the nodes' agreement decides.
+    /// The verdict of the whole run: that of the expectations that it could decide. If there are
+    /// none, the nodes' agreement decides.
     pub fn verdict(&self) -> Verdict {
         if self.has_failed() || self.count(Verdict::Missed) > 0 {
             Verdict::Missed

@@ -1,4 +1,5 @@
-//! How long the payments of the timeline and of the user wait for a block. Generated traffic doesn't count.
+//! How long the payments of the timeline and of the user wait for a block. Generated traffic
+//! doesn't count.
 
 use rumormill_node::chain::{PaymentStatus, TxId};
 use rumormill_node::proto::{Event, Time};
@@ -38,7 +39,9 @@ impl OwnPayments {
         let Event::Payment { id, transfer, status, is_kept, .. } = event else { return };
         let known = self.0.iter_mut().find(|payment| payment.id == *id);
         match (known, status) {
-            (Some(payment), PaymentStatus::Confirmed { .. }) => payment.confirmed = payment.confirmed.or(Some(at)),
+            (Some(payment), PaymentStatus::Confirmed { .. }) => {
+                payment.confirmed = payment.confirmed.or(Some(at))
+            }
             (Some(payment), PaymentStatus::Replaced { .. } | PaymentStatus::Conflict { .. })
                 if payment.payer == node && !payment.is_confirmed() =>
             {
@@ -48,7 +51,13 @@ impl OwnPayments {
                 if self.0.len() == KEPT {
                     self.0.pop_front();
                 }
-                self.0.push_back(OwnPayment { payer: node, fee: transfer.fee, id: *id, submitted: at, confirmed: None });
+                self.0.push_back(OwnPayment {
+                    payer: node,
+                    fee: transfer.fee,
+                    id: *id,
+                    submitted: at,
+                    confirmed: None,
+                });
             }
             _ => {}
         }
@@ -69,9 +78,22 @@ mod tests {
     use rumormill_node::chain::{AccountId, BlockId, ChainId, Rival, Transfer};
 
     fn event(number: u8, status: PaymentStatus, is_kept: bool) -> Event {
-        let transfer =
-            Transfer { chain: ChainId(1), from: AccountId([1; 32]), to: AccountId([2; 32]), amount: 5, fee: 1, nonce: 0 };
-        Event::Payment { id: TxId([number; 32]), transfer, status, is_kept, is_received: false, age: Duration::ZERO }
+        let transfer = Transfer {
+            chain: ChainId(1),
+            from: AccountId([1; 32]),
+            to: AccountId([2; 32]),
+            amount: 5,
+            fee: 1,
+            nonce: 0,
+        };
+        Event::Payment {
+            id: TxId([number; 32]),
+            transfer,
+            status,
+            is_kept,
+            is_received: false,
+            age: Duration::ZERO,
+        }
     }
 
     #[test]
@@ -79,12 +101,17 @@ mod tests {
         let mut payments = OwnPayments::default();
         payments.on_event(Time(1), 0, &event(1, PaymentStatus::Pending, true));
         payments.on_event(Time(1), 0, &event(2, PaymentStatus::Pending, false));
-        let waits =
-            |payments: &OwnPayments| payments.iter().map(|payment| payment.wait(Time(90)).as_micros()).collect::<Vec<_>>();
+        let waits = |payments: &OwnPayments| {
+            payments.iter().map(|payment| payment.wait(Time(90)).as_micros()).collect::<Vec<_>>()
+        };
         assert_eq!(waits(&payments), [89]);
 
         for at in [30, 40] {
-            payments.on_event(Time(at), 1, &event(1, PaymentStatus::Confirmed { block: BlockId::default(), height: 1 }, false));
+            payments.on_event(
+                Time(at),
+                1,
+                &event(1, PaymentStatus::Confirmed { block: BlockId::default(), height: 1 }, false),
+            );
         }
         assert_eq!(waits(&payments), [29]);
     }

@@ -1,4 +1,5 @@
-//! What happens to payments: how long they wait by their fees, and whether double spends take them back.
+//! What happens to payments: how long they wait by their fees, and whether double spends take them
+//! back.
 
 use super::Histogram;
 use rumormill_node::chain::{PaymentStatus, TxId};
@@ -14,7 +15,8 @@ const BANDS: u64 = 4;
 pub struct DoubleSpends {
     /// Attempts that have ended: the attacker has published its branch, or given up.
     pub attempts: u64,
-    /// Those whose victim saw the payment confirmed, and then lost it. A published branch can still lose its race.
+    /// Those whose victim saw the payment confirmed, and then lost it. A published branch can still
+    /// lose its race.
     pub successes: u64,
     /// The payments of published branches that are not reversed yet.
     published: BTreeSet<TxId>,
@@ -28,7 +30,12 @@ impl DoubleSpends {
                 self.attempts += 1;
                 self.published.insert(*payment);
             }
-            Event::Payment { id, status: PaymentStatus::Reversed { .. }, is_received: true, .. } => {
+            Event::Payment {
+                id,
+                status: PaymentStatus::Reversed { .. },
+                is_received: true,
+                ..
+            } => {
                 self.successes += u64::from(self.published.remove(id));
             }
             _ => {}
@@ -66,19 +73,28 @@ impl FeeWaits {
     pub(super) fn new((lowest, highest): (u64, u64)) -> Self {
         let start = |band: u64| lowest + (highest.saturating_sub(lowest) + 1) * band / BANDS;
         let bands = (0..BANDS).filter(|band| start(*band) < start(band + 1));
-        let bands = bands.map(|band| FeeBand { fees: (start(band), start(band + 1) - 1), ..FeeBand::default() });
+        let bands = bands
+            .map(|band| FeeBand { fees: (start(band), start(band + 1) - 1), ..FeeBand::default() });
         Self { bands: bands.collect(), ..Self::default() }
     }
 
     /// Forgets the payments so far.
     pub(super) fn end_warm_up(&mut self) {
         self.waiting.clear();
-        self.bands.iter_mut().for_each(|band| *band = FeeBand { fees: band.fees, ..FeeBand::default() });
+        self.bands
+            .iter_mut()
+            .for_each(|band| *band = FeeBand { fees: band.fees, ..FeeBand::default() });
     }
 
     pub(super) fn on_event(&mut self, at: Time, node: u32, event: &Event) {
-        let Event::Payment { id, transfer, status, is_received: false, age, .. } = event else { return };
-        let Some(band) = self.bands.iter().position(|band| (band.fees.0..=band.fees.1).contains(&transfer.fee)) else { return };
+        let Event::Payment { id, transfer, status, is_received: false, age, .. } = event else {
+            return;
+        };
+        let Some(band) =
+            self.bands.iter().position(|band| (band.fees.0..=band.fees.1).contains(&transfer.fee))
+        else {
+            return;
+        };
         match (status, self.waiting.get(id).copied()) {
             (PaymentStatus::Pending, None) => {
                 // A node repeats the payments that it has stored when it starts.
@@ -104,14 +120,19 @@ impl FeeWaits {
         }
     }
 
-    /// The median time that the payments of a band have waited. Those that still wait count with their time so far: without them,
-    /// the lowest fees would seem fast while none of them gets into a block.
+    /// The median time that the payments of a band have waited. Those that still wait count with
+    /// their time so far: without them, the lowest fees would seem fast while none of them gets
+    /// into a block.
     pub(crate) fn median(&self, band: usize) -> Option<Duration> {
         let waiting = self.waiting.values().filter(|(.., own)| *own == band);
-        self.bands.get(band)?.waits.median_with(waiting.map(|(since, ..)| self.now.since(*since)).collect())
+        self.bands
+            .get(band)?
+            .waits
+            .median_with(waiting.map(|(since, ..)| self.now.since(*since)).collect())
     }
 
-    /// The median time that the payments with the highest fees have waited, also those that still do.
+    /// The median time that the payments with the highest fees have waited, also those that still
+    /// do.
     pub fn of_high_fees(&self) -> Option<Duration> {
         self.median(self.bands.len().checked_sub(1)?)
     }
@@ -136,10 +157,14 @@ mod tests {
             let (from, to) = (AccountId([1; 32]), AccountId([2; 32]));
             let transfer = Transfer { chain: ChainId(1), from, to, amount: 5, fee: 1, nonce: 0 };
             let (id, age) = (TxId([number; 32]), Duration::ZERO);
-            let event = Event::Payment { id, transfer, status, is_kept: false, is_received: false, age };
+            let event =
+                Event::Payment { id, transfer, status, is_kept: false, is_received: false, age };
             waits.on_event(Time(second * 1_000_000), 0, &event);
         }
         waits.now = Time(30_000_000);
-        assert_eq!((waits.of_low_fees(), waits.of_high_fees()), (Some(Duration::from_secs(30)), None));
+        assert_eq!(
+            (waits.of_low_fees(), waits.of_high_fees()),
+            (Some(Duration::from_secs(30)), None)
+        );
     }
 }

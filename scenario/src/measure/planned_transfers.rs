@@ -28,8 +28,12 @@ impl PlannedTransfers {
             SubmitError::Mempool(PoolError::TooFarAhead { .. }) => {
                 format!("an account can have {POOL_ACCOUNT_CHAIN} pending payments at most")
             }
-            SubmitError::Mempool(PoolError::Unaffordable) => "the account could not pay for more pending payments".to_owned(),
-            SubmitError::Mempool(PoolError::Full) => format!("the mempool was full: it holds {POOL_TRANSACTIONS} transactions"),
+            SubmitError::Mempool(PoolError::Unaffordable) => {
+                "the account could not pay for more pending payments".to_owned()
+            }
+            SubmitError::Mempool(PoolError::Full) => {
+                format!("the mempool was full: it holds {POOL_TRANSACTIONS} transactions")
+            }
             other => other.to_string(),
         });
     }

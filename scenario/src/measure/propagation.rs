@@ -1,4 +1,5 @@
-//! How long blocks, transactions or published messages take to reach the nodes, and over how many hops.
+//! How long blocks, transactions or published messages take to reach the nodes, and over how many
+//! hops.
 
 use super::histogram::{Histogram, lower_median};
 use rumormill_node::proto::Time;
@@ -7,8 +8,8 @@ use rumormill_node::util::id_prefix;
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::time::Duration;
 
-/// Items traced at once; the oldest is dropped for a new one. A thousand transactions per second reach it after 16 s, longer than
-/// they take in a network that still works.
+/// Items traced at once; the oldest is dropped for a new one. A thousand transactions per second
+/// reach it after 16 s, longer than they take in a network that still works.
 const MAX_TRACES: usize = 16_384;
 
 /// The shares of the running nodes to which times are measured, in percent.
@@ -28,7 +29,8 @@ struct Trace {
     /// Hops to each node. Empty once all nodes have the item.
     hops: Vec<u8>,
     reached: u32,
-    /// For each node, whether it was running when a message was published, and still lacks it. Only these add to the coverage.
+    /// For each node, whether it was running when a message was published, and still lacks it. Only
+    /// these add to the coverage.
     awaited: Vec<bool>,
     max_hops: u8,
     /// How many of [`PERCENTAGES`] it has reached.
@@ -48,24 +50,27 @@ impl Trace {
 #[derive(Clone, Default)]
 pub struct Propagation {
     nodes: usize,
-    // Never iterated, so the order of a hash map does not matter. Keys are the first eight bytes of hashes.
+    // Never iterated, so the order of a hash map does not matter. Keys are the first eight bytes of
+    // hashes.
     traces: HashMap<u64, Trace>,
     /// Keys of the traces, oldest first.
     order: VecDeque<u64>,
     /// The latest block at each height.
     heights: BTreeMap<u64, u64>,
-    /// Times to 50, 95 and 100 % of the running nodes. Competing blocks and those of adversaries are not timed.
+    /// Times to 50, 95 and 100 % of the running nodes. Competing blocks and those of adversaries
+    /// are not timed.
     pub times: [Histogram; 3],
     /// How many items took each number of hops to their most distant node.
     hops: SmallMap<u8, u64>,
     pub created: u64,
     pub reached_95_percent: u64,
-    /// Times from creation to the arrival at each other honest node: at all nodes, and then in each region. The same blocks count
-    /// as in `times`.
+    /// Times from creation to the arrival at each other honest node: at all nodes, and then in each
+    /// region. The same blocks count as in `times`.
     pub arrivals: Vec<Histogram>,
     /// The region of each node as its position in `arrivals`; 0 for none.
     regions: Vec<usize>,
-    /// The sum of the audiences of all published messages, and how many of those nodes they have reached.
+    /// The sum of the audiences of all published messages, and how many of those nodes they have
+    /// reached.
     audience: u64,
     covered: u64,
 }
@@ -91,9 +96,17 @@ impl Propagation {
 
     /// A node mined a block.
     ///
-    /// Blocks that compete at one height are not timed, unless the first one has reached almost all nodes before: a node fetches the
-    /// body of a second block only when its branch wins. Nor are those of adversaries, which may publish them late.
-    pub(super) fn on_mined(&mut self, id: &[u8; 32], height: u64, at: Time, node: u32, is_honest: bool) {
+    /// Blocks that compete at one height are not timed, unless the first one has reached almost all
+    /// nodes before: a node fetches the body of a second block only when its branch wins. Nor are
+    /// those of adversaries, which may publish them late.
+    pub(super) fn on_mined(
+        &mut self,
+        id: &[u8; 32],
+        height: u64,
+        at: Time,
+        node: u32,
+        is_honest: bool,
+    ) {
         if !self.on_created(id, at, node) {
             return;
         }
@@ -102,7 +115,9 @@ impl Propagation {
             self.heights.pop_first();
         }
         let is_first = competitor.is_none();
-        if let Some(competitor) = competitor.and_then(|key| self.traces.get_mut(&key)).filter(|trace| trace.stages < 2) {
+        if let Some(competitor) =
+            competitor.and_then(|key| self.traces.get_mut(&key)).filter(|trace| trace.stages < 2)
+        {
             (competitor.is_timed, competitor.undecided) = (false, None);
         }
         if let Some(trace) = self.traces.get_mut(&id_prefix(id)) {
@@ -112,7 +127,13 @@ impl Propagation {
             trace.reached = u32::from(is_honest);
         }
         // Few nodes get a block so late that another one still competes with it.
-        if let Some(old) = self.order.len().checked_sub(UNDECIDED).and_then(|position| self.order.get(position)).copied() {
+        if let Some(old) = self
+            .order
+            .len()
+            .checked_sub(UNDECIDED)
+            .and_then(|position| self.order.get(position))
+            .copied()
+        {
             self.count_arrivals(old);
         }
     }
@@ -120,7 +141,10 @@ impl Propagation {
     /// No other block will compete with this one.
     fn count_arrivals(&mut self, key: u64) {
         let undecided = self.traces.get_mut(&key).and_then(|trace| trace.undecided.take());
-        undecided.into_iter().flatten().for_each(|(elapsed, region)| self.add_arrival(elapsed, region));
+        undecided
+            .into_iter()
+            .flatten()
+            .for_each(|(elapsed, region)| self.add_arrival(elapsed, region));
     }
 
     fn add_arrival(&mut self, elapsed: Duration, region: usize) {
@@ -152,7 +176,8 @@ impl Propagation {
         true
     }
 
-    /// A node published a message, or started a rumor. `audience` says of each node whether it is honest and running.
+    /// A node published a message, or started a rumor. `audience` says of each node whether it is
+    /// honest and running.
     pub(super) fn on_published(&mut self, id: &[u8; 32], at: Time, node: u32, audience: Vec<bool>) {
         let running = audience.iter().filter(|is_running| **is_running).count() as u32;
         if !self.on_created(id, at, node) {
@@ -170,8 +195,8 @@ impl Propagation {
         (self.audience > 0).then(|| self.covered as f64 / self.audience as f64)
     }
 
-    /// A node received an item while `running` honest nodes were running. Returns the time since its creation if this was the last of
-    /// them, and the times of the item count.
+    /// A node received an item while `running` honest nodes were running. Returns the time since
+    /// its creation if this was the last of them, and the times of the item count.
     pub(super) fn on_received(
         &mut self,
         id: &[u8; 32],
@@ -183,16 +208,21 @@ impl Propagation {
         let trace = self.traces.get_mut(&id_prefix(id))?;
         self.covered += u64::from(trace.cover(node));
 
-        let sender_hops = from.and_then(|from| trace.hops.get(from as usize)).copied().filter(|hops| *hops != NOT_REACHED);
+        let sender_hops = from
+            .and_then(|from| trace.hops.get(from as usize))
+            .copied()
+            .filter(|hops| *hops != NOT_REACHED);
         let hops = trace.hops.get_mut(node as usize).filter(|hops| **hops == NOT_REACHED)?;
         *hops = sender_hops.unwrap_or(0).saturating_add(1).min(NOT_REACHED - 1);
         trace.max_hops = trace.max_hops.max(*hops);
         trace.reached += 1;
         let elapsed = at.since(trace.created);
         let region = self.regions.get(node as usize).copied().unwrap_or(0);
-        let is_decided = trace.undecided.as_mut().map(|undecided| undecided.push((elapsed, region))).is_none();
+        let is_decided =
+            trace.undecided.as_mut().map(|undecided| undecided.push((elapsed, region))).is_none();
         let counts_now = is_decided && trace.is_timed;
-        // Nodes that had the item may have ended, so more nodes than `running` may have been reached.
+        // Nodes that had the item may have ended, so more nodes than `running` may have been
+        // reached.
         while let Some(percentage) = PERCENTAGES.get(trace.stages)
             && u64::from(trace.reached) * 100 >= u64::from(running) * percentage
         {

@@ -44,7 +44,10 @@ impl ProtocolValues {
 
     /// A node that stops loses its state.
     pub(super) fn forget(&mut self, node: u32) {
-        self.0.values_mut().filter_map(|values| values.get_mut(&node)).for_each(|value| *value = None);
+        self.0
+            .values_mut()
+            .filter_map(|values| values.get_mut(&node))
+            .for_each(|value| *value = None);
     }
 
     pub(super) fn get(&self, node: u32, name: &str) -> Option<&ProtocolValue> {
@@ -58,8 +61,8 @@ impl ProtocolValues {
 
     /// Each name with the values of all nodes, and one of these.
     pub fn totals(&self) -> impl Iterator<Item = (&str, ValueTotals, Option<&ProtocolValue>)> {
-        self.0
-            .iter()
-            .map(|(name, values)| (&**name, ValueTotals::of(values.values().flatten()), values.values().flatten().next()))
+        self.0.iter().map(|(name, values)| {
+            (&**name, ValueTotals::of(values.values().flatten()), values.values().flatten().next())
+        })
     }
 }

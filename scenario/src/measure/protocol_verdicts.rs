@@ -1,5 +1,5 @@
-//! What custom protocols add to the verdict of a run: whether the nodes agree on each key and on their final blocks, and whether a
-//! protocol has failed.
+//! What custom protocols add to the verdict of a run: whether the nodes agree on each key and on
+//! their final blocks, and whether a protocol has failed.
 
 use super::BlockHistory;
 use super::final_blocks::{FinalBlock, FinalBlocks};
@@ -16,7 +16,8 @@ use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Characters of a value that a violation shows, which fit into a mark of the diagram, and how many of them precede the difference.
+/// Characters of a value that a violation shows, which fit into a mark of the diagram, and how many
+/// of them precede the difference.
 const SHOWN: usize = 48;
 const BEFORE_DIFFERENCE: usize = 16;
 
@@ -34,7 +35,13 @@ struct Claim {
 
 impl Claim {
     fn new(value: &str, node: u32, at: Duration) -> Self {
-        Self { value: value.to_owned(), hash: Sha256::digest(value).into(), node, at, is_compared: false }
+        Self {
+            value: value.to_owned(),
+            hash: Sha256::digest(value).into(),
+            node,
+            at,
+            is_compared: false,
+        }
     }
 }
 
@@ -68,18 +75,32 @@ impl ProtocolVerdicts {
     }
 
     /// Processes an event of a node. `indices` has the nodes by their ids.
-    pub(super) fn on_event(&mut self, event: &Event, node: u32, at: Duration, indices: &HashMap<NodeId, u32>) {
+    pub(super) fn on_event(
+        &mut self,
+        event: &Event,
+        node: u32,
+        at: Duration,
+        indices: &HashMap<NodeId, u32>,
+    ) {
         match event {
             Event::Agreed { protocol, key, value } if self.violation.is_none() => {
-                self.on_claim(Arc::new((protocol.clone(), key.clone())), Claim::new(value, node, at), indices);
+                self.on_claim(
+                    Arc::new((protocol.clone(), key.clone())),
+                    Claim::new(value, node, at),
+                    indices,
+                );
             }
             Event::ProtocolFailed { protocol, text, details } if self.error.is_none() => {
                 let (name, protocol) = (self.names.of(node), sanitize(protocol));
                 let kind = FailureKind::Error(words_of(text.split(':').next().unwrap_or_default()));
                 let mark = FailureMark { at, node, text: self.with_names(text, indices) };
                 let text = format!("{name} at {}: {}", format_duration(at), mark.text);
-                let failure = RunFailure::new(at, kind, format!("the protocol has failed on {name}"), text);
-                self.error = Some((protocol, RunFailure { details: details.clone(), marks: vec![mark], ..failure }));
+                let failure =
+                    RunFailure::new(at, kind, format!("the protocol has failed on {name}"), text);
+                self.error = Some((
+                    protocol,
+                    RunFailure { details: details.clone(), marks: vec![mark], ..failure },
+                ));
             }
             _ => {}
         }
@@ -103,12 +124,18 @@ impl ProtocolVerdicts {
             return;
         }
         let Some(blocks) = self.final_blocks.add(block, history) else { return };
-        let [first, second] = blocks.map(|block| Claim::new(&block.id.to_string(), block.node, block.at));
+        let [first, second] =
+            blocks.map(|block| Claim::new(&block.id.to_string(), block.node, block.at));
         let key = format!("the final block {}", blocks[0].height);
         self.conflict = Some(self.violation_of(&key, [&first, &second], &HashMap::new()));
     }
 
-    fn violation_of(&self, key: &str, claims: [&Claim; 2], indices: &HashMap<NodeId, u32>) -> RunFailure {
+    fn violation_of(
+        &self,
+        key: &str,
+        claims: [&Claim; 2],
+        indices: &HashMap<NodeId, u32>,
+    ) -> RunFailure {
         let kind = FailureKind::Violation(words_of(key));
         let key = self.with_names(key, indices);
         let whole = claims.map(|claim| self.with_names(&claim.value, indices));
@@ -126,7 +153,10 @@ impl ProtocolVerdicts {
             text: format!("{key} is {}", values[which]),
         };
         let text = format!("{key} is {}, but {}", said(0), said(1));
-        RunFailure { marks: vec![mark(0), mark(1)], ..RunFailure::new(claims[1].at, kind, format!("two values for {key}"), text) }
+        RunFailure {
+            marks: vec![mark(0), mark(1)],
+            ..RunFailure::new(claims[1].at, kind, format!("two values for {key}"), text)
+        }
     }
 
     fn remember(&mut self, key: Key, mut claim: Claim) {
@@ -135,7 +165,8 @@ impl ProtocolVerdicts {
             self.forgotten += 1;
         }
         if claim.value.len() > SHORT_VALUE && self.bytes + claim.value.len() > AGREED_BYTES {
-            claim.value = format!("{}…", &claim.value[..claim.value.floor_char_boundary(SHORT_VALUE)]);
+            claim.value =
+                format!("{}…", &claim.value[..claim.value.floor_char_boundary(SHORT_VALUE)]);
         }
 
         self.bytes += claim.value.len();
@@ -145,7 +176,9 @@ impl ProtocolVerdicts {
 
     /// A printable text with names in place of the ids of nodes.
     fn with_names(&self, text: &str, indices: &HashMap<NodeId, u32>) -> String {
-        sanitize(&replace_ids(text, |id| indices.get(id).map(|node| self.names.of(*node).to_string())))
+        sanitize(&replace_ids(text, |id| {
+            indices.get(id).map(|node| self.names.of(*node).to_string())
+        }))
     }
 
     /// The first failure of a protocol itself, after which the run cannot go on.
@@ -170,7 +203,11 @@ impl ProtocolVerdicts {
         }
         let keys = plural(self.claims.len() as u64 + self.forgotten, "key", "keys");
         let text = format!("{keys}, {} compared between nodes", exact(self.compared));
-        Some(if self.forgotten == 0 { text } else { format!("{text}, each until {AGREED_KEYS} newer ones had followed") })
+        Some(if self.forgotten == 0 {
+            text
+        } else {
+            format!("{text}, each until {AGREED_KEYS} newer ones had followed")
+        })
     }
 
     /// `final blocks compared up to height 12`; `None` if no honest node has any.
@@ -182,8 +219,8 @@ impl ProtocolVerdicts {
         }
     }
 
-    /// A line each for the keys and the final blocks, if there are any, and one for a failure. Each has the time of its failure.
-    /// `is_complete`: the run has reached its end.
+    /// A line each for the keys and the final blocks, if there are any, and one for a failure. Each
+    /// has the time of its failure. `is_complete`: the run has reached its end.
     pub(super) fn lines(
         &self,
         is_complete: bool,
@@ -191,23 +228,37 @@ impl ProtocolVerdicts {
     ) -> impl Iterator<Item = (ExpectationLine, Option<Duration>)> {
         let so_far = if is_complete { Verdict::Met } else { Verdict::Pending };
         let line = |text: String, failure: Option<&RunFailure>, compared: String| match failure {
-            Some(failure) => {
-                (ExpectationLine { text, verdict: Verdict::Missed, measured: failure.text.clone() }, Some(failure.at))
-            }
+            Some(failure) => (
+                ExpectationLine { text, verdict: Verdict::Missed, measured: failure.text.clone() },
+                Some(failure.at),
+            ),
             None => (ExpectationLine { text, verdict: so_far, measured: compared }, None),
         };
 
         let mut lines = Vec::new();
         if let Some(compared) = self.compared_keys() {
-            lines.push(line("the nodes agree on the value of each key".to_owned(), self.violation.as_ref(), compared));
+            lines.push(line(
+                "the nodes agree on the value of each key".to_owned(),
+                self.violation.as_ref(),
+                compared,
+            ));
         }
-        // A run without any line is judged by its tips, and final blocks that agree must not replace that check.
+        // A run without any line is judged by its tips, and final blocks that agree must not
+        // replace that check.
         let is_judged_by_tips = lines.is_empty() && !has_expectations && self.conflict.is_none();
         if !is_judged_by_tips && let Some(compared) = self.compared_blocks() {
-            lines.push(line("the final blocks of honest nodes are on one chain".to_owned(), self.conflict.as_ref(), compared));
+            lines.push(line(
+                "the final blocks of honest nodes are on one chain".to_owned(),
+                self.conflict.as_ref(),
+                compared,
+            ));
         }
         if let Some((protocol, failure)) = &self.error {
-            lines.push(line(format!("the protocol {protocol} runs without an error"), Some(failure), String::new()));
+            lines.push(line(
+                format!("the protocol {protocol} runs without an error"),
+                Some(failure),
+                String::new(),
+            ));
         }
         lines.into_iter()
     }
@@ -215,8 +266,13 @@ impl ProtocolVerdicts {
 
 /// Cuts long values down to the part in which they first differ.
 fn around_difference(values: &[String; 2]) -> [String; 2] {
-    let common = values[0].chars().zip(values[1].chars()).take_while(|(first, second)| first == second).count();
-    let is_early = common + BEFORE_DIFFERENCE <= SHOWN || values.iter().all(|value| value.chars().count() <= SHOWN);
+    let common = values[0]
+        .chars()
+        .zip(values[1].chars())
+        .take_while(|(first, second)| first == second)
+        .count();
+    let is_early = common + BEFORE_DIFFERENCE <= SHOWN
+        || values.iter().all(|value| value.chars().count() <= SHOWN);
     let start = if is_early { 0 } else { common - BEFORE_DIFFERENCE };
 
     values.each_ref().map(|value| {
@@ -230,7 +286,10 @@ fn around_difference(values: &[String; 2]) -> [String; 2] {
 /// The words of a text without its numbers and ids.
 fn words_of(text: &str) -> String {
     let words = text.split(|character: char| !character.is_alphanumeric());
-    words.filter(|word| !word.is_empty() && !word.contains(char::is_numeric)).collect::<Vec<_>>().join(" ")
+    words
+        .filter(|word| !word.is_empty() && !word.contains(char::is_numeric))
+        .collect::<Vec<_>>()
+        .join(" ")
 }
 
 #[cfg(test)]
@@ -238,8 +297,17 @@ mod tests {
     use super::*;
 
     fn agree(verdicts: &mut ProtocolVerdicts, node: u32, protocol: &str, key: &str, value: &str) {
-        let event = Event::Agreed { protocol: protocol.to_owned(), key: key.to_owned(), value: value.to_owned() };
-        verdicts.on_event(&event, node, Duration::from_secs(node.into()), &[(NodeId([7; 32]), 1)].into());
+        let event = Event::Agreed {
+            protocol: protocol.to_owned(),
+            key: key.to_owned(),
+            value: value.to_owned(),
+        };
+        verdicts.on_event(
+            &event,
+            node,
+            Duration::from_secs(node.into()),
+            &[(NodeId([7; 32]), 1)].into(),
+        );
     }
 
     fn lines(verdicts: &ProtocolVerdicts) -> Vec<(Verdict, String)> {
@@ -254,21 +322,31 @@ mod tests {
         agree(&mut verdicts, 1, "raft", "leader", &alice);
         agree(&mut verdicts, 2, "raft", "leader", &alice);
         agree(&mut verdicts, 3, "other", "leader", "2");
-        assert_eq!(lines(&verdicts), [(Verdict::Met, "2 keys, 1 compared between nodes".to_owned())]);
+        assert_eq!(
+            lines(&verdicts),
+            [(Verdict::Met, "2 keys, 1 compared between nodes".to_owned())]
+        );
         agree(&mut verdicts, 4, "raft", "leader", "\u{1b}");
         agree(&mut verdicts, 5, "raft", "leader", "5");
         assert_eq!(
             lines(&verdicts),
-            [(Verdict::Missed, "leader is [\"alice\"] on alice at 1s, but \u{fffd} on n4 at 4s".to_owned())]
+            [(
+                Verdict::Missed,
+                "leader is [\"alice\"] on alice at 1s, but \u{fffd} on n4 at 4s".to_owned()
+            )]
         );
     }
 
     #[test]
     fn ids_of_blocks_are_short_unless_the_values_would_look_equal() {
         let id = |first: u8, last: u8| format!("00{}{last:02x}", format!("{first:02x}").repeat(30));
-        for (other, shown) in [(id(0xcd, 1), "cdcdcdcd".to_owned()), (id(0xab, 2), "…bababababababab02".to_owned())] {
+        for (other, shown) in
+            [(id(0xcd, 1), "cdcdcdcd".to_owned()), (id(0xab, 2), "…bababababababab02".to_owned())]
+        {
             let mut verdicts = ProtocolVerdicts::default();
-            [id(0xab, 1), other].iter().for_each(|value| agree(&mut verdicts, 0, "chain", "block 3", value));
+            [id(0xab, 1), other]
+                .iter()
+                .for_each(|value| agree(&mut verdicts, 0, "chain", "block 3", value));
             assert_eq!(verdicts.violation.unwrap().marks[1].text, format!("block 3 is {shown}"));
         }
     }
@@ -277,9 +355,19 @@ mod tests {
     fn long_values_are_shown_where_they_differ() {
         let mut verdicts = ProtocolVerdicts::default();
         for middle in ["x", "y"] {
-            agree(&mut verdicts, 0, "raft", "log", &format!("{}{middle}{}", "ä".repeat(5_000), "z".repeat(500)));
+            agree(
+                &mut verdicts,
+                0,
+                "raft",
+                "log",
+                &format!("{}{middle}{}", "ä".repeat(5_000), "z".repeat(500)),
+            );
         }
-        let wanted = format!("log is …{}y{}…", "ä".repeat(BEFORE_DIFFERENCE), "z".repeat(SHOWN - BEFORE_DIFFERENCE - 1));
+        let wanted = format!(
+            "log is …{}y{}…",
+            "ä".repeat(BEFORE_DIFFERENCE),
+            "z".repeat(SHOWN - BEFORE_DIFFERENCE - 1)
+        );
         assert_eq!(verdicts.violation.unwrap().marks[1].text, wanted);
     }
 
@@ -303,14 +391,19 @@ mod tests {
             ["a", "b"].into_iter().for_each(|value| agree(&mut verdicts, 0, "raft", key, value));
             verdicts.violation.unwrap().kind
         };
-        assert!(kind("leader of term 2") == kind("leader of term 31") && kind("leader of term 2") != kind("entry 2"));
+        assert!(
+            kind("leader of term 2") == kind("leader of term 31")
+                && kind("leader of term 2") != kind("entry 2")
+        );
     }
 
     #[test]
     fn oldest_keys_are_forgotten_and_the_verdict_says_so() {
         let mut verdicts = ProtocolVerdicts::default();
         (0..=AGREED_KEYS).for_each(|key| agree(&mut verdicts, 0, "raft", &key.to_string(), "a"));
-        assert!(verdicts.claims.len() == AGREED_KEYS && lines(&verdicts)[0].1.contains("each until"));
+        assert!(
+            verdicts.claims.len() == AGREED_KEYS && lines(&verdicts)[0].1.contains("each until")
+        );
         agree(&mut verdicts, 0, "raft", "1", "b");
         assert_eq!(lines(&verdicts)[0].0, Verdict::Missed);
     }

@@ -1,4 +1,5 @@
-//! Resource usage of this process, which is unknown on Windows and in a browser, and the speed of a run.
+//! Resource usage of this process, which is unknown on Windows and in a browser, and the speed of a
+//! run.
 
 use crate::state::limits::{MIN_SPEED_TIME, SPEED_WINDOW};
 use crate::state::model::Load;
@@ -31,8 +32,10 @@ impl LoadMeter {
         let interval = self.since.elapsed();
         if interval >= MIN_INTERVAL {
             let used = cpu_time();
-            self.cpu_percent =
-                self.used.zip(used).map(|(before, now)| now.saturating_sub(before).div_duration_f64(interval) * 100.0);
+            self.cpu_percent = self
+                .used
+                .zip(used)
+                .map(|(before, now)| now.saturating_sub(before).div_duration_f64(interval) * 100.0);
             self.used = used;
             self.since = Instant::now();
         }
@@ -50,8 +53,9 @@ pub struct SpeedMeter {
 }
 
 impl SpeedMeter {
-    /// Like [`add`](Self::add), for a run whose target speed can change, or is `None` while it is paused. The time before a change
-    /// does not count, because it says nothing about whether the run keeps up now.
+    /// Like [`add`](Self::add), for a run whose target speed can change, or is `None` while it is
+    /// paused. The time before a change does not count, because it says nothing about whether the
+    /// run keeps up now.
     pub fn add_at(&mut self, target: Option<u32>, real: Duration, run: Duration) -> Option<u32> {
         if std::mem::replace(&mut self.target, target) != target || target.is_none() {
             self.intervals.clear();
@@ -60,17 +64,22 @@ impl SpeedMeter {
         self.add(real, run)
     }
 
-    /// Adds an interval. Returns the speed of the last seconds in percent of real time; `None` if too little is measured.
+    /// Adds an interval. Returns the speed of the last seconds in percent of real time; `None` if
+    /// too little is measured.
     pub fn add(&mut self, real: Duration, run: Duration) -> Option<u32> {
         self.intervals.push_back((real, run));
         let mut total: Duration = self.intervals.iter().map(|(real, _)| *real).sum();
-        while let Some((real, _)) = self.intervals.pop_front_if(|(real, _)| total.saturating_sub(*real) >= SPEED_WINDOW) {
+        while let Some((real, _)) =
+            self.intervals.pop_front_if(|(real, _)| total.saturating_sub(*real) >= SPEED_WINDOW)
+        {
             total = total.saturating_sub(real);
         }
-        let run = self.intervals.iter().fold(Duration::ZERO, |sum, (_, run)| sum.saturating_add(*run));
+        let run =
+            self.intervals.iter().fold(Duration::ZERO, |sum, (_, run)| sum.saturating_add(*run));
         let percent = run.as_micros().saturating_mul(100) / total.as_micros().max(1);
         // The highest value means full speed.
-        (total >= MIN_SPEED_TIME).then(|| u32::try_from(percent).unwrap_or(u32::MAX).min(u32::MAX - 1))
+        (total >= MIN_SPEED_TIME)
+            .then(|| u32::try_from(percent).unwrap_or(u32::MAX).min(u32::MAX - 1))
     }
 }
 
@@ -95,7 +104,8 @@ pub fn resident_memory(process: impl fmt::Display) -> Option<u64> {
     memory_from_ps(&[id])
 }
 
-/// Resident memory of all these processes together, in bytes. Those that have ended count for nothing.
+/// Resident memory of all these processes together, in bytes. Those that have ended count for
+/// nothing.
 #[cfg(feature = "tcp")]
 pub(crate) fn total_resident_memory(processes: &[u32]) -> u64 {
     if has_proc() || cfg!(not(unix)) || processes.is_empty() {
@@ -113,7 +123,8 @@ fn memory_from_ps(processes: &[u32]) -> Option<u64> {
     let ids: Vec<_> = processes.iter().map(u32::to_string).collect();
     let output = Command::new("ps").args(["-o", "rss=", "-p", &ids.join(",")]).output().ok()?;
     let lines = std::str::from_utf8(&output.stdout).ok()?.lines();
-    let kibibytes = lines.filter_map(|line| line.trim().parse::<u64>().ok()).reduce(u64::saturating_add)?;
+    let kibibytes =
+        lines.filter_map(|line| line.trim().parse::<u64>().ok()).reduce(u64::saturating_add)?;
     kibibytes.checked_mul(1_024)
 }
 
@@ -149,7 +160,10 @@ mod tests {
     fn speed_is_measured_over_the_last_seconds() {
         let quarter = Duration::from_millis(250);
         let mut meter = SpeedMeter::default();
-        assert_eq!((meter.add(quarter, quarter * 3), meter.add(quarter, quarter * 3)), (None, Some(300)));
+        assert_eq!(
+            (meter.add(quarter, quarter * 3), meter.add(quarter, quarter * 3)),
+            (None, Some(300))
+        );
         let mut percent = None;
         for _ in 0..12 {
             percent = meter.add(quarter, quarter / 2);
@@ -171,7 +185,9 @@ mod tests {
         let mut meter = LoadMeter::default();
         let first = meter.read(Duration::from_millis(3));
         assert_eq!((first.cpu_percent, first.lag), (None, Duration::from_millis(3)));
-        assert!(!has_proc() || resident_memory(std::process::id()).is_some_and(|bytes| bytes > 100_000));
+        assert!(
+            !has_proc() || resident_memory(std::process::id()).is_some_and(|bytes| bytes > 100_000)
+        );
         let start = Instant::now();
         while start.elapsed() < MIN_INTERVAL + Duration::from_millis(50) {
             std::hint::black_box(0);
@@ -183,8 +199,13 @@ mod tests {
     #[test]
     fn pause_and_earlier_speed_are_not_slowness() {
         let (mut meter, second) = (SpeedMeter::default(), Duration::from_secs(1));
-        let mut run = |target, run_seconds: u32| (0..3).map(|_| meter.add_at(target, second, second * run_seconds)).last();
-        assert_eq!([run(Some(100), 1), run(None, 0), run(Some(100), 1)], [Some(Some(100)), Some(None), Some(Some(100))]);
+        let mut run = |target, run_seconds: u32| {
+            (0..3).map(|_| meter.add_at(target, second, second * run_seconds)).last()
+        };
+        assert_eq!(
+            [run(Some(100), 1), run(None, 0), run(Some(100), 1)],
+            [Some(Some(100)), Some(None), Some(Some(100))]
+        );
         assert_eq!(run(Some(2_000), 20), Some(Some(2_000)));
     }
 }

@@ -73,13 +73,15 @@ pub struct RunFacts {
     /// Repeated copies of published messages and rumors.
     pub(crate) protocol_duplicates: u64,
     warm_up_traffic: Traffic,
-    /// The copy for [`Self::on_screen`]. It is made when a node first misbehaves, so most runs don't pay for it.
+    /// The copy for [`Self::on_screen`]. It is made when a node first misbehaves, so most runs
+    /// don't pay for it.
     screen_copy: Option<Box<Self>>,
 }
 
 impl RunFacts {
-    /// The facts that the stage and the closing summary show, in which a node that was told to misbehave is an adversary for as long as it
-    /// does. Expectations, triggers and reports count only the adversaries of the preset, so that they mean the same in every run.
+    /// The facts that the stage and the closing summary show, in which a node that was told to
+    /// misbehave is an adversary for as long as it does. Expectations, triggers and reports count
+    /// only the adversaries of the preset, so that they mean the same in every run.
     pub(crate) fn on_screen(&self) -> &Self {
         self.screen_copy.as_deref().unwrap_or(self)
     }
@@ -92,7 +94,10 @@ impl RunFacts {
     /// A value of a protocol as text. The id of a node becomes its name.
     pub fn format_value(&self, value: &ProtocolValue) -> String {
         let text = value.to_string();
-        text.parse().ok().and_then(|id| self.index(&id)).map_or_else(|| sanitize(&text), |index| self.network.names.of(index))
+        text.parse()
+            .ok()
+            .and_then(|id| self.index(&id))
+            .map_or_else(|| sanitize(&text), |index| self.network.names.of(index))
     }
 
     /// The number of events of each kind, except those that report counters.
@@ -103,17 +108,23 @@ impl RunFacts {
     /// By the indices of the measuring node and its peer.
     pub fn round_trips(&self) -> BTreeMap<(u32, u32), RoundTrips> {
         let measured = self.events.tallies.round_trips().into_iter();
-        measured.filter_map(|((node, peer), times)| Some(((node, self.index(&peer)?), times))).collect()
+        measured
+            .filter_map(|((node, peer), times)| Some(((node, self.index(&peer)?), times)))
+            .collect()
     }
 
     /// The number of submitted transfers, and how many of them are on the main chain.
     pub fn transfers(&self) -> (u64, u64) {
-        self.transfers.since_start(&self.network, self.chains.main().tip()).submitted_and_confirmed()
+        self.transfers
+            .since_start(&self.network, self.chains.main().tip())
+            .submitted_and_confirmed()
     }
 
     /// The same since the warm-up.
     pub fn measured_transfers(&self) -> (u64, u64) {
-        self.transfers.since_warm_up(&self.network, self.chains.main().tip()).submitted_and_confirmed()
+        self.transfers
+            .since_warm_up(&self.network, self.chains.main().tip())
+            .submitted_and_confirmed()
     }
 
     /// The transfers that were submitted early enough to be on the main chain, since the warm-up.
@@ -130,7 +141,8 @@ impl RunFacts {
         self.chains.growth(&self.block_history)
     }
 
-    /// The part of the longest mined chain that adversaries mined, even while it is secret; `None` if there are none.
+    /// The part of the longest mined chain that adversaries mined, even while it is secret; `None`
+    /// if there are none.
     pub fn adversary_share(&self) -> Option<f64> {
         self.adversary_share_of(self.chains.longest_mined())
     }
@@ -160,7 +172,11 @@ impl RunFacts {
 
     /// The height of the honest node that knows the fewest blocks.
     pub fn lowest_height(&self) -> Option<u64> {
-        self.network.honest_nodes().filter(|(_, node)| node.is_running).map(|(_, node)| node.height).min()
+        self.network
+            .honest_nodes()
+            .filter(|(_, node)| node.is_running)
+            .map(|(_, node)| node.height)
+            .min()
     }
 
     /// The height of each node's tip.
@@ -178,7 +194,8 @@ impl RunFacts {
         self.series.charts(&self.network.honest_nodes().map(|(node, _)| node).collect())
     }
 
-    /// The spread of the block whose time to all nodes is closest to the median; `None` if no block has reached all of them.
+    /// The spread of the block whose time to all nodes is closest to the median; `None` if no block
+    /// has reached all of them.
     pub fn median_spread(&self) -> Option<Spread> {
         self.series.typical_spread(self.blocks.time_to_all()?, self.start)
     }
@@ -200,7 +217,11 @@ impl RunFacts {
 /// Collecting the facts.
 impl RunFacts {
     pub(super) fn new(plan: &Plan, start: Time) -> Self {
-        let regions = || (0..plan.count as usize).map(|node| plan.region_of.get(node).copied().unwrap_or(0)).collect();
+        let regions = || {
+            (0..plan.count as usize)
+                .map(|node| plan.region_of.get(node).copied().unwrap_or(0))
+                .collect()
+        };
         Self {
             start,
             network: Network::new(plan),
@@ -232,10 +253,12 @@ impl RunFacts {
         }
     }
 
-    /// Applies an event to these facts and to their copy on screen. Returns the traffic that it reports.
+    /// Applies an event to these facts and to their copy on screen. Returns the traffic that it
+    /// reports.
     pub(super) fn on_event(&mut self, event: &NodeEvent) -> Traffic {
         if let Event::Misbehaving { behavior } = &event.event {
-            let mut copy = self.screen_copy.take().unwrap_or_else(|| Box::new(self.copy_for_screen()));
+            let mut copy =
+                self.screen_copy.take().unwrap_or_else(|| Box::new(self.copy_for_screen()));
             copy.set_attacking(event.node, behavior.is_some());
             self.screen_copy = Some(copy);
         }
@@ -266,7 +289,9 @@ impl RunFacts {
         }
 
         let old_tip = self.network.followed_tip(event.node);
-        let Some(node) = self.network.nodes.get_mut(event.node as usize) else { return Traffic::default() };
+        let Some(node) = self.network.nodes.get_mut(event.node as usize) else {
+            return Traffic::default();
+        };
         if let Event::Started { height, .. } = event.event
             && !node.has_started
         {
@@ -298,7 +323,9 @@ impl RunFacts {
                 self.values.forget(node);
             }
             Event::Stopped => self.set_down(node),
-            Event::Banned { peer, .. } if self.network.is_honest(node) => self.network.on_ban(peer, at.since(self.start)),
+            Event::Banned { peer, .. } if self.network.is_honest(node) => {
+                self.network.on_ban(peer, at.since(self.start))
+            }
             Event::Payment { .. } | Event::DoubleSpend { .. } => {
                 self.double_spends.on_event(event);
                 self.fee_waits.on_event(at, node, event);
@@ -313,7 +340,11 @@ impl RunFacts {
     }
 
     /// `old_tip` is the tip that the node followed before this event.
-    fn track_chain(&mut self, &NodeEvent { at, node, ref event }: &NodeEvent, old_tip: Option<BlockKey>) {
+    fn track_chain(
+        &mut self,
+        &NodeEvent { at, node, ref event }: &NodeEvent,
+        old_tip: Option<BlockKey>,
+    ) {
         let at = at.since(self.start);
         match *event {
             Event::Started { .. } | Event::TipChanged { .. } => self.on_tip_changed(node, old_tip),
@@ -321,9 +352,15 @@ impl RunFacts {
                 if stream == 0 {
                     self.chains.difficulty = Some(difficulty);
                 }
-                self.add_block((height, id), Block { parent, miner: node, at, arrivals: Vec::new() }, reward);
+                self.add_block(
+                    (height, id),
+                    Block { parent, miner: node, at, arrivals: Vec::new() },
+                    reward,
+                );
             }
-            Event::Reorg { depth, .. } if self.network.is_honest(node) => self.reorg_depth = self.reorg_depth.max(depth),
+            Event::Reorg { depth, .. } if self.network.is_honest(node) => {
+                self.reorg_depth = self.reorg_depth.max(depth)
+            }
             Event::Finalized { id, height } if self.network.is_honest(node) => {
                 self.verdicts.on_final(FinalBlock { id, height, node, at }, &self.block_history);
             }
@@ -363,7 +400,9 @@ impl RunFacts {
                 let from = self.index(peer);
                 self.series.on_block(&id.0, at, node, from);
                 self.block_history.on_received(*id, *height, node, from, at.since(self.start));
-                if is_honest && let Some(took) = self.blocks.on_received(&id.0, at, node, from, running) {
+                if is_honest
+                    && let Some(took) = self.blocks.on_received(&id.0, at, node, from, running)
+                {
                     self.series.on_complete(&id.0, took);
                 }
             }
@@ -404,7 +443,8 @@ impl RunFacts {
         }
     }
 
-    /// Forgets everything that the start of a run distorts. The state of the nodes, the block tree and the charts stay.
+    /// Forgets everything that the start of a run distorts. The state of the nodes, the block tree
+    /// and the charts stay.
     pub(super) fn end_warm_up(&mut self) {
         self.block_history.end_warm_up();
         self.chains.end_warm_up();
@@ -437,11 +477,18 @@ impl RunFacts {
     }
 
     fn current(&self, at: Duration) -> ChartPoint {
-        let running = || self.network.honest_nodes().map(|(_, node)| node).filter(|node| node.is_running);
+        let running =
+            || self.network.honest_nodes().map(|(_, node)| node).filter(|node| node.is_running);
         let tips: SmallSet<BlockId> = running().map(|node| node.tip).collect();
         let height = running().map(|node| node.height).max().unwrap_or_default();
         let traffic = self.sent_since_start();
-        ChartPoint { at, height, tips: tips.len(), bytes: traffic.bytes, messages: traffic.messages }
+        ChartPoint {
+            at,
+            height,
+            tips: tips.len(),
+            bytes: traffic.bytes,
+            messages: traffic.messages,
+        }
     }
 }
 

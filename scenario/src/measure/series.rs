@@ -33,7 +33,8 @@ pub struct Charts {
     /// Traffic since the start.
     pub bytes: Vec<u64>,
     pub messages: Vec<u64>,
-    /// Pairs of a percentage of the nodes, and the median time in microseconds in which a block reached it.
+    /// Pairs of a percentage of the nodes, and the median time in microseconds in which a block
+    /// reached it.
     pub propagation: Vec<(usize, u64)>,
     /// The paths of the last blocks.
     pub blocks: Vec<Diagram>,
@@ -133,7 +134,13 @@ impl Series {
         if traces.iter().any(|trace| trace.id == id) {
             return;
         }
-        traces.push_back(Trace { id, height, created: at, arrivals: [(node, (Duration::ZERO, None))].into(), took: None });
+        traces.push_back(Trace {
+            id,
+            height,
+            created: at,
+            arrivals: [(node, (Duration::ZERO, None))].into(),
+            took: None,
+        });
         if traces.len() > TRACES {
             traces.pop_front();
         }
@@ -157,12 +164,13 @@ impl Series {
         }
     }
 
-    /// The spread of the block whose time to all nodes is closest to `median`, in a run that began at `start`. Nodes that got it later,
-    /// when they had started again, are not part of it.
+    /// The spread of the block whose time to all nodes is closest to `median`, in a run that began
+    /// at `start`. Nodes that got it later, when they had started again, are not part of it.
     pub(super) fn typical_spread(&self, median: Duration, start: Time) -> Option<Spread> {
         let complete = self.blocks.iter().filter_map(|trace| Some((trace.took?, trace)));
         let (took, trace) = complete.min_by_key(|(took, _)| took.abs_diff(median))?;
-        let mut arrivals: Vec<_> = trace.arrivals.iter().filter(|(_, (after, _))| *after <= took).collect();
+        let mut arrivals: Vec<_> =
+            trace.arrivals.iter().filter(|(_, (after, _))| *after <= took).collect();
         // The miner is the first one, and nodes come after those that they got it from.
         arrivals.shared_sort_by_key(|(_, (after, from))| (*after, from.is_some()));
         let count = arrivals.len();
@@ -178,11 +186,19 @@ impl Series {
         })
     }
 
-    /// Samples, the propagation curve among the honest nodes, and the paths of the last blocks and transactions.
+    /// Samples, the propagation curve among the honest nodes, and the paths of the last blocks and
+    /// transactions.
     pub(super) fn charts(&self, honest: &BTreeSet<u32>) -> Charts {
-        let column = |value: fn(&ChartPoint) -> u64| self.samples.iter().map(value).collect::<Vec<_>>();
+        let column =
+            |value: fn(&ChartPoint) -> u64| self.samples.iter().map(value).collect::<Vec<_>>();
         let last = |traces: &VecDeque<Trace>| -> Vec<Diagram> {
-            traces.iter().filter(|trace| trace.arrivals.len() > 1).rev().take(DIAGRAMS).map(Trace::diagram).collect()
+            traces
+                .iter()
+                .filter(|trace| trace.arrivals.len() > 1)
+                .rev()
+                .take(DIAGRAMS)
+                .map(Trace::diagram)
+                .collect()
         };
         Charts {
             at_ms: column(|sample| sample.at.as_millis() as u64),
@@ -196,20 +212,26 @@ impl Series {
         }
     }
 
-    /// For each share of the nodes in percent, the median time in which a block reached it. Blocks that compete at one height do not
-    /// count: a node fetches the second one only when its branch wins.
+    /// For each share of the nodes in percent, the median time in which a block reached it. Blocks
+    /// that compete at one height do not count: a node fetches the second one only when its branch
+    /// wins.
     fn propagation(&self, honest: &BTreeSet<u32>) -> Vec<(usize, u64)> {
         let sorted = |block: &Trace| {
             let arrivals = block.arrivals.iter().filter(|(node, _)| honest.contains(node));
-            let mut times: Vec<_> = arrivals.map(|(_, (after, _))| after.as_micros() as u64).collect();
+            let mut times: Vec<_> =
+                arrivals.map(|(_, (after, _))| after.as_micros() as u64).collect();
             times.sort_unstable();
             times
         };
-        let competes = |block: &Trace| self.blocks.iter().filter(|other| other.height == block.height).count() > 1;
-        let times: Vec<Vec<u64>> = self.blocks.iter().filter(|block| !competes(block)).map(sorted).collect();
+        let competes = |block: &Trace| {
+            self.blocks.iter().filter(|other| other.height == block.height).count() > 1
+        };
+        let times: Vec<Vec<u64>> =
+            self.blocks.iter().filter(|block| !competes(block)).map(sorted).collect();
         let reached = |percent: usize| {
             let count = (honest.len() * percent).div_ceil(100).max(1);
-            let mut times: Vec<u64> = times.iter().filter_map(|times| times.get(count - 1)).copied().collect();
+            let mut times: Vec<u64> =
+                times.iter().filter_map(|times| times.get(count - 1)).copied().collect();
             times.sort_unstable();
             Some((percent, *times.get(times.len() / 2)?))
         };
@@ -228,7 +250,13 @@ fn arrival((&node, &(after, from)): (&u32, &(Duration, Option<u32>))) -> Arrival
     Arrival { node, from, delay: after.as_micros() as u64 }
 }
 
-fn note_arrival(traces: &mut VecDeque<Trace>, id: &[u8; 32], at: Time, node: u32, from: Option<u32>) {
+fn note_arrival(
+    traces: &mut VecDeque<Trace>,
+    id: &[u8; 32],
+    at: Time,
+    node: u32,
+    from: Option<u32>,
+) {
     if let Some(trace) = traces.iter_mut().rev().find(|trace| trace.id == *id) {
         trace.arrivals.entry(node).or_insert((at.since(trace.created), from));
     }
@@ -243,7 +271,11 @@ mod tests {
     fn long_runs_have_fewer_samples() {
         let mut series = Series::default();
         for second in 0..100_000 {
-            series.add(ChartPoint { at: Duration::from_secs(second), height: second, ..ChartPoint::default() });
+            series.add(ChartPoint {
+                at: Duration::from_secs(second),
+                height: second,
+                ..ChartPoint::default()
+            });
         }
         assert!((SAMPLES / 2..SAMPLES).contains(&series.samples.len()), "{}", series.samples.len());
         assert!(series.samples.is_sorted_by_key(|sample| sample.at));
@@ -269,11 +301,18 @@ mod tests {
         assert_eq!((curve[0], curve[10], curve[20]), ((0, 0), (50, 20), (100, 60)));
         let without_last = series.propagation(&(0..3).collect());
         assert_eq!(without_last.last(), Some(&(100, 40)), "an adversary's arrivals do not count");
-        let charts = |series: &Series| serde_json::to_value(series.charts(&(0..4).collect())).unwrap();
+        let charts =
+            |series: &Series| serde_json::to_value(series.charts(&(0..4).collect())).unwrap();
         let json = charts(&series);
-        assert_eq!(json["blocks"][0]["arrivals"], json!([[0, 0, null], [1, 90, 0], [2, 180, 1], [3, 270, 2]]));
+        assert_eq!(
+            json["blocks"][0]["arrivals"],
+            json!([[0, 0, null], [1, 90, 0], [2, 180, 1], [3, 270, 2]])
+        );
         assert_eq!(json["transactions"], json!([]), "none has reached another node");
         series.on_transaction(&[3; 32], Time(1_050), 2, None);
-        assert_eq!(charts(&series)["transactions"][0]["arrivals"], json!([[0, 0, null], [2, 50, null]]));
+        assert_eq!(
+            charts(&series)["transactions"][0]["arrivals"],
+            json!([[0, 0, null], [2, 50, null]])
+        );
     }
 }

@@ -2,11 +2,13 @@
 
 /// Student's t for a confidence of 95 % and 1 to 30 degrees of freedom.
 const STUDENT_T: [f64; 30] = [
-    12.706, 4.303, 3.182, 2.776, 2.571, 2.447, 2.365, 2.306, 2.262, 2.228, 2.201, 2.179, 2.160, 2.145, 2.131, 2.120, 2.110,
-    2.101, 2.093, 2.086, 2.080, 2.074, 2.069, 2.064, 2.060, 2.056, 2.052, 2.048, 2.045, 2.042,
+    12.706, 4.303, 3.182, 2.776, 2.571, 2.447, 2.365, 2.306, 2.262, 2.228, 2.201, 2.179, 2.160,
+    2.145, 2.131, 2.120, 2.110, 2.101, 2.093, 2.086, 2.080, 2.074, 2.069, 2.064, 2.060, 2.056,
+    2.052, 2.048, 2.045, 2.042,
 ];
 
-/// Student's t for a confidence of 95 %. Fractions of a degree of freedom are rounded down, which is the stricter value.
+/// Student's t for a confidence of 95 %. Fractions of a degree of freedom are rounded down, which
+/// is the stricter value.
 pub(crate) fn student_t(freedom: f64) -> f64 {
     let whole = (freedom as usize).max(1);
     STUDENT_T.get(whole - 1).copied().unwrap_or_else(|| {
@@ -44,7 +46,8 @@ impl Sample {
         Some((self.squares / self.freedom()?).sqrt())
     }
 
-    /// Half the length of the 95 % confidence interval of the mean. `None` with less than two values.
+    /// Half the length of the 95 % confidence interval of the mean. `None` with less than two
+    /// values.
     pub fn confidence(&self) -> Option<f64> {
         Some(student_t(self.freedom()?) * self.standard_deviation()? / f64::from(self.count).sqrt())
     }
@@ -58,24 +61,28 @@ impl FromIterator<f64> for Sample {
     }
 }
 
-/// The paired t-test at a level of 5 %: whether chance explains the differences within pairs of values, such as those of runs with the
-/// same seed. `None` with less than two pairs.
+/// The paired t-test at a level of 5 %: whether chance explains the differences within pairs of
+/// values, such as those of runs with the same seed. `None` with less than two pairs.
 pub fn may_be_chance_in_pairs(pairs: &[(f64, f64)]) -> Option<bool> {
     chance_in_pairs(pairs).map(|chance| chance >= 0.05)
 }
 
-/// The p-value of the paired t-test: how often chance gives differences that are at least as large, from 0 to 1. `None` with less than
-/// two pairs.
+/// The p-value of the paired t-test: how often chance gives differences that are at least as large,
+/// from 0 to 1. `None` with less than two pairs.
 pub fn chance_in_pairs(pairs: &[(f64, f64)]) -> Option<f64> {
-    let (scale, rounding) = scale_and_rounding(pairs.iter().flat_map(|(first, second)| [*first, *second]));
-    let differences: Sample = pairs.iter().map(|(first, second)| first / scale - second / scale).collect();
-    let variance = (differences.squares / differences.freedom()? + 2.0 * rounding) / f64::from(differences.count);
+    let (scale, rounding) =
+        scale_and_rounding(pairs.iter().flat_map(|(first, second)| [*first, *second]));
+    let differences: Sample =
+        pairs.iter().map(|(first, second)| first / scale - second / scale).collect();
+    let variance = (differences.squares / differences.freedom()? + 2.0 * rounding)
+        / f64::from(differences.count);
     let t = differences.mean.abs() / variance.sqrt();
     // Equal pairs give 0 / 0.
     Some(if t.is_nan() { 1.0 } else { student_tails(t, differences.count - 1) })
 }
 
-/// The probability that Student's distribution is further from zero than `t` (Abramowitz and Stegun, 26.7.3 and 26.7.4).
+/// The probability that Student's distribution is further from zero than `t` (Abramowitz and
+/// Stegun, 26.7.3 and 26.7.4).
 fn student_tails(t: f64, freedom: u32) -> f64 {
     let angle = (t / f64::from(freedom).sqrt()).atan();
     let (sine, cosine) = angle.sin_cos();
@@ -88,28 +95,38 @@ fn student_tails(t: f64, freedom: u32) -> f64 {
         term *= cosine * cosine * f64::from(power + 1) / f64::from(power + 2);
     }
 
-    let within = if is_odd { (angle + sine * sum) * std::f64::consts::FRAC_2_PI } else { sine * sum };
+    let within =
+        if is_odd { (angle + sine * sum) * std::f64::consts::FRAC_2_PI } else { sine * sum };
     (1.0 - within).max(0.0)
 }
 
-/// What to divide values by, so that their squares are finite, and the variance that each then has from being a whole number.
+/// What to divide values by, so that their squares are finite, and the variance that each then has
+/// from being a whole number.
 fn scale_and_rounding(mut values: impl Iterator<Item = f64> + Clone) -> (f64, f64) {
     let largest = values.clone().fold(0.0, |largest: f64, value| largest.max(value.abs()));
     let scale = if largest > 0.0 { largest } else { 1.0 };
-    // Two equal counts do not prove that a third one would be the same: each stands for a range of one around it.
-    (scale, if values.all(|value| value.fract() == 0.0) { (1.0 / scale).powi(2) / 12.0 } else { 0.0 })
+    // Two equal counts do not prove that a third one would be the same: each stands for a range of
+    // one around it.
+    (
+        scale,
+        if values.all(|value| value.fract() == 0.0) { (1.0 / scale).powi(2) / 12.0 } else { 0.0 },
+    )
 }
 
-/// Welch's t-test at a level of 5 %: whether chance explains the difference between the means of two samples. `None` if one of them has
-/// less than two values, and so no variation.
+/// Welch's t-test at a level of 5 %: whether chance explains the difference between the means of
+/// two samples. `None` if one of them has less than two values, and so no variation.
 pub fn may_be_chance(first: &[f64], second: &[f64]) -> Option<bool> {
     let (scale, rounding) = scale_and_rounding(first.iter().chain(second).copied());
-    let [first, second] = [first, second].map(|values| values.iter().map(|value| value / scale).collect::<Sample>());
+    let [first, second] =
+        [first, second].map(|values| values.iter().map(|value| value / scale).collect::<Sample>());
     // The variance of the mean.
-    let variance = |sample: &Sample| Some((sample.squares / sample.freedom()? + rounding) / f64::from(sample.count));
+    let variance = |sample: &Sample| {
+        Some((sample.squares / sample.freedom()? + rounding) / f64::from(sample.count))
+    };
     let (of_first, of_second) = (variance(&first)?, variance(&second)?);
     let sum = of_first + of_second;
-    let freedom = sum.powi(2) / (of_first.powi(2) / first.freedom()? + of_second.powi(2) / second.freedom()?);
+    let freedom = sum.powi(2)
+        / (of_first.powi(2) / first.freedom()? + of_second.powi(2) / second.freedom()?);
     Some((first.mean - second.mean).abs() <= student_t(freedom) * sum.sqrt())
 }
 
@@ -119,12 +136,25 @@ mod tests {
 
     #[test]
     fn quantiles_agree_with_published_tables() {
-        for (freedom, expected) in
-            [(1.0, 12.706), (4.9, 2.776), (30.0, 2.042), (40.0, 2.021), (60.0, 2.000), (120.0, 1.980), (1e9, 1.960)]
-        {
-            assert!((student_t(freedom) - expected).abs() < 6e-4, "{freedom}: {}", student_t(freedom));
+        for (freedom, expected) in [
+            (1.0, 12.706),
+            (4.9, 2.776),
+            (30.0, 2.042),
+            (40.0, 2.021),
+            (60.0, 2.000),
+            (120.0, 1.980),
+            (1e9, 1.960),
+        ] {
+            assert!(
+                (student_t(freedom) - expected).abs() < 6e-4,
+                "{freedom}: {}",
+                student_t(freedom)
+            );
         }
-        assert!((31..200).all(|freedom| student_t(freedom.into()) < student_t(f64::from(freedom) - 1.0)));
+        assert!(
+            (31..200)
+                .all(|freedom| student_t(freedom.into()) < student_t(f64::from(freedom) - 1.0))
+        );
     }
 
     #[test]
@@ -143,7 +173,8 @@ mod tests {
         assert_eq!(sample(&[]).confidence(), None);
         assert_eq!(sample(&[3.0]).confidence(), None);
         assert_eq!(sample(&[3.0, 3.0]).confidence(), Some(0.0));
-        // Additional hours of sleep from Student's paper of 1908: 0.75 with a standard deviation of 1.789.
+        // Additional hours of sleep from Student's paper of 1908: 0.75 with a standard deviation of
+        // 1.789.
         let sleep = sample(&[0.7, -1.6, -0.2, -1.2, -0.1, 3.4, 3.7, 0.8, 0.0, 2.0]);
         assert!((sleep.mean - 0.75).abs() < 1e-9);
         assert!((sleep.confidence().unwrap() - 1.280).abs() < 0.001, "{sleep:?}");
@@ -153,8 +184,10 @@ mod tests {
     }
 
     /// Additional hours of sleep with two drugs, from Student's paper of 1908.
-    const SLEEP: [[f64; 10]; 2] =
-        [[0.7, -1.6, -0.2, -1.2, -0.1, 3.4, 3.7, 0.8, 0.0, 2.0], [1.9, 0.8, 1.1, 0.1, -0.1, 4.4, 5.5, 1.6, 4.6, 3.4]];
+    const SLEEP: [[f64; 10]; 2] = [
+        [0.7, -1.6, -0.2, -1.2, -0.1, 3.4, 3.7, 0.8, 0.0, 2.0],
+        [1.9, 0.8, 1.1, 0.1, -0.1, 4.4, 5.5, 1.6, 4.6, 3.4],
+    ];
 
     #[test]
     fn known_samples() {
@@ -174,8 +207,15 @@ mod tests {
         assert_eq!(may_be_chance_in_pairs(&pairs), Some(false));
         // With 0.8 hours less, t = 2.005 and p = 7.6 %.
         let closer: Vec<_> = pairs.iter().map(|(first, second)| (*first, second - 0.8)).collect();
-        assert_eq!((may_be_chance_in_pairs(&closer), may_be_chance_in_pairs(&pairs[..1])), (Some(true), None));
-        assert_eq!(may_be_chance_in_pairs(&[(0.0, 1.0), (5.0, 6.0)]), Some(true), "a third run may have another count");
+        assert_eq!(
+            (may_be_chance_in_pairs(&closer), may_be_chance_in_pairs(&pairs[..1])),
+            (Some(true), None)
+        );
+        assert_eq!(
+            may_be_chance_in_pairs(&[(0.0, 1.0), (5.0, 6.0)]),
+            Some(true),
+            "a third run may have another count"
+        );
     }
 
     #[test]
@@ -186,22 +226,36 @@ mod tests {
         }
         let pairs: Vec<_> = SLEEP[0].into_iter().zip(SLEEP[1]).collect();
         assert!((chance_in_pairs(&pairs).unwrap() - 0.002_833).abs() < 1e-6);
-        assert_eq!([[(0.5, 0.5); 3], [(0.25, 0.5); 3]].map(|pairs| may_be_chance_in_pairs(&pairs)), [Some(true), Some(false)]);
+        assert_eq!(
+            [[(0.5, 0.5); 3], [(0.25, 0.5); 3]].map(|pairs| may_be_chance_in_pairs(&pairs)),
+            [Some(true), Some(false)]
+        );
     }
 
     #[test]
     fn equal_values() {
-        for samples in [[[5.0, 5.0], [5.0, 5.0]], [[0.0, 0.0], [0.0, 0.0]], [[4.0, 6.0], [5.0, 5.0]], [[0.1, 0.1], [0.1, 0.1]]] {
+        for samples in [
+            [[5.0, 5.0], [5.0, 5.0]],
+            [[0.0, 0.0], [0.0, 0.0]],
+            [[4.0, 6.0], [5.0, 5.0]],
+            [[0.1, 0.1], [0.1, 0.1]],
+        ] {
             assert_eq!(may_be_chance(&samples[0], &samples[1]), Some(true), "{samples:?}");
         }
-        assert_eq!(may_be_chance(&[0.0, 0.0], &[1.0, 1.0]), Some(true), "a third run may have another count");
+        assert_eq!(
+            may_be_chance(&[0.0, 0.0], &[1.0, 1.0]),
+            Some(true),
+            "a third run may have another count"
+        );
         assert_eq!(may_be_chance(&[0.0; 5], &[1.0; 5]), Some(false));
         assert_eq!(may_be_chance(&[0.25, 0.25], &[0.5, 0.5]), Some(false));
     }
 
     #[test]
     fn too_few_values() {
-        for (first, second) in [(&[][..], &[][..]), (&[1.0], &[9.0]), (&[1.0], &[8.0, 9.0]), (&[1.0, 2.0], &[])] {
+        for (first, second) in
+            [(&[][..], &[][..]), (&[1.0], &[9.0]), (&[1.0], &[8.0, 9.0]), (&[1.0, 2.0], &[])]
+        {
             assert_eq!(may_be_chance(first, second), None, "{first:?} {second:?}");
         }
     }
@@ -211,7 +265,11 @@ mod tests {
         for factor in [1e-300, 1e-9, 1e19, 1e307] {
             let [first, second] = SLEEP.map(|sample| sample.map(|hours| hours * factor));
             assert_eq!(may_be_chance(&first, &second), Some(true), "{factor}");
-            assert_eq!(may_be_chance(&first, &second.map(|value| value + 0.5 * factor)), Some(false), "{factor}");
+            assert_eq!(
+                may_be_chance(&first, &second.map(|value| value + 0.5 * factor)),
+                Some(false),
+                "{factor}"
+            );
         }
         assert_eq!(may_be_chance(&[f64::MAX; 3], &[f64::MAX / 2.0; 3]), Some(false));
     }

@@ -1,5 +1,5 @@
-//! Events of which only the number matters, and round-trip times. They are counted on the threads of the nodes, because they are most of
-//! the events of a large simulation.
+//! Events of which only the number matters, and round-trip times. They are counted on the threads
+//! of the nodes, because they are most of the events of a large simulation.
 
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{ConnectionId, Event, NodeEvent};
@@ -21,7 +21,10 @@ pub struct RoundTrips {
 impl RoundTrips {
     /// Zero if there are none.
     pub fn mean(&self) -> Duration {
-        u32::try_from(self.count).ok().filter(|count| *count > 0).map_or(Duration::ZERO, |count| self.sum / count)
+        u32::try_from(self.count)
+            .ok()
+            .filter(|count| *count > 0)
+            .map_or(Duration::ZERO, |count| self.sum / count)
     }
 
     fn add(&mut self, other: &Self) {
@@ -69,7 +72,8 @@ impl Tallies {
         KINDS.contains(&kind)
     }
 
-    /// Counts an event if nothing else is done with events of its kind. Returns whether it did. Others can be passed more than once.
+    /// Counts an event if nothing else is done with events of its kind. Returns whether it did.
+    /// Others can be passed more than once.
     pub(crate) fn count(&self, event: &NodeEvent) -> bool {
         let Some(tally) = self.0.get(event.node as usize) else { return false };
         // Its position in `KINDS`.
@@ -82,7 +86,9 @@ impl Tallies {
             Event::PeerTip { .. } => 3,
             Event::Reputation { .. } => 4,
             Event::Connected { connection, peer, .. } => {
-                lock(tally).connections.get_or_insert_with(*connection, || (*peer, RoundTrips::default()));
+                lock(tally)
+                    .connections
+                    .get_or_insert_with(*connection, || (*peer, RoundTrips::default()));
                 return false;
             }
             Event::Disconnected { connection, .. } => {
@@ -130,7 +136,9 @@ impl Tallies {
         for (node, tally) in (0..).zip(&self.0) {
             let tally = lock(tally);
             let current = tally.connections.values().map(|(peer, times)| (peer, times));
-            for (peer, times) in tally.earlier.iter().chain(current).filter(|(_, times)| times.count > 0) {
+            for (peer, times) in
+                tally.earlier.iter().chain(current).filter(|(_, times)| times.count > 0)
+            {
                 all.entry((node, *peer)).or_default().add(times);
             }
         }

@@ -14,7 +14,8 @@ pub struct TipStatus {
 }
 
 impl TipStatus {
-    /// From the tip and height of each node, or `None` for a node that should run but has not reported them.
+    /// From the tip and height of each node, or `None` for a node that should run but has not
+    /// reported them.
     pub(super) fn new(nodes: impl Iterator<Item = (u32, Option<(BlockId, u64)>)>) -> Self {
         let mut groups: Vec<(BlockId, u64, Vec<u32>)> = Vec::new();
         let mut missing = Vec::new();
@@ -52,17 +53,23 @@ impl TipStatus {
         self.agreed().is_some_and(|(_, height, _)| *height >= min_height)
     }
 
-    /// Who is on which block, as a sentence. `names` has the nodes' names by index, like [`Plan::names`](crate::preset::Plan::names).
+    /// Who is on which block, as a sentence. `names` has the nodes' names by index, like
+    /// [`Plan::names`](crate::preset::Plan::names).
     pub fn describe(&self, names: &[String]) -> String {
         self.named(&NameTable::new(names))
     }
 
     pub(crate) fn named(&self, names: &NameTable) -> String {
-        let list = |nodes: &[u32]| nodes.iter().map(|node| names.of(*node)).collect::<Vec<_>>().join(" ");
+        let list =
+            |nodes: &[u32]| nodes.iter().map(|node| names.of(*node)).collect::<Vec<_>>().join(" ");
         if let Some((tip, height, nodes)) = self.agreed() {
             return match nodes.len() {
                 _ if *height == 0 => "no node has a block".to_owned(),
-                1 => format!("{} is the only honest node that runs, on block {height} ({})", list(nodes), tip.short()),
+                1 => format!(
+                    "{} is the only honest node that runs, on block {height} ({})",
+                    list(nodes),
+                    tip.short()
+                ),
                 count => format!("all {count} nodes agree on block {height} ({})", tip.short()),
             };
         }
@@ -104,7 +111,10 @@ mod tests {
         assert_eq!(status([]).to_string(), "no honest node runs");
         let missing = status([tip(1, 5), None]);
         assert!(!missing.is_agreed_at(0));
-        assert_eq!(missing.to_string(), "the nodes disagree: n0 on block 5 (10101010); no tip reported by n1");
+        assert_eq!(
+            missing.to_string(),
+            "the nodes disagree: n0 on block 5 (10101010); no tip reported by n1"
+        );
         let agreed = status([tip(1, 5), tip(1, 5)]);
         assert!(agreed.is_agreed_at(5) && !agreed.is_agreed_at(6));
         assert_eq!(agreed.to_string(), "all 2 nodes agree on block 5 (10101010)");
@@ -113,15 +123,24 @@ mod tests {
     /// The status does not know the adversaries, which may run too.
     #[test]
     fn single_node_is_not_called_the_only_one_that_runs() {
-        assert_eq!(status([tip(1, 5)]).to_string(), "n0 is the only honest node that runs, on block 5 (10101010)");
+        assert_eq!(
+            status([tip(1, 5)]).to_string(),
+            "n0 is the only honest node that runs, on block 5 (10101010)"
+        );
     }
 
     #[test]
     fn groups_are_listed_by_size() {
         let split = status([tip(1, 5), tip(2, 6), tip(2, 6)]);
-        assert_eq!(split.to_string(), "the nodes disagree: n1 n2 on block 6 (20202020); n0 on block 5 (10101010)");
+        assert_eq!(
+            split.to_string(),
+            "the nodes disagree: n1 n2 on block 6 (20202020); n0 on block 5 (10101010)"
+        );
         let names = [(0, "anna".to_owned()), (2, "cara".to_owned())].into_iter().collect();
-        assert_eq!(split.named(&names), "the nodes disagree: n1 cara on block 6 (20202020); anna on block 5 (10101010)");
+        assert_eq!(
+            split.named(&names),
+            "the nodes disagree: n1 cara on block 6 (20202020); anna on block 5 (10101010)"
+        );
         assert_eq!(split.summary(), "2 tips, up to block 6");
     }
 }

@@ -29,7 +29,8 @@ pub(super) const BLOCK_KINDS: [MessageKind; 13] = [
     MessageKind::BlockAccepted,
 ];
 
-/// Traffic sent by one or more nodes, and what they received: a message without new content is a duplicate, otherwise a delivery.
+/// Traffic sent by one or more nodes, and what they received: a message without new content is a
+/// duplicate, otherwise a delivery.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Traffic {
     pub messages: u64,
@@ -57,7 +58,8 @@ pub struct KindTotals {
     pub bytes: u64,
 }
 
-/// Nodes count a protocol's messages under its name and their kind, with a space between them. No other kind has one.
+/// Nodes count a protocol's messages under its name and their kind, with a space between them. No
+/// other kind has one.
 pub(crate) fn is_custom(kind: &str) -> bool {
     kind.contains(' ')
 }

@@ -1,4 +1,5 @@
-//! Counts the transfers that were submitted, and how many of them the main chain has or should have.
+//! Counts the transfers that were submitted, and how many of them the main chain has or should
+//! have.
 
 use super::PlannedTransfers;
 use super::chain::BlockKey;
@@ -8,7 +9,8 @@ use rumormill_node::proto::{Event, NodeEvent, Time};
 use std::collections::VecDeque;
 use std::time::Duration;
 
-/// Transfers submitted before the last blocks and seconds of a run can be expected on the main chain.
+/// Transfers submitted before the last blocks and seconds of a run can be expected on the main
+/// chain.
 const LAST_BLOCKS: usize = 5;
 const LAST_TIME: Duration = Duration::from_secs(10);
 
@@ -20,8 +22,9 @@ pub(super) struct TransferTotals {
 }
 
 impl TransferTotals {
-    /// The submitted transfers, and how many of them are confirmed. Nodes report only the number of transactions on their chain, which
-    /// may include those of guests, of adversaries and of earlier times.
+    /// The submitted transfers, and how many of them are confirmed. Nodes report only the number of
+    /// transactions on their chain, which may include those of guests, of adversaries and of
+    /// earlier times.
     pub(super) fn submitted_and_confirmed(self) -> (u64, u64) {
         (self.submitted, self.confirmed.min(self.submitted))
     }
@@ -51,12 +54,19 @@ impl Transfers {
         self.unanswered += u64::from(is_running);
     }
 
-    pub(super) fn on_event(&mut self, event: &NodeEvent, node: &mut NodePayments, planned: &mut PlannedTransfers) {
+    pub(super) fn on_event(
+        &mut self,
+        event: &NodeEvent,
+        node: &mut NodePayments,
+        planned: &mut PlannedTransfers,
+    ) {
         match event.event {
             // Statistics are read only for an audience.
             Event::Statistics { .. } => return,
             Event::BlockMined { height, .. } => self.on_mined(height, event.at),
-            Event::TransactionAccepted { from: None, .. } => self.unanswered = self.unanswered.saturating_sub(1),
+            Event::TransactionAccepted { from: None, .. } => {
+                self.unanswered = self.unanswered.saturating_sub(1)
+            }
             // The payments of the timeline and of users are no part of the traffic.
             Event::TransactionRejected { reason, .. } if self.unanswered > 0 => {
                 self.unanswered -= 1;
@@ -72,8 +82,14 @@ impl Transfers {
             return;
         }
 
-        self.milestones.push_back(Milestone { height, at, submitted_before: self.count.submitted() });
-        while self.milestones.len() > LAST_BLOCKS + 1 && at.since(self.milestones[1].at) >= LAST_TIME {
+        self.milestones.push_back(Milestone {
+            height,
+            at,
+            submitted_before: self.count.submitted(),
+        });
+        while self.milestones.len() > LAST_BLOCKS + 1
+            && at.since(self.milestones[1].at) >= LAST_TIME
+        {
             self.milestones.pop_front();
         }
     }
@@ -108,7 +124,9 @@ impl Transfers {
 
     /// Those since the warm-up that were submitted early enough to be on the main chain.
     pub(super) fn due(&self) -> u64 {
-        let Some((oldest, last)) = self.milestones.front().zip(self.milestones.back()) else { return 0 };
+        let Some((oldest, last)) = self.milestones.front().zip(self.milestones.back()) else {
+            return 0;
+        };
         if self.milestones.len() <= LAST_BLOCKS || last.at.since(oldest.at) < LAST_TIME {
             return 0;
         }

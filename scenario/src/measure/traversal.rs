@@ -28,7 +28,9 @@ impl Traversal {
     pub(super) fn on_event(&mut self, node: u32, event: &Event) {
         match *event {
             Event::Started { .. } => drop(self.reachability.entry(node).or_default()),
-            Event::Reachability { reachability } => drop(self.reachability.insert(node, reachability)),
+            Event::Reachability { reachability } => {
+                drop(self.reachability.insert(node, reachability))
+            }
             Event::PunchFailed { direction: Direction::Outbound, .. } => self.attempts += 1,
             Event::Punched { connection, peer, via, direction: Direction::Outbound } => {
                 self.first_punch.get_or_insert(Punch { initiator: node, peer, via });
@@ -53,8 +55,12 @@ impl Traversal {
 
     /// The share of the nodes that run, and that a peer has dialed.
     pub fn reachable_share(&self) -> Option<f64> {
-        let reachable = self.reachability.values().filter(|known| matches!(known, Reachability::Reachable { .. }));
-        (!self.reachability.is_empty()).then(|| reachable.count() as f64 / self.reachability.len() as f64)
+        let reachable = self
+            .reachability
+            .values()
+            .filter(|known| matches!(known, Reachability::Reachable { .. }));
+        (!self.reachability.is_empty())
+            .then(|| reachable.count() as f64 / self.reachability.len() as f64)
     }
 
     /// The share of the attempts that succeeded.

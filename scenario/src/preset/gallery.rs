@@ -1,12 +1,20 @@
-//! The built-in presets and the lessons, in the groups in which the picker and `preset list` offer them.
+//! The built-in presets and the lessons, in the groups in which the picker and `preset list` offer
+//! them.
 
 use super::lessons::{self, Lesson};
 use super::{BUILT_IN, DEMOS, SUMMARIES};
 use crate::values::shell;
 
 const PLAY: &[&str] = &["ring-8", "hello"];
-const GOSSIP: &[&str] =
-    &["mesh-16", "small-world-50", "broadcast-25-grid", "broadcast-25-tree", "broadcast-25-mesh", "slow-reader", "snapshot-join"];
+const GOSSIP: &[&str] = &[
+    "mesh-16",
+    "small-world-50",
+    "broadcast-25-grid",
+    "broadcast-25-tree",
+    "broadcast-25-mesh",
+    "slow-reader",
+    "snapshot-join",
+];
 const MINING: &[&str] = &["proof-of-work", "stale-blocks", "space-time", "optimal-mining"];
 const TROUBLE: &[&str] = &["churn", "invalid-blocks", "withheld-bodies", "sybil", "chaos"];
 
@@ -64,7 +72,8 @@ impl Choice {
     pub fn title(self) -> Option<&'static str> {
         match self {
             Self::Preset(name) => {
-                // Parsing all presets would hold up the picker. A test checks that this finds the same titles.
+                // Parsing all presets would hold up the picker. A test checks that this finds the
+                // same titles.
                 let (_, text) = BUILT_IN.iter().find(|(known, _)| *known == name)?;
                 text.lines().find_map(|line| line.strip_prefix("title = \"")?.strip_suffix('"'))
             }
@@ -83,7 +92,9 @@ impl Choice {
     /// What it is about, in one line. `None` if this program has no such preset or lesson.
     pub fn summary(self) -> Option<&'static str> {
         match self {
-            Self::Preset(name) => Some(SUMMARIES[BUILT_IN.iter().position(|(known, _)| *known == name)?]),
+            Self::Preset(name) => {
+                Some(SUMMARIES[BUILT_IN.iter().position(|(known, _)| *known == name)?])
+            }
             Self::Lesson(number) => Some(Lesson::find(number)?.title),
         }
     }
@@ -96,7 +107,10 @@ mod tests {
     #[test]
     fn titles_are_those_of_the_presets() {
         for (name, _) in BUILT_IN {
-            assert_eq!(Choice::Preset(name).title(), Some(crate::Preset::find(name).unwrap().title.as_str()));
+            assert_eq!(
+                Choice::Preset(name).title(),
+                Some(crate::Preset::find(name).unwrap().title.as_str())
+            );
         }
     }
 
@@ -104,7 +118,8 @@ mod tests {
     fn every_preset_and_lesson_is_offered_once() {
         let offered: Vec<Choice> = groups().into_iter().flat_map(|group| group.choices).collect();
         let presets = BUILT_IN.iter().map(|(name, _)| Choice::Preset(name));
-        let all: Vec<Choice> = presets.chain(lessons::numbered().map(|(number, _)| Choice::Lesson(number))).collect();
+        let all: Vec<Choice> =
+            presets.chain(lessons::numbered().map(|(number, _)| Choice::Lesson(number))).collect();
 
         assert_eq!(offered.len(), all.len());
         for choice in all {

@@ -1,5 +1,5 @@
-//! The lessons in `presets/lessons`. Their pages are the only source of the texts and commands, for `rumormill lesson` and for the
-//! browser page.
+//! The lessons in `presets/lessons`. Their pages are the only source of the texts and commands, for
+//! `rumormill lesson` and for the browser page.
 
 use super::{Figure, Preset, PresetError, Sequel, preset_change};
 
@@ -69,14 +69,15 @@ pub struct Lesson {
     pub answer: &'static str,
     /// What to try next.
     pub next: &'static str,
-    /// What the run on the dashboard has in place of the preset's notes and expectations, which do not fit the changed settings: TOML
-    /// in a comment at the end of the page.
+    /// What the run on the dashboard has in place of the preset's notes and expectations, which do
+    /// not fit the changed settings: TOML in a comment at the end of the page.
     pub changes: Option<&'static str>,
     /// The table that `commands` print.
     pub numbers: &'static str,
     /// What the first of the two runs on the dashboard changes beyond that.
     pub first_changes: Option<&'static str>,
-    /// The note of the last slide, with figures of the two runs such as `{before.stale}` and `{after.stale}`.
+    /// The note of the last slide, with figures of the two runs such as `{before.stale}` and
+    /// `{after.stale}`.
     pub conclusion: Option<&'static str>,
 }
 
@@ -109,7 +110,10 @@ impl Lesson {
         let (question, rest) = rest.split_once(&format!("{blank_line}**Watch**: "))?;
         let (hint, rest) = rest.split_once(blank_line)?;
         let blocks = rest.split("```sh").skip(1).filter_map(|block| block.split("```").next());
-        let commands = blocks.flat_map(str::lines).filter_map(|line| line.strip_prefix("rumormill ")).collect();
+        let commands = blocks
+            .flat_map(str::lines)
+            .filter_map(|line| line.strip_prefix("rumormill "))
+            .collect();
         let (details, next) = rest.split_once("</details>")?;
         // The table before it shows what `rumormill lesson` computes.
         let (table, answer) = details.rsplit_once("```")?;
@@ -117,7 +121,8 @@ impl Lesson {
         let mut comments = next.split("<!-- ");
         let next = comments.next()?;
         // The first line of each says what it is for.
-        let mut comments = comments.filter_map(|comment| Some(comment.split_once('\n')?.1.split_once("-->")?.0));
+        let mut comments =
+            comments.filter_map(|comment| Some(comment.split_once('\n')?.1.split_once("-->")?.0));
         let changes = comments.next();
         let first_changes = comments.next();
         let conclusion = comments.next();
@@ -140,12 +145,14 @@ impl Lesson {
         })
     }
 
-    /// The cells of [`Self::numbers`], which at least two spaces separate. The first cell of a row keeps its indentation. The others are
-    /// the values before and after, and then the change and a remark, if there are any.
+    /// The cells of [`Self::numbers`], which at least two spaces separate. The first cell of a row
+    /// keeps its indentation. The others are the values before and after, and then the change and a
+    /// remark, if there are any.
     pub fn table(&self) -> Vec<Vec<&'static str>> {
         let row = |(number, line): (usize, &'static str)| {
             let indentation = line.len() - line.trim_start().len();
-            let mut cells: Vec<_> = line.split("  ").map(str::trim).filter(|cell| !cell.is_empty()).collect();
+            let mut cells: Vec<_> =
+                line.split("  ").map(str::trim).filter(|cell| !cell.is_empty()).collect();
             match cells.first_mut() {
                 // The heading of a single run has no first cell.
                 Some(_) if number == 0 && indentation > 0 => cells.insert(0, ""),
@@ -159,10 +166,15 @@ impl Lesson {
 
     /// The first `KEY=VALUE` that [`Self::next`] suggests.
     pub fn setting_to_try(&self) -> Option<&'static str> {
-        self.next.split('`').skip(1).step_by(2).find(|code| code.contains('=') && !code.contains(' '))
+        self.next
+            .split('`')
+            .skip(1)
+            .step_by(2)
+            .find(|code| code.contains('=') && !code.contains(' '))
     }
 
-    /// The settings in which the second run differs from the first, if it also has those that are `tried`.
+    /// The settings in which the second run differs from the first, if it also has those that are
+    /// `tried`.
     pub fn differences<'a>(&self, tried: &'a [String]) -> Vec<&'a str> {
         let settings = |command: Option<&'static str>| {
             let options = command.into_iter().flat_map(|command| command.split("--set ").skip(1));
@@ -171,12 +183,14 @@ impl Lesson {
         let first = settings(self.run_commands().next());
         let second = settings(self.run_commands().next_back());
 
-        let is_replaced = |own: &str| tried.iter().any(|other| other.split('=').next() == own.split('=').next());
+        let is_replaced =
+            |own: &str| tried.iter().any(|other| other.split('=').next() == own.split('=').next());
         let own = second.into_iter().filter(|own| !first.contains(own) && !is_replaced(own));
         own.chain(tried.iter().map(String::as_str)).collect()
     }
 
-    /// Both runs for the dashboard. The second one also gets the settings that are `tried`, each as `KEY=VALUE`.
+    /// Both runs for the dashboard. The second one also gets the settings that are `tried`, each as
+    /// `KEY=VALUE`.
     ///
     /// # Errors
     /// What is wrong with these settings.
@@ -190,14 +204,16 @@ impl Lesson {
             second.extend_from_slice(tried);
         }
 
-        let first: Vec<_> = self.first_changes.map(|changes| changes.replace('\r', "")).into_iter().collect();
+        let first: Vec<_> =
+            self.first_changes.map(|changes| changes.replace('\r', "")).into_iter().collect();
         let conclusion = if tried.is_empty() { self.conclusion } else { None };
         let after = preset(&self.watched(), &second)?;
         Ok(LessonRuns {
             before: preset(&self.arguments(self.run_commands().next()), &first)?,
             change: if change.is_empty() { format!("seed={}", after.seed) } else { change },
             after,
-            conclusion: conclusion.map(|text| text.split_whitespace().collect::<Vec<_>>().join(" ")),
+            conclusion: conclusion
+                .map(|text| text.split_whitespace().collect::<Vec<_>>().join(" ")),
             prediction: String::new(),
             sequel: Sequel::of_lesson(self.number),
         })
@@ -237,14 +253,17 @@ impl Lesson {
     }
 }
 
-/// The words of one of [`Lesson::commands`], without their quotes. No word of a lesson contains a space.
+/// The words of one of [`Lesson::commands`], without their quotes. No word of a lesson contains a
+/// space.
 pub fn words(command: &str) -> impl Iterator<Item = &str> {
     command.split(' ').map(|word| word.trim_matches('\''))
 }
 
 /// The preset that these arguments of `rumormill` run, with `more` changes.
 fn preset(arguments: &[String], more: &[String]) -> Result<Preset, PresetError> {
-    let values = |option: &'static str| arguments.windows(2).filter(move |pair| pair[0] == option).map(|pair| &pair[1]);
+    let values = |option: &'static str| {
+        arguments.windows(2).filter(move |pair| pair[0] == option).map(|pair| &pair[1])
+    };
     let seed = values("--seed").map(|seed| Ok(format!("seed = {seed}")));
     let changes = seed.chain(values("--set").chain(more).map(|change| preset_change(change)));
     let changes = changes.collect::<Result<Vec<_>, _>>().map_err(PresetError::NotFound)?;
@@ -256,7 +275,11 @@ pub fn plain(text: &str) -> String {
     let mut parts = text.split("](");
     let first = parts.next().unwrap_or_default().to_owned();
     let rest = parts.map(|part| part.split_once(')').map_or(part, |(_, after)| after));
-    std::iter::once(first.as_str()).chain(rest).collect::<String>().replace(['[', '\r'], "").replace("**", "")
+    std::iter::once(first.as_str())
+        .chain(rest)
+        .collect::<String>()
+        .replace(['[', '\r'], "")
+        .replace("**", "")
 }
 
 #[cfg(test)]
@@ -266,7 +289,8 @@ mod tests {
     #[test]
     fn question_about_a_setting_names_all_that_differs() {
         let lesson = Lesson::parse(&ALL[10]).unwrap();
-        let [power, confirmations] = ["nodes.group.0.hash_power=10%", "adversary.confirmations=1"].map(|it| [it.to_owned()]);
+        let [power, confirmations] =
+            ["nodes.group.0.hash_power=10%", "adversary.confirmations=1"].map(|it| [it.to_owned()]);
         assert_eq!(lesson.differences(&power), ["adversary.confirmations=6", &power[0]]);
         assert_eq!(lesson.differences(&confirmations), [&confirmations[0]]);
     }
@@ -280,10 +304,22 @@ mod tests {
             let tried = lesson.runs(&[setting.to_owned()]).unwrap();
 
             assert!(own.conclusion.is_some() && tried.conclusion.is_none(), "{}", lesson.title);
-            assert_eq!([&own.before, &own.after, &tried.after].map(|run| run.warnings.concat()), [""; 3], "{}", lesson.title);
+            assert_eq!(
+                [&own.before, &own.after, &tried.after].map(|run| run.warnings.concat()),
+                [""; 3],
+                "{}",
+                lesson.title
+            );
             assert_eq!(own.before, tried.before);
-            assert!(tried.after.story[0].scene.note.as_ref().unwrap().contains(setting), "{}", lesson.title);
-            assert_ne!(Preset { story: own.after.story.clone(), ..tried.after }.to_toml(), own.after.to_toml());
+            assert!(
+                tried.after.story[0].scene.note.as_ref().unwrap().contains(setting),
+                "{}",
+                lesson.title
+            );
+            assert_ne!(
+                Preset { story: own.after.story.clone(), ..tried.after }.to_toml(),
+                own.after.to_toml()
+            );
         }
     }
 
@@ -291,11 +327,25 @@ mod tests {
     fn lessons_are_the_same_with_any_line_endings() {
         for (_, &page) in numbered() {
             let [unix, windows] = ["\n", "\r\n"].map(|ending| {
-                let text = page.text.lines().flat_map(|line| [line, ending]).collect::<String>().leak();
+                let text =
+                    page.text.lines().flat_map(|line| [line, ending]).collect::<String>().leak();
                 let lesson = Lesson::parse(&Page { text, ..page }).expect("the page has all parts");
-                let parts = [lesson.title, lesson.introduction, lesson.question, lesson.hint, lesson.answer, lesson.next];
+                let parts = [
+                    lesson.title,
+                    lesson.introduction,
+                    lesson.question,
+                    lesson.hint,
+                    lesson.answer,
+                    lesson.next,
+                ];
                 let runs = lesson.runs(&[]).unwrap_or_else(|error| panic!("{error}"));
-                (parts.map(plain), lesson.watched(), lesson.commands, runs.before.to_toml(), runs.conclusion)
+                (
+                    parts.map(plain),
+                    lesson.watched(),
+                    lesson.commands,
+                    runs.before.to_toml(),
+                    runs.conclusion,
+                )
             });
             assert_eq!(unix, windows);
         }

@@ -45,13 +45,21 @@ pub fn preset_change(text: &str) -> Result<String, String> {
     let (key, value) = text.split_once('=').ok_or("write KEY=VALUE, as in relay.fan_out=5")?;
     let (key, value) = (key.trim(), value.trim());
     if key.contains(']') && !key.starts_with('[') && !key.contains(['"', '\'']) {
-        return Err(format!("number an entry with a dot, as in {}", key.replace('[', ".").replace(']', "")));
+        return Err(format!(
+            "number an entry with a dot, as in {}",
+            key.replace('[', ".").replace(']', "")
+        ));
     }
     // As a string, the `False` of Python would be true for its program.
     let is_param = key.split('.').any(|part| part == "params");
-    let value = if is_param && matches!(value, "True" | "False") { &value.to_lowercase() } else { value };
+    let value =
+        if is_param && matches!(value, "True" | "False") { &value.to_lowercase() } else { value };
     let line = format!("{key} = {value}");
-    Ok(if toml::from_str::<toml::Table>(&line).is_ok() { line } else { format!("{key} = {}", toml::Value::from(value)) })
+    Ok(if toml::from_str::<toml::Table>(&line).is_ok() {
+        line
+    } else {
+        format!("{key} = {}", toml::Value::from(value))
+    })
 }
 
 /// A shorter text is a part of too many names to suggest them.
@@ -66,7 +74,8 @@ impl Preset {
     /// The same with other values: `changes` are lines of TOML, such as `relay.fan_out = 3`.
     pub fn find_with(name: &str, changes: &[String]) -> Result<Self, PresetError> {
         let text = Self::text(name)?;
-        let stem = Path::new(name).file_stem().map_or_else(|| name.into(), |stem| stem.to_string_lossy());
+        let stem =
+            Path::new(name).file_stem().map_or_else(|| name.into(), |stem| stem.to_string_lossy());
         read::read(&stem, &Sources::new(name, &text, changes))
     }
 
@@ -78,12 +87,16 @@ impl Preset {
         let path = Path::new(name);
         let is_path = path.extension().is_some() || path.components().count() > 1 || path.is_file();
         if is_path {
-            let unreadable = |error| PresetError::NotFound(format!("cannot read the preset {name:?}: {error}"));
+            let unreadable =
+                |error| PresetError::NotFound(format!("cannot read the preset {name:?}: {error}"));
             return read_text(path, MAX_FILE).map_err(unreadable);
         }
         let names = BUILT_IN.iter().map(|(name, _)| *name);
         let lowercase = name.to_lowercase();
-        let mut meant: Vec<_> = names.clone().filter(|known| name.len() >= MIN_PART && known.contains(&lowercase)).collect();
+        let mut meant: Vec<_> = names
+            .clone()
+            .filter(|known| name.len() >= MIN_PART && known.contains(&lowercase))
+            .collect();
         if meant.is_empty() {
             meant.extend(nearest(name, names));
         }
@@ -94,10 +107,14 @@ impl Preset {
         }
 
         let meant: Vec<_> = meant.iter().map(|name| format!("{name:?}")).collect();
-        let hint = if meant.is_empty() { String::new() } else { format!("did you mean {}? ", meant.join(" or ")) };
+        let hint = if meant.is_empty() {
+            String::new()
+        } else {
+            format!("did you mean {}? ", meant.join(" or "))
+        };
         Err(PresetError::NotFound(format!(
-            "no preset named {name:?}: {hint}`rumormill preset list` shows the built-in ones, and the path of a preset file \
-             (ending in .toml) works too"
+            "no preset named {name:?}: {hint}`rumormill preset list` shows the built-in ones, and \
+             the path of a preset file (ending in .toml) works too"
         )))
     }
 
@@ -105,12 +122,16 @@ impl Preset {
     pub(crate) fn has_built_in_expectations(&self) -> bool {
         let is_built_in = BUILT_IN.iter().any(|(name, _)| *name == self.name);
         let mut changes = self.changes.iter().filter_map(|change| DeTable::parse(change).ok());
-        if !is_built_in || self.expectations.is_empty() || changes.any(|change| change.get_ref().contains_key("expect")) {
+        if !is_built_in
+            || self.expectations.is_empty()
+            || changes.any(|change| change.get_ref().contains_key("expect"))
+        {
             return false;
         }
 
         // A file can have the name of a built-in preset.
-        Self::find_with(&self.name, &self.changes).is_ok_and(|built_in| built_in.expectations == self.expectations)
+        Self::find_with(&self.name, &self.changes)
+            .is_ok_and(|built_in| built_in.expectations == self.expectations)
     }
 
     /// Parses a preset. Errors call it `name` as well.

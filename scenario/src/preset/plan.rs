@@ -1,4 +1,5 @@
-//! What a run does, independent of the preset file: input of the fault scheduler, the expectation checker and the backends.
+//! What a run does, independent of the preset file: input of the fault scheduler, the expectation
+//! checker and the backends.
 
 use super::expectation::Expectation;
 use super::link_rules::LinkRules;
@@ -51,9 +52,11 @@ pub struct Plan {
     pub regions: Vec<String>,
     /// The region of each node, counted from 1; 0 for none.
     pub region_of: Vec<usize>,
-    /// Keep all blocks for a report with the whole block tree. Usually it has only those around forks.
+    /// Keep all blocks for a report with the whole block tree. Usually it has only those around
+    /// forks.
     pub keeps_tree: bool,
-    /// Keep when each node got each block, for [`Report::write_arrivals`](crate::report::Report::write_arrivals).
+    /// Keep when each node got each block, for
+    /// [`Report::write_arrivals`](crate::report::Report::write_arrivals).
     pub keeps_arrivals: bool,
     /// Whether any node is behind a router.
     pub has_routers: bool,
@@ -61,7 +64,8 @@ pub struct Plan {
     pub keeps_sequence: bool,
     /// The stage at the start, if the preset has one at any time.
     pub stage: Option<super::Stage>,
-    /// Honest nodes that the preset cuts off from the chain on purpose. They need not agree with the others at the end.
+    /// Honest nodes that the preset cuts off from the chain on purpose. They need not agree with
+    /// the others at the end.
     pub starved: BTreeSet<u32>,
     /// The payments that fit into a block of the first stream.
     pub block_size: u32,
@@ -72,7 +76,8 @@ pub struct Plan {
 /// Shortest default duration of a run.
 const DEFAULT_DURATION: Duration = Duration::from_secs(60);
 
-/// The nodes that an adversary starves by name, and those that are linked only to adversaries which relay nothing.
+/// The nodes that an adversary starves by name, and those that are linked only to adversaries which
+/// relay nothing.
 fn starved_nodes(preset: &Preset) -> BTreeSet<u32> {
     let mut starved = BTreeSet::new();
     if preset.adversaries.is_empty() {
@@ -107,19 +112,25 @@ impl Plan {
         let mut links: BTreeMap<_, _> = edges.map(conditions).collect();
         let mut others = BTreeMap::new();
         if count <= MAX_MESHED {
-            let pairs = (0..count).flat_map(|from| (0..count).filter(move |to| *to != from).map(move |to| (from, to)));
+            let pairs = (0..count).flat_map(|from| {
+                (0..count).filter(move |to| *to != from).map(move |to| (from, to))
+            });
             others.extend(pairs.filter(|pair| !links.contains_key(pair)).map(conditions));
             if preset.nodes.seek_peers() {
                 links.append(&mut others);
             }
         }
         let mining = preset.nodes.mining.as_ref();
-        let searches = mining.is_some_and(|mining| mining.seal == Seal::Work) && preset.chain.blocks == 0;
+        let searches =
+            mining.is_some_and(|mining| mining.seal == Seal::Work) && preset.chain.blocks == 0;
         let can_mine = |node: &u32| {
-            preset.nodes.starts.contains(*node) && preset.hash_rate(*node).is_some() && preset.attack(*node).is_none()
+            preset.nodes.starts.contains(*node)
+                && preset.hash_rate(*node).is_some()
+                && preset.attack(*node).is_none()
         };
         // Regions and files give their latencies to single links.
-        let (common, lowest) = (preset.links.conditions(), links.values().map(|link| link.latency).min());
+        let (common, lowest) =
+            (preset.links.conditions(), links.values().map(|link| link.latency).min());
         Self {
             count,
             triggers: preset.triggers.clone(),
@@ -127,7 +138,10 @@ impl Plan {
             names: (0..count).map(|node| preset.node_name(node)).collect(),
             hash_rates: (0..count).map(|node| preset.hash_rate(node).unwrap_or(0)).collect(),
             has_proof_of_work: mining.is_some_and(|mining| mining.seal == Seal::Work),
-            added_links: LinkConditions { latency: common.latency.max(lowest.unwrap_or_default()), ..common },
+            added_links: LinkConditions {
+                latency: common.latency.max(lowest.unwrap_or_default()),
+                ..common
+            },
             late: (0..count).filter(|node| !preset.nodes.starts.contains(*node)).collect(),
             starved: starved_nodes(preset),
             adversaries: (0..count).filter(|node| preset.attack(*node).is_some()).collect(),
@@ -145,7 +159,9 @@ impl Plan {
             mines: mining.is_some_and(|mining| mining.nodes.iter(count).next().is_some()),
             block_time: mining.map_or(Duration::ZERO, |mining| mining.block_time),
             first_miner: (0..count).find(|node| searches && can_mine(node)),
-            region_of: (0..count).map(|node| preset.topology.region_index(node).map_or(0, |index| index + 1)).collect(),
+            region_of: (0..count)
+                .map(|node| preset.topology.region_index(node).map_or(0, |index| index + 1))
+                .collect(),
             regions: preset.topology.regions().iter().map(|region| region.name.clone()).collect(),
             keeps_tree: false,
             keeps_arrivals: false,
@@ -159,7 +175,11 @@ impl Plan {
 
     /// Conditions of what `from` sends to `to` without faults.
     pub fn link(&self, from: u32, to: u32) -> LinkConditions {
-        self.links.get(&(from, to)).or_else(|| self.others.get(&(from, to))).copied().unwrap_or_default()
+        self.links
+            .get(&(from, to))
+            .or_else(|| self.others.get(&(from, to)))
+            .copied()
+            .unwrap_or_default()
     }
 
     /// Whether an expectation depends on the counters of the nodes.
@@ -167,7 +187,8 @@ impl Plan {
         self.expectations.iter().any(|expectation| expectation.what.counts_traffic())
     }
 
-    /// How long nodes may have different tips: blocks take time to spread, and of two found at once the next one decides.
+    /// How long nodes may have different tips: blocks take time to spread, and of two found at once
+    /// the next one decides.
     pub fn settling_time(&self) -> Duration {
         AGREEMENT_GRACE.max(self.block_time.saturating_mul(SETTLING_BLOCKS))
     }
@@ -177,9 +198,15 @@ impl Plan {
         let deadlines = self.expectations.iter().filter_map(Expectation::time);
         let faults = self.timeline.iter().map(|entry| entry.end().unwrap_or(entry.at));
         let random = self.random_faults.iter().map(|fault| fault.until.unwrap_or(fault.at));
-        let moments = self.story.iter().map(|moment| moment.at).chain(self.triggers.iter().map(|trigger| trigger.delay));
+        let moments = self
+            .story
+            .iter()
+            .map(|moment| moment.at)
+            .chain(self.triggers.iter().map(|trigger| trigger.delay));
         let times = deadlines.chain(faults).chain(random).chain(moments);
         let warm_up = self.measure_from.unwrap_or_default();
-        self.duration.unwrap_or_else(|| times.max().unwrap_or_default().max(warm_up.saturating_add(DEFAULT_DURATION)))
+        self.duration.unwrap_or_else(|| {
+            times.max().unwrap_or_default().max(warm_up.saturating_add(DEFAULT_DURATION))
+        })
     }
 }

@@ -1,5 +1,5 @@
-//! What had another name in an earlier release. Those names are accepted for good, but are neither in the schema nor in the
-//! documentation.
+//! What had another name in an earlier release. Those names are accepted for good, but are neither
+//! in the schema nor in the documentation.
 
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
@@ -20,7 +20,8 @@ const VALUES: &[(&str, &str)] = &[
     ("transaction-refused", "transaction-rejected"),
 ];
 
-/// Modules in log filters. They are replaced in this order, so a name can go through several releases.
+/// Modules in log filters. They are replaced in this order, so a name can go through several
+/// releases.
 const MODULES: &[(&str, &str)] = &[
     ("rumormill::net", "rumormill_node::net"),
     ("rumormill::node", "rumormill_node::proto"),
@@ -35,7 +36,8 @@ const MODULES: &[(&str, &str)] = &[
 /// The current name of a key in a table.
 #[cfg(test)]
 pub fn current_key<'k>(table: &str, key: &'k str) -> &'k str {
-    let renamed = KEYS.iter().find(|(tables, earlier, _)| tables.contains(&table) && *earlier == key);
+    let renamed =
+        KEYS.iter().find(|(tables, earlier, _)| tables.contains(&table) && *earlier == key);
     renamed.map_or(key, |(.., current)| current)
 }
 
@@ -52,7 +54,9 @@ fn rename_in(name: &str, value: &mut DeValue<'_>) {
         // Its keys are the user's own.
         _ if name == "params" => {}
         DeValue::Table(table) => {
-            let renamed = KEYS.iter().filter(|(tables, _, current)| tables.contains(&name) && !table.contains_key(*current));
+            let renamed = KEYS.iter().filter(|(tables, _, current)| {
+                tables.contains(&name) && !table.contains_key(*current)
+            });
             for (_, earlier, current) in renamed.collect::<Vec<_>>() {
                 if let Some((key, value)) = table.remove_entry(*earlier) {
                     table.insert(Spanned::new(key.span(), (*current).into()), value);
@@ -76,5 +80,7 @@ pub fn current_value(name: &str) -> &str {
 
 /// A log filter with the current names of modules.
 pub fn rename_modules(filter: &str) -> String {
-    MODULES.iter().fold(filter.to_owned(), |filter, (earlier, current)| filter.replace(earlier, current))
+    MODULES
+        .iter()
+        .fold(filter.to_owned(), |filter, (earlier, current)| filter.replace(earlier, current))
 }

@@ -39,7 +39,8 @@ impl Sequel {
         }
     }
 
-    /// What it is about. `None` if a recording of another version names one that this program lacks.
+    /// What it is about. `None` if a recording of another version names one that this program
+    /// lacks.
     pub fn summary(&self) -> Option<&'static str> {
         self.choice()?.summary()
     }
@@ -64,7 +65,10 @@ mod tests {
             Sequel::Demo(name) => Sequel::of_demo(name),
             Sequel::Lesson(number) => Sequel::of_lesson(*number),
         });
-        assert_eq!(all.filter_map(|story| story.summary()).count(), DEMOS.len() + lessons::numbered().count());
+        assert_eq!(
+            all.filter_map(|story| story.summary()).count(),
+            DEMOS.len() + lessons::numbered().count()
+        );
         assert_eq!(Sequel::of_demo("ring-8"), None);
     }
 }

@@ -1,7 +1,8 @@
 //! Opens the paths to which a run is written: new files, and streams.
 //!
-//! A stream is a pipe, a device, or a descriptor that the process has inherited, such as `/dev/stdout`. It is never replaced, removed
-//! or read. Open it only once, because the reader of a named pipe ends when the writer closes it.
+//! A stream is a pipe, a device, or a descriptor that the process has inherited, such as
+//! `/dev/stdout`. It is never replaced, removed or read. Open it only once, because the reader of a
+//! named pipe ends when the writer closes it.
 
 use std::fs::File;
 use std::io::{self, ErrorKind};
@@ -9,7 +10,8 @@ use std::path::Path;
 
 /// Whether a path names a stream.
 pub fn is_stream(path: &Path) -> bool {
-    descriptor(path).is_some() || path.metadata().is_ok_and(|metadata| !metadata.is_file() && !metadata.is_dir())
+    descriptor(path).is_some()
+        || path.metadata().is_ok_and(|metadata| !metadata.is_file() && !metadata.is_dir())
 }
 
 /// Opens a stream, or creates a new file.
@@ -18,14 +20,17 @@ pub fn is_stream(path: &Path) -> bool {
 /// If a file with this name exists, or the path cannot be written.
 pub fn open(path: &Path) -> io::Result<File> {
     match descriptor(path) {
-        // A duplicate shares the position in a redirected file with the printed lines. A socket cannot be opened by its name at all.
+        // A duplicate shares the position in a redirected file with the printed lines. A socket
+        // cannot be opened by its name at all.
         #[cfg(unix)]
         Some(1) => std::os::fd::AsFd::as_fd(&io::stdout()).try_clone_to_owned().map(File::from),
         #[cfg(unix)]
         Some(2) => std::os::fd::AsFd::as_fd(&io::stderr()).try_clone_to_owned().map(File::from),
         _ if is_stream(path) => File::options().write(true).append(path.is_file()).open(path),
         _ => File::create_new(path).map_err(|error| match error.kind() {
-            ErrorKind::AlreadyExists => io::Error::new(error.kind(), "a file with this name exists; choose another name"),
+            ErrorKind::AlreadyExists => {
+                io::Error::new(error.kind(), "a file with this name exists; choose another name")
+            }
             _ => error,
         }),
     }

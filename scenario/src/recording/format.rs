@@ -19,9 +19,15 @@ pub enum RecordingError {
     Io(#[from] io::Error),
     #[error("cannot write the export: {0}")]
     Write(#[source] io::Error),
-    #[error("it is not a recording of Rumormill: the header is missing. Record a run with --record FILE")]
+    #[error(
+        "it is not a recording of Rumormill: the header is missing. Record a run with --record \
+         FILE"
+    )]
     NotARecording,
-    #[error("it ends within the header, so there is nothing to play: the run was interrupted at its start")]
+    #[error(
+        "it ends within the header, so there is nothing to play: the run was interrupted at its \
+         start"
+    )]
     Empty,
     #[error(
         "it has format version {found}, but this program plays version {VERSION}: replay it with {} rumormill, or record the run again",
@@ -36,7 +42,9 @@ impl RecordingError {
     /// Whether the user has to choose another file.
     pub fn is_argument(&self) -> bool {
         match self {
-            Self::Io(error) | Self::Write(error) => matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::IsADirectory),
+            Self::Io(error) | Self::Write(error) => {
+                matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::IsADirectory)
+            }
             _ => true,
         }
     }
@@ -70,9 +78,13 @@ impl RunInfo {
 
     /// Reads the header of a recording.
     pub fn read(line: &[u8]) -> Result<Self, RecordingError> {
-        let header: Value = serde_json::from_slice(line).map_err(|_| RecordingError::NotARecording)?;
+        let header: Value =
+            serde_json::from_slice(line).map_err(|_| RecordingError::NotARecording)?;
         // Checked first, because the other fields may differ in other versions.
-        let version = header["version"].as_u64().filter(|_| header["rumormill"] == MAGIC).ok_or(RecordingError::NotARecording)?;
+        let version = header["version"]
+            .as_u64()
+            .filter(|_| header["rumormill"] == MAGIC)
+            .ok_or(RecordingError::NotARecording)?;
         if version != u64::from(VERSION) {
             return Err(RecordingError::Version { found: version });
         }
@@ -86,9 +98,12 @@ impl RunInfo {
 /// Appends a value as JSON with a line feed, or nothing if that fails.
 fn append_line(value: &impl Serialize, out: &mut Vec<u8>) -> io::Result<()> {
     let json = serde_json::to_string(value)?;
-    // JSON has to escape only the first 32 control characters, but a terminal that shows the file obeys others too.
+    // JSON has to escape only the first 32 control characters, but a terminal that shows the file
+    // obeys others too.
     let is_plain = json.is_ascii() && !json.contains('\x7f');
-    out.extend_from_slice(if is_plain { json.as_str().into() } else { escape_unprintable(&json) }.as_bytes());
+    out.extend_from_slice(
+        if is_plain { json.as_str().into() } else { escape_unprintable(&json) }.as_bytes(),
+    );
     out.push(b'\n');
     Ok(())
 }
@@ -114,14 +129,24 @@ impl Record {
         let t = self.at().0.saturating_sub(start.0);
         let before = start.0.checked_sub(self.at().0).filter(|before| *before > 0);
         let line = match self {
-            Self::Event(event) => RawLine { t, n: Some(event.node), e: Some(&event.event), c: None, before },
-            Self::Control { control, .. } => RawLine { t, n: None, e: None, c: Some(control), before },
+            Self::Event(event) => {
+                RawLine { t, n: Some(event.node), e: Some(&event.event), c: None, before }
+            }
+            Self::Control { control, .. } => {
+                RawLine { t, n: None, e: None, c: Some(control), before }
+            }
         };
         append_line(&line, out)
     }
 
-    /// The same, but a line of more than `limit` bytes is written as lost, so that it cannot make the whole recording unreadable.
-    pub(super) fn write_within(&self, limit: usize, start: Time, out: &mut Vec<u8>) -> io::Result<()> {
+    /// The same, but a line of more than `limit` bytes is written as lost, so that it cannot make
+    /// the whole recording unreadable.
+    pub(super) fn write_within(
+        &self,
+        limit: usize,
+        start: Time,
+        out: &mut Vec<u8>,
+    ) -> io::Result<()> {
         let before = out.len();
         self.write(start, out)?;
         if out.len() - before <= limit {
@@ -153,7 +178,9 @@ impl Record {
         let RawLine { t, n, e, c, before } = serde_json::from_slice(line).ok()?;
         let at = Time(start.0.checked_add(t)?.saturating_sub(before.unwrap_or(0)));
         match (e, c) {
-            (Some(event), None) => Some(Self::Event(NodeEvent { at, node: n.unwrap_or_default(), event })),
+            (Some(event), None) => {
+                Some(Self::Event(NodeEvent { at, node: n.unwrap_or_default(), event }))
+            }
             (None, Some(control)) => Some(Self::Control { at, control }),
             _ => None,
         }
@@ -164,16 +191,19 @@ fn to_json(write: impl FnOnce(&mut Vec<u8>) -> io::Result<()>) -> Box<RawValue> 
     let mut out = Vec::new();
     // The types of a line cannot fail to serialize.
     let _ = write(&mut out);
-    RawValue::from_string(String::from_utf8_lossy(out.trim_ascii_end()).into_owned()).unwrap_or_default()
+    RawValue::from_string(String::from_utf8_lossy(out.trim_ascii_end()).into_owned())
+        .unwrap_or_default()
 }
 
-/// Extracts the time of a line and the name of its event or control without parsing the rest. Returns `None` for lines of other
-/// writers, whose fields may have another order.
+/// Extracts the time of a line and the name of its event or control without parsing the rest.
+/// Returns `None` for lines of other writers, whose fields may have another order.
 pub fn peek(line: &[u8]) -> Option<(Duration, &[u8])> {
     let (t, rest) = split_number(line.strip_prefix(b"{\"t\":")?)?;
     let name = match rest.strip_prefix(b",\"c\":{\"control\":\"") {
         Some(name) => name,
-        None => split_number(rest.strip_prefix(b",\"n\":")?)?.1.strip_prefix(b",\"e\":{\"event\":\"")?,
+        None => {
+            split_number(rest.strip_prefix(b",\"n\":")?)?.1.strip_prefix(b",\"e\":{\"event\":\"")?
+        }
     };
     let end = name.iter().position(|byte| *byte == b'"')?;
     // A truncated line can be followed by another one without a line feed.
@@ -185,7 +215,8 @@ pub(super) fn is_known(name: &[u8]) -> bool {
     Event::NAMES.iter().chain(RunEvent::VARIANTS).any(|known| known.as_bytes() == name)
 }
 
-/// Whether a line is well-formed, but has a kind of event or control that only a newer version knows.
+/// Whether a line is well-formed, but has a kind of event or control that only a newer version
+/// knows.
 pub(super) fn is_from_newer_version(line: &[u8]) -> bool {
     let name = match serde_json::from_slice::<RawLine<Value, Value>>(line) {
         Ok(RawLine { e: Some(event), c: None, .. }) => event["event"].clone(),
@@ -205,16 +236,20 @@ fn split_number(text: &[u8]) -> Option<(u64, &[u8])> {
 mod tests {
     use super::*;
     use crate::preset::NodeRole;
-    use crate::state::model::{ClockMode, ExpectationLine, FaultLine, LinkConditions, LogLevel, TimelineLine};
+    use crate::state::model::{
+        ClockMode, ExpectationLine, FaultLine, LinkConditions, LogLevel, TimelineLine,
+    };
     use crate::state::model::{FailureKind, FaultKind, RunFailure, Verdict};
     use crate::state::{LinkLine, RunEvent};
     use rumormill_node::chain::{
-        BlockError, BlockId, ChainId, ExecutionError, Hash256, NodeId, PaymentStatus, PoolError, Rival, Transfer, TxId,
+        BlockError, BlockId, ChainId, ExecutionError, Hash256, NodeId, PaymentStatus, PoolError,
+        Rival, Transfer, TxId,
     };
     use rumormill_node::proto::{
-        BanReason, Condition, ConnectionId, DialError, Direction, DisconnectReason, DropReason, Event, Failure, KindCount,
-        MessageCause, MessageContent, MessageStep, Misbehavior, NamedCount, OutboxStats, PeerDownloads, PeerTraffic,
-        ReputationReason, Requested, SubmitError, SyncPhase,
+        BanReason, Condition, ConnectionId, DialError, Direction, DisconnectReason, DropReason,
+        Event, Failure, KindCount, MessageCause, MessageContent, MessageStep, Misbehavior,
+        NamedCount, OutboxStats, PeerDownloads, PeerTraffic, ReputationReason, Requested,
+        SubmitError, SyncPhase,
     };
 
     const START: Time = Time(1_700_000_000_000_000);
@@ -225,11 +260,22 @@ mod tests {
         let text = "line\nbreak \"quoted\" \u{1f980}".to_owned();
         let time = Duration::new(3, 141_592_653);
         let (parent, from, transactions) = (BlockId([8; 32]), Some(connection), 2);
-        let (content, cause) = (MessageContent::new("raft", "vote", text.as_bytes()), Some(MessageCause::Timer(text.clone())));
+        let (content, cause) = (
+            MessageContent::new("raft", "vote", text.as_bytes()),
+            Some(MessageCause::Timer(text.clone())),
+        );
         vec![
-            MessageStep::Sent { number: u64::MAX, to: Some(id), content: content.clone(), cause }.into(),
+            MessageStep::Sent { number: u64::MAX, to: Some(id), content: content.clone(), cause }
+                .into(),
             MessageStep::Received { from: id, publication: Some(u64::MAX), content }.into(),
-            Event::Started { id, height: 1, tip: block, balance: u64::MAX, max_peers: 40, mining: None },
+            Event::Started {
+                id,
+                height: 1,
+                tip: block,
+                balance: u64::MAX,
+                max_peers: 40,
+                mining: None,
+            },
             Event::Listening { address },
             Event::Mapped { address },
             Event::Unmapped { address },
@@ -237,7 +283,14 @@ mod tests {
             Event::AddressForgotten { address },
             Event::DialFailed { address, reason: DialError::Failed(text.clone()), retry_in: time },
             Event::Connected { connection, address, direction: Direction::Inbound, peer: id },
-            Event::NewPeer { connection, peer: id, address, agent: text.clone(), version: 1, height: 3 },
+            Event::NewPeer {
+                connection,
+                peer: id,
+                address,
+                agent: text.clone(),
+                version: 1,
+                height: 3,
+            },
             Event::Disconnected {
                 connection,
                 peer: id,
@@ -260,7 +313,11 @@ mod tests {
             Event::AddressBanned { address: address.ip(), reason: BanReason::UserRequest, time },
             Event::AddressUnbanned { address: address.ip() },
             Event::Health { scores: vec![(connection, 87)] },
-            Event::Connectivity { known: 3, tried: 2, counts: vec![NamedCount { name: "bootstrap dials".into(), count: 5 }] },
+            Event::Connectivity {
+                known: 3,
+                tried: 2,
+                counts: vec![NamedCount { name: "bootstrap dials".into(), count: 5 }],
+            },
             Event::Loss { connection, sent: 9, lost: 1 },
             Event::AddressesReceived { connection, count: 2, known: 3 },
             Event::BlockMined {
@@ -313,7 +370,10 @@ mod tests {
             Event::Reorg { depth: 2, fork_height: 3, old_tip: block, new_tip: block },
             Event::BlockInvalid {
                 id: block,
-                reason: BlockError::Execution { index: 1, error: ExecutionError::InsufficientBalance(2) },
+                reason: BlockError::Execution {
+                    index: 1,
+                    error: ExecutionError::InsufficientBalance(2),
+                },
                 changed: None,
             },
             Event::TransactionAccepted { id: TxId([1; 32]), from },
@@ -327,7 +387,9 @@ mod tests {
                     fee: 1,
                     nonce: 2,
                 },
-                status: PaymentStatus::Reversed { by: Some(Rival { id: TxId([2; 32]), to: id.account() }) },
+                status: PaymentStatus::Reversed {
+                    by: Some(Rival { id: TxId([2; 32]), to: id.account() }),
+                },
                 is_kept: false,
                 is_received: true,
                 age: time,
@@ -384,8 +446,23 @@ mod tests {
                     ..Condition::default()
                 },
             },
-            Event::Statistics { blocks: 1, transactions: 2, balance: 3, peers: 4, mempool: 5, unstored: 0 },
-            Event::Outbox { connection, stats: OutboxStats { messages: 3, bytes: 4, age: Duration::from_millis(5), dropped: 6 } },
+            Event::Statistics {
+                blocks: 1,
+                transactions: 2,
+                balance: 3,
+                peers: 4,
+                mempool: 5,
+                unstored: 0,
+            },
+            Event::Outbox {
+                connection,
+                stats: OutboxStats {
+                    messages: 3,
+                    bytes: 4,
+                    age: Duration::from_millis(5),
+                    dropped: 6,
+                },
+            },
             Event::Dropped { id: Hash256([9; 32]), connection, reason: DropReason::Duplicate },
             Event::Warning { text },
             Event::Stopped,
@@ -400,19 +477,31 @@ mod tests {
             )
         };
         let old = r#"{"latency":{"secs":0,"nanos":5000000},"jitter":{"secs":0,"nanos":0},"loss":7,"bandwidth":null,"cut":false}"#;
-        let Some(Record::Control { control: RunEvent::Links { links }, .. }) = Record::read(Time(0), line(old).as_bytes()) else {
+        let Some(Record::Control { control: RunEvent::Links { links }, .. }) =
+            Record::read(Time(0), line(old).as_bytes())
+        else {
             panic!("not read")
         };
-        let expected = LinkConditions { latency: Duration::from_millis(5), loss: 7, ..LinkConditions::default() };
+        let expected = LinkConditions {
+            latency: Duration::from_millis(5),
+            loss: 7,
+            ..LinkConditions::default()
+        };
         assert_eq!((links[0].there, links[0].back), (expected, expected));
     }
 
     #[test]
     fn kinds_of_faults_of_other_versions_are_read() {
         let fault = r#"{"number":1,"kind":"KIND","text":"x","since":{"secs":1,"nanos":0}}"#;
-        for (kind, expected) in [("loss", FaultKind::Loss), ("other", FaultKind::Other), ("new", FaultKind::Other)] {
-            let line = format!(r#"{{"t":1,"c":{{"control":"faults","faults":[{}]}}}}"#, fault.replace("KIND", kind));
-            let Some(Record::Control { control: RunEvent::Faults { faults }, .. }) = Record::read(Time(0), line.as_bytes())
+        for (kind, expected) in
+            [("loss", FaultKind::Loss), ("other", FaultKind::Other), ("new", FaultKind::Other)]
+        {
+            let line = format!(
+                r#"{{"t":1,"c":{{"control":"faults","faults":[{}]}}}}"#,
+                fault.replace("KIND", kind)
+            );
+            let Some(Record::Control { control: RunEvent::Faults { faults }, .. }) =
+                Record::read(Time(0), line.as_bytes())
             else {
                 panic!("not read")
             };
@@ -425,14 +514,37 @@ mod tests {
         let at = Duration::from_micros(1_500_001);
         let preset = "at = 1".to_owned();
         let (kind, nodes) = (FaultKind::Kill, vec![1, 2]);
-        let fault = FaultLine { number: 1, kind, nodes, text: text.clone(), preset, since: at, until: Some(at) };
+        let fault = FaultLine {
+            number: 1,
+            kind,
+            nodes,
+            text: text.clone(),
+            preset,
+            since: at,
+            until: Some(at),
+        };
         vec![
-            RunEvent::Faults { faults: vec![fault.clone(), FaultLine { nodes: Vec::new(), until: None, ..fault }] },
+            RunEvent::Faults {
+                faults: vec![fault.clone(), FaultLine { nodes: Vec::new(), until: None, ..fault }],
+            },
             RunEvent::Cuts { pairs: vec![(0, 1), (3, 2)] },
-            RunEvent::Failure { failure: RunFailure::new(at, FailureKind::Error(text.clone()), text.clone(), text.clone()) },
-            RunEvent::Timeline { lines: vec![TimelineLine { at, text: text.clone(), done: true, more: 0 }] },
+            RunEvent::Failure {
+                failure: RunFailure::new(
+                    at,
+                    FailureKind::Error(text.clone()),
+                    text.clone(),
+                    text.clone(),
+                ),
+            },
+            RunEvent::Timeline {
+                lines: vec![TimelineLine { at, text: text.clone(), done: true, more: 0 }],
+            },
             RunEvent::Expectations {
-                lines: vec![ExpectationLine { text: text.clone(), verdict: Verdict::Missed, measured: text.clone() }],
+                lines: vec![ExpectationLine {
+                    text: text.clone(),
+                    verdict: Verdict::Missed,
+                    measured: text.clone(),
+                }],
             },
             RunEvent::Clock { mode: ClockMode::Paused, speed_percent: 250 },
             RunEvent::Links { links: vec![LinkLine { from: 1, to: 2, ..Default::default() }] },
@@ -441,10 +553,20 @@ mod tests {
             RunEvent::Headline { text: text.clone() },
             RunEvent::Stage { stage: crate::preset::Stage::default() },
             RunEvent::Network { node: 1, name: "lab".to_owned() },
-            RunEvent::Offline { node: 1, id: NodeId([1; 32]), address: ([127, 0, 0, 1], 8080).into(), incidents: Vec::new() },
+            RunEvent::Offline {
+                node: 1,
+                id: NodeId([1; 32]),
+                address: ([127, 0, 0, 1], 8080).into(),
+                incidents: Vec::new(),
+            },
             RunEvent::SamplePayments { is_on: true },
             RunEvent::Paused { node: 3, paused: true },
-            RunEvent::Log { level: LogLevel::Warn, node: None, target: "net".to_owned(), text: text.clone() },
+            RunEvent::Log {
+                level: LogLevel::Warn,
+                node: None,
+                target: "net".to_owned(),
+                text: text.clone(),
+            },
             RunEvent::Notice { text },
             RunEvent::Lost { count: 9 },
             RunEvent::End,
@@ -453,8 +575,12 @@ mod tests {
 
     #[test]
     fn lines_are_read_as_written() {
-        let events = every_event().into_iter().map(|event| Record::Event(NodeEvent { at: Time(START.0 + 17), node: 3, event }));
-        let controls = every_control().into_iter().map(|control| Record::Control { at: Time(START.0), control });
+        let events = every_event()
+            .into_iter()
+            .map(|event| Record::Event(NodeEvent { at: Time(START.0 + 17), node: 3, event }));
+        let controls = every_control()
+            .into_iter()
+            .map(|control| Record::Control { at: Time(START.0), control });
         for line in events.chain(controls) {
             let mut out = Vec::new();
             line.write(START, &mut out).unwrap();
@@ -489,7 +615,8 @@ mod tests {
 
     #[test]
     fn event_from_before_the_start_keeps_its_time() {
-        let record = Record::Event(NodeEvent { at: Time(START.0 - 5), node: 0, event: Event::Stopped });
+        let record =
+            Record::Event(NodeEvent { at: Time(START.0 - 5), node: 0, event: Event::Stopped });
         let line = record.to_json(START);
         assert_eq!(peek(line.get().as_bytes()), Some((Duration::ZERO, &b"stopped"[..])));
         assert_eq!(Record::read(START, line.get().as_bytes()), Some(record));
@@ -509,7 +636,11 @@ mod tests {
             start: START,
             speed_percent: 400,
             nodes: vec!["n0".to_owned(), "n1".to_owned()],
-            roles: vec![NodeRole { node: 1, group: Some("europe".to_owned()), adversary: Some("spam".to_owned()) }],
+            roles: vec![NodeRole {
+                node: 1,
+                group: Some("europe".to_owned()),
+                adversary: Some("spam".to_owned()),
+            }],
             kind: crate::state::model::RunKind::Watch,
             has_streams: true,
             transport: Some("quic".to_owned()),
@@ -525,22 +656,35 @@ mod tests {
     #[test]
     fn other_files_and_versions_are_rejected() {
         let error = |text: &str| RunInfo::read(text.as_bytes()).unwrap_err();
-        for text in
-            ["", "{}", "[1]", "hello", "{\"at\":\"2026\",\"event\":\"started\"}", "{\"rumormill\":\"preset\",\"version\":1}"]
-        {
+        for text in [
+            "",
+            "{}",
+            "[1]",
+            "hello",
+            "{\"at\":\"2026\",\"event\":\"started\"}",
+            "{\"rumormill\":\"preset\",\"version\":1}",
+        ] {
             assert!(matches!(error(text), RecordingError::NotARecording), "{text}");
         }
         // Other fields may have changed in a newer version.
-        for (version, hint) in [(VERSION + 1, "a newer rumormill"), (VERSION - 1, "an older rumormill")] {
-            let error = error(&format!("{{\"rumormill\":\"recording\",\"version\":{version},\"start\":\"noon\"}}"));
-            assert!(matches!(error, RecordingError::Version { found } if found == u64::from(version)) && error.is_argument());
+        for (version, hint) in
+            [(VERSION + 1, "a newer rumormill"), (VERSION - 1, "an older rumormill")]
+        {
+            let error = error(&format!(
+                "{{\"rumormill\":\"recording\",\"version\":{version},\"start\":\"noon\"}}"
+            ));
+            assert!(
+                matches!(error, RecordingError::Version { found } if found == u64::from(version))
+                    && error.is_argument()
+            );
             assert!(error.to_string().contains(hint), "{error}");
         }
     }
 
     #[test]
     fn line_that_is_too_long_to_be_read_is_written_as_lost() {
-        let notice = Record::Control { at: START, control: RunEvent::Notice { text: "x".repeat(100) } };
+        let notice =
+            Record::Control { at: START, control: RunEvent::Notice { text: "x".repeat(100) } };
         let length = notice.to_json(START).get().len() + 1;
         for (limit, name) in [(length, "notice"), (length - 1, "lost")] {
             let mut out = Vec::new();

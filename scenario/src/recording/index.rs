@@ -1,5 +1,5 @@
-//! A pass over a recording that determines its length and its marks: notable moments to jump to. Only lines that can be marks are
-//! parsed, so the pass is about as fast as the disk.
+//! A pass over a recording that determines its length and its marks: notable moments to jump to.
+//! Only lines that can be marks are parsed, so the pass is about as fast as the disk.
 
 use super::RecordingError;
 use super::format::{is_from_newer_version, is_known, peek};
@@ -27,7 +27,8 @@ pub(super) struct Index {
     /// The file ends in the middle of a line.
     pub truncated: bool,
     pub unknown_events: u64,
-    /// Roughly the bytes of the lines that a checkpoint holds a copy of: the longest one, and the scenes, which add up.
+    /// Roughly the bytes of the lines that a checkpoint holds a copy of: the longest one, and the
+    /// scenes, which add up.
     pub checkpoint_bytes: u64,
 }
 
@@ -36,7 +37,12 @@ impl Index {
     pub(super) fn build(reader: &mut Reader) -> Result<Self, RecordingError> {
         let start = reader.run.start;
         let is_single = crate::state::RunState::new(&reader.run).is_single();
-        let mut marks = Marks { names: Names::new(&reader.run.nodes), is_single, gap: MARK_GAP, ..Marks::default() };
+        let mut marks = Marks {
+            names: Names::new(&reader.run.nodes),
+            is_single,
+            gap: MARK_GAP,
+            ..Marks::default()
+        };
         let (mut end, mut length) = (reader.position, Duration::ZERO);
         let mut has_invalid_line = false;
         let mut unknown_events = 0;
@@ -57,8 +63,10 @@ impl Index {
                 // Events of nodes on different threads can be slightly out of order.
                 length = length.max(line.at().since(start));
                 marks.add_line(length, &line);
-                slides +=
-                    u32::from(matches!(line, Record::Control { control: RunEvent::Scene(Scene { note: Some(_), .. }), .. }));
+                slides += u32::from(matches!(
+                    line,
+                    Record::Control { control: RunEvent::Scene(Scene { note: Some(_), .. }), .. }
+                ));
             } else if is_from_newer_version(raw) {
                 unknown_events += 1;
             } else {
@@ -68,7 +76,8 @@ impl Index {
             longest_line = longest_line.max(reader.position.offset - end.offset);
             end = reader.position;
         }
-        let notes = marks.list.iter().filter(|mark| mark.kind == Kind::Note).map(|mark| mark.at).collect();
+        let notes =
+            marks.list.iter().filter(|mark| mark.kind == Kind::Note).map(|mark| mark.at).collect();
         Ok(Self {
             length,
             end,
@@ -122,7 +131,8 @@ impl Marks {
     /// Whether events or controls of this name can become marks.
     fn needs(&self, name: &[u8]) -> bool {
         match name {
-            b"started" | b"reorg" | b"banned" | b"stopped" | b"faults" | b"down" | b"paused" | b"lost" | b"scene" => true,
+            b"started" | b"reorg" | b"banned" | b"stopped" | b"faults" | b"down" | b"paused"
+            | b"lost" | b"scene" => true,
             b"silent" | b"named" | b"failure" => true,
             b"block-mined" | b"block-received" => !self.has_block,
             b"new-peer" => self.is_single,
@@ -146,7 +156,10 @@ impl Marks {
         if let Record::Event(NodeEvent { node, event: Event::Started { id, .. }, .. }) = line {
             self.names.set_id(*node, *id);
         }
-        if let Record::Event(NodeEvent { event: Event::NewPeer { peer, agent, address, .. }, .. }) = line {
+        if let Record::Event(NodeEvent {
+            event: Event::NewPeer { peer, agent, address, .. }, ..
+        }) = line
+        {
             self.names.learn(*peer, agent, *address);
         }
         if let Record::Control { control: RunEvent::Named { node, name }, .. } = line {
@@ -163,11 +176,18 @@ impl Marks {
                     Event::BlockReceived { height, .. } if !self.has_block => {
                         (Kind::FirstBlock, format!("first block: {height}, received by {name}"))
                     }
-                    Event::Reorg { depth, .. } => (Kind::Reorg { depth: *depth }, format!("{name} reorg")),
-                    Event::Banned { peer, reason, .. } => (Kind::Ban, format!("{name} banned {}: {reason}", names.peer(peer))),
+                    Event::Reorg { depth, .. } => {
+                        (Kind::Reorg { depth: *depth }, format!("{name} reorg"))
+                    }
+                    Event::Banned { peer, reason, .. } => {
+                        (Kind::Ban, format!("{name} banned {}: {reason}", names.peer(peer)))
+                    }
                     Event::Stopped => (Kind::Down, format!("{name} stopped")),
                     // The ban has a mark, and the peer may dial again and again.
-                    Event::Disconnected { reason: DisconnectReason::Banned(_) | DisconnectReason::AddressBanned(_), .. } => {
+                    Event::Disconnected {
+                        reason: DisconnectReason::Banned(_) | DisconnectReason::AddressBanned(_),
+                        ..
+                    } => {
                         return;
                     }
                     Event::Disconnected { peer, reason, .. } if !reason.is_orderly() => {
@@ -178,12 +198,22 @@ impl Marks {
             }
             Record::Control { control, .. } => match control {
                 RunEvent::Faults { faults } => return self.add_faults(at, faults),
-                RunEvent::Down { node, reason } => (Kind::Down, format!("{} down: {reason}", names.node(*node))),
-                RunEvent::Silent { node, .. } => (Kind::Down, format!("{} stopped answering", names.node(*node))),
-                RunEvent::Paused { node, paused: true } => (Kind::Paused, format!("{} paused", names.node(*node))),
+                RunEvent::Down { node, reason } => {
+                    (Kind::Down, format!("{} down: {reason}", names.node(*node)))
+                }
+                RunEvent::Silent { node, .. } => {
+                    (Kind::Down, format!("{} stopped answering", names.node(*node)))
+                }
+                RunEvent::Paused { node, paused: true } => {
+                    (Kind::Paused, format!("{} paused", names.node(*node)))
+                }
                 RunEvent::Lost { count } => (Kind::Lost, format!("{count} events are missing")),
-                RunEvent::Failure { failure } => return self.push(at, Kind::Note, format!("failure: {}", failure.title)),
-                RunEvent::Scene(Scene { note: Some(note), .. }) => return self.push(at, Kind::Note, note.clone()),
+                RunEvent::Failure { failure } => {
+                    return self.push(at, Kind::Note, format!("failure: {}", failure.title));
+                }
+                RunEvent::Scene(Scene { note: Some(note), .. }) => {
+                    return self.push(at, Kind::Note, note.clone());
+                }
                 _ => return,
             },
         };
@@ -207,7 +237,8 @@ impl Marks {
 
     /// The last mark of the same kind, if there is one shortly before.
     fn similar(&mut self, at: Duration, kind: Kind) -> Option<&mut Mark> {
-        let mut recent = self.list.iter_mut().rev().take_while(|mark| at.saturating_sub(mark.at) < self.gap);
+        let mut recent =
+            self.list.iter_mut().rev().take_while(|mark| at.saturating_sub(mark.at) < self.gap);
         recent.find(|mark| discriminant(&mark.kind) == discriminant(&kind))
     }
 

@@ -1,6 +1,8 @@
-//! Keeps large lines from filling the memory. Parsed JSON takes up to 200 times its size, and gzip can hide another factor of 1,000.
+//! Keeps large lines from filling the memory. Parsed JSON takes up to 200 times its size, and gzip
+//! can hide another factor of 1,000.
 //!
-//! The lists of links grow with the network, and are parsed in pieces. Any other line that is too large is replaced by a small one.
+//! The lists of links grow with the network, and are parsed in pieces. Any other line that is too
+//! large is replaced by a small one.
 
 use super::format::peek;
 use super::limits::{CONTAINER_VALUES, LINE_VALUES, TEXT_BYTES};
@@ -46,11 +48,20 @@ impl List {
     }
 
     /// Reads the rest of the line that begins with `head`. Returns `None` if it is invalid.
-    pub(super) fn read(self, start: Time, head: &[u8], rest: &mut dyn Read) -> io::Result<Option<Record>> {
+    pub(super) fn read(
+        self,
+        start: Time,
+        head: &[u8],
+        rest: &mut dyn Read,
+    ) -> io::Result<Option<Record>> {
         let Some(mut whole) = Record::read(start, &Self::line(head, b"")) else { return Ok(None) };
         let mut items = Vec::new();
         while rest.take(PIECE_BYTES).read_to_end(&mut items)? as u64 == PIECE_BYTES {
-            let Some(end) = items.windows(self.boundary.len()).rposition(|bytes| bytes == self.boundary) else { return Ok(None) };
+            let Some(end) =
+                items.windows(self.boundary.len()).rposition(|bytes| bytes == self.boundary)
+            else {
+                return Ok(None);
+            };
             if !append(&mut whole, Record::read(start, &Self::line(head, &items[..end]))) {
                 return Ok(None);
             }
@@ -61,9 +72,12 @@ impl List {
     }
 }
 
-/// Returns whether the piece is valid. Every release lists each link once, in order. Repeated ones would compress to nothing.
+/// Returns whether the piece is valid. Every release lists each link once, in order. Repeated ones
+/// would compress to nothing.
 fn append(whole: &mut Record, piece: Option<Record>) -> bool {
-    let (Record::Control { control: whole, .. }, Some(Record::Control { control: piece, .. })) = (whole, piece) else {
+    let (Record::Control { control: whole, .. }, Some(Record::Control { control: piece, .. })) =
+        (whole, piece)
+    else {
         return false;
     };
     match (whole, piece) {
@@ -81,8 +95,8 @@ fn append(whole: &mut Record, piece: Option<Record>) -> bool {
     }
 }
 
-/// What is played in place of the line with this beginning and this number: a warning, or an empty history, which a watcher waits
-/// for. `None` if it doesn't begin like a line of a recording.
+/// What is played in place of the line with this beginning and this number: a warning, or an empty
+/// history, which a watcher waits for. `None` if it doesn't begin like a line of a recording.
 pub(super) fn stand_in(beginning: &[u8], number: u64) -> Option<Vec<u8>> {
     const HISTORY: &[u8] = br#","history":"#;
 
@@ -95,7 +109,8 @@ pub(super) fn stand_in(beginning: &[u8], number: u64) -> Option<Vec<u8>> {
     }
 
     let text = format!("line {number} of the recording is too large to play, so it is skipped");
-    let control = RunEvent::Log { level: LogLevel::Warn, node: None, target: "replay".to_owned(), text };
+    let control =
+        RunEvent::Log { level: LogLevel::Warn, node: None, target: "replay".to_owned(), text };
     Some(Record::Control { at: Time(0) + at, control }.to_json(Time(0)).get().as_bytes().to_vec())
 }
 
@@ -117,9 +132,12 @@ pub(super) fn has_too_many_values(line: &[u8]) -> bool {
     count > LINE_VALUES
 }
 
-/// Cuts off the long texts in a line. A history and captured messages have their own limits, and contain encoded bytes.
+/// Cuts off the long texts in a line. A history and captured messages have their own limits, and
+/// contain encoded bytes.
 pub(super) fn shorten_texts(line: &mut Vec<u8>) {
-    if line.len() <= TEXT_BYTES || matches!(peek(line.trim_ascii()), Some((_, b"history" | b"captured"))) {
+    if line.len() <= TEXT_BYTES
+        || matches!(peek(line.trim_ascii()), Some((_, b"history" | b"captured")))
+    {
         return;
     }
 
@@ -190,11 +208,15 @@ mod tests {
         assert!(play(&line(&longest)) == Some(longest));
         assert!(is_skipped(play(&line(&RunEvent::Notice { text: ",".repeat(room + 1) }))));
 
-        // The line has three containers and three commas around the list, whose first item has no comma.
+        // The line has three containers and three commas around the list, whose first item has no
+        // comma.
         let most = LINE_VALUES - 3 * CONTAINER_VALUES - 2;
         for (zeros, is_null) in [(most, false), (most + 1, true)] {
-            let played = play(&line(&RunEvent::History { node: 7, history: vec![0; zeros].into() }));
-            assert!(matches!(played, Some(RunEvent::History { node: 7, history }) if history.is_null() == is_null));
+            let played =
+                play(&line(&RunEvent::History { node: 7, history: vec![0; zeros].into() }));
+            assert!(
+                matches!(played, Some(RunEvent::History { node: 7, history }) if history.is_null() == is_null)
+            );
         }
     }
 
@@ -205,14 +227,17 @@ mod tests {
             let header = HEADER.replace("\"\"", &format!("\"{}\"", "x".repeat(length)));
             assert_eq!(open(&format!("{header}\n")).is_ok(), is_read);
         }
-        let nested = HEADER.replace("\"start\"", &format!("\"x\":[{}0],\"start\"", "0,".repeat(LINE_VALUES)));
+        let nested = HEADER
+            .replace("\"start\"", &format!("\"x\":[{}0],\"start\"", "0,".repeat(LINE_VALUES)));
         assert!(open(&format!("{nested}\n")).is_err());
     }
 
     #[test]
     #[ignore = "slow: .ci/run runs it"]
     fn lists_of_a_large_network_are_read_completely() {
-        let links: Vec<_> = (0..20_000).map(|from| LinkLine { from, to: from + 1, ..LinkLine::default() }).collect();
+        let links: Vec<_> = (0..20_000)
+            .map(|from| LinkLine { from, to: from + 1, ..LinkLine::default() })
+            .collect();
         let pairs: Vec<_> = (0..100_000).map(|pair| (pair / 10, pair)).collect();
         assert!(line(&RunEvent::Links { links: links.clone() }).len() > WHOLE_LINE_BYTES);
         for control in [RunEvent::Links { links }, RunEvent::Cuts { pairs }] {
@@ -229,7 +254,9 @@ mod tests {
     fn long_text_is_cut_between_characters() {
         let longest = "\"".repeat(TEXT_BYTES);
         let shorter = "x".repeat(TEXT_BYTES - 1);
-        for (text, expected) in [(longest.clone(), longest), (format!("{shorter}é"), format!("{shorter}..."))] {
+        for (text, expected) in
+            [(longest.clone(), longest), (format!("{shorter}é"), format!("{shorter}..."))]
+        {
             let mut bytes = line(&RunEvent::Notice { text }).into_bytes();
             shorten_texts(&mut bytes);
             assert!(bytes == line(&RunEvent::Notice { text: expected }).into_bytes());

@@ -16,13 +16,16 @@ pub const FINISH_TIMEOUT: Duration = Duration::from_secs(5);
 pub const MAX_LINE_BYTES: usize = 256 * 1_024 * 1_024;
 /// Longest line that is held in memory whole: twice the history of a busy node.
 pub(super) const WHOLE_LINE_BYTES: usize = 4 << 20;
-/// The same for the header, which can't be skipped. With the names, roles and places of 20,000 nodes, it takes about 2 MB.
+/// The same for the header, which can't be skipped. With the names, roles and places of 20,000
+/// nodes, it takes about 2 MB.
 pub(super) const HEADER_BYTES: usize = 16 << 20;
-/// Values that are parsed at once, each of which takes about 100 bytes meanwhile. The header of 20,000 nodes has up to 240,000.
+/// Values that are parsed at once, each of which takes about 100 bytes meanwhile. The header of
+/// 20,000 nodes has up to 240,000.
 pub(super) const LINE_VALUES: usize = 400_000;
 /// A list or an object counts as this many values, because it reserves room for more.
 pub(super) const CONTAINER_VALUES: usize = 3;
-/// Bytes of a text that the player keeps: more than a screen shows. It holds thousands of them, such as log lines.
+/// Bytes of a text that the player keeps: more than a screen shows. It holds thousands of them,
+/// such as log lines.
 pub(super) const TEXT_BYTES: usize = 16 << 10;
 /// Bytes of lines that all checkpoints together may hold copies of, in a file of any size.
 pub(super) const CHECKPOINT_BYTES: u64 = 8 << 20;

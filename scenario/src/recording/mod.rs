@@ -1,7 +1,9 @@
-//! Recordings: runs as files of JSON lines, which can be replayed. `docs/reference/recording.md` describes the format.
+//! Recordings: runs as files of JSON lines, which can be replayed. `docs/reference/recording.md`
+//! describes the format.
 //!
-//! The [`Recorder`] writes on its own thread, so that no node waits for the disk. The [`Player`] folds the lines into the state of
-//! the run again, and seeks from checkpoints of that state. [`shiviz`] exports a recording with vector clocks.
+//! The [`Recorder`] writes on its own thread, so that no node waits for the disk. The [`Player`]
+//! folds the lines into the state of the run again, and seeks from checkpoints of that state.
+//! [`shiviz`] exports a recording with vector clocks.
 
 pub mod destination;
 mod format;

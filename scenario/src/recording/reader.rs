@@ -1,5 +1,5 @@
-//! Reads the lines of a recording. A file that was cut off in the middle of a line ends with its last complete line. Blank lines are
-//! skipped, as editors add them.
+//! Reads the lines of a recording. A file that was cut off in the middle of a line ends with its
+//! last complete line. Blank lines are skipped, as editors add them.
 
 use super::RecordingError;
 use super::format::is_from_newer_version;
@@ -96,10 +96,14 @@ impl Reader {
         };
         match reader.read_line(HEADER_BYTES) {
             Ok(true) => {}
-            Ok(false) if reader.line.is_empty() || reader.line.starts_with(RunInfo::HEADER_START) => {
+            Ok(false)
+                if reader.line.is_empty() || reader.line.starts_with(RunInfo::HEADER_START) =>
+            {
                 return Err(RecordingError::Empty);
             }
-            Ok(false) | Err(RecordingError::LineTooLong { .. }) => return Err(RecordingError::NotARecording),
+            Ok(false) | Err(RecordingError::LineTooLong { .. }) => {
+                return Err(RecordingError::NotARecording);
+            }
             Err(error) => return Err(error),
         }
         reader.run = RunInfo::read(&reader.line)?;
@@ -136,17 +140,20 @@ impl Reader {
         }
     }
 
-    /// The bytes of the next complete line, without spaces and line breaks around it, or of what stands in for a large one.
+    /// The bytes of the next complete line, without spaces and line breaks around it, or of what
+    /// stands in for a large one.
     pub(super) fn next_raw(&mut self) -> Result<Option<&[u8]>, RecordingError> {
         Ok(self.read_line(WHOLE_LINE_BYTES)?.then(|| self.line.trim_ascii()))
     }
 
-    /// Reads the next line that isn't blank, and keeps at most `limit` bytes in memory. Returns false at the end.
+    /// Reads the next line that isn't blank, and keeps at most `limit` bytes in memory. Returns
+    /// false at the end.
     fn read_line(&mut self, limit: usize) -> Result<bool, RecordingError> {
         self.unread_list = None;
         while !self.is_truncated {
             self.line.clear();
-            let mut length = (&mut self.input).take(limit as u64 + 1).read_until(b'\n', &mut self.line)?;
+            let mut length =
+                (&mut self.input).take(limit as u64 + 1).read_until(b'\n', &mut self.line)?;
             if length == 0 {
                 break;
             }
@@ -161,7 +168,10 @@ impl Reader {
                 break;
             }
 
-            self.position = Position { offset: self.position.offset + length as u64, line: self.position.line + 1 };
+            self.position = Position {
+                offset: self.position.offset + length as u64,
+                line: self.position.line + 1,
+            };
             if self.shortens_texts {
                 shorten_texts(&mut self.line);
             }
@@ -172,7 +182,8 @@ impl Reader {
         Ok(false)
     }
 
-    /// Moves to the end of the line whose beginning has been read, and replaces that by a small line. Returns the full length.
+    /// Moves to the end of the line whose beginning has been read, and replaces that by a small
+    /// line. Returns the full length.
     fn pass_large_line(&mut self) -> Result<usize, RecordingError> {
         let number = self.position.line + 1;
         let mut length = self.line.len();
@@ -189,7 +200,8 @@ impl Reader {
         }
 
         if let Some((list, head)) = List::of(&self.line) {
-            self.unread_list = Some(UnreadList { list, head, offset: self.position.offset + head as u64 });
+            self.unread_list =
+                Some(UnreadList { list, head, offset: self.position.offset + head as u64 });
             self.line = List::line(&self.line[..head], b"");
         } else if let Some(line) = stand_in(&self.line, number) {
             self.line = line;
@@ -201,7 +213,10 @@ impl Reader {
     }
 
     /// Goes back to the items of the last line.
-    fn read_list(&mut self, &UnreadList { list, head, offset }: &UnreadList) -> io::Result<Option<Record>> {
+    fn read_list(
+        &mut self,
+        &UnreadList { list, head, offset }: &UnreadList,
+    ) -> io::Result<Option<Record>> {
         self.input.seek(SeekFrom::Start(offset))?;
         let mut items = (&mut self.input).take(self.position.offset - offset);
         list.read(self.run.start, &self.line[..head], &mut items)

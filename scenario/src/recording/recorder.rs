@@ -1,4 +1,5 @@
-//! Writes a run to a file while it takes place. A queue and a separate thread prevent nodes from waiting for the disk.
+//! Writes a run to a file while it takes place. A queue and a separate thread prevent nodes from
+//! waiting for the disk.
 
 use super::destination;
 use super::limits::{FINISH_TIMEOUT, FLUSH_INTERVAL, MAX_LINE_BYTES, QUEUE_LINES, WRITE_BYTES};
@@ -26,15 +27,21 @@ pub struct Recorder {
 }
 
 impl Recorder {
-    /// Records to a new file, or to a device or pipe. If writing fails later, `on_failure` is called once, and the run continues.
+    /// Records to a new file, or to a device or pipe. If writing fails later, `on_failure` is
+    /// called once, and the run continues.
     ///
     /// # Errors
     /// If the file exists or cannot be created, or if the header cannot be written.
-    pub fn create(path: &Path, run: &RunInfo, on_failure: impl FnOnce(&str) + Send + 'static) -> io::Result<Self> {
+    pub fn create(
+        path: &Path,
+        run: &RunInfo,
+        on_failure: impl FnOnce(&str) + Send + 'static,
+    ) -> io::Result<Self> {
         Self::with_writer(Box::new(destination::open(path)?), path, run, on_failure)
     }
 
-    /// The same for a destination that is open already, and that warnings call `path`. It's dropped after the last line.
+    /// The same for a destination that is open already, and that warnings call `path`. It's dropped
+    /// after the last line.
     ///
     /// # Errors
     /// If the header cannot be written.
@@ -45,8 +52,11 @@ impl Recorder {
         on_failure: impl FnOnce(&str) + Send + 'static,
     ) -> io::Result<Self> {
         let path = path.display().to_string();
-        let on_failure =
-            move |reason: &str| on_failure(&format!("the recording {path} ends here: {reason}; the run continues without it"));
+        let on_failure = move |reason: &str| {
+            on_failure(&format!(
+                "the recording {path} ends here: {reason}; the run continues without it"
+            ))
+        };
         Self::start(out, run, on_failure, QUEUE_LINES)
     }
 
@@ -58,7 +68,12 @@ impl Recorder {
     ) -> io::Result<Self> {
         let queue = EventQueue::with_capacity(capacity);
         let end = Arc::new(OnceLock::new());
-        let mut writer = Writer { out, buffer: Vec::with_capacity(WRITE_BYTES), start: run.start, queue: Arc::clone(&queue) };
+        let mut writer = Writer {
+            out,
+            buffer: Vec::with_capacity(WRITE_BYTES),
+            start: run.start,
+            queue: Arc::clone(&queue),
+        };
         run.write(&mut writer.buffer)?;
         writer.flush()?;
         let (sender, result) = mpsc::channel();
@@ -89,13 +104,17 @@ impl Recorder {
         if states.get(&kind) == Some(&control) {
             return;
         }
-        // A control that does not fit into the queue is not remembered, so that a repetition is written.
-        if self.queue.try_push(Record::Control { at, control: control.clone() }, false) && control.is_state() {
+        // A control that does not fit into the queue is not remembered, so that a repetition is
+        // written.
+        if self.queue.try_push(Record::Control { at, control: control.clone() }, false)
+            && control.is_state()
+        {
             states.insert(kind, control);
         }
     }
 
-    /// Blocks until half of the queue is free or `cancelled` is set. A run in virtual time calls it to lose no events.
+    /// Blocks until half of the queue is free or `cancelled` is set. A run in virtual time calls it
+    /// to lose no events.
     pub fn wait_for_room(&self, cancelled: &AtomicBool) {
         self.queue.wait_for_room(2, cancelled);
     }
@@ -186,7 +205,9 @@ impl<W: Write> Writer<W> {
 
     fn fail(&mut self, error: &io::Error, on_failure: impl FnOnce(&str)) -> String {
         let reason = match error.kind() {
-            io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => format!("the disk is full ({error})"),
+            io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => {
+                format!("the disk is full ({error})")
+            }
             _ => format!("it cannot be written ({error})"),
         };
         self.queue.close();
@@ -211,7 +232,11 @@ mod tests {
     }
 
     fn warning(number: u64) -> NodeEvent {
-        NodeEvent { at: Time(START.0 + number), node: 0, event: Event::Warning { text: number.to_string() } }
+        NodeEvent {
+            at: Time(START.0 + number),
+            node: 0,
+            event: Event::Warning { text: number.to_string() },
+        }
     }
 
     fn unexpected_failure(reason: &str) {
@@ -254,7 +279,8 @@ mod tests {
     fn blocked(capacity: usize) -> Blocked {
         let ((started, write_started), (resume, resumed)) = (channel(), channel());
         let written = Arc::new(Mutex::new(Vec::new()));
-        let out = BlockedOutput { write_started: started, resume: resumed, written: written.clone() };
+        let out =
+            BlockedOutput { write_started: started, resume: resumed, written: written.clone() };
         let recorder = Recorder::start(out, &info(), unexpected_failure, capacity).unwrap();
         Blocked { recorder, write_started, resume, written }
     }
@@ -306,7 +332,10 @@ mod tests {
         assert_eq!(lines[0], Record::Event(warning(0)));
         assert_eq!(lines[1], Record::Control { at: START, control: cut });
         assert_eq!(lines[1_000], Record::Event(warning(999)));
-        assert_eq!(lines.last(), Some(&Record::Control { at: Time(START.0 + 2_000), control: RunEvent::End }));
+        assert_eq!(
+            lines.last(),
+            Some(&Record::Control { at: Time(START.0 + 2_000), control: RunEvent::End })
+        );
         // Events after the end are ignored.
         sink(warning(9));
     }
@@ -339,7 +368,10 @@ mod tests {
         sink(warning(0));
         write_started.recv().unwrap();
         for number in 0..CAPACITY as u64 {
-            sink(NodeEvent { event: Event::PeerHeight { connection: ConnectionId(1), height: number }, ..warning(number) });
+            sink(NodeEvent {
+                event: Event::PeerHeight { connection: ConnectionId(1), height: number },
+                ..warning(number)
+            });
         }
         for number in 0..CAPACITY as u64 {
             sink(warning(number));
@@ -349,7 +381,10 @@ mod tests {
         let text = String::from_utf8(written.lock().unwrap().clone()).unwrap();
         assert_eq!(text.matches("peer-height").count(), CAPACITY - CAPACITY / QUEUE_RESERVE);
         let last: Vec<&str> = text.lines().rev().take(2).collect();
-        assert!(last[0].contains("\"end\"") && last[1].contains("{\"control\":\"lost\",\"count\":64}"), "{last:?}");
+        assert!(
+            last[0].contains("\"end\"") && last[1].contains("{\"control\":\"lost\",\"count\":64}"),
+            "{last:?}"
+        );
     }
 
     #[test]
@@ -379,7 +414,8 @@ mod tests {
     #[test]
     #[cfg(target_os = "linux")]
     fn devices_can_be_written() {
-        let error = Recorder::create("/dev/full".as_ref(), &info(), unexpected_failure).err().unwrap();
+        let error =
+            Recorder::create("/dev/full".as_ref(), &info(), unexpected_failure).err().unwrap();
         assert_eq!(error.kind(), io::ErrorKind::StorageFull);
         let recorder = Recorder::create("/dev/null".as_ref(), &info(), unexpected_failure).unwrap();
         assert_eq!(recorder.finish(START), Ok(()));

@@ -1,7 +1,8 @@
-//! Exports a recording as a log with vector clocks for [ShiViz](https://bestchai.bitbucket.io/shiviz/).
+//! Exports a recording as a log with vector clocks for
+//! [ShiViz](https://bestchai.bitbucket.io/shiviz/).
 //!
-//! A node's clock is merged with that of the sender when a block, transaction or published message arrives. These are the
-//! messages that carry causality; pings and requests would only add lines.
+//! A node's clock is merged with that of the sender when a block, transaction or published message
+//! arrives. These are the messages that carry causality; pings and requests would only add lines.
 
 use super::RecordingError;
 use super::reader::Reader;
@@ -61,12 +62,15 @@ impl Clocks {
 pub fn export(reader: &mut Reader, out: &mut impl Write) -> Result<u64, RecordingError> {
     let mut names = Names::new(&reader.run.nodes);
     let (mut clocks, mut count) = (Clocks::default(), 0);
-    // ShiViz takes the first line of an upload for the expression, and the second one for what separates executions.
+    // ShiViz takes the first line of an upload for the expression, and the second one for what
+    // separates executions.
     writeln!(out, "{EXPRESSION}\n").map_err(RecordingError::Write)?;
     while let Some(line) = reader.next()? {
         let Record::Event(event) = line else { continue };
         let node = event.node;
-        let peer = |connection: &ConnectionId| clocks.connections.get(&(node, *connection)).and_then(|peer| names.index_of(peer));
+        let peer = |connection: &ConnectionId| {
+            clocks.connections.get(&(node, *connection)).and_then(|peer| names.index_of(peer))
+        };
         let (item, from) = match &event.event {
             Event::Started { id, .. } => {
                 names.set_id(node, *id);
@@ -78,9 +82,13 @@ pub fn export(reader: &mut Reader, out: &mut impl Write) -> Result<u64, Recordin
             }
             Event::BlockMined { id, .. } => (Some(Hash256(id.0)), None),
             Event::BlockReceived { id, peer, .. } => (Some(Hash256(id.0)), names.index_of(peer)),
-            Event::TransactionAccepted { id, from } => (Some(Hash256(id.0)), from.as_ref().and_then(peer)),
+            Event::TransactionAccepted { id, from } => {
+                (Some(Hash256(id.0)), from.as_ref().and_then(peer))
+            }
             Event::Published { id, from, .. } => (Some(*id), from.as_ref().and_then(peer)),
-            Event::Reorg { .. } | Event::Banned { .. } | Event::Custom { .. } | Event::Stopped => (None, None),
+            Event::Reorg { .. } | Event::Banned { .. } | Event::Custom { .. } | Event::Stopped => {
+                (None, None)
+            }
             _ => continue,
         };
         let peer_name = |connection: ConnectionId| {
@@ -90,10 +98,16 @@ pub fn export(reader: &mut Reader, out: &mut impl Write) -> Result<u64, Recordin
                 .map_or_else(|| format!("connection {}", connection.0), |peer| names.peer(peer))
         };
         let text = describe(&event.event, &names, &peer_name).replace('\n', " ");
-        let host = |node: u32| names.node(node).replace(|c: char| c.is_whitespace() || is_unprintable(c), "_");
-        let clock: BTreeMap<String, u64> =
-            clocks.advance(node, item, from).iter().map(|(node, count)| (host(*node), *count)).collect();
-        writeln!(out, "{text}\n{} {}", host(node), serde_json::json!(clock)).map_err(RecordingError::Write)?;
+        let host = |node: u32| {
+            names.node(node).replace(|c: char| c.is_whitespace() || is_unprintable(c), "_")
+        };
+        let clock: BTreeMap<String, u64> = clocks
+            .advance(node, item, from)
+            .iter()
+            .map(|(node, count)| (host(*node), *count))
+            .collect();
+        writeln!(out, "{text}\n{} {}", host(node), serde_json::json!(clock))
+            .map_err(RecordingError::Write)?;
         count += 1;
     }
     Ok(count)
@@ -137,11 +151,33 @@ mod tests {
             age: std::time::Duration::ZERO,
             header: None,
         };
-        let started = |node| Event::Started { id: id(node), height: 0, tip, balance: 0, max_peers: 1, mining: None };
-        let run = RunInfo { nodes: vec!["a".to_owned(), "b\u{1b} c".to_owned(), "d".to_owned()], ..RunInfo::default() };
-        let events = [(0, started(0)), (1, started(1)), (2, started(2)), (0, mined), (1, received(0)), (2, received(1))];
-        let lines = events.map(|(node, event)| Record::Event(NodeEvent { at: Time(1), node, event }).to_json(Time(0)));
-        let text: Vec<_> = std::iter::once(run.to_json()).chain(lines).map(|line| format!("{}\n", line.get())).collect();
+        let started = |node| Event::Started {
+            id: id(node),
+            height: 0,
+            tip,
+            balance: 0,
+            max_peers: 1,
+            mining: None,
+        };
+        let run = RunInfo {
+            nodes: vec!["a".to_owned(), "b\u{1b} c".to_owned(), "d".to_owned()],
+            ..RunInfo::default()
+        };
+        let events = [
+            (0, started(0)),
+            (1, started(1)),
+            (2, started(2)),
+            (0, mined),
+            (1, received(0)),
+            (2, received(1)),
+        ];
+        let lines = events.map(|(node, event)| {
+            Record::Event(NodeEvent { at: Time(1), node, event }).to_json(Time(0))
+        });
+        let text: Vec<_> = std::iter::once(run.to_json())
+            .chain(lines)
+            .map(|line| format!("{}\n", line.get()))
+            .collect();
         std::fs::write(&path, text.concat()).unwrap();
         let mut log = Vec::new();
         assert_eq!(export(&mut Reader::open(&path).unwrap(), &mut log).unwrap(), 6);

@@ -1,15 +1,17 @@
-//! When each node got each block, as CSV. All cells are numbers, ids or single words, so none needs quotation marks.
+//! When each node got each block, as CSV. All cells are numbers, ids or single words, so none needs
+//! quotation marks.
 
 use super::Report;
 use crate::measure::Arrival;
 use std::io;
 
 /// The columns of [`Report::write_arrivals`].
-pub const ARRIVAL_COLUMNS: &str = "seed,height,block,place,miner,mined_us,node,from,delay_us,parent";
+pub const ARRIVAL_COLUMNS: &str =
+    "seed,height,block,place,miner,mined_us,node,from,delay_us,parent";
 
 impl Report<'_> {
-    /// Writes a line for each node that got a block, and one for its miner. It needs [`Plan::keeps_arrivals`](crate::preset::Plan), and leaves
-    /// out the blocks of the warm-up.
+    /// Writes a line for each node that got a block, and one for its miner. It needs
+    /// [`Plan::keeps_arrivals`](crate::preset::Plan), and leaves out the blocks of the warm-up.
     ///
     /// # Errors
     /// Those of `out`.
@@ -20,11 +22,15 @@ impl Report<'_> {
             if begin.is_some_and(|begin| block.at <= begin) {
                 continue;
             }
-            let (id, parent, miner, mined) = (id.short(), block.parent.short(), block.miner, block.at.as_micros());
+            let (id, parent, miner, mined) =
+                (id.short(), block.parent.short(), block.miner, block.at.as_micros());
             let first = Arrival { node: miner, from: None, delay: 0 };
             for Arrival { node, from, delay } in std::iter::once(&first).chain(&block.arrivals) {
                 let from = from.map_or_else(String::new, |from| from.to_string());
-                writeln!(out, "{seed},{height},{id},{place},{miner},{mined},{node},{from},{delay},{parent}")?;
+                writeln!(
+                    out,
+                    "{seed},{height},{id},{place},{miner},{mined},{node},{from},{delay},{parent}"
+                )?;
             }
         }
         Ok(())

@@ -2,12 +2,14 @@
 
 use super::sequence::last_moments;
 use super::{
-    ArrivalTimes, BanTimes, COMMIT, DoubleSpendTotals, ExpectationResult, FaultPeriod, FeeTimes, Figures, Heading, LinkTimes,
-    MessageTotals, MinerTotals, PropagationTimes, Report, RoundTripTimes, RunReport, TraversalTotals, VerdictCounts,
-    WaitingTimes, load_limits,
+    ArrivalTimes, BanTimes, COMMIT, DoubleSpendTotals, ExpectationResult, FaultPeriod, FeeTimes,
+    Figures, Heading, LinkTimes, MessageTotals, MinerTotals, PropagationTimes, Report,
+    RoundTripTimes, RunReport, TraversalTotals, VerdictCounts, WaitingTimes, load_limits,
 };
 use crate::catalogue::{Measure, micros};
-use crate::measure::{FeeBand, FeeWaits, Histogram, Outcome, PastFault, Propagation, RunFacts, Scope};
+use crate::measure::{
+    FeeBand, FeeWaits, Histogram, Outcome, PastFault, Propagation, RunFacts, Scope,
+};
 use crate::preset::{Figure, Moment, Plan, Preset};
 use crate::state::model::{ExpectationLine, Verdict};
 use crate::topology::Topology;
@@ -42,9 +44,14 @@ impl Report<'_> {
 impl RunReport {
     /// The results that do not depend on a preset.
     pub(crate) fn measured(plan: &Plan, outcome: &Outcome, facts: &RunFacts) -> Self {
-        let [met, missed, pending] = [Verdict::Met, Verdict::Missed, Verdict::Pending].map(|verdict| outcome.count(verdict));
+        let [met, missed, pending] =
+            [Verdict::Met, Verdict::Missed, Verdict::Pending].map(|verdict| outcome.count(verdict));
         let pending = pending + outcome.count(Verdict::Ungraded);
-        let expectation = |ExpectationLine { text, verdict, measured }| ExpectationResult { text, verdict, measured };
+        let expectation = |ExpectationLine { text, verdict, measured }| ExpectationResult {
+            text,
+            verdict,
+            measured,
+        };
         Self {
             version: Some(env!("CARGO_PKG_VERSION").to_owned()),
             commit: COMMIT.map(str::to_owned),
@@ -58,7 +65,9 @@ impl RunReport {
             expectations: outcome.lines.iter().cloned().map(expectation).collect(),
             figures: figures(facts),
             miners: miners(facts),
-            arrivals: arrival_times(plan, facts).map(|(name, times)| arrivals(name, times)).collect(),
+            arrivals: arrival_times(plan, facts)
+                .map(|(name, times)| arrivals(name, times))
+                .collect(),
             messages: messages(facts),
             heights: facts.heights().collect(),
             links: links(plan, facts),
@@ -66,8 +75,18 @@ impl RunReport {
             faults: Some(facts.faults.iter().map(fault).collect()),
             spread: Some(facts.median_spread().into_iter().collect()),
             tree: Some(facts.block_history.tree(&facts.tips())),
-            failure: facts.verdicts.failures().chain(&facts.failures).next().map(|failure| failure.text.clone()),
-            failure_details: facts.verdicts.failures().flat_map(|failure| failure.details.lines()).map(str::to_owned).collect(),
+            failure: facts
+                .verdicts
+                .failures()
+                .chain(&facts.failures)
+                .next()
+                .map(|failure| failure.text.clone()),
+            failure_details: facts
+                .verdicts
+                .failures()
+                .flat_map(|failure| failure.details.lines())
+                .map(str::to_owned)
+                .collect(),
             sequence: facts.sequence.as_ref().map(last_moments).filter(|rows| !rows.is_empty()),
             names: has_names(plan).then(|| plan.names.clone()),
             ..Self::default()
@@ -86,8 +105,13 @@ fn figures(facts: &RunFacts) -> Figures {
     let whole = |figure: Figure| scope.whole(figure.measure());
     let real = |figure: Figure| scope.real(figure.measure());
 
-    // Readings are not counted, because their number depends on who reads them. Programs that read reports still expect their keys.
-    let events = Event::READINGS.iter().filter(|kind| **kind != Event::TRACE).map(|kind| (*kind, 0)).chain(facts.event_counts());
+    // Readings are not counted, because their number depends on who reads them. Programs that read
+    // reports still expect their keys.
+    let events = Event::READINGS
+        .iter()
+        .filter(|kind| **kind != Event::TRACE)
+        .map(|kind| (*kind, 0))
+        .chain(facts.event_counts());
     Figures {
         blocks: PropagationTimes {
             count: whole(Figure::Blocks),
@@ -142,7 +166,10 @@ fn figures(facts: &RunFacts) -> Figures {
         }),
         values: facts.values.totals().map(|(name, totals, _)| (name.to_owned(), totals)).collect(),
         events: events.map(|(kind, count)| (kind.to_owned(), count)).collect(),
-        bans: facts.network.has_adversaries().then(|| BanTimes { first_us: whole(Figure::FirstBan) }),
+        bans: facts
+            .network
+            .has_adversaries()
+            .then(|| BanTimes { first_us: whole(Figure::FirstBan) }),
     }
 }
 
@@ -182,8 +209,13 @@ fn miners(facts: &RunFacts) -> Vec<MinerTotals> {
 }
 
 /// The times of blocks to all nodes, and to those of each region.
-pub(super) fn arrival_times<'a>(plan: &'a Plan, facts: &'a RunFacts) -> impl Iterator<Item = (&'a str, &'a Histogram)> {
-    std::iter::once("all nodes").chain(plan.regions.iter().map(String::as_str)).zip(&facts.blocks.arrivals)
+pub(super) fn arrival_times<'a>(
+    plan: &'a Plan,
+    facts: &'a RunFacts,
+) -> impl Iterator<Item = (&'a str, &'a Histogram)> {
+    std::iter::once("all nodes")
+        .chain(plan.regions.iter().map(String::as_str))
+        .zip(&facts.blocks.arrivals)
 }
 
 fn arrivals(name: &str, times: &Histogram) -> ArrivalTimes {
@@ -219,7 +251,10 @@ pub(super) struct RoundTrip {
 /// The round trip between two nodes without faults.
 pub(super) fn configured_round_trip(plan: &Plan, from: u32, to: u32) -> RoundTrip {
     let (there, back) = (plan.link(from, to), plan.link(to, from));
-    RoundTrip { latency: there.latency.saturating_add(back.latency), jitter: there.jitter.saturating_add(back.jitter) }
+    RoundTrip {
+        latency: there.latency.saturating_add(back.latency),
+        jitter: there.jitter.saturating_add(back.jitter),
+    }
 }
 
 fn links(plan: &Plan, facts: &RunFacts) -> Vec<LinkTimes> {
@@ -252,7 +287,8 @@ fn fault(fault: &PastFault) -> FaultPeriod {
     }
 }
 
-/// The text of a preset, which is the same on all machines. A file with the network has to be beside it.
+/// The text of a preset, which is the same on all machines. A file with the network has to be
+/// beside it.
 fn portable_text(preset: &Preset) -> String {
     let mut preset = preset.clone();
     if let Topology::File { file, .. } = &mut preset.topology {
@@ -266,15 +302,20 @@ pub fn preset_hash(preset: &Preset) -> String {
     hash_without_seed(&portable_text(preset))
 }
 
-/// The [`preset_hash`] in the results of version 0.1.0, which wrote the start of a random fault even if it was the default.
+/// The [`preset_hash`] in the results of version 0.1.0, which wrote the start of a random fault
+/// even if it was the default.
 pub fn preset_hash_of_0_1_0(preset: &Preset) -> String {
-    let with_start = |text: String, key| text.replace(&format!("]]\n{key} = "), &format!("]]\nat = \"0s\"\n{key} = "));
+    let with_start = |text: String, key| {
+        text.replace(&format!("]]\n{key} = "), &format!("]]\nat = \"0s\"\n{key} = "))
+    };
     hash_without_seed(&["every", "session"].into_iter().fold(portable_text(preset), with_start))
 }
 
 fn hash_without_seed(text: &str) -> String {
     let settings = text.lines().filter(|line| !line.starts_with("seed = "));
-    let hash = settings.fold(Sha256::new(), |hash, line| hash.chain_update(line).chain_update("\n")).finalize();
+    let hash = settings
+        .fold(Sha256::new(), |hash, line| hash.chain_update(line).chain_update("\n"))
+        .finalize();
     Hash256(hash.into()).to_string()
 }
 

@@ -1,8 +1,8 @@
-//! The results of a run as plain data. The names and the order of the fields are those of the JSON report, which
-//! `docs/reference/reports.md` describes.
+//! The results of a run as plain data. The names and the order of the fields are those of the JSON
+//! report, which `docs/reference/reports.md` describes.
 //!
-//! Fields that end with `_us` are in microseconds and those with `_ms` in milliseconds. A field that a file lacks, for example
-//! because an earlier release wrote it, is `None` or empty.
+//! Fields that end with `_us` are in microseconds and those with `_ms` in milliseconds. A field
+//! that a file lacks, for example because an earlier release wrote it, is `None` or empty.
 
 use crate::measure::{Charts, Spread, TreeRow, ValueTotals};
 use crate::preset::{EngineKind, Figure};
@@ -67,15 +67,18 @@ pub struct RunReport {
     /// The name of each node, in a class or if the preset names any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub names: Option<Vec<String>>,
-    /// Why the run has failed: the violation or the error that has ended it, or else the first missed expectation or the disagreement.
+    /// Why the run has failed: the violation or the error that has ended it, or else the first
+    /// missed expectation or the disagreement.
     pub failure: Option<String>,
     /// Further lines about an error, such as its traceback.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub failure_details: Vec<String>,
-    /// The last moments of the protocols of a failed run, if its plan [keeps them](crate::preset::Plan::keeps_sequence).
+    /// The last moments of the protocols of a failed run, if its plan [keeps
+    /// them](crate::preset::Plan::keeps_sequence).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sequence: Option<Vec<super::DiagramRow>>,
-    /// The expectations of a built-in preset that `set` has left without any nodes or time to check.
+    /// The expectations of a built-in preset that `set` has left without any nodes or time to
+    /// check.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub skipped_expectations: Vec<String>,
     /// See [`Report::has_checked_nothing`](super::Report::has_checked_nothing).
@@ -112,7 +115,8 @@ pub struct ExpectationResult {
     pub measured: String,
 }
 
-/// The figures of the whole network. `None`: the run does not have this figure, or its file does not.
+/// The figures of the whole network. `None`: the run does not have this figure, or its file does
+/// not.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Figures {

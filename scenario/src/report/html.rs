@@ -18,7 +18,8 @@ const SCRIPTS: &str = concat!(
 /// Lists that the page does not show. In a large network, they are most of a report.
 const NOT_ON_PAGE: [&str; 2] = ["links", "heights"];
 
-/// One or more reports as a page without references to other files. `runs` has a name for each report.
+/// One or more reports as a page without references to other files. `runs` has a name for each
+/// report.
 pub fn to_html(runs: &[(String, &RunReport)]) -> String {
     html_page(runs)
 }
@@ -43,14 +44,20 @@ pub(crate) fn html_page(runs: &[(String, impl Serialize)]) -> String {
         }
         for_browser(report)
     };
-    let runs: Vec<_> = runs.iter().map(|(name, report)| json!({ "name": name, "report": shown(json!(report)) })).collect();
+    let runs: Vec<_> = runs
+        .iter()
+        .map(|(name, report)| json!({ "name": name, "report": shown(json!(report)) }))
+        .collect();
     // A title could contain the end of the script.
     let data = json!(runs).to_string().replace('<', "\\u003c");
     let student: Vec<_> = (1..runs.len()).map(|freedom| student_t(freedom as f64)).collect();
-    with_scripts(PAGE, SCRIPTS).replace("\"STUDENT\"", &json!(student).to_string()).replace("\"RUNS\"", &data)
+    with_scripts(PAGE, SCRIPTS)
+        .replace("\"STUDENT\"", &json!(student).to_string())
+        .replace("\"RUNS\"", &data)
 }
 
-/// Puts the scripts into the page. The result is the same if a checkout has changed the line endings of their files.
+/// Puts the scripts into the page. The result is the same if a checkout has changed the line
+/// endings of their files.
 fn with_scripts(page: &str, scripts: &str) -> String {
     page.replace("\"SCRIPTS\";", scripts.trim_end()).replace("\r\n", "\n")
 }
@@ -59,11 +66,15 @@ fn with_scripts(page: &str, scripts: &str) -> String {
 fn for_browser(mut value: Value) -> Value {
     const MAX_SAFE_INTEGER: u64 = (1 << 53) - 1;
     match &mut value {
-        Value::Number(number) if number.as_u64().is_some_and(|number| number > MAX_SAFE_INTEGER) => {
+        Value::Number(number)
+            if number.as_u64().is_some_and(|number| number > MAX_SAFE_INTEGER) =>
+        {
             return number.to_string().into();
         }
         Value::Array(items) => items.iter_mut().for_each(|item| *item = for_browser(item.take())),
-        Value::Object(fields) => fields.values_mut().for_each(|field| *field = for_browser(field.take())),
+        Value::Object(fields) => {
+            fields.values_mut().for_each(|field| *field = for_browser(field.take()))
+        }
         _ => {}
     }
     value
@@ -77,7 +88,8 @@ mod tests {
     fn page_has_its_scripts_with_any_line_endings() {
         let expected = with_scripts(PAGE, SCRIPTS);
         assert!(expected.contains("function showCourse(") && !expected.contains("SCRIPTS"));
-        let [page, scripts] = [PAGE, SCRIPTS].map(|text| text.lines().flat_map(|line| [line, "\r\n"]).collect::<String>());
+        let [page, scripts] = [PAGE, SCRIPTS]
+            .map(|text| text.lines().flat_map(|line| [line, "\r\n"]).collect::<String>());
         assert_eq!(with_scripts(&page, &scripts), expected);
     }
 }

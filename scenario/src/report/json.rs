@@ -42,7 +42,8 @@ pub fn from_json_with<T>(text: &str, keep: impl Fn(RunReport) -> T) -> Result<Ve
 /// If the text is not JSON, has no run, or has a field of another type.
 pub fn from_full_json<T>(text: &str, keep: impl Fn(FullReport) -> T) -> Result<Vec<T>, ReadError> {
     let is_list = text.trim_start().starts_with('[');
-    let runs: Vec<&RawValue> = if is_list { serde_json::from_str(text)? } else { vec![serde_json::from_str(text)?] };
+    let runs: Vec<&RawValue> =
+        if is_list { serde_json::from_str(text)? } else { vec![serde_json::from_str(text)?] };
     let read = |run: &&RawValue| {
         let run: Value = serde_json::from_str(run.get())?;
         // All other fields may be missing.

@@ -7,7 +7,8 @@ use std::time::Duration;
 const DECLARATION: &str = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n";
 
 impl Report<'_> {
-    /// A test suite with a case for each expectation, and one for the nodes' agreement if that decides.
+    /// A test suite with a case for each expectation, and one for the nodes' agreement if that
+    /// decides.
     pub fn junit(&self) -> String {
         format!("{DECLARATION}{}", self.junit_suite(&self.preset.name))
     }
@@ -18,10 +19,12 @@ impl Report<'_> {
         let name = escape_xml(name);
         let lines = self.junit_lines();
         let count = |verdict| lines.iter().filter(|line| line.verdict == verdict).count();
-        let (tests, failures, skipped) = (lines.len(), count(Verdict::Missed), count(Verdict::Pending));
+        let (tests, failures, skipped) =
+            (lines.len(), count(Verdict::Missed), count(Verdict::Pending));
         let time = outcome.elapsed.as_secs_f64();
 
-        let mut properties = property("seed", &self.preset.seed.to_string()) + &property("engine", self.preset.engine.into_str());
+        let mut properties = property("seed", &self.preset.seed.to_string())
+            + &property("engine", self.preset.engine.into_str());
         if let Some(hash) = outcome.trace_hash {
             properties += &property("trace", &hash.to_string());
         }
@@ -30,11 +33,20 @@ impl Report<'_> {
         }
 
         // An expectation takes as long as its verdict.
-        let times = outcome.decided.iter().map(|at| at.unwrap_or(outcome.elapsed)).chain(std::iter::repeat(outcome.elapsed));
-        let cases: String = lines.iter().zip(times).map(|(line, time)| self.junit_case(&name, line, time)).collect();
+        let times = outcome
+            .decided
+            .iter()
+            .map(|at| at.unwrap_or(outcome.elapsed))
+            .chain(std::iter::repeat(outcome.elapsed));
+        let cases: String = lines
+            .iter()
+            .zip(times)
+            .map(|(line, time)| self.junit_case(&name, line, time))
+            .collect();
         format!(
-            "<testsuite name=\"{name}\" tests=\"{tests}\" failures=\"{failures}\" errors=\"0\" skipped=\"{skipped}\" time=\"{time:.3}\">\n  \
-             <properties>\n{properties}  </properties>\n{cases}</testsuite>\n"
+            "<testsuite name=\"{name}\" tests=\"{tests}\" failures=\"{failures}\" errors=\"0\" \
+             skipped=\"{skipped}\" time=\"{time:.3}\">\n  <properties>\n{properties}  \
+             </properties>\n{cases}</testsuite>\n"
         )
     }
 
@@ -43,7 +55,11 @@ impl Report<'_> {
         let mut lines = outcome.lines.clone();
         if lines.is_empty() || outcome.count(Verdict::Missed) == 0 && outcome.has_failed() {
             let text = "the nodes agree at the end".to_owned();
-            lines.push(ExpectationLine { text, verdict: outcome.verdict(), measured: outcome.tips.describe(&self.plan.names) });
+            lines.push(ExpectationLine {
+                text,
+                verdict: outcome.verdict(),
+                measured: outcome.tips.describe(&self.plan.names),
+            });
         }
         if self.has_checked_nothing() {
             for line in lines.iter_mut().filter(|line| line.verdict == Verdict::Met) {
@@ -66,10 +82,15 @@ impl Report<'_> {
             }
             Verdict::Met => format!("<system-out>{measured}</system-out>"),
             Verdict::Missed => format!("<failure message=\"{measured}\"/>"),
-            Verdict::Pending | Verdict::Ungraded => format!("<skipped message=\"not decided: {measured}\"/>"),
+            Verdict::Pending | Verdict::Ungraded => {
+                format!("<skipped message=\"not decided: {measured}\"/>")
+            }
         };
         let time = time.as_secs_f64();
-        format!("  <testcase classname=\"rumormill.{suite}\" name=\"{text}\" time=\"{time:.3}\">{result}</testcase>\n")
+        format!(
+            "  <testcase classname=\"rumormill.{suite}\" name=\"{text}\" \
+             time=\"{time:.3}\">{result}</testcase>\n"
+        )
     }
 }
 
@@ -78,14 +99,15 @@ pub fn junit_of_suites(suites: &[String]) -> String {
     format!("{DECLARATION}<testsuites>\n{}</testsuites>\n", suites.concat())
 }
 
-/// The suite of a run that has no result for this `reason`. In JUnit's terms that is an error, not a failure.
+/// The suite of a run that has no result for this `reason`. In JUnit's terms that is an error, not
+/// a failure.
 pub fn junit_suite_without_result(name: &str, reason: &str) -> String {
     let name = escape_xml(name);
     let reason = escape_xml(reason);
     format!(
-        "<testsuite name=\"{name}\" tests=\"1\" failures=\"0\" errors=\"1\" skipped=\"0\" time=\"0.000\">\n  \
-         <testcase classname=\"rumormill.{name}\" name=\"the run has a result\" time=\"0.000\"><error message=\"{reason}\"/></testcase>\n\
-         </testsuite>\n"
+        "<testsuite name=\"{name}\" tests=\"1\" failures=\"0\" errors=\"1\" skipped=\"0\" \
+         time=\"0.000\">\n  <testcase classname=\"rumormill.{name}\" name=\"the run has a \
+         result\" time=\"0.000\"><error message=\"{reason}\"/></testcase>\n</testsuite>\n"
     )
 }
 
@@ -103,9 +125,13 @@ fn skipped_line(text: &str) -> ExpectationLine {
 
 /// Escapes text for XML 1.0. Characters that XML does not allow at all become question marks.
 fn escape_xml(text: &str) -> String {
-    let is_forbidden = |c: char| (c.is_control() && !matches!(c, '\n' | '\t' | '\r')) || matches!(c, '\u{fffe}' | '\u{ffff}');
+    let is_forbidden = |c: char| {
+        (c.is_control() && !matches!(c, '\n' | '\t' | '\r')) || matches!(c, '\u{fffe}' | '\u{ffff}')
+    };
     // In an attribute, a parser would read line feeds and tabs as spaces.
-    quick_xml::escape::escape(text.replace(is_forbidden, "?")).replace('\n', "&#10;").replace('\t', "&#9;")
+    quick_xml::escape::escape(text.replace(is_forbidden, "?"))
+        .replace('\n', "&#10;")
+        .replace('\t', "&#9;")
 }
 
 #[cfg(test)]
@@ -114,6 +140,9 @@ mod tests {
 
     #[test]
     fn any_text_fits_into_an_attribute() {
-        assert_eq!(escape_xml("<a b='\"'>&\r\n\t\0\u{ffff}ä"), "&lt;a b=&apos;&quot;&apos;&gt;&amp;&#13;&#10;&#9;??ä");
+        assert_eq!(
+            escape_xml("<a b='\"'>&\r\n\t\0\u{ffff}ä"),
+            "&lt;a b=&apos;&quot;&apos;&gt;&amp;&#13;&#10;&#9;??ä"
+        );
     }
 }

@@ -7,11 +7,16 @@ use crate::preset::Preset;
 pub fn load_limits(preset: &Preset, facts: &RunFacts) -> Vec<String> {
     let planned = &facts.planned_transfers;
     let missing = planned.missing.iter();
-    let mut limits: Vec<_> =
-        missing.map(|(reason, count)| format!("{count} of {} payments were not submitted: {reason}", planned.count)).collect();
+    let mut limits: Vec<_> = missing
+        .map(|(reason, count)| {
+            format!("{count} of {} payments were not submitted: {reason}", planned.count)
+        })
+        .collect();
     let (messages, unpublished) = facts.planned_messages;
     if unpublished > 0 {
-        limits.push(format!("{unpublished} of {messages} messages were not published: their node was down"));
+        limits.push(format!(
+            "{unpublished} of {messages} messages were not published: their node was down"
+        ));
     }
     let (rate, capacity) = (preset.traffic.transactions_per_second, capacity(preset));
     let (submitted, mined) = facts.transfers();
@@ -21,8 +26,9 @@ pub fn load_limits(preset: &Preset, facts: &RunFacts) -> Vec<String> {
     }
     if planned.count > 0 && capacity < rate && mined < submitted {
         limits.push(format!(
-            "{mined} of {submitted} submitted payments are on the main chain: with its max_transactions and block_time, it has room for \
-             {capacity:.1} per second, not for {rate}"
+            "{mined} of {submitted} submitted payments are on the main chain: with its \
+             max_transactions and block_time, it has room for {capacity:.1} per second, not for \
+             {rate}"
         ));
     } else if planned.count > 0 {
         limits.extend(delayed_transfers(preset, facts));
@@ -30,7 +36,8 @@ pub fn load_limits(preset: &Preset, facts: &RunFacts) -> Vec<String> {
     limits
 }
 
-/// Says how many transfers are not on the main chain if these are more than the latest ones, and blocks had room for them.
+/// Says how many transfers are not on the main chain if these are more than the latest ones, and
+/// blocks had room for them.
 fn delayed_transfers(preset: &Preset, facts: &RunFacts) -> Option<String> {
     let ((submitted, mined), due) = (facts.measured_transfers(), facts.due_transfers());
     let streams = preset.chain.streams.iter().map(|stream| stream.max_transactions);
@@ -38,8 +45,8 @@ fn delayed_transfers(preset: &Preset, facts: &RunFacts) -> Option<String> {
     let had_room = facts.chain_growth().saturating_mul(room.into()) >= due;
     (had_room && mined < due - due / 10).then(|| {
         format!(
-            "{} of {submitted} submitted payments are not on the main chain, although blocks had room for them: the likely cause is \
-             links that are slow, lossy or cut",
+            "{} of {submitted} submitted payments are not on the main chain, although blocks had \
+             room for them: the likely cause is links that are slow, lossy or cut",
             submitted - mined
         )
     })

@@ -1,8 +1,10 @@
 //! The results of a run as text and as files.
 //!
-//! A [`Report`] refers to a run that has ended. It gives a summary for people, lines for scripts, JUnit XML and the arrivals of all blocks, which need
-//! exact times. Its [`RunReport`] has the results as plain data, which can be stored, read again and compared: JSON, the page with
-//! charts, the block tree for Graphviz and the CSV of several runs are written from that. Each format has its own file.
+//! A [`Report`] refers to a run that has ended. It gives a summary for people, lines for scripts,
+//! JUnit XML and the arrivals of all blocks, which need exact times. Its [`RunReport`] has the
+//! results as plain data, which can be stored, read again and compared: JSON, the page with charts,
+//! the block tree for Graphviz and the CSV of several runs are written from that. Each format has
+//! its own file.
 
 mod arrivals_csv;
 mod collect;
@@ -27,9 +29,9 @@ pub use arrivals_csv::ARRIVAL_COLUMNS;
 pub use collect::{preset_hash, preset_hash_of_0_1_0};
 pub use csv_columns::sort_columns;
 pub use data::{
-    ArrivalTimes, BanTimes, DoubleSpendTotals, ExpectationResult, FaultPeriod, FeeTimes, Figures, Heading, LinkTimes,
-    MessageTotals, MinerTotals, PropagationTimes, RankedMember, RoundTripTimes, RunReport, TraversalTotals, VerdictCounts,
-    WaitingTimes,
+    ArrivalTimes, BanTimes, DoubleSpendTotals, ExpectationResult, FaultPeriod, FeeTimes, Figures,
+    Heading, LinkTimes, MessageTotals, MinerTotals, PropagationTimes, RankedMember, RoundTripTimes,
+    RunReport, TraversalTotals, VerdictCounts, WaitingTimes,
 };
 pub use dot::to_dot;
 pub(crate) use html::html_page;
@@ -57,17 +59,25 @@ pub struct Report<'a> {
 }
 
 impl Report<'_> {
-    /// Whether the run has neither miners nor blocks, so that there is nothing to say about its chain.
+    /// Whether the run has neither miners nor blocks, so that there is nothing to say about its
+    /// chain.
     pub fn is_chainless(&self) -> bool {
         !self.plan.mines && self.facts.heights().all(|height| height == 0)
     }
 
-    /// Whether the run has passed only because nothing could have failed it: no expectation was met, no claim or final block was
-    /// compared, and the tips of the nodes had no say.
+    /// Whether the run has passed only because nothing could have failed it: no expectation was
+    /// met, no claim or final block was compared, and the tips of the nodes had no say.
     pub fn has_checked_nothing(&self) -> bool {
         let Outcome { lines, .. } = self.outcome;
-        let has_met_any = lines.iter().take(self.plan.expectations.len()).any(|line| line.verdict == Verdict::Met);
-        let has_compared_tips = !self.is_chainless() && (lines.is_empty() || self.outcome.count(Verdict::Pending) > 0);
-        self.outcome.verdict() == Verdict::Met && !has_met_any && !has_compared_tips && !self.facts.verdicts.has_compared()
+        let has_met_any = lines
+            .iter()
+            .take(self.plan.expectations.len())
+            .any(|line| line.verdict == Verdict::Met);
+        let has_compared_tips =
+            !self.is_chainless() && (lines.is_empty() || self.outcome.count(Verdict::Pending) > 0);
+        self.outcome.verdict() == Verdict::Met
+            && !has_met_any
+            && !has_compared_tips
+            && !self.facts.verdicts.has_compared()
     }
 }

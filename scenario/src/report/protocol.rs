@@ -1,4 +1,5 @@
-//! What the custom protocols of a run cost and achieved, apart from the nodes' own pings, handshakes and blocks.
+//! What the custom protocols of a run cost and achieved, apart from the nodes' own pings,
+//! handshakes and blocks.
 
 use super::{Report, RunReport};
 use crate::measure::{RunFacts, is_custom, is_of_protocol};
@@ -6,7 +7,8 @@ use crate::preset::Figure;
 use serde::{Deserialize, Serialize};
 use std::ops::Deref;
 
-/// The kinds of messages that the dashboard and a preset's `[traffic]` publish without any protocol.
+/// The kinds of messages that the dashboard and a preset's `[traffic]` publish without any
+/// protocol.
 const SAMPLE_KINDS: [&str; 3] = ["test message", "rumor text", "traffic message"];
 
 /// All results of a run, as its files have them.
@@ -29,7 +31,8 @@ pub struct ProtocolFigures {
     pub messages: u64,
     /// The size of those that arrived.
     pub bytes: u64,
-    /// The share of the running nodes that a published message or a rumor has reached. `None`: there was none to follow.
+    /// The share of the running nodes that a published message or a rumor has reached. `None`:
+    /// there was none to follow.
     pub coverage: Option<f64>,
     /// Copies of those that their receiver had already.
     pub duplicates: Option<u64>,
@@ -46,7 +49,9 @@ impl RunReport {
     /// Whether a protocol of the user's has sent anything.
     #[doc(hidden)]
     pub fn has_own_protocol(&self) -> bool {
-        self.messages.iter().any(|totals| is_custom(&totals.kind) && !SAMPLE_KINDS.contains(&&*totals.kind))
+        self.messages
+            .iter()
+            .any(|totals| is_custom(&totals.kind) && !SAMPLE_KINDS.contains(&&*totals.kind))
     }
 }
 
@@ -54,7 +59,8 @@ impl FullReport {
     /// A figure as tables and pages show it, which is `None` if the run hasn't measured it.
     pub fn measured(&self, figure: Figure) -> Option<f64> {
         let value = self.figures.get(figure)?;
-        let is_unknown = figure == Figure::Duplicates && self.protocol.is_some_and(|protocol| protocol.hides_duplicates(value));
+        let is_unknown = figure == Figure::Duplicates
+            && self.protocol.is_some_and(|protocol| protocol.hides_duplicates(value));
         (!is_unknown).then_some(value)
     }
 }
@@ -74,8 +80,8 @@ impl Deref for FullReport {
 }
 
 impl ProtocolFigures {
-    /// Whether a run's count of duplicates means nothing. Only a protocol knows which of its messages are repeats, so a count of 0
-    /// is unknown unless it has reported them.
+    /// Whether a run's count of duplicates means nothing. Only a protocol knows which of its
+    /// messages are repeats, so a count of 0 is unknown unless it has reported them.
     pub fn hides_duplicates(&self, count: f64) -> bool {
         self.duplicates.is_none() && count == 0.0
     }

@@ -1,4 +1,5 @@
-//! Reports as CSV for spreadsheets and data analysis: a line for each run, and a column for each value that is not a list.
+//! Reports as CSV for spreadsheets and data analysis: a line for each run, and a column for each
+//! value that is not a list.
 
 use super::sort_columns;
 use rumormill_node::util::escape_unprintable;
@@ -8,9 +9,11 @@ use serde_json::{Value, json};
 /// The cell of a kind of events that a report does not have: it lists only those that occurred.
 pub const ABSENT_EVENTS: &str = "0";
 
-/// The cell of a column that only other reports have. It is empty where that means that nothing was measured.
+/// The cell of a column that only other reports have. It is empty where that means that nothing was
+/// measured.
 pub fn absent_cell(column: &str) -> &'static str {
-    let is_unknown = ["values_", "nat_", "protocol_", "drawn"].iter().any(|start| column.starts_with(start));
+    let is_unknown =
+        ["values_", "nat_", "protocol_", "drawn"].iter().any(|start| column.starts_with(start));
     if is_unknown { "" } else { ABSENT_EVENTS }
 }
 
@@ -24,7 +27,8 @@ pub fn to_csv(rows: &[impl Serialize]) -> String {
         }
     }
     sort_columns(&mut columns);
-    let line = |row: &Vec<(String, String)>| csv_line(columns.iter().map(|column| cell_of(row, column)));
+    let line =
+        |row: &Vec<(String, String)>| csv_line(columns.iter().map(|column| cell_of(row, column)));
     std::iter::once(csv_line(&columns)).chain(rows.iter().map(line)).collect()
 }
 
@@ -32,7 +36,8 @@ fn cell_of<'a>(row: &'a [(String, String)], column: &str) -> &'a str {
     row.iter().find(|(name, _)| name == column).map_or(absent_cell(column), |(_, cell)| cell)
 }
 
-/// The names and cells of a report, or of a part of one. A nested value has the names of both: `blocks_p95_us`.
+/// The names and cells of a report, or of a part of one. A nested value has the names of both:
+/// `blocks_p95_us`.
 pub fn csv_cells(report: &impl Serialize) -> Vec<(String, String)> {
     let report = json!(report);
     let mut cells = Vec::new();
@@ -40,11 +45,20 @@ pub fn csv_cells(report: &impl Serialize) -> Vec<(String, String)> {
     while let Some((name, value)) = open.pop() {
         match value {
             Value::Object(fields) => open.extend(fields.iter().rev().map(|(field, value)| {
-                let prefix = if name.is_empty() || name == "figures" { String::new() } else { format!("{name}_") };
+                let prefix = if name.is_empty() || name == "figures" {
+                    String::new()
+                } else {
+                    format!("{name}_")
+                };
                 (prefix + &field.replace('-', "_"), value)
             })),
             Value::Array(changes) if name == "set" || name == "drawn" => {
-                cells.push((name, text_cell(&changes.iter().filter_map(Value::as_str).collect::<Vec<_>>().join("; "))));
+                cells.push((
+                    name,
+                    text_cell(
+                        &changes.iter().filter_map(Value::as_str).collect::<Vec<_>>().join("; "),
+                    ),
+                ));
             }
             Value::Array(_) => {}
             Value::Null => cells.push((name, String::new())),
@@ -87,19 +101,25 @@ mod tests {
                 "heights": [1, 2],
             })
         };
-        let text = to_csv(&[run(1, json!({ "block-mined": 3 })), run(2, json!({ "block-mined": 4, "reorg": 1 }))]);
+        let text = to_csv(&[
+            run(1, json!({ "block-mined": 3 })),
+            run(2, json!({ "block-mined": 4, "reorg": 1 })),
+        ]);
         assert_eq!(
             text,
-            "title,seed,set,trace_hash,blocks_p95_us,stale_rate,events_block_mined,events_reorg\n\
-             \"A \"\"ring\"\", small\",1,a = 1; b = 2,,12,0.5,3,0\n\
-             \"A \"\"ring\"\", small\",2,a = 1; b = 2,,12,0.5,4,1\n"
+            "title,seed,set,trace_hash,blocks_p95_us,stale_rate,events_block_mined,\
+             events_reorg\n\"A \"\"ring\"\", small\",1,a = 1; b = 2,,12,0.5,3,0\n\"A \
+             \"\"ring\"\", small\",2,a = 1; b = 2,,12,0.5,4,1\n"
         );
     }
 
     #[test]
     fn what_a_run_has_not_measured_is_empty() {
         let measured = json!({ "seed": 1, "protocol": { "coverage": 0.5 }, "figures": { "values": { "round": { "mean": 2 } } } });
-        assert_eq!(to_csv(&[measured, json!({ "seed": 2 })]), "seed,values_round_mean,protocol_coverage\n1,2,0.5\n2,,\n");
+        assert_eq!(
+            to_csv(&[measured, json!({ "seed": 2 })]),
+            "seed,values_round_mean,protocol_coverage\n1,2,0.5\n2,,\n"
+        );
     }
 
     #[test]

@@ -16,7 +16,8 @@ const BEFORE_CLAIM: usize = 30;
 pub struct DiagramRow {
     /// In seconds: `4.318`.
     pub time: String,
-    /// `message`, `lost`, `under-way`, `late`, `values`, `restart`, `report`, `down`, `evidence`, `link`, `timer`, `fault`, `gap` or `failure`.
+    /// `message`, `lost`, `under-way`, `late`, `values`, `restart`, `report`, `down`, `evidence`,
+    /// `link`, `timer`, `fault`, `gap` or `failure`.
     pub kind: String,
     /// The node of a mark, or the sender of a message and then its receivers.
     pub nodes: Vec<String>,
@@ -28,14 +29,17 @@ pub struct DiagramRow {
     pub deliveries: Vec<String>,
 }
 
-/// The rows up to the first failure of a protocol, or else up to the first failure, without repeated messages. Empty without a failure.
+/// The rows up to the first failure of a protocol, or else up to the first failure, without
+/// repeated messages. Empty without a failure.
 ///
-/// Of the earlier part of the run, it has the faults, and the conflicting claims with what has led to them.
+/// Of the earlier part of the run, it has the faults, and the conflicting claims with what has led
+/// to them.
 pub(super) fn last_moments(sequence: &Sequence) -> Vec<DiagramRow> {
-    let failures = sequence.rows.iter().enumerate().filter_map(|(position, row)| match &row.entry {
-        SequenceEntry::Failure(failure) => Some((!failure.is_of_protocol(), position)),
-        _ => None,
-    });
+    let failures =
+        sequence.rows.iter().enumerate().filter_map(|(position, row)| match &row.entry {
+            SequenceEntry::Failure(failure) => Some((!failure.is_of_protocol(), position)),
+            _ => None,
+        });
     let Some((_, last)) = failures.min() else { return Vec::new() };
     let repeats = sequence.repeats();
     let shown: Vec<_> = (0..=last).filter(|position| !repeats[*position]).collect();
@@ -43,7 +47,10 @@ pub(super) fn last_moments(sequence: &Sequence) -> Vec<DiagramRow> {
     let mut is_detailed = vec![false; shown.len()];
     is_detailed[shown.len().saturating_sub(ROWS)..].fill(true);
     for (index, position) in shown.iter().enumerate() {
-        if matches!(sequence.rows[*position].entry, SequenceEntry::Mark { mark: Mark::Evidence(_), .. }) {
+        if matches!(
+            sequence.rows[*position].entry,
+            SequenceEntry::Mark { mark: Mark::Evidence(_), .. }
+        ) {
             is_detailed[index.saturating_sub(BEFORE_CLAIM)..=index].fill(true);
         }
     }
@@ -52,9 +59,18 @@ pub(super) fn last_moments(sequence: &Sequence) -> Vec<DiagramRow> {
     let mut was_detailed = true;
     for (position, is_detailed) in shown.into_iter().zip(is_detailed) {
         if is_detailed != was_detailed {
-            let text = if is_detailed { "everything is shown from here on" } else { "only faults are shown from here on" };
+            let text = if is_detailed {
+                "everything is shown from here on"
+            } else {
+                "only faults are shown from here on"
+            };
             let time = format::seconds(sequence.rows[position].at);
-            rows.push(DiagramRow { time, kind: "gap".to_owned(), text: text.to_owned(), ..DiagramRow::default() });
+            rows.push(DiagramRow {
+                time,
+                kind: "gap".to_owned(),
+                text: text.to_owned(),
+                ..DiagramRow::default()
+            });
             was_detailed = is_detailed;
         }
         if is_detailed || matches!(sequence.rows[position].entry, SequenceEntry::Fault(_)) {
@@ -89,21 +105,28 @@ fn row(sequence: &Sequence, position: usize) -> DiagramRow {
         SequenceEntry::Mark { mark: Mark::Values { before_restart, .. }, .. } => {
             (if before_restart.is_some() { "restart" } else { "values" }, Vec::new())
         }
-        SequenceEntry::Mark { mark: Mark::Report(_) | Mark::Note { .. }, .. } => ("report", Vec::new()),
+        SequenceEntry::Mark { mark: Mark::Report(_) | Mark::Note { .. }, .. } => {
+            ("report", Vec::new())
+        }
         SequenceEntry::Mark { mark: Mark::Down(_), .. } => ("down", Vec::new()),
         SequenceEntry::Mark { mark: Mark::Evidence(_), .. } => ("evidence", Vec::new()),
         SequenceEntry::Mark { mark: Mark::Link { .. }, .. } => ("link", Vec::new()),
         SequenceEntry::Mark { mark: Mark::Timer(_), .. } => ("timer", Vec::new()),
         SequenceEntry::Fault(_) => ("fault", Vec::new()),
         SequenceEntry::Gap(_) => ("gap", Vec::new()),
-        SequenceEntry::Failure(failure) => ("failure", failure.details.lines().map(str::to_owned).collect()),
+        SequenceEntry::Failure(failure) => {
+            ("failure", failure.details.lines().map(str::to_owned).collect())
+        }
     };
     let nodes: Vec<_> = entry.nodes().cloned().collect();
     // A published message can have a thousand receivers.
     for node in nodes.iter().take(2) {
         let values = sequence.values_at(node, position).unwrap_or_default();
-        let values: Vec<_> =
-            sequence.value_names.iter().filter_map(|name| Some(format!("{name} {}", values.get(name)?))).collect();
+        let values: Vec<_> = sequence
+            .value_names
+            .iter()
+            .filter_map(|name| Some(format!("{name} {}", values.get(name)?)))
+            .collect();
         details.extend((!values.is_empty()).then(|| format!("{node}: {}", values.join(", "))));
     }
     let (label, data) = entry.label();
@@ -113,7 +136,12 @@ fn row(sequence: &Sequence, position: usize) -> DiagramRow {
         nodes,
         text: format!("{label} {data}").trim_end().to_owned(),
         details,
-        deliveries: entry.message().into_iter().flat_map(|it| it.deliveries()).map(|(_, it)| delivery_name(it)).collect(),
+        deliveries: entry
+            .message()
+            .into_iter()
+            .flat_map(|it| it.deliveries())
+            .map(|(_, it)| delivery_name(it))
+            .collect(),
     }
 }
 
@@ -127,7 +155,12 @@ mod tests {
     #[test]
     fn early_claims_and_faults_are_included() {
         let mut run = Run::new(2);
-        let fault = RunEvent::Log { level: LogLevel::Warn, node: None, target: "faults".to_owned(), text: "kill n1".to_owned() };
+        let fault = RunEvent::Log {
+            level: LogLevel::Warn,
+            node: None,
+            target: "faults".to_owned(),
+            text: "kill n1".to_owned(),
+        };
         for term in 1..=1_000_u64 {
             run.value(term, 0, "term", term);
             if term == 300 {
@@ -139,7 +172,10 @@ mod tests {
         let rows = last_moments(run.snapshot(1_000).sequence.as_ref().unwrap());
         let mut kinds: Vec<_> = rows.iter().map(|row| &*row.kind).collect();
         kinds.dedup();
-        assert_eq!(kinds, ["gap", "values", "evidence", "gap", "fault", "gap", "values", "evidence", "failure"]);
+        assert_eq!(
+            kinds,
+            ["gap", "values", "evidence", "gap", "fault", "gap", "values", "evidence", "failure"]
+        );
         assert!(rows.len() < ROWS + BEFORE_CLAIM + 10);
     }
 }

@@ -1,4 +1,5 @@
-//! The end of a run in plain words, for a person at a terminal. Scripts get the lines of [`Report::text`], which must not change.
+//! The end of a run in plain words, for a person at a terminal. Scripts get the lines of
+//! [`Report::text`], which must not change.
 
 use super::text::protocol_values;
 use super::{Figures, NOTHING_CHECKED, ProtocolFigures, Report, RunReport, format_expectation};
@@ -8,7 +9,8 @@ use crate::values::format::{bytes, coins, exact, format_duration, id_prefix, mil
 use rumormill_node::util::sanitize;
 use std::time::Duration;
 
-/// A run that ends this soon after its verdict has ended with it. Nodes on sockets take a moment to report their counters.
+/// A run that ends this soon after its verdict has ended with it. Nodes on sockets take a moment to
+/// report their counters.
 const SAME_END: Duration = Duration::from_secs(1);
 
 /// With more nodes, a disagreement is counted instead of listed.
@@ -18,24 +20,40 @@ const LISTED_NODES: u32 = 24;
 const LISTED_FAULTS: usize = 3;
 
 impl Report<'_> {
-    /// What happened, the main figures and the verdict, in several lines. `length` is how long the nodes ran, which on a dashboard
-    /// can be far beyond the verdict.
+    /// What happened, the main figures and the verdict, in several lines. `length` is how long the
+    /// nodes ran, which on a dashboard can be far beyond the verdict.
     pub fn summary(&self, length: Duration) -> String {
         let has_gone_on = length > self.outcome.elapsed + SAME_END;
 
-        let mut lines = vec![self.introduction(if has_gone_on { length } else { self.outcome.elapsed }, self.ending())];
+        let mut lines =
+            vec![self.introduction(
+                if has_gone_on { length } else { self.outcome.elapsed },
+                self.ending(),
+            )];
         lines.extend(self.on_screen().course(length));
 
         lines.push(String::new());
         if has_gone_on {
-            lines.push(format!("The run was judged after {}, and went on from there.", run_time(self.outcome.elapsed)));
+            lines.push(format!(
+                "The run was judged after {}, and went on from there.",
+                run_time(self.outcome.elapsed)
+            ));
         }
         if !self.is_chainless() && self.facts.verdicts.failures().next().is_none() {
-            lines.push(if has_gone_on { self.standing("State at that point", &self.outcome.tips) } else { self.final_state() });
+            lines.push(if has_gone_on {
+                self.standing("State at that point", &self.outcome.tips)
+            } else {
+                self.final_state()
+            });
         }
         lines.push(self.verdict());
         lines.extend(unmet(&self.outcome.lines));
-        lines.extend(self.preset.skipped_expectations.iter().map(|expectation| format!("  skipped: {expectation}")));
+        lines.extend(
+            self.preset
+                .skipped_expectations
+                .iter()
+                .map(|expectation| format!("  skipped: {expectation}")),
+        );
         lines.join("\n")
     }
 
@@ -50,14 +68,16 @@ impl Report<'_> {
         lines.join("\n")
     }
 
-    /// What happened, for somebody who has played with the run or watched it, and hasn't asked for a verdict.
+    /// What happened, for somebody who has played with the run or watched it, and hasn't asked for
+    /// a verdict.
     pub fn account(&self, length: Duration) -> String {
         let mut lines = vec![self.introduction(length, "")];
         lines.extend(self.on_screen().course(length));
         lines.join("\n")
     }
 
-    /// The run as its dashboard has shown it, where an attacker counts as one even if the preset doesn't list it.
+    /// The run as its dashboard has shown it, where an attacker counts as one even if the preset
+    /// doesn't list it.
     fn on_screen(&self) -> Self {
         Self { facts: self.facts.on_screen(), ..*self }
     }
@@ -68,7 +88,10 @@ impl Report<'_> {
         let mut lines = faults(&self.facts.faults);
         match self.preset.measure_from {
             Some(from) if from >= length => {
-                lines.push(format!("It ended during its warm-up of {}, before the measurements began.", format_duration(from)));
+                lines.push(format!(
+                    "It ended during its warm-up of {}, before the measurements began.",
+                    format_duration(from)
+                ));
             }
             Some(from) => {
                 lines.push(format!("The figures leave out the first {}.", format_duration(from)));
@@ -105,7 +128,10 @@ impl Report<'_> {
         if !self.is_chainless() {
             lines.push(self.blocks(figures));
             if let Some(depth @ 1..) = figures.reorg_depth {
-                lines.push(format!("The deepest reorg replaced {}.", plural(depth, "block", "blocks")));
+                lines.push(format!(
+                    "The deepest reorg replaced {}.",
+                    plural(depth, "block", "blocks")
+                ));
             }
             lines.extend(self.spread("block", &self.facts.blocks));
         }
@@ -120,15 +146,26 @@ impl Report<'_> {
         }
         if let Some(nat) = figures.nat.filter(|nat| nat.punch_attempts > 0) {
             let attempts = plural(nat.punch_attempts, "attempt", "attempts");
-            lines.push(format!("Hole punching succeeded in {} of {attempts}.", exact(nat.punch_successes)));
+            lines.push(format!(
+                "Hole punching succeeded in {} of {attempts}.",
+                exact(nat.punch_successes)
+            ));
         }
         if let Some((count @ 1.., size)) = figures.messages_sent.zip(figures.bytes_sent) {
-            lines.push(format!("The nodes sent {} ({}).", plural(count, "message", "messages"), bytes(size)));
+            lines.push(format!(
+                "The nodes sent {} ({}).",
+                plural(count, "message", "messages"),
+                bytes(size)
+            ));
         }
         if let Some(ProtocolFigures { messages: count @ 1.., bytes: size, .. }) = protocol
             && data.has_own_protocol()
         {
-            lines.push(format!("The protocol accounts for {} of them ({}).", exact(count), bytes(size)));
+            lines.push(format!(
+                "The protocol accounts for {} of them ({}).",
+                exact(count),
+                bytes(size)
+            ));
         }
 
         let values = protocol_values(self.facts);
@@ -148,12 +185,15 @@ impl Report<'_> {
 
         let blocks = plural(count, "block was", "blocks were");
         match figures.stale {
-            Some(stale @ 1..) => format!("{blocks} {verb}, and {} ended up off the main chain.", exact(stale)),
+            Some(stale @ 1..) => {
+                format!("{blocks} {verb}, and {} ended up off the main chain.", exact(stale))
+            }
             _ => format!("{blocks} {verb}."),
         }
     }
 
-    /// The median times. Only the items that got that far were timed, so they are called typical only if that's most of them.
+    /// The median times. Only the items that got that far were timed, so they are called typical
+    /// only if that's most of them.
     fn spread(&self, noun: &str, items: &Propagation) -> Option<String> {
         let [half, _, all] = &items.times;
         let to_all = travel_time(all.median()?);
@@ -164,17 +204,26 @@ impl Report<'_> {
         };
 
         if all.count == 1 {
-            return Some(format!("The only {noun} that could be timed reached all the {nodes} in {to_all}."));
+            return Some(format!(
+                "The only {noun} that could be timed reached all the {nodes} in {to_all}."
+            ));
         }
         if all.count <= items.created / 2 {
             let timed = exact(all.count);
-            return Some(format!("The {timed} {noun}s that could be timed reached all the {nodes} in a median of {to_all}."));
+            return Some(format!(
+                "The {timed} {noun}s that could be timed reached all the {nodes} in a median of \
+                 {to_all}."
+            ));
         }
         let to_half = travel_time(half.median()?);
-        Some(format!("A typical {noun} reached half the {nodes} in {to_half}, and all of them in {to_all} (medians)."))
+        Some(format!(
+            "A typical {noun} reached half the {nodes} in {to_half}, and all of them in {to_all} \
+             (medians)."
+        ))
     }
 
-    /// The tips without those of attackers, unless the run has failed: the tip of an attacker that the preset doesn't list may be why.
+    /// The tips without those of attackers, unless the run has failed: the tip of an attacker that
+    /// the preset doesn't list may be why.
     fn final_state(&self) -> String {
         let mut tips = self.outcome.tips.clone();
         if !self.outcome.has_failed() {
@@ -193,7 +242,8 @@ impl Report<'_> {
             tips.describe(&self.plan.names)
         };
 
-        // The nodes that the preset leaves out of the comparison would otherwise seem to be missing from the count.
+        // The nodes that the preset leaves out of the comparison would otherwise seem to be missing
+        // from the count.
         let except = match (self.plan.adversaries.is_empty(), self.plan.starved.is_empty()) {
             (true, true) => "",
             (false, true) => ", not counting adversaries",
@@ -210,9 +260,15 @@ impl Report<'_> {
         }
 
         match self.outcome.verdict() {
-            Verdict::Missed if self.outcome.count(Verdict::Missed) > 0 => format!("Failed: {}.", tally(lines, Verdict::Missed)),
-            Verdict::Missed if lines.is_empty() => "Failed: without expectations, the nodes must agree on a block.".to_owned(),
-            Verdict::Missed => "Failed: while an expectation is undecided, the nodes must agree on a block.".to_owned(),
+            Verdict::Missed if self.outcome.count(Verdict::Missed) > 0 => {
+                format!("Failed: {}.", tally(lines, Verdict::Missed))
+            }
+            Verdict::Missed if lines.is_empty() => {
+                "Failed: without expectations, the nodes must agree on a block.".to_owned()
+            }
+            Verdict::Missed => "Failed: while an expectation is undecided, the nodes must agree \
+                                on a block."
+                .to_owned(),
             Verdict::Met if self.has_checked_nothing() => format!("Passed, but {NOTHING_CHECKED}."),
             Verdict::Met if lines.is_empty() => match self.facts.verdicts.compared_blocks() {
                 Some(compared) => format!("Passed, with no expectations to check ({compared})."),
@@ -222,8 +278,12 @@ impl Report<'_> {
                 format!("Passed: {}, and none was missed.", tally(lines, Verdict::Met))
             }
             Verdict::Met => format!("Passed: {}.", tally(lines, Verdict::Met)),
-            _ if self.outcome.has_verdict => "No verdict: the run was too short to decide any expectation.".to_owned(),
-            _ if lines.is_empty() => "No verdict: the run was stopped, and had no expectations.".to_owned(),
+            _ if self.outcome.has_verdict => {
+                "No verdict: the run was too short to decide any expectation.".to_owned()
+            }
+            _ if lines.is_empty() => {
+                "No verdict: the run was stopped, and had no expectations.".to_owned()
+            }
             _ if self.outcome.count(Verdict::Pending) > 0 => {
                 format!("No verdict: when the run stopped, {}.", tally(lines, Verdict::Pending))
             }
@@ -239,7 +299,11 @@ fn travel_time(time: Duration) -> String {
 
 /// The length of a run, without the milliseconds by which a real one overshoots.
 fn run_time(length: Duration) -> String {
-    format_duration(if length.as_secs() > 0 { Duration::from_secs(length.as_secs()) } else { length })
+    format_duration(if length.as_secs() > 0 {
+        Duration::from_secs(length.as_secs())
+    } else {
+        length
+    })
 }
 
 const UNGRADED: &str = "No verdict, because the run was changed by hand.";
@@ -247,18 +311,27 @@ const UNGRADED: &str = "No verdict, because the run was changed by hand.";
 /// The same for a recording, as far as it has been played.
 pub fn replay_summary(last: &Snapshot) -> String {
     let nodes = plural(last.nodes.len() as u64, "node", "nodes");
-    let mut lines =
-        vec![format!("{}: replayed {nodes} up to {}.", sanitize(&last.title), format_duration(last.clock.position()))];
+    let mut lines = vec![format!(
+        "{}: replayed {nodes} up to {}.",
+        sanitize(&last.title),
+        format_duration(last.clock.position())
+    )];
 
     // An adversary can have a higher chain that no other node accepts.
     let honest = last.nodes.iter().filter(|node| node.adversary.is_none());
     if let Some(height @ 1..) = honest.map(|node| node.height).max() {
         let has_adversary = last.nodes.iter().any(|node| node.adversary.is_some());
         let node = if has_adversary { "honest node" } else { "node" };
-        lines.push(format!("At that point, the longest chain of any {node} had {}.", plural(height, "block", "blocks")));
+        lines.push(format!(
+            "At that point, the longest chain of any {node} had {}.",
+            plural(height, "block", "blocks")
+        ));
     }
     if let reorgs @ 1.. = last.totals.reorgs {
-        lines.push(format!("Nodes switched to another branch {} in all.", plural(reorgs, "time", "times")));
+        lines.push(format!(
+            "Nodes switched to another branch {} in all.",
+            plural(reorgs, "time", "times")
+        ));
     }
 
     let expectations = &last.expectations;
@@ -300,24 +373,34 @@ fn coverage(protocol: &ProtocolFigures) -> Option<String> {
     // Rounding up would claim that all were reached.
     let percent = (protocol.coverage? * 100.0).floor();
     let duplicates = plural(protocol.duplicates?, "duplicate", "duplicates");
-    Some(format!("On average, a message reached {percent}% of the nodes, with {duplicates} in the whole run."))
+    Some(format!(
+        "On average, a message reached {percent}% of the nodes, with {duplicates} in the whole \
+         run."
+    ))
 }
 
 fn payments(figures: &Figures) -> Vec<String> {
     let mut lines = Vec::new();
-    if let Some((submitted @ 1.., on_chain)) = figures.transfers_submitted.zip(figures.transfers_on_chain) {
+    if let Some((submitted @ 1.., on_chain)) =
+        figures.transfers_submitted.zip(figures.transfers_on_chain)
+    {
         let payments = plural(submitted, "payment was", "payments were");
-        // Nodes only count the payments on their chain, where a successful double spend has left its own in place of the victim's.
+        // Nodes only count the payments on their chain, where a successful double spend has left
+        // its own in place of the victim's.
         let reversed = figures.double_spend.map_or(0, |totals| totals.successes);
         let kept = on_chain.saturating_sub(reversed);
-        lines.push(format!("{payments} submitted, and {} ended up on the main chain.", exact(kept)));
+        lines
+            .push(format!("{payments} submitted, and {} ended up on the main chain.", exact(kept)));
     }
     if let Some([lowest, .., highest]) = figures.wait.as_ref().map(|wait| wait.by_fee.as_slice()) {
         for band in [lowest, highest] {
             let Some(median) = band.median_us else { continue };
             let fees = format!("{} to {}", coins(band.min_fee), coins(band.max_fee));
             let wait = millis(Duration::from_micros(median));
-            lines.push(format!("With a fee of {fees}, the median wait was {wait}, with {} still pending.", exact(band.waiting)));
+            lines.push(format!(
+                "With a fee of {fees}, the median wait was {wait}, with {} still pending.",
+                exact(band.waiting)
+            ));
         }
     }
     if let Some(totals) = figures.double_spend {
@@ -346,7 +429,10 @@ fn tally(lines: &[ExpectationLine], verdict: Verdict) -> String {
 
 /// A line for each expectation that wasn't met, the missed ones first.
 fn unmet(lines: &[ExpectationLine]) -> Vec<String> {
-    [Verdict::Missed, Verdict::Ungraded, Verdict::Pending].into_iter().flat_map(|verdict| listed(lines, verdict)).collect()
+    [Verdict::Missed, Verdict::Ungraded, Verdict::Pending]
+        .into_iter()
+        .flat_map(|verdict| listed(lines, verdict))
+        .collect()
 }
 
 fn listed(lines: &[ExpectationLine], verdict: Verdict) -> Vec<String> {

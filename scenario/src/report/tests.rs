@@ -19,7 +19,10 @@ fn outcome(lines: Vec<ExpectationLine>) -> Outcome {
     Outcome {
         elapsed: Duration::from_millis(1_500),
         has_verdict: true,
-        decided: lines.iter().map(|line| (line.verdict == Verdict::Met).then_some(Duration::from_millis(250))).collect(),
+        decided: lines
+            .iter()
+            .map(|line| (line.verdict == Verdict::Met).then_some(Duration::from_millis(250)))
+            .collect(),
         lines,
         tips: TipStatus { groups: Vec::new(), missing: vec![0] },
         min_height: 0,
@@ -31,7 +34,13 @@ fn with_report<T>(outcome: &Outcome, use_report: impl FnOnce(&Report<'_>) -> T) 
     let plan = Plan { count: 1, ..Plan::default() };
     let checker = ExpectationChecker::new(&plan, Time(0));
     let hello = Preset::find("hello").unwrap();
-    let preset = Preset { name: "a&b".into(), title: "A & B".into(), seed: 9, engine: EngineKind::Simulation, ..hello };
+    let preset = Preset {
+        name: "a&b".into(),
+        title: "A & B".into(),
+        seed: 9,
+        engine: EngineKind::Simulation,
+        ..hello
+    };
     use_report(&Report { preset: &preset, plan: &plan, outcome, facts: checker.facts() })
 }
 
@@ -55,7 +64,12 @@ fault = { partition = [["n0"]] }
 fn with_simulated<T>(text: &str, use_report: impl FnOnce(&Report<'_>) -> T) -> T {
     let preset = Preset::parse("small", text).unwrap();
     let run = simulate(text, 1, Speed::FULL, Vec::new());
-    use_report(&Report { preset: &preset, plan: &Plan::new(&preset), outcome: &run.outcome, facts: run.checker.facts() })
+    use_report(&Report {
+        preset: &preset,
+        plan: &Plan::new(&preset),
+        outcome: &run.outcome,
+        facts: run.checker.facts(),
+    })
 }
 
 #[test]
@@ -64,8 +78,12 @@ fn miners_figures_and_tree_have_the_same_main_chain() {
 
     let kill = "[[timeline]]\nat = '120s'\nfault = { kill = 'n0' }";
     let report = with_simulated(&format!("{CUT_OFF}{kill}"), |report| report.data());
-    let main =
-        report.tree.iter().flatten().filter(|row| matches!(row, TreeRow::Block { place: Branch::Main, .. })).count() as u64;
+    let main = report
+        .tree
+        .iter()
+        .flatten()
+        .filter(|row| matches!(row, TreeRow::Block { place: Branch::Main, .. }))
+        .count() as u64;
 
     assert!(report.miners[0].blocks > main, "alice has the longer branch");
     assert_eq!(report.miners.iter().map(|miner| miner.on_main_chain).sum::<u64>(), main);
@@ -79,7 +97,14 @@ fn every_sentence_calls_a_node_by_its_name() {
         let texts = with_simulated(&format!("{CUT_OFF}{expectation}"), |report| {
             let data = report.data();
             let summary = report.summary(report.outcome.elapsed);
-            [summary, report.line(), report.junit(), data.standing.clone(), data.failure.clone().unwrap(), to_dot(&[data])]
+            [
+                summary,
+                report.line(),
+                report.junit(),
+                data.standing.clone(),
+                data.failure.clone().unwrap(),
+                to_dot(&[data]),
+            ]
         });
         for text in texts {
             assert!(text.contains("alice"), "{text}");
@@ -100,13 +125,21 @@ fn refused_payment_of_the_timeline_is_no_missing_traffic() {
 
 #[test]
 fn reports_contain_every_expectation() {
-    let lines = vec![line("one <tip>", Verdict::Met), line("no 'bans'\u{0}", Verdict::Missed), line("later", Verdict::Pending)];
+    let lines = vec![
+        line("one <tip>", Verdict::Met),
+        line("no 'bans'\u{0}", Verdict::Missed),
+        line("later", Verdict::Pending),
+    ];
     let outcome = outcome(lines);
-    let (xml, json, text) = with_report(&outcome, |report| (report.junit(), json!(report.data()), report.text()));
+    let (xml, json, text) =
+        with_report(&outcome, |report| (report.junit(), json!(report.data()), report.text()));
     for expected in [
-        "<testsuite name=\"a&amp;b\" tests=\"3\" failures=\"1\" errors=\"0\" skipped=\"1\" time=\"1.500\">",
-        "name=\"one &lt;tip&gt;\" time=\"0.250\"><system-out>3 &lt; 4 &amp; &quot;5&quot;</system-out></testcase>",
-        "name=\"no &apos;bans&apos;?\" time=\"1.500\"><failure message=\"3 &lt; 4 &amp; &quot;5&quot;\"/></testcase>",
+        "<testsuite name=\"a&amp;b\" tests=\"3\" failures=\"1\" errors=\"0\" skipped=\"1\" \
+         time=\"1.500\">",
+        "name=\"one &lt;tip&gt;\" time=\"0.250\"><system-out>3 &lt; 4 &amp; \
+         &quot;5&quot;</system-out></testcase>",
+        "name=\"no &apos;bans&apos;?\" time=\"1.500\"><failure message=\"3 &lt; 4 &amp; \
+         &quot;5&quot;\"/></testcase>",
     ] {
         assert!(xml.contains(expected), "{xml}");
     }
@@ -126,7 +159,8 @@ fn page_contains_large_seeds_exactly() {
     let figures = Figures { bytes_sent: Some(7), stale_rate: Some(0.5), ..Figures::default() };
     let report = RunReport { seed: Some(u64::MAX - 1), figures, ..RunReport::default() };
     let page = to_html(&[("run".to_owned(), &report)]);
-    for field in [r#""seed":"18446744073709551614","#, r#""bytes_sent":7,"#, r#""stale_rate":0.5,"#] {
+    for field in [r#""seed":"18446744073709551614","#, r#""bytes_sent":7,"#, r#""stale_rate":0.5,"#]
+    {
         assert!(page.contains(field), "{field}: {page}");
     }
 }
@@ -137,8 +171,12 @@ fn reports_name_the_build() {
     let version = env!("CARGO_PKG_VERSION");
     assert_eq!((data.version.as_deref(), data.commit.as_deref()), (Some(version), COMMIT));
     assert!(text.lines().any(|line| line == format_build(version, COMMIT)), "{text}");
-    let dot = |commit: Option<&str>| to_dot(&[RunReport { commit: commit.map(str::to_owned), ..data.clone() }]);
-    assert!(dot(Some("0123abcd")).contains(&format!("// rumormill {version} (0123abcd), preset_hash ")));
+    let dot = |commit: Option<&str>| {
+        to_dot(&[RunReport { commit: commit.map(str::to_owned), ..data.clone() }])
+    };
+    assert!(
+        dot(Some("0123abcd")).contains(&format!("// rumormill {version} (0123abcd), preset_hash "))
+    );
     assert!(dot(None).contains(&format!("// rumormill {version}, preset_hash ")));
 }
 
@@ -150,7 +188,8 @@ fn texts_without_a_run_are_no_reports() {
     for text in ["{", "{\"figures\":{\"stale\":\"many\"}}"] {
         assert!(matches!(from_json(text), Err(ReadError::Invalid(_))), "{text}");
     }
-    let runs = from_json("[{\"figures\":{}},{\"figures\":{\"stale\":2},\"of_a_later_version\":1}]").unwrap();
+    let runs = from_json("[{\"figures\":{}},{\"figures\":{\"stale\":2},\"of_a_later_version\":1}]")
+        .unwrap();
     assert_eq!(runs.iter().map(|run| run.figures.stale).collect::<Vec<_>>(), [None, Some(2)]);
 }
 
@@ -160,7 +199,9 @@ fn report_has_the_faults_the_spread_of_a_block_and_the_block_tree() {
     let run = simulate(SMALL, 9, Speed::FULL, vec![pause]);
     let preset = Preset::parse("small", SMALL).unwrap();
     let plan = Plan::new(&preset);
-    let data = Report { preset: &preset, plan: &plan, outcome: &run.outcome, facts: run.checker.facts() }.data();
+    let data =
+        Report { preset: &preset, plan: &plan, outcome: &run.outcome, facts: run.checker.facts() }
+            .data();
     assert_eq!(from_json(&to_json(&data)).unwrap()[0].tree, data.tree);
     let json = json!(data);
     let list = |name: &str| json[name].as_array().unwrap().clone();
@@ -172,14 +213,18 @@ fn report_has_the_faults_the_spread_of_a_block_and_the_block_tree() {
     assert_eq!(list("faults"), faults);
 
     let spread = &list("spread")[0];
-    let arrivals: Vec<(u32, u64, Option<u32>)> = serde_json::from_value(spread["arrivals"].clone()).unwrap();
+    let arrivals: Vec<(u32, u64, Option<u32>)> =
+        serde_json::from_value(spread["arrivals"].clone()).unwrap();
     assert_eq!((arrivals.len(), arrivals[0].1, arrivals[0].2), (4, 0, None), "{spread}");
     // In a ring, the last node is two hops away.
     let took = spread["took_us"].as_u64().unwrap();
     assert!(took == arrivals[3].1 && (40_000..1_000_000).contains(&took), "{spread}");
     for (position, (node, after, from)) in arrivals.iter().enumerate().skip(1) {
         let sender = arrivals[..position].iter().find(|(other, ..)| Some(*other) == *from).unwrap();
-        assert!(sender.1 + 20_000 <= *after && [1, 3].contains(&node.abs_diff(sender.0)), "{spread}");
+        assert!(
+            sender.1 + 20_000 <= *after && [1, 3].contains(&node.abs_diff(sender.0)),
+            "{spread}"
+        );
     }
 
     let tree = list("tree");
@@ -190,7 +235,8 @@ fn report_has_the_faults_the_spread_of_a_block_and_the_block_tree() {
 }
 
 /// Text of presets, peers and users that tries to end the script, or to load something.
-const HOSTILE: &str = "</script><script>alert(1)</script><!-- <img src=x onerror=alert(1)> \"RUNS\" \u{202e}";
+const HOSTILE: &str =
+    "</script><script>alert(1)</script><!-- <img src=x onerror=alert(1)> \"RUNS\" \u{202e}";
 
 #[test]
 fn page_has_one_script_whatever_texts_contain() {
@@ -199,12 +245,25 @@ fn page_has_one_script_whatever_texts_contain() {
         title: text(),
         figures: Figures { events: [(text(), 1)].into(), ..Figures::default() },
         headings: vec![Heading { at_ms: 3_000, text: text() }],
-        faults: Some(vec![FaultPeriod { number: Some(1), text: text(), at_ms: 0, end_ms: None, manual: true }]),
+        faults: Some(vec![FaultPeriod {
+            number: Some(1),
+            text: text(),
+            at_ms: 0,
+            end_ms: None,
+            manual: true,
+        }]),
         names: Some(vec![text()]),
         ..RunReport::default()
     };
     let page = to_html(&[(text(), &report)]);
-    assert_eq!((page.matches("<script").count(), page.matches("</script").count(), page.matches("<!-").count()), (1, 1, 0));
+    assert_eq!(
+        (
+            page.matches("<script").count(),
+            page.matches("</script").count(),
+            page.matches("<!-").count()
+        ),
+        (1, 1, 0)
+    );
     assert_eq!(page.matches("onerror").count(), 6, "each text once");
     assert!(!page.contains("\"links\":"), "the page does not show them");
     // The browser loads nothing, even if a text became a part of the page.
@@ -217,13 +276,26 @@ fn page_has_one_script_whatever_texts_contain() {
 #[test]
 fn headings_are_part_of_a_report_once_they_are_reached() {
     let notes = [(0, "All is well"), (3, "The network splits"), (59, "It heals")];
-    let story: String = notes.iter().map(|(at, note)| format!("[[timeline]]\nat = \"{at}s\"\nnote = \"{note}\"\n")).collect();
+    let story: String = notes
+        .iter()
+        .map(|(at, note)| format!("[[timeline]]\nat = \"{at}s\"\nnote = \"{note}\"\n"))
+        .collect();
     let preset = Preset::parse("busy", &(BUSY.replace("4s", "60s") + &story)).unwrap();
     let plan = Plan { duration: Some(Duration::from_secs(6)), ..Plan::new(&preset) };
-    let run =
-        crate::run::tests::run(&mut SimulationBackend::new(&NodeFactory::new(&preset, None)), &plan, Speed::FULL, Vec::new());
-    let headings = Report { preset: &preset, plan: &plan, outcome: &run.outcome, facts: run.checker.facts() }.data().headings;
-    assert_eq!(json!(headings), json!([{ "at_ms": 0, "text": "All is well" }, { "at_ms": 3_000, "text": "The network splits" }]));
+    let run = crate::run::tests::run(
+        &mut SimulationBackend::new(&NodeFactory::new(&preset, None)),
+        &plan,
+        Speed::FULL,
+        Vec::new(),
+    );
+    let headings =
+        Report { preset: &preset, plan: &plan, outcome: &run.outcome, facts: run.checker.facts() }
+            .data()
+            .headings;
+    assert_eq!(
+        json!(headings),
+        json!([{ "at_ms": 0, "text": "All is well" }, { "at_ms": 3_000, "text": "The network splits" }])
+    );
 }
 
 /// The names of all fields by the name of their object or list.
@@ -232,32 +304,52 @@ fn fields(value: &serde_json::Value, parent: &str, found: &mut BTreeMap<String, 
         serde_json::Value::Object(object) => {
             found.entry(parent.to_owned()).or_default().extend(object.keys().cloned());
             for (name, value) in object.iter().filter(|(name, _)| *name != "events") {
-                let path = if parent == "figures" { format!("{parent}.{name}") } else { name.clone() };
+                let path =
+                    if parent == "figures" { format!("{parent}.{name}") } else { name.clone() };
                 // Transactions and messages spread like blocks.
-                fields(value, &path.replace("transactions", "blocks").replace("published", "blocks"), found);
+                fields(
+                    value,
+                    &path.replace("transactions", "blocks").replace("published", "blocks"),
+                    found,
+                );
             }
         }
-        serde_json::Value::Array(items) => items.iter().for_each(|item| fields(item, parent, found)),
+        serde_json::Value::Array(items) => {
+            items.iter().for_each(|item| fields(item, parent, found))
+        }
         _ => {}
     }
 }
 
 #[test]
 fn all_fields_are_documented() {
-    let page = include_str!("../../../docs/reference/reports.md").split("\n## Fields\n").nth(1).unwrap();
-    let text = SMALL.replace("[[timeline]]\nat = \"5s\"", "[[timeline]]\nat = \"5s\"\nnote = \"Look.\"");
+    let page =
+        include_str!("../../../docs/reference/reports.md").split("\n## Fields\n").nth(1).unwrap();
+    let text =
+        SMALL.replace("[[timeline]]\nat = \"5s\"", "[[timeline]]\nat = \"5s\"\nnote = \"Look.\"");
     let text = text.replace("[traffic]", "[traffic]\nmax_fee = 1")
-        + "[[timeline]]\nat = \"16s\"\nfault = { double_spend = \"n0\", victim = \"n1\", give_up = 1 }\n";
+        + "[[timeline]]\nat = \"16s\"\nfault = { double_spend = \"n0\", victim = \"n1\", give_up \
+           = 1 }\n";
     let run = simulate(&text, 7, Speed::FULL, Vec::new());
-    let preset = Preset { skipped_expectations: vec!["one".to_owned()], ..Preset::parse("small", &text).unwrap() };
-    let report = Report { preset: &preset, plan: &Plan::new(&preset), outcome: &run.outcome, facts: run.checker.facts() }.data();
+    let preset = Preset {
+        skipped_expectations: vec!["one".to_owned()],
+        ..Preset::parse("small", &text).unwrap()
+    };
+    let report = Report {
+        preset: &preset,
+        plan: &Plan::new(&preset),
+        outcome: &run.outcome,
+        facts: run.checker.facts(),
+    }
+    .data();
     let report = FullReport { run: report, protocol: Some(ProtocolFigures::default()) };
     let mut found = BTreeMap::new();
     fields(&json!(report), "", &mut found);
     for section in format!("`\n{page}").split("\n### `") {
         let (name, text) = section.split_once("`\n").unwrap();
         let rows = text.lines().filter(|line| line.starts_with("| `"));
-        let names = rows.flat_map(|line| line.split(" | ").next().unwrap().split('`').skip(1).step_by(2));
+        let names =
+            rows.flat_map(|line| line.split(" | ").next().unwrap().split('`').skip(1).step_by(2));
         let documented: BTreeSet<String> = names.map(str::to_owned).collect();
         let actual = found.remove(name).unwrap_or_else(|| panic!("reports have no `{name}`"));
         assert_eq!(
@@ -267,12 +359,16 @@ fn all_fields_are_documented() {
         );
         // A short run leaves out no blocks, and this preset draws nothing and has no adversary.
         let absent = ["first", "last", "lost", "drawn", "bans"];
-        let unknown = documented.difference(&actual).filter(|field| !absent.contains(&field.as_str()));
+        let unknown =
+            documented.difference(&actual).filter(|field| !absent.contains(&field.as_str()));
         assert_eq!(unknown.collect::<Vec<_>>(), [""; 0], "reports have no such fields in {name:?}");
     }
     // Small objects are described in the rows of their names.
     for field in found.into_values().flatten() {
-        assert!(page.contains(&format!("`{field}`")), "docs/reference/reports.md does not describe `{field}`");
+        assert!(
+            page.contains(&format!("`{field}`")),
+            "docs/reference/reports.md does not describe `{field}`"
+        );
     }
 }
 
@@ -289,7 +385,10 @@ fn preset_of_a_report_repeats_the_run_and_has_one_hash_for_all_seeds() {
 fn junit_without_expectations_tests_agreement() {
     let xml = with_report(&outcome(Vec::new()), |report| report.junit());
     assert!(xml.contains("tests=\"1\" failures=\"1\""), "{xml}");
-    assert!(xml.contains("<failure message=\"the nodes disagree; no tip reported by n0\"/>"), "{xml}");
+    assert!(
+        xml.contains("<failure message=\"the nodes disagree; no tip reported by n0\"/>"),
+        "{xml}"
+    );
 }
 
 #[test]
@@ -302,7 +401,11 @@ fn verdict_follows_expectations_and_agreement() {
     assert_eq!((verdict(&good), good.has_failed()), (Verdict::Met, false));
     assert_eq!(verdict(&Outcome { has_verdict: false, ..good }), Verdict::Pending);
     let short = outcome(vec![line("later", Verdict::Pending)]);
-    assert_eq!(verdict(&short), Verdict::Missed, "too short for its expectation, and the nodes disagree");
+    assert_eq!(
+        verdict(&short),
+        Verdict::Missed,
+        "too short for its expectation, and the nodes disagree"
+    );
     let xml = with_report(&short, |report| report.junit());
     assert!(xml.contains("tests=\"2\" failures=\"1\" errors=\"0\" skipped=\"1\""), "{xml}");
     assert_eq!(verdict(&Outcome { tips: agreed.clone(), ..short }), Verdict::Pending);
@@ -355,14 +458,23 @@ fn all_transfers_are_submitted_between_two_blocks() {
 
 #[test]
 fn limits_of_the_load_are_named() {
-    let (planned, submitted, limits) = run(&format!("{BUSY}[[timeline]]\nat = \"1s\"\nfault = {{ kill = \"n1\" }}\n"));
+    let (planned, submitted, limits) =
+        run(&format!("{BUSY}[[timeline]]\nat = \"1s\"\nfault = {{ kill = \"n1\" }}\n"));
     let missing = planned - submitted;
     assert!(missing > 50, "{submitted} of {planned}");
-    assert_eq!(limits, [format!("{missing} of {planned} payments were not submitted: the paying node was down")]);
+    assert_eq!(
+        limits,
+        [format!("{missing} of {planned} payments were not submitted: the paying node was down")]
+    );
 
     let messages = BUSY.replace("transactions_per_second = 80", "messages_per_second = 40");
-    let (.., limits) = run(&format!("{messages}[[timeline]]\nat = \"1s\"\nfault = {{ kill = \"n1\" }}\n"));
-    assert!(limits.len() == 1 && limits[0].ends_with("messages were not published: their node was down"), "{limits:?}");
+    let (.., limits) =
+        run(&format!("{messages}[[timeline]]\nat = \"1s\"\nfault = {{ kill = \"n1\" }}\n"));
+    assert!(
+        limits.len() == 1
+            && limits[0].ends_with("messages were not published: their node was down"),
+        "{limits:?}"
+    );
 
     let (_, submitted, limits) = run(&BUSY.replace("[chain]", "[chain]\nmax_transactions = 60"));
     let expected = format!("of {submitted} submitted payments are on the main chain");
@@ -372,13 +484,18 @@ fn limits_of_the_load_are_named() {
 
 #[test]
 fn transfers_that_slow_links_delay_are_reported() {
-    let text =
-        BUSY.replace("1m", "5s").replace("4s", "2m").replace("transactions_per_second = 80", "transactions_per_second = 20");
+    let text = BUSY
+        .replace("1m", "5s")
+        .replace("4s", "2m")
+        .replace("transactions_per_second = 80", "transactions_per_second = 20");
     let (_, submitted, limits) = run(&text);
     assert_eq!(limits, [""; 0], "{submitted}");
     let slow = format!("{text}[links]\nbandwidth = \"6 kbit/s\"\n");
     let (_, submitted, limits) = run(&slow);
-    let expected = format!("of {submitted} submitted payments are not on the main chain, although blocks had room for them");
+    let expected = format!(
+        "of {submitted} submitted payments are not on the main chain, although blocks had room \
+         for them"
+    );
     assert!(limits.len() == 1 && limits[0].contains(&expected), "{limits:?}");
     // It ends while the first transfers are on their way.
     assert_eq!(run(&slow.replace("2m", "8s")).2, [""; 0]);

@@ -3,7 +3,9 @@
 use super::collect::{arrival_times, configured_round_trip};
 use super::{COMMIT, ProtocolFigures, Report, load_limits};
 use crate::catalogue::Measure;
-use crate::measure::{DoubleSpends, FeeBand, Histogram, Propagation, RunFacts, Scope, Traffic, ValueTotals};
+use crate::measure::{
+    DoubleSpends, FeeBand, Histogram, Propagation, RunFacts, Scope, Traffic, ValueTotals,
+};
 use crate::state::model::{ExpectationLine, Verdict};
 use crate::values::{format, format_duration};
 use rumormill_node::proto::ProtocolValue;
@@ -13,12 +15,13 @@ use std::time::Duration;
 /// Links listed in a text report. A JSON report has all.
 const MAX_TEXT_LINKS: usize = 12;
 
-/// A link is listed if its round trip differs from the configured one by more than a tenth and this time, which hosts add.
+/// A link is listed if its round trip differs from the configured one by more than a tenth and this
+/// time, which hosts add.
 const LINK_TOLERANCE: Duration = Duration::from_millis(5);
 
 /// What to tell the user of a run that [has checked nothing](Report::has_checked_nothing).
-pub const NOTHING_CHECKED: &str =
-    "nothing was checked. Add an expectation to the preset, or run a protocol whose nodes call `agree` with the same key";
+pub const NOTHING_CHECKED: &str = "nothing was checked. Add an expectation to the preset, or run \
+                                   a protocol whose nodes call `agree` with the same key";
 
 /// One expectation as a line of text.
 pub fn format_expectation(line: &ExpectationLine) -> String {
@@ -33,7 +36,10 @@ pub fn format_expectation(line: &ExpectationLine) -> String {
 
 /// The program that wrote a report: `rumormill 0.1.1 (4b1b7f4a)`.
 pub fn format_build(version: &str, commit: Option<&str>) -> String {
-    commit.map_or_else(|| format!("rumormill {version}"), |commit| format!("rumormill {version} ({commit})"))
+    commit.map_or_else(
+        || format!("rumormill {version}"),
+        |commit| format!("rumormill {version} ({commit})"),
+    )
 }
 
 impl Report<'_> {
@@ -67,39 +73,71 @@ impl Report<'_> {
             false => ", until it was stopped",
             true => "",
         };
-        let _ = writeln!(text, "{} with {nodes} ran for {}{end}", self.preset.title, format_duration(self.outcome.elapsed));
+        let _ = writeln!(
+            text,
+            "{} with {nodes} ran for {}{end}",
+            self.preset.title,
+            format_duration(self.outcome.elapsed)
+        );
         if let Some(from) = self.preset.measure_from {
-            let reached = if from < self.outcome.elapsed { "" } else { ", which this run did not reach" };
+            let reached =
+                if from < self.outcome.elapsed { "" } else { ", which this run did not reach" };
             let _ = writeln!(text, "measured from {} on{reached}", format_duration(from));
         }
         if !self.is_chainless() {
             let _ = writeln!(text, "blocks: {}", format_items(&self.facts.blocks));
         }
         if let Some(rate) = scope.real(Measure::StaleRate) {
-            let _ = writeln!(text, "stale blocks, which are not on the main chain: {:.1}%", rate * 100.0);
+            let _ = writeln!(
+                text,
+                "stale blocks, which are not on the main chain: {:.1}%",
+                rate * 100.0
+            );
         }
-        for (name, arrivals) in arrival_times(self.plan, self.facts).filter(|(_, arrivals)| arrivals.count > 0) {
+        for (name, arrivals) in
+            arrival_times(self.plan, self.facts).filter(|(_, arrivals)| arrivals.count > 0)
+        {
             let _ = writeln!(text, "{}", format_arrivals(name, arrivals));
         }
         let (submitted, _) = self.facts.measured_transfers();
         if !self.is_chainless() || submitted > 0 {
-            let _ = writeln!(text, "transactions: {}", format_transactions(submitted, &self.facts.transactions));
+            let _ = writeln!(
+                text,
+                "transactions: {}",
+                format_transactions(submitted, &self.facts.transactions)
+            );
         }
-        for (band, FeeBand { fees, waits, waiting }) in self.facts.fee_waits.bands.iter().enumerate() {
+        for (band, FeeBand { fees, waits, waiting }) in
+            self.facts.fee_waits.bands.iter().enumerate()
+        {
             let (lowest, highest) = (format::coins(fees.0), format::coins(fees.1));
-            let median = self.facts.fee_waits.median(band).map(|time| format!(", median wait {}", format::millis(time)));
+            let median = self
+                .facts
+                .fee_waits
+                .median(band)
+                .map(|time| format!(", median wait {}", format::millis(time)));
             let counts = format!("{} confirmed, {waiting} still wait", waits.count);
-            let _ = writeln!(text, "fees of {lowest} to {highest}: {counts}{}", median.unwrap_or_default());
+            let _ = writeln!(
+                text,
+                "fees of {lowest} to {highest}: {counts}{}",
+                median.unwrap_or_default()
+            );
         }
         if let DoubleSpends { attempts: attempts @ 1.., successes, .. } = self.facts.double_spends {
-            let _ = writeln!(text, "double spends: {successes} of {} succeeded", format::plural(attempts, "attempt", "attempts"));
+            let _ = writeln!(
+                text,
+                "double spends: {successes} of {} succeeded",
+                format::plural(attempts, "attempt", "attempts")
+            );
         }
         if let Some(traversal) = &self.facts.traversal {
             let reachable = scope.real(Measure::Reachable).unwrap_or_default() * 100.0;
-            let (successes, attempts) = (traversal.successes, format::plural(traversal.attempts, "attempt", "attempts"));
+            let (successes, attempts) =
+                (traversal.successes, format::plural(traversal.attempts, "attempt", "attempts"));
             let _ = writeln!(
                 text,
-                "routers: {reachable:.0}% of the nodes are reachable; hole punching: {successes} of {attempts} succeeded"
+                "routers: {reachable:.0}% of the nodes are reachable; hole punching: {successes} \
+                 of {attempts} succeeded"
             );
         }
         if self.facts.published.created > 0 {
@@ -114,18 +152,28 @@ impl Report<'_> {
         for limit in load_limits(self.preset, self.facts) {
             let _ = writeln!(text, "load not reached: {limit}");
         }
-        let _ = writeln!(text, "sent: {messages} messages, {bytes} bytes; {duplicates} duplicates, {deliveries} deliveries");
+        let _ = writeln!(
+            text,
+            "sent: {messages} messages, {bytes} bytes; {duplicates} duplicates, {deliveries} \
+             deliveries"
+        );
         let mut links = self.facts.round_trips();
         links.retain(|(from, to), measured| {
-            let (configured, mean) = (configured_round_trip(self.plan, *from, *to), measured.mean());
+            let (configured, mean) =
+                (configured_round_trip(self.plan, *from, *to), measured.mean());
             let tolerance = configured.latency / 10 + LINK_TOLERANCE;
-            from < to && (mean + tolerance < configured.latency || mean > configured.latency + configured.jitter + tolerance)
+            from < to
+                && (mean + tolerance < configured.latency
+                    || mean > configured.latency + configured.jitter + tolerance)
         });
         for ((from, to), measured) in links.iter().take(MAX_TEXT_LINKS) {
             let measured = format::measured(measured.mean());
             let configured = format::measured(configured_round_trip(self.plan, *from, *to).latency);
             let [from, to] = [from, to].map(|node| self.facts.network.names.of(*node));
-            let _ = writeln!(text, "{from} - {to}: round trip {measured} measured, {configured} configured");
+            let _ = writeln!(
+                text,
+                "{from} - {to}: round trip {measured} measured, {configured} configured"
+            );
         }
         if let more @ 1.. = links.len().saturating_sub(MAX_TEXT_LINKS) {
             let _ = writeln!(text, "and {more} more links that differ, which a report lists");
@@ -141,13 +189,23 @@ impl Report<'_> {
         text
     }
 
-    /// The verdict in one line: `seed 3: met, 4 of 5 expectations met, 1 not decided; all 16 nodes agree on block 42 (2385cc5e)`.
+    /// The verdict in one line: `seed 3: met, 4 of 5 expectations met, 1 not decided; all 16 nodes
+    /// agree on block 42 (2385cc5e)`.
     pub fn line(&self) -> String {
         if let Some(failure) = self.facts.verdicts.failures().next() {
-            return format!("seed {}: {}; {}", self.preset.seed, Verdict::Missed.into_str(), failure.text);
+            return format!(
+                "seed {}: {}; {}",
+                self.preset.seed,
+                Verdict::Missed.into_str(),
+                failure.text
+            );
         }
         if self.has_checked_nothing() {
-            return format!("seed {}: {}, but nothing was checked", self.preset.seed, Verdict::Met.into_str());
+            return format!(
+                "seed {}: {}, but nothing was checked",
+                self.preset.seed,
+                Verdict::Met.into_str()
+            );
         }
 
         let (met, all) = (self.outcome.count(Verdict::Met), self.outcome.lines.len());
@@ -161,21 +219,30 @@ impl Report<'_> {
         };
         let verdict = self.outcome.verdict().into_str();
         let standing = match self.facts.failures.first() {
-            _ if !self.is_chainless() => format!("; {}", self.outcome.tips.describe(&self.plan.names)),
+            _ if !self.is_chainless() => {
+                format!("; {}", self.outcome.tips.describe(&self.plan.names))
+            }
             Some(failure) => format!("; {}", failure.text),
             None => String::new(),
         };
         let compared = [self.facts.verdicts.compared_keys(), self.facts.verdicts.compared_blocks()];
         let compared: String = compared.iter().flatten().map(|text| format!("; {text}")).collect();
-        format!("seed {}: {verdict}, {met} of {all} expectations met{pending}{skipped}{standing}{compared}", self.preset.seed)
+        format!(
+            "seed {}: {verdict}, {met} of {all} expectations \
+             met{pending}{skipped}{standing}{compared}",
+            self.preset.seed
+        )
     }
 }
 
 /// A line for each value that a protocol has set: `round: mean 4.5, from 4 to 5 (8 nodes)`.
 pub(super) fn protocol_values(facts: &RunFacts) -> Vec<String> {
     let mut lines = Vec::new();
-    for (name, ValueTotals { nodes, distinct, min, mean, max, .. }, example) in facts.values.totals() {
-        let values = match (example, [min, mean, max].map(|number| number.map(ProtocolValue::from))) {
+    for (name, ValueTotals { nodes, distinct, min, mean, max, .. }, example) in
+        facts.values.totals()
+    {
+        let values = match (example, [min, mean, max].map(|number| number.map(ProtocolValue::from)))
+        {
             (None, _) => continue,
             (Some(value), _) if distinct == 1 => facts.format_value(value),
             (_, [Some(min), Some(mean), Some(max)]) => format!("mean {mean}, from {min} to {max}"),
@@ -189,7 +256,9 @@ pub(super) fn protocol_values(facts: &RunFacts) -> Vec<String> {
 /// `76 messages, 4104 bytes; coverage 100.0%, 52 duplicates`
 fn format_protocol(figures: &ProtocolFigures) -> String {
     let spread = match figures.coverage.zip(figures.duplicates) {
-        Some((coverage, duplicates)) => format!("coverage {:.1}%, {duplicates} duplicates", coverage * 100.0),
+        Some((coverage, duplicates)) => {
+            format!("coverage {:.1}%, {duplicates} duplicates", coverage * 100.0)
+        }
         None => "coverage and duplicates unknown".to_owned(),
     };
     format!("{} messages, {} bytes; {spread}", figures.messages, figures.bytes)
@@ -199,7 +268,8 @@ fn format_items(items: &Propagation) -> String {
     format!("{} created, {}", items.created, format_propagation(items, ""))
 }
 
-/// Counts all `submitted` transactions, as the summary does, although only those of honest nodes are `traced`.
+/// Counts all `submitted` transactions, as the summary does, although only those of honest nodes
+/// are `traced`.
 fn format_transactions(submitted: u64, traced: &Propagation) -> String {
     // Nodes don't report the ids of those that they only get in a block.
     let mut text = format!("{submitted} created, {}", format_propagation(traced, " by relay"));
@@ -212,8 +282,12 @@ fn format_transactions(submitted: u64, traced: &Propagation) -> String {
 fn format_propagation(items: &Propagation, route: &str) -> String {
     let [half, most, all] = &items.times;
     let mut text = format!("{} reached 95% of the nodes{route}", items.reached_95_percent);
-    for (name, time) in [("median p50", half.median()), ("p95", most.median()), ("all", all.median()), ("worst p95", most.max())]
-    {
+    for (name, time) in [
+        ("median p50", half.median()),
+        ("p95", most.median()),
+        ("all", all.median()),
+        ("worst p95", most.max()),
+    ] {
         if let Some(time) = time {
             let _ = write!(text, ", {name} {}", format::measured(time));
         }
@@ -232,6 +306,7 @@ fn format_propagation(items: &Propagation, route: &str) -> String {
 fn format_arrivals(name: &str, times: &Histogram) -> String {
     let named = [10, 50, 90, 99].map(|percent| (format!("p{percent}"), times.percentile(percent)));
     let figures = std::iter::once(("mean".to_owned(), times.mean())).chain(named);
-    let figures = figures.filter_map(|(name, time)| Some(format!("{name} {}", format::measured(time?))));
+    let figures =
+        figures.filter_map(|(name, time)| Some(format!("{name} {}", format::measured(time?))));
     format!("blocks to {name}: {}", figures.collect::<Vec<_>>().join(", "))
 }

@@ -11,7 +11,8 @@ use std::sync::Arc;
 use std::time::Duration;
 use web_time::Instant;
 
-/// Entries of a long timeline that are published with each fault: a screenful before the present and one after it.
+/// Entries of a long timeline that are published with each fault: a screenful before the present
+/// and one after it.
 const TIMELINE_EXCERPT: usize = 60;
 /// Real time between progress messages without a dashboard.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
@@ -28,7 +29,13 @@ pub(super) struct Audience {
 
 impl Audience {
     pub(super) fn new(listener: Arc<dyn RunListener>, failures: Failures) -> Self {
-        Self { listener, failures, last_progress: Instant::now(), next_undo: None, sends_payments: false }
+        Self {
+            listener,
+            failures,
+            last_progress: Instant::now(),
+            next_undo: None,
+            sends_payments: false,
+        }
     }
 
     /// Whether anybody can see the stage and the expectations, now or in a replay.
@@ -48,7 +55,10 @@ impl Audience {
 
     pub(super) fn publish_expectations(&self, cluster: &Cluster<'_>, judge: &Judge) {
         if self.follows_state() {
-            self.publish(cluster.now(), RunEvent::Expectations { lines: judge.expectations(&cluster.checker) });
+            self.publish(
+                cluster.now(),
+                RunEvent::Expectations { lines: judge.expectations(&cluster.checker) },
+            );
         }
     }
 
@@ -99,7 +109,10 @@ impl Audience {
         if has_changed_links {
             self.publish(now, RunEvent::Cuts { pairs: faults.cut_links().into_iter().collect() });
         }
-        self.publish(now, RunEvent::Timeline { lines: faults.timeline_excerpt(cluster.elapsed(), entries) });
+        self.publish(
+            now,
+            RunEvent::Timeline { lines: faults.timeline_excerpt(cluster.elapsed(), entries) },
+        );
         if has_changed_links {
             self.publish(now, RunEvent::Links { links: faults.link_lines() });
         }

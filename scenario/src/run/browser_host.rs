@@ -2,7 +2,10 @@
 
 use super::node_requests::{NodeAccess, NodeExecutor};
 use crate::state::ConversationReader;
-use crate::state::model::{Answer, Capability, FaultRequest, Host, HostCommand, NodeRequest, PlaybackRequest, RunRequest, Sent};
+use crate::state::model::{
+    Answer, Capability, FaultRequest, Host, HostCommand, NodeRequest, PlaybackRequest, RunRequest,
+    Sent,
+};
 use rumormill_node::Simulation;
 use rumormill_node::chain::Hash256;
 use rumormill_node::proto::{Command, State};
@@ -28,7 +31,8 @@ impl BrowserHost {
     pub fn perform(&mut self, command: HostCommand, simulation: &mut Simulation) -> Option<Answer> {
         let host = Host::browser_node();
         let lacks = |capability| Err(host.refusal(capability));
-        let mut executor = NodeExecutor { access: SimulatedNode(simulation), index: NODE, name: &self.name };
+        let mut executor =
+            NodeExecutor { access: SimulatedNode(simulation), index: NODE, name: &self.name };
 
         Some(match command {
             HostCommand::Playback(PlaybackRequest::Listen(link)) => {
@@ -44,7 +48,9 @@ impl BrowserHost {
                 FaultRequest::Add { .. } => lacks(Capability::AddNodes),
             },
             HostCommand::Run(request) => match request {
-                RunRequest::AllMining { is_on } => executor.execute_now(&NodeRequest::Mining { is_on }),
+                RunRequest::AllMining { is_on } => {
+                    executor.execute_now(&NodeRequest::Mining { is_on })
+                }
                 RunRequest::ToggleTraffic => lacks(Capability::Traffic),
                 RunRequest::Topology(_) => lacks(Capability::Topology),
                 RunRequest::Dismiss(_) => lacks(Capability::Dismiss),

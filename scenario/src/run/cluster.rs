@@ -30,7 +30,11 @@ pub(super) struct Cluster<'a> {
 
 impl<'a> Cluster<'a> {
     /// The events of the nodes also go to `sinks`.
-    pub(super) fn new(mut backend: BackendHandle<'a>, plan: &Plan, mut sinks: Vec<EventSink>) -> Self {
+    pub(super) fn new(
+        mut backend: BackendHandle<'a>,
+        plan: &Plan,
+        mut sinks: Vec<EventSink>,
+    ) -> Self {
         let (sender, events) = channel();
         // The runner may be gone before the last node.
         sinks.push(Arc::new(move |event| drop(sender.send(event))));
@@ -49,7 +53,8 @@ impl<'a> Cluster<'a> {
         }
     }
 
-    /// Has the nodes' threads merely count the most frequent events, unless somebody may read them. Printed lines leave them out.
+    /// Has the nodes' threads merely count the most frequent events, unless somebody may read them.
+    /// Printed lines leave them out.
     pub(super) fn filter_unread_events(&mut self, readers: Readers, has_sinks: bool) {
         let reads_all = readers.observers || (has_sinks && !readers.lines);
         if !reads_all && let Some(tallies) = self.checker.tallies() {
@@ -69,17 +74,25 @@ impl<'a> Cluster<'a> {
         self.backend.start_time() + self.backend.elapsed()
     }
 
-    /// Lets time pass for as long as `proceed` allows. Returns whether everything up to `until` has happened.
-    pub(super) fn run_until(&mut self, until: Duration, proceed: &dyn Fn(&ExpectationChecker) -> bool) -> bool {
-        let Self { backend, events, checker, faults, story, user_changes, has_new_links, .. } = self;
+    /// Lets time pass for as long as `proceed` allows. Returns whether everything up to `until` has
+    /// happened.
+    pub(super) fn run_until(
+        &mut self,
+        until: Duration,
+        proceed: &dyn Fn(&ExpectationChecker) -> bool,
+    ) -> bool {
+        let Self { backend, events, checker, faults, story, user_changes, has_new_links, .. } =
+            self;
         let is_reached = backend.run_until(until, &mut || {
             *has_new_links |= process_events(events, checker, faults, story, user_changes);
             proceed(checker)
         });
         self.process_events();
 
-        // It can be stopped right after the last event. What is due must follow in the same turn, because the run may be paused then.
-        is_reached || (self.elapsed() >= until && self.backend.next().is_none_or(|next| next > until))
+        // It can be stopped right after the last event. What is due must follow in the same turn,
+        // because the run may be paused then.
+        is_reached
+            || (self.elapsed() >= until && self.backend.next().is_none_or(|next| next > until))
     }
 
     pub(super) fn process_events(&mut self) {
@@ -100,7 +113,8 @@ impl<'a> Cluster<'a> {
         self.process_events();
     }
 
-    /// Tells the checker which nodes can reach each other, if they have formed new links. Returns whether they have.
+    /// Tells the checker which nodes can reach each other, if they have formed new links. Returns
+    /// whether they have.
     pub(super) fn regroup(&mut self, now: Duration) -> bool {
         let has_new_links = std::mem::take(&mut self.has_new_links);
         if has_new_links {
@@ -115,7 +129,11 @@ impl<'a> Cluster<'a> {
     }
 }
 
-fn view<'a>(checker: &'a ExpectationChecker, faults: &'a FaultScheduler, elapsed: Duration) -> RunView<'a> {
+fn view<'a>(
+    checker: &'a ExpectationChecker,
+    faults: &'a FaultScheduler,
+    elapsed: Duration,
+) -> RunView<'a> {
     RunView {
         facts: checker.facts(),
         names: &faults.names,
@@ -139,7 +157,9 @@ fn process_events(
         checker.on_event(&event);
         let at = event.at.since(checker.facts().start);
         story.on_event(&event, view(checker, faults, at));
-        user_changes.on_event(&event, |account| checker.facts().index(&NodeId(account.0)) == Some(event.node));
+        user_changes.on_event(&event, |account| {
+            checker.facts().index(&NodeId(account.0)) == Some(event.node)
+        });
         faults.observe(at, &event, &|id| checker.facts().index(id));
         if let Event::NewPeer { peer, .. } = &event.event
             && let Some(peer) = checker.facts().index(peer)

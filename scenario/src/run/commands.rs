@@ -8,8 +8,8 @@ use super::user_changes;
 use crate::preset::Fault;
 use crate::state::RunEvent;
 use crate::state::model::{
-    Answer, Capability, FaultRequest, Host, HostCommand, HostReport, NodeRequest, PlaybackRequest, Receipt, Refusal, RunRequest,
-    Sent, answer_text,
+    Answer, Capability, FaultRequest, Host, HostCommand, HostReport, NodeRequest, PlaybackRequest,
+    Receipt, Refusal, RunRequest, Sent, answer_text,
 };
 use crate::values::{Selection, Speed};
 use rumormill_node::chain::Hash256;
@@ -31,11 +31,15 @@ enum Request {
 impl CommandRequest {
     /// A command from a program, which gets the answer in place of the dashboard.
     #[doc(hidden)]
-    pub fn answering(command: HostCommand, reply: impl FnOnce(Answer) + Send + Sync + 'static) -> Self {
+    pub fn answering(
+        command: HostCommand,
+        reply: impl FnOnce(Answer) + Send + Sync + 'static,
+    ) -> Self {
         Self(Request::Run(command, Some(Box::new(reply))))
     }
 
-    /// Tells the run of a command that a node has got from its client, so that a saved preset has it too.
+    /// Tells the run of a command that a node has got from its client, so that a saved preset has
+    /// it too.
     pub fn sent_to(node: u32, command: Command) -> Self {
         Self(Request::Note(node, command))
     }
@@ -97,11 +101,13 @@ impl ScenarioRunner<'_> {
     }
 
     fn save_chains(&mut self) -> Answer {
-        let chains: Result<Vec<_>, _> = self.cluster.backend.stores().iter().map(SharedStore::copy).collect();
+        let chains: Result<Vec<_>, _> =
+            self.cluster.backend.stores().iter().map(SharedStore::copy).collect();
         let chains = chains.map_err(|error| error.to_string())?;
         if chains.is_empty() {
             return Err(Refusal::Unsupported(
-                "only nodes that keep their chains in memory have snapshots: omit --processes and --data-dir",
+                "only nodes that keep their chains in memory have snapshots: omit --processes and \
+                 --data-dir",
             ));
         }
         self.controls.snapshots.push(chains);
@@ -117,7 +123,9 @@ impl ScenarioRunner<'_> {
         })?;
         self.perform_fault(&FaultRequest::inject(Fault::Kill(Selection::All), None))?;
         // Nodes that were added since then start without blocks.
-        for (store, chain) in self.cluster.backend.stores().iter().zip(chains.iter().chain(std::iter::repeat(&None))) {
+        for (store, chain) in
+            self.cluster.backend.stores().iter().zip(chains.iter().chain(std::iter::repeat(&None)))
+        {
             let mut restored = MemoryStore::new();
             // A store in memory cannot fail.
             chain.iter().for_each(|chain| drop(restored.commit(chain)));
@@ -130,7 +138,8 @@ impl ScenarioRunner<'_> {
 
     fn save(&self, name: Option<&str>) -> Answer {
         let name = name.map(preset_name).transpose()?;
-        let save = self.controls.save.as_ref().ok_or(Refusal::Unsupported("this run cannot be saved"))?;
+        let save =
+            self.controls.save.as_ref().ok_or(Refusal::Unsupported("this run cannot be saved"))?;
         Ok(Receipt::plain(user_changes::save(&self.cluster, save, name)?))
     }
 
@@ -150,13 +159,21 @@ impl ScenarioRunner<'_> {
             // The console ends the run.
             PlaybackRequest::Quit => {}
             PlaybackRequest::Listen(ref link) => {
-                self.presenter.conversations.choose(&mut self.cluster, &self.presenter.audience, link.as_ref());
+                self.presenter.conversations.choose(
+                    &mut self.cluster,
+                    &self.presenter.audience,
+                    link.as_ref(),
+                );
             }
             PlaybackRequest::Seek(_) => return Some(Err(host.refusal(Capability::Seek))),
             _ if !host.can(Capability::Pause) => return host.refuse_pacing(request).map(Err),
             PlaybackRequest::TogglePause => {
                 self.presenter.toggle_pause(&mut self.cluster);
-                return Some(Ok(Receipt::plain(if self.presenter.pace.is_paused { "paused" } else { "resumed" })));
+                return Some(Ok(Receipt::plain(if self.presenter.pace.is_paused {
+                    "paused"
+                } else {
+                    "resumed"
+                })));
             }
             PlaybackRequest::Speed(percent) => {
                 self.presenter.set_speed(&self.cluster, Speed::new(percent));
@@ -190,12 +207,15 @@ impl ScenarioRunner<'_> {
         match *request {
             FaultRequest::Misbehave { node, how, duration } => {
                 self.cluster.faults.check_misconduct(node, how, duration)?;
-                // Another program's backend may take no such orders. The node is honest, so this one changes nothing.
+                // Another program's backend may take no such orders. The node is honest, so this
+                // one changes nothing.
                 self.cluster.backend.set_misconduct(node, None)?;
             }
             // A ban may have been replaced since the last turn.
             FaultRequest::Undo(_) => self.cluster.process_events(),
-            FaultRequest::Inject(_) | FaultRequest::DoubleSpend { .. } | FaultRequest::Add { .. } => {}
+            FaultRequest::Inject(_)
+            | FaultRequest::DoubleSpend { .. }
+            | FaultRequest::Add { .. } => {}
         }
 
         let elapsed = self.cluster.elapsed();
@@ -212,7 +232,9 @@ impl ScenarioRunner<'_> {
             RunRequest::SavePreset(ref name) => return self.save(name.as_deref()),
             RunRequest::Topology(_) => return Err(host.refusal(Capability::Topology)),
             RunRequest::Dismiss(_) => return Err(host.refusal(Capability::Dismiss)),
-            _ if !host.can(Capability::ClusterFaults) => return Err(host.refusal(Capability::ClusterFaults)),
+            _ if !host.can(Capability::ClusterFaults) => {
+                return Err(host.refusal(Capability::ClusterFaults));
+            }
             RunRequest::SaveChains => return self.save_chains(),
             RunRequest::RestoreChains(number) => return self.restore_chains(number),
 
@@ -223,7 +245,8 @@ impl ScenarioRunner<'_> {
         Ok(self.apply_change(receipt))
     }
 
-    /// Applies a command that has begun no fault, which a story therefore wouldn't notice by itself.
+    /// Applies a command that has begun no fault, which a story therefore wouldn't notice by
+    /// itself.
     fn apply_change(&mut self, receipt: Receipt) -> Receipt {
         let receipt = self.apply_command(receipt);
         self.cluster.story.on_command();
@@ -236,8 +259,8 @@ impl ScenarioRunner<'_> {
     }
 }
 
-/// A node of a cluster. Its blocks on request and its mining go through the fault scheduler, so that a restart and a saved preset
-/// have them too.
+/// A node of a cluster. Its blocks on request and its mining go through the fault scheduler, so
+/// that a restart and a saved preset have them too.
 struct ClusterNode<'a, 'b> {
     runner: &'a mut ScenarioRunner<'b>,
     node: u32,
@@ -248,7 +271,10 @@ impl NodeAccess for ClusterNode<'_, '_> {
 
     async fn send(&mut self, command: Command) -> Result<Option<Hash256>, String> {
         let cluster = &mut self.runner.cluster;
-        let creates_id = matches!(command, Command::Publish { .. } | Command::Transfer { .. } | Command::ReplaceTransfer { .. });
+        let creates_id = matches!(
+            command,
+            Command::Publish { .. } | Command::Transfer { .. } | Command::ReplaceTransfer { .. }
+        );
         // A paused node gets to the command when it resumes.
         let id = if creates_id && cluster.faults.is_responsive(self.node) {
             cluster.backend.originate(self.node, command.clone())?

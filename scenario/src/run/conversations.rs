@@ -1,4 +1,5 @@
-//! Decides what the nodes of a run capture, and publishes the conversations that are on the stage or that the user looks at.
+//! Decides what the nodes of a run capture, and publishes the conversations that are on the stage
+//! or that the user looks at.
 
 use super::audience::Audience;
 use super::backend::NodeAction;
@@ -34,7 +35,10 @@ impl Conversations {
         self.shows_punch = staging.ever_shows(PanelKind::Punch);
         self.links = staging.conversations().collect();
         for &(node, peer) in &self.links {
-            let reader = cluster.backend.id(peer).map(|id| ConversationReader::on_stage(node, id.to_string()));
+            let reader = cluster
+                .backend
+                .id(peer)
+                .map(|id| ConversationReader::on_stage(node, id.to_string()));
             self.on_stage.extend(reader);
         }
     }
@@ -53,7 +57,12 @@ impl Conversations {
     }
 
     /// The user looks at the conversation of a node with a peer, or at none.
-    pub(super) fn choose(&mut self, cluster: &mut Cluster<'_>, audience: &Audience, link: Option<&(u32, String)>) {
+    pub(super) fn choose(
+        &mut self,
+        cluster: &mut Cluster<'_>,
+        audience: &Audience,
+        link: Option<&(u32, String)>,
+    ) {
         if let Some((reader, _)) = self.chosen.take()
             && let Ok(peer) = reader.peer().parse()
         {
@@ -61,7 +70,8 @@ impl Conversations {
         }
 
         let Some((node, peer)) = link else { return };
-        let is_on_stage = self.on_stage.iter().any(|reader| reader.node() == *node && reader.peer() == peer);
+        let is_on_stage =
+            self.on_stage.iter().any(|reader| reader.node() == *node && reader.peer() == peer);
         if !is_on_stage {
             self.read_chosen(cluster, audience, ConversationReader::new(*node, peer.clone()));
         }
@@ -69,12 +79,19 @@ impl Conversations {
 
     /// It goes by real time, because it is only for the screen.
     pub(super) fn publish_chosen(&mut self, cluster: &mut Cluster<'_>, audience: &Audience) {
-        if let Some((reader, _)) = self.chosen.take_if(|(_, read)| read.elapsed() >= ConversationReader::INTERVAL) {
+        if let Some((reader, _)) =
+            self.chosen.take_if(|(_, read)| read.elapsed() >= ConversationReader::INTERVAL)
+        {
             self.read_chosen(cluster, audience, reader);
         }
     }
 
-    fn read_chosen(&mut self, cluster: &mut Cluster<'_>, audience: &Audience, mut reader: ConversationReader) {
+    fn read_chosen(
+        &mut self,
+        cluster: &mut Cluster<'_>,
+        audience: &Audience,
+        mut reader: ConversationReader,
+    ) {
         let node = reader.node();
         if let Some(news) = reader.poll(|query| cluster.backend.captured(node, query)) {
             audience.publish(cluster.now(), news);
@@ -88,7 +105,9 @@ impl Conversations {
         for reader in &mut self.on_stage {
             let node = reader.node();
             // A node that has yet to join has said nothing so far, which is no error.
-            if let Some(news) = reader.poll(|query| Some(cluster.backend.captured(node, query).unwrap_or_default())) {
+            if let Some(news) =
+                reader.poll(|query| Some(cluster.backend.captured(node, query).unwrap_or_default()))
+            {
                 audience.publish(now, news);
             }
         }

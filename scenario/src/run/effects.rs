@@ -1,4 +1,5 @@
-//! Carries out what the fault scheduler and the story decide, and tells the checker and the audience of it.
+//! Carries out what the fault scheduler and the story decide, and tells the checker and the
+//! audience of it.
 
 use super::backend::{Action, NodeAction, NodeOrder};
 use super::runner::ScenarioRunner;
@@ -46,7 +47,8 @@ impl ScenarioRunner<'_> {
         }
     }
 
-    /// Performs and reports what the fault scheduler has decided for a command, and completes its receipt.
+    /// Performs and reports what the fault scheduler has decided for a command, and completes its
+    /// receipt.
     pub(super) fn apply_command(&mut self, mut receipt: Receipt) -> Receipt {
         self.publish_news();
         self.publish(RunEvent::fault(receipt.text.clone()));
@@ -71,7 +73,8 @@ impl ScenarioRunner<'_> {
     /// As in a preset, the node only warns if it can't pay.
     fn pay(&mut self, Payment { from, to, amount, fee, .. }: Payment) -> Option<Sent> {
         let to = self.cluster.backend.id(to)?.account();
-        let id = self.cluster.backend.originate(from, Command::Transfer { to, amount, fee }).ok()??;
+        let id =
+            self.cluster.backend.originate(from, Command::Transfer { to, amount, fee }).ok()??;
         Some(Sent::Known { kind: RelayKind::Transaction, id })
     }
 
@@ -83,8 +86,11 @@ impl ScenarioRunner<'_> {
 
         for (node, order) in std::mem::take(&mut self.cluster.faults.orders) {
             match order {
-                // A node that can't be told this has only begun a double spend, which ends by itself.
-                NodeOrder::Conduct(misconduct) => drop(self.cluster.backend.set_misconduct(node, misconduct)),
+                // A node that can't be told this has only begun a double spend, which ends by
+                // itself.
+                NodeOrder::Conduct(misconduct) => {
+                    drop(self.cluster.backend.set_misconduct(node, misconduct))
+                }
                 NodeOrder::Pardon(peer) => self.cluster.backend.pardon(node, peer),
             }
         }
@@ -128,15 +134,22 @@ impl ScenarioRunner<'_> {
                 cluster.process_events();
                 cluster.checker.on_node_down(cluster.elapsed(), node);
                 cluster.faults.on_node_down(node);
-                audience.publish(now, RunEvent::Down { node, reason: cluster.faults.kill_reason(node) });
+                audience.publish(
+                    now,
+                    RunEvent::Down { node, reason: cluster.faults.kill_reason(node) },
+                );
             }
-            Action::Control(node, NodeAction::Pause(paused)) => audience.publish(now, RunEvent::Paused { node, paused }),
+            Action::Control(node, NodeAction::Pause(paused)) => {
+                audience.publish(now, RunEvent::Paused { node, paused })
+            }
             Action::AddNode => {
                 cluster.count += 1;
                 cluster.checker.add_node();
             }
             Action::Removed(node) => audience.publish(now, RunEvent::Removed { node }),
-            Action::Transfer(ref payment) => cluster.checker.on_transfer_due(cluster.faults.is_running(payment.from)),
+            Action::Transfer(ref payment) => {
+                cluster.checker.on_transfer_due(cluster.faults.is_running(payment.from))
+            }
             Action::Control(node, NodeAction::Command(Command::Publish { .. })) => {
                 cluster.checker.on_message_due(cluster.faults.is_running(node));
             }
@@ -156,10 +169,11 @@ impl ScenarioRunner<'_> {
         }
     }
 
-    /// Goes on after the machine has slept, or the process was suspended. Call it between reading the clock and acting on it.
+    /// Goes on after the machine has slept, or the process was suspended. Call it between reading
+    /// the clock and acting on it.
     ///
-    /// The timeline catches up, which leaves the network as the preset has it at that time. Traffic and random faults have a rate
-    /// instead, and catching up would deliver hours of them at once.
+    /// The timeline catches up, which leaves the network as the preset has it at that time. Traffic
+    /// and random faults have a rate instead, and catching up would deliver hours of them at once.
     pub(super) fn skip_absences(&mut self) {
         for incident in self.cluster.backend.take_absences() {
             let Some((from, until)) = incident.absence() else { continue };
@@ -167,12 +181,16 @@ impl ScenarioRunner<'_> {
             self.cluster.faults.skip_recurring(until.since(self.cluster.backend.start_time()));
             self.cluster.story.on_absence(length);
 
-            for node in (0..self.cluster.count).filter(|node| self.cluster.faults.is_running(*node)) {
+            for node in (0..self.cluster.count).filter(|node| self.cluster.faults.is_running(*node))
+            {
                 self.publish(RunEvent::Incidents { node, incidents: vec![incident.clone()] });
             }
 
             let text = match incident.what {
-                Happening::Slept { .. } => format!("the cluster slept for {}, or its clock jumped", format::duration(length)),
+                Happening::Slept { .. } => format!(
+                    "the cluster slept for {}, or its clock jumped",
+                    format::duration(length)
+                ),
                 _ => format!("the cluster was frozen for {}", format::duration(length)),
             };
             self.publish(RunEvent::fault(text.clone()));

@@ -1,4 +1,5 @@
-//! Takes from the nodes what the panels `punch`, `tamper` and `mempool` show: captured messages, stored blocks, and the next block.
+//! Takes from the nodes what the panels `punch`, `tamper` and `mempool` show: captured messages,
+//! stored blocks, and the next block.
 
 use super::backend::Backend;
 use super::cluster::Cluster;
@@ -51,7 +52,9 @@ struct Captured {
 
 /// The messages between a node and a peer that are short enough to be captured whole, oldest first.
 fn messages(backend: &mut dyn Backend, node: u32, peer: NodeId) -> Vec<Captured> {
-    let entries = backend.captured(node, Query { remote: Some(Remote::Node(peer)), after: 0 }).unwrap_or_default();
+    let entries = backend
+        .captured(node, Query { remote: Some(Remote::Node(peer)), after: 0 })
+        .unwrap_or_default();
     let decoded = entries.into_iter().filter_map(|entry| {
         let Content::Frame(frame) = entry.content else { return None };
         let (header, payload) = frame.start.split_at_checked(FRAME_HEADER)?;
@@ -68,39 +71,57 @@ fn first_punch(backend: &mut dyn Backend, facts: &RunFacts) -> Option<HolePunch>
     let initiator_id = backend.id(punch.initiator)?;
 
     let direct = messages(backend, punch.initiator, punch.peer);
-    let sent = direct.iter().find(|it| it.is_sent && matches!(it.message, Message::Handshake { .. }))?.at;
-    let answered = direct.iter().find(|it| !it.is_sent && matches!(it.message, Message::HandshakeAck { .. }))?.at;
+    let sent =
+        direct.iter().find(|it| it.is_sent && matches!(it.message, Message::Handshake { .. }))?.at;
+    let answered = direct
+        .iter()
+        .find(|it| !it.is_sent && matches!(it.message, Message::HandshakeAck { .. }))?
+        .at;
 
     let with_via = messages(backend, punch.initiator, punch.via);
     let first = side(&with_via, punch.initiator, punch.peer, sent)?;
     let second = side(&messages(backend, responder, punch.via), responder, initiator_id, sent)?;
-    let is_request =
-        |it: &&Captured| it.is_sent && it.at <= first.introduced && matches!(it.message, Message::GetIntroduction { .. });
+    let is_request = |it: &&Captured| {
+        it.is_sent
+            && it.at <= first.introduced
+            && matches!(it.message, Message::GetIntroduction { .. })
+    };
     let requested = with_via.iter().rfind(is_request)?.at;
 
     let via = facts.index(&punch.via)?;
     let blocked_dial = blocked_dial(&messages(backend, via, initiator_id), requested);
-    Some(HolePunch { sides: [first, second], via, requested, handshake: [sent, answered], blocked_dial })
+    Some(HolePunch {
+        sides: [first, second],
+        via,
+        requested,
+        handshake: [sent, answered],
+        blocked_dial,
+    })
 }
 
-/// When a node last dialed a peer in vain before a moment. It dials as soon as the peer asks whether it can be reached.
+/// When a node last dialed a peer in vain before a moment. It dials as soon as the peer asks
+/// whether it can be reached.
 fn blocked_dial(with_peer: &[Captured], before: Duration) -> Option<Duration> {
-    let answer =
-        with_peer.iter().rfind(|it| it.is_sent && matches!(it.message, Message::AddressChecked { reachable: false, .. }))?;
+    let answer = with_peer.iter().rfind(|it| {
+        it.is_sent && matches!(it.message, Message::AddressChecked { reachable: false, .. })
+    })?;
     let before = before.min(answer.at);
-    let question =
-        with_peer.iter().rfind(|it| !it.is_sent && it.at <= before && matches!(it.message, Message::CheckAddress { .. }))?;
+    let question = with_peer.iter().rfind(|it| {
+        !it.is_sent && it.at <= before && matches!(it.message, Message::CheckAddress { .. })
+    })?;
     Some(question.at)
 }
 
 /// The last introduction to `other` that a node received before a moment.
 fn side(with_via: &[Captured], node: u32, other: NodeId, before: Duration) -> Option<PunchSide> {
-    with_via.iter().rev().filter(|it| !it.is_sent && it.at <= before).find_map(|it| match it.message {
-        Message::Introduce { introduction } if introduction.node == other => {
-            let dialed = it.at + Duration::from_millis(introduction.delay.into());
-            Some(PunchSide { node, introduced: it.at, target: introduction.socket(), dialed })
+    with_via.iter().rev().filter(|it| !it.is_sent && it.at <= before).find_map(|it| {
+        match it.message {
+            Message::Introduce { introduction } if introduction.node == other => {
+                let dialed = it.at + Duration::from_millis(introduction.delay.into());
+                Some(PunchSide { node, introduced: it.at, target: introduction.socket(), dialed })
+            }
+            _ => None,
         }
-        _ => None,
     })
 }
 
@@ -109,14 +130,19 @@ fn copy_blocks(backend: &dyn Backend, facts: &RunFacts) -> Option<Vec<CopiedBloc
     let (node, height, tip) = facts.public_tip()?;
     let store = backend.stores().get(node as usize)?;
 
-    let chain =
-        successors(Some((height, tip)), |&(height, id)| Some((height.checked_sub(1)?, facts.block_history.parent(height, id)?)));
-    let stored = chain.take(SEARCHED_BLOCKS).filter(|(height, _)| *height > 0).map(|(_, id)| store.block(&id).ok().flatten());
+    let chain = successors(Some((height, tip)), |&(height, id)| {
+        Some((height.checked_sub(1)?, facts.block_history.parent(height, id)?))
+    });
+    let stored = chain
+        .take(SEARCHED_BLOCKS)
+        .filter(|(height, _)| *height > 0)
+        .map(|(_, id)| store.block(&id).ok().flatten());
     // The newest blocks may still be on their way to the store.
     let mut blocks: Vec<_> = stored.skip_while(Option::is_none).map_while(|block| block).collect();
     blocks.reverse();
 
-    let with_payments =
-        blocks.windows(COPIED_BLOCKS).max_by_key(|window| window.iter().filter(|it| !it.transactions.is_empty()).count());
+    let with_payments = blocks
+        .windows(COPIED_BLOCKS)
+        .max_by_key(|window| window.iter().filter(|it| !it.transactions.is_empty()).count());
     with_payments?.iter().map(|block| CopiedBlock::new(block)).collect()
 }

@@ -19,7 +19,8 @@ pub(super) struct Failures {
 impl Failures {
     pub(super) fn new(plan: &Plan, start: Time) -> Self {
         let state = plan.keeps_sequence.then(|| {
-            let mut state = RunState::new(&RunInfo { start, nodes: plan.names.clone(), ..RunInfo::default() });
+            let mut state =
+                RunState::new(&RunInfo { start, nodes: plan.names.clone(), ..RunInfo::default() });
             state.log_level = LogLevel::Error;
             Arc::new(Mutex::new(state))
         });
@@ -35,7 +36,10 @@ impl Failures {
     /// Takes the controls that a sequence diagram shows: faults, nodes that are down, and failures.
     pub(super) fn apply(&self, at: Time, control: &RunEvent) {
         if let Some(state) = &self.state
-            && matches!(control, RunEvent::Log { .. } | RunEvent::Down { .. } | RunEvent::Failure { .. })
+            && matches!(
+                control,
+                RunEvent::Log { .. } | RunEvent::Down { .. } | RunEvent::Failure { .. }
+            )
         {
             lock(state).apply(at, control);
         }
@@ -47,7 +51,10 @@ impl Failures {
 
     pub(super) fn add(&mut self, failure: RunFailure, now: Time) {
         // The diagram has limited room, and a run can go on for long after a missed expectation.
-        let is_main = self.announced.iter().all(|earlier| failure.is_of_protocol() && !earlier.is_of_protocol());
+        let is_main = self
+            .announced
+            .iter()
+            .all(|earlier| failure.is_of_protocol() && !earlier.is_of_protocol());
         if let Some(state) = self.state.as_ref().filter(|_| is_main) {
             self.sequence = lock(state).snapshot(now).sequence.clone();
         }

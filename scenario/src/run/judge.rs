@@ -1,7 +1,8 @@
 //! Decides when a run gets its verdict, and whether it goes on afterwards.
 //!
-//! A run is *running* until its planned end. If its nodes don't agree by then, it's *settling* for a grace period, in which no new
-//! traffic or faults begin. After that it's *decided*. The failure of a protocol decides it at any time, even for a second time.
+//! A run is *running* until its planned end. If its nodes don't agree by then, it's *settling* for
+//! a grace period, in which no new traffic or faults begin. After that it's *decided*. The failure
+//! of a protocol decides it at any time, even for a second time.
 
 use super::cluster::Cluster;
 use super::settings::RunSettings;
@@ -21,7 +22,8 @@ pub(super) struct Judge {
     /// How long it may be settling.
     grace: Duration,
     after_verdict: AfterVerdict,
-    /// After an error in a protocol, the nodes only seem to run. That's of use only on a dashboard, which says why.
+    /// After an error in a protocol, the nodes only seem to run. That's of use only on a dashboard,
+    /// which says why.
     ends_on_error: bool,
     grading: Grading,
     /// The height that nodes need for their agreement to count.
@@ -62,7 +64,8 @@ enum Grading {
 impl Judge {
     pub(super) fn new(plan: &Plan, settings: &RunSettings) -> Self {
         // The last payments need a block, however long that takes on this chain.
-        let awaits_block = plan.expectations.iter().any(|expectation| expectation.what == What::TransactionsMined);
+        let awaits_block =
+            plan.expectations.iter().any(|expectation| expectation.what == What::TransactionsMined);
         Self {
             grace: if awaits_block { plan.settling_time() } else { AGREEMENT_GRACE },
             phase: Phase::Running,
@@ -87,14 +90,16 @@ impl Judge {
         }
     }
 
-    /// Returns whether the run has reached its end. Extends it instead if a little more time may let the nodes agree.
+    /// Returns whether the run has reached its end. Extends it instead if a little more time may
+    /// let the nodes agree.
     pub(super) fn reach_end(&mut self, cluster: &mut Cluster<'_>, now: Duration) -> bool {
         let Some(end) = self.next_due().filter(|end| *end <= now) else { return false };
         cluster.faults.begin_grace_period();
 
         let deadline = match self.phase {
             Phase::Settling { deadline, .. } => deadline,
-            // The run waits while a node starts, so on a busy machine it can get here long after its planned end.
+            // The run waits while a node starts, so on a busy machine it can get here long after
+            // its planned end.
             _ => end.max(cluster.elapsed()).saturating_add(self.grace),
         };
         if end >= deadline || self.is_settled(&cluster.checker, now) {
@@ -106,7 +111,8 @@ impl Judge {
     }
 
     fn is_settled(&self, checker: &ExpectationChecker, now: Duration) -> bool {
-        checker.is_settled() && (checker.can_decide_all(now) || checker.facts().tips().is_agreed_at(self.min_height))
+        checker.is_settled()
+            && (checker.can_decide_all(now) || checker.facts().tips().is_agreed_at(self.min_height))
     }
 
     /// Whether a protocol has a failure that the outcome doesn't have yet.
@@ -153,11 +159,15 @@ impl Judge {
 
     /// The outcome of a run that goes on only because it has failed.
     pub(super) fn kept_outcome(&self) -> Option<&Outcome> {
-        self.outcome().filter(|outcome| self.after_verdict == AfterVerdict::KeepIfFailed && outcome.has_failed())
+        self.outcome().filter(|outcome| {
+            self.after_verdict == AfterVerdict::KeepIfFailed && outcome.has_failed()
+        })
     }
 
     pub(super) fn is_over(&self) -> bool {
-        self.outcome().is_some() && self.after_verdict != AfterVerdict::GoOn && self.kept_outcome().is_none()
+        self.outcome().is_some()
+            && self.after_verdict != AfterVerdict::GoOn
+            && self.kept_outcome().is_none()
     }
 
     /// Whether the run goes on after both its verdict and its planned end.
@@ -204,13 +214,21 @@ impl Judge {
     }
 
     /// All failures so far that count against the run.
-    pub(super) fn failures(&self, Cluster { checker, faults, .. }: &Cluster<'_>) -> Vec<RunFailure> {
+    pub(super) fn failures(
+        &self,
+        Cluster { checker, faults, .. }: &Cluster<'_>,
+    ) -> Vec<RunFailure> {
         if let Some(outcome) = self.outcome()
             && outcome.has_failed()
             && checker.failure_count() == 0
         {
             let summary = "the nodes do not agree".to_owned();
-            return vec![RunFailure::new(outcome.elapsed, FailureKind::Disagreement, summary, outcome.tips.named(&faults.names))];
+            return vec![RunFailure::new(
+                outcome.elapsed,
+                FailureKind::Disagreement,
+                summary,
+                outcome.tips.named(&faults.names),
+            )];
         }
         checker.failures().filter(|failure| failure.is_of_protocol() || !self.is_waived()).collect()
     }

@@ -2,14 +2,17 @@
 
 use crate::preset::lessons::LessonRuns;
 use crate::preset::variable::{UNKNOWN, fill};
-use crate::preset::{Comparison, Mention, Moment, Preset, Scene, Stage, StageFigure, StagePanel, Subject};
+use crate::preset::{
+    Comparison, Mention, Moment, Preset, Scene, Stage, StageFigure, StagePanel, Subject,
+};
 use crate::state::model::{Abilities, ClockMode, HostCommand, PlaybackRequest, Snapshot};
 use rumormill_node::util::sanitize;
 use std::sync::Arc;
 
-const OWN_SETTING: &str = "Here are the two runs side by side. Remember that a single run varies by chance.";
-const INTERFERED: &str =
-    "Here are the two runs side by side. They have left the script, so the lesson's answer doesn't apply to them.";
+const OWN_SETTING: &str =
+    "Here are the two runs side by side. Remember that a single run varies by chance.";
+const INTERFERED: &str = "Here are the two runs side by side. They have left the script, so the \
+                          lesson's answer doesn't apply to them.";
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Part {
@@ -49,9 +52,9 @@ impl LessonProgress {
     /// Converts the number of a slide to the one that it has in the current run.
     pub(super) fn localize(&self, command: HostCommand) -> HostCommand {
         match command {
-            HostCommand::Playback(PlaybackRequest::Slide(slide)) => {
-                HostCommand::Playback(PlaybackRequest::Slide(slide.saturating_sub(self.earlier_slides())))
-            }
+            HostCommand::Playback(PlaybackRequest::Slide(slide)) => HostCommand::Playback(
+                PlaybackRequest::Slide(slide.saturating_sub(self.earlier_slides())),
+            ),
             other => other,
         }
     }
@@ -59,7 +62,9 @@ impl LessonProgress {
     /// Whether a command goes on from the last slide of a run.
     pub(super) fn ends_run(command: &HostCommand, run: &Snapshot) -> bool {
         let HostCommand::Playback(request) = command else { return false };
-        let Some(stage) = &run.stage else { return *request == PlaybackRequest::Slide(run.slide + 1) };
+        let Some(stage) = &run.stage else {
+            return *request == PlaybackRequest::Slide(run.slide + 1);
+        };
         match request {
             PlaybackRequest::Slide(slide) => stage.is_over() && *slide == run.slide + 1,
             // After leaving the script, this key lets the user go on watching.
@@ -70,7 +75,8 @@ impl LessonProgress {
 
     /// Returns the next run, if there is one.
     pub(super) fn finish_run(&mut self, last: Arc<Snapshot>, was_changed: bool) -> Option<Preset> {
-        self.has_left_script |= was_changed || last.stage.as_ref().is_none_or(|stage| stage.is_off_script);
+        self.has_left_script |=
+            was_changed || last.stage.as_ref().is_none_or(|stage| stage.is_off_script);
         self.finished.push(last);
         (self.part() == Part::After).then(|| self.runs.after.clone())
     }
@@ -88,10 +94,16 @@ impl LessonProgress {
         snapshot.title = format!("{} ({suffix})", snapshot.title);
         snapshot.slide += self.earlier_slides();
         // The dashboard follows the scenes that it hasn't counted yet.
-        snapshot.unlisted_scenes += self.finished.iter().map(|run| run.unlisted_scenes + run.story.len()).sum::<usize>();
+        snapshot.unlisted_scenes +=
+            self.finished.iter().map(|run| run.unlisted_scenes + run.story.len()).sum::<usize>();
 
         if let Some(stage) = snapshot.stage.as_mut().map(Arc::make_mut) {
-            let earlier: u32 = self.finished.iter().filter_map(|run| run.stage.as_ref()).map(|stage| stage.steps.0).sum();
+            let earlier: u32 = self
+                .finished
+                .iter()
+                .filter_map(|run| run.stage.as_ref())
+                .map(|stage| stage.steps.0)
+                .sum();
             let later = match self.part() {
                 Part::Before => self.later_steps + 1,
                 Part::After => 1,
@@ -127,8 +139,11 @@ impl LessonProgress {
             Some(self.text(run, figure))
         });
 
-        let mut comparison =
-            Comparison { change: self.runs.change.clone(), figures: Vec::new(), prediction: self.runs.prediction.clone() };
+        let mut comparison = Comparison {
+            change: self.runs.change.clone(),
+            figures: Vec::new(),
+            prediction: self.runs.prediction.clone(),
+        };
         for figure in by_importance(&named, &stage.panels) {
             comparison.figures.push((figure, [0, 1].map(|run| self.number(run, figure))));
         }
@@ -139,7 +154,8 @@ impl LessonProgress {
         }
 
         let at = snapshot.clock.elapsed;
-        snapshot.story = vec![Moment { at, scene: Scene { note: Some(note), pause: true, ..Scene::default() } }];
+        snapshot.story =
+            vec![Moment { at, scene: Scene { note: Some(note), pause: true, ..Scene::default() } }];
         snapshot.unlisted_scenes = 0;
         snapshot.slide = 1;
         snapshot.clock.mode = ClockMode::Paused;
@@ -173,7 +189,8 @@ fn figure_of(name: &str) -> Option<(usize, StageFigure)> {
     Some((run, serde_json::from_value(figure.into()).ok()?))
 }
 
-/// The figures that the answer names for both runs, the others that it names, and then those of the last panels.
+/// The figures that the answer names for both runs, the others that it names, and then those of the
+/// last panels.
 fn by_importance(named: &[(usize, StageFigure)], panels: &[StagePanel]) -> Vec<StageFigure> {
     let mut candidates = Vec::new();
     for &(run, figure) in named {
@@ -201,7 +218,8 @@ fn labels_in(note: &str, comparison: &Comparison, run: &Snapshot) -> Vec<Mention
     let mut mentions = Vec::new();
     for (figure, _) in &comparison.figures {
         for word in figure.label(name).split(' ') {
-            let is_subject = word == name || word.starts_with(|character: char| character.is_ascii_digit());
+            let is_subject =
+                word == name || word.starts_with(|character: char| character.is_ascii_digit());
             if is_subject && note.contains(word) {
                 mentions.push(value(word));
             }
@@ -211,5 +229,10 @@ fn labels_in(note: &str, comparison: &Comparison, run: &Snapshot) -> Vec<Mention
 }
 
 fn value(text: &str) -> Mention {
-    Mention { subject: Subject::Value(text.to_owned()), text: text.to_owned(), label: String::new(), figure: None }
+    Mention {
+        subject: Subject::Value(text.to_owned()),
+        text: text.to_owned(),
+        label: String::new(),
+        figure: None,
+    }
 }

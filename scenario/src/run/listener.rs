@@ -12,7 +12,8 @@ pub trait RunListener: Send + Sync {
     /// What only the dashboard that sends the commands needs to know.
     #[doc(hidden)]
     fn report(&self, _report: HostReport) {}
-    /// Whether [`control`](Self::control) needs the state of the expectations several times a second.
+    /// Whether [`control`](Self::control) needs the state of the expectations several times a
+    /// second.
     fn follows_expectations(&self) -> bool {
         true
     }
@@ -22,11 +23,13 @@ pub trait RunListener: Send + Sync {
     }
     /// The run has reached `_now`, and is behind its own clock by `_lag` of real time.
     fn set_time(&self, _now: Time, _lag: Duration) {}
-    /// Blocks until those who follow the run have processed the events so far, so that virtual time does not get ahead of them.
+    /// Blocks until those who follow the run have processed the events so far, so that virtual time
+    /// does not get ahead of them.
     fn wait_until_caught_up(&self) {}
     /// Reports the state of the run so far, and when its expectations are evaluated.
     fn progress(&self, _so_far: &Outcome, _end: Option<Duration>) {}
-    /// The run failed, and its nodes keep running because of [`keep_if_failed`](super::RunSettings::keep_if_failed).
+    /// The run failed, and its nodes keep running because of
+    /// [`keep_if_failed`](super::RunSettings::keep_if_failed).
     fn on_failed_run_kept(&self, _outcome: &Outcome) {}
 }
 

@@ -1,4 +1,5 @@
-//! A simulation for a dashboard that runs on its caller's thread: time passes only while the caller takes turns.
+//! A simulation for a dashboard that runs on its caller's thread: time passes only while the caller
+//! takes turns.
 
 use super::lesson::{LessonProgress, Part};
 use super::save::NO_NAMES;
@@ -69,10 +70,11 @@ pub struct LiveSimulation {
 impl LiveSimulation {
     /// Without a `speed`, the preset and its story set it.
     pub fn start(preset: Preset, speed: Option<Speed>, save: SaveRun) -> Self {
-        let save_unnamed = move |preset: &Preset, changes: &[TimelineEntry], name: Option<&str>| match name {
-            Some(_) => NO_NAMES.to_owned(),
-            None => save(preset, changes),
-        };
+        let save_unnamed =
+            move |preset: &Preset, changes: &[TimelineEntry], name: Option<&str>| match name {
+                Some(_) => NO_NAMES.to_owned(),
+                None => save(preset, changes),
+            };
         Self::begin(preset, speed, Rc::new(save_unnamed))
     }
 
@@ -94,11 +96,15 @@ impl LiveSimulation {
         };
 
         let info = RunInfo::new(&preset, scenario.plan.count, start, settings.speed);
-        let collector =
-            Arc::new(Collector { lines: EventQueue::with_capacity(EVENTS), reports: Mutex::default(), now: Mutex::new(start) });
+        let collector = Arc::new(Collector {
+            lines: EventQueue::with_capacity(EVENTS),
+            reports: Mutex::default(),
+            now: Mutex::new(start),
+        });
         let fold = EventFold::new(&info, Arc::clone(&collector.lines)).keeping_current();
 
-        let scenario = scenario.settings(settings).sink(collector.lines.sink()).listener(collector.clone());
+        let scenario =
+            scenario.settings(settings).sink(collector.lines.sink()).listener(collector.clone());
         let mut runner = scenario.on_save_as(for_preset(&save, &preset)).into_runner();
         runner.play_freely(&preset);
         runner.start();
@@ -119,9 +125,13 @@ impl LiveSimulation {
         }
     }
 
-    /// Starts the first run of a lesson. The slide after its last one starts the second, and the one after that is the answer.
+    /// Starts the first run of a lesson. The slide after its last one starts the second, and the
+    /// one after that is the answer.
     pub fn start_lesson(runs: LessonRuns, save: SaveRun) -> Self {
-        Self { lesson: Some(Box::new(LessonProgress::new(runs.clone()))), ..Self::start(runs.before, None, save) }
+        Self {
+            lesson: Some(Box::new(LessonProgress::new(runs.clone()))),
+            ..Self::start(runs.before, None, save)
+        }
     }
 
     /// Replaces the way to save by one that also takes a name.
@@ -141,8 +151,13 @@ impl LiveSimulation {
     fn collect(&mut self) {
         let now = *lock(&self.collector.now);
         self.fold.catch_up(now, |line| {
-            let is_private = matches!(line, Record::Control { control, .. } if !control.is_recorded());
-            if let Some(recording) = self.recording.as_mut().filter(|recording| recording.len() < MAX_RECORDING && !is_private) {
+            let is_private =
+                matches!(line, Record::Control { control, .. } if !control.is_recorded());
+            if let Some(recording) = self
+                .recording
+                .as_mut()
+                .filter(|recording| recording.len() < MAX_RECORDING && !is_private)
+            {
                 push_line(recording, line.to_json(self.info.start).get());
             }
         });
@@ -151,7 +166,8 @@ impl LiveSimulation {
         }
     }
 
-    /// Whether the story has reached a slide that no snapshot has shown. A dashboard can only return to those that it has seen.
+    /// Whether the story has reached a slide that no snapshot has shown. A dashboard can only
+    /// return to those that it has seen.
     pub fn has_new_slide(&self) -> bool {
         self.fold.state.base.slide != self.shown_slide
     }

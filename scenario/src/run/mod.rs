@@ -1,9 +1,11 @@
 //! Runs a preset.
 //!
-//! The [`NodeFactory`] derives the keys, the chain and the configuration of each node from the preset. The [`FaultScheduler`] turns
-//! the timeline and the user's faults into [`Action`]s, and a [`Backend`] performs them: in virtual time, or over TCP.
+//! The [`NodeFactory`] derives the keys, the chain and the configuration of each node from the
+//! preset. The [`FaultScheduler`] turns the timeline and the user's faults into [`Action`]s, and a
+//! [`Backend`] performs them: in virtual time, or over TCP.
 //!
-//! A [`Scenario`] sets up a run, and the [`ScenarioRunner`] loops over these steps, between which it executes the user's commands:
+//! A [`Scenario`] sets up a run, and the [`ScenarioRunner`] loops over these steps, between which
+//! it executes the user's commands:
 //!
 //! | Step | File | State |
 //! |---|---|---|
@@ -47,7 +49,10 @@ mod user_changes;
 pub use crate::compat::hosts::{NodeCommand, node_command, supported_controls};
 pub use backend::{Action, Backend, NodeAction, SimulationBackend, clock_lead, system_time};
 #[cfg(feature = "tcp")]
-pub use backend::{CHILD_COMMAND, DeletionWatch, Heartbeat, NodeClients, RunDirectory, SocketBackend, read_setup, run_child};
+pub use backend::{
+    CHILD_COMMAND, DeletionWatch, Heartbeat, NodeClients, RunDirectory, SocketBackend, read_setup,
+    run_child,
+};
 pub use browser_host::BrowserHost;
 pub use commands::CommandRequest;
 pub use faults::{FaultScheduler, OwnFaults};

@@ -1,4 +1,5 @@
-//! Builds the keys, the chain and the configuration of a preset's nodes, the same for every backend.
+//! Builds the keys, the chain and the configuration of a preset's nodes, the same for every
+//! backend.
 
 use super::adversary::double_spend::{self, Series};
 use super::adversary::switch;
@@ -10,10 +11,13 @@ use crate::preset::{AttackKind, NetworkProfile, Preset, Seal};
 use crate::topology::components;
 use rumormill_node::chain::limits::MAX_MEMORY_PLOT;
 use rumormill_node::chain::limits::{COIN, RETARGET_BLOCKS};
-use rumormill_node::chain::{AccountId, Block, ChainSpec, KeyPair, Ledger, MiningJob, Need, NodeId, Snapshot, Stream};
+use rumormill_node::chain::{
+    AccountId, Block, ChainSpec, KeyPair, Ledger, MiningJob, Need, NodeId, Snapshot, Stream,
+};
 use rumormill_node::link::MILLION;
 use rumormill_node::proto::{
-    BehaviorWrapper, Config, Discovery, Mining, NatTraversal, ProtocolFactories, Relay, Situation, Timing,
+    BehaviorWrapper, Config, Discovery, Mining, NatTraversal, ProtocolFactories, Relay, Situation,
+    Timing,
 };
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_map::SmallMap;
@@ -32,7 +36,10 @@ const KEY_DOMAIN: &[u8] = b"rumormill/cluster/key/1";
 
 /// The key pair of a node in a cluster with this seed.
 pub fn node_keys(seed: u64, node: u32) -> KeyPair {
-    let digest = Sha256::new().chain_update(KEY_DOMAIN).chain_update(seed.to_le_bytes()).chain_update(node.to_le_bytes());
+    let digest = Sha256::new()
+        .chain_update(KEY_DOMAIN)
+        .chain_update(seed.to_le_bytes())
+        .chain_update(node.to_le_bytes());
     KeyPair::from_seed(digest.finalize().into())
 }
 
@@ -41,7 +48,8 @@ pub fn node_seed(seed: u64, node: u32) -> u64 {
     derived_seed(seed, u64::from(node))
 }
 
-/// The chain of a preset's nodes: the lab's, with the preset's block time and an account for each of these nodes.
+/// The chain of a preset's nodes: the lab's, with the preset's block time and an account for each
+/// of these nodes.
 pub fn genesis_spec(preset: &Preset, ids: &[NodeId]) -> ChainSpec {
     let chain = &preset.chain;
     let mut spec = ChainSpec::lab();
@@ -63,25 +71,35 @@ pub fn genesis_spec(preset: &Preset, ids: &[NodeId]) -> ChainSpec {
         let difficulty = match seal {
             Seal::Work => u128::from(block_time_ms) * power / (1_000 * searches),
             // The expected number of plot entries or weights, whatever the block time is.
-            Seal::Space => initial_total(preset, |tries_per_second| Mining { tries_per_second }.plot_entries(divisor)),
+            Seal::Space => initial_total(preset, |tries_per_second| {
+                Mining { tries_per_second }.plot_entries(divisor)
+            }),
             Seal::Clock => power,
         };
         let initial_difficulty = u64::try_from(difficulty).unwrap_or(u64::MAX).max(1);
-        let (seal, max_transactions, reward) = (seal.into(), max_transactions as usize, u64::from(reward) * COIN);
+        let (seal, max_transactions, reward) =
+            (seal.into(), max_transactions as usize, u64::from(reward) * COIN);
         if spec.constant_difficulty {
             return Stream { seal, block_time_ms, initial_difficulty, reward, max_transactions };
         }
-        // With a target of T, retargeting over N blocks settles at a mean interval of T · (1 + 1 / 2N): solve times vary, and the
-        // difficulty follows their inverse.
+        // With a target of T, retargeting over N blocks settles at a mean interval of T · (1 + 1 /
+        // 2N): solve times vary, and the difficulty follows their inverse.
         let twice = 2 * RETARGET_BLOCKS;
-        let block_time_ms = block_time_ms.saturating_mul(twice).saturating_add(RETARGET_BLOCKS) / (twice + 1);
+        let block_time_ms =
+            block_time_ms.saturating_mul(twice).saturating_add(RETARGET_BLOCKS) / (twice + 1);
         Stream { seal, block_time_ms, initial_difficulty, reward, max_transactions }
     };
     let first = stream(mining.seal, mining.block_time, chain.max_transactions, chain.reward);
-    let more = chain.streams.iter().map(|more| stream(more.seal, more.block_time, more.max_transactions, more.reward));
+    let more = chain
+        .streams
+        .iter()
+        .map(|more| stream(more.seal, more.block_time, more.max_transactions, more.reward));
     let more_streams = more.collect();
     if seals.into_iter().any(|seal| seal == Seal::Clock) {
-        spec.weights = (0..).zip(ids).filter_map(|(node, id)| Some((id.account(), preset.hash_rate(node)?))).collect();
+        spec.weights = (0..)
+            .zip(ids)
+            .filter_map(|(node, id)| Some((id.account(), preset.hash_rate(node)?)))
+            .collect();
         spec.weights.shared_sort();
     }
     let Stream { seal, block_time_ms, initial_difficulty, .. } = first;
@@ -90,7 +108,8 @@ pub fn genesis_spec(preset: &Preset, ids: &[NodeId]) -> ChainSpec {
 
 /// Enough for the transfers that a node submits until they are mined.
 fn initial_balance(preset: &Preset) -> u64 {
-    let block_time = preset.nodes.mining.as_ref().map_or(Duration::ZERO, |mining| mining.block_time);
+    let block_time =
+        preset.nodes.mining.as_ref().map_or(Duration::ZERO, |mining| mining.block_time);
     let time = AGREEMENT_GRACE.max(block_time.saturating_mul(SETTLING_BLOCKS));
     let payers = preset.traffic.nodes.size(preset.nodes.count).max(1);
     let transfers = preset.traffic.transactions_per_second / f64::from(payers) * time.as_secs_f64();
@@ -99,23 +118,37 @@ fn initial_balance(preset: &Preset) -> u64 {
 
 /// What all plots are divided by, so that the largest one fits into memory and the shares stay.
 fn plot_divisor(preset: &Preset) -> u64 {
-    (0..preset.nodes.count).filter_map(|node| preset.hash_rate(node)).max().unwrap_or(1).div_ceil(MAX_MEMORY_PLOT).max(1)
+    (0..preset.nodes.count)
+        .filter_map(|node| preset.hash_rate(node))
+        .max()
+        .unwrap_or(1)
+        .div_ceil(MAX_MEMORY_PLOT)
+        .max(1)
 }
 
-/// The sum of what follows from the hash rates of all miners that run from the start, or of all miners if none of them does.
+/// The sum of what follows from the hash rates of all miners that run from the start, or of all
+/// miners if none of them does.
 fn initial_total(preset: &Preset, of_rate: impl Fn(u64) -> u64) -> u128 {
-    let nodes = || (0..preset.nodes.count).filter_map(|node| Some((node, u128::from(of_rate(preset.hash_rate(node)?)))));
-    let initial: u128 = nodes().filter(|(node, _)| preset.nodes.starts.contains(*node)).map(|(_, power)| power).sum();
+    let nodes = || {
+        (0..preset.nodes.count)
+            .filter_map(|node| Some((node, u128::from(of_rate(preset.hash_rate(node)?)))))
+    };
+    let initial: u128 = nodes()
+        .filter(|(node, _)| preset.nodes.starts.contains(*node))
+        .map(|(_, power)| power)
+        .sum();
     if initial > 0 { initial } else { nodes().map(|(_, power)| power).sum() }
 }
 
-/// Mines a chain before the run, for nodes that others have to catch up with: `count` empty blocks on top of genesis, one block
-/// time apart, by each of `miners` in turn.
+/// Mines a chain before the run, for nodes that others have to catch up with: `count` empty blocks
+/// on top of genesis, one block time apart, by each of `miners` in turn.
 pub(super) fn mine_chain(spec: &Arc<ChainSpec>, count: u32, miners: &[AccountId]) -> Batch {
     let mut ledger = Ledger::new(Arc::clone(spec));
     let blocks = extend_chain(&mut ledger, count, miners);
     Batch {
-        snapshot: ledger.snapshot().map(|(tip, state)| Snapshot { id: tip.id, state: state.clone() }),
+        snapshot: ledger
+            .snapshot()
+            .map(|(tip, state)| Snapshot { id: tip.id, state: state.clone() }),
         ..Batch::new(blocks, ledger.tip().id, ledger.state().clone())
     }
 }
@@ -206,19 +239,23 @@ pub struct NodePlan {
 }
 
 impl NodeFactory {
-    /// `start_ms` is when the run begins, in Unix milliseconds. Without it the run begins at a fixed time, as a simulation does.
+    /// `start_ms` is when the run begins, in Unix milliseconds. Without it the run begins at a
+    /// fixed time, as a simulation does.
     pub fn new(preset: &Preset, start_ms: Option<u64>) -> Self {
-        let keys: Vec<_> = (0..preset.nodes.count).map(|node| node_keys(preset.seed, node)).collect();
+        let keys: Vec<_> =
+            (0..preset.nodes.count).map(|node| node_keys(preset.seed, node)).collect();
         let ids: Arc<[NodeId]> = keys.iter().map(KeyPair::node_id).collect();
         let mut spec = genesis_spec(preset, &ids);
         let history = Duration::from_millis(spec.block_time_ms).saturating_mul(preset.chain.blocks);
         if let Some(start) = start_ms {
-            spec.genesis_time = start.saturating_sub(u64::try_from(history.as_millis()).unwrap_or(u64::MAX));
+            spec.genesis_time =
+                start.saturating_sub(u64::try_from(history.as_millis()).unwrap_or(u64::MAX));
         }
         let mut neighbors = vec![Vec::new(); preset.nodes.count as usize];
         let mut edges = preset.edges();
         if preset.nodes.seek_peers() {
-            // Parts of the network without a link between them find each other if a node of each knows one of another.
+            // Parts of the network without a link between them find each other if a node of each
+            // knows one of another.
             let parts = components(&edges, preset.nodes.count);
             edges.extend(parts.iter().skip(1).map(|lowest| (parts[0], *lowest)));
         }
@@ -228,7 +265,8 @@ impl NodeFactory {
         }
         let (protocols, preloaded) = (ProtocolFactories::default(), OnceLock::new());
         let preferred_miners = preferred_miners(preset, &ids);
-        let (longest_round_trip, plot_divisor, preset) = (preset.longest_round_trip(), plot_divisor(preset), preset.clone());
+        let (longest_round_trip, plot_divisor, preset) =
+            (preset.longest_round_trip(), plot_divisor(preset), preset.clone());
         let spec = Arc::new(spec);
         Self {
             spec,
@@ -257,9 +295,11 @@ impl NodeFactory {
         self.adjustment = Some(Arc::new(adjustment));
     }
 
-    /// The ids that the cluster's own nodes can have on sockets, including any that are added later.
+    /// The ids that the cluster's own nodes can have on sockets, including any that are added
+    /// later.
     pub fn possible_ids(&self) -> Arc<[NodeId]> {
-        let derive = || (0..MAX_NODES).map(|node| node_keys(self.preset.seed, node).node_id()).collect();
+        let derive =
+            || (0..MAX_NODES).map(|node| node_keys(self.preset.seed, node).node_id()).collect();
         Arc::clone(self.possible_ids.get_or_init(derive))
     }
 
@@ -271,11 +311,14 @@ impl NodeFactory {
         if !self.preset.chain.nodes.contains(node) {
             return Ok(());
         }
-        let preloaded = self.preloaded.get_or_init(|| mine_chain(&self.spec, self.preset.chain.blocks, &self.earlier_miners()));
+        let preloaded = self.preloaded.get_or_init(|| {
+            mine_chain(&self.spec, self.preset.chain.blocks, &self.earlier_miners())
+        });
         if preloaded.blocks.is_empty() { Ok(()) } else { store.commit(preloaded) }
     }
 
-    /// Who has mined the preloaded chain: the miners, except for newcomers, which join later and have to download it.
+    /// Who has mined the preloaded chain: the miners, except for newcomers, which join later and
+    /// have to download it.
     fn earlier_miners(&self) -> Vec<AccountId> {
         let nodes = &self.preset.nodes;
         let mut veterans = Vec::new();
@@ -303,7 +346,10 @@ impl NodeFactory {
 
     /// The id of a node, also of one that is added.
     pub fn id(&self, node: u32) -> NodeId {
-        self.ids.get(node as usize).copied().unwrap_or_else(|| node_keys(self.preset.seed, node).node_id())
+        self.ids
+            .get(node as usize)
+            .copied()
+            .unwrap_or_else(|| node_keys(self.preset.seed, node).node_id())
     }
 
     /// The nodes that the topology links to `node`.
@@ -314,7 +360,9 @@ impl NodeFactory {
     /// The lowest latency of the topology's links.
     pub fn lowest_latency(&self) -> Duration {
         let table = LinkRules::new(&self.preset);
-        let links = (0..).zip(&self.neighbors).flat_map(|(from, others)| others.iter().map(move |to| (from, *to)));
+        let links = (0..)
+            .zip(&self.neighbors)
+            .flat_map(|(from, others)| others.iter().map(move |to| (from, *to)));
         links.map(|(from, to)| table.conditions(from, to).latency).min().unwrap_or_default()
     }
 
@@ -322,14 +370,27 @@ impl NodeFactory {
     pub fn node(&self, node: u32, bootstrap: Vec<SocketAddr>) -> NodePlan {
         let attack = self.preset.attack(node);
         let seed = node_seed(self.preset.seed, node);
-        let keys = self.keys.get(node as usize).cloned().unwrap_or_else(|| node_keys(self.preset.seed, node));
+        let keys = self
+            .keys
+            .get(node as usize)
+            .cloned()
+            .unwrap_or_else(|| node_keys(self.preset.seed, node));
         let wrapper = match attack {
             None => switch::wrapper(keys.clone(), seed),
             Some(AttackKind::DoubleSpend { attempt, attempts, pause }) => {
-                let series = Series { attempt: attempt.for_node(self.id(attempt.victim)), count: *attempts, pause: *pause };
+                let series = Series {
+                    attempt: attempt.for_node(self.id(attempt.victim)),
+                    count: *attempts,
+                    pause: *pause,
+                };
                 double_spend::wrapper(keys.clone(), series)
             }
-            Some(attack) => adversary::wrapper(attack.clone(), seed, self.colluders(attack), Arc::clone(&self.ids)),
+            Some(attack) => adversary::wrapper(
+                attack.clone(),
+                seed,
+                self.colluders(attack),
+                Arc::clone(&self.ids),
+            ),
         };
         #[cfg_attr(not(feature = "testing"), expect(unused_mut))]
         let mut plan = NodePlan {
@@ -348,13 +409,15 @@ impl NodeFactory {
 
     /// The ids of all nodes with this attack.
     fn colluders(&self, attack: &AttackKind) -> ColluderIds {
-        let ids = (0..).zip(&*self.ids).filter(|(node, _)| self.preset.attack(*node) == Some(attack));
+        let ids =
+            (0..).zip(&*self.ids).filter(|(node, _)| self.preset.attack(*node) == Some(attack));
         Arc::new(ids.map(|(_, id)| *id).collect())
     }
 
     /// The members are the nodes of the preset, so one that is added to the run is none.
     fn situation(&self, node: u32) -> Situation {
-        let situation = Situation::new(self.preset.node_name(node), Arc::clone(&self.ids), Map::new());
+        let situation =
+            Situation::new(self.preset.node_name(node), Arc::clone(&self.ids), Map::new());
         situation.with_shared_params(Arc::clone(self.params_of(node)))
     }
 
@@ -367,16 +430,25 @@ impl NodeFactory {
         let defaults = Config::default();
         let degree = self.neighbors(node).len();
         let settings = self.preset.settings(node);
-        let (exchange, kademlia) = (settings.peer_exchange.unwrap_or(false), settings.kademlia.unwrap_or(false));
-        let timing = if settings.profile == Some(NetworkProfile::Public) { Timing::PUBLIC } else { Timing::LAB };
+        let (exchange, kademlia) =
+            (settings.peer_exchange.unwrap_or(false), settings.kademlia.unwrap_or(false));
+        let timing = if settings.profile == Some(NetworkProfile::Public) {
+            Timing::PUBLIC
+        } else {
+            Timing::LAB
+        };
         // A lost packet costs another one and a half round trips.
         let timeout = self.longest_round_trip.saturating_mul(3);
         let mut config = Config {
             bootstrap,
             mining: self.preset.hash_rate(node).map(|tries_per_second| Mining { tries_per_second }),
             // Every link of the topology needs a slot, unless the preset sets other limits.
-            max_outbound: settings.max_outbound.map_or(defaults.max_outbound.max(degree), |limit| limit as usize),
-            max_inbound: settings.max_inbound.map_or(defaults.max_inbound.max(degree), |limit| limit as usize),
+            max_outbound: settings
+                .max_outbound
+                .map_or(defaults.max_outbound.max(degree), |limit| limit as usize),
+            max_inbound: settings
+                .max_inbound
+                .map_or(defaults.max_inbound.max(degree), |limit| limit as usize),
             min_peers: if exchange || kademlia { defaults.min_peers.max(degree) } else { degree },
             timing: Timing {
                 handshake: timing.handshake.max(timeout),
@@ -398,7 +470,8 @@ impl NodeFactory {
                 (true, _) => NatTraversal::Punching,
             },
             // An attack changes what is sent after the node has counted it.
-            reports_peer_messages: self.preset.nodes.count <= DETAILED_NODES && self.preset.attack(node).is_none(),
+            reports_peer_messages: self.preset.nodes.count <= DETAILED_NODES
+                && self.preset.attack(node).is_none(),
             plot_divisor: self.plot_divisor,
             situation: (!self.protocols.is_empty()).then(|| Arc::new(self.situation(node))),
             ..defaults
@@ -411,21 +484,28 @@ impl NodeFactory {
     }
 }
 
-/// The honest miners that continue on the blocks of selfish pools when two branches are equally long, each with the accounts of these
-/// pools. A pool has as many followers as have its share of the honest hash power.
+/// The honest miners that continue on the blocks of selfish pools when two branches are equally
+/// long, each with the accounts of these pools. A pool has as many followers as have its share of
+/// the honest hash power.
 fn preferred_miners(preset: &Preset, ids: &[NodeId]) -> SmallMap<u32, Arc<[AccountId]>> {
     let nodes = || 0..preset.nodes.count;
-    let honest: Vec<_> =
-        nodes().filter(|node| preset.attack(*node).is_none()).filter_map(|node| Some((node, preset.hash_rate(node)?))).collect();
+    let honest: Vec<_> = nodes()
+        .filter(|node| preset.attack(*node).is_none())
+        .filter_map(|node| Some((node, preset.hash_rate(node)?)))
+        .collect();
     let total: u64 = honest.iter().map(|(_, power)| power).sum();
     let mut preferred = SmallMap::<u32, Arc<[AccountId]>>::new();
-    let attacks: Vec<_> = preset.adversaries.iter().map(|adversaries| &adversaries.attack).collect();
+    let attacks: Vec<_> =
+        preset.adversaries.iter().map(|adversaries| &adversaries.attack).collect();
     for (position, attack) in attacks.iter().enumerate() {
         let AttackKind::SelfishMining { followers: Some(share), .. } = attack else { continue };
         if attacks[..position].contains(attack) {
             continue;
         }
-        let pool = (0..).zip(ids).filter(|(node, _)| preset.attack(*node) == Some(attack)).map(|(_, id)| id.account());
+        let pool = (0..)
+            .zip(ids)
+            .filter(|(node, _)| preset.attack(*node) == Some(attack))
+            .map(|(_, id)| id.account());
         let pool: Arc<[AccountId]> = pool.collect::<SmallSet<_>>().into_iter().collect();
         let limit = u128::from(total) * u128::from(*share) / u128::from(MILLION);
         let mut sum = 0u128;
@@ -435,7 +515,13 @@ fn preferred_miners(preset: &Preset, ids: &[NodeId]) -> SmallMap<u32, Arc<[Accou
                 sum += u128::from(*power);
                 let others = preferred.get_or_insert_with(*node, || Arc::clone(&pool));
                 if !Arc::ptr_eq(others, &pool) {
-                    *others = others.iter().chain(&*pool).copied().collect::<SmallSet<_>>().into_iter().collect();
+                    *others = others
+                        .iter()
+                        .chain(&*pool)
+                        .copied()
+                        .collect::<SmallSet<_>>()
+                        .into_iter()
+                        .collect();
                 }
             }
         }
@@ -451,7 +537,11 @@ mod tests {
 
     #[test]
     fn genesis_depends_on_the_seed_only() {
-        let genesis = |seed| NodeFactory::new(&Preset { seed, ..Preset::find("hello").unwrap() }, Some(5)).spec.genesis_id();
+        let genesis = |seed| {
+            NodeFactory::new(&Preset { seed, ..Preset::find("hello").unwrap() }, Some(5))
+                .spec
+                .genesis_id()
+        };
         assert_eq!(genesis(1), genesis(1));
         assert_ne!(genesis(1), genesis(2));
         assert_ne!(node_seed(1, 0), node_seed(1, 1));
@@ -461,8 +551,12 @@ mod tests {
     fn chain_has_the_preset_block_time_and_an_account_per_node() {
         let preset = Preset { seed: 42, ..Preset::find("ring-8").unwrap() };
         let spec = NodeFactory::new(&preset, Some(5)).spec;
-        // Eight miners with 2,000 tries per second, and a block every 4 s. 3,879 ms are 32/33 of 4 s.
-        assert_eq!((spec.block_time_ms, spec.initial_difficulty, spec.genesis_time), (3_879, 64_000, 5));
+        // Eight miners with 2,000 tries per second, and a block every 4 s. 3,879 ms are 32/33 of 4
+        // s.
+        assert_eq!(
+            (spec.block_time_ms, spec.initial_difficulty, spec.genesis_time),
+            (3_879, 64_000, 5)
+        );
         let (_, state) = spec.genesis();
         for node in 0..8 {
             assert_eq!(state.get(&node_keys(42, node).account_id()).unwrap().balance, ALLOCATION);
@@ -479,19 +573,28 @@ mod tests {
         let stored = store.load().unwrap().unwrap();
         let ledger = Ledger::restore(spec.clone(), stored).unwrap();
         assert_eq!(ledger.tip().height, 60);
-        assert_eq!(ledger.header(&ledger.tip().id).unwrap().time, spec.genesis_time + 60 * spec.block_time_ms);
+        assert_eq!(
+            ledger.header(&ledger.tip().id).unwrap().time,
+            spec.genesis_time + 60 * spec.block_time_ms
+        );
     }
 
     /// The number of blocks in the first minute of 20 runs with two miners.
     fn blocks_of_first_minutes(mining: &str, rest: &str) -> u64 {
         let text = format!(
-            "title = \"T\"\nabout = \"A\"\nseed = 1\nengine = \"simulation\"\n[topology]\nkind = \"mesh\"\n[nodes]\ncount = 2\n\
-             mining = {{ nodes = \"all\", block_time = \"5s\", tries_per_second = 60, {mining} }}\n{rest}"
+            "title = \"T\"\nabout = \"A\"\nseed = 1\nengine = \"simulation\"\n[topology]\nkind = \
+             \"mesh\"\n[nodes]\ncount = 2\nmining = {{ nodes = \"all\", block_time = \"5s\", \
+             tries_per_second = 60, {mining} }}\n{rest}"
         );
-        let text = if rest.contains("[[nodes.group]]") { text.replace("count = 2\n", "count = 1\n") } else { text };
+        let text = if rest.contains("[[nodes.group]]") {
+            text.replace("count = 2\n", "count = 1\n")
+        } else {
+            text
+        };
         let parsed = Preset::parse("modes", &text).unwrap_or_else(|error| panic!("{error}"));
         let height = |seed| {
-            let mut backend = SimulationBackend::new(&NodeFactory::new(&Preset { seed, ..parsed.clone() }, None));
+            let mut backend =
+                SimulationBackend::new(&NodeFactory::new(&Preset { seed, ..parsed.clone() }, None));
             (0..parsed.nodes.count)
                 .filter(|node| parsed.nodes.starts.contains(*node))
                 .for_each(|node| backend.control(node, NodeAction::Start).unwrap());
@@ -504,8 +607,12 @@ mod tests {
     #[test]
     fn first_blocks_have_the_right_difficulty_in_every_mode() {
         let group = "[[nodes.group]]\nname = \"g\"\ncount = 1\n";
-        let streams =
-            |seal| format!("[[chain.stream]]\nseal = \"{seal}\"\nblock_time = \"5s\"\nmax_transactions = 0\nreward = 0");
+        let streams = |seal| {
+            format!(
+                "[[chain.stream]]\nseal = \"{seal}\"\nblock_time = \"5s\"\nmax_transactions = \
+                 0\nreward = 0"
+            )
+        };
         let modes = [
             ("seal = \"work\"", String::new(), 240),
             ("seal = \"space\"", String::new(), 240),
@@ -519,7 +626,10 @@ mod tests {
         ];
         for (mining, rest, expected) in modes {
             let blocks = blocks_of_first_minutes(mining, &rest);
-            assert!(blocks.abs_diff(expected) < expected / 5, "{blocks} blocks instead of {expected}: {mining} {rest}");
+            assert!(
+                blocks.abs_diff(expected) < expected / 5,
+                "{blocks} blocks instead of {expected}: {mining} {rest}"
+            );
         }
     }
 
@@ -528,7 +638,9 @@ mod tests {
         let factory = NodeFactory::new(preset, None);
         factory.store(0);
         let blocks = &factory.preloaded.get().unwrap().blocks;
-        (0..preset.nodes.count).filter(|node| blocks.iter().any(|it| it.header.miner == factory.id(*node).account())).collect()
+        (0..preset.nodes.count)
+            .filter(|node| blocks.iter().any(|it| it.header.miner == factory.id(*node).account()))
+            .collect()
     }
 
     #[test]
@@ -537,15 +649,19 @@ mod tests {
         assert_eq!(credited_nodes(&preset), [0, 1]);
 
         preset.chain.nodes = crate::Selection::All;
-        assert_eq!(credited_nodes(&preset), [0, 1, 2], "a node that brings the chain along may have mined it");
+        assert_eq!(
+            credited_nodes(&preset),
+            [0, 1, 2],
+            "a node that brings the chain along may have mined it"
+        );
     }
 
     #[test]
     fn chain_is_preloaded_even_if_all_miners_are_newcomers() {
-        let text = "title = 'T'\nabout = 'A'\nseed = 1\nengine = 'simulation'\ntopology.kind = 'mesh'\n\
-                    chain = { blocks = 4, nodes = 'n0' }\n\
-                    nodes = { count = 1, mining = { nodes = 'n1', block_time = '1s', tries_per_second = 4 }, \
-                    group = [{ name = 'late', count = 1, joins = '5s' }] }";
+        let text = "title = 'T'\nabout = 'A'\nseed = 1\nengine = 'simulation'\ntopology.kind = \
+                    'mesh'\nchain = { blocks = 4, nodes = 'n0' }\nnodes = { count = 1, mining = { \
+                    nodes = 'n1', block_time = '1s', tries_per_second = 4 }, group = [{ name = \
+                    'late', count = 1, joins = '5s' }] }";
         assert_eq!(credited_nodes(&Preset::parse("late", text).unwrap()), [0]);
     }
 }

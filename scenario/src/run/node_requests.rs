@@ -1,7 +1,7 @@
 //! Carries out a [`NodeRequest`] and words its answer, wherever the node runs.
 //!
-//! Every host passes its requests to a [`NodeExecutor`]. They differ only in their [`NodeAccess`]: a task in this process, a
-//! simulation, a cluster's backend, or an RPC client.
+//! Every host passes its requests to a [`NodeExecutor`]. They differ only in their [`NodeAccess`]:
+//! a task in this process, a simulation, a cluster's backend, or an RPC client.
 
 use crate::state::model::{Answer, Began, NodeRequest, Receipt, Refusal, RelayKind, Sent};
 use crate::values::format::{coins, plural};
@@ -28,7 +28,8 @@ pub trait NodeAccess {
     /// Has the node mine blocks at once. Returns what identifies the first of them.
     async fn mine(&mut self, blocks: u32) -> Result<Option<Sent>, String>;
 
-    /// Stops or resumes mining. Returns the new hashes per second, or `None` if there was nothing to change.
+    /// Stops or resumes mining. Returns the new hashes per second, or `None` if there was nothing
+    /// to change.
     async fn switch_mining(&mut self, is_on: bool) -> Result<Option<u64>, String>;
 
     /// Where the node with this index listens, if both are in one cluster.
@@ -95,7 +96,10 @@ fn mined(name: &str, blocks: u32, first: Option<Sent>) -> Receipt {
 
 fn switched_mining(index: u32, name: &str, is_on: bool, rate: Option<u64>) -> Answer {
     match rate {
-        Some(rate) => Ok(Receipt { text: describe_switch(name, is_on), began: Began::Mining(vec![(index, rate)]) }),
+        Some(rate) => Ok(Receipt {
+            text: describe_switch(name, is_on),
+            began: Began::Mining(vec![(index, rate)]),
+        }),
         None if is_on => Err(Refusal::Needless(format!("{name} is mining already"))),
         None => Err(Refusal::Needless(format!("{name} isn't mining"))),
     }
@@ -130,21 +134,34 @@ type Addresses<'a> = &'a dyn Fn(u32) -> Option<SocketAddr>;
 impl Step {
     /// # Errors
     /// A message for the user, if an address or id is invalid.
-    pub(crate) fn of(request: &NodeRequest, addresses: Addresses<'_>, resolves_names: bool) -> Result<Self, String> {
+    pub(crate) fn of(
+        request: &NodeRequest,
+        addresses: Addresses<'_>,
+        resolves_names: bool,
+    ) -> Result<Self, String> {
         let translation = match *request {
             NodeRequest::Mine { blocks } => return Ok(Self::Mine(blocks)),
             NodeRequest::Mining { is_on } => return Ok(Self::SwitchMining(is_on)),
 
             NodeRequest::Publish => {
-                let message =
-                    Command::Publish { topic: "test".to_owned(), kind: "message".to_owned(), data: vec![0; TEST_MESSAGE] };
+                let message = Command::Publish {
+                    topic: "test".to_owned(),
+                    kind: "message".to_owned(),
+                    data: vec![0; TEST_MESSAGE],
+                };
                 Translation::new(message, "publishes a message of 1 KiB; view 4 shows its path")
             }
-            NodeRequest::Rumor { ref text } => Translation::new(rumor::command(text), "spreads your rumor"),
+            NodeRequest::Rumor { ref text } => {
+                Translation::new(rumor::command(text), "spreads your rumor")
+            }
             NodeRequest::Pay { ref to, ref name, amount, fee } => {
                 let receiver = parse_id(to)?;
-                let description = format!("pays {} coins to {}", coins(amount), called(&receiver, name));
-                Translation::new(Command::Transfer { to: receiver.account(), amount, fee }, description)
+                let description =
+                    format!("pays {} coins to {}", coins(amount), called(&receiver, name));
+                Translation::new(
+                    Command::Transfer { to: receiver.account(), amount, fee },
+                    description,
+                )
             }
             NodeRequest::Replace { transfer } => {
                 let Transfer { to, amount, fee, nonce, .. } = transfer;
@@ -155,7 +172,11 @@ impl Step {
             NodeRequest::Connect { ref address } => match parse_peer(address, addresses)? {
                 peer if resolves_names => connect(peer),
                 peer => match peer.with_localhost_resolved() {
-                    Peer::Named(_) => return Err(format!("{address:?} is a name: write the address, as in 127.0.0.1:8080")),
+                    Peer::Named(_) => {
+                        return Err(format!(
+                            "{address:?} is a name: write the address, as in 127.0.0.1:8080"
+                        ));
+                    }
                     resolved => connect(resolved),
                 },
             },
@@ -169,11 +190,17 @@ impl Step {
             }
             NodeRequest::Disconnect { ref id, ref name } => {
                 let peer = parse_id(id)?;
-                Translation::new(Command::Disconnect(peer), format!("disconnects from {}", called(&peer, name)))
+                Translation::new(
+                    Command::Disconnect(peer),
+                    format!("disconnects from {}", called(&peer, name)),
+                )
             }
             NodeRequest::Ban { ref id, ref name, duration } => {
                 let peer = parse_id(id)?;
-                let ban = Translation::new(Command::Ban { peer, time: duration }, format!("bans {}", called(&peer, name)));
+                let ban = Translation::new(
+                    Command::Ban { peer, time: duration },
+                    format!("bans {}", called(&peer, name)),
+                );
                 Translation { began: Began::Ban(peer), ..ban }
             }
             NodeRequest::Unban { ref id, .. } if let Ok(address) = id.parse::<IpAddr>() => {
@@ -196,8 +223,12 @@ impl Translation {
     /// `id` is that of the payment or message that the node with this name has created.
     fn receipt(self, name: &str, id: Option<Hash256>) -> Receipt {
         let began = match (&self.command, id) {
-            (Command::Publish { .. }, Some(id)) => Began::Sent(Sent::Known { kind: RelayKind::Message, id }),
-            (Command::Transfer { .. }, Some(id)) => Began::Sent(Sent::Known { kind: RelayKind::Transaction, id }),
+            (Command::Publish { .. }, Some(id)) => {
+                Began::Sent(Sent::Known { kind: RelayKind::Message, id })
+            }
+            (Command::Transfer { .. }, Some(id)) => {
+                Began::Sent(Sent::Known { kind: RelayKind::Transaction, id })
+            }
             _ => self.began,
         };
         Receipt { text: format!("{name} {}", self.description), began }
@@ -209,7 +240,10 @@ fn connect(peer: Peer) -> Translation {
     match peer {
         Peer::At(address, id) => {
             let pin = id.map(|id| Command::Pin(address, id));
-            Translation { pin, ..Translation::new(Command::Connect(address), describe(address.to_string())) }
+            Translation {
+                pin,
+                ..Translation::new(Command::Connect(address), describe(address.to_string()))
+            }
         }
         Peer::Named(host) => {
             let description = describe(format!("{}:{}", host.host, host.port));
@@ -249,7 +283,8 @@ impl Peer {
 /// Parses an address or a host name with a port, or the name of a node in this cluster.
 fn parse_peer(text: &str, addresses: Addresses<'_>) -> Result<Peer, String> {
     if let Some(index) = text.strip_prefix('n').and_then(|digits| digits.parse().ok()) {
-        let address = addresses(index).ok_or_else(|| format!("no {text} listens here: {PEER_FORMAT}"))?;
+        let address =
+            addresses(index).ok_or_else(|| format!("no {text} listens here: {PEER_FORMAT}"))?;
         return Ok(Peer::At(address, None));
     }
 
@@ -268,7 +303,11 @@ mod tests {
 
     /// In a cluster whose n5 listens.
     fn translate(request: &NodeRequest) -> Result<Translation, String> {
-        match Step::of(request, &|index| (index == 5).then(|| SocketAddr::from(([10, 0, 0, 5], 8080))), false)? {
+        match Step::of(
+            request,
+            &|index| (index == 5).then(|| SocketAddr::from(([10, 0, 0, 5], 8080))),
+            false,
+        )? {
             Step::Send(translation) => Ok(*translation),
             _ => panic!("{request:?} has no command"),
         }
@@ -287,12 +326,28 @@ mod tests {
             ("8081", "127.0.0.1:8081"),
             ("n5", "10.0.0.5:8080"),
         ] {
-            assert_eq!(connect(text).unwrap().command, Command::Connect(address.parse().unwrap()), "{text}");
+            assert_eq!(
+                connect(text).unwrap().command,
+                Command::Connect(address.parse().unwrap()),
+                "{text}"
+            );
         }
 
-        for invalid in ["n6", "", "127.0.0.1", "127.0.0.1:0", "127.0.0.1:99999", "n-1", "ann.test:8080", "\u{202e}"] {
+        for invalid in [
+            "n6",
+            "",
+            "127.0.0.1",
+            "127.0.0.1:0",
+            "127.0.0.1:99999",
+            "n-1",
+            "ann.test:8080",
+            "\u{202e}",
+        ] {
             let error = connect(invalid).err().unwrap();
-            assert!(error.contains("as in 127.0.0.1:8080") || error.contains("from 1 to 65535"), "{invalid:?}: {error}");
+            assert!(
+                error.contains("as in 127.0.0.1:8080") || error.contains("from 1 to 65535"),
+                "{invalid:?}: {error}"
+            );
         }
     }
 
@@ -301,7 +356,9 @@ mod tests {
         // A peer at `localhost` may listen only on IPv6.
         for name in ["ann.test", "localhost"] {
             let request = NodeRequest::Connect { address: format!("{PEER}@{name}:8080") };
-            let Ok(Step::Send(translation)) = Step::of(&request, &|_| None, true) else { panic!("{name} is refused") };
+            let Ok(Step::Send(translation)) = Step::of(&request, &|_| None, true) else {
+                panic!("{name} is refused")
+            };
 
             let host = HostPeer { host: name.to_owned(), port: 8080, node: Some(PEER) };
             assert_eq!(translation.command, Command::ConnectHost(host));
@@ -313,7 +370,8 @@ mod tests {
 
     #[test]
     fn unban_takes_a_peer_id_or_an_ip_address() {
-        let unban = |id: &str| translate(&NodeRequest::Unban { id: id.to_owned(), name: "bob".to_owned() });
+        let unban =
+            |id: &str| translate(&NodeRequest::Unban { id: id.to_owned(), name: "bob".to_owned() });
 
         assert_eq!(unban(&PEER.to_string()).unwrap().command, Command::Unban(PEER));
         assert_eq!(unban("10.0.0.1").unwrap().command, Command::UnbanAddress([10, 0, 0, 1].into()));
@@ -322,7 +380,8 @@ mod tests {
     }
 
     fn describe_payment(name: &str) -> String {
-        let pay = NodeRequest::Pay { to: PEER.to_string(), name: name.to_owned(), amount: 250, fee: 1 };
+        let pay =
+            NodeRequest::Pay { to: PEER.to_string(), name: name.to_owned(), amount: 250, fee: 1 };
         translate(&pay).unwrap().description
     }
 

@@ -13,7 +13,8 @@ pub(super) struct Pace {
     pub(super) is_paused: bool,
     /// A moment of real time and the time of the run that belongs to it.
     anchor: (Instant, Duration),
-    /// By how much real time the run was behind when that was last measured. Always zero at full speed.
+    /// By how much real time the run was behind when that was last measured. Always zero at full
+    /// speed.
     pub(super) lag: Duration,
 }
 
@@ -37,7 +38,10 @@ impl Pace {
         if self.speed == Speed::FULL {
             return None;
         }
-        let target = self.anchor.1.saturating_add(self.speed.run_time(now.saturating_duration_since(self.anchor.0)));
+        let target = self
+            .anchor
+            .1
+            .saturating_add(self.speed.run_time(now.saturating_duration_since(self.anchor.0)));
         let behind = target.saturating_sub(elapsed);
         self.lag = self.speed.real_time(behind);
         if behind > self.speed.run_time(MAX_LAG) {

@@ -1,6 +1,8 @@
-//! Shows a run to its [`Audience`], and sets its pace: the scenes of its story, the stage, failures and the verdict.
+//! Shows a run to its [`Audience`], and sets its pace: the scenes of its story, the stage, failures
+//! and the verdict.
 //!
-//! Each note of the story is a *slide*, numbered from 1. The presenter only decides when time passes, never what happens.
+//! Each note of the story is a *slide*, numbered from 1. The presenter only decides when time
+//! passes, never what happens.
 
 use super::audience::Audience;
 use super::cluster::Cluster;
@@ -83,7 +85,8 @@ impl Presenter {
     }
 
     pub(super) fn skip_to(&mut self, cluster: &mut Cluster<'_>, moment: Duration) {
-        // A payment can be due within a microsecond, and a note with it. The clock shows both at the start of that microsecond.
+        // A payment can be due within a microsecond, and a note with it. The clock shows both at
+        // the start of that microsecond.
         const REST_OF_MICROSECOND: Duration = Duration::from_nanos(999);
         self.goal = Some(moment.saturating_add(REST_OF_MICROSECOND));
         self.release_scenes(cluster);
@@ -124,21 +127,26 @@ impl Presenter {
         self.show_clock(cluster);
     }
 
-    /// Goes on to a slide if it is the next one. A key press that was meant for an earlier slide has no effect.
+    /// Goes on to a slide if it is the next one. A key press that was meant for an earlier slide
+    /// has no effect.
     pub(super) fn go_to_slide(&mut self, cluster: &mut Cluster<'_>, slide: u32) {
         if slide != self.slides.current + 1 {
             return;
         }
 
         let is_on_its_way = self.slides.request != SlideRequest::None && !self.pace.is_paused;
-        self.slides.request =
-            if is_on_its_way && cluster.story.has_steps_left() { SlideRequest::Hurry } else { SlideRequest::Next };
+        self.slides.request = if is_on_its_way && cluster.story.has_steps_left() {
+            SlideRequest::Hurry
+        } else {
+            SlideRequest::Next
+        };
         if self.pace.is_paused {
             self.resume(cluster);
         }
     }
 
-    /// Shows the scenes that wait behind the current one. Returns whether one of them pauses the run.
+    /// Shows the scenes that wait behind the current one. Returns whether one of them pauses the
+    /// run.
     pub(super) fn release_scenes(&mut self, cluster: &mut Cluster<'_>) -> bool {
         self.slides.is_held = false;
         self.show_scenes(cluster, cluster.elapsed());
@@ -153,7 +161,8 @@ impl Presenter {
 
             let is_slide = scene.note.is_some();
             let is_requested = is_slide && self.slides.request != SlideRequest::None;
-            let pauses = self.pauses_at_scenes && (scene.pause || is_requested) && !self.is_skipping();
+            let pauses =
+                self.pauses_at_scenes && (scene.pause || is_requested) && !self.is_skipping();
             let speed = if self.story_sets_speed { scene.speed } else { None };
 
             // A replay pauses at the scene, and needs the metrics of its note then.
@@ -166,16 +175,25 @@ impl Presenter {
                 self.slides.request = SlideRequest::None;
             }
             if pauses || speed.is_some() {
-                self.set_pace(cluster, speed.unwrap_or(self.pace.speed), pauses || self.pace.is_paused);
+                self.set_pace(
+                    cluster,
+                    speed.unwrap_or(self.pace.speed),
+                    pauses || self.pace.is_paused,
+                );
             }
         }
     }
 
-    /// The note is for the audience, so the author of the script learns from the log which claim has failed.
+    /// The note is for the audience, so the author of the script learns from the log which claim
+    /// has failed.
     fn log_departure(&self, cluster: &Cluster<'_>) {
         if let Some(departure) = cluster.story.next_departure() {
-            let log =
-                RunEvent::Log { level: LogLevel::Warn, node: None, target: "story".to_owned(), text: departure.to_string() };
+            let log = RunEvent::Log {
+                level: LogLevel::Warn,
+                node: None,
+                target: "story".to_owned(),
+                text: departure.to_string(),
+            };
             self.audience.publish(cluster.now(), log);
         }
     }
@@ -214,13 +232,15 @@ impl Presenter {
         }
     }
 
-    /// Shows the failures that are new. Unless they pause the run, call it only at fixed times, so that recordings of a seed are equal.
+    /// Shows the failures that are new. Unless they pause the run, call it only at fixed times, so
+    /// that recordings of a seed are equal.
     pub(super) fn show_failures(&mut self, cluster: &Cluster<'_>, judge: &Judge) {
         let mut failures = judge.failures(cluster);
         failures.retain(|failure| self.audience.failures.is_new(failure));
 
         let stage = cluster.story.staging.as_ref().map(|staging| &staging.stage);
-        let mut shown = failures.iter().filter(|failure| failure.is_of_protocol() || !self.hides_expectations);
+        let mut shown =
+            failures.iter().filter(|failure| failure.is_of_protocol() || !self.hides_expectations);
         if self.pauses_at_failures && shown.any(|failure| failure.interrupts(stage)) {
             self.pause(cluster);
             self.audience.publish_expectations(cluster, judge);
@@ -251,6 +271,7 @@ impl Presenter {
     fn show_clock(&self, cluster: &Cluster<'_>) {
         let mode = if self.pace.is_paused { ClockMode::Paused } else { ClockMode::Live };
         let speed = if cluster.is_simulation() { self.pace.speed } else { Speed::REAL };
-        self.audience.publish(cluster.now(), RunEvent::Clock { mode, speed_percent: speed.percent() });
+        self.audience
+            .publish(cluster.now(), RunEvent::Clock { mode, speed_percent: speed.percent() });
     }
 }

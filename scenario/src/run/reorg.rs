@@ -11,23 +11,31 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use tokio::runtime::Handle;
 use tokio::task::spawn_blocking;
 
-/// Mines a branch of empty blocks that replaces the last `depth` blocks of a node, and those that it adds meanwhile. Its peers follow,
-/// like any others. Returns once the node has stored the branch.
+/// Mines a branch of empty blocks that replaces the last `depth` blocks of a node, and those that
+/// it adds meanwhile. Its peers follow, like any others. Returns once the node has stored the
+/// branch.
 ///
 /// # Errors
 /// Why that is not possible.
 pub async fn reorg(client: &NodeClient, depth: u64) -> Result<String, String> {
-    let fork = client.query(move |state| Fork::find(state.ledger(), depth)).await.map_err(stopped)??;
+    let fork =
+        client.query(move |state| Fork::find(state.ledger(), depth)).await.map_err(stopped)??;
 
     let node = client.clone();
     let runtime = Handle::current();
-    let branch = spawn_blocking(move || fork.replay(&node, &runtime)).await.map_err(|error| error.to_string())??;
+    let branch = spawn_blocking(move || fork.replay(&node, &runtime))
+        .await
+        .map_err(|error| error.to_string())??;
 
     let switched = tokio::time::timeout(REORG_TIMEOUT, branch.replace_main_chain(client)).await;
-    let description = switched.map_err(|_| "the node did not switch to the new branch: its own grows faster".to_owned())??;
+    let description = switched.map_err(|_| {
+        "the node did not switch to the new branch: its own grows faster".to_owned()
+    })??;
 
     if !client.confirm_stored().await.map_err(stopped)? {
-        return Err(format!("{description}, but the node cannot store it: see the problems in its status"));
+        return Err(format!(
+            "{description}, but the node cannot store it: see the problems in its status"
+        ));
     }
     Ok(description)
 }
@@ -36,7 +44,8 @@ fn stopped(error: RequestError) -> String {
     error.to_string()
 }
 
-/// How to get the ledger on which the branch begins. A node keeps the states of only some blocks, and of very few after a restart.
+/// How to get the ledger on which the branch begins. A node keeps the states of only some blocks,
+/// and of very few after a restart.
 struct Fork {
     /// Ends with the last block up to the fork whose state is kept.
     base: Ledger,
@@ -48,8 +57,13 @@ struct Fork {
 impl Fork {
     fn find(ledger: &Ledger, depth: u64) -> Result<Self, String> {
         let height = fork_height(ledger, depth)?;
-        let base = (0..=height).rev().find_map(|height| ledger.truncated(height)).ok_or_else(dropped_blocks)?;
-        let blocks = (base.tip().height + 1..=height).filter_map(|height| ledger.at_height(height)).collect();
+        let base = (0..=height)
+            .rev()
+            .find_map(|height| ledger.truncated(height))
+            .ok_or_else(dropped_blocks)?;
+        let blocks = (base.tip().height + 1..=height)
+            .filter_map(|height| ledger.at_height(height))
+            .collect();
         Ok(Self { base, blocks, miner: new_miner(ledger.tip().id) })
     }
 
@@ -57,14 +71,20 @@ impl Fork {
     fn replay(self, client: &NodeClient, runtime: &Handle) -> Result<Branch, String> {
         let mut ledger = self.base;
         for id in self.blocks {
-            let block = runtime.block_on(client.block(id)).map_err(stopped)?.ok_or_else(dropped_blocks)?;
+            let block =
+                runtime.block_on(client.block(id)).map_err(stopped)?.ok_or_else(dropped_blocks)?;
             // The node has accepted its time before, whatever the clock shows now.
             connect_block(&mut ledger, &block, u64::MAX);
             if ledger.tip().id != id {
                 return Err(format!("the stored block {id} is damaged"));
             }
         }
-        Ok(Branch { usual_difficulty: ledger.difficulty(), ledger, miner: self.miner, blocks: Vec::new() })
+        Ok(Branch {
+            usual_difficulty: ledger.difficulty(),
+            ledger,
+            miner: self.miner,
+            blocks: Vec::new(),
+        })
     }
 }
 
@@ -79,24 +99,28 @@ fn fork_height(ledger: &Ledger, depth: u64) -> Result<u64, String> {
         return Err(format!("the depth is {depth}: choose 1 to {limit}"));
     }
     if ledger.spec().seal != SealKind::Work {
-        return Err("on this chain blocks take their time: only proof of work can be done faster".to_owned());
+        return Err("on this chain blocks take their time: only proof of work can be done faster"
+            .to_owned());
     }
 
     let height = tip.height - depth;
     match ledger.final_block() {
-        Some(block) if block.height > height => {
-            Err(format!("block {} is final, so only the blocks after it can be replaced", block.height))
-        }
+        Some(block) if block.height > height => Err(format!(
+            "block {} is final, so only the blocks after it can be replaced",
+            block.height
+        )),
         _ => Ok(height),
     }
 }
 
 fn dropped_blocks() -> String {
-    "the node has dropped the blocks that it needs to go back that far: choose a smaller depth, or mine more blocks first"
+    "the node has dropped the blocks that it needs to go back that far: choose a smaller depth, or \
+     mine more blocks first"
         .to_owned()
 }
 
-/// With a new miner each time, the blocks differ from the old ones, and from those of any other reorg.
+/// With a new miner each time, the blocks differ from the old ones, and from those of any other
+/// reorg.
 fn new_miner(tip: BlockId) -> AccountId {
     static REORGS: AtomicU64 = AtomicU64::new(0);
 
@@ -134,14 +158,20 @@ impl Rival {
 }
 
 impl Branch {
-    /// Stays ahead of the node's chain until the node has switched. Returns what happened, in words.
+    /// Stays ahead of the node's chain until the node has switched. Returns what happened, in
+    /// words.
     async fn replace_main_chain(self, client: &NodeClient) -> Result<String, String> {
         let mut events = client.events();
         let mut branch = self.overtake(client).await?;
         while let Some(event) = events.next().await {
             match event {
-                Event::Reorg { depth, new_tip, .. } if branch.blocks.iter().any(|block| block.id() == new_tip) => {
-                    return Ok(format!("replaced {}; the tip is {new_tip}", plural(depth, "block", "blocks")));
+                Event::Reorg { depth, new_tip, .. }
+                    if branch.blocks.iter().any(|block| block.id() == new_tip) =>
+                {
+                    return Ok(format!(
+                        "replaced {}; the tip is {new_tip}",
+                        plural(depth, "block", "blocks")
+                    ));
                 }
                 Event::TipChanged { .. } => branch = branch.overtake(client).await?,
                 _ => {}
@@ -153,10 +183,15 @@ impl Branch {
     /// Makes the branch heavier than the node's chain, unless it is already, and submits it.
     async fn overtake(self, client: &NodeClient) -> Result<Self, String> {
         let first = self.blocks.first().cloned();
-        let rival = client.query(move |state| Rival::of(state, first.as_deref())).await.map_err(stopped)?;
-        let Some(rival) = rival.filter(|rival| rival.work >= self.ledger.tip().work) else { return Ok(self) };
+        let rival =
+            client.query(move |state| Rival::of(state, first.as_deref())).await.map_err(stopped)?;
+        let Some(rival) = rival.filter(|rival| rival.work >= self.ledger.tip().work) else {
+            return Ok(self);
+        };
 
-        let branch = spawn_blocking(move || self.outweigh(&rival)).await.map_err(|error| error.to_string())??;
+        let branch = spawn_blocking(move || self.outweigh(&rival))
+            .await
+            .map_err(|error| error.to_string())??;
         // From its start, because the node may have dropped a branch that fell behind.
         for block in &branch.blocks {
             client.add_block(Arc::clone(block));
@@ -168,7 +203,8 @@ impl Branch {
     fn outweigh(mut self, rival: &Rival) -> Result<Self, String> {
         // The old blocks may have a higher difficulty.
         while self.ledger.tip().work <= rival.work {
-            let job = self.ledger.requested_mining_job(self.miner, self.usual_difficulty, rival.now);
+            let job =
+                self.ledger.requested_mining_job(self.miner, self.usual_difficulty, rival.now);
             let Some(block) = mine_block(&mut self.ledger, &job, rival.now) else {
                 return Err(MiningError::ClockBehind.to_string());
             };
@@ -185,7 +221,12 @@ mod tests {
     use rumormill_node::proto::{Config, Input, NodeBehavior, Output, Time};
     use std::time::Duration;
 
-    fn chain(spec: &Arc<ChainSpec>, length: usize, miner: u8, now: Time) -> (Ledger, Vec<Arc<Block>>) {
+    fn chain(
+        spec: &Arc<ChainSpec>,
+        length: usize,
+        miner: u8,
+        now: Time,
+    ) -> (Ledger, Vec<Arc<Block>>) {
         let mut ledger = Ledger::new(Arc::clone(spec));
         let mut blocks = Vec::new();
         for _ in 0..length {
@@ -197,7 +238,11 @@ mod tests {
 
     #[test]
     fn node_keeps_the_start_of_a_branch_until_the_rest_arrives() {
-        let spec = Arc::new(ChainSpec { initial_difficulty: 1, constant_difficulty: true, ..ChainSpec::lab() });
+        let spec = Arc::new(ChainSpec {
+            initial_difficulty: 1,
+            constant_difficulty: true,
+            ..ChainSpec::lab()
+        });
         let mut now = Time(spec.genesis_time * 1_000) + Duration::from_secs(1);
         let (main, _) = chain(&spec, 2, 1, now);
         let (branch, blocks) = chain(&spec, 3, 2, now);

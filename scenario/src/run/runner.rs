@@ -1,8 +1,9 @@
 //! The loop of a run: advance, apply faults, sample, judge, present.
 //!
-//! Time advances from one [`Stop`] to the next. These are the moments at which something is scheduled, and regular *ticks*. Both go by
-//! the time of the run, and the real clock only decides how long to wait. In a simulation, the same plan and seed therefore give the
-//! same history at any speed, paused or not, observed or not, unless faults are injected manually.
+//! Time advances from one [`Stop`] to the next. These are the moments at which something is
+//! scheduled, and regular *ticks*. Both go by the time of the run, and the real clock only decides
+//! how long to wait. In a simulation, the same plan and seed therefore give the same history at any
+//! speed, paused or not, observed or not, unless faults are injected manually.
 
 use super::audience::Audience;
 use super::backend::{Backend, NodeAction};
@@ -33,7 +34,8 @@ use web_time::Instant;
 pub(super) const SIMULATION_SLICE: Duration = Duration::from_millis(20);
 /// How long an idle run waits for commands at a time.
 const IDLE_WAIT: Duration = Duration::from_millis(50);
-/// Interval between steps of a simulation that runs at a given speed: shorter than a frame of the dashboard.
+/// Interval between steps of a simulation that runs at a given speed: shorter than a frame of the
+/// dashboard.
 const PACE_INTERVAL: Duration = Duration::from_millis(5);
 /// Interval between ticks, in time of the run.
 const TICK: Duration = Duration::from_millis(250);
@@ -72,7 +74,8 @@ struct Progress {
 }
 
 impl<'a> ScenarioRunner<'a> {
-    /// The same as setting up a [`Scenario`] with all of these, which is shorter if you need only some.
+    /// The same as setting up a [`Scenario`] with all of these, which is shorter if you need only
+    /// some.
     pub fn new(
         backend: &'a mut dyn Backend,
         plan: &Plan,
@@ -81,10 +84,14 @@ impl<'a> ScenarioRunner<'a> {
         listener: Arc<dyn RunListener>,
         save: SavePreset,
     ) -> Self {
-        Self::of(Scenario { settings, sinks, listener, ..Scenario::new(backend, plan) }.on_save(save))
+        Self::of(
+            Scenario { settings, sinks, listener, ..Scenario::new(backend, plan) }.on_save(save),
+        )
     }
 
-    pub(super) fn of(Scenario { backend, plan, settings, mut sinks, listener, save }: Scenario<'a>) -> Self {
+    pub(super) fn of(
+        Scenario { backend, plan, settings, mut sinks, listener, save }: Scenario<'a>,
+    ) -> Self {
         let has_sinks = !sinks.is_empty();
         let failures = Failures::new(&plan, backend.start_time());
         sinks.extend(failures.sink());
@@ -107,16 +114,21 @@ impl<'a> ScenarioRunner<'a> {
         }
     }
 
-    /// Nobody has asked for a verdict, so the dashboard shows the expectations only if the user wrote them. Call it before the run starts.
+    /// Nobody has asked for a verdict, so the dashboard shows the expectations only if the user
+    /// wrote them. Call it before the run starts.
     #[doc(hidden)]
     pub fn play_freely(&mut self, preset: &Preset) {
         if preset.has_built_in_expectations() {
             self.presenter.hides_expectations = true;
-            self.presenter.audience.listener.report(HostReport::HiddenExpectations(preset.expectations.len()));
+            self.presenter
+                .audience
+                .listener
+                .report(HostReport::HiddenExpectations(preset.expectations.len()));
         }
     }
 
-    /// Continues with the network of an `earlier` run, and calls `store` whenever it changes. Call it before the run starts.
+    /// Continues with the network of an `earlier` run, and calls `store` whenever it changes. Call
+    /// it before the run starts.
     pub fn keep_network(
         &mut self,
         earlier: Option<SavedNetwork>,
@@ -125,8 +137,13 @@ impl<'a> ScenarioRunner<'a> {
         self.keeper = Some(Keeper::resume(&mut self.cluster, earlier, Box::new(store)));
     }
 
-    /// Runs and takes commands until `shutdown` is set or the run ends by itself. The nodes still run afterwards.
-    pub fn serve(mut self, commands: &Receiver<impl Into<CommandRequest>>, shutdown: &AtomicBool) -> RunResult {
+    /// Runs and takes commands until `shutdown` is set or the run ends by itself. The nodes still
+    /// run afterwards.
+    pub fn serve(
+        mut self,
+        commands: &Receiver<impl Into<CommandRequest>>,
+        shutdown: &AtomicBool,
+    ) -> RunResult {
         self.start();
         while !shutdown.load(Ordering::Acquire) {
             while let Ok(command) = commands.try_recv() {
@@ -166,7 +183,8 @@ impl<'a> ScenarioRunner<'a> {
         }
     }
 
-    /// Starts the nodes. A program that can't block calls this, [`Self::turn`] and [`Self::into_result`] instead of [`Self::serve`].
+    /// Starts the nodes. A program that can't block calls this, [`Self::turn`] and
+    /// [`Self::into_result`] instead of [`Self::serve`].
     pub fn start(&mut self) {
         if self.presenter.audience.follows_state() {
             self.presenter.conversations.prepare_stage(&self.cluster);
@@ -176,7 +194,8 @@ impl<'a> ScenarioRunner<'a> {
         self.apply_scheduled();
         self.presenter.audience.publish_changes(&self.cluster);
 
-        // Users should see a block soon. In a simulation, which measures, all blocks take their time.
+        // Users should see a block soon. In a simulation, which measures, all blocks take their
+        // time.
         if !self.cluster.is_simulation()
             && let Some(node) = self.cluster.first_miner
         {
@@ -190,7 +209,8 @@ impl<'a> ScenarioRunner<'a> {
         self.presenter.show_all(&mut self.cluster, &self.judge);
     }
 
-    /// Lets time pass for a moment. Returns how long to wait for the next one; `None` if the run is over.
+    /// Lets time pass for a moment. Returns how long to wait for the next one; `None` if the run is
+    /// over.
     pub fn turn(&mut self) -> Option<Duration> {
         let Progress { stop, wait } = self.advance();
         if let Some(stop) = stop {
@@ -207,7 +227,8 @@ impl<'a> ScenarioRunner<'a> {
         self.present(stop);
     }
 
-    /// Lets time pass until the next stop, or for as long as the clock, the pace and one slice allow.
+    /// Lets time pass until the next stop, or for as long as the clock, the pace and one slice
+    /// allow.
     fn advance(&mut self) -> Progress {
         self.cluster.backend.serve_clients();
         if self.presenter.is_idle() {
@@ -225,19 +246,28 @@ impl<'a> ScenarioRunner<'a> {
             return Progress { stop: Some(self.stop_at(next, scheduled)), wait: Duration::ZERO };
         }
 
-        let until = self.presenter.target(Instant::now(), start).map_or(next, |target| target.clamp(start, next));
+        let until = self
+            .presenter
+            .target(Instant::now(), start)
+            .map_or(next, |target| target.clamp(start, next));
         if !self.simulate_slice(until) {
             return Progress { stop: None, wait: Duration::ZERO };
         }
-        Progress { stop: Some(self.stop_at(until, scheduled)), wait: if until < next { PACE_INTERVAL } else { Duration::ZERO } }
+        Progress {
+            stop: Some(self.stop_at(until, scheduled)),
+            wait: if until < next { PACE_INTERVAL } else { Duration::ZERO },
+        }
     }
 
-    /// Returns whether the simulation has reached `until`, before its time was up or a failure has interrupted it.
+    /// Returns whether the simulation has reached `until`, before its time was up or a failure has
+    /// interrupted it.
     fn simulate_slice(&mut self, until: Duration) -> bool {
         let start = Instant::now();
-        let known_failures = self.presenter.pauses_at_failures.then(|| self.cluster.checker.failure_count());
+        let known_failures =
+            self.presenter.pauses_at_failures.then(|| self.cluster.checker.failure_count());
         let is_reached = self.cluster.run_until(until, &|checker| {
-            start.elapsed() < SIMULATION_SLICE && known_failures.is_none_or(|known| known == checker.failure_count())
+            start.elapsed() < SIMULATION_SLICE
+                && known_failures.is_none_or(|known| known == checker.failure_count())
         });
 
         self.presenter.audience.listener.wait_until_caught_up();
@@ -247,7 +277,10 @@ impl<'a> ScenarioRunner<'a> {
     /// When the fault scheduler acts, the story goes on, the warm-up is over, or the run ends.
     fn next_scheduled(&self) -> Option<Duration> {
         let Cluster { faults, story, checker, .. } = &self.cluster;
-        [faults.next_due(), story.next_due(), checker.measure_from(), self.judge.next_due()].into_iter().flatten().min()
+        [faults.next_due(), story.next_due(), checker.measure_from(), self.judge.next_due()]
+            .into_iter()
+            .flatten()
+            .min()
     }
 
     fn stop_at(&mut self, reached: Duration, scheduled: Option<Duration>) -> Stop {
@@ -255,7 +288,11 @@ impl<'a> ScenarioRunner<'a> {
         let now = self.cluster.elapsed().max(reached);
         self.skip_absences();
         self.cluster.checker.advance(now);
-        Stop { now, is_scheduled: scheduled.is_some_and(|at| at <= now), is_tick: self.ticks.fire(now) }
+        Stop {
+            now,
+            is_scheduled: scheduled.is_some_and(|at| at <= now),
+            is_tick: self.ticks.fire(now),
+        }
     }
 
     fn apply_faults(&mut self, Stop { now, is_scheduled, is_tick }: Stop) {
@@ -289,7 +326,8 @@ impl<'a> ScenarioRunner<'a> {
 
     fn judge(&mut self, Stop { now, is_tick, .. }: Stop) {
         let is_at_end = self.judge.reach_end(&mut self.cluster, now);
-        // Events arrive in portions that depend on the speed. So that a seed always ends at the same time, a failure waits for a tick.
+        // Events arrive in portions that depend on the speed. So that a seed always ends at the
+        // same time, a failure waits for a tick.
         let has_failed = is_tick && self.judge.has_new_failure(&self.cluster.checker);
 
         if is_at_end || has_failed {
@@ -326,7 +364,9 @@ impl<'a> ScenarioRunner<'a> {
 
         // Ticks don't count as steps.
         let next = [self.next_scheduled(), self.cluster.backend.next()].into_iter().flatten().min();
-        while next.is_some_and(|next| self.ticks.next < next) && self.cluster.run_until(self.ticks.next, &|_| true) {
+        while next.is_some_and(|next| self.ticks.next < next)
+            && self.cluster.run_until(self.ticks.next, &|_| true)
+        {
             let stop = self.stop_at(self.ticks.next, None);
             self.act(stop);
         }
@@ -345,7 +385,8 @@ impl<'a> ScenarioRunner<'a> {
         self.presenter.show_failures(&self.cluster, &self.judge);
     }
 
-    /// Lets a simulation run as fast as it can up to a moment, and pauses it exactly there, and nowhere before.
+    /// Lets a simulation run as fast as it can up to a moment, and pauses it exactly there, and
+    /// nowhere before.
     pub fn skip_to(&mut self, moment: Duration) {
         self.presenter.skip_to(&mut self.cluster, moment);
     }
@@ -362,8 +403,8 @@ impl<'a> ScenarioRunner<'a> {
 
     /// Everything that the user has changed and a preset can express, in order of time.
     ///
-    /// A payment is there once, as the version that counts, unless it was cancelled. A fault of the preset that the user has undone
-    /// is there with the duration that it had.
+    /// A payment is there once, as the version that counts, unless it was cancelled. A fault of the
+    /// preset that the user has undone is there with the duration that it had.
     pub fn manual_changes(&self) -> Vec<TimelineEntry> {
         user_changes::timeline(&self.cluster)
     }

@@ -18,9 +18,11 @@ const STATISTICS_INTERVAL: Duration = Duration::from_secs(10);
 const MEMORY_INTERVAL: Duration = Duration::from_millis(500);
 /// How long the end of a run waits for the counters of nodes on sockets.
 const FINAL_READING_TIMEOUT: Duration = Duration::from_secs(1);
-/// Least number of points in the charts of a long run, and most lines with the statistics of a node.
+/// Least number of points in the charts of a long run, and most lines with the statistics of a
+/// node.
 const CHART_POINTS: u32 = 200;
-/// Most lines with statistics in the log of a simulation, unless it has more nodes. More would bury all other lines.
+/// Most lines with statistics in the log of a simulation, unless it has more nodes. More would bury
+/// all other lines.
 const STATISTICS_LINES: u32 = 2_000;
 
 pub(super) struct Sampler {
@@ -43,14 +45,26 @@ impl Sampler {
         let is_watched = observers || !cluster.is_simulation();
 
         let is_continuous = is_watched || plan.counts_traffic();
-        let chart = if is_continuous { TRAFFIC_INTERVAL } else { TRAFFIC_INTERVAL.max(duration / CHART_POINTS) };
-        let traffic =
-            if is_continuous || cluster.story.needs_readings() { Some(TRAFFIC_INTERVAL) } else { charts.then_some(chart) };
+        let chart = if is_continuous {
+            TRAFFIC_INTERVAL
+        } else {
+            TRAFFIC_INTERVAL.max(duration / CHART_POINTS)
+        };
+        let traffic = if is_continuous || cluster.story.needs_readings() {
+            Some(TRAFFIC_INTERVAL)
+        } else {
+            charts.then_some(chart)
+        };
 
         let lines_per_node = (STATISTICS_LINES / plan.count.max(1)).clamp(1, CHART_POINTS);
-        let statistics = if is_watched { STATISTICS_INTERVAL } else { STATISTICS_INTERVAL.max(duration / lines_per_node) };
+        let statistics = if is_watched {
+            STATISTICS_INTERVAL
+        } else {
+            STATISTICS_INTERVAL.max(duration / lines_per_node)
+        };
 
-        let expects_memory = plan.expectations.iter().any(|expectation| expectation.what == What::Memory);
+        let expects_memory =
+            plan.expectations.iter().any(|expectation| expectation.what == What::Memory);
         Self {
             traffic: traffic.map(Interval::new),
             statistics: (observers || lines).then(|| Interval::new(statistics)),
@@ -79,7 +93,8 @@ impl Sampler {
     /// Brings the traffic up to date, if a deadline or a note at this moment may depend on it.
     pub(super) fn refresh(&self, cluster: &mut Cluster<'_>, now: Duration) {
         // A note and the metric beside it would otherwise be from different readings.
-        let is_on_stage = cluster.story.staging.is_some() && self.traffic.as_ref().is_some_and(|traffic| traffic.next <= now);
+        let is_on_stage = cluster.story.staging.is_some()
+            && self.traffic.as_ref().is_some_and(|traffic| traffic.next <= now);
         let ends_warm_up = cluster.checker.measure_from().is_some_and(|from| from <= now);
         if self.expects_traffic || is_on_stage || ends_warm_up {
             cluster.read(Counters::Traffic);
@@ -109,10 +124,12 @@ impl Sampler {
     }
 }
 
-/// Waits for the final traffic counters, which nodes on sockets report asynchronously. Other events are dropped: the run has ended.
+/// Waits for the final traffic counters, which nodes on sockets report asynchronously. Other events
+/// are dropped: the run has ended.
 pub(super) fn await_traffic(cluster: &mut Cluster<'_>) {
     let running = cluster.checker.facts().running_tips().map(|(node, ..)| node);
-    let mut awaited: BTreeSet<_> = running.filter(|node| cluster.faults.is_responsive(*node)).collect();
+    let mut awaited: BTreeSet<_> =
+        running.filter(|node| cluster.faults.is_responsive(*node)).collect();
     for node in &awaited {
         cluster.backend.read(*node, Counters::Traffic);
     }

@@ -13,7 +13,8 @@ use std::time::Duration;
 /// File names tried for a saved preset.
 const MAX_SAVED_PRESETS: u32 = 100;
 
-/// Characters in the name of a saved preset, which leaves room for a number and the extension on any file system.
+/// Characters in the name of a saved preset, which leaves room for a number and the extension on
+/// any file system.
 pub(super) const MAX_NAME: usize = 64;
 
 /// The answer of a program that only has the callback without a name.
@@ -21,15 +22,19 @@ pub(super) const NO_NAMES: &str = "this run chooses the name itself: save it wit
 
 const TITLE_END: &str = ", with manual faults";
 
-/// How long a saved preset runs after its last fault: a node that was down redials within half a minute.
+/// How long a saved preset runs after its last fault: a node that was down redials within half a
+/// minute.
 const TIME_AFTER_LAST_FAULT: Duration = Duration::from_secs(30);
 
-/// A preset with the manual faults on its timeline, as TOML, and a remark for the user about those that it cannot contain.
+/// A preset with the manual faults on its timeline, as TOML, and a remark for the user about those
+/// that it cannot contain.
 ///
-/// An entry with the time and the fault of one that the preset has already only changes how long that lasts.
+/// An entry with the time and the fault of one that the preset has already only changes how long
+/// that lasts.
 pub fn preset_with_faults(preset: &Preset, manual: &[TimelineEntry]) -> (String, String) {
-    let added =
-        manual.iter().filter_map(|entry| if let Fault::Add { node, .. } = entry.fault.kind { Some(node + 1) } else { None });
+    let added = manual.iter().filter_map(|entry| {
+        if let Fault::Add { node, .. } = entry.fault.kind { Some(node + 1) } else { None }
+    });
     let count = added.fold(preset.nodes.count, u32::max);
     let mut edges = preset.edges();
     edges.extend(manual.iter().flat_map(|entry| entry.fault.kind.new_links(count)));
@@ -39,8 +44,11 @@ pub fn preset_with_faults(preset: &Preset, manual: &[TimelineEntry]) -> (String,
     saved.title = format!("{}{TITLE_END}", preset.title.trim_end_matches(TITLE_END));
     let (mut without_link, mut not_allowed) = (0, Vec::new());
     for entry in manual {
-        let is_same =
-            |own: &TimelineEntry| own.at == entry.at && own.fault.kind == entry.fault.kind && own.fault.kind.can_be_undone();
+        let is_same = |own: &TimelineEntry| {
+            own.at == entry.at
+                && own.fault.kind == entry.fault.kind
+                && own.fault.kind.can_be_undone()
+        };
         let own = preset.timeline.iter().position(is_same);
         let (mut entry, end) = as_in_preset(entry);
         if let Some(own) = own {
@@ -49,7 +57,8 @@ pub fn preset_with_faults(preset: &Preset, manual: &[TimelineEntry]) -> (String,
         }
         let is_coins = |hundredths| (1..=MAX_COINS * COIN).contains(&hundredths);
         let is_beyond_limits = matches!(entry.fault.kind, Fault::Pay { amount, fee, .. } if !is_coins(amount) || !is_coins(fee));
-        let selects_none = entry.fault.kind.selections_mut().iter().any(|nodes| nodes.size(count) == 0);
+        let selects_none =
+            entry.fault.kind.selections_mut().iter().any(|nodes| nodes.size(count) == 0);
         match entry.fault.objections(&context)[..] {
             [] if entry.at <= MAX_DURATION && !selects_none && !is_beyond_limits => {
                 saved.timeline.extend([entry].into_iter().chain(end))
@@ -60,12 +69,14 @@ pub fn preset_with_faults(preset: &Preset, manual: &[TimelineEntry]) -> (String,
         }
     }
     saved.timeline.shared_sort_by_key(|entry| entry.at);
-    // On the dashboard, a run continues after the preset's end, but a preset must end after its last fault.
+    // On the dashboard, a run continues after the preset's end, but a preset must end after its
+    // last fault.
     let last_fault_end = saved.timeline.iter().map(|entry| entry.end().unwrap_or(entry.at)).max();
     if let (Some(duration), Some(end)) = (&mut saved.duration, last_fault_end)
         && *duration < end
     {
-        *duration = Duration::from_secs(end.saturating_add(TIME_AFTER_LAST_FAULT).as_secs()).min(MAX_DURATION);
+        *duration = Duration::from_secs(end.saturating_add(TIME_AFTER_LAST_FAULT).as_secs())
+            .min(MAX_DURATION);
     }
     let mut remark = match without_link {
         0 => String::new(),
@@ -73,7 +84,10 @@ pub fn preset_with_faults(preset: &Preset, manual: &[TimelineEntry]) -> (String,
         count => format!(", without {count} faults on manually connected links"),
     };
     if !not_allowed.is_empty() {
-        remark.push_str(&format!(", without what a preset does not allow ({})", not_allowed.join("; ")));
+        remark.push_str(&format!(
+            ", without what a preset does not allow ({})",
+            not_allowed.join("; ")
+        ));
     }
     (saved.to_toml(), remark)
 }
@@ -87,22 +101,28 @@ fn as_in_preset(manual: &TimelineEntry) -> (TimelineEntry, Option<TimelineEntry>
         entry.fault.duration = None;
     }
     let leave = match (&entry.fault.kind, end) {
-        (Fault::Join(nodes), Some(at)) => {
-            Some(TimelineEntry { at, fault: TimedFault { kind: Fault::Leave(nodes.clone()), duration: None } })
-        }
+        (Fault::Join(nodes), Some(at)) => Some(TimelineEntry {
+            at,
+            fault: TimedFault { kind: Fault::Leave(nodes.clone()), duration: None },
+        }),
         _ => None,
     };
     (entry, leave)
 }
 
-/// Saves a preset with the manual faults on its timeline as a new file in `directory`. Returns a message for the
-/// user.
+/// Saves a preset with the manual faults on its timeline as a new file in `directory`. Returns a
+/// message for the user.
 pub fn save_preset(preset: &Preset, manual: &[TimelineEntry], directory: &Path) -> String {
     save_preset_as(preset, manual, directory, None)
 }
 
 /// The same under a name, if there is one.
-pub fn save_preset_as(preset: &Preset, manual: &[TimelineEntry], directory: &Path, name: Option<&str>) -> String {
+pub fn save_preset_as(
+    preset: &Preset,
+    manual: &[TimelineEntry],
+    directory: &Path,
+    name: Option<&str>,
+) -> String {
     let (text, omitted) = preset_with_faults(preset, manual);
     let name = name.map_or_else(|| format!("{}-manual", preset.name), str::to_owned);
     let saved = save_as_new(directory, &name, &text);
@@ -115,14 +135,19 @@ pub fn save_preset_as(preset: &Preset, manual: &[TimelineEntry], directory: &Pat
 /// A message for the user if it is a path, or would look like an option in a command.
 pub(super) fn preset_name(typed: &str) -> Result<&str, String> {
     let name = typed.strip_suffix(".toml").unwrap_or(typed);
-    let is_name = name.starts_with(char::is_alphanumeric) && name.chars().all(is_in_name) && name.chars().count() <= MAX_NAME;
+    let is_name = name.starts_with(char::is_alphanumeric)
+        && name.chars().all(is_in_name)
+        && name.chars().count() <= MAX_NAME;
     if is_name {
         return Ok(name);
     }
-    Err(format!("nothing was saved: a name has up to {MAX_NAME} letters, digits and hyphens, as in my-demo"))
+    Err(format!(
+        "nothing was saved: a name has up to {MAX_NAME} letters, digits and hyphens, as in my-demo"
+    ))
 }
 
-/// Saves the text of a preset as `NAME.toml`, or as `NAME-2.toml` and so on if that exists. Returns the path.
+/// Saves the text of a preset as `NAME.toml`, or as `NAME-2.toml` and so on if that exists. Returns
+/// the path.
 ///
 /// # Errors
 /// A message for the user.
@@ -130,14 +155,18 @@ pub fn save_as_new(directory: &Path, name: &str, text: &str) -> Result<PathBuf, 
     for number in 1..=MAX_SAVED_PRESETS {
         let suffix = if number == 1 { String::new() } else { format!("-{number}") };
         let path = directory.join(format!("{name}{suffix}.toml"));
-        let write = |mut file: File| file.write_all(text.as_bytes()).inspect_err(|_| drop(std::fs::remove_file(&path)));
+        let write = |mut file: File| {
+            file.write_all(text.as_bytes()).inspect_err(|_| drop(std::fs::remove_file(&path)))
+        };
         match File::create_new(&path).and_then(write) {
             Ok(()) => return Ok(path),
             Err(error) if error.kind() == ErrorKind::AlreadyExists => {}
             Err(error) => return Err(format!("cannot save {}: {error}", path.display())),
         }
     }
-    Err(format!("cannot save: there are {MAX_SAVED_PRESETS} presets with this name already; remove some"))
+    Err(format!(
+        "cannot save: there are {MAX_SAVED_PRESETS} presets with this name already; remove some"
+    ))
 }
 
 #[cfg(test)]
@@ -154,8 +183,8 @@ mod tests {
 
     /// A ring of five nodes, of which n4 does not run from the start.
     fn started() -> (Preset, FaultScheduler) {
-        let text =
-            "title = ''\nabout = ''\nseed = 1\nduration = '1m'\nnodes = { count = 5, starts = 'n0..n3' }\ntopology.kind = 'ring'";
+        let text = "title = ''\nabout = ''\nseed = 1\nduration = '1m'\nnodes = { count = 5, \
+                    starts = 'n0..n3' }\ntopology.kind = 'ring'";
         let preset = Preset::parse("ring", text).unwrap();
         let mut scheduler = FaultScheduler::new(&Plan::new(&preset));
         scheduler.start();
@@ -170,12 +199,21 @@ mod tests {
             scheduler.inject(SECOND, kind, duration).unwrap();
         }
         let (text, remark) = preset_with_faults(&preset, scheduler.manual_faults());
-        (Preset::parse("saved", &text).unwrap().timeline.iter().map(TimelineEntry::to_toml).collect(), remark)
+        (
+            Preset::parse("saved", &text)
+                .unwrap()
+                .timeline
+                .iter()
+                .map(TimelineEntry::to_toml)
+                .collect(),
+            remark,
+        )
     }
 
     #[test]
     fn durations_that_a_preset_does_not_allow_are_written_in_another_way() {
-        let (timeline, remark) = saved(&["join=n4 for=5s", "restart=n0 for=5s", "pause=n1 for=7days"]);
+        let (timeline, remark) =
+            saved(&["join=n4 for=5s", "restart=n0 for=5s", "pause=n1 for=7days"]);
         let expected = [
             r#"{ at = "1s", fault = { join = "n4" } }"#,
             r#"{ at = "1s", fault = { restart = "n0" } }"#,
@@ -190,7 +228,10 @@ mod tests {
     fn omitted_faults_are_named() {
         let (timeline, remark) = saved(&["join=n0", "kill=n1", "partition = ['n0..n4']"]);
         assert_eq!(timeline.len(), 1);
-        assert_eq!(remark, ", without what a preset does not allow (join n0; partition n0..n4 | rest)");
+        assert_eq!(
+            remark,
+            ", without what a preset does not allow (join n0; partition n0..n4 | rest)"
+        );
     }
 
     /// Numbers of every magnitude.
@@ -208,10 +249,24 @@ mod tests {
 
     fn change() -> impl Strategy<Value = LinkChange> {
         let share = || option::of(0..2_000_000_u32);
-        let values = (option::of(time()), option::of(time()), option::of(number()), [share(), share(), share(), share()]);
-        (values, any::<Option<bool>>()).prop_map(|((latency, jitter, bandwidth, [loss, reorder, duplicate, corrupt]), cut)| {
-            LinkChange { latency, jitter, loss, bandwidth, reorder, duplicate, corrupt, cut }
-        })
+        let values = (
+            option::of(time()),
+            option::of(time()),
+            option::of(number()),
+            [share(), share(), share(), share()],
+        );
+        (values, any::<Option<bool>>()).prop_map(
+            |((latency, jitter, bandwidth, [loss, reorder, duplicate, corrupt]), cut)| LinkChange {
+                latency,
+                jitter,
+                loss,
+                bandwidth,
+                reorder,
+                duplicate,
+                corrupt,
+                cut,
+            },
+        )
     }
 
     fn fault() -> impl Strategy<Value = Fault> {

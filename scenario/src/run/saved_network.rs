@@ -42,12 +42,19 @@ pub(super) enum Membership {
 impl SavedNetwork {
     /// The port of each node by index, if it should run and has listened before.
     pub fn ports(&self) -> Vec<Option<u16>> {
-        self.nodes.iter().map(|node| if node.state == Membership::Runs { node.port } else { None }).collect()
+        self.nodes
+            .iter()
+            .map(|node| if node.state == Membership::Runs { node.port } else { None })
+            .collect()
     }
 
     /// The nodes that had yet to join.
     pub fn late_nodes(&self) -> BTreeSet<u32> {
-        (0..).zip(&self.nodes).filter(|(_, node)| node.state == Membership::Waits).map(|(index, _)| index).collect()
+        (0..)
+            .zip(&self.nodes)
+            .filter(|(_, node)| node.state == Membership::Waits)
+            .map(|(index, _)| index)
+            .collect()
     }
 
     /// Whether a run of this preset can have saved it.
@@ -71,11 +78,16 @@ pub(super) struct Keeper {
 
 impl Keeper {
     /// Gives the cluster the network of an `earlier` run.
-    pub(super) fn resume(cluster: &mut Cluster<'_>, earlier: Option<SavedNetwork>, store: Store) -> Self {
+    pub(super) fn resume(
+        cluster: &mut Cluster<'_>,
+        earlier: Option<SavedNetwork>,
+        store: Store,
+    ) -> Self {
         if let Some(earlier) = &earlier {
             cluster.faults.restore(earlier);
-            let has_new_rate =
-                |(index, node): (u32, &SavedNode)| node.hash_rate.is_some_and(|rate| rate > 0 || index < cluster.count);
+            let has_new_rate = |(index, node): (u32, &SavedNode)| {
+                node.hash_rate.is_some_and(|rate| rate > 0 || index < cluster.count)
+            };
             if (0..).zip(&earlier.nodes).any(has_new_rate) {
                 cluster.user_changes.omitted.insert("the hash power from earlier runs");
             }
@@ -87,7 +99,8 @@ impl Keeper {
     pub(super) fn update(&mut self, cluster: &Cluster<'_>, audience: &Audience) {
         let mut network = cluster.faults.network();
         for (index, node) in (0..).zip(&mut network.nodes) {
-            let earlier = self.stored.as_ref().and_then(|stored| stored.nodes.get(index as usize)?.port);
+            let earlier =
+                self.stored.as_ref().and_then(|stored| stored.nodes.get(index as usize)?.port);
             node.port = cluster.backend.address(index).map(|address| address.port()).or(earlier);
         }
         if self.stored.as_ref() == Some(&network) {
@@ -106,7 +119,12 @@ impl Keeper {
                 audience.publish(cluster.now(), RunEvent::Notice { text: text.clone() });
                 audience.publish(
                     cluster.now(),
-                    RunEvent::Log { level: LogLevel::Warn, node: None, target: "store".to_owned(), text },
+                    RunEvent::Log {
+                        level: LogLevel::Warn,
+                        node: None,
+                        target: "store".to_owned(),
+                        text,
+                    },
                 );
             }
         }

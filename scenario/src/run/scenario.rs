@@ -35,13 +35,15 @@ impl<'a> Scenario<'a> {
         Self::with_backend(BackendHandle::Owned(Box::new(backend)), Plan::new(preset))
     }
 
-    /// Plays a plan on a backend of your own, on which no node runs yet. Its nodes still run afterwards.
+    /// Plays a plan on a backend of your own, on which no node runs yet. Its nodes still run
+    /// afterwards.
     pub fn new(backend: &'a mut dyn Backend, plan: &Plan) -> Self {
         Self::with_backend(BackendHandle::Borrowed(backend), plan.clone())
     }
 
     fn with_backend(backend: BackendHandle<'a>, plan: Plan) -> Self {
-        let settings = RunSettings { duration: Some(plan.default_duration()), ..RunSettings::default() };
+        let settings =
+            RunSettings { duration: Some(plan.default_duration()), ..RunSettings::default() };
         Self { backend, plan, settings, sinks: Vec::new(), listener: Arc::new(()), save: None }
     }
 
@@ -74,7 +76,9 @@ impl<'a> Scenario<'a> {
 
     /// Lets the user save their changes. Without it, that command is refused.
     pub fn on_save(self, save: SavePreset) -> Self {
-        self.on_save_as(Box::new(move |changes, name| if name.is_some() { NO_NAMES.to_owned() } else { save(changes) }))
+        self.on_save_as(Box::new(
+            move |changes, name| if name.is_some() { NO_NAMES.to_owned() } else { save(changes) },
+        ))
     }
 
     /// The same, also under a name of their choice.

@@ -25,7 +25,8 @@ pub struct RunSettings {
     pub story_sets_speed: bool,
     /// A dashboard or an RPC server can ask for the messages on a link, so the nodes capture them.
     pub is_inspectable: bool,
-    /// A report shows the peak memory. Otherwise it's measured only for an expectation, because some systems start a process for it.
+    /// A report shows the peak memory. Otherwise it's measured only for an expectation, because
+    /// some systems start a process for it.
     pub reports_memory: bool,
 }
 
@@ -48,7 +49,8 @@ impl Default for RunSettings {
     }
 }
 
-/// Who reads the counters of the nodes during a run. A simulation in which nobody does is faster. At the end they are always read.
+/// Who reads the counters of the nodes during a run. A simulation in which nobody does is faster.
+/// At the end they are always read.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Readers {
     /// A dashboard, a recording, an RPC server, or whoever reads all events.

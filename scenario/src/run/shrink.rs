@@ -2,13 +2,16 @@
 
 use std::ops::{ControlFlow, Range};
 
-/// Returns the smallest failing case that it finds, and whether that is minimal: none of the cases that are one step smaller fails.
+/// Returns the smallest failing case that it finds, and whether that is minimal: none of the cases
+/// that are one step smaller fails.
 ///
-/// `smaller` lists those cases, the largest steps first. Each must be smaller by some measure, so that the search ends.
+/// `smaller` lists those cases, the largest steps first. Each must be smaller by some measure, so
+/// that the search ends.
 ///
-/// Removing anything changes all later random decisions, so a failure may need another seed to occur again. `failing` tries a case with
-/// seeds that are these distances from its own, and returns the one that fails, or breaks to end the search. The ranges in `seeds` are
-/// used one after the other, each only when those before it lead no further.
+/// Removing anything changes all later random decisions, so a failure may need another seed to
+/// occur again. `failing` tries a case with seeds that are these distances from its own, and
+/// returns the one that fails, or breaks to end the search. The ranges in `seeds` are used one
+/// after the other, each only when those before it lead no further.
 pub fn shrink<T>(
     mut smallest: T,
     seeds: &[Range<u64>],
@@ -42,11 +45,14 @@ mod tests {
 
     /// A case fails while it has 3 and 7. Without 5, it does so only with the third seed.
     fn shrunk(seeds: &[Range<u64>], mut budget: u32) -> (Vec<u8>, bool) {
-        let without_one = |case: &Vec<u8>| (0..case.len()).map(|index| [&case[..index], &case[index + 1..]].concat()).collect();
+        let without_one = |case: &Vec<u8>| {
+            (0..case.len()).map(|index| [&case[..index], &case[index + 1..]].concat()).collect()
+        };
         shrink((0..10).collect(), seeds, without_one, |case, seeds| {
             let Some(left) = budget.checked_sub(1) else { return ControlFlow::Break(()) };
             budget = left;
-            let fails = case.contains(&3) && case.contains(&7) && (case.contains(&5) || seeds.contains(&2));
+            let fails =
+                case.contains(&3) && case.contains(&7) && (case.contains(&5) || seeds.contains(&2));
             ControlFlow::Continue(fails.then(|| case.clone()))
         })
     }

@@ -1,7 +1,8 @@
 //! What the user has changed in a run, as the timeline of a preset.
 //!
-//! The fault scheduler knows the manual faults and all lasting changes. [`UserChanges`] adds the payments and blocks that single nodes
-//! were asked for, from the dashboard or by RPC, and names the commands that a preset cannot express.
+//! The fault scheduler knows the manual faults and all lasting changes. [`UserChanges`] adds the
+//! payments and blocks that single nodes were asked for, from the dashboard or by RPC, and names
+//! the commands that a preset cannot express.
 
 use super::cluster::Cluster;
 use super::runner::SavePresetAs;
@@ -15,7 +16,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
-/// The longest wait for the first change that is saved as it was. A simulation then repeats from its seed.
+/// The longest wait for the first change that is saved as it was. A simulation then repeats from
+/// its seed.
 const MAX_IDLE: Duration = Duration::from_secs(60);
 /// What remains of a longer wait: enough for the nodes to connect and to mine their first blocks.
 const SHORTENED_IDLE: Duration = Duration::from_secs(10);
@@ -39,21 +41,35 @@ impl UserChanges {
     pub(super) fn new(plan: &Plan) -> Self {
         let faults = plan.timeline.iter().map(|entry| entry.end().unwrap_or(entry.at));
         let random = plan.random_faults.iter().map(|fault| fault.until.unwrap_or(fault.at));
-        let scenes = plan.story.iter().map(|moment| moment.at).chain(plan.triggers.iter().map(|trigger| trigger.delay));
-        let script_end = faults.chain(random).chain(scenes).chain(plan.measure_from).max().unwrap_or_default();
-        Self { entries: Vec::new(), omitted: BTreeSet::new(), waiting: BTreeMap::new(), replaced: BTreeMap::new(), script_end }
+        let scenes = plan
+            .story
+            .iter()
+            .map(|moment| moment.at)
+            .chain(plan.triggers.iter().map(|trigger| trigger.delay));
+        let script_end =
+            faults.chain(random).chain(scenes).chain(plan.measure_from).max().unwrap_or_default();
+        Self {
+            entries: Vec::new(),
+            omitted: BTreeSet::new(),
+            waiting: BTreeMap::new(),
+            replaced: BTreeMap::new(),
+            script_end,
+        }
     }
 
     fn add(&mut self, at: Duration, kind: Fault) {
         self.entries.push(TimelineEntry { at, fault: TimedFault { kind, duration: None } });
     }
 
-    /// Adds a block to the last entry, if that has just had the same node mine. Returns whether it has.
+    /// Adds a block to the last entry, if that has just had the same node mine. Returns whether it
+    /// has.
     fn extend_mining(&mut self, miner: u32, now: Duration) -> bool {
         let Some(TimelineEntry { at, fault }) = self.entries.last_mut() else { return false };
         match &mut fault.kind {
             Fault::Mine { blocks, node }
-                if *node == miner && *blocks < MAX_MINED_BLOCKS && now.saturating_sub(*at) < SAME_REQUEST =>
+                if *node == miner
+                    && *blocks < MAX_MINED_BLOCKS
+                    && now.saturating_sub(*at) < SAME_REQUEST =>
             {
                 *blocks += 1;
                 true
@@ -62,7 +78,8 @@ impl UserChanges {
         }
     }
 
-    /// Follows the versions of the payments that users submit. `is_own` tells whether an account is that of the event's node.
+    /// Follows the versions of the payments that users submit. `is_own` tells whether an account is
+    /// that of the event's node.
     pub(super) fn on_event(&mut self, event: &NodeEvent, is_own: impl FnOnce(AccountId) -> bool) {
         let Event::Payment { transfer, status, is_kept: true, .. } = event.event else { return };
         if !is_own(transfer.from) {
@@ -93,7 +110,11 @@ pub(super) fn note_command(cluster: &mut Cluster<'_>, node: u32, command: &Comma
 
 /// # Errors
 /// What a preset cannot contain of the command, in words.
-fn record_command(cluster: &mut Cluster<'_>, node: u32, command: &Command) -> Result<(), &'static str> {
+fn record_command(
+    cluster: &mut Cluster<'_>,
+    node: u32,
+    command: &Command,
+) -> Result<(), &'static str> {
     const PEERS: &str = "the commands to single peers";
     let now = cluster.backend.elapsed();
 
@@ -125,7 +146,9 @@ fn record_command(cluster: &mut Cluster<'_>, node: u32, command: &Command) -> Re
             }
             return Err(PEERS);
         }
-        Command::Publish { .. } | Command::Send { .. } | Command::Deliver { .. } => return Err("single messages"),
+        Command::Publish { .. } | Command::Send { .. } | Command::Deliver { .. } => {
+            return Err("single messages");
+        }
         Command::PauseSync(_) => return Err("the pauses of a synchronization"),
         _ => return Err(PEERS),
     }
@@ -136,7 +159,8 @@ fn record_command(cluster: &mut Cluster<'_>, node: u32, command: &Command) -> Re
 fn addressed_node(cluster: &Cluster<'_>, command: &Command) -> Option<u32> {
     let address = match command {
         Command::Connect(address) | Command::Forget(address) => canonical(*address),
-        Command::ConnectHost(HostPeer { host, port, .. }) | Command::ForgetHost(HostPeer { host, port, .. })
+        Command::ConnectHost(HostPeer { host, port, .. })
+        | Command::ForgetHost(HostPeer { host, port, .. })
             if host == "localhost" =>
         {
             SocketAddr::from((Ipv4Addr::LOCALHOST, *port))
@@ -148,17 +172,30 @@ fn addressed_node(cluster: &Cluster<'_>, command: &Command) -> Option<u32> {
 
 /// The node that has this account.
 fn owner(cluster: &Cluster<'_>, account: AccountId) -> Option<u32> {
-    (0..cluster.count).find(|node| cluster.backend.id(*node).is_some_and(|id| id.account() == account))
+    (0..cluster.count)
+        .find(|node| cluster.backend.id(*node).is_some_and(|id| id.account() == account))
 }
 
 /// See [`ScenarioRunner::manual_changes`](super::ScenarioRunner::manual_changes).
 pub(super) fn timeline(cluster: &Cluster<'_>) -> Vec<TimelineEntry> {
-    let mut changes = [cluster.faults.undone_faults(), cluster.faults.manual_faults(), &cluster.user_changes.entries].concat();
+    let mut changes = [
+        cluster.faults.undone_faults(),
+        cluster.faults.manual_faults(),
+        &cluster.user_changes.entries,
+    ]
+    .concat();
     changes.shared_sort_by_key(|entry| entry.at);
-    changes.dedup_by(|later, earlier| matches!(later.fault.kind, Fault::Connect { .. }) && later.fault == earlier.fault);
+    changes.dedup_by(|later, earlier| {
+        matches!(later.fault.kind, Fault::Connect { .. }) && later.fault == earlier.fault
+    });
     for (&(from, _), versions) in &cluster.user_changes.replaced {
         let [Some(first), latest] = versions.map(|Transfer { to, amount, fee, .. }| {
-            owner(cluster, to).filter(|to| *to != from && amount > 0).map(|to| Fault::Pay { amount, from, to, fee })
+            owner(cluster, to).filter(|to| *to != from && amount > 0).map(|to| Fault::Pay {
+                amount,
+                from,
+                to,
+                fee,
+            })
         }) else {
             continue;
         };
@@ -172,9 +209,14 @@ pub(super) fn timeline(cluster: &Cluster<'_>) -> Vec<TimelineEntry> {
 }
 
 /// Saves the changes as a preset. Returns a message for the user.
-pub(super) fn save(cluster: &Cluster<'_>, save: &SavePresetAs, name: Option<&str>) -> Result<String, String> {
+pub(super) fn save(
+    cluster: &Cluster<'_>,
+    save: &SavePresetAs,
+    name: Option<&str>,
+) -> Result<String, String> {
     let mut changes = timeline(cluster);
-    let omitted: Vec<&str> = cluster.user_changes.omitted.union(&cluster.faults.omitted).copied().collect();
+    let omitted: Vec<&str> =
+        cluster.user_changes.omitted.union(&cluster.faults.omitted).copied().collect();
     let omitted = omitted.join(", ");
     if changes.is_empty() {
         let reason = if omitted.is_empty() {
@@ -192,21 +234,33 @@ pub(super) fn save(cluster: &Cluster<'_>, save: &SavePresetAs, name: Option<&str
     Ok(if omitted.is_empty() { message } else { format!("{message}; without {omitted}") })
 }
 
-/// Moves the changes forward if nothing has happened for minutes before the first one. Returns by how much.
+/// Moves the changes forward if nothing has happened for minutes before the first one. Returns by
+/// how much.
 ///
 /// They stay behind all that the preset does by itself, because they may depend on it.
 fn remove_idle_time(cluster: &Cluster<'_>, changes: &mut [TimelineEntry]) -> Duration {
     let is_undone = |entry: &TimelineEntry| cluster.faults.undone_faults().contains(entry);
-    let first = changes.iter().filter_map(|entry| if is_undone(entry) { entry.end() } else { Some(entry.at) }).min();
-    let story_end = cluster.story.scenes.last().map(|moment| moment.at).max(cluster.faults.last_triggered()).unwrap_or_default();
-    let idle = first.unwrap_or_default().saturating_sub(cluster.user_changes.script_end.max(story_end));
+    let first = changes
+        .iter()
+        .filter_map(|entry| if is_undone(entry) { entry.end() } else { Some(entry.at) })
+        .min();
+    let story_end = cluster
+        .story
+        .scenes
+        .last()
+        .map(|moment| moment.at)
+        .max(cluster.faults.last_triggered())
+        .unwrap_or_default();
+    let idle =
+        first.unwrap_or_default().saturating_sub(cluster.user_changes.script_end.max(story_end));
     if idle <= MAX_IDLE {
         return Duration::ZERO;
     }
     let removed = Duration::from_secs(idle.saturating_sub(SHORTENED_IDLE).as_secs());
     for entry in changes {
         if is_undone(entry) {
-            entry.fault.duration = entry.fault.duration.map(|duration| duration.saturating_sub(removed));
+            entry.fault.duration =
+                entry.fault.duration.map(|duration| duration.saturating_sub(removed));
         } else {
             entry.at = entry.at.saturating_sub(removed);
         }

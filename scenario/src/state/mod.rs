@@ -1,17 +1,20 @@
 //! The state of a run, as the dashboard, RPC and metrics show it.
 //!
-//! Nodes and the runner put [`Record`]s into a bounded [`EventQueue`], from which an [`EventFold`] folds them into the [`RunState`]. That
-//! gives immutable [snapshots](model::Snapshot). It reads no clock, so a live run and its recording look the same.
+//! Nodes and the runner put [`Record`]s into a bounded [`EventQueue`], from which an [`EventFold`]
+//! folds them into the [`RunState`]. That gives immutable [snapshots](model::Snapshot). It reads no
+//! clock, so a live run and its recording look the same.
 //!
 //! # Events, incidents and problems
 //!
-//! - An **event** is anything that a node reports, such as a block that has arrived. There are thousands a second. Each one changes the
-//!   state, and is then gone.
-//! - An **[incident](Incident)** is something that happened and is worth remembering: a peer left, or the node crashed. It belongs to a moment
-//!   in the past. A node keeps its incidents in a journal that outlasts its restarts, and the dashboard lists them as
-//!   [recent events](model::RecentEvent).
-//! - A **[problem](model::Problem)** is something that is wrong right now, such as a node without peers. It is never stored: [`diagnosis`]
-//!   finds it in each snapshot, for as long as its cause lasts.
+//! - An **event** is anything that a node reports, such as a block that has arrived. There are
+//!   thousands a second. Each one changes the state, and is then gone.
+//! - An **[incident](Incident)** is something that happened and is worth remembering: a peer left,
+//!   or the node crashed. It belongs to a moment in the past. A node keeps its incidents in a
+//!   journal that outlasts its restarts, and the dashboard lists them as [recent
+//!   events](model::RecentEvent).
+//! - A **[problem](model::Problem)** is something that is wrong right now, such as a node without
+//!   peers. It is never stored: [`diagnosis`] finds it in each snapshot, for as long as its cause
+//!   lasts.
 //!
 //! # Layers
 //!
@@ -28,8 +31,9 @@
 //! | `wording` | Puts events into words: log lines, incidents, notes and [`Lines`] |
 //! | `run_state` | [`RunState`], which calls the others in order |
 //!
-//! To show a new fact, keep it in its topic, add a field to the [`model`], and fill that in the same topic. The history carries it to a
-//! watcher without further code; a test asks you to approve the new saved field.
+//! To show a new fact, keep it in its topic, add a field to the [`model`], and fill that in the
+//! same topic. The history carries it to a watcher without further code; a test asks you to approve
+//! the new saved field.
 
 pub mod diagnosis;
 mod fold;
@@ -43,12 +47,14 @@ mod wording;
 pub use diagnosis::payment_status::{describe_payment, describe_status};
 pub use diagnosis::payment_warnings::{fee_warning, lag_warning};
 pub use records::{
-    Captured, ConversationReader, CurrentEvents, EventQueue, Happening, Incident, LinkLine, NamedPeer, Queue, Record, RunEvent,
-    RunInfo, tee,
+    Captured, ConversationReader, CurrentEvents, EventQueue, Happening, Incident, LinkLine,
+    NamedPeer, Queue, Record, RunEvent, RunInfo, tee,
 };
 pub use run_state::{EventFold, RunState};
 pub use topics::log::is_users_payment;
-pub use topics::names::{MAX_NAME, Names, address_name, agent_with_name, default_name, is_in_name, practice_agent};
+pub use topics::names::{
+    MAX_NAME, Names, address_name, agent_with_name, default_name, is_in_name, practice_agent,
+};
 pub use wording::{Format, LineTime, Lines, Routine, affects_lines, describe, level, progress_bar};
 
 pub(crate) use model::{replace_ids, with_short_ids};

@@ -1,10 +1,18 @@
 //! Totals stay exact beyond the limits of the lists.
 
-use super::limits::{BANS, JOURNAL_RUNS, MAIN_BLOCKS, MAX_HOPS, PAYMENTS, REORGS, REPUTATION_CHANGES, TREE_HEIGHTS, WARNINGS};
-use super::model::{ChainId, Direction, PaymentStatus, RelayKind, RunKind, Snapshot, Transfer, total_blocks, total_work};
+use super::limits::{
+    BANS, JOURNAL_RUNS, MAIN_BLOCKS, MAX_HOPS, PAYMENTS, REORGS, REPUTATION_CHANGES, TREE_HEIGHTS,
+    WARNINGS,
+};
+use super::model::{
+    ChainId, Direction, PaymentStatus, RelayKind, RunKind, Snapshot, Transfer, total_blocks,
+    total_work,
+};
 use crate::testing::run::{Run, block, id, transaction};
 use rumormill_node::chain::Hash256;
-use rumormill_node::proto::{BanReason, Condition, ConnectionId, Event, Misbehavior, ReputationReason};
+use rumormill_node::proto::{
+    BanReason, Condition, ConnectionId, Event, Misbehavior, ReputationReason,
+};
 use std::time::Duration;
 
 #[test]
@@ -23,7 +31,8 @@ fn snapshot_of_a_thousand_nodes_has_all_links_and_arrivals() {
             run.received(at + 100, node, height, height, (node - 1, u64::from(node)));
         }
         for node in 0..NODES {
-            let counts: Vec<_> = (1..=4).map(|step| (u64::from(node * 4 + step), at * 10)).collect();
+            let counts: Vec<_> =
+                (1..=4).map(|step| (u64::from(node * 4 + step), at * 10)).collect();
             run.traffic(at + 500, node, &counts);
         }
     }
@@ -36,13 +45,35 @@ fn snapshot_of_a_thousand_nodes_has_all_links_and_arrivals() {
 
 #[track_caller]
 fn assert_problem(snapshot: &Snapshot, text: &str) {
-    assert!(snapshot.problems.iter().any(|problem| problem.text.contains(text)), "no {text:?} in {:#?}", snapshot.problems);
+    assert!(
+        snapshot.problems.iter().any(|problem| problem.text.contains(text)),
+        "no {text:?} in {:#?}",
+        snapshot.problems
+    );
 }
 
 fn report_payment(run: &mut Run, number: u64, status: PaymentStatus) {
-    let transfer = Transfer { chain: ChainId(1), from: id(0).account(), to: id(9).account(), amount: 5, fee: 1, nonce: number };
+    let transfer = Transfer {
+        chain: ChainId(1),
+        from: id(0).account(),
+        to: id(9).account(),
+        amount: 5,
+        fee: 1,
+        nonce: number,
+    };
     let id = transaction(number);
-    run.event(100, 0, Event::Payment { id, transfer, status, is_kept: false, is_received: false, age: Duration::ZERO });
+    run.event(
+        100,
+        0,
+        Event::Payment {
+            id,
+            transfer,
+            status,
+            is_kept: false,
+            is_received: false,
+            age: Duration::ZERO,
+        },
+    );
 }
 
 fn report_mempool(run: &mut Run, mempool: usize) {
@@ -68,14 +99,21 @@ fn waiting_payments_are_counted_beyond_their_list() {
         run.event(100, 0, Event::TransactionAccepted { id: transaction(number), from: None });
     }
     let snapshot = run.snapshot(100);
-    assert_eq!((snapshot.waiting_payments, snapshot.unlisted_waiting()), (Some(count), PAYMENTS as u64));
+    assert_eq!(
+        (snapshot.waiting_payments, snapshot.unlisted_waiting()),
+        (Some(count), PAYMENTS as u64)
+    );
 
     run.event(100, 0, Event::TipChanged { id: block(1), height: 1, balance: 0, transactions: 10 });
     assert_eq!(run.snapshot(100).waiting_payments, Some(count - 10));
 
     report_payment(&mut run, 20, PaymentStatus::Dropped);
     report_mempool(&mut run, count as usize - 11);
-    assert_eq!(run.snapshot(100).waiting_payments, Some(count - 11), "a payment that has expired no longer waits");
+    assert_eq!(
+        run.snapshot(100).waiting_payments,
+        Some(count - 11),
+        "a payment that has expired no longer waits"
+    );
 }
 
 #[test]
@@ -111,7 +149,15 @@ fn reversals_are_counted_once_beyond_their_list() {
 fn bans_are_counted_beyond_their_list() {
     let mut run = Run::new(1);
     for peer in 1..=BANS as u32 + 2 {
-        run.event(0, 0, Event::Banned { peer: id(peer), reason: BanReason::UserRequest, time: Duration::from_secs(peer.into()) });
+        run.event(
+            0,
+            0,
+            Event::Banned {
+                peer: id(peer),
+                reason: BanReason::UserRequest,
+                time: Duration::from_secs(peer.into()),
+            },
+        );
     }
     assert_eq!(run.snapshot(0).nodes[0].ban_count(), BANS as u64 + 2);
 
@@ -130,7 +176,13 @@ fn lost_reputation_is_added_up_beyond_its_list() {
         run.event(
             100,
             0,
-            Event::Reputation { connection: ConnectionId(1), peer: id(1), delta: -100, value: -100 * penalty, reason },
+            Event::Reputation {
+                connection: ConnectionId(1),
+                peer: id(1),
+                delta: -100,
+                value: -100 * penalty,
+                reason,
+            },
         );
     }
     assert_problem(&run.snapshot(200), &format!("({count} points at"));
@@ -143,7 +195,10 @@ fn restarts_are_counted_beyond_the_journal() {
     for restart in 0..=count {
         run.started(restart * 10_000, 0, 0);
         run.event(restart * 10_000 + 5_000, 0, Event::Stopped);
-        assert_eq!(run.snapshot(restart * 10_000 + 5_000).nodes[0].record.as_ref().unwrap().restarts, restart);
+        assert_eq!(
+            run.snapshot(restart * 10_000 + 5_000).nodes[0].record.as_ref().unwrap().restarts,
+            restart
+        );
     }
 }
 
@@ -155,10 +210,20 @@ fn receivers_are_counted_beyond_their_list() {
         run.connect_end(0, 0, id(peer), peer.into(), Direction::Inbound);
     }
     run.mined(100, 0, 1, 1);
-    run.event(100, 0, Event::Relayed { id: Hash256(block(1).0), to: peers.map(|peer| ConnectionId(peer.into())).collect() });
+    run.event(
+        100,
+        0,
+        Event::Relayed {
+            id: Hash256(block(1).0),
+            to: peers.map(|peer| ConnectionId(peer.into())).collect(),
+        },
+    );
 
     let snapshot = run.snapshot(100);
-    assert_eq!((snapshot.relays[0].sent_to.len(), snapshot.relays[0].unlisted_receivers), (MAX_HOPS, 1));
+    assert_eq!(
+        (snapshot.relays[0].sent_to.len(), snapshot.relays[0].unlisted_receivers),
+        (MAX_HOPS, 1)
+    );
 }
 
 #[test]
@@ -166,19 +231,32 @@ fn reorgs_and_warnings_are_counted_beyond_their_lists() {
     let count = REORGS.max(WARNINGS) as u64 + 1;
     let mut run = Run::new(1);
     for fork_height in 0..count {
-        run.event(0, 0, Event::Reorg { depth: 1, fork_height, old_tip: block(1), new_tip: block(2) });
+        run.event(
+            0,
+            0,
+            Event::Reorg { depth: 1, fork_height, old_tip: block(1), new_tip: block(2) },
+        );
         run.event(0, 0, Event::Warning { text: fork_height.to_string() });
     }
     let snapshot = run.snapshot(0);
-    assert_eq!([snapshot.totals.combined_reorgs, snapshot.nodes[0].reorgs.0, snapshot.nodes[0].warning_count], [count; 3]);
+    assert_eq!(
+        [
+            snapshot.totals.combined_reorgs,
+            snapshot.nodes[0].reorgs.0,
+            snapshot.nodes[0].warning_count
+        ],
+        [count; 3]
+    );
 }
 
-/// Each node mines its own branch above block 5, a block a second. The blocks of `n0` are numbered from 1,006, and those of `n1` from 2,006.
+/// Each node mines its own branch above block 5, a block a second. The blocks of `n0` are numbered
+/// from 1,006, and those of `n1` from 2,006.
 fn fork(nodes: u32, length: u64) -> Run {
     let mut run = Run::new(nodes);
     for height in 1..=5 + length {
         for node in 0..nodes {
-            let number = |height| if height <= 5 { height } else { u64::from(node + 1) * 1_000 + height };
+            let number =
+                |height| if height <= 5 { height } else { u64::from(node + 1) * 1_000 + height };
             let mined = Event::BlockMined {
                 id: block(number(height)),
                 parent: block(number(height - 1)),
@@ -203,7 +281,10 @@ fn fork_keeps_its_start_depth_and_work_beyond_the_listed_blocks() {
         let snapshot = fork(2, length).snapshot((length + 20) * 1_000);
         assert_eq!(snapshot.fork().unwrap().since, 5);
         assert_eq!(snapshot.branch_work(snapshot.chain.last().unwrap()), Some(length * 100));
-        assert_problem(&snapshot, &format!("with the others on block {}", crate::values::format::exact(5 + length)));
+        assert_problem(
+            &snapshot,
+            &format!("with the others on block {}", crate::values::format::exact(5 + length)),
+        );
     }
 }
 
@@ -240,7 +321,12 @@ fn blocks_with_the_same_short_id_are_told_apart() {
 #[test]
 fn reorg_keeps_its_totals_beyond_the_listed_blocks() {
     let depth = TREE_HEIGHTS + 1;
-    let reorg = Event::Reorg { depth, fork_height: 5, old_tip: block(1_005 + depth), new_tip: block(2_005 + depth) };
+    let reorg = Event::Reorg {
+        depth,
+        fork_height: 5,
+        old_tip: block(1_005 + depth),
+        new_tip: block(2_005 + depth),
+    };
     let dropped_by = |nodes| {
         let mut run = fork(nodes, depth);
         run.event(200_000, 0, reorg.clone());

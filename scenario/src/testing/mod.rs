@@ -1,5 +1,5 @@
-//! Fixtures for the tests of this crate and of those that use it: sample snapshots, a run that is fed by hand, and random settings
-//! within the limits of the schema.
+//! Fixtures for the tests of this crate and of those that use it: sample snapshots, a run that is
+//! fed by hand, and random settings within the limits of the schema.
 
 pub mod played;
 pub mod random_settings;

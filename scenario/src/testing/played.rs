@@ -38,8 +38,12 @@ pub fn played_preset(preset: &Preset, until: Duration) -> RunSnapshot {
     let for_events = Arc::clone(&audience);
     let sink: EventSink = Arc::new(move |event| lock(&for_events.0).observe(&event));
 
-    let settings = RunSettings { readers: Readers { observers: true, ..Readers::default() }, ..RunSettings::default() };
-    let mut runner = scenario.settings(settings).sink(sink).listener(audience.clone()).into_runner();
+    let settings = RunSettings {
+        readers: Readers { observers: true, ..Readers::default() },
+        ..RunSettings::default()
+    };
+    let mut runner =
+        scenario.settings(settings).sink(sink).listener(audience.clone()).into_runner();
     runner.start();
     runner.skip_to(until);
     while runner.is_skipping() {

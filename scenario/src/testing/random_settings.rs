@@ -12,9 +12,15 @@ const OMITTED: [&str; 4] = ["count", "blocks", "starts", "cut"];
 
 /// Some keys of a table in the schema, with random values, as lines of TOML.
 pub fn random_table(table: &Value, rng: &mut ChaCha8Rng) -> String {
-    let keys = table["properties"].as_object().unwrap().iter().filter(|(key, _)| !OMITTED.contains(&key.as_str()));
+    let keys = table["properties"]
+        .as_object()
+        .unwrap()
+        .iter()
+        .filter(|(key, _)| !OMITTED.contains(&key.as_str()));
     let chosen: Vec<_> = keys.filter(|_| rng.random_range(0..3) == 0).collect();
-    let line = |(key, schema): (&String, &Value)| Some(format!("{key} = {}\n", random_value(schema, rng)?));
+    let line = |(key, schema): (&String, &Value)| {
+        Some(format!("{key} = {}\n", random_value(schema, rng)?))
+    };
     chosen.into_iter().filter_map(line).collect()
 }
 
@@ -24,11 +30,14 @@ fn random_value(schema: &Value, rng: &mut ChaCha8Rng) -> Option<String> {
     }
     let unit = Unit::of(schema);
     match (unit, schema["type"].as_str()) {
-        (Some(Unit::Nodes | Unit::Node), _) | (None, Some("array" | "object" | "string")) => return None,
+        (Some(Unit::Nodes | Unit::Node), _) | (None, Some("array" | "object" | "string")) => {
+            return None;
+        }
         (None, Some("boolean")) => return Some(rng.random::<bool>().to_string()),
         _ => {}
     }
-    let (least, most) = (schema["minimum"].as_f64().unwrap_or(0.0), schema["maximum"].as_f64().unwrap_or(1e9));
+    let (least, most) =
+        (schema["minimum"].as_f64().unwrap_or(0.0), schema["maximum"].as_f64().unwrap_or(1e9));
     let magnitude = match rng.random_range(0..6) {
         0 => least,
         1 => most,
@@ -59,10 +68,11 @@ mod tests {
         let mut rng = ChaCha8Rng::seed_from_u64(seed);
         let properties = &schema()["properties"];
         let mut text = format!(
-            "title = \"Random\"\nabout = \"\"\nseed = {seed}\nengine = \"simulation\"\nduration = \"40s\"\n\
-             topology = {{ kind = \"ring\" }}\ntraffic = {{ transactions_per_second = 3 }}\n\
-             timeline = [{{ at = \"10s\", fault = {{ join = \"n4\" }} }}]\n\
-             [nodes]\ncount = 5\nstarts = \"n0..n3\"\nmining = {{ nodes = \"n0..n2\", block_time = \"2s\", tries_per_second = 20 }}\n"
+            "title = \"Random\"\nabout = \"\"\nseed = {seed}\nengine = \"simulation\"\nduration = \
+             \"40s\"\ntopology = {{ kind = \"ring\" }}\ntraffic = {{ transactions_per_second = 3 \
+             }}\ntimeline = [{{ at = \"10s\", fault = {{ join = \"n4\" }} }}]\n[nodes]\ncount = \
+             5\nstarts = \"n0..n3\"\nmining = {{ nodes = \"n0..n2\", block_time = \"2s\", \
+             tries_per_second = 20 }}\n"
         );
         text.push_str(&random_table(&properties["nodes"], &mut rng));
         for table in SHARED_TABLES.into_iter().chain(["chain", "links"]) {
@@ -73,7 +83,8 @@ mod tests {
 
     #[test]
     fn accepted_settings_never_panic() {
-        let seeds = std::env::var("SETTINGS").ok().and_then(|count| count.parse().ok()).unwrap_or(40);
+        let seeds =
+            std::env::var("SETTINGS").ok().and_then(|count| count.parse().ok()).unwrap_or(40);
         let mut runs = 0;
         for seed in 0..seeds {
             let text = random_preset(seed);

@@ -4,8 +4,8 @@ use crate::state::model::{FailureKind, FailureMark, RunFailure, RunKind, RunSnap
 use crate::state::{RunEvent, RunInfo, RunState};
 use rumormill_node::chain::{BlockId, NodeId, TxId};
 use rumormill_node::proto::{
-    Condition, ConnectionId, Direction, DisconnectReason, Event, MessageContent, MessageStep, Misbehavior, NodeEvent,
-    PeerTraffic, ProtocolValue, ReputationReason, SyncPhase, Time,
+    Condition, ConnectionId, Direction, DisconnectReason, Event, MessageContent, MessageStep,
+    Misbehavior, NodeEvent, PeerTraffic, ProtocolValue, ReputationReason, SyncPhase, Time,
 };
 use std::sync::Arc;
 use std::time::Duration;
@@ -64,8 +64,17 @@ impl Run {
 
     /// A run of real nodes that begins at a time in seconds. No node has started.
     pub fn of_kind(kind: RunKind, names: &[&str], second: u64) -> Self {
-        let (start, nodes) = (second * 1_000_000, names.iter().map(|name| (*name).to_owned()).collect());
-        Self { run_state: RunState::new(&RunInfo { kind, nodes, start: Time(start), ..RunInfo::default() }), start }
+        let (start, nodes) =
+            (second * 1_000_000, names.iter().map(|name| (*name).to_owned()).collect());
+        Self {
+            run_state: RunState::new(&RunInfo {
+                kind,
+                nodes,
+                start: Time(start),
+                ..RunInfo::default()
+            }),
+            start,
+        }
     }
 
     pub fn now(&self, millis: u64) -> Time {
@@ -103,24 +112,50 @@ impl Run {
         self.event(
             millis,
             node,
-            Event::Started { id: id(node), height: 0, tip: block(0), balance: 0, max_peers: 40, mining: None },
+            Event::Started {
+                id: id(node),
+                height: 0,
+                tip: block(0),
+                balance: 0,
+                max_peers: 40,
+                mining: None,
+            },
         );
     }
 
     /// The protocol `raft` reports something.
     pub fn report(&mut self, millis: u64, node: u32, text: &str) {
-        self.event(millis, node, Event::Custom { protocol: "raft".to_owned(), text: text.to_owned() });
+        self.event(
+            millis,
+            node,
+            Event::Custom { protocol: "raft".to_owned(), text: text.to_owned() },
+        );
     }
 
     /// It sends a message.
-    pub fn sent(&mut self, millis: u64, (from, to): (u32, u32), number: u64, kind: &str, data: &str) {
+    pub fn sent(
+        &mut self,
+        millis: u64,
+        (from, to): (u32, u32),
+        number: u64,
+        kind: &str,
+        data: &str,
+    ) {
         let content = MessageContent::new("raft", kind, data.as_bytes());
-        self.event(millis, from, MessageStep::Sent { number, to: Some(id(to)), content, cause: None }.into());
+        self.event(
+            millis,
+            from,
+            MessageStep::Sent { number, to: Some(id(to)), content, cause: None }.into(),
+        );
     }
 
     pub fn arrived(&mut self, millis: u64, (from, to): (u32, u32), kind: &str, data: &str) {
         let content = MessageContent::new("raft", kind, data.as_bytes());
-        self.event(millis, to, MessageStep::Received { from: id(from), publication: None, content }.into());
+        self.event(
+            millis,
+            to,
+            MessageStep::Received { from: id(from), publication: None, content }.into(),
+        );
     }
 
     pub fn value(&mut self, millis: u64, node: u32, name: &str, value: impl Into<ProtocolValue>) {
@@ -129,28 +164,49 @@ impl Run {
 
     /// The runner reports that two nodes, each at its time, have claimed to be the leader.
     pub fn violation(&mut self, millis: u64, claims: [(u64, u32); 2]) {
-        let marks =
-            claims.map(|(at, node)| FailureMark { at: Duration::from_millis(at), node, text: format!("leader = n{node}") });
-        let (kind, text) =
-            (FailureKind::Violation("leader".to_owned()), format!("leader is n{}, but n{}", claims[0].1, claims[1].1));
+        let marks = claims.map(|(at, node)| FailureMark {
+            at: Duration::from_millis(at),
+            node,
+            text: format!("leader = n{node}"),
+        });
+        let (kind, text) = (
+            FailureKind::Violation("leader".to_owned()),
+            format!("leader is n{}, but n{}", claims[0].1, claims[1].1),
+        );
         let failure = RunFailure::new(marks[1].at, kind, "two values for leader".to_owned(), text);
-        self.apply(millis, RunEvent::Failure { failure: RunFailure { marks: marks.into(), ..failure } });
+        self.apply(
+            millis,
+            RunEvent::Failure { failure: RunFailure { marks: marks.into(), ..failure } },
+        );
     }
 
     /// `node` dials `peer`. Both ends report it with the same connection number.
     pub fn connect(&mut self, millis: u64, node: u32, peer: u32, connection: u64) {
-        for (at, other, direction) in [(node, peer, Direction::Outbound), (peer, node, Direction::Inbound)] {
+        for (at, other, direction) in
+            [(node, peer, Direction::Outbound), (peer, node, Direction::Inbound)]
+        {
             self.connect_end(millis, at, id(other), connection, direction);
         }
     }
 
-    pub fn connect_end(&mut self, millis: u64, node: u32, peer: NodeId, connection: u64, direction: Direction) {
+    pub fn connect_end(
+        &mut self,
+        millis: u64,
+        node: u32,
+        peer: NodeId,
+        connection: u64,
+        direction: Direction,
+    ) {
         let address = ([127, 0, 0, 1], 8_000 + u16::from(peer.0[3])).into();
         let connection = ConnectionId(connection);
         self.event(millis, node, Event::Connected { connection, address, direction, peer });
         let agent = "rumormill/0.1.0".to_owned();
         let (version, height) = (1, 7);
-        self.event(millis, node, Event::NewPeer { connection, peer, address, agent, version, height });
+        self.event(
+            millis,
+            node,
+            Event::NewPeer { connection, peer, address, agent, version, height },
+        );
     }
 
     /// `node` takes five points from `peer` for spam, twice.
@@ -158,7 +214,11 @@ impl Run {
         let connection = ConnectionId(connection);
         let reason = ReputationReason::Misbehavior(Misbehavior::Spam);
         for value in [-500, -1_000] {
-            self.event(millis, node, Event::Reputation { connection, peer: id(peer), delta: -500, value, reason });
+            self.event(
+                millis,
+                node,
+                Event::Reputation { connection, peer: id(peer), delta: -500, value, reason },
+            );
         }
     }
 
@@ -167,7 +227,14 @@ impl Run {
     }
 
     #[doc(hidden)]
-    pub fn close(&mut self, millis: u64, node: u32, peer: u32, connection: u64, reason: DisconnectReason) {
+    pub fn close(
+        &mut self,
+        millis: u64,
+        node: u32,
+        peer: u32,
+        connection: u64,
+        reason: DisconnectReason,
+    ) {
         self.event(
             millis,
             node,
@@ -265,11 +332,28 @@ impl Run {
 
     /// The peer on a connection reports the height of its tip.
     pub fn peer_tip(&mut self, millis: u64, node: u32, connection: u64, height: u64) {
-        self.event(millis, node, Event::PeerTip { connection: ConnectionId(connection), height, is_lower_bound: false });
+        self.event(
+            millis,
+            node,
+            Event::PeerTip { connection: ConnectionId(connection), height, is_lower_bound: false },
+        );
     }
 
     pub fn sync(&mut self, millis: u64, node: u32, phase: SyncPhase, height: u64, target: u64) {
         let (headers, downloaded, from) = (target, height, Some(ConnectionId(1)));
-        self.event(millis, node, Event::Sync { phase, height, headers, target, downloaded, from, state: None, history: 0 });
+        self.event(
+            millis,
+            node,
+            Event::Sync {
+                phase,
+                height,
+                headers,
+                target,
+                downloaded,
+                from,
+                state: None,
+                history: 0,
+            },
+        );
     }
 }

@@ -11,8 +11,8 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// The file of a topology. Presets contain its path, which is absolute in one that was read: a copy of the preset finds it from
-/// everywhere.
+/// The file of a topology. Presets contain its path, which is absolute in one that was read: a copy
+/// of the preset finds it from everywhere.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(from = "String", into = "String")]
 pub struct NetworkFile {
@@ -70,11 +70,16 @@ impl Content {
         for (position, nodes) in members.values().enumerate() {
             nodes.iter().for_each(|node| region_of[*node as usize] = Some(position));
         }
-        let regions =
-            members.into_iter().map(|(name, nodes)| Region { name: name.to_owned(), nodes: Selection::of_nodes(nodes) });
-        let names = (0..).zip(&network.nodes).filter(|(_, node)| node.name.parse::<Selection>().is_err());
+        let regions = members.into_iter().map(|(name, nodes)| Region {
+            name: name.to_owned(),
+            nodes: Selection::of_nodes(nodes),
+        });
+        let names =
+            (0..).zip(&network.nodes).filter(|(_, node)| node.name.parse::<Selection>().is_err());
         let both = |link: &Link| [link.there, link.back];
-        let delay = |conditions: Conditions| conditions.latency.unwrap_or_default() + conditions.jitter.unwrap_or_default();
+        let delay = |conditions: Conditions| {
+            conditions.latency.unwrap_or_default() + conditions.jitter.unwrap_or_default()
+        };
         Self {
             regions: regions.collect(),
             region_of,
@@ -91,10 +96,18 @@ impl NetworkFile {
     /// Reads the file of a preset, whose path is relative to the file of the preset.
     pub fn read(preset: &str, path: &str) -> Result<Self, String> {
         // The file is only read, so no release has put it into a directory named `~` by mistake.
-        let (path, _) = crate::values::resolve_path(Path::new(preset).parent().unwrap_or(Path::new("")), Path::new(path));
-        let (network, remarks, hash) = Network::read_with_remarks(&path).map_err(|error| error.to_string())?;
+        let (path, _) = crate::values::resolve_path(
+            Path::new(preset).parent().unwrap_or(Path::new("")),
+            Path::new(path),
+        );
+        let (network, remarks, hash) =
+            Network::read_with_remarks(&path).map_err(|error| error.to_string())?;
         let absolute = std::path::absolute(&path).unwrap_or(path);
-        Ok(Self { path: absolute.to_string_lossy().into_owned(), hash, content: Arc::new(Content::new(network, remarks)) })
+        Ok(Self {
+            path: absolute.to_string_lossy().into_owned(),
+            hash,
+            content: Arc::new(Content::new(network, remarks)),
+        })
     }
 
     pub fn path(&self) -> &Path {
@@ -106,7 +119,8 @@ impl NetworkFile {
         self.hash
     }
 
-    /// The same file without its directory, for presets that are compared with those of other machines.
+    /// The same file without its directory, for presets that are compared with those of other
+    /// machines.
     pub fn without_directory(&self) -> Self {
         let name = self.path().file_name().unwrap_or_default();
         Self { path: name.to_string_lossy().into_owned(), ..self.clone() }
@@ -125,14 +139,20 @@ impl NetworkFile {
         self.content.remarks.columns().collect()
     }
 
-    /// The distance of two nodes with coordinates along the surface of the earth. It is in whole kilometers, because the last digits of
-    /// a sine differ between systems.
+    /// The distance of two nodes with coordinates along the surface of the earth. It is in whole
+    /// kilometers, because the last digits of a sine differ between systems.
     pub(crate) fn distance(&self, from: u32, to: u32) -> Option<u32> {
         const EARTH_RADIUS: f64 = 6_371.0;
-        let ((north, east), (other_north, other_east)) = (self.node(from)?.place?, self.node(to)?.place?);
+        let ((north, east), (other_north, other_east)) =
+            (self.node(from)?.place?, self.node(to)?.place?);
         let haversine = |degrees: f64| (degrees.to_radians() / 2.0).sin().powi(2);
-        let across = north.to_radians().cos() * other_north.to_radians().cos() * haversine(other_east - east);
-        Some((2.0 * EARTH_RADIUS * (haversine(other_north - north) + across).sqrt().min(1.0).asin()).round() as u32)
+        let across = north.to_radians().cos()
+            * other_north.to_radians().cos()
+            * haversine(other_east - east);
+        Some(
+            (2.0 * EARTH_RADIUS * (haversine(other_north - north) + across).sqrt().min(1.0).asin())
+                .round() as u32,
+        )
     }
 
     /// Number of nodes.
@@ -146,7 +166,8 @@ impl NetworkFile {
 
     /// The conditions of a link, with those that the file has for it.
     pub fn apply(&self, conditions: LinkConditions, from: u32, to: u32) -> LinkConditions {
-        let Conditions { latency, jitter, loss, bandwidth } = self.content.network.conditions(from, to).unwrap_or_default();
+        let Conditions { latency, jitter, loss, bandwidth } =
+            self.content.network.conditions(from, to).unwrap_or_default();
         LinkChange { latency, jitter, loss, bandwidth, ..LinkChange::default() }.apply(conditions)
     }
 
@@ -178,8 +199,8 @@ impl NetworkFile {
         self.content.longest_delay
     }
 
-    /// The name of a node on the dashboard. Presets select nodes by number, so a name such as `n3` or `3` of another node than the
-    /// third gets its number in front.
+    /// The name of a node on the dashboard. Presets select nodes by number, so a name such as `n3`
+    /// or `3` of another node than the third gets its number in front.
     pub fn name(&self, node: u32) -> Option<String> {
         let name = &self.node(node)?.name;
         Some(match name.strip_prefix('n').unwrap_or(name).parse::<u32>() {

@@ -1,18 +1,21 @@
 //! Places for the nodes of a drawing that show the structure of their network.
 //!
-//! Grids, lines and trees are drawn as such, and regions near their places on a map of the world. Other networks are laid out by
-//! stress majorization (Gansner, Koren and North, 2004): the distance of two nodes approaches the number of hops between them.
+//! Grids, lines and trees are drawn as such, and regions near their places on a map of the world.
+//! Other networks are laid out by stress majorization (Gansner, Koren and North, 2004): the
+//! distance of two nodes approaches the number of hops between them.
 
 use super::{REGIONS, Topology};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use std::f64::consts::TAU;
 
-/// Rounds of stress majorization. The places of 40 nodes no longer move by a column after half as many.
+/// Rounds of stress majorization. The places of 40 nodes no longer move by a column after half as
+/// many.
 const ROUNDS: usize = 200;
 /// Nodes in a row of a line, which then turns.
 const LINE_WIDTH: u32 = 8;
-/// The places of [`REGIONS`] on a map from the west of America to Australia, in percent. They are as far apart as a drawing allows.
+/// The places of [`REGIONS`] on a map from the west of America to Australia, in percent. They are
+/// as far apart as a drawing allows.
 const MAP: [Point; 9] = [
     (30.0, 35.0),
     (0.0, 0.0),
@@ -31,7 +34,8 @@ type Point = (f64, f64);
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Layout {
-    /// The column and row of each node, from 0 to [`Layout::SIZE`]. Without any, the nodes are drawn on a circle.
+    /// The column and row of each node, from 0 to [`Layout::SIZE`]. Without any, the nodes are
+    /// drawn on a circle.
     pub places: Vec<(u16, u16)>,
     /// The nodes of each group or region are close together.
     pub is_grouped: bool,
@@ -42,14 +46,16 @@ impl Layout {
     /// With more nodes, a terminal has no room for their links.
     pub const MAX_NODES: usize = 40;
 
-    /// `groups` are names with their nodes. They are drawn apart if there are several, and they contain all nodes.
+    /// `groups` are names with their nodes. They are drawn apart if there are several, and they
+    /// contain all nodes.
     pub(crate) fn new(
         topology: &Topology,
         count: u32,
         edges: impl FnOnce() -> Vec<(u32, u32)>,
         groups: &[(&str, Vec<u32>)],
     ) -> Self {
-        let is_grouped = groups.len() > 1 && groups.iter().map(|(_, nodes)| nodes.len()).sum::<usize>() == count as usize;
+        let is_grouped = groups.len() > 1
+            && groups.iter().map(|(_, nodes)| nodes.len()).sum::<usize>() == count as usize;
         let points = match topology {
             _ if count as usize > Self::MAX_NODES => Vec::new(),
             _ if is_grouped => grouped(count, groups),
@@ -80,11 +86,15 @@ fn tree(count: u32, arity: u32) -> Vec<Point> {
     fn place(node: u32, depth: f64, arity: u32, leaves: &mut f64, points: &mut [Point]) -> f64 {
         let first = node.saturating_mul(arity).saturating_add(1);
         let children = first..first.saturating_add(arity).min(points.len() as u32);
-        let columns: Vec<f64> = children.map(|child| place(child, depth + 1.0, arity, leaves, points)).collect();
+        let columns: Vec<f64> =
+            children.map(|child| place(child, depth + 1.0, arity, leaves, points)).collect();
         if columns.is_empty() {
             *leaves += 1.0;
         }
-        let column = columns.first().zip(columns.last()).map_or(*leaves, |(first, last)| (first + last) / 2.0);
+        let column = columns
+            .first()
+            .zip(columns.last())
+            .map_or(*leaves, |(first, last)| (first + last) / 2.0);
         points[node as usize] = (column, depth);
         column
     }
@@ -95,15 +105,23 @@ fn tree(count: u32, arity: u32) -> Vec<Point> {
     points
 }
 
-/// Each group is a small circle: on the map if all are known regions, and otherwise on a large circle.
+/// Each group is a small circle: on the map if all are known regions, and otherwise on a large
+/// circle.
 fn grouped(count: u32, groups: &[(&str, Vec<u32>)]) -> Vec<Point> {
-    let on_map = |(name, _): &(&str, _)| Some(MAP[REGIONS.iter().position(|region| region == name)?]);
+    let on_map =
+        |(name, _): &(&str, _)| Some(MAP[REGIONS.iter().position(|region| region == name)?]);
     let map: Option<Vec<Point>> = groups.iter().map(on_map).collect();
     let mut points = vec![(0.0, 0.0); count as usize];
     for (position, (_, nodes)) in groups.iter().enumerate() {
-        let center = map.as_ref().map_or_else(|| on_circle((0.0, 0.0), 50.0, position, groups.len()), |map| map[position]);
-        let radius =
-            if map.is_some() { 9.0 } else { 90.0 / groups.len() as f64 * (nodes.len() as f64 / f64::from(count)).sqrt() };
+        let center = map.as_ref().map_or_else(
+            || on_circle((0.0, 0.0), 50.0, position, groups.len()),
+            |map| map[position],
+        );
+        let radius = if map.is_some() {
+            9.0
+        } else {
+            90.0 / groups.len() as f64 * (nodes.len() as f64 / f64::from(count)).sqrt()
+        };
         for (rank, node) in nodes.iter().enumerate() {
             points[*node as usize] = on_circle(center, radius, rank, nodes.len());
         }
@@ -117,14 +135,17 @@ fn on_circle(center: Point, radius: f64, position: usize, count: usize) -> Point
     (center.0 - radius * cosine, center.1 - radius * sine)
 }
 
-/// The hops between all pairs of nodes. Nodes without a path are a little further apart than any others.
+/// The hops between all pairs of nodes. Nodes without a path are a little further apart than any
+/// others.
 fn hops(count: usize, edges: &[(u32, u32)]) -> Vec<Vec<f64>> {
     let from = |start: usize| {
         let mut hops = vec![None; count];
         hops[start] = Some(0_u32);
         let mut open = VecDeque::from([start]);
         while let Some(node) = open.pop_front() {
-            let ends = edges.iter().flat_map(|&(a, b)| [(a as usize, b as usize), (b as usize, a as usize)]);
+            let ends = edges
+                .iter()
+                .flat_map(|&(a, b)| [(a as usize, b as usize), (b as usize, a as usize)]);
             for (_, peer) in ends.filter(|(end, _)| *end == node) {
                 if hops[peer].is_none() {
                     hops[peer] = hops[node].map(|hops| hops + 1);
@@ -136,18 +157,25 @@ fn hops(count: usize, edges: &[(u32, u32)]) -> Vec<Vec<f64>> {
     };
     let known: Vec<_> = (0..count).map(from).collect();
     let apart = known.iter().flatten().flatten().max().map_or(0, |most| most + 2);
-    known.iter().map(|row| row.iter().map(|hops| f64::from(hops.unwrap_or(apart))).collect()).collect()
+    known
+        .iter()
+        .map(|row| row.iter().map(|hops| f64::from(hops.unwrap_or(apart))).collect())
+        .collect()
 }
 
 /// Moves each node in turn to where the others want it. Near nodes count more.
 fn by_links(hops: &[Vec<f64>]) -> Vec<Point> {
-    let mut points: Vec<Point> = (0..hops.len()).map(|node| on_circle((0.0, 0.0), 2.0, node, hops.len())).collect();
+    let mut points: Vec<Point> =
+        (0..hops.len()).map(|node| on_circle((0.0, 0.0), 2.0, node, hops.len())).collect();
     for node in std::iter::repeat_n(0..hops.len(), ROUNDS).flatten() {
         let (own, mut sum, mut weights) = (points[node], (0.0, 0.0), 0.0);
         for (other, wanted) in points.iter().zip(&hops[node]).filter(|(_, wanted)| **wanted > 0.0) {
             let (x, y) = (own.0 - other.0, own.1 - other.1);
             let (stretch, weight) = (wanted / x.hypot(y).max(f64::EPSILON), wanted.powi(-2));
-            sum = (sum.0 + weight * (other.0 + x * stretch), sum.1 + weight * (other.1 + y * stretch));
+            sum = (
+                sum.0 + weight * (other.0 + x * stretch),
+                sum.1 + weight * (other.1 + y * stretch),
+            );
             weights += weight;
         }
         if weights > 0.0 {
@@ -160,8 +188,13 @@ fn by_links(hops: &[Vec<f64>]) -> Vec<Point> {
 /// Stretches the points over the whole size in both directions.
 fn scaled(points: &[Point]) -> Vec<(u16, u16)> {
     let scale = |axis: fn(&Point) -> f64| {
-        let (low, high) = points.iter().map(axis).fold((f64::MAX, f64::MIN), |(low, high), at| (low.min(at), high.max(at)));
-        let share = move |point: &Point| if high - low < 1e-6 { 0.5 } else { (axis(point) - low) / (high - low) };
+        let (low, high) = points
+            .iter()
+            .map(axis)
+            .fold((f64::MAX, f64::MIN), |(low, high), at| (low.min(at), high.max(at)));
+        let share = move |point: &Point| {
+            if high - low < 1e-6 { 0.5 } else { (axis(point) - low) / (high - low) }
+        };
         move |point: &Point| (share(point) * f64::from(Layout::SIZE)).round() as u16
     };
     let (column, row) = (scale(|point| point.0), scale(|point| point.1));
@@ -180,7 +213,10 @@ mod tests {
     fn grid_and_tree_keep_their_shapes() {
         let grid = [(0, 0), (500, 0), (1_000, 0), (0, 1_000), (500, 1_000), (1_000, 1_000)];
         assert_eq!(places(&Topology::Grid { width: Some(3) }, 6), grid);
-        assert_eq!(places(&Topology::Tree { arity: 2 }, 5), [(625, 0), (250, 500), (1_000, 500), (0, 1_000), (500, 1_000)]);
+        assert_eq!(
+            places(&Topology::Tree { arity: 2 }, 5),
+            [(625, 0), (250, 500), (1_000, 500), (0, 1_000), (500, 1_000)]
+        );
     }
 
     #[test]
@@ -194,7 +230,10 @@ mod tests {
         let groups = [("australia", vec![0, 1]), ("us-west", vec![2, 3]), ("europe", vec![4, 5])];
         let Layout { places, is_grouped } = Layout::new(&Topology::Ring, 6, Vec::new, &groups);
         let (australia, america, europe) = (places[0], places[2], places[4]);
-        assert!(is_grouped && america.0 < europe.0 && europe.0 < australia.0 && europe.1 < australia.1, "{places:?}");
+        assert!(
+            is_grouped && america.0 < europe.0 && europe.0 < australia.0 && europe.1 < australia.1,
+            "{places:?}"
+        );
     }
 
     #[test]

@@ -1,8 +1,9 @@
 //! Topologies: which nodes of a cluster are linked.
 //!
-//! Each kind is a function from a number of nodes, and for random ones a seed, to a list of links. There are regular graphs, random
-//! graphs, Watts–Strogatz small worlds, Barabási–Albert scale-free graphs, regions of the world with the latencies between them,
-//! and networks from files in the [`formats`] CSV, GraphML and GML.
+//! Each kind is a function from a number of nodes, and for random ones a seed, to a list of links.
+//! There are regular graphs, random graphs, Watts–Strogatz small worlds, Barabási–Albert scale-free
+//! graphs, regions of the world with the latencies between them, and networks from files in the
+//! [`formats`] CSV, GraphML and GML.
 
 pub mod formats;
 mod from_file;
@@ -24,7 +25,8 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// Which nodes are linked. All parameters are whole numbers, so that a seed gives the same links on every machine.
+/// Which nodes are linked. All parameters are whole numbers, so that a seed gives the same links on
+/// every machine.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum Topology {
@@ -65,7 +67,8 @@ pub enum Topology {
         #[schemars(range(min = 1, max = MAX_CONNECTIONS))]
         degree: u32,
         /// Links that lead to a random node.
-        // A tenth: paths are short already, and neighbors are still linked to each other (Watts and Strogatz, figure 2).
+        // A tenth: paths are short already, and neighbors are still linked to each other (Watts and
+        // Strogatz, figure 2).
         #[serde(default = "number::<100_000>")]
         #[schemars(schema_with = "share")]
         rewire: u32,
@@ -125,7 +128,8 @@ pub enum Topology {
 /// The nodes with a number of links.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct DegreeShare {
-    /// Number of links of a node. Some nodes get fewer, because links to itself and second links between two nodes are left out.
+    /// Number of links of a node. Some nodes get fewer, because links to itself and second links
+    /// between two nodes are left out.
     #[schemars(range(min = 1, max = MAX_CONNECTIONS))]
     pub degree: u32,
     /// Share of the nodes.
@@ -144,9 +148,10 @@ fn number<const N: u32>() -> u32 {
 }
 
 impl Topology {
-    /// The links of `count` nodes as sorted pairs of indices, the smaller index first, without duplicates. The same seed gives
-    /// the same links. Every kind except [`Topology::Edges`] and [`Topology::File`] gives a connected graph. Parameters that are
-    /// too large for `count` are reduced.
+    /// The links of `count` nodes as sorted pairs of indices, the smaller index first, without
+    /// duplicates. The same seed gives the same links. Every kind except [`Topology::Edges`] and
+    /// [`Topology::File`] gives a connected graph. Parameters that are too large for `count` are
+    /// reduced.
     pub fn edges(&self, count: u32, seed: u64) -> Vec<(u32, u32)> {
         let edges = match self {
             Self::Line => tree(count, 1),
@@ -156,11 +161,19 @@ impl Topology {
             Self::Mesh { degree: Some(degree) } => circle(count, *degree),
             Self::Tree { arity } => tree(count, *arity),
             Self::Grid { width } => grid(count, *width),
-            Self::Random { degree } => random::circles(&(0..count).collect::<Vec<_>>(), *degree, &mut random::generator(seed)),
-            Self::SmallWorld { degree, rewire } => random::small_world(count, *degree, *rewire, seed),
+            Self::Random { degree } => random::circles(
+                &(0..count).collect::<Vec<_>>(),
+                *degree,
+                &mut random::generator(seed),
+            ),
+            Self::SmallWorld { degree, rewire } => {
+                random::small_world(count, *degree, *rewire, seed)
+            }
             Self::ScaleFree { degree } => random::scale_free(count, *degree, seed),
             Self::Degrees { degrees } => random::with_degrees(count, degrees, seed),
-            Self::Regions { regions, degree, bridges, .. } => regions::regions(regions, *degree, *bridges, count, seed),
+            Self::Regions { regions, degree, bridges, .. } => {
+                regions::regions(regions, *degree, *bridges, count, seed)
+            }
             Self::Edges { edges } => edges.clone(),
             Self::File { file, .. } => return file.edges(),
         };
@@ -192,7 +205,8 @@ impl Topology {
         self.region_index(node).map(|index| &self.regions()[index])
     }
 
-    /// The one-way latency that follows from the distance of two nodes, if the preset asks for that, or else from their regions.
+    /// The one-way latency that follows from the distance of two nodes, if the preset asks for
+    /// that, or else from their regions.
     pub fn latency(&self, from: u32, to: u32) -> Option<Duration> {
         if let Self::File { file, latency_per_km: Some(per_km), .. } = self
             && let Some(distance) = file.distance(from, to)
@@ -207,7 +221,8 @@ impl Topology {
     pub(crate) fn longest_delay(&self) -> Duration {
         let Self::File { file, latency_per_km, .. } = self else { return Duration::ZERO };
         let from_distance = latency_per_km.and_then(|per_km| {
-            let distances = file.edges().into_iter().filter_map(|(from, to)| file.distance(from, to));
+            let distances =
+                file.edges().into_iter().filter_map(|(from, to)| file.distance(from, to));
             Some(per_km.saturating_mul(distances.max()?))
         });
         file.longest_delay().max(from_distance.unwrap_or_default())
@@ -220,13 +235,16 @@ impl Topology {
             Self::Line | Self::Ring | Self::Star | Self::Tree { .. } => count,
             Self::Mesh { degree: None } => count * count / 2,
             Self::Grid { .. } => count * 2,
-            Self::Mesh { degree: Some(degree) } | Self::Random { degree } | Self::ScaleFree { degree } => {
-                count * u64::from(*degree)
-            }
+            Self::Mesh { degree: Some(degree) }
+            | Self::Random { degree }
+            | Self::ScaleFree { degree } => count * u64::from(*degree),
             // Besides half the degree, one link for each component that is connected again.
             Self::SmallWorld { degree, .. } => count * u64::from(*degree).max(2),
             // Besides the links of each node, one for each component that is connected.
-            Self::Degrees { degrees } => count * u64::from(degrees.iter().map(|entry| entry.degree).max().unwrap_or(0)) + count,
+            Self::Degrees { degrees } => {
+                count * u64::from(degrees.iter().map(|entry| entry.degree).max().unwrap_or(0))
+                    + count
+            }
             Self::Regions { regions, degree, bridges, .. } => {
                 count * u64::from(*degree) + (regions.len() as u64).pow(2) / 2 * u64::from(*bridges)
             }
@@ -250,7 +268,11 @@ fn normalize(mut edges: Vec<(u32, u32)>, count: u32) -> Vec<(u32, u32)> {
 
 /// The lowest node of each connected component, in order.
 pub fn components(edges: &[(u32, u32)], count: u32) -> Vec<u32> {
-    (0..).zip(lowest_reachable(edges, count)).filter(|(node, lowest)| node == lowest).map(|(node, _)| node).collect()
+    (0..)
+        .zip(lowest_reachable(edges, count))
+        .filter(|(node, lowest)| node == lowest)
+        .map(|(node, _)| node)
+        .collect()
 }
 
 /// For each node, the lowest node of its connected component.
@@ -274,8 +296,8 @@ pub fn full(count: u32) -> Vec<(u32, u32)> {
     (0..count).flat_map(|a| (a + 1..count).map(move |b| (a, b))).collect()
 }
 
-/// Links each node to the nearest `degree / 2` on either side of a circle, and if the degree is odd to the opposite node. With an
-/// odd number of nodes, one node gets an additional link.
+/// Links each node to the nearest `degree / 2` on either side of a circle, and if the degree is odd
+/// to the opposite node. With an odd number of nodes, one node gets an additional link.
 pub fn circle(count: u32, degree: u32) -> Vec<(u32, u32)> {
     let degree = degree.clamp(2, count.saturating_sub(1).max(2));
     let mut edges = Vec::new();

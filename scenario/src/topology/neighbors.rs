@@ -6,8 +6,14 @@ use rand::seq::index::sample;
 use rumormill_node::util::derived_seed;
 use std::ops::Range;
 
-/// Adds the entries of `[[topology.link]]` to the sorted `edges` of `count` nodes. Returns how many links each has added.
-pub(crate) fn add_links(edges: &mut Vec<(u32, u32)>, entries: &[AdditionalLinks], count: u32, seed: u64) -> Vec<usize> {
+/// Adds the entries of `[[topology.link]]` to the sorted `edges` of `count` nodes. Returns how many
+/// links each has added.
+pub(crate) fn add_links(
+    edges: &mut Vec<(u32, u32)>,
+    entries: &[AdditionalLinks],
+    count: u32,
+    seed: u64,
+) -> Vec<usize> {
     if entries.is_empty() {
         return Vec::new();
     }
@@ -44,7 +50,9 @@ impl Neighbors {
     pub(super) fn edges(&self) -> Vec<(u32, u32)> {
         let mut edges = Vec::new();
         for (node, neighbors) in (0..).zip(&self.0) {
-            edges.extend(neighbors.iter().filter(|other| node < **other).map(|other| (node, *other)));
+            edges.extend(
+                neighbors.iter().filter(|other| node < **other).map(|other| (node, *other)),
+            );
         }
         edges
     }
@@ -53,7 +61,9 @@ impl Neighbors {
     pub(crate) fn has_link(&self, a: &Selection, b: &Selection) -> bool {
         let count = self.count();
         let (fewer, more) = if a.size(count) <= b.size(count) { (a, b) } else { (b, a) };
-        fewer.iter(count).any(|node| more.ranges(count).any(|others| self.has_neighbor_in(node, others)))
+        fewer
+            .iter(count)
+            .any(|node| more.ranges(count).any(|others| self.has_neighbor_in(node, others)))
     }
 
     fn has_neighbor_in(&self, node: u32, others: Range<u32>) -> bool {
@@ -88,13 +98,16 @@ impl Neighbors {
             };
             // So many that enough are left without the node itself and those that it is linked to.
             let tried = (degree as usize + self.0[from as usize].len() + 1).min(targets.len);
-            let others = sample(&mut rng, targets.len, tried).into_iter().map(|position| targets.node_at(position));
+            let others = sample(&mut rng, targets.len, tried)
+                .into_iter()
+                .map(|position| targets.node_at(position));
             added += self.link_to_first(from, others.collect(), degree as usize);
         }
         added
     }
 
-    /// Links a node to up to `most` of the others that it isn't linked to yet, and returns their number.
+    /// Links a node to up to `most` of the others that it isn't linked to yet, and returns their
+    /// number.
     fn link_to_first(&mut self, node: u32, others: Vec<u32>, most: usize) -> usize {
         let mut added = 0;
         for other in others {
@@ -124,7 +137,8 @@ impl Numbered {
     }
 
     fn node_at(&self, position: usize) -> u32 {
-        let (start, first) = self.starts[self.starts.partition_point(|(start, _)| *start <= position) - 1];
+        let (start, first) =
+            self.starts[self.starts.partition_point(|(start, _)| *start <= position) - 1];
         first + (position - start) as u32
     }
 }

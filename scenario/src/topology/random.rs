@@ -11,13 +11,17 @@ pub(super) fn generator(seed: u64) -> ChaCha8Rng {
     ChaCha8Rng::seed_from_u64(seed ^ u64::from_le_bytes(*b"topology"))
 }
 
-/// `degree / 2` random circles through these nodes, and random pairs if the degree is odd. The first circle connects all nodes;
-/// each has 2 to `degree` links.
+/// `degree / 2` random circles through these nodes, and random pairs if the degree is odd. The
+/// first circle connects all nodes; each has 2 to `degree` links.
 pub(super) fn circles(nodes: &[u32], degree: u32, rng: &mut ChaCha8Rng) -> Vec<(u32, u32)> {
     let degree = degree.max(2) as usize;
     if nodes.len() <= degree {
         // A full mesh.
-        return nodes.iter().enumerate().flat_map(|(at, a)| nodes[at + 1..].iter().map(move |b| (*a, *b))).collect();
+        return nodes
+            .iter()
+            .enumerate()
+            .flat_map(|(at, a)| nodes[at + 1..].iter().map(move |b| (*a, *b)))
+            .collect();
     }
     let mut edges = Vec::with_capacity(nodes.len() * degree / 2);
     let mut order = nodes.to_vec();
@@ -40,20 +44,25 @@ fn shuffle(order: &mut [u32], rng: &mut ChaCha8Rng) {
     }
 }
 
-/// Watts and Strogatz (1998): a circle in which each node is linked to its `degree` nearest ones. With probability `rewire` the
-/// far end of a link moves to a random node. Components that this separates are connected again.
+/// Watts and Strogatz (1998): a circle in which each node is linked to its `degree` nearest ones.
+/// With probability `rewire` the far end of a link moves to a random node. Components that this
+/// separates are connected again.
 pub(super) fn small_world(count: u32, degree: u32, rewire: u32, seed: u64) -> Vec<(u32, u32)> {
     let mut rng = generator(seed);
     let side = (degree / 2).clamp(1, (count.saturating_sub(1) / 2).max(1));
-    let mut edges: BTreeSet<_> = normalize(super::circle(count, side * 2), count).into_iter().collect();
+    let mut edges: BTreeSet<_> =
+        normalize(super::circle(count, side * 2), count).into_iter().collect();
     for step in 1..=side {
         for node in 0..count {
             let neighbor = (node + step) % count;
             if rng.random_range(0..MILLION) >= rewire {
                 continue;
             }
-            // A node with many links may find no new one within a few tries. It then keeps its neighbor.
-            let is_new = |other: &u32| *other != node && !edges.contains(&(node.min(*other), node.max(*other)));
+            // A node with many links may find no new one within a few tries. It then keeps its
+            // neighbor.
+            let is_new = |other: &u32| {
+                *other != node && !edges.contains(&(node.min(*other), node.max(*other)))
+            };
             let other = (0..8).map(|_| rng.random_range(0..count)).find(is_new);
             if let Some(other) = other
                 && edges.remove(&(node.min(neighbor), node.max(neighbor)))
@@ -65,8 +74,8 @@ pub(super) fn small_world(count: u32, degree: u32, rewire: u32, seed: u64) -> Ve
     connect_components(edges.into_iter().collect(), count, &mut rng)
 }
 
-/// Barabási and Albert (1999): starts with a full mesh of `degree + 1` nodes. Each further node is linked to `degree` others,
-/// with a probability proportional to their number of links.
+/// Barabási and Albert (1999): starts with a full mesh of `degree + 1` nodes. Each further node is
+/// linked to `degree` others, with a probability proportional to their number of links.
 pub(super) fn scale_free(count: u32, degree: u32, seed: u64) -> Vec<(u32, u32)> {
     let mut rng = generator(seed);
     let degree = degree.clamp(1, count.saturating_sub(1).max(1));
@@ -86,8 +95,8 @@ pub(super) fn scale_free(count: u32, degree: u32, seed: u64) -> Vec<(u32, u32)> 
     edges
 }
 
-/// A configuration model: each node gets a number of link ends from the distribution, and the ends are paired at random.
-/// Components are connected.
+/// A configuration model: each node gets a number of link ends from the distribution, and the ends
+/// are paired at random. Components are connected.
 pub(super) fn with_degrees(count: u32, degrees: &[DegreeShare], seed: u64) -> Vec<(u32, u32)> {
     let mut rng = generator(seed);
     let mut nodes: Vec<u32> = (0..count).collect();
@@ -103,7 +112,11 @@ pub(super) fn with_degrees(count: u32, degrees: &[DegreeShare], seed: u64) -> Ve
         first = last;
     }
     shuffle(&mut ends, &mut rng);
-    connect_components(ends.chunks_exact(2).map(|pair| (pair[0], pair[1])).collect(), count, &mut rng)
+    connect_components(
+        ends.chunks_exact(2).map(|pair| (pair[0], pair[1])).collect(),
+        count,
+        &mut rng,
+    )
 }
 
 /// Links the lowest node of each further component to a lower one.

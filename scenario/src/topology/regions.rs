@@ -12,7 +12,8 @@ use std::time::Duration;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Region {
-    /// Name of the region: a known one, or a new one with a `latency` to each other region. It also selects the nodes of the region.
+    /// Name of the region: a known one, or a new one with a `latency` to each other region. It also
+    /// selects the nodes of the region.
     pub name: String,
     /// Nodes in the region.
     pub nodes: Selection,
@@ -29,15 +30,25 @@ pub struct RegionLatency {
     pub latency: Duration,
 }
 
-/// Known regions, each represented by the data center in one city: Virginia, Oregon, São Paulo, Frankfurt, Cape Town, Mumbai,
-/// Singapore, Tokyo and Sydney.
-pub(crate) const REGIONS: [&str; 9] =
-    ["us-east", "us-west", "south-america", "europe", "africa", "south-asia", "south-east-asia", "east-asia", "australia"];
+/// Known regions, each represented by the data center in one city: Virginia, Oregon, São Paulo,
+/// Frankfurt, Cape Town, Mumbai, Singapore, Tokyo and Sydney.
+pub(crate) const REGIONS: [&str; 9] = [
+    "us-east",
+    "us-west",
+    "south-america",
+    "europe",
+    "africa",
+    "south-asia",
+    "south-east-asia",
+    "east-asia",
+    "australia",
+];
 
-/// Round trips between regions in milliseconds, in the order of [`REGIONS`]. Each row ends with the region itself.
+/// Round trips between regions in milliseconds, in the order of [`REGIONS`]. Each row ends with the
+/// region itself.
 ///
-/// Typical times between the data centers of public clouds in these cities, rounded to 5 ms, as measured by cloudping.co. Cities
-/// within a region are about 10 ms apart.
+/// Typical times between the data centers of public clouds in these cities, rounded to 5 ms, as
+/// measured by cloudping.co. Cities within a region are about 10 ms apart.
 const ROUND_TRIPS_MS: &[&[u16]] = &[
     &[10],
     &[70, 10],
@@ -89,9 +100,16 @@ pub(super) fn latency(table: &[RegionLatency], a: &str, b: &str) -> Option<Durat
 }
 
 /// Random links within each region, and `bridges` links between random nodes of any two.
-pub(super) fn regions(regions: &[Region], degree: u32, bridges: u32, count: u32, seed: u64) -> Vec<(u32, u32)> {
+pub(super) fn regions(
+    regions: &[Region],
+    degree: u32,
+    bridges: u32,
+    count: u32,
+    seed: u64,
+) -> Vec<(u32, u32)> {
     let mut rng = generator(seed);
-    let members: Vec<Vec<u32>> = regions.iter().map(|region| region.nodes.iter(count).collect()).collect();
+    let members: Vec<Vec<u32>> =
+        regions.iter().map(|region| region.nodes.iter(count).collect()).collect();
     let mut edges = Vec::new();
     for nodes in &members {
         edges.extend(circles(nodes, degree, &mut rng));
@@ -102,7 +120,10 @@ pub(super) fn regions(regions: &[Region], degree: u32, bridges: u32, count: u32,
                 continue;
             }
             for _ in 0..bridges.max(1) {
-                edges.push((here[rng.random_range(0..here.len())], there[rng.random_range(0..there.len())]));
+                edges.push((
+                    here[rng.random_range(0..here.len())],
+                    there[rng.random_range(0..there.len())],
+                ));
             }
         }
     }
@@ -125,8 +146,10 @@ mod tests {
 
     #[test]
     fn own_latencies_come_first() {
-        let entry =
-            |a: &str, b: &str| RegionLatency { between: vec![a.to_owned(), b.to_owned()], latency: Duration::from_millis(7) };
+        let entry = |a: &str, b: &str| RegionLatency {
+            between: vec![a.to_owned(), b.to_owned()],
+            latency: Duration::from_millis(7),
+        };
         let table = [entry("mars", "europe"), entry("europe", "europe")];
         assert_eq!(latency(&table, "europe", "mars"), Some(Duration::from_millis(7)));
         assert_eq!(latency(&table, "europe", "europe"), Some(Duration::from_millis(7)));

@@ -23,24 +23,29 @@ fn three_regions(count: u32) -> Vec<Region> {
 }
 
 fn any_topology() -> impl Strategy<Value = (Topology, u32)> {
-    (0_usize..11, 1_u32..120, 1_u32..9, 0_u32..=1_000_000).prop_map(|(kind, count, number, share)| {
-        let topology = match kind {
-            0 => Topology::Line,
-            1 => Topology::Ring,
-            2 => Topology::Star,
-            3 => Topology::Mesh { degree: None },
-            4 => Topology::Mesh { degree: Some(number) },
-            5 => Topology::Tree { arity: number },
-            6 => Topology::Grid { width: (number > 4).then_some(number) },
-            7 => Topology::Random { degree: number },
-            8 => Topology::SmallWorld { degree: number, rewire: share },
-            9 => Topology::ScaleFree { degree: number },
-            _ => {
-                Topology::Regions { regions: three_regions(count), degree: number, bridges: 1 + number / 3, latency: Vec::new() }
-            }
-        };
-        (topology, count)
-    })
+    (0_usize..11, 1_u32..120, 1_u32..9, 0_u32..=1_000_000).prop_map(
+        |(kind, count, number, share)| {
+            let topology = match kind {
+                0 => Topology::Line,
+                1 => Topology::Ring,
+                2 => Topology::Star,
+                3 => Topology::Mesh { degree: None },
+                4 => Topology::Mesh { degree: Some(number) },
+                5 => Topology::Tree { arity: number },
+                6 => Topology::Grid { width: (number > 4).then_some(number) },
+                7 => Topology::Random { degree: number },
+                8 => Topology::SmallWorld { degree: number, rewire: share },
+                9 => Topology::ScaleFree { degree: number },
+                _ => Topology::Regions {
+                    regions: three_regions(count),
+                    degree: number,
+                    bridges: 1 + number / 3,
+                    latency: Vec::new(),
+                },
+            };
+            (topology, count)
+        },
+    )
 }
 
 proptest! {
@@ -93,11 +98,18 @@ fn small_topologies_have_the_expected_links() {
     assert_eq!(Topology::Tree { arity: 2 }.edges(6, 0), [(0, 1), (0, 2), (1, 3), (1, 4), (2, 5)]);
     assert_eq!(Topology::Grid { width: None }.edges(4, 0), [(0, 1), (0, 2), (1, 3), (2, 3)]);
     assert_eq!(Topology::Mesh { degree: None }.edges(16, 0).len(), 120);
-    assert_eq!(Topology::Edges { edges: vec![(2, 0), (0, 2), (1, 1), (0, 9)] }.edges(3, 0), [(0, 2)]);
+    assert_eq!(
+        Topology::Edges { edges: vec![(2, 0), (0, 2), (1, 1), (0, 9)] }.edges(3, 0),
+        [(0, 2)]
+    );
     for count in [0, 1] {
-        for topology in
-            [Topology::Line, Topology::Ring, Topology::Star, Topology::Mesh { degree: None }, Topology::Random { degree: 3 }]
-        {
+        for topology in [
+            Topology::Line,
+            Topology::Ring,
+            Topology::Star,
+            Topology::Mesh { degree: None },
+            Topology::Random { degree: 3 },
+        ] {
             assert_eq!(topology.edges(count, 0), []);
         }
         assert_eq!(Topology::SmallWorld { degree: 4, rewire: 900_000 }.edges(count, 0), []);
@@ -109,14 +121,20 @@ fn small_topologies_have_the_expected_links() {
 fn small_world_is_a_circle_with_rewired_links() {
     let circle = Topology::Mesh { degree: Some(4) }.edges(50, 1);
     assert_eq!(Topology::SmallWorld { degree: 4, rewire: 0 }.edges(50, 1), circle);
-    let far = |edges: &[(u32, u32)]| edges.iter().filter(|(a, b)| (b - a).min(50 - (b - a)) > 2).count();
+    let far =
+        |edges: &[(u32, u32)]| edges.iter().filter(|(a, b)| (b - a).min(50 - (b - a)) > 2).count();
     let rewired = far(&Topology::SmallWorld { degree: 4, rewire: 100_000 }.edges(50, 1));
     assert!((3..=25).contains(&rewired), "{rewired} of 100 links lead far at a chance of 10 %");
 }
 
 #[test]
 fn regions_are_linked_by_at_most_the_given_bridges() {
-    let topology = Topology::Regions { regions: three_regions(60), degree: 4, bridges: 2, latency: Vec::new() };
+    let topology = Topology::Regions {
+        regions: three_regions(60),
+        degree: 4,
+        bridges: 2,
+        latency: Vec::new(),
+    };
     let name = |node| &topology.region(node).unwrap().name;
     let across = topology.edges(60, 3).into_iter().filter(|(a, b)| name(*a) != name(*b)).count();
     assert!((3..=6).contains(&across), "{across} bridges between three regions");
@@ -124,11 +142,15 @@ fn regions_are_linked_by_at_most_the_given_bridges() {
 
 #[test]
 fn numbers_of_links_follow_the_distribution() {
-    let degrees = vec![DegreeShare { degree: 4, share: 900_000 }, DegreeShare { degree: 40, share: 100_000 }];
+    let degrees =
+        vec![DegreeShare { degree: 4, share: 900_000 }, DegreeShare { degree: 40, share: 100_000 }];
     let edges = Topology::Degrees { degrees }.edges(1_000, 7);
     let mut links = vec![0u32; 1_000];
     edges.iter().for_each(|(a, b)| [a, b].iter().for_each(|node| links[**node as usize] += 1));
-    let (few, many) = (links.iter().filter(|links| **links <= 5).count(), links.iter().filter(|links| **links > 30).count());
+    let (few, many) = (
+        links.iter().filter(|links| **links <= 5).count(),
+        links.iter().filter(|links| **links > 30).count(),
+    );
     assert!(few.abs_diff(900) <= 5 && many.abs_diff(100) <= 5, "{few} and {many}");
     assert_eq!(components(&edges, 1_000), [0]);
 }
@@ -143,7 +165,10 @@ fn components_are_found() {
 fn too_many_links_are_detected() {
     let is_possible = |topology: Topology, count| topology.max_links(count) <= MAX_LINKS;
     assert!(!is_possible(Topology::Mesh { degree: None }, 20_000));
-    assert!(is_possible(Topology::Mesh { degree: None }, 200) && is_possible(Topology::Random { degree: 8 }, 20_000));
+    assert!(
+        is_possible(Topology::Mesh { degree: None }, 200)
+            && is_possible(Topology::Random { degree: 8 }, 20_000)
+    );
 }
 
 fn links(from: &str, to: &str, degree: Option<u32>) -> AdditionalLinks {
@@ -153,7 +178,10 @@ fn links(from: &str, to: &str, degree: Option<u32>) -> AdditionalLinks {
 #[test]
 fn selected_nodes_are_linked() {
     let ring = || Topology::Ring.edges(5, 0);
-    assert_eq!(links("n0", "n2", None).add_to(ring(), 5, 1), [(0, 1), (0, 2), (0, 4), (1, 2), (2, 3), (3, 4)]);
+    assert_eq!(
+        links("n0", "n2", None).add_to(ring(), 5, 1),
+        [(0, 1), (0, 2), (0, 4), (1, 2), (2, 3), (3, 4)]
+    );
     assert_eq!(links("all", "all", None).add_to(ring(), 5, 1).len(), 10);
     assert_eq!(links("n1", "n1..n2", None).add_to(ring(), 5, 1), ring(), "they are linked already");
 }

@@ -1,4 +1,5 @@
-//! Decimal numbers that are converted to whole ones without floating point, in which 0.57 × 10,000 is less than 5,700.
+//! Decimal numbers that are converted to whole ones without floating point, in which 0.57 × 10,000
+//! is less than 5,700.
 
 /// A number that is not negative: `digits` × 10^`exponent`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -7,7 +8,8 @@ pub(crate) struct Decimal {
     exponent: i32,
 }
 
-/// Significant digits that are kept: as many as the largest `u64` has. This leaves room for the product with any unit.
+/// Significant digits that are kept: as many as the largest `u64` has. This leaves room for the
+/// product with any unit.
 const PRECISION: u32 = 20;
 
 impl Decimal {
@@ -15,14 +17,18 @@ impl Decimal {
         Self { digits, exponent }
     }
 
-    /// Parses `12`, `12.5`, `.5` or `1e-3`. Rejects signs, and numbers that are too large for an `f64`.
+    /// Parses `12`, `12.5`, `.5` or `1e-3`. Rejects signs, and numbers that are too large for an
+    /// `f64`.
     pub(crate) fn parse(text: &str) -> Option<Self> {
         let (mantissa, exponent) = text.split_once(['e', 'E']).unwrap_or((text, "0"));
         let (whole, fraction) = mantissa.split_once('.').unwrap_or((mantissa, ""));
         if whole.is_empty() && fraction.is_empty() {
             return None;
         }
-        let mut number = Self::new(0, exponent.parse::<i32>().ok()?.checked_sub(fraction.len().try_into().ok()?)?);
+        let mut number = Self::new(
+            0,
+            exponent.parse::<i32>().ok()?.checked_sub(fraction.len().try_into().ok()?)?,
+        );
         for digit in whole.chars().chain(fraction.chars()) {
             let digit = digit.to_digit(10)?;
             if number.digits < 10_u128.pow(PRECISION - 1) {
@@ -31,8 +37,12 @@ impl Decimal {
                 number.exponent = number.exponent.checked_add(1)?;
             }
         }
-        let is_finite = |magnitude: u32| number.exponent.saturating_add_unsigned(magnitude) < f64::MAX_10_EXP;
-        number.digits.checked_ilog10().map_or(Some(Self::new(0, 0)), |magnitude| is_finite(magnitude).then_some(number))
+        let is_finite =
+            |magnitude: u32| number.exponent.saturating_add_unsigned(magnitude) < f64::MAX_10_EXP;
+        number
+            .digits
+            .checked_ilog10()
+            .map_or(Some(Self::new(0, 0)), |magnitude| is_finite(magnitude).then_some(number))
     }
 
     pub(crate) fn is_zero(self) -> bool {
@@ -41,7 +51,10 @@ impl Decimal {
 
     /// The product with the factor of a unit, which has at most 18 digits.
     pub(crate) const fn times(self, factor: Self) -> Self {
-        Self::new(self.digits.saturating_mul(factor.digits), self.exponent.saturating_add(factor.exponent))
+        Self::new(
+            self.digits.saturating_mul(factor.digits),
+            self.exponent.saturating_add(factor.exponent),
+        )
     }
 
     /// The nearest whole number, if it fits. A half is rounded up.
@@ -84,7 +97,21 @@ mod tests {
         }
         assert_eq!(Decimal::parse("18446744073709551616").unwrap().round::<u64>(), None);
         assert_eq!(Decimal::parse("1e300").unwrap().round::<u128>(), None);
-        for wrong in ["", ".", "e3", "1e", "1.2.3", "-1", "+1", "1 000", "inf", "NaN", "1e999", "0.1e-2147483648", "٣"] {
+        for wrong in [
+            "",
+            ".",
+            "e3",
+            "1e",
+            "1.2.3",
+            "-1",
+            "+1",
+            "1 000",
+            "inf",
+            "NaN",
+            "1e999",
+            "0.1e-2147483648",
+            "٣",
+        ] {
             assert_eq!(Decimal::parse(wrong), None, "{wrong:?}");
         }
     }

@@ -1,4 +1,5 @@
-//! Prints values without rounding, for files and for limits in errors. The parser reads each text back as the same value.
+//! Prints values without rounding, for files and for limits in errors. The parser reads each text
+//! back as the same value.
 
 use std::time::Duration;
 
@@ -44,7 +45,10 @@ mod tests {
 
     #[test]
     fn values_have_no_needless_digits() {
-        assert_eq!([decimal(0, 2), decimal(100, 2), decimal(5, 3), decimal(120, 0)], ["0", "1", "0.005", "120"]);
+        assert_eq!(
+            [decimal(0, 2), decimal(100, 2), decimal(5, 3), decimal(120, 0)],
+            ["0", "1", "0.005", "120"]
+        );
         assert_eq!([share(500_u32), size(0), bandwidth(125_000)], ["0.05%", "0 B", "125 kB/s"]);
     }
 

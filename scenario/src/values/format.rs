@@ -1,5 +1,5 @@
-//! Prints rounded numbers and times for people. Formats for tables have a maximum width, so that columns do not move while values
-//! change.
+//! Prints rounded numbers and times for people. Formats for tables have a maximum width, so that
+//! columns do not move while values change.
 
 use super::{Speed, exact};
 use rumormill_node::proto::{Direction, Misbehavior, SyncPhase};
@@ -21,7 +21,8 @@ pub fn coins(hundredths: u64) -> String {
     rumormill_node::chain::Coins(hundredths).to_string()
 }
 
-/// Scales a value by thousands. It has a decimal if it is less than `max_tenths` tenths of the unit.
+/// Scales a value by thousands. It has a decimal if it is less than `max_tenths` tenths of the
+/// unit.
 fn scaled(value: u64, gap: &str, max_tenths: u128, units: [&str; 6]) -> String {
     if value < 1000 {
         return format!("{value}{gap}{}", units[0]);
@@ -71,9 +72,14 @@ pub fn rate(bytes_per_second: u64) -> String {
     text
 }
 
-/// Formats a duration for a sentence, as `1m 30s` or `80ms`. From 10 ms on it is cut to whole milliseconds.
+/// Formats a duration for a sentence, as `1m 30s` or `80ms`. From 10 ms on it is cut to whole
+/// milliseconds.
 pub fn format_duration(duration: Duration) -> String {
-    let unit = if duration >= Duration::from_millis(10) { Duration::from_millis(1) } else { Duration::from_micros(1) };
+    let unit = if duration >= Duration::from_millis(10) {
+        Duration::from_millis(1)
+    } else {
+        Duration::from_micros(1)
+    };
     exact::duration(truncate(duration, unit))
 }
 
@@ -83,7 +89,10 @@ pub(crate) fn measured(time: Duration) -> String {
     let (number, unit) = if seconds < 0.999_5 { (seconds * 1e3, "ms") } else { (seconds, "s") };
     let decimals = usize::from(number < 99.95) + usize::from(number < 9.995);
     let text = format!("{number:.decimals$}");
-    format!("{} {unit}", if decimals > 0 { text.trim_end_matches('0').trim_end_matches('.') } else { &text })
+    format!(
+        "{} {unit}",
+        if decimals > 0 { text.trim_end_matches('0').trim_end_matches('.') } else { &text }
+    )
 }
 
 /// Cuts a duration to a whole number of `unit`, a fraction of a second.
@@ -155,14 +164,16 @@ pub fn time_of_day(local: Duration) -> String {
     clock(Duration::from_secs(local.as_secs() % 86_400))
 }
 
-/// The same if it was within half a day before `now`, and otherwise with month and day: `12-26 14:32`
+/// The same if it was within half a day before `now`, and otherwise with month and day:
+/// `12-26 14:32`
 pub fn date_and_time(local: Duration, now: Duration) -> String {
     // RFC 3339 ends with the year 9999.
     const LAST: Duration = Duration::from_secs(253_402_300_799);
     if now.saturating_sub(local) < Duration::from_secs(12 * 3_600) {
         return time_of_day(local);
     }
-    humantime::format_rfc3339_seconds(std::time::UNIX_EPOCH + local.min(LAST)).to_string()[5..16].replace('T', " ")
+    humantime::format_rfc3339_seconds(std::time::UNIX_EPOCH + local.min(LAST)).to_string()[5..16]
+        .replace('T', " ")
 }
 
 /// `0:41`, `12:05`, `1:02:03`
@@ -212,7 +223,11 @@ pub fn speed(percent: u32) -> String {
 
 /// Percentage of `part`, from 0 to 100; 100 if `whole` is zero.
 pub fn percent(part: u64, whole: u64) -> u64 {
-    if whole == 0 { 100 } else { u64::try_from(u128::from(part.min(whole)) * 100 / u128::from(whole)).unwrap_or(100) }
+    if whole == 0 {
+        100
+    } else {
+        u64::try_from(u128::from(part.min(whole)) * 100 / u128::from(whole)).unwrap_or(100)
+    }
 }
 
 /// The smallest of the sorted values that is not exceeded by `percent` of them.
@@ -277,7 +292,8 @@ pub fn times(count: u64) -> String {
     }
 }
 
-/// The reason for a penalty or a ban, as the dashboard says it. RPC and stored bans have the node's own words.
+/// The reason for a penalty or a ban, as the dashboard says it. RPC and stored bans have the node's
+/// own words.
 #[doc(hidden)]
 pub fn offense(reason: &str) -> &str {
     if reason == Misbehavior::Spam.to_string() { "sent spam" } else { reason }
@@ -289,7 +305,8 @@ mod tests {
 
     #[test]
     fn time_left_has_no_more_digits_than_can_be_right() {
-        let texts = [0, 4, 7, 34, 64, 99, 101, 1_000, 6_001].map(|seconds| time_left(Duration::from_secs(seconds)));
+        let texts = [0, 4, 7, 34, 64, 99, 101, 1_000, 6_001]
+            .map(|seconds| time_left(Duration::from_secs(seconds)));
         let expected = [
             "a few seconds",
             "a few seconds",
@@ -338,7 +355,10 @@ mod tests {
         assert_eq!(share(0), "0%");
         assert_eq!(percentile::<u64>(&[], 50), None);
         let values: Vec<u64> = (1..=7).collect();
-        assert_eq!([0, 50, 95, 100].map(|percent| percentile(&values, percent)), [1, 4, 7, 7].map(Some));
+        assert_eq!(
+            [0, 50, 95, 100].map(|percent| percentile(&values, percent)),
+            [1, 4, 7, 7].map(Some)
+        );
         assert_eq!(percent(1, 0), 100);
         assert_eq!(percent(7, 10), 70);
         assert_eq!(percent(u64::MAX, u64::MAX), 100);
@@ -351,8 +371,14 @@ mod tests {
             assert!(count(value).len() <= COUNT_WIDTH, "{value}");
             assert!(bytes(value).len() <= BYTES_WIDTH, "{value}");
             assert!(rate(value).len() <= RATE_WIDTH, "{value}");
-            assert!(millis(Duration::from_micros(value.min(9_000_000_000))).len() <= MILLIS_WIDTH, "{value}");
-            assert!(duration(Duration::from_secs(value.min(8_000_000))).len() <= DURATION_WIDTH, "{value}");
+            assert!(
+                millis(Duration::from_micros(value.min(9_000_000_000))).len() <= MILLIS_WIDTH,
+                "{value}"
+            );
+            assert!(
+                duration(Duration::from_secs(value.min(8_000_000))).len() <= DURATION_WIDTH,
+                "{value}"
+            );
             value = value + value / 97 + step % 7 + 1;
             if value > 900_000_000_000_000_000 {
                 break;
@@ -362,7 +388,8 @@ mod tests {
 
     #[test]
     fn short_id_omits_leading_zeros() {
-        let ids = ["0123456789", "0000a0b0c0d0e0", "0000000000abc", "ab", "", "漢字漢字漢"].map(short_id);
+        let ids =
+            ["0123456789", "0000a0b0c0d0e0", "0000000000abc", "ab", "", "漢字漢字漢"].map(short_id);
         assert_eq!(ids, ["12345678", "a0b0c0d0", "00000abc", "ab", "", "漢字漢字漢"]);
     }
 }

@@ -94,7 +94,8 @@ impl fmt::Display for LinkChange {
             ("duplicate", self.duplicate.map(exact::share)),
             ("corrupt", self.corrupt.map(exact::share)),
         ];
-        let values = values.into_iter().filter_map(|(name, value)| Some(format!("{name} {}", value?)));
+        let values =
+            values.into_iter().filter_map(|(name, value)| Some(format!("{name} {}", value?)));
         let changes: Vec<String> = cut.into_iter().chain(values).collect();
         f.write_str(if changes.is_empty() { "no change" } else { "" })?;
         f.write_str(&changes.join(", "))

@@ -1,4 +1,5 @@
-//! The parser of values with units. It rounds once, to the smallest unit: a nanosecond, a byte, or a part per million.
+//! The parser of values with units. It rounds once, to the smallest unit: a nanosecond, a byte, or
+//! a part per million.
 
 use super::decimal::Decimal;
 use rumormill_node::link::MILLION;
@@ -17,18 +18,22 @@ pub(crate) fn split_unit(text: &str) -> (&str, &str) {
             Some([b'0'..=b'9' | b'.', b'e' | b'E', b'0'..=b'9' | b'+' | b'-'])
         )
     };
-    let end = text.char_indices().find(|(at, c)| (c.is_alphabetic() || *c == '%') && !is_exponent(*at));
+    let end =
+        text.char_indices().find(|(at, c)| (c.is_alphabetic() || *c == '%') && !is_exponent(*at));
     let (number, unit) = text.split_at(end.map_or(text.len(), |(at, _)| at));
     (number.trim(), unit.trim())
 }
 
-/// The nanoseconds of a unit of time. The names are those of `humantime`, which prints durations, and some longer ones.
+/// The nanoseconds of a unit of time. The names are those of `humantime`, which prints durations,
+/// and some longer ones.
 pub(crate) fn time_unit(name: &str) -> Option<Decimal> {
     let seconds = |count| Decimal::new(count, 9);
     Some(match name {
         "ns" | "nsec" | "nanos" | "nanosecond" | "nanoseconds" => Decimal::new(1, 0),
         // The micro sign, and the Greek letter.
-        "us" | "\u{b5}s" | "\u{3bc}s" | "usec" | "micros" | "microsecond" | "microseconds" => Decimal::new(1, 3),
+        "us" | "\u{b5}s" | "\u{3bc}s" | "usec" | "micros" | "microsecond" | "microseconds" => {
+            Decimal::new(1, 3)
+        }
         "ms" | "msec" | "msecs" | "millis" | "millisecond" | "milliseconds" => Decimal::new(1, 6),
         "s" | "sec" | "secs" | "second" | "seconds" => seconds(1),
         "m" | "min" | "mins" | "minute" | "minutes" => seconds(60),
@@ -42,8 +47,8 @@ pub(crate) fn time_unit(name: &str) -> Option<Decimal> {
     })
 }
 
-/// The bytes of a unit of size, such as `kB`, `MiB` or `megabit`. A lower-case `b` is no unit, because it stands for bits in some
-/// places and for bytes in others.
+/// The bytes of a unit of size, such as `kB`, `MiB` or `megabit`. A lower-case `b` is no unit,
+/// because it stands for bits in some places and for bytes in others.
 pub(crate) fn size_unit(name: &str) -> Option<Decimal> {
     let lower = name.to_ascii_lowercase();
     let singular = lower.strip_suffix('s').unwrap_or(&lower);
@@ -89,12 +94,16 @@ pub fn parse_duration(text: &str) -> Option<Duration> {
     let (mut nanos, mut rest) = (0_u128, text);
     loop {
         let (number, behind) = split_unit(rest);
-        let (unit, behind) = behind.split_at(behind.find(|c: char| !c.is_alphabetic()).unwrap_or(behind.len()));
+        let (unit, behind) =
+            behind.split_at(behind.find(|c: char| !c.is_alphabetic()).unwrap_or(behind.len()));
         // Spaces may group the digits: "1 500 ms".
         let number = Decimal::parse(&number.replace(char::is_whitespace, ""))?;
         nanos = nanos.checked_add(number.times(time_unit(unit)?).round()?)?;
         if behind.is_empty() {
-            return Some(Duration::new((nanos / NANOS_PER_SECOND).try_into().ok()?, (nanos % NANOS_PER_SECOND) as u32));
+            return Some(Duration::new(
+                (nanos / NANOS_PER_SECOND).try_into().ok()?,
+                (nanos % NANOS_PER_SECOND) as u32,
+            ));
         }
         rest = behind;
     }
@@ -106,12 +115,18 @@ pub fn parse_moment(text: &str) -> Option<Duration> {
         return parse_duration(text);
     }
     let (text, fraction) = text.split_once('.').unwrap_or((text, "0"));
-    let number = |part: &str| part.parse::<u64>().ok().filter(|_| part.bytes().all(|byte| byte.is_ascii_digit()));
+    let number = |part: &str| {
+        part.parse::<u64>().ok().filter(|_| part.bytes().all(|byte| byte.is_ascii_digit()))
+    };
     let mut parts = text.split(':').map(number);
     let first = parts.next()??;
-    let seconds = parts.try_fold(first, |sum, part| sum.checked_mul(60)?.checked_add(part.filter(|part| *part < 60)?))?;
-    let micros = number(fraction)? * 10_u64.pow(6_u32.checked_sub(u32::try_from(fraction.len()).ok()?)?);
-    (text.matches(':').count() <= 2).then(|| Duration::from_secs(seconds).saturating_add(Duration::from_micros(micros)))
+    let seconds = parts.try_fold(first, |sum, part| {
+        sum.checked_mul(60)?.checked_add(part.filter(|part| *part < 60)?)
+    })?;
+    let micros =
+        number(fraction)? * 10_u64.pow(6_u32.checked_sub(u32::try_from(fraction.len()).ok()?)?);
+    (text.matches(':').count() <= 2)
+        .then(|| Duration::from_secs(seconds).saturating_add(Duration::from_micros(micros)))
 }
 
 /// The bytes of "64 MB" or "1.5 MiB".
@@ -139,7 +154,9 @@ pub fn parse_coins(text: &str) -> Result<u64, &'static str> {
     if whole.is_empty() || part.len() > 2 || !is_number(whole) || !is_number(part) {
         return Err("write an amount with up to two decimals, such as 12.50");
     }
-    Decimal::parse(text).and_then(|coins| coins.times(Decimal::new(1, 2)).round()).ok_or("the amount is too large")
+    Decimal::parse(text)
+        .and_then(|coins| coins.times(Decimal::new(1, 2)).round())
+        .ok_or("the amount is too large")
 }
 
 #[cfg(test)]
@@ -185,7 +202,14 @@ mod tests {
     #[test]
     fn moments_are_read() {
         let seconds = |text| parse_moment(text).map(|moment| moment.as_secs());
-        for (text, expected) in [("1:10", 70), ("0:05", 5), ("1:02:03", 3_723), ("70s", 70), ("2m 5s", 125), ("100:00", 6_000)] {
+        for (text, expected) in [
+            ("1:10", 70),
+            ("0:05", 5),
+            ("1:02:03", 3_723),
+            ("70s", 70),
+            ("2m 5s", 125),
+            ("100:00", 6_000),
+        ] {
             assert_eq!(seconds(text), Some(expected), "{text}");
         }
         for text in [
@@ -208,16 +232,34 @@ mod tests {
 
     #[test]
     fn sizes_and_bandwidths_are_read() {
-        assert_eq!(["1.5 MiB", "2KB", "2 kilobytes", "12 bit"].map(parse_size), [1_572_864, 2_000, 2_000, 2].map(Some));
-        assert_eq!(["10 MB/s", "1 Mbit/s", "56kbit/s"].map(parse_bandwidth), [10_000_000, 125_000, 7_000].map(Some));
-        for wrong in ["10 MB", "10/s", "MB/s", "1.2.3 MB/s", "-1 MB/s", "99999999999999999999 GB/s", "1 mb/s", "1 MBs/s"] {
+        assert_eq!(
+            ["1.5 MiB", "2KB", "2 kilobytes", "12 bit"].map(parse_size),
+            [1_572_864, 2_000, 2_000, 2].map(Some)
+        );
+        assert_eq!(
+            ["10 MB/s", "1 Mbit/s", "56kbit/s"].map(parse_bandwidth),
+            [10_000_000, 125_000, 7_000].map(Some)
+        );
+        for wrong in [
+            "10 MB",
+            "10/s",
+            "MB/s",
+            "1.2.3 MB/s",
+            "-1 MB/s",
+            "99999999999999999999 GB/s",
+            "1 mb/s",
+            "1 MBs/s",
+        ] {
             assert_eq!(parse_bandwidth(wrong), None, "{wrong:?}");
         }
     }
 
     #[test]
     fn shares_are_read() {
-        assert_eq!(["2%", "0.02", "0.05 %", "0.57%", "1"].map(parse_share), [20_000, 20_000, 500, 5_700, MILLION].map(Some));
+        assert_eq!(
+            ["2%", "0.02", "0.05 %", "0.57%", "1"].map(parse_share),
+            [20_000, 20_000, 500, 5_700, MILLION].map(Some)
+        );
         // As an `f64`, this product is below the half.
         assert_eq!(parse_share("0.0001245"), Some(125));
         for wrong in ["", "%", "-1%", "101%", "1e3%", "inf", "NaN%", "two%", "2"] {
@@ -227,10 +269,16 @@ mod tests {
 
     #[test]
     fn coins_are_never_rounded() {
-        assert_eq!(["12.50", "12.5", "3", "184467440737095516.15"].map(parse_coins), [1_250, 1_250, 300, u64::MAX].map(Ok));
+        assert_eq!(
+            ["12.50", "12.5", "3", "184467440737095516.15"].map(parse_coins),
+            [1_250, 1_250, 300, u64::MAX].map(Ok)
+        );
         assert_eq!(parse_coins("184467440737095516.16"), Err("the amount is too large"));
         for wrong in ["", ".5", "0.005", "1e2", "-1", "1,50"] {
-            assert!(parse_coins(wrong).is_err_and(|error| error.contains("two decimals")), "{wrong:?}");
+            assert!(
+                parse_coins(wrong).is_err_and(|error| error.contains("two decimals")),
+                "{wrong:?}"
+            );
         }
     }
 

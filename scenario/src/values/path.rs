@@ -1,11 +1,12 @@
-//! Paths that begin with `~`. A shell expands it only at the start of an unquoted word, and never in a file.
+//! Paths that begin with `~`. A shell expands it only at the start of an unquoted word, and never
+//! in a file.
 
 use std::path::{Path, PathBuf, absolute};
 
 /// What a path means that is written relative to `base`. A leading `~` is the home directory.
 ///
-/// Earlier releases took `~` literally. If `base` has a directory with that name, it stays in use until the user has moved its content,
-/// and the second value is a warning that says how.
+/// Earlier releases took `~` literally. If `base` has a directory with that name, it stays in use
+/// until the user has moved its content, and the second value is a warning that says how.
 pub fn resolve_path(base: &Path, path: &Path) -> (PathBuf, Option<String>) {
     resolve(base, path, std::env::home_dir().as_deref())
 }
@@ -14,7 +15,13 @@ fn resolve(base: &Path, path: &Path, home: Option<&Path>) -> (PathBuf, Option<St
     let literal = base.join(path);
     let Ok(rest) = path.strip_prefix("~") else { return (literal, None) };
     let Some(home) = home else {
-        return (literal, Some(format!("there is no home directory, so {} is in a directory named ~", path.display())));
+        return (
+            literal,
+            Some(format!(
+                "there is no home directory, so {} is in a directory named ~",
+                path.display()
+            )),
+        );
     };
 
     let expanded = home.join(rest);
@@ -25,15 +32,19 @@ fn resolve(base: &Path, path: &Path, home: Option<&Path>) -> (PathBuf, Option<St
         return (expanded, None);
     }
 
-    // In full, because a shell would take `~` in a command that moves or removes it for the home directory.
+    // In full, because a shell would take `~` in a command that moves or removes it for the home
+    // directory.
     let literal = absolute(&literal).unwrap_or(literal);
     let mut warning = format!(
-        "using {}, because a directory named ~ exists there. To use your home directory instead, stop rumormill and move it to {}",
+        "using {}, because a directory named ~ exists there. To use your home directory instead, \
+         stop rumormill and move it to {}",
         literal.display(),
         expanded.display()
     );
     if expanded.exists() {
-        warning.push_str(". That path already exists and may hold other keys, so don't overwrite what is there");
+        warning.push_str(
+            ". That path already exists and may hold other keys, so don't overwrite what is there",
+        );
     }
     (literal, Some(warning))
 }
@@ -44,10 +55,17 @@ mod tests {
 
     #[test]
     fn only_a_leading_tilde_is_the_home_directory() {
-        for (path, expected) in
-            [("~", "/home"), ("~/a", "/home/a"), ("~a", "base/~a"), ("a/~", "base/a/~"), ("./~/a", "base/~/a")]
-        {
-            assert_eq!(resolve(Path::new("base"), Path::new(path), Some(Path::new("/home"))), (expected.into(), None));
+        for (path, expected) in [
+            ("~", "/home"),
+            ("~/a", "/home/a"),
+            ("~a", "base/~a"),
+            ("a/~", "base/a/~"),
+            ("./~/a", "base/~/a"),
+        ] {
+            assert_eq!(
+                resolve(Path::new("base"), Path::new(path), Some(Path::new("/home"))),
+                (expected.into(), None)
+            );
         }
     }
 
@@ -67,7 +85,10 @@ mod tests {
         // The Finder leaves this in a folder that it has shown.
         std::fs::write(base.path().join("~/.DS_Store"), "").unwrap();
         assert_eq!(resolve(base.path(), Path::new("~/chain"), Some(home.path())), (new, None));
-        assert_eq!(resolve(base.path(), Path::new("~/other"), Some(home.path())), (home.path().join("other"), None));
+        assert_eq!(
+            resolve(base.path(), Path::new("~/other"), Some(home.path())),
+            (home.path().join("other"), None)
+        );
     }
 
     #[test]
@@ -76,7 +97,8 @@ mod tests {
         std::fs::create_dir_all(base.path().join("~/chain")).unwrap();
         std::fs::create_dir_all(base.path().join("home/chain")).unwrap();
 
-        let (_, warning) = resolve(base.path(), Path::new("~/chain"), Some(&base.path().join("home")));
+        let (_, warning) =
+            resolve(base.path(), Path::new("~/chain"), Some(&base.path().join("home")));
         assert!(warning.unwrap().contains("already exists"));
     }
 }

@@ -9,10 +9,12 @@ use std::str::FromStr;
 /// What to write.
 pub const PEER_FORMAT: &str = "write host:port, as in 127.0.0.1:8080, localhost:8080 or [::1]:8080";
 
-/// A peer to dial: `host:port`, `id@host:port`, or only the port of a peer on this machine. Host names are resolved whenever the node dials.
+/// A peer to dial: `host:port`, `id@host:port`, or only the port of a peer on this machine. Host
+/// names are resolved whenever the node dials.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PeerAddress {
-    /// An IP address or a host name, without brackets. A link-local address ends with its interface, as in `fe80::1%eth0`.
+    /// An IP address or a host name, without brackets. A link-local address ends with its
+    /// interface, as in `fe80::1%eth0`.
     pub host: String,
     /// Never 0.
     pub port: u16,
@@ -26,7 +28,9 @@ impl PeerAddress {
         match self.host.parse() {
             Ok(ip) => Some(SocketAddr::new(ip, self.port)),
             // The system knows the number of the interface. This asks no name server.
-            Err(_) if self.host.contains('%') => (self.host.as_str(), self.port).to_socket_addrs().ok()?.next(),
+            Err(_) if self.host.contains('%') => {
+                (self.host.as_str(), self.port).to_socket_addrs().ok()?.next()
+            }
             Err(_) => None,
         }
     }
@@ -51,7 +55,9 @@ impl FromStr for PeerAddress {
 
     fn from_str(text: &str) -> Result<Self, String> {
         if let Some((id, address)) = text.split_once('@') {
-            let id = id.parse().map_err(|_| format!("{id:?} is not a node id: expected 64 hexadecimal digits before the @"))?;
+            let id = id.parse().map_err(|_| {
+                format!("{id:?} is not a node id: expected 64 hexadecimal digits before the @")
+            })?;
             return Ok(Self { id: Some(id), ..address.parse()? });
         }
         // The dashboard calls a node on this machine `:8080`.
@@ -71,31 +77,47 @@ impl FromStr for PeerAddress {
         };
         let port = match port.parse::<u32>() {
             Ok(port @ 1..=65_535) => port as u16,
-            Ok(_) => return Err(format!("the port {port} is out of range: a peer's port is from 1 to 65535")),
+            Ok(_) => {
+                return Err(format!(
+                    "the port {port} is out of range: a peer's port is from 1 to 65535"
+                ));
+            }
             Err(_) => return Err(format!("the port {port:?} is not a number: {PEER_FORMAT}")),
         };
         let bracketed = host.strip_prefix('[').and_then(|rest| rest.strip_suffix(']'));
         if let Some(inner) = bracketed {
-            let (address, interface) = inner.split_once('%').map_or((inner, None), |(address, name)| (address, Some(name)));
+            let (address, interface) = inner
+                .split_once('%')
+                .map_or((inner, None), |(address, name)| (address, Some(name)));
             let peer = Self { host: inner.to_owned(), port, id: None };
             return match (address.parse::<Ipv6Addr>(), interface) {
-                (Err(_), _) => Err(format!("{address:?} in brackets is not an IPv6 address: {PEER_FORMAT}")),
-                (Ok(_), Some(name)) if peer.socket_address().is_none() => {
-                    Err(format!("this machine has no network interface {name:?}: list them with `ip link`"))
+                (Err(_), _) => {
+                    Err(format!("{address:?} in brackets is not an IPv6 address: {PEER_FORMAT}"))
                 }
-                (Ok(ip), None) if ip.is_unicast_link_local() => {
-                    Err(format!("the link-local address {ip} needs its network interface, as in [{ip}%eth0]:{port}"))
-                }
+                (Ok(_), Some(name)) if peer.socket_address().is_none() => Err(format!(
+                    "this machine has no network interface {name:?}: list them with `ip link`"
+                )),
+                (Ok(ip), None) if ip.is_unicast_link_local() => Err(format!(
+                    "the link-local address {ip} needs its network interface, as in \
+                     [{ip}%eth0]:{port}"
+                )),
                 (Ok(_), _) => Ok(peer),
             };
         }
         let is_host = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | '_');
         if host.is_empty() || !host.chars().all(is_host) {
-            return Err(format!("{host:?} is neither an IP address nor a host name: {PEER_FORMAT}"));
+            return Err(format!(
+                "{host:?} is neither an IP address nor a host name: {PEER_FORMAT}"
+            ));
         }
-        // Only digits and dots, but not an address: a typo such as 127.0.0.256, which must not be sent to a name server.
-        if host.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.') && host.parse::<IpAddr>().is_err() {
-            return Err(format!("{host:?} is not an IPv4 address (four numbers from 0 to 255): {PEER_FORMAT}"));
+        // Only digits and dots, but not an address: a typo such as 127.0.0.256, which must not be
+        // sent to a name server.
+        if host.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.')
+            && host.parse::<IpAddr>().is_err()
+        {
+            return Err(format!(
+                "{host:?} is not an IPv4 address (four numbers from 0 to 255): {PEER_FORMAT}"
+            ));
         }
         Ok(Self { host: host.to_owned(), port, id: None })
     }
@@ -124,10 +146,12 @@ fn missing_brackets(text: &str) -> Option<String> {
             && port.parse::<u16>().is_ok_and(|port| port > 0)
     });
     match with_port {
-        Some((host, port)) if is_address => {
-            Some(format!("{BRACKETS}: write [{host}]:{port}, or [{text}]:8080 if {port} is part of the address"))
-        }
+        Some((host, port)) if is_address => Some(format!(
+            "{BRACKETS}: write [{host}]:{port}, or [{text}]:8080 if {port} is part of the address"
+        )),
         Some((host, port)) => Some(format!("{BRACKETS}: write [{host}]:{port}")),
-        None => is_address.then(|| format!("{BRACKETS} and followed by a port: write [{text}]:8080")),
+        None => {
+            is_address.then(|| format!("{BRACKETS} and followed by a port: write [{text}]:8080"))
+        }
     }
 }

@@ -1,4 +1,5 @@
-//! Selections of nodes by name: `all`, `n2`, `n0..n3` (inclusive), or several of these separated by commas.
+//! Selections of nodes by name: `all`, `n2`, `n0..n3` (inclusive), or several of these separated by
+//! commas.
 
 use super::units::Unit;
 use rumormill_node::shared_sort::SharedSort;
@@ -21,8 +22,8 @@ fn set_unit(schema: &mut Schema) {
 pub enum Selection {
     #[default]
     All,
-    /// Ranges of indices. Parsing and [`Selection::of`] sort and merge them, so that equal selections compare equal. Without any
-    /// range it is written "none".
+    /// Ranges of indices. Parsing and [`Selection::of`] sort and merge them, so that equal
+    /// selections compare equal. Without any range it is written "none".
     Some(Vec<RangeInclusive<u32>>),
 }
 
@@ -57,7 +58,10 @@ impl Selection {
     pub fn set(&mut self, nodes: Range<u32>, selected: bool, count: u32) {
         // `All` stays as it is while it is true.
         if nodes.clone().any(|node| self.contains(node) != selected) {
-            *self = Self::of_nodes((0..count).filter(|node| if nodes.contains(node) { selected } else { self.contains(*node) }));
+            *self =
+                Self::of_nodes((0..count).filter(|node| {
+                    if nodes.contains(node) { selected } else { self.contains(*node) }
+                }));
         }
     }
 
@@ -67,7 +71,9 @@ impl Selection {
             Self::All => (Some(0..count), &[][..]),
             Self::Some(ranges) => (None, &ranges[..]),
         };
-        all.into_iter().chain(some.iter().map(move |range| *range.start()..range.end().saturating_add(1).min(count)))
+        all.into_iter().chain(
+            some.iter().map(move |range| *range.start()..range.end().saturating_add(1).min(count)),
+        )
     }
 
     /// The selected ones of `count` nodes, in order.
@@ -78,7 +84,9 @@ impl Selection {
     /// The only node that is selected.
     pub fn single(&self) -> Option<u32> {
         match self {
-            Self::Some(ranges) if ranges.len() == 1 && ranges[0].start() == ranges[0].end() => Some(*ranges[0].start()),
+            Self::Some(ranges) if ranges.len() == 1 && ranges[0].start() == ranges[0].end() => {
+                Some(*ranges[0].start())
+            }
             _ => None,
         }
     }
@@ -112,14 +120,17 @@ pub(crate) struct Overlap {
     pub later: usize,
 }
 
-/// Operations on whole selections of `count` nodes. To do them with [`Selection::contains`] would take quadratic time.
+/// Operations on whole selections of `count` nodes. To do them with [`Selection::contains`] would
+/// take quadratic time.
 impl Selection {
     pub(crate) fn of_range(nodes: Range<u32>) -> Self {
         Self::of(inclusive(nodes))
     }
 
     pub(crate) fn union(selections: &[&Self], count: u32) -> Self {
-        Self::of(selections.iter().flat_map(|selection| selection.ranges(count)).filter_map(inclusive))
+        Self::of(
+            selections.iter().flat_map(|selection| selection.ranges(count)).filter_map(inclusive),
+        )
     }
 
     pub(crate) fn without(&self, other: &Self, count: u32) -> Self {
@@ -158,7 +169,8 @@ impl Selection {
         })
     }
 
-    /// The first overlap of each selection with an earlier one. A range that overlaps isn't compared with later ones.
+    /// The first overlap of each selection with an earlier one. A range that overlaps isn't
+    /// compared with later ones.
     pub(crate) fn overlaps(selections: &[&Self], count: u32) -> Vec<Overlap> {
         // The start of each range so far and the position of its selection, by its end.
         let mut taken: BTreeMap<u32, (u32, usize)> = BTreeMap::new();
@@ -168,7 +180,11 @@ impl Selection {
             for range in selection.ranges(count).filter(|range| !range.is_empty()) {
                 match taken.range(range.start + 1..).next() {
                     Some((_, &(start, earlier))) if start < range.end => {
-                        first = first.or(Some(Overlap { node: start.max(range.start), earlier, later }));
+                        first = first.or(Some(Overlap {
+                            node: start.max(range.start),
+                            earlier,
+                            later,
+                        }));
                     }
                     _ => {
                         taken.insert(range.end, (range.start, later));
@@ -186,22 +202,34 @@ fn inclusive(range: Range<u32>) -> Option<RangeInclusive<u32>> {
 }
 
 /// Whether links between `from` and `to` include the direction from `sender` to `receiver`.
-pub(crate) fn connects(from: &Selection, to: &Selection, one_way: bool, (sender, receiver): (u32, u32)) -> bool {
-    (from.contains(sender) && to.contains(receiver)) || (!one_way && from.contains(receiver) && to.contains(sender))
+pub(crate) fn connects(
+    from: &Selection,
+    to: &Selection,
+    one_way: bool,
+    (sender, receiver): (u32, u32),
+) -> bool {
+    (from.contains(sender) && to.contains(receiver))
+        || (!one_way && from.contains(receiver) && to.contains(sender))
 }
 
-/// Reads a node, or an inclusive range of nodes such as `n3..n6`. `find` returns the position of the node with a name. The range is empty
-/// if its ends are swapped.
+/// Reads a node, or an inclusive range of nodes such as `n3..n6`. `find` returns the position of
+/// the node with a name. The range is empty if its ends are swapped.
 ///
 /// # Errors
 /// The name that `find` doesn't know.
-pub fn parse_node_range<T>(text: &str, find: impl Fn(&str) -> Option<T>) -> Result<RangeInclusive<T>, &str> {
+pub fn parse_node_range<T>(
+    text: &str,
+    find: impl Fn(&str) -> Option<T>,
+) -> Result<RangeInclusive<T>, &str> {
     let (first, last) = text.split_once("..").unwrap_or((text, text));
     Ok(find(first.trim()).ok_or(first)?..=find(last.trim()).ok_or(last)?)
 }
 
 fn node_index(name: &str) -> Option<u32> {
-    name.strip_prefix('n').filter(|digits| digits.bytes().all(|byte| byte.is_ascii_digit()))?.parse().ok()
+    name.strip_prefix('n')
+        .filter(|digits| digits.bytes().all(|byte| byte.is_ascii_digit()))?
+        .parse()
+        .ok()
 }
 
 impl FromStr for Selection {
@@ -214,11 +242,14 @@ impl FromStr for Selection {
         if text.trim() == "none" {
             return Ok(Self::Some(Vec::new()));
         }
-        let ranges = text.split(',').map(|part| parse_node_range(part, node_index).ok().filter(|range| !range.is_empty()));
+        let ranges = text
+            .split(',')
+            .map(|part| parse_node_range(part, node_index).ok().filter(|range| !range.is_empty()));
         let ranges: Option<Vec<_>> = ranges.collect();
         ranges.map(Self::of).ok_or_else(|| {
             format!(
-                "{text:?} names no nodes: write \"all\", \"n2\", \"n0..n3\" (inclusive), or several of these separated by commas"
+                "{text:?} names no nodes: write \"all\", \"n2\", \"n0..n3\" (inclusive), or \
+                 several of these separated by commas"
             )
         })
     }
@@ -238,7 +269,8 @@ impl From<Selection> for String {
     }
 }
 
-/// What sentences call nodes: by the name that they have here, or else by their number, such as `n3`.
+/// What sentences call nodes: by the name that they have here, or else by their number, such as
+/// `n3`.
 #[derive(Clone, Default)]
 pub(crate) struct NameTable(SmallMap<u32, String>);
 
@@ -298,7 +330,9 @@ mod tests {
 
     #[test]
     fn nodes_are_selected_by_name() {
-        let pick = |text: &str| text.parse::<Selection>().map(|selection| selection.iter(6).collect::<Vec<_>>());
+        let pick = |text: &str| {
+            text.parse::<Selection>().map(|selection| selection.iter(6).collect::<Vec<_>>())
+        };
         assert_eq!(pick("all").unwrap(), [0, 1, 2, 3, 4, 5]);
         assert!(pick("none").unwrap().is_empty());
         assert_eq!(pick("n1..n3").unwrap(), [1, 2, 3]);
@@ -308,7 +342,10 @@ mod tests {
             assert!(pick(wrong).is_err(), "{wrong:?}");
         }
         assert_eq!("n0,n4..n5".parse::<Selection>().unwrap().to_string(), "n0, n4..n5");
-        assert_eq!("n1, n0, n5..n6, n2".parse::<Selection>().unwrap().to_string(), "n0..n2, n5..n6");
+        assert_eq!(
+            "n1, n0, n5..n6, n2".parse::<Selection>().unwrap().to_string(),
+            "n0..n2, n5..n6"
+        );
     }
 
     fn selection() -> impl Strategy<Value = Selection> {

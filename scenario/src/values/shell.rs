@@ -7,7 +7,8 @@ const NAME: &str = "rumormill";
 
 static PROGRAM: OnceLock<String> = OnceLock::new();
 
-/// Says what starts this program where `rumormill` doesn't, such as `cargo run --`. Only the first call counts.
+/// Says what starts this program where `rumormill` doesn't, such as `cargo run --`. Only the first
+/// call counts.
 pub fn set_program(command: String) {
     let _ = PROGRAM.set(command);
 }
@@ -28,7 +29,8 @@ pub fn runnable(message: &str) -> String {
 
 /// Quotes a word unless it means only itself in both bash and zsh.
 pub fn quote(word: &str) -> Cow<'_, str> {
-    let is_plain = |character: char| character.is_alphanumeric() || "-_.,:/@+%=".contains(character);
+    let is_plain =
+        |character: char| character.is_alphanumeric() || "-_.,:/@+%=".contains(character);
     // zsh replaces `=name` with the path of a program.
     if !word.is_empty() && !word.starts_with('=') && word.chars().all(is_plain) {
         return word.into();

@@ -58,7 +58,8 @@ impl FromStr for Speed {
     type Err = &'static str;
 
     fn from_str(text: &str) -> Result<Self, &'static str> {
-        const ERROR: &str = "not a speed: write a factor from 0.01x to 10000x, as in 10x or 0.5x, or max";
+        const ERROR: &str =
+            "not a speed: write a factor from 0.01x to 10000x, as in 10x or 0.5x, or max";
         if text == "max" {
             return Ok(Self::FULL);
         }
@@ -71,7 +72,11 @@ impl FromStr for Speed {
 
 impl fmt::Display for Speed {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if *self == Self::FULL { f.write_str("max") } else { write!(f, "{}x", exact::decimal(self.0.into(), 2)) }
+        if *self == Self::FULL {
+            f.write_str("max")
+        } else {
+            write!(f, "{}x", exact::decimal(self.0.into(), 2))
+        }
     }
 }
 
@@ -91,6 +96,9 @@ mod tests {
         assert_eq!((Speed(50).to_string(), Speed::FULL.to_string()), ("0.5x".into(), "max".into()));
         assert_eq!(Speed::new(0), Speed(1));
         let second = Duration::from_secs(1);
-        assert_eq!((Speed(50).run_time(second), Speed(50).real_time(second)), (second / 2, 2 * second));
+        assert_eq!(
+            (Speed(50).run_time(second), Speed(50).real_time(second)),
+            (second / 2, 2 * second)
+        );
     }
 }

@@ -22,8 +22,11 @@ const NAMES: [&str; 14] = [
     "lost+found",
 ];
 
-/// Whether a file with this name is the system's, so that a directory with nothing else counts as empty.
+/// Whether a file with this name is the system's, so that a directory with nothing else counts as
+/// empty.
 pub fn is_system_file(name: &OsStr) -> bool {
-    // Where a volume has no place for the attributes of a file, macOS keeps them in `._` and its name.
-    name.as_encoded_bytes().starts_with(b"._") || NAMES.iter().any(|known| name.eq_ignore_ascii_case(known))
+    // Where a volume has no place for the attributes of a file, macOS keeps them in `._` and its
+    // name.
+    name.as_encoded_bytes().starts_with(b"._")
+        || NAMES.iter().any(|known| name.eq_ignore_ascii_case(known))
 }

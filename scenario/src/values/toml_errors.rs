@@ -1,4 +1,5 @@
-//! Mistakes in TOML files that people write, with line, column, caret and the name that was probably meant.
+//! Mistakes in TOML files that people write, with line, column, caret and the name that was
+//! probably meant.
 
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_set::SmallSet;
@@ -26,7 +27,15 @@ pub struct Diagnostic {
 impl Diagnostic {
     pub fn new(span: Span, what: impl Into<String>) -> Self {
         let (label, note) = (String::new(), String::new());
-        Self { span, what: what.into(), label, note, may_follow: false, is_warning: false, clamped: None }
+        Self {
+            span,
+            what: what.into(),
+            label,
+            note,
+            may_follow: false,
+            is_warning: false,
+            clamped: None,
+        }
     }
 
     /// A name that is not in `known`: suggests the nearest one and lists all.
@@ -51,7 +60,11 @@ impl Diagnostic {
     pub(crate) fn syntax(error: &toml::de::Error, text: &str, start: usize) -> Self {
         let span = error.span().unwrap_or(0..0);
         // A wrong escape is inside a string, which may have begun on an earlier line.
-        let stray = if error.message().contains("escape") { None } else { stray_character(text, span.start) };
+        let stray = if error.message().contains("escape") {
+            None
+        } else {
+            stray_character(text, span.start)
+        };
         let (span, label) = stray.unwrap_or_else(|| (span, error.message().replace('\n', "; ")));
         Self::new(start + span.start..start + span.end, "invalid TOML").label(label)
     }
@@ -66,7 +79,8 @@ impl Diagnostic {
         Self { note: note.into(), ..self }
     }
 
-    /// Marks a possible consequence of another mistake, which is not shown for a file with syntax errors.
+    /// Marks a possible consequence of another mistake, which is not shown for a file with syntax
+    /// errors.
     pub fn follows(self) -> Self {
         Self { may_follow: true, ..self }
     }
@@ -87,29 +101,49 @@ impl Diagnostic {
         let line = source[line_start..].lines().next().unwrap_or_default();
         let number = source[..line_start].matches('\n').count() + 1;
         let before = &source[line_start..start];
-        let found = source[start..source.floor_char_boundary(self.span.end.max(start))].lines().next().unwrap_or_default();
+        let found = source[start..source.floor_char_boundary(self.span.end.max(start))]
+            .lines()
+            .next()
+            .unwrap_or_default();
         // Tabs stay tabs, and wide characters take two columns.
-        let padding: String = before.chars().map(|c| if c == '\t' { "\t".to_owned() } else { " ".repeat(columns(c)) }).collect();
+        let padding: String = before
+            .chars()
+            .map(|c| if c == '\t' { "\t".to_owned() } else { " ".repeat(columns(c)) })
+            .collect();
         let carets = "^".repeat(found.chars().map(columns).sum::<usize>().clamp(1, WIDTH));
         let margin = " ".repeat(number.to_string().len());
-        let shown: String = printable(line).chars().take(WIDTH.max(before.chars().count() + WIDTH / 2)).collect();
+        let shown: String =
+            printable(line).chars().take(WIDTH.max(before.chars().count() + WIDTH / 2)).collect();
 
-        let (what, origin, column) = (printable(&self.what), printable(origin), before.chars().count() + 1);
-        let (source, marks) = (format!("{number} | {shown}"), format!("{padding}{carets} {}", printable(&self.label)));
+        let (what, origin, column) =
+            (printable(&self.what), printable(origin), before.chars().count() + 1);
+        let (source, marks) = (
+            format!("{number} | {shown}"),
+            format!("{padding}{carets} {}", printable(&self.label)),
+        );
         let (source, marks) = (source.trim_end(), marks.trim_end());
-        let note = if self.note.is_empty() { String::new() } else { format!("\n{margin} = {}", printable(&self.note)) };
-        format!("{kind}: {what}\n{margin}--> {origin}:{number}:{column}\n{margin} |\n{source}\n{margin} | {marks}{note}")
+        let note = if self.note.is_empty() {
+            String::new()
+        } else {
+            format!("\n{margin} = {}", printable(&self.note))
+        };
+        format!(
+            "{kind}: {what}\n{margin}--> {origin}:{number}:{column}\n{margin} \
+             |\n{source}\n{margin} | {marks}{note}"
+        )
     }
 }
 
 /// What word processors and web pages put in place of `"` and `'`.
 pub(crate) const TYPOGRAPHIC_QUOTES: [char; 8] = ['“', '”', '„', '‘', '’', '‚', '«', '»'];
 
-/// The bytes on each side of a syntax error that are searched for a stray character. A long line can have many errors.
+/// The bytes on each side of a syntax error that are searched for a stray character. A long line
+/// can have many errors.
 const SEARCHED: usize = 1_000;
 
-/// The first character that TOML only allows in strings and comments, on the line around a position, and what to do about it. The parser
-/// only says what it expected instead, which doesn't help if the two look alike.
+/// The first character that TOML only allows in strings and comments, on the line around a
+/// position, and what to do about it. The parser only says what it expected instead, which doesn't
+/// help if the two look alike.
 fn stray_character(text: &str, at: usize) -> Option<(Span, String)> {
     let at = text.floor_char_boundary(at);
     let from = text.floor_char_boundary(at.saturating_sub(SEARCHED));
@@ -126,7 +160,10 @@ fn stray_character(text: &str, at: usize) -> Option<(Span, String)> {
             return Some((position..position + 2, "start a comment with #".to_owned()));
         }
         if rest.starts_with(": ") && is_bare_key(text[start..position].trim()) {
-            return Some((position..position + 1, "write = between a key and its value".to_owned()));
+            return Some((
+                position..position + 1,
+                "write = between a key and its value".to_owned(),
+            ));
         }
 
         rest = &rest[character.len_utf8()..];
@@ -134,7 +171,10 @@ fn stray_character(text: &str, at: usize) -> Option<(Span, String)> {
             '#' => return None,
             '"' | '\'' => {
                 // A string that doesn't end may have a typographic quote for its end.
-                let end = rest.find(character).map(|end| end + 1).or_else(|| rest.rfind(TYPOGRAPHIC_QUOTES))?;
+                let end = rest
+                    .find(character)
+                    .map(|end| end + 1)
+                    .or_else(|| rest.rfind(TYPOGRAPHIC_QUOTES))?;
                 rest = &rest[end..];
             }
             _ => {}
@@ -144,16 +184,23 @@ fn stray_character(text: &str, at: usize) -> Option<(Span, String)> {
 }
 
 fn is_bare_key(text: &str) -> bool {
-    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-.".contains(&byte))
+    !text.is_empty()
+        && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-.".contains(&byte))
 }
 
 fn advice_for(character: char) -> Option<String> {
     let (name, fix) = match character {
         '\u{a0}' | '\u{202f}' => ("a no-break space", "replace it with a normal space"),
-        '\u{200b}'..='\u{200f}' | '\u{2060}' | '\u{feff}' | '\u{ad}' => ("an invisible character", "delete it"),
+        '\u{200b}'..='\u{200f}' | '\u{2060}' | '\u{feff}' | '\u{ad}' => {
+            ("an invisible character", "delete it")
+        }
         '–' | '—' | '−' => ("a typographic dash", "replace it with -"),
-        _ if TYPOGRAPHIC_QUOTES.contains(&character) => ("a typographic quote", "use straight quotes (\") instead"),
-        _ if character.is_whitespace() && !character.is_ascii() => ("a special space", "replace it with a normal space"),
+        _ if TYPOGRAPHIC_QUOTES.contains(&character) => {
+            ("a typographic quote", "use straight quotes (\") instead")
+        }
+        _ if character.is_whitespace() && !character.is_ascii() => {
+            ("a special space", "replace it with a normal space")
+        }
         _ => return None,
     };
     Some(format!("this is {name} (U+{:04X}): {fix}", u32::from(character)))
@@ -162,11 +209,12 @@ fn advice_for(character: char) -> Option<String> {
 /// Mistakes of a file that are shown. More than these usually have the same cause.
 const SHOWN: usize = 20;
 
-/// Names that are listed for an unknown one, and compared with it. A file can have as many unknown names as known ones, so without
-/// a limit the time would be quadratic.
+/// Names that are listed for an unknown one, and compared with it. A file can have as many unknown
+/// names as known ones, so without a limit the time would be quadratic.
 pub(crate) const MAX_CANDIDATES: usize = 200;
 
-/// Longest name for which another one is suggested, in characters. A comparison takes time in proportion to the square.
+/// Longest name for which another one is suggested, in characters. A comparison takes time in
+/// proportion to the square.
 const MAX_COMPARED: usize = 64;
 
 /// Longest line that is shown, in characters.
@@ -177,7 +225,8 @@ fn columns(c: char) -> usize {
     unicode_width::UnicodeWidthChar::width(c).filter(|_| !is_unprintable(c)).unwrap_or(1)
 }
 
-/// A file must not send escape sequences to the terminal. Its tabs stay, so that the carets are below what they point at.
+/// A file must not send escape sequences to the terminal. Its tabs stay, so that the carets are
+/// below what they point at.
 fn printable(text: &str) -> String {
     text.split('\t').map(sanitize).collect::<Vec<_>>().join("\t")
 }
@@ -214,7 +263,8 @@ impl Report {
         }
         let ends: Vec<usize> = source.match_indices('\n').map(|(at, _)| at).collect();
         let line = |at: usize| ends.partition_point(|end| *end < at);
-        let syntax: Vec<_> = errors.iter().map(|error| Diagnostic::syntax(error, source, 0)).collect();
+        let syntax: Vec<_> =
+            errors.iter().map(|error| Diagnostic::syntax(error, source, 0)).collect();
         let broken: SmallSet<usize> = syntax.iter().map(|error| line(error.span.start)).collect();
         let others = self.0.get_mut();
         others.retain(|other| !other.may_follow && !broken.contains(&line(other.span.start)));
@@ -234,29 +284,43 @@ impl Report {
     /// Removes the mistakes from position `at` on, and returns them with positions relative to it.
     pub fn split_off(&mut self, at: usize) -> Self {
         let removed = self.0.get_mut().extract_if(.., |mistake| mistake.span.start >= at);
-        let relative = |mistake: Diagnostic| Diagnostic { span: mistake.span.start - at..mistake.span.end - at, ..mistake };
+        let relative = |mistake: Diagnostic| Diagnostic {
+            span: mistake.span.start - at..mistake.span.end - at,
+            ..mistake
+        };
         Self(RefCell::new(removed.map(relative).collect()))
     }
 
     /// What is beside the carets, for a value that stands alone.
     pub fn labels(self) -> String {
-        self.0.into_inner().into_iter().map(|mistake| printable(&mistake.label)).collect::<Vec<_>>().join("; ")
+        self.0
+            .into_inner()
+            .into_iter()
+            .map(|mistake| printable(&mistake.label))
+            .collect::<Vec<_>>()
+            .join("; ")
     }
 
     /// The mistakes without their places.
     pub fn sentences(self) -> String {
         let sentence = |mistake: Diagnostic| {
-            let parts = [mistake.what, mistake.label, mistake.note].into_iter().filter(|part| !part.is_empty());
+            let parts = [mistake.what, mistake.label, mistake.note]
+                .into_iter()
+                .filter(|part| !part.is_empty());
             printable(&parts.collect::<Vec<_>>().join("; "))
         };
         self.0.into_inner().into_iter().map(sentence).collect::<Vec<_>>().join("; ")
     }
 
-    /// The first mistakes as texts, in the order of the file. If there are more, a last text has their number.
+    /// The first mistakes as texts, in the order of the file. If there are more, a last text has
+    /// their number.
     pub fn render(mut self, origin: &str, source: &str) -> Vec<String> {
-        let (omitted, mistakes) = (self.count_distinct().saturating_sub(SHOWN), self.0.into_inner());
+        let (omitted, mistakes) =
+            (self.count_distinct().saturating_sub(SHOWN), self.0.into_inner());
         let shown = mistakes.iter().take(SHOWN).map(|mistake| mistake.render(origin, source));
-        shown.chain((omitted > 0).then(|| format!("and {omitted} more in {}", printable(origin)))).collect()
+        shown
+            .chain((omitted > 0).then(|| format!("and {omitted} more in {}", printable(origin))))
+            .collect()
     }
 
     /// The number of different mistakes.
@@ -278,18 +342,25 @@ pub fn nearest<'a>(found: &str, known: impl IntoIterator<Item = &'a str>) -> Opt
     }
     let limit = (length / 3).max(1);
     // Names of very different lengths are not compared, since that takes time proportional to both.
-    let candidates = known.into_iter().filter(|name| name.chars().count().abs_diff(length) <= limit);
+    let candidates =
+        known.into_iter().filter(|name| name.chars().count().abs_diff(length) <= limit);
     let distances = candidates.map(|name| (strsim::osa_distance(&found, &normalize(name)), name));
-    let slips = distances.filter(|(distance, name)| *distance <= limit && !has_another_word(&found, &normalize(name)));
+    let slips = distances.filter(|(distance, name)| {
+        *distance <= limit && !has_another_word(&found, &normalize(name))
+    });
     slips.min_by_key(|(distance, _)| *distance).map(|(_, name)| name)
 }
 
-/// Whether a whole word differs between two names, as in `max-peers` and `min-peers`. That's another meaning, however few the letters.
+/// Whether a whole word differs between two names, as in `max-peers` and `min-peers`. That's
+/// another meaning, however few the letters.
 fn has_another_word(first: &str, second: &str) -> bool {
     let words = first.split('-').zip(second.split('-'));
     let mut with_letters = words.filter(|(word, _)| word.contains(char::is_alphabetic));
     let is_aligned = first.matches('-').count() == second.matches('-').count();
-    is_aligned && with_letters.any(|(word, other)| strsim::osa_distance(word, other) > (word.chars().count() / 3).max(1))
+    is_aligned
+        && with_letters.any(|(word, other)| {
+            strsim::osa_distance(word, other) > (word.chars().count() / 3).max(1)
+        })
 }
 
 /// A whole number that is not negative.

@@ -1,4 +1,5 @@
-//! Units in the JSON schema of presets. A file has values as text ("3m", "2%", "10 MB/s"), and serde reads them as plain numbers.
+//! Units in the JSON schema of presets. A file has values as text ("3m", "2%", "10 MB/s"), and
+//! serde reads them as plain numbers.
 
 use rumormill_node::link::MILLION;
 use schemars::{Schema, SchemaGenerator, json_schema};
@@ -9,7 +10,9 @@ use toml::de::DeValue;
 
 use super::toml_errors::number;
 use super::{exact, parse_bandwidth, parse_coins, parse_duration, parse_share, parse_size};
-use crate::limits::{MAX_BANDWIDTH, MAX_CLOCK_SKEW, MAX_COINS, MAX_DURATION, MIN_BANDWIDTH, MIN_CLOCK_SKEW};
+use crate::limits::{
+    MAX_BANDWIDTH, MAX_CLOCK_SKEW, MAX_COINS, MAX_DURATION, MIN_BANDWIDTH, MIN_CLOCK_SKEW,
+};
 
 /// The unit of a value, in the schema under [`Unit::KEY`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -45,21 +48,38 @@ pub(crate) const UNLIMITED: u64 = u64::MAX;
 impl Unit {
     pub const KEY: &str = "x-unit";
 
-    /// The schema of a value as it is written. `minimum` and `maximum` are in seconds, bytes per second, or a fraction.
+    /// The schema of a value as it is written. `minimum` and `maximum` are in seconds, bytes per
+    /// second, or a fraction.
     pub fn schema(self) -> Schema {
         const DURATION: &str = "([0-9]+(\\.[0-9]+)? *[a-zµ]+ *)+$";
         let text = |pattern: &str, minimum: f64, maximum: f64| json_schema!({ "type": "string", "pattern": pattern, "minimum": minimum, "maximum": maximum });
         let mut schema = match self {
             Self::Count => return json_schema!({ "type": "integer", "minimum": 0 }),
             Self::Number => return json_schema!({ "type": "number" }),
-            Self::Duration | Self::Seconds => text(&format!("^{DURATION}"), 0.0, MAX_DURATION.as_secs_f64()),
-            Self::ClockSkew => text(&format!("^-?{DURATION}"), MIN_CLOCK_SKEW.as_secs_f64(), MAX_CLOCK_SKEW.as_secs_f64()),
-            Self::Bandwidth => text("^[0-9.]+ *([kMG]?B|KB|[KMG]iB|[kMG]?bit)/s$", MIN_BANDWIDTH as f64, MAX_BANDWIDTH as f64),
-            Self::BandwidthLimit => {
-                text("^([0-9.]+ *([kMG]?B|KB|[KMG]iB|[kMG]?bit)/s|unlimited)$", MIN_BANDWIDTH as f64, MAX_BANDWIDTH as f64)
+            Self::Duration | Self::Seconds => {
+                text(&format!("^{DURATION}"), 0.0, MAX_DURATION.as_secs_f64())
             }
-            Self::Size => json_schema!({ "type": "string", "pattern": "^[0-9.]+ *([kMG]?B|KB|[KMG]iB|[kMG]?bit)$" }),
-            Self::Share => json_schema!({ "type": ["string", "number"], "pattern": "^[0-9.]+ *%?$", "minimum": 0, "maximum": 1 }),
+            Self::ClockSkew => text(
+                &format!("^-?{DURATION}"),
+                MIN_CLOCK_SKEW.as_secs_f64(),
+                MAX_CLOCK_SKEW.as_secs_f64(),
+            ),
+            Self::Bandwidth => text(
+                "^[0-9.]+ *([kMG]?B|KB|[KMG]iB|[kMG]?bit)/s$",
+                MIN_BANDWIDTH as f64,
+                MAX_BANDWIDTH as f64,
+            ),
+            Self::BandwidthLimit => text(
+                "^([0-9.]+ *([kMG]?B|KB|[KMG]iB|[kMG]?bit)/s|unlimited)$",
+                MIN_BANDWIDTH as f64,
+                MAX_BANDWIDTH as f64,
+            ),
+            Self::Size => {
+                json_schema!({ "type": "string", "pattern": "^[0-9.]+ *([kMG]?B|KB|[KMG]iB|[kMG]?bit)$" })
+            }
+            Self::Share => {
+                json_schema!({ "type": ["string", "number"], "pattern": "^[0-9.]+ *%?$", "minimum": 0, "maximum": 1 })
+            }
             Self::Coins => {
                 json_schema!({ "type": ["string", "number"], "pattern": "^[0-9]+(\\.[0-9]{0,2})?$", "minimum": 0.01, "maximum": MAX_COINS })
             }
@@ -86,7 +106,9 @@ impl Unit {
             Self::ClockSkew => "a duration such as \"5m\" or \"-5m\"",
             Self::Share => "a share such as \"2%\" or 0.02",
             Self::Bandwidth => "a bandwidth such as \"10 MB/s\" or \"1 Mbit/s\"",
-            Self::BandwidthLimit => "a bandwidth such as \"10 MB/s\" or \"1 Mbit/s\", or \"unlimited\"",
+            Self::BandwidthLimit => {
+                "a bandwidth such as \"10 MB/s\" or \"1 Mbit/s\", or \"unlimited\""
+            }
             Self::Size => "a size such as \"10 kB\" or \"1.5 MiB\"",
             Self::Coins => "coins such as 12.50",
             Self::Nodes => "nodes such as \"all\", \"n2\", \"n0..n3\" or \"n0, n4\"",
@@ -94,27 +116,42 @@ impl Unit {
         }
     }
 
-    /// The plain value of a written one, and its magnitude: what `minimum` and `maximum` of the schema apply to.
+    /// The plain value of a written one, and its magnitude: what `minimum` and `maximum` of the
+    /// schema apply to.
     pub fn parse(self, written: &DeValue<'_>) -> Option<(Value, f64)> {
         let text = || written.as_str();
         Some(match self {
-            Self::Duration => parse_duration(text()?).map(|time| (json!(time), time.as_secs_f64()))?,
-            Self::Seconds => parse_duration(text()?).map(|time| (json!(time.as_secs_f64()), time.as_secs_f64()))?,
+            Self::Duration => {
+                parse_duration(text()?).map(|time| (json!(time), time.as_secs_f64()))?
+            }
+            Self::Seconds => parse_duration(text()?)
+                .map(|time| (json!(time.as_secs_f64()), time.as_secs_f64()))?,
             Self::ClockSkew => {
-                let (sign, text) = text()?.trim().strip_prefix('-').map_or((1, text()?), |behind| (-1, behind));
+                let (sign, text) =
+                    text()?.trim().strip_prefix('-').map_or((1, text()?), |behind| (-1, behind));
                 let time = parse_duration(text)?;
                 (json!(sign * i64::try_from(time.as_millis()).ok()?), time.as_secs_f64())
             }
             Self::Share => {
                 // Adding zero removes the sign of -0.0.
-                let parts = text().map_or_else(|| parse_share(&(number(written)? + 0.0).to_string()), parse_share)?;
+                let parts = text().map_or_else(
+                    || parse_share(&(number(written)? + 0.0).to_string()),
+                    parse_share,
+                )?;
                 (json!(parts), f64::from(parts) / f64::from(MILLION))
             }
-            Self::BandwidthLimit if text()? == "unlimited" => (json!(UNLIMITED), MAX_BANDWIDTH as f64),
-            Self::Bandwidth | Self::BandwidthLimit => parse_bandwidth(text()?).map(|rate| (json!(rate), rate as f64))?,
+            Self::BandwidthLimit if text()? == "unlimited" => {
+                (json!(UNLIMITED), MAX_BANDWIDTH as f64)
+            }
+            Self::Bandwidth | Self::BandwidthLimit => {
+                parse_bandwidth(text()?).map(|rate| (json!(rate), rate as f64))?
+            }
             Self::Size => parse_size(text()?).map(|bytes| (json!(bytes), bytes as f64))?,
             Self::Coins => {
-                let hundredths = parse_coins(&text().map(str::to_owned).or_else(|| Some(number(written)?.to_string()))?).ok()?;
+                let hundredths = parse_coins(
+                    &text().map(str::to_owned).or_else(|| Some(number(written)?.to_string()))?,
+                )
+                .ok()?;
                 (json!(hundredths), hundredths as f64 / 100.0)
             }
             Self::Count | Self::Number | Self::Nodes | Self::Node => return None,
@@ -126,7 +163,9 @@ impl Unit {
         let whole = value.as_f64().unwrap_or_default().abs() as u64;
         match self {
             Self::Duration => exact::duration(Duration::deserialize(value).unwrap_or_default()),
-            Self::Seconds => exact::duration(Duration::try_from_secs_f64(value.as_f64().unwrap_or_default()).unwrap_or_default()),
+            Self::Seconds => exact::duration(
+                Duration::try_from_secs_f64(value.as_f64().unwrap_or_default()).unwrap_or_default(),
+            ),
             Self::ClockSkew => {
                 let sign = if value.as_i64() < Some(0) { "-" } else { "" };
                 format!("{sign}{}", exact::duration(Duration::from_millis(whole)))
@@ -137,7 +176,9 @@ impl Unit {
             Self::Size => exact::size(whole),
             Self::Coins => format!("{}.{:02}", whole / 100, whole % 100),
             Self::Node => format!("n{whole}"),
-            Self::Nodes | Self::Count | Self::Number => value.as_str().map_or_else(|| value.to_string(), str::to_owned),
+            Self::Nodes | Self::Count | Self::Number => {
+                value.as_str().map_or_else(|| value.to_string(), str::to_owned)
+            }
         }
     }
 
@@ -148,10 +189,12 @@ impl Unit {
             Self::Share => self.text(&json!(magnitude * f64::from(MILLION))),
             Self::Coins => magnitude.to_string(),
             // Limits of sizes are powers of two.
-            Self::Size if magnitude >= 1024.0 && magnitude % 1024.0 == 0.0 => match magnitude / 1024.0 {
-                kib if kib % 1024.0 == 0.0 => format!("{} MiB", kib / 1024.0),
-                kib => format!("{kib} KiB"),
-            },
+            Self::Size if magnitude >= 1024.0 && magnitude % 1024.0 == 0.0 => {
+                match magnitude / 1024.0 {
+                    kib if kib % 1024.0 == 0.0 => format!("{} MiB", kib / 1024.0),
+                    kib => format!("{kib} KiB"),
+                }
+            }
             _ => self.text(&json!(magnitude)),
         }
     }
@@ -212,8 +255,13 @@ mod tests {
 
     #[test]
     fn share_can_be_a_number() {
-        let share = |text| Unit::Share.parse(DeValue::parse(text).unwrap().get_ref()).map(|(parts, _)| parts);
-        assert_eq!(["0.0057", "+1", "-0.0"].map(share), [5_700, MILLION, 0].map(|parts| Some(json!(parts))));
+        let share = |text| {
+            Unit::Share.parse(DeValue::parse(text).unwrap().get_ref()).map(|(parts, _)| parts)
+        };
+        assert_eq!(
+            ["0.0057", "+1", "-0.0"].map(share),
+            [5_700, MILLION, 0].map(|parts| Some(json!(parts)))
+        );
         assert_eq!(["-0.1", "1.1", "nan"].map(share), [None, None, None]);
     }
 

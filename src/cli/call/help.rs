@@ -1,4 +1,5 @@
-//! The help of `rumormill rpc`, and of each method. That comes from this version's OpenRPC document, so it needs no node.
+//! The help of `rumormill rpc`, and of each method. That comes from this version's OpenRPC
+//! document, so it needs no node.
 
 use crate::cli::Arguments;
 use crate::cli::help::group_commands;
@@ -14,15 +15,19 @@ use serde_json::Value;
 /// Prints the page that Clap has for the command.
 pub(super) fn print_for_command() {
     // Clap returns a page as an error.
-    if let Err(page) = group_commands(Arguments::command()).try_get_matches_from(["rumormill", "help", "rpc"]) {
+    if let Err(page) =
+        group_commands(Arguments::command()).try_get_matches_from(["rumormill", "help", "rpc"])
+    {
         check_stdout(page.print());
     }
 }
 
 /// The page of a method: what it does, an example, and its parameters.
 pub(super) fn of_method(methods: &[Value], name: &str) -> Result<String, CliError> {
-    let method =
-        methods.iter().find(|method| method["name"] == name).ok_or_else(|| CliError::Usage(unknown_method(methods, name)))?;
+    let method = methods
+        .iter()
+        .find(|method| method["name"] == name)
+        .ok_or_else(|| CliError::Usage(unknown_method(methods, name)))?;
 
     let mut command = Command::new(format!("rumormill rpc {name}")).disable_help_flag(true);
     for parameter in items(&method["params"]) {
@@ -52,7 +57,9 @@ fn description(method: &Value) -> String {
 /// A parameter as Clap lists it: `<depth=INTEGER>`, or in square brackets if it is optional.
 fn argument(parameter: &Value) -> Arg {
     let name = format!("{}={}", text(&parameter["name"]), kinds(&parameter["schema"]).join("|"));
-    Arg::new(name).required(parameter["required"] == true).help(text(&parameter["description"]).to_owned())
+    Arg::new(name)
+        .required(parameter["required"] == true)
+        .help(text(&parameter["description"]).to_owned())
 }
 
 /// The JSON types that a schema allows, in capitals. `null` is the same as omitting the parameter.

@@ -74,7 +74,8 @@ pub(super) fn run(arguments: &CallArguments) -> Result<ExitCode, CliError> {
     let parameters = read_parameters(method, words)?;
 
     with_client(arguments.remote.node.as_deref(), &arguments.remote.token, async |client| {
-        // A node of a later version may know methods and parameters that this one doesn't, so it has the last word.
+        // A node of a later version may know methods and parameters that this one doesn't, so it
+        // has the last word.
         let error = match client.try_call::<Value>(name, parameters.into()).await {
             Ok(result) => {
                 write_stdout(&format!("{result:#}\n"));
@@ -83,10 +84,14 @@ pub(super) fn run(arguments: &CallArguments) -> Result<ExitCode, CliError> {
             Err(error) => error,
         };
         Err(CliError::Runtime(match error {
-            CallError::Rejected { code: Some(RpcError::UNKNOWN_METHOD), .. } if method.is_null() => {
+            CallError::Rejected { code: Some(RpcError::UNKNOWN_METHOD), .. }
+                if method.is_null() =>
+            {
                 help::unknown_method(methods, name)
             }
-            CallError::Rejected { code: Some(RpcError::INVALID_PARAMETERS), .. } => format!("{error}{}", tip(method, words)),
+            CallError::Rejected { code: Some(RpcError::INVALID_PARAMETERS), .. } => {
+                format!("{error}{}", tip(method, words))
+            }
             _ => error.to_string(),
         }))
     })
@@ -97,7 +102,11 @@ fn read_parameters(method: &Value, words: &[String]) -> Result<Map<String, Value
     for word in words {
         let Some((name, text)) = parameter(word) else {
             let names = parameter_names(method);
-            let names = if names.is_empty() { String::new() } else { format!(". The names are: {}", names.join(", ")) };
+            let names = if names.is_empty() {
+                String::new()
+            } else {
+                format!(". The names are: {}", names.join(", "))
+            };
             let word = sanitize(word);
             return Err(CliError::Usage(format!(
                 "write each parameter as NAME=VALUE, not as `{word}`{names}{}",
@@ -105,7 +114,10 @@ fn read_parameters(method: &Value, words: &[String]) -> Result<Map<String, Value
             )));
         };
         if parameters.insert(name.to_owned(), value(text, schema(method, name))).is_some() {
-            return Err(CliError::Usage(format!("the parameter {} is given twice", sanitize(name))));
+            return Err(CliError::Usage(format!(
+                "the parameter {} is given twice",
+                sanitize(name)
+            )));
         }
     }
     Ok(parameters)
@@ -119,18 +131,27 @@ fn tip(method: &Value, words: &[String]) -> String {
 
     // A fault's own keys look just like parameters.
     if is_made_up && method["name"] == "lab_fault" {
-        let keys: Vec<&str> = words.iter().map(|word| word.strip_prefix("fault=").unwrap_or(word)).collect();
+        let keys: Vec<&str> =
+            words.iter().map(|word| word.strip_prefix("fault=").unwrap_or(word)).collect();
         let fault = shell::quote(&format!("fault={}", sanitize(&keys.join(" ")))).to_string();
-        return format!("\n\n  tip: the whole fault is one parameter: {} rpc lab_fault {fault}", shell::program());
+        return format!(
+            "\n\n  tip: the whole fault is one parameter: {} rpc lab_fault {fault}",
+            shell::program()
+        );
     }
 
     let mut described = method["params"].as_array().into_iter().flatten();
-    let is_incomplete = described.any(|one| one["required"] == true && !given.iter().any(|name| one["name"] == *name));
+    let is_incomplete = described
+        .any(|one| one["required"] == true && !given.iter().any(|name| one["name"] == *name));
     if is_made_up || is_incomplete { example(method) } else { String::new() }
 }
 
 fn example(method: &Value) -> String {
-    if method.is_null() { String::new() } else { format!("\n\n  example: {}", help::example(method)) }
+    if method.is_null() {
+        String::new()
+    } else {
+        format!("\n\n  example: {}", help::example(method))
+    }
 }
 
 /// A line for each method, with the first sentence of its description.
@@ -148,7 +169,9 @@ fn list(methods: &[Value]) -> String {
 /// The schema of a method's parameter; null if either is unknown to this version.
 fn schema<'a>(method: &'a Value, name: &str) -> &'a Value {
     let mut parameters = method["params"].as_array().into_iter().flatten();
-    parameters.find(|parameter| parameter["name"] == name).map_or(&Value::Null, |parameter| &parameter["schema"])
+    parameters
+        .find(|parameter| parameter["name"] == name)
+        .map_or(&Value::Null, |parameter| &parameter["schema"])
 }
 
 /// What a text means. It stays text if the parameter wants that, or if it is no JSON.
@@ -174,7 +197,12 @@ mod tests {
     fn values_get_the_type_of_their_parameter() {
         let document = document();
         let typed = |method: &str, name: &str, text: &str| {
-            let method = document["methods"].as_array().unwrap().iter().find(|known| known["name"] == method).unwrap();
+            let method = document["methods"]
+                .as_array()
+                .unwrap()
+                .iter()
+                .find(|known| known["name"] == method)
+                .unwrap();
             value(text, schema(method, name))
         };
         let id = "1".repeat(64);
@@ -192,7 +220,12 @@ mod tests {
     #[test]
     fn example_of_each_method_passes_its_required_parameters_with_their_values() {
         let document = document();
-        for method in document["methods"].as_array().unwrap().iter().filter(|method| method["name"] != SUBSCRIBE) {
+        for method in document["methods"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .filter(|method| method["name"] != SUBSCRIBE)
+        {
             let example = help::example(method);
             let words = shell_words::split(&example).unwrap();
             let given: Vec<_> = words[3..].iter().map(|word| parameter(word).unwrap()).collect();
@@ -201,8 +234,17 @@ mod tests {
                 let schema = schema(method, name);
                 assert_eq!(value(text, schema), schema["examples"][0], "{example}");
             }
-            for required in method["params"].as_array().unwrap().iter().filter(|parameter| parameter["required"] == true) {
-                assert!(given.iter().any(|(name, _)| required["name"] == **name), "{example} lacks {}", required["name"]);
+            for required in method["params"]
+                .as_array()
+                .unwrap()
+                .iter()
+                .filter(|parameter| parameter["required"] == true)
+            {
+                assert!(
+                    given.iter().any(|(name, _)| required["name"] == **name),
+                    "{example} lacks {}",
+                    required["name"]
+                );
             }
         }
     }

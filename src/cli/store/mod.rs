@@ -1,4 +1,5 @@
-//! `rumormill store`: maintains the stored chain of a node, or those of a cluster's nodes, while they don't run.
+//! `rumormill store`: maintains the stored chain of a node, or those of a cluster's nodes, while
+//! they don't run.
 
 mod reset;
 mod target;
@@ -29,7 +30,8 @@ Examples:
     Check(StoreArguments),
     /// Return the database's unused space to the file system
     Compact(StoreArguments),
-    /// Forget which block a custom protocol has made final, so that the node may choose any branch again
+    /// Forget which block a custom protocol has made final, so that the node may choose any branch
+    /// again
     #[command(after_help = "\
 All blocks stay. Correct the protocol first, or it makes the same block final again.
 
@@ -54,7 +56,8 @@ Examples:
 
 #[derive(Debug, clap::Args)]
 pub(super) struct StoreArguments {
-    /// A node's port, or the data directory of a node, of a cluster, or of one of its nodes [default: the one for --port]
+    /// A node's port, or the data directory of a node, of a cluster, or of one of its nodes
+    /// [default: the one for --port]
     #[arg(value_name = "PORT|DIR")]
     directory: Option<PathBuf>,
     /// Use this port's default data directory
@@ -75,7 +78,9 @@ impl StoreArguments {
 
     fn open(&self, directory: &DataDirectory) -> Result<DiskStore, StoreError> {
         match self.chain {
-            Some(chain) => DiskStore::open(directory.path(), &chain_spec(chain, self.network.as_ref())),
+            Some(chain) => {
+                DiskStore::open(directory.path(), &chain_spec(chain, self.network.as_ref()))
+            }
             None => DiskStore::open_existing(directory.path()),
         }
     }
@@ -83,12 +88,16 @@ impl StoreArguments {
 
 pub(super) fn run(command: &StoreCommand) -> Result<ExitCode, CliError> {
     match command {
-        StoreCommand::Check(arguments) => for_each_store(&arguments.stores()?, &|directory| check(arguments.open(directory)?)),
+        StoreCommand::Check(arguments) => {
+            for_each_store(&arguments.stores()?, &|directory| check(arguments.open(directory)?))
+        }
         StoreCommand::Compact(arguments) => {
             for_each_store(&arguments.stores()?, &|directory| compact(arguments.open(directory)?))
         }
         StoreCommand::ClearFinality(arguments) => {
-            for_each_store(&arguments.stores()?, &|directory| clear_finality(arguments.open(directory)?))
+            for_each_store(&arguments.stores()?, &|directory| {
+                clear_finality(arguments.open(directory)?)
+            })
         }
         StoreCommand::Reset(arguments) => reset_all(&arguments.stores()?),
         StoreCommand::Contents { directory } => {
@@ -105,7 +114,10 @@ type Action<'a> = &'a dyn Fn(&DataDirectory) -> Result<String, ActionError>;
 enum ActionError {
     #[error(transparent)]
     Store(#[from] StoreError),
-    #[error("the stored chain is missing {0} of its blocks, which the node fetches again once it runs with a peer that has them")]
+    #[error(
+        "the stored chain is missing {0} of its blocks, which the node fetches again once it runs \
+         with a peer that has them"
+    )]
     Holes(u64),
 }
 
@@ -113,14 +125,19 @@ enum ActionError {
 fn for_each_store(stores: &Stores, action: Action<'_>) -> Result<ExitCode, CliError> {
     // A running cluster may start any of its nodes, even one whose directory is free now.
     let _cluster = match &stores.cluster {
-        Some(path) => Some(lock_directory(path).map_err(|error| CliError::Runtime(explain(&error, path)))?),
+        Some(path) => {
+            Some(lock_directory(path).map_err(|error| CliError::Runtime(explain(&error, path)))?)
+        }
         None => None,
     };
 
     let mut exit_code = ExitCode::SUCCESS;
     for directory in &stores.directories {
         let label = stores.label(directory);
-        match lock_directory(directory).map_err(ActionError::Store).and_then(|locked| action(&locked)) {
+        match lock_directory(directory)
+            .map_err(ActionError::Store)
+            .and_then(|locked| action(&locked))
+        {
             Ok(text) => write_stdout(&format!("{label}{text}")),
             Err(error) => {
                 let text = match &error {
@@ -163,7 +180,8 @@ impl Stores {
         stores.directories.retain(|directory| has_store(directory));
         if stores.directories.is_empty() {
             return Err(CliError::Usage(format!(
-                "there is no chain in {}. Give the data directory of a node or a cluster that has run, or a node's port",
+                "there is no chain in {}. Give the data directory of a node or a cluster that has \
+                 run, or a node's port",
                 path.display()
             )));
         }
@@ -184,23 +202,36 @@ fn has_store(directory: &Path) -> bool {
     directory.join(CHAIN_FILE).symlink_metadata().is_ok()
 }
 
-/// The message for an error with a directory. Those of the library advise `--data-dir`, which only a node and a cluster have.
+/// The message for an error with a directory. Those of the library advise `--data-dir`, which only
+/// a node and a cluster have.
 fn explain(error: &StoreError, directory: &Path) -> String {
     match error {
         StoreError::Locked { path, .. } => {
             let stop = shell::join(&["rumormill", "stop", &path.to_string_lossy()]);
-            format!("{} is in use by another process. Stop that first, with `{stop}`", path.display())
+            format!(
+                "{} is in use by another process. Stop that first, with `{stop}`",
+                path.display()
+            )
         }
         StoreError::Damaged(reason) => {
             let reset = shell::join(&["rumormill", "store", "reset", &directory.to_string_lossy()]);
-            format!("the stored chain is damaged: {reason}. Restore a backup, or move the store aside with `{reset}`")
+            format!(
+                "the stored chain is damaged: {reason}. Restore a backup, or move the store aside \
+                 with `{reset}`"
+            )
         }
-        StoreError::NotWritable { path, reason } => format!("cannot write to {}: {reason}. Make it writable", path.display()),
+        StoreError::NotWritable { path, reason } => {
+            format!("cannot write to {}: {reason}. Make it writable", path.display())
+        }
         StoreError::OtherChain { path, found, expected } => {
-            format!("{} contains another chain: {found} instead of {expected}. Omit --chain", path.display())
+            format!(
+                "{} contains another chain: {found} instead of {expected}. Omit --chain",
+                path.display()
+            )
         }
         StoreError::NewerFormat { path, found, known } => format!(
-            "{} was written by a newer version of rumormill (format {found}; this version reads format {known}). Upgrade",
+            "{} was written by a newer version of rumormill (format {found}; this version reads \
+             format {known}). Upgrade",
             path.display()
         ),
         StoreError::NoDataDirectory(reason) => {
@@ -223,7 +254,9 @@ fn check(mut store: DiskStore) -> Result<String, ActionError> {
         }
     })?;
     if checked.was_repaired {
-        write_stderr(format_args!("warning: the file was damaged and has been repaired. Its latest changes may be lost"));
+        write_stderr(format_args!(
+            "warning: the file was damaged and has been repaired. Its latest changes may be lost"
+        ));
     }
     if holes > 0 {
         return Err(ActionError::Holes(holes));
@@ -233,7 +266,10 @@ fn check(mut store: DiskStore) -> Result<String, ActionError> {
         0 => String::new(),
         missing => format!(", {missing} older blocks are not stored"),
     };
-    Ok(format!("the chain is intact: {} blocks up to height {}{missing}\n", checked.blocks, checked.height))
+    Ok(format!(
+        "the chain is intact: {} blocks up to height {}{missing}\n",
+        checked.blocks, checked.height
+    ))
 }
 
 fn compact(mut store: DiskStore) -> Result<String, ActionError> {
@@ -243,7 +279,10 @@ fn compact(mut store: DiskStore) -> Result<String, ActionError> {
 
 fn clear_finality(mut store: DiskStore) -> Result<String, ActionError> {
     Ok(match store.clear_finality()? {
-        Some(id) => format!("block {} is no longer final: the node will follow the branch with the most work\n", id.short()),
+        Some(id) => format!(
+            "block {} is no longer final: the node will follow the branch with the most work\n",
+            id.short()
+        ),
         None => "no block is final\n".to_owned(),
     })
 }

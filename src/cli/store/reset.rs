@@ -1,7 +1,7 @@
 //! `rumormill store reset`: moves a store aside, and says what its node forgets.
 //!
-//! It is the remedy for any damage, and some damage crashes the database library or sends it into a loop. So only a child process
-//! reads the store, and the reset goes on without its answer.
+//! It is the remedy for any damage, and some damage crashes the database library or sends it into a
+//! loop. So only a child process reads the store, and the reset goes on without its answer.
 
 use super::has_store;
 use crate::lookup::node_directories;
@@ -35,16 +35,18 @@ pub(super) fn reset(directory: &DataDirectory) -> Result<String, StoreError> {
 
     let old = directory.set_chain_aside()?;
     Ok(format!(
-        "moved the store to {}\nThe node keeps its key, its address book and its journal. It forgets:\n{forgotten}\
-         To undo this, stop the node and rename that file to {CHAIN_FILE}.\n",
+        "moved the store to {}\nThe node keeps its key, its address book and its journal. It \
+         forgets:\n{forgotten}To undo this, stop the node and rename that file to {CHAIN_FILE}.\n",
         old.display()
     ))
 }
 
-/// How to keep the old chain from coming back after a reset. `cluster` is the directory of the one that the stores belonged to.
+/// How to keep the old chain from coming back after a reset. `cluster` is the directory of the one
+/// that the stores belonged to.
 pub(super) fn advice(cluster: Option<&Path>) -> String {
     let Some(cluster) = cluster else {
-        return "\nPeers will bring the old chain back. To start over, do one of these:\n".to_owned()
+        return "\nPeers will bring the old chain back. To start over, do one of these:\n"
+            .to_owned()
             + &as_list(&[
                 "stop and reset all the other nodes too, before you start any of them".to_owned(),
                 "start your nodes on a new network, by adding `--network take2` to each".to_owned(),
@@ -55,14 +57,17 @@ pub(super) fn advice(cluster: Option<&Path>) -> String {
     }
 
     let reset = shell::join(&["rumormill", "store", "reset", &cluster.to_string_lossy()]);
-    format!("\nPeers will bring the old chain back. To start over, reset them all with `{reset}`.\n")
+    format!(
+        "\nPeers will bring the old chain back. To start over, reset them all with `{reset}`.\n"
+    )
 }
 
 /// `None` if the store can't be read.
 fn ask_child(directory: &Path) -> Option<String> {
     let mut command = Command::new(own_path().ok()?);
     command.args(["store", CONTENTS_COMMAND, "--"]).arg(directory);
-    let mut child = command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().ok()?;
+    let mut child =
+        command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().ok()?;
 
     let output = child.stdout.take()?;
     let (sender, receiver) = channel();
@@ -104,7 +109,10 @@ fn contents(stored: &Stored) -> Vec<String> {
     let pending = own.count() + stored.payments.mempool.len();
     if pending > 0 {
         let payments = plural(pending as u64, "pending payment", "pending payments");
-        parts.push(format!("{payments}, which peers may still mine: check `rumormill history` before you pay again"));
+        parts.push(format!(
+            "{payments}, which peers may still mine: check `rumormill history` before you pay \
+             again"
+        ));
     }
 
     let mut values: SmallMap<&str, u64> = SmallMap::new();
@@ -112,7 +120,10 @@ fn contents(stored: &Stored) -> Vec<String> {
         *values.get_or_default(protocol) += 1;
     }
     for (protocol, count) in values {
-        parts.push(format!("{} stored by the protocol {protocol:?}: {VOTES}", plural(count, "value", "values")));
+        parts.push(format!(
+            "{} stored by the protocol {protocol:?}: {VOTES}",
+            plural(count, "value", "values")
+        ));
     }
     parts
 }

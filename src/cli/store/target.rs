@@ -1,7 +1,7 @@
 //! Finds the directory that the arguments of `rumormill store` name.
 //!
-//! A reset must never hit another store than the one that was meant, even if it is repeated. So a path that exists is never a port,
-//! and a port must lead to a single directory.
+//! A reset must never hit another store than the one that was meant, even if it is repeated. So a
+//! path that exists is never a port, and a port must lead to a single directory.
 
 use super::{StoreArguments, explain, has_store};
 use crate::config::data_directories;
@@ -21,7 +21,10 @@ impl StoreArguments {
         let Some(port) = as_port(path) else { return Ok(path.clone()) };
 
         if path.is_dir() || path.is_symlink() {
-            write_stderr(format_args!("note: using the directory {}. For the node on that port, write :{port}", path.display()));
+            write_stderr(format_args!(
+                "note: using the directory {}. For the node on that port, write :{port}",
+                path.display()
+            ));
             return Ok(path.clone());
         }
         self.directory_of_node(port)
@@ -44,19 +47,24 @@ impl StoreArguments {
         let mut candidates = Vec::new();
         for local in find(&Query::port(port)).all() {
             let Some(directory) = &local.directory else {
-                return Err(CliError::Usage(format!("what runs on port {port} has no data directory, so it stores no chain")));
+                return Err(CliError::Usage(format!(
+                    "what runs on port {port} has no data directory, so it stores no chain"
+                )));
             };
             if directory.is_dir() {
                 candidates.push(directory.clone());
             }
         }
 
-        let is_listed = candidates.iter().any(|directory| Fingerprint::of(directory) == Fingerprint::of(&default));
+        let is_listed = candidates
+            .iter()
+            .any(|directory| Fingerprint::of(directory) == Fingerprint::of(&default));
         if has_store(&default) && !is_listed {
             candidates.push(default.clone());
         }
         if candidates.len() > 1 {
-            let list: Vec<_> = candidates.iter().map(|directory| directory.to_string_lossy()).collect();
+            let list: Vec<_> =
+                candidates.iter().map(|directory| directory.to_string_lossy()).collect();
             let list = list.join("\n  ");
             return Err(CliError::Usage(format!(
                 "several nodes have used port {port}. Give one of their directories:\n  {list}"

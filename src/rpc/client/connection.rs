@@ -68,23 +68,35 @@ impl Subscription {
 
 impl Connection {
     /// Sends the handshake over a new TCP connection. Also returns the answer to it.
-    pub(super) async fn open(stream: TcpStream, handshake: Handshake) -> Result<(Self, Response), Error> {
+    pub(super) async fn open(
+        stream: TcpStream,
+        handshake: Handshake,
+    ) -> Result<(Self, Response), Error> {
         stream.set_nodelay(true)?;
-        let config = WebSocketConfig::default().max_message_size(Some(RESPONSE_BYTES)).max_frame_size(Some(RESPONSE_BYTES));
-        let (socket, response) = tokio_tungstenite::client_async_with_config(handshake, stream, Some(config)).await?;
+        let config = WebSocketConfig::default()
+            .max_message_size(Some(RESPONSE_BYTES))
+            .max_frame_size(Some(RESPONSE_BYTES));
+        let (socket, response) =
+            tokio_tungstenite::client_async_with_config(handshake, stream, Some(config)).await?;
         let (calls, queued) = mpsc::channel(CALLS);
         tokio::spawn(serve(socket, queued));
         Ok((Self { calls }, response))
     }
 
-    async fn send(&self, method: &str, parameters: Value, events: Option<mpsc::Sender<Answer>>) -> Answer {
+    async fn send(
+        &self,
+        method: &str,
+        parameters: Value,
+        events: Option<mpsc::Sender<Answer>>,
+    ) -> Answer {
         let (answer, answered) = oneshot::channel();
         let call = Call { method: method.to_owned(), parameters, answer, events };
         let result = async {
             self.calls.send(call).await.map_err(|_| CallError::Lost)?;
             answered.await.map_err(|_| CallError::Lost)?
         };
-        // The server ends this call if a block is overdue, and the pings notice a server that hangs.
+        // The server ends this call if a block is overdue, and the pings notice a server that
+        // hangs.
         if method == "mining_mine" {
             return result.await;
         }
@@ -133,7 +145,9 @@ struct Event<'a> {
 
 fn to_answer(result: Option<&RawValue>, error: Option<Failure>) -> Answer {
     match error {
-        Some(Failure { code, message }) => Err(CallError::Rejected { code, message: sanitize(&message) }),
+        Some(Failure { code, message }) => {
+            Err(CallError::Rejected { code, message: sanitize(&message) })
+        }
         None => Ok(result.unwrap_or(RawValue::NULL).to_owned()),
     }
 }
@@ -147,14 +161,17 @@ struct Waiting {
 }
 
 impl Waiting {
-    /// Returns the request of a call, or refuses one that's too long. The server's refusal has no id, so it would answer no call.
+    /// Returns the request of a call, or refuses one that's too long. The server's refusal has no
+    /// id, so it would answer no call.
     fn add(&mut self, call: Call) -> Option<String> {
         self.last += 1;
         let request = json!({ "jsonrpc": "2.0", "id": self.last, "method": call.method, "params": call.parameters });
         let request = request.to_string();
         if request.len() > REQUEST_BYTES {
-            let message =
-                format!("the request has {} bytes, but the limit is {REQUEST_BYTES}: send less at a time", request.len());
+            let message = format!(
+                "the request has {} bytes, but the limit is {REQUEST_BYTES}: send less at a time",
+                request.len()
+            );
             let _ = call.answer.send(Err(CallError::Rejected { code: None, message }));
             return None;
         }
@@ -180,7 +197,9 @@ impl Waiting {
             return (!is_read && !is_over).then_some(subscription);
         }
         let call = self.calls.remove(&id?)?;
-        if let (Some(events), Some(number)) = (call.events, result.and_then(|result| result.get().parse().ok())) {
+        if let (Some(events), Some(number)) =
+            (call.events, result.and_then(|result| result.get().parse().ok()))
+        {
             self.subscriptions.insert(number, events);
         }
         // Fails if the caller no longer waits.
@@ -247,13 +266,16 @@ mod tests {
     #[tokio::test]
     async fn subscriber_that_falls_behind_learns_that_and_unsubscribes() {
         let (events, received) = mpsc::channel(3);
-        let mut waiting = Waiting { subscriptions: SmallMap::from_iter([(7, events)]), ..Waiting::default() };
+        let mut waiting =
+            Waiting { subscriptions: SmallMap::from_iter([(7, events)]), ..Waiting::default() };
         let event = json!({ "params": { "subscription": 7, "result": 1 } }).to_string();
         let ended: Vec<_> = (0..5).filter_map(|_| waiting.on_message(event.as_bytes())).collect();
         assert_eq!(ended, [7]);
         let mut subscription = Subscription(received);
-        while let Ok(event) =
-            subscription.next().await.inspect_err(|error| assert!(matches!(error, CallError::FellBehind), "{error}"))
+        while let Ok(event) = subscription
+            .next()
+            .await
+            .inspect_err(|error| assert!(matches!(error, CallError::FellBehind), "{error}"))
         {
             assert_eq!(event.get(), "1");
         }

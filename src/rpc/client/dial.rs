@@ -1,4 +1,5 @@
-//! Connects to a host with several addresses, some of which may be silent, as in Happy Eyeballs (RFC 8305).
+//! Connects to a host with several addresses, some of which may be silent, as in Happy Eyeballs
+//! (RFC 8305).
 
 use super::CONNECT_TIMEOUT;
 use futures_util::StreamExt;
@@ -11,8 +12,12 @@ use tokio::time::timeout;
 /// How long an address is tried before the next one is tried beside it.
 const HEAD_START: Duration = Duration::from_millis(250);
 
-/// Prefers the earlier addresses. If all fail, a refusal tells more than the other errors, because it comes from the host.
-pub(super) async fn first_to_connect<T, F>(addresses: &[SocketAddr], connect: impl Fn(SocketAddr) -> F) -> io::Result<T>
+/// Prefers the earlier addresses. If all fail, a refusal tells more than the other errors, because
+/// it comes from the host.
+pub(super) async fn first_to_connect<T, F>(
+    addresses: &[SocketAddr],
+    connect: impl Fn(SocketAddr) -> F,
+) -> io::Result<T>
 where
     F: Future<Output = io::Result<T>>,
 {
@@ -56,8 +61,12 @@ mod tests {
     }
 
     async fn reached(ports: &[u16]) -> Result<u16, ErrorKind> {
-        let addresses: Vec<SocketAddr> = ports.iter().map(|port| ([127, 0, 0, 1], *port).into()).collect();
-        timeout(CONNECT_TIMEOUT, first_to_connect(&addresses, pretend)).await.unwrap().map_err(|error| error.kind())
+        let addresses: Vec<SocketAddr> =
+            ports.iter().map(|port| ([127, 0, 0, 1], *port).into()).collect();
+        timeout(CONNECT_TIMEOUT, first_to_connect(&addresses, pretend))
+            .await
+            .unwrap()
+            .map_err(|error| error.kind())
     }
 
     #[tokio::test(start_paused = true)]
@@ -68,7 +77,10 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn refusal_is_the_best_reason() {
-        assert_eq!(reached(&[UNREACHABLE, REFUSING, UNREACHABLE]).await, Err(ErrorKind::ConnectionRefused));
+        assert_eq!(
+            reached(&[UNREACHABLE, REFUSING, UNREACHABLE]).await,
+            Err(ErrorKind::ConnectionRefused)
+        );
         assert_eq!(reached(&[]).await, Err(ErrorKind::Other));
     }
 }

@@ -39,8 +39,13 @@ impl Client {
     /// Also returns the answer as it was sent, with exactly the fields of the node's version.
     pub(crate) async fn node_status_with_json(&self) -> Result<(NodeStatus, Value), CallError> {
         let json: Value = self.try_call("node_status", json!({})).await?;
-        let mut status: NodeStatus = serde_json::from_slice(json.to_string().as_bytes())
-            .map_err(|error| CallError::Rejected { code: None, message: format!("the node has another version: {error}") })?;
+        let mut status: NodeStatus =
+            serde_json::from_slice(json.to_string().as_bytes()).map_err(|error| {
+                CallError::Rejected {
+                    code: None,
+                    message: format!("the node has another version: {error}"),
+                }
+            })?;
         older_nodes::complete_status(&mut status);
         Ok((status, json))
     }
@@ -66,12 +71,18 @@ impl Client {
         self.try_call("net_peers", json!({})).await
     }
 
-    /// The entries that the node has captured, without the server's explanations. `None` if it is too old to keep any.
-    pub(crate) async fn net_messages(&self, peer: &str, after: u64) -> Result<Option<Vec<Entry>>, CallError> {
+    /// The entries that the node has captured, without the server's explanations. `None` if it is
+    /// too old to keep any.
+    pub(crate) async fn net_messages(
+        &self,
+        peer: &str,
+        after: u64,
+    ) -> Result<Option<Vec<Entry>>, CallError> {
         if_known(self.try_call("net_messages", json!({ "peer": peer, "after": after })).await)
     }
 
-    /// All events, with a `history` line at the end of the current state. Clusters and earlier releases refuse this.
+    /// All events, with a `history` line at the end of the current state. Clusters and earlier
+    /// releases refuse this.
     pub(crate) async fn events_with_history(&self) -> Result<Subscription, ClientError> {
         self.subscribe(json!({ "history": true })).await
     }
@@ -106,7 +117,8 @@ impl Client {
         Ok(status["hashes_per_second"].as_u64())
     }
 
-    /// A node that is too old to remember its hash rate gets the one that the caller has `remembered`, or else the default.
+    /// A node that is too old to remember its hash rate gets the one that the caller has
+    /// `remembered`, or else the default.
     pub(crate) async fn resume_mining(&self, remembered: Option<u64>) -> Result<(), CallError> {
         match self.execute("mining_start", json!({ "resume": true })).await {
             Err(error) if older_nodes::lacks_parameter(&error) => {
@@ -122,16 +134,27 @@ impl Client {
 
     /// Mines all the blocks, even if that raises the difficulty.
     pub(crate) async fn mining_mine(&self, blocks: u32) -> Result<Vec<Hash256>, CallError> {
-        match self.try_call("mining_mine", json!({ "blocks": blocks, "raise_difficulty": true })).await {
-            Err(error) if older_nodes::lacks_parameter(&error) => self.try_call("mining_mine", json!({ "blocks": blocks })).await,
+        match self
+            .try_call("mining_mine", json!({ "blocks": blocks, "raise_difficulty": true }))
+            .await
+        {
+            Err(error) if older_nodes::lacks_parameter(&error) => {
+                self.try_call("mining_mine", json!({ "blocks": blocks })).await
+            }
             result => result,
         }
     }
 
     /// Returns the id of the message, unless the node is too old to tell it.
-    pub(crate) async fn net_broadcast(&self, protocol: &str, kind: &str, data: &[u8]) -> Result<Option<Hash256>, CallError> {
+    pub(crate) async fn net_broadcast(
+        &self,
+        protocol: &str,
+        kind: &str,
+        data: &[u8],
+    ) -> Result<Option<Hash256>, CallError> {
         let digits: Vec<String> = data.iter().map(|byte| format!("{byte:02x}")).collect();
-        let message = json!({ "protocol": protocol, "kind": kind, "data": format!("0x{}", digits.concat()) });
+        let message =
+            json!({ "protocol": protocol, "kind": kind, "data": format!("0x{}", digits.concat()) });
         let id = if_known(self.try_call("net_broadcast", message.clone()).await)?;
         if id.is_none() {
             self.execute("net_publish", message).await?;
@@ -151,7 +174,11 @@ impl Client {
         self.execute("net_disconnect", json!({ "peer": peer })).await
     }
 
-    pub(crate) async fn net_ban(&self, peer: &str, duration: Option<Duration>) -> Result<(), CallError> {
+    pub(crate) async fn net_ban(
+        &self,
+        peer: &str,
+        duration: Option<Duration>,
+    ) -> Result<(), CallError> {
         let seconds = duration.map(|duration| duration.as_secs());
         self.execute("net_ban", json!({ "peer": peer, "seconds": seconds })).await
     }
@@ -164,11 +191,18 @@ impl Client {
 /// Accounts and payments.
 #[cfg(feature = "wallet")]
 impl Client {
-    pub(crate) async fn chain_account(&self, account: &AccountId) -> Result<AccountInfo, CallError> {
+    pub(crate) async fn chain_account(
+        &self,
+        account: &AccountId,
+    ) -> Result<AccountInfo, CallError> {
         self.try_call("chain_account", json!({ "account": account })).await
     }
 
-    pub(crate) async fn chain_history(&self, account: &AccountId, before: Option<u64>) -> Result<History, CallError> {
+    pub(crate) async fn chain_history(
+        &self,
+        account: &AccountId,
+        before: Option<u64>,
+    ) -> Result<History, CallError> {
         self.try_call("chain_history", json!({ "account": account, "before": before })).await
     }
 
@@ -178,7 +212,10 @@ impl Client {
     }
 
     /// The payments from and to an account that are in no block.
-    pub(crate) async fn chain_payments(&self, account: &AccountId) -> Result<Vec<PaymentInfo>, CallError> {
+    pub(crate) async fn chain_payments(
+        &self,
+        account: &AccountId,
+    ) -> Result<Vec<PaymentInfo>, CallError> {
         let answer = self.try_call("chain_payments", json!({ "account": account })).await;
         Ok(if_known(answer)?.unwrap_or_default())
     }
@@ -189,12 +226,14 @@ impl Client {
         Ok(if_known(answer)?.flatten())
     }
 
-    /// Like [`Self::chain_payment`], but a node that doesn't follow payments still tells whether this one is pending or in a block.
+    /// Like [`Self::chain_payment`], but a node that doesn't follow payments still tells whether
+    /// this one is pending or in a block.
     pub(crate) async fn locate_payment(&self, id: &TxId) -> Result<Option<PaymentInfo>, CallError> {
         if let Some(payment) = self.chain_payment(&id.to_string()).await? {
             return Ok(Some(payment));
         }
-        let found: Option<TransactionInfo> = self.try_call("chain_transaction", json!({ "id": id })).await?;
+        let found: Option<TransactionInfo> =
+            self.try_call("chain_transaction", json!({ "id": id })).await?;
         Ok(found.map(|transaction| older_nodes::payment(id, transaction)))
     }
 
@@ -207,12 +246,18 @@ impl Client {
         self.execute("mempool_submit", submission(transaction)).await
     }
 
-    /// Submits a transaction only if it has its sender's next nonce, provided that the node can check that.
-    pub(crate) async fn mempool_submit_next(&self, transaction: &Transaction) -> Result<(), CallError> {
+    /// Submits a transaction only if it has its sender's next nonce, provided that the node can
+    /// check that.
+    pub(crate) async fn mempool_submit_next(
+        &self,
+        transaction: &Transaction,
+    ) -> Result<(), CallError> {
         let mut parameters = submission(transaction);
         parameters["only_next_nonce"] = true.into();
         match self.execute("mempool_submit", parameters).await {
-            Err(error) if older_nodes::lacks_parameter(&error) => self.mempool_submit(transaction).await,
+            Err(error) if older_nodes::lacks_parameter(&error) => {
+                self.mempool_submit(transaction).await
+            }
             result => result,
         }
     }
@@ -220,6 +265,7 @@ impl Client {
 
 #[cfg(feature = "wallet")]
 fn submission(transaction: &Transaction) -> Value {
-    let Transaction { transfer: Transfer { from, to, amount, fee, nonce, .. }, signature } = transaction;
+    let Transaction { transfer: Transfer { from, to, amount, fee, nonce, .. }, signature } =
+        transaction;
     json!({ "from": from, "to": to, "amount": amount, "fee": fee, "nonce": nonce, "signature": signature })
 }

@@ -1,6 +1,8 @@
-//! Calls the server of a running node, in JSON-RPC over a WebSocket. [`Client::connect`] is a part of `lookup`, which finds that server.
+//! Calls the server of a running node, in JSON-RPC over a WebSocket. [`Client::connect`] is a part
+//! of `lookup`, which finds that server.
 //!
-//! Commands use the typed `methods`, which return the server's own result types. `older_nodes` converts the answers of earlier releases.
+//! Commands use the typed `methods`, which return the server's own result types. `older_nodes`
+//! converts the answers of earlier releases.
 
 mod connection;
 mod dial;
@@ -36,7 +38,9 @@ const LOOKUP_TIMEOUT: Duration = Duration::from_secs(15);
 
 #[derive(Debug, thiserror::Error)]
 pub enum ClientError {
-    #[error("no running node was found: start one with `rumormill node`, or give its port or address")]
+    #[error(
+        "no running node was found: start one with `rumormill node`, or give its port or address"
+    )]
     NoNode,
     #[error(
         "several nodes are running: {all}. Name one, as in `rumormill status {first}` or `--node {first}`",
@@ -44,13 +48,17 @@ pub enum ClientError {
         first = shell::quote(&.0[0])
     )]
     SeveralNodes(Vec<String>),
-    #[error("{node:?} is not a node: write its port, HOST:PORT, its data directory, or the name of a running one")]
+    #[error(
+        "{node:?} is not a node: write its port, HOST:PORT, its data directory, or the name of a \
+         running one"
+    )]
     NotANode { node: String },
     #[error("{node} does not answer: {reason}{}", if *.is_refused { ". To see your nodes, run `rumormill watch`" } else { "" })]
     Unreachable {
         node: String,
         reason: String,
-        /// The machine has answered that nothing listens there, or the server of another node has answered.
+        /// The machine has answered that nothing listens there, or the server of another node has
+        /// answered.
         is_refused: bool,
     },
     #[error("{node} needs {}: it is in the file rpc-token of the node's data directory. Use --token-file FILE", if *.given { "another token" } else { "a token" })]
@@ -84,14 +92,16 @@ pub(crate) enum ConnectError {
     Refused,
     #[error("{0}")]
     Other(String),
-    /// A container engine accepts the connection on a published port, before it finds that nothing listens inside.
+    /// A container engine accepts the connection on a published port, before it finds that nothing
+    /// listens inside.
     #[error(
-        "the connection was reset. If a container publishes this port, start the node or cluster in it with --rpc-listen 0.0.0.0"
+        "the connection was reset. If a container publishes this port, start the node or cluster \
+         in it with --rpc-listen 0.0.0.0"
     )]
     Reset,
     #[error(
-        "no RPC server was found there. A node has none while it starts, or if it was started with --no-rpc. Other machines reach it \
-         only if it was started with --rpc-listen"
+        "no RPC server was found there. A node has none while it starts, or if it was started \
+         with --no-rpc. Other machines reach it only if it was started with --rpc-listen"
     )]
     NoServer,
     #[error("the token is missing or wrong")]
@@ -124,7 +134,11 @@ pub struct Client {
 impl Client {
     /// A client on the same connection whose calls are about this node of the cluster.
     pub(crate) fn for_member(&self, member: &str) -> Self {
-        Self { connection: self.connection.clone(), endpoint: self.endpoint.clone(), member: Some(member.to_owned()) }
+        Self {
+            connection: self.connection.clone(),
+            endpoint: self.endpoint.clone(),
+            member: Some(member.to_owned()),
+        }
     }
 
     /// Names the node of a cluster in parameters that name none.
@@ -136,14 +150,25 @@ impl Client {
     }
 
     /// Calls a method with parameters by name.
-    pub async fn call<R: DeserializeOwned>(&self, method: &str, parameters: Value) -> Result<R, ClientError> {
+    pub async fn call<R: DeserializeOwned>(
+        &self,
+        method: &str,
+        parameters: Value,
+    ) -> Result<R, ClientError> {
         Ok(self.try_call(method, parameters).await?)
     }
 
     /// The same for a caller that needs the kind of an error.
-    pub(crate) async fn try_call<R: DeserializeOwned>(&self, method: &str, parameters: Value) -> Result<R, CallError> {
+    pub(crate) async fn try_call<R: DeserializeOwned>(
+        &self,
+        method: &str,
+        parameters: Value,
+    ) -> Result<R, CallError> {
         let result = self.connection.call(method, self.about_member(parameters)).await?;
-        let invalid = |error| CallError::Rejected { code: None, message: format!("the node gave an invalid answer: {error}") };
+        let invalid = |error| CallError::Rejected {
+            code: None,
+            message: format!("the node gave an invalid answer: {error}"),
+        };
         serde_json::from_slice(result.get().as_bytes()).map_err(invalid)
     }
 
@@ -172,10 +197,19 @@ pub(crate) async fn greet(endpoint: Endpoint) -> Result<Greeting, ConnectError> 
     let handshake = handshake(&endpoint)?;
 
     let connecting = async {
-        io::Result::Ok(Connection::open(dial::first_to_connect(&addresses, TcpStream::connect).await?, handshake).await)
+        io::Result::Ok(
+            Connection::open(
+                dial::first_to_connect(&addresses, TcpStream::connect).await?,
+                handshake,
+            )
+            .await,
+        )
     };
     let Ok(connected) = timeout(CONNECT_TIMEOUT, connecting).await else {
-        return Err(ConnectError::Other(format!("no answer within {} s", CONNECT_TIMEOUT.as_secs())));
+        return Err(ConnectError::Other(format!(
+            "no answer within {} s",
+            CONNECT_TIMEOUT.as_secs()
+        )));
     };
 
     match connected? {
@@ -196,17 +230,21 @@ pub(crate) async fn greet(endpoint: Endpoint) -> Result<Greeting, ConnectError> 
 async fn resolve(address: &str) -> Result<Vec<SocketAddr>, ConnectError> {
     let peer: PeerAddress = address.parse().map_err(ConnectError::Other)?;
     let lookup = timeout(LOOKUP_TIMEOUT, lookup_host((peer.host.as_str(), peer.port)));
-    let addresses = lookup.await.map_err(|_| ConnectError::Other("no name server answers".to_owned()))??;
+    let addresses =
+        lookup.await.map_err(|_| ConnectError::Other("no name server answers".to_owned()))??;
     Ok(addresses.collect())
 }
 
 fn handshake(Endpoint { address, token, .. }: &Endpoint) -> Result<Handshake, ConnectError> {
     // A URL cannot contain the network interface of a link-local address.
     let name = if address.contains('%') { "node" } else { address };
-    let mut handshake = format!("ws://{name}").into_client_request().map_err(|error| ConnectError::Other(error.to_string()))?;
+    let mut handshake = format!("ws://{name}")
+        .into_client_request()
+        .map_err(|error| ConnectError::Other(error.to_string()))?;
     if let Some(token) = token {
         let value = HeaderValue::from_str(&format!("Bearer {token}"));
-        let value = value.map_err(|_| ConnectError::Other("the token contains invalid characters".to_owned()))?;
+        let value = value
+            .map_err(|_| ConnectError::Other("the token contains invalid characters".to_owned()))?;
         handshake.headers_mut().insert(AUTHORIZATION, value);
     }
     Ok(handshake)

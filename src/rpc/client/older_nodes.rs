@@ -1,6 +1,8 @@
-//! Converts the answers of earlier releases to those of this one, so that commands need not know a node's version.
+//! Converts the answers of earlier releases to those of this one, so that commands need not know a
+//! node's version.
 //!
-//! The words that are matched here are those that the releases send. They stay as they are if today's wording changes.
+//! The words that are matched here are those that the releases send. They stay as they are if
+//! today's wording changes.
 
 use super::{CallError, Client};
 use crate::rpc::{NodeStatus, NodeSummary, PeerInfo, Readiness, RpcError, SyncStatus};
@@ -38,7 +40,9 @@ pub(super) fn complete_status(status: &mut NodeStatus) {
     sync.summary = Some(match sync.phase.as_str() {
         "synced" => "complete".to_owned(),
         "idle" => "waiting for peers".to_owned(),
-        _ if sync.stalled => format!("stalled at {} of {}: no peer has the next block", sync.height, sync.target),
+        _ if sync.stalled => {
+            format!("stalled at {} of {}: no peer has the next block", sync.height, sync.target)
+        }
         phase if sync.target <= sync.height => phase.to_owned(),
         phase => {
             sync.seconds_left = estimate;

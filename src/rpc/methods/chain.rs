@@ -6,7 +6,8 @@ use super::{Call, NoParameters, Registry, RpcError, nonces, payments};
 use crate::rpc::examples;
 use crate::rpc::limits::{ENTRIES, SEARCHED_BLOCKS};
 use rumormill_node::chain::{
-    AccountId, Block, BlockId, ChainSpec, Header, Ledger, Payment, Signature, Tip, Transaction, Transfer, TxId,
+    AccountId, Block, BlockId, ChainSpec, Header, Ledger, Payment, Signature, Tip, Transaction,
+    Transfer, TxId,
 };
 use rumormill_node::net::NodeClient;
 use rumormill_node::proto::State;
@@ -23,13 +24,33 @@ pub(super) fn add(methods: &mut Registry) {
         "Returns a block with its transactions, or null if the node doesn't have it.",
         block,
     );
-    methods.add_in_process("chain_headers", Read, "Returns a range of headers from the main chain.", headers);
-    methods.add_in_process("chain_account", Read, "Returns an account's balance and next nonce.", account);
+    methods.add_in_process(
+        "chain_headers",
+        Read,
+        "Returns a range of headers from the main chain.",
+        headers,
+    );
+    methods.add_in_process(
+        "chain_account",
+        Read,
+        "Returns an account's balance and next nonce.",
+        account,
+    );
     methods.add_in_process("chain_transaction", Read, TRANSACTION, transaction);
     methods.add_in_process("chain_history", Read, HISTORY, history);
-    methods.add_in_process("chain_forks", Read, "Lists the tips of all known branches, heaviest first.", forks);
+    methods.add_in_process(
+        "chain_forks",
+        Read,
+        "Lists the tips of all known branches, heaviest first.",
+        forks,
+    );
     methods.add_in_process("mempool_status", Read, "Returns the size of the mempool.", mempool);
-    methods.add_in_process("mempool_transactions", Read, "Lists up to 1,000 pending transactions, highest fee first.", pending);
+    methods.add_in_process(
+        "mempool_transactions",
+        Read,
+        "Lists up to 1,000 pending transactions, highest fee first.",
+        pending,
+    );
     methods.add_in_process(
         "mempool_submit",
         Write,
@@ -38,8 +59,10 @@ pub(super) fn add(methods: &mut Registry) {
     );
 }
 
-const TRANSACTION: &str = "Finds a transaction in the mempool or the last 1,000 blocks, or returns null.";
-const HISTORY: &str = "Lists an account's transactions and rewards, newest first. Each call reads up to 1,000 blocks.";
+const TRANSACTION: &str =
+    "Finds a transaction in the mempool or the last 1,000 blocks, or returns null.";
+const HISTORY: &str = "Lists an account's transactions and rewards, newest first. Each call reads \
+                       up to 1,000 blocks.";
 
 /// A block's header.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
@@ -78,7 +101,10 @@ async fn tip(call: Call<NoParameters>) -> Result<HeaderInfo, RpcError> {
         let id = state.ledger().tip().id;
         state.ledger().header(&id).map(|header| HeaderInfo::new(id, header))
     };
-    call.any_client()?.query(find).await?.ok_or_else(|| RpcError::Rejected("the node has no tip".to_owned()))
+    call.any_client()?
+        .query(find)
+        .await?
+        .ok_or_else(|| RpcError::Rejected("the node has no tip".to_owned()))
 }
 
 /// A block.
@@ -109,7 +135,14 @@ pub struct TransferInfo {
 impl From<&Transaction> for TransferInfo {
     fn from(transaction: &Transaction) -> Self {
         let Transfer { from, to, amount, fee, nonce, .. } = transaction.transfer;
-        Self { id: transaction.id().to_string(), from: from.to_string(), to: to.to_string(), amount, fee, nonce }
+        Self {
+            id: transaction.id().to_string(),
+            from: from.to_string(),
+            to: to.to_string(),
+            amount,
+            fee,
+            nonce,
+        }
     }
 }
 
@@ -125,12 +158,15 @@ impl<'de> Deserialize<'de> for HeightOrId {
         let value = serde_json::Value::deserialize(deserializer)?;
         let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
 
-        // The dashboard groups the digits of a height. With leading zeros, they are the start of an id.
+        // The dashboard groups the digits of a height. With leading zeros, they are the start of an
+        // id.
         let digits = text.replace(',', "");
         match digits.parse::<u64>() {
             Ok(height) if height.to_string() == digits => Ok(Self::Height(height)),
             _ if is_short_id(&text) => Ok(Self::Id(text)),
-            _ => Err(serde::de::Error::custom("it names no block (for the latest one, call chain_tip)")),
+            _ => Err(serde::de::Error::custom(
+                "it names no block (for the latest one, call chain_tip)",
+            )),
         }
     }
 }
@@ -147,18 +183,28 @@ async fn block(call: Call<BlockQuery>) -> Result<Option<BlockInfo>, RpcError> {
     let client = call.any_client()?;
     let id = match call.parameters.block {
         HeightOrId::Id(text) => short_ids::block(&client, &text).await?,
-        HeightOrId::Height(height) => match client.query(move |state| state.ledger().at_height(height)).await? {
-            // One short id in 40 has only decimal digits.
-            None if is_short_id(&height.to_string()) => short_ids::block(&client, &height.to_string()).await?,
-            id => id,
-        },
+        HeightOrId::Height(height) => {
+            match client.query(move |state| state.ledger().at_height(height)).await? {
+                // One short id in 40 has only decimal digits.
+                None if is_short_id(&height.to_string()) => {
+                    short_ids::block(&client, &height.to_string()).await?
+                }
+                id => id,
+            }
+        }
     };
     let Some(id) = id else { return Ok(None) };
     let Some(block) = client.block(id).await? else { return Ok(None) };
     let height = block.header.height;
-    let on_main_chain = client.query(move |state| state.ledger().at_height(height) == Some(id)).await?;
+    let on_main_chain =
+        client.query(move |state| state.ledger().at_height(height) == Some(id)).await?;
     let transactions = block.transactions.iter().map(TransferInfo::from).collect();
-    Ok(Some(BlockInfo { header: HeaderInfo::new(id, &block.header), size: block.size(), on_main_chain, transactions }))
+    Ok(Some(BlockInfo {
+        header: HeaderInfo::new(id, &block.header),
+        size: block.size(),
+        on_main_chain,
+        transactions,
+    }))
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -216,7 +262,9 @@ async fn account(call: Call<AccountQuery>) -> Result<AccountInfo, RpcError> {
         let account = state.ledger().state().get(&id).unwrap_or_default();
         let (next_nonce, chain) = (state.next_nonce(&id), state.ledger().spec().chain.0);
         let (mut pending_in, mut pending_out) = (0_u64, 0_u64);
-        for (_, Payment { transaction: Transaction { transfer, .. }, status, .. }) in payments::of_account(state, &id) {
+        for (_, Payment { transaction: Transaction { transfer, .. }, status, .. }) in
+            payments::of_account(state, &id)
+        {
             if status.is_waiting() && transfer.to == id {
                 pending_in = pending_in.saturating_add(transfer.amount);
             }
@@ -224,7 +272,14 @@ async fn account(call: Call<AccountQuery>) -> Result<AccountInfo, RpcError> {
                 pending_out = pending_out.saturating_add(transfer.cost().unwrap_or(u64::MAX));
             }
         }
-        AccountInfo { balance: account.balance, transfers: account.nonce, next_nonce, chain, pending_in, pending_out }
+        AccountInfo {
+            balance: account.balance,
+            transfers: account.nonce,
+            next_nonce,
+            chain,
+            pending_in,
+            pending_out,
+        }
     };
     Ok(call.any_client()?.query(find).await?)
 }
@@ -251,7 +306,11 @@ async fn transaction(call: Call<TransactionQuery>) -> Result<Option<TransactionI
     let client = call.any_client()?;
     let Some(id) = short_ids::payment(&client, &call.parameters.id).await? else { return Ok(None) };
     if let Some(pending) = client.query(move |state| state.mempool().get(&id).copied()).await? {
-        return Ok(Some(TransactionInfo { transfer: (&pending).into(), height: None, confirmations: 0 }));
+        return Ok(Some(TransactionInfo {
+            transfer: (&pending).into(),
+            height: None,
+            confirmations: 0,
+        }));
     }
     let tip = client.tip().await?.height;
     Ok(find_in_blocks(&client, tip, &id).await?.map(|(header, found)| TransactionInfo {
@@ -261,8 +320,13 @@ async fn transaction(call: Call<TransactionQuery>) -> Result<Option<TransactionI
     }))
 }
 
-/// Searches the last blocks up to the height `tip` for a transaction. Returns it with the header of its block.
-pub(super) async fn find_in_blocks(client: &NodeClient, tip: u64, id: &TxId) -> Result<Option<(Header, Transaction)>, RpcError> {
+/// Searches the last blocks up to the height `tip` for a transaction. Returns it with the header of
+/// its block.
+pub(super) async fn find_in_blocks(
+    client: &NodeClient,
+    tip: u64,
+    id: &TxId,
+) -> Result<Option<(Header, Transaction)>, RpcError> {
     let mut blocks = Blocks::below(client, tip + 1).await?;
     while let Some(block) = blocks.next().await? {
         if let Some(found) = block.transactions.iter().find(|transaction| transaction.id() == *id) {
@@ -303,8 +367,14 @@ impl<'a> Blocks<'a> {
     }
 
     /// The last ones below a height that may change an account.
-    async fn concerning(client: &'a NodeClient, account: AccountId, height: u64) -> Result<Self, RpcError> {
-        let list = move |state: &State| list(state.ledger(), state.ledger().blocks_concerning(account, height));
+    async fn concerning(
+        client: &'a NodeClient,
+        account: AccountId,
+        height: u64,
+    ) -> Result<Self, RpcError> {
+        let list = move |state: &State| {
+            list(state.ledger(), state.ledger().blocks_concerning(account, height))
+        };
         let (unread, first_unlisted) = client.query(list).await?;
         Ok(Self { client, unread, first_unlisted, highest_missing: 0 })
     }
@@ -323,14 +393,22 @@ impl<'a> Blocks<'a> {
 
     /// The height below which the blocks that weren't read begin, if there are any.
     fn rest(&self) -> Option<u64> {
-        self.unread.last().map(|listed| listed.height).or(self.first_unlisted).map(|height| height + 1)
+        self.unread
+            .last()
+            .map(|listed| listed.height)
+            .or(self.first_unlisted)
+            .map(|height| height + 1)
     }
 }
 
 /// The fields of [`Blocks`] for these heights and ids, of which the highest comes first.
-fn list(ledger: &Ledger, mut blocks: impl Iterator<Item = (u64, BlockId)>) -> (Vec<Listed>, Option<u64>) {
+fn list(
+    ledger: &Ledger,
+    mut blocks: impl Iterator<Item = (u64, BlockId)>,
+) -> (Vec<Listed>, Option<u64>) {
     let within_limit = blocks.by_ref().take(SEARCHED_BLOCKS as usize);
-    let mut listed: Vec<Listed> = within_limit.map(|(height, id)| Listed { height, id, body: ledger.body(&id) }).collect();
+    let mut listed: Vec<Listed> =
+        within_limit.map(|(height, id)| Listed { height, id, body: ledger.body(&id) }).collect();
     listed.reverse();
     (listed, blocks.next().map(|(height, _)| height))
 }
@@ -352,7 +430,8 @@ pub struct History {
     pub entries: Vec<HistoryEntry>,
     /// The `before` for the next call, or `null` at the end.
     pub next: Option<u64>,
-    /// The node has all blocks from this height on. Above 1, entries of older blocks may be missing.
+    /// The node has all blocks from this height on. Above 1, entries of older blocks may be
+    /// missing.
     #[serde(default)]
     pub first_block: u64,
 }
@@ -380,7 +459,9 @@ async fn history(call: Call<HistoryQuery>) -> Result<History, RpcError> {
     let client = call.any_client()?;
     let account = call.account(&call.parameters.account).await?;
     let before = call.parameters.before;
-    let (first_before, spec) = client.query(|state| (state.ledger().first_block(), Arc::clone(state.ledger().spec()))).await?;
+    let (first_before, spec) = client
+        .query(|state| (state.ledger().first_block(), Arc::clone(state.ledger().spec())))
+        .await?;
     let mut blocks = Blocks::concerning(&client, account, before.unwrap_or(u64::MAX)).await?;
     let mut entries = Vec::new();
     while entries.len() < ENTRIES
@@ -390,7 +471,11 @@ async fn history(call: Call<HistoryQuery>) -> Result<History, RpcError> {
     }
     // The download of old blocks lowers it meanwhile, and pruning raises it.
     let first_block = first_before.max(client.query(|state| state.ledger().first_block()).await?);
-    Ok(History { entries, next: blocks.rest(), first_block: first_block.max(blocks.highest_missing + 1) })
+    Ok(History {
+        entries,
+        next: blocks.rest(),
+        first_block: first_block.max(blocks.highest_missing + 1),
+    })
 }
 
 /// What a block changes in an account.
@@ -408,7 +493,10 @@ fn changes(block: &Block, account: &AccountId, spec: &ChainSpec) -> Vec<HistoryE
     let mut entries = Vec::new();
     if block.header.miner == *account && height > 0 {
         let reward = spec.stream(block.header.stream).map_or(0, |stream| stream.reward);
-        let total = block.transactions.iter().fold(reward, |sum, transaction| sum.saturating_add(transaction.transfer.fee));
+        let total = block
+            .transactions
+            .iter()
+            .fold(reward, |sum, transaction| sum.saturating_add(transaction.transfer.fee));
         entries.push(entry("mined", total, 0, String::new(), block.id().to_string()));
     }
     for transaction in block.transactions.iter().rev() {
@@ -417,7 +505,13 @@ fn changes(block: &Block, account: &AccountId, spec: &ChainSpec) -> Vec<HistoryE
             entries.push(entry("sent", amount, fee, to.to_string(), transaction.id().to_string()));
         }
         if to == *account {
-            entries.push(entry("received", amount, 0, from.to_string(), transaction.id().to_string()));
+            entries.push(entry(
+                "received",
+                amount,
+                0,
+                from.to_string(),
+                transaction.id().to_string(),
+            ));
         }
     }
     entries
@@ -504,8 +598,8 @@ struct SignedTransfer {
     /// The sender's `next_nonce`, from `chain_account`.
     #[schemars(extend("examples" = [0]))]
     nonce: u64,
-    /// The Ed25519 signature, in hexadecimal, of `rumormill/transfer/1`, the chain's number (u32), `from`, `to`, `amount`, `fee` and `nonce` (u64 each).
-    /// Numbers are little-endian.
+    /// The Ed25519 signature, in hexadecimal, of `rumormill/transfer/1`, the chain's number (u32),
+    /// `from`, `to`, `amount`, `fee` and `nonce` (u64 each). Numbers are little-endian.
     #[schemars(with = "String", extend("examples" = [examples::signature()]))]
     signature: Signature,
     /// Refuse any other nonce, so the transaction can't replace a pending one.
@@ -515,10 +609,12 @@ struct SignedTransfer {
 
 async fn submit(call: Call<SignedTransfer>) -> Result<String, RpcError> {
     let client = call.any_client()?;
-    let SignedTransfer { from, to, amount, fee, nonce, signature, only_next_nonce } = call.parameters;
+    let SignedTransfer { from, to, amount, fee, nonce, signature, only_next_nonce } =
+        call.parameters;
     let chain = client.query(|state| state.ledger().spec().chain).await?;
     let transfer = Transfer { chain, from, to, amount, fee, nonce };
-    let _reservation = if only_next_nonce { Some(nonces::reserve(&client, &transfer).await?) } else { None };
+    let _reservation =
+        if only_next_nonce { Some(nonces::reserve(&client, &transfer).await?) } else { None };
     Ok(client.submit(Transaction { transfer, signature }).await?.to_string())
 }
 

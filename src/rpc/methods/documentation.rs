@@ -1,4 +1,5 @@
-//! Writes the reference of the methods from their OpenRPC document. It says less than the document, which describes every field.
+//! Writes the reference of the methods from their OpenRPC document. It says less than the document,
+//! which describes every field.
 
 use super::positions::NODE;
 use serde_json::Value;
@@ -25,7 +26,8 @@ pub(crate) fn works_on(method: &Value) -> &'static str {
     PLACES.iter().find(|(mark, _)| method[*mark] == true).map_or(ANYWHERE, |(_, place)| place)
 }
 
-/// The generated part of the manual's page: where the methods work, what they do, and the types of their results.
+/// The generated part of the manual's page: where the methods work, what they do, and the types of
+/// their results.
 pub fn documentation(document: &Value) -> String {
     let methods = items(&document["methods"]);
     let mut blocks = vec![table(methods)];
@@ -43,7 +45,8 @@ pub fn documentation(document: &Value) -> String {
 }
 
 fn table(methods: &[Value]) -> String {
-    let mut rows = vec!["| Works on | Without the token | With the token |\n|---|---|---|".to_owned()];
+    let mut rows =
+        vec!["| Works on | Without the token | With the token |\n|---|---|---|".to_owned()];
     rows.push(row(methods, ANYWHERE));
     for (_, place) in PLACES {
         rows.push(row(methods, place));
@@ -77,7 +80,10 @@ fn describe_method(method: &Value, blocks: &mut Vec<String>) {
         let kind = type_name(&parameter["schema"]).replace(" or null", "");
         let about = text(&parameter["description"]);
         let optional = if parameter["required"] == true { "" } else { ", optional" };
-        lines.push(wrapped(&format!("- `{}` ({kind}{optional}): {about}", text(&parameter["name"]))));
+        lines.push(wrapped(&format!(
+            "- `{}` ({kind}{optional}): {about}",
+            text(&parameter["name"])
+        )));
     }
     let result = &method["result"]["schema"];
     if is_structured(result) {
@@ -95,13 +101,20 @@ fn describe_type(name: &str, schema: &Value, blocks: &mut Vec<String>) {
         if about.contains("` or `") {
             lines.push(wrapped(&format!("- `{field}`: {about}")));
         }
-        let kind =
-            if is_structured(schema) { format!(" ({})", type_name(schema).replace(" or null", "")) } else { String::new() };
+        let kind = if is_structured(schema) {
+            format!(" ({})", type_name(schema).replace(" or null", ""))
+        } else {
+            String::new()
+        };
         fields.push(format!("`{field}`{kind}"));
     }
 
     blocks.push(format!("### {name}"));
-    blocks.push(wrapped(&format!("{} Fields: {}.", text(&schema["description"]), fields.join(", "))));
+    blocks.push(wrapped(&format!(
+        "{} Fields: {}.",
+        text(&schema["description"]),
+        fields.join(", ")
+    )));
     blocks.push(lines.join("\n"));
 }
 
@@ -119,7 +132,9 @@ fn wrapped(paragraph: &str) -> String {
 
 /// Whether a schema refers to one of the named types.
 fn is_structured(schema: &Value) -> bool {
-    schema["$ref"].is_string() || schema.get("items").is_some_and(is_structured) || variants(schema).iter().any(is_structured)
+    schema["$ref"].is_string()
+        || schema.get("items").is_some_and(is_structured)
+        || variants(schema).iter().any(is_structured)
 }
 
 fn variants(schema: &Value) -> &[Value] {

@@ -19,11 +19,14 @@ use tokio::sync::broadcast::error::RecvError;
 pub(crate) const SUBSCRIBE: &str = "events_subscribe";
 pub(crate) const UNSUBSCRIBE: &str = "events_unsubscribe";
 const DESCRIPTION: &str = "\
-Streams events over a WebSocket, and returns the subscription's number. They arrive as `events` notifications, each with one line of a \
-recording: first the header and the current state, then new events. A subscriber that can't keep up gets an error.";
+Streams events over a WebSocket, and returns the subscription's number. They arrive as `events` \
+                           notifications, each with one line of a recording: first the header and \
+                           the current state, then new events. A subscriber that can't keep up \
+                           gets an error.";
 
 /// The error of a subscription that ends.
-const TOO_SLOW: &str = "events arrive faster than this connection reads them: subscribe to fewer events";
+const TOO_SLOW: &str =
+    "events arrive faster than this connection reads them: subscribe to fewer events";
 
 #[derive(Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -49,7 +52,9 @@ struct Subscription {
 
 pub(super) fn add(methods: &mut Registry) {
     let names = methods.describe::<Filter, u64>(SUBSCRIBE, Access::Read, DESCRIPTION);
-    methods.entries.insert(SUBSCRIBE, RegisteredMethod { access: Access::Read, names, method: None });
+    methods
+        .entries
+        .insert(SUBSCRIBE, RegisteredMethod { access: Access::Read, names, method: None });
     methods.describe::<Subscription, bool>(UNSUBSCRIBE, Access::Read, "Ends a subscription.");
 }
 
@@ -57,7 +62,8 @@ impl Methods {
     /// What a subscriber with these parameters wants.
     pub fn selection(&self, params: Option<&str>) -> Result<Selection, RpcError> {
         let (node, filter) = parameters::parse(SUBSCRIBE, params, &self.entry(SUBSCRIBE)?.names)?;
-        let mut filter = parameters::convert(&self.subscribe, &filter, |filter| Filter::deserialize(filter))?;
+        let mut filter =
+            parameters::convert(&self.subscribe, &filter, |filter| Filter::deserialize(filter))?;
         filter.nodes = filter.nodes.or(node.map(|node| vec![node]));
         Selection::new(&self.server, filter)
     }
@@ -101,11 +107,15 @@ impl Selection {
         // The header has no name.
         line.name.is_empty()
             || (self.events.as_ref().is_none_or(|events| events.contains(&*line.name))
-                && self.nodes.as_ref().is_none_or(|nodes| line.node.is_none_or(|node| nodes.contains(&node))))
+                && self
+                    .nodes
+                    .as_ref()
+                    .is_none_or(|nodes| line.node.is_none_or(|node| nodes.contains(&node))))
     }
 }
 
-/// The events for a subscriber. It collects them from before the answer, so that none is lost that the subscriber then causes.
+/// The events for a subscriber. It collects them from before the answer, so that none is lost that
+/// the subscriber then causes.
 pub struct Feed {
     selection: Selection,
     current: Vec<EventLine>,
@@ -121,7 +131,9 @@ impl Feed {
     /// Sends events until the subscriber is too slow or the node stops. Returns the reason.
     pub async fn forward(self, session: &Session, number: u64) -> &'static str {
         let Self { selection, current, mut lines } = self;
-        let send = async |line: &EventLine| session.notify(number, line.json.get(), SUBSCRIBER_TIMEOUT).await;
+        let send = async |line: &EventLine| {
+            session.notify(number, line.json.get(), SUBSCRIBER_TIMEOUT).await
+        };
         for line in current.into_iter().filter(|line| selection.state && selection.matches(line)) {
             if !send(&line).await {
                 return TOO_SLOW;

@@ -7,7 +7,8 @@ use rumormill_node::proto::{Command, Mining, State};
 use rumormill_scenario::limits::DEFAULT_MISCONDUCT;
 use rumormill_scenario::preset::Fault;
 use rumormill_scenario::state::model::{
-    Answer, FaultLine, FaultRequest, HostCommand, Misconduct, NodeRequest, Refusal, RunRequest, Snapshot, UndoTarget,
+    Answer, FaultLine, FaultRequest, HostCommand, Misconduct, NodeRequest, Refusal, RunRequest,
+    Snapshot, UndoTarget,
 };
 use rumormill_scenario::values::{LinkChange, parse_share};
 use rumormill_scenario::{CommandRequest, read_fault};
@@ -17,22 +18,35 @@ use std::time::Duration;
 use tokio::sync::oneshot;
 
 const FAULT: &str = "\
-Injects any fault that a preset's timeline supports. It also changes the network: `add=n3 to=n1` adds a node, `remove=n0` removes one, \
-`link=n0 to=n2` connects two nodes, and `unlink=n0 to=n2` disconnects them.";
+Injects any fault that a preset's timeline supports. It also changes the network: `add=n3 to=n1` \
+                     adds a node, `remove=n0` removes one, `link=n0 to=n2` connects two nodes, \
+                     and `unlink=n0 to=n2` disconnects them.";
 const MISBEHAVE: &str = "\
-Makes an honest node break the rules. This is listed and undone like a fault. When it ends, its peers lift their bans and reset its reputation.";
-const REORG: &str = "Replaces a node's last blocks with a longer branch of empty ones. Returns once the branch is stored.";
+Makes an honest node break the rules. This is listed and undone like a fault. When it ends, its \
+                         peers lift their bans and reset its reputation.";
+const REORG: &str = "Replaces a node's last blocks with a longer branch of empty ones. Returns \
+                     once the branch is stored.";
 
 pub(super) fn add(methods: &mut Registry) {
     methods.add("lab_faults", Read, "Lists a cluster's active faults.", faults);
     methods.add("lab_link", Write, "Slows down or cuts a node's links, in both directions.", link);
     methods.mark_last(CLUSTER);
-    methods.add("lab_partition", Write, "Cuts all links between some nodes and the rest.", partition);
+    methods.add(
+        "lab_partition",
+        Write,
+        "Cuts all links between some nodes and the rest.",
+        partition,
+    );
     methods.mark_last(CLUSTER);
     methods.add("lab_kill", Write, "Kills a node, as `kill -9` would.", kill);
     methods.mark_last(CLUSTER);
     methods.show_node_in_example();
-    methods.add("lab_restart", Write, "Starts a node that's down, or restarts a running one.", restart);
+    methods.add(
+        "lab_restart",
+        Write,
+        "Starts a node that's down, or restarts a running one.",
+        restart,
+    );
     methods.mark_last(CLUSTER);
     methods.show_node_in_example();
     methods.add("lab_fault", Write, FAULT, fault);
@@ -43,7 +57,12 @@ pub(super) fn add(methods: &mut Registry) {
     methods.add("lab_undo", Write, "Undoes a fault.", undo);
     methods.mark_last(CLUSTER);
     methods.add_direct("lab_reorg", Write, REORG, reorg);
-    methods.add("lab_snapshot", Write, "Saves every node's chain in memory, as a numbered snapshot.", snapshot);
+    methods.add(
+        "lab_snapshot",
+        Write,
+        "Saves every node's chain in memory, as a numbered snapshot.",
+        snapshot,
+    );
     methods.mark_last(IN_MEMORY);
     methods.add("lab_revert", Write, "Restarts every node with its chain from a snapshot.", revert);
     methods.mark_last(IN_MEMORY);
@@ -61,12 +80,17 @@ pub(super) enum MiningChange {
 impl<P> Call<P> {
     /// Has the cluster carry out a command. Returns what it did, in words.
     async fn run(&self, command: HostCommand) -> Result<String, RpcError> {
-        let receipt = self.ask(command).await?.map_err(|refusal| RpcError::Rejected(refusal.to_string()))?;
+        let receipt =
+            self.ask(command).await?.map_err(|refusal| RpcError::Rejected(refusal.to_string()))?;
         Ok(receipt.text)
     }
 
     async fn ask(&self, command: HostCommand) -> Result<Answer, RpcError> {
-        let run = self.server.commands.as_ref().ok_or(RpcError::Unsupported("this is a single node: use `rumormill cluster`"))?;
+        let run = self
+            .server
+            .commands
+            .as_ref()
+            .ok_or(RpcError::Unsupported("this is a single node: use `rumormill cluster`"))?;
         let (sender, reply) = oneshot::channel();
         // The client may have left.
         run(CommandRequest::answering(command, move |answer| drop(sender.send(answer))));
@@ -75,7 +99,8 @@ impl<P> Call<P> {
 
     /// A cluster keeps the change among those in force.
     pub(super) async fn change_mining(&self, change: MiningChange) -> Result<(), RpcError> {
-        // A node answers in order. So this fails if it is down, and the second query returns once it has the new rate.
+        // A node answers in order. So this fails if it is down, and the second query returns once
+        // it has the new rate.
         let client = self.client()?;
         let last = client.query(State::last_mining).await?;
 
@@ -107,7 +132,8 @@ impl<P> Call<P> {
         Ok(())
     }
 
-    /// Tells a cluster what its node has done, so that `:save`, a restart and a later run know of it.
+    /// Tells a cluster what its node has done, so that `:save`, a restart and a later run know of
+    /// it.
     pub(super) fn note(&self, command: Command) {
         if let Some(run) = &self.server.commands
             && let Ok(node) = self.find_node(&self.server.run.snapshot())
@@ -136,7 +162,9 @@ async fn faults(call: Call<NoParameters>) -> Result<Vec<FaultInfo>, RpcError> {
     let info = |fault: &FaultLine| FaultInfo {
         number: fault.number,
         description: fault.text.clone(),
-        seconds_left: fault.until.map(|until| until.saturating_sub(snapshot.clock.elapsed).as_secs()),
+        seconds_left: fault
+            .until
+            .map(|until| until.saturating_sub(snapshot.clock.elapsed).as_secs()),
     };
     Ok(snapshot.faults.iter().map(info).collect())
 }
@@ -150,7 +178,8 @@ struct LinkParameters {
     /// The node at the other end. By default, all of `from`'s links change.
     #[schemars(extend("examples" = ["n1"]))]
     to: Option<String>,
-    /// One of `{"latency_ms": 200}`, `{"loss_percent": 5}`, `{"bandwidth": 50000}` (bytes per second) or `{"cut": true}`.
+    /// One of `{"latency_ms": 200}`, `{"loss_percent": 5}`, `{"bandwidth": 50000}` (bytes per
+    /// second) or `{"cut": true}`.
     #[schemars(extend("examples" = [{ "latency_ms": 200 }]))]
     change: Change,
     /// How long it lasts. By default, until you undo it.
@@ -186,11 +215,16 @@ async fn link(call: Call<LinkParameters>) -> Result<String, RpcError> {
         Change::LossPercent(percent) => LinkChange::loss(loss(*percent)?),
         Change::Bandwidth(bytes) => LinkChange::bandwidth((*bytes).max(1)),
         Change::Cut(true) => LinkChange::cut(),
-        Change::Cut(false) => return Err(RpcError::Parameters("cut: false changes nothing: use lab_undo".to_owned())),
+        Change::Cut(false) => {
+            return Err(RpcError::Parameters(
+                "cut: false changes nothing: use lab_undo".to_owned(),
+            ));
+        }
     };
     let from = call.index(from)?;
     let to = to.as_ref().map(|name| call.index(name)).transpose()?;
-    call.run(HostCommand::inject(Fault::link(from, to, change), seconds.map(Duration::from_secs))).await
+    call.run(HostCommand::inject(Fault::link(from, to, change), seconds.map(Duration::from_secs)))
+        .await
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -205,11 +239,16 @@ struct Partition {
 }
 
 async fn partition(call: Call<Partition>) -> Result<String, RpcError> {
-    let group = call.parameters.nodes.iter().map(|name| call.index(name)).collect::<Result<Vec<_>, _>>()?;
+    let group =
+        call.parameters.nodes.iter().map(|name| call.index(name)).collect::<Result<Vec<_>, _>>()?;
     if group.is_empty() {
         return Err(RpcError::Parameters("nodes is empty: name the nodes on one side".to_owned()));
     }
-    call.run(HostCommand::inject(Fault::separate(group), call.parameters.seconds.map(Duration::from_secs))).await
+    call.run(HostCommand::inject(
+        Fault::separate(group),
+        call.parameters.seconds.map(Duration::from_secs),
+    ))
+    .await
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -222,7 +261,11 @@ struct Kill {
 
 async fn kill(call: Call<Kill>) -> Result<String, RpcError> {
     let node = call.node()?.index;
-    call.run(HostCommand::inject(Fault::Kill(node.into()), call.parameters.seconds.map(Duration::from_secs))).await
+    call.run(HostCommand::inject(
+        Fault::Kill(node.into()),
+        call.parameters.seconds.map(Duration::from_secs),
+    ))
+    .await
 }
 
 async fn restart(call: Call<NoParameters>) -> Result<String, RpcError> {
@@ -242,13 +285,19 @@ struct Misbehave {
 
 async fn misbehave(call: Call<Misbehave>) -> Result<String, RpcError> {
     let duration = call.parameters.seconds.map_or(DEFAULT_MISCONDUCT, Duration::from_secs);
-    call.run(HostCommand::Fault(FaultRequest::Misbehave { node: call.node()?.index, how: call.parameters.how, duration })).await
+    call.run(HostCommand::Fault(FaultRequest::Misbehave {
+        node: call.node()?.index,
+        how: call.parameters.how,
+        duration,
+    }))
+    .await
 }
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct AnyFault {
-    /// The whole fault in one string, as words (`kill=n1 for=20s`) or as in a preset (`kill = "n1", for = "20s"`).
+    /// The whole fault in one string, as words (`kill=n1 for=20s`) or as in a preset
+    /// (`kill = "n1", for = "20s"`).
     #[schemars(extend("examples" = ["kill=n1 for=20s"]))]
     fault: String,
 }
@@ -259,12 +308,14 @@ async fn fault(call: Call<AnyFault>) -> Result<String, RpcError> {
     let nodes = snapshot.next_index();
 
     // The text as it stands goes first, because a node's name may look like any other value.
-    let fault = read_fault(text, nodes).or_else(|_| read_fault(&with_numbered_nodes(&snapshot, text), nodes));
+    let fault = read_fault(text, nodes)
+        .or_else(|_| read_fault(&with_numbered_nodes(&snapshot, text), nodes));
     let fault = fault.map_err(RpcError::Parameters)?;
     call.run(HostCommand::inject(fault.kind, fault.duration)).await
 }
 
-/// Replaces the names, ids and addresses of nodes in a fault with the `n3` that [`read_fault`] knows.
+/// Replaces the names, ids and addresses of nodes in a fault with the `n3` that [`read_fault`]
+/// knows.
 fn with_numbered_nodes(snapshot: &Snapshot, fault: &str) -> String {
     const SEPARATORS: [char; 7] = [' ', '=', ',', '"', '\'', '[', ']'];
     /// No fault is this long, and each word means a search through all nodes.
@@ -278,7 +329,9 @@ fn with_numbered_nodes(snapshot: &Snapshot, fault: &str) -> String {
         let word = piece.trim_end_matches(SEPARATORS);
         let can_be_node = !word.is_empty() && !piece.ends_with('=') && word.parse::<u16>().is_err();
         match find_node(snapshot, word) {
-            Ok(node) if can_be_node => numbered.push_str(&piece.replacen(word, &format!("n{}", node.index), 1)),
+            Ok(node) if can_be_node => {
+                numbered.push_str(&piece.replacen(word, &format!("n{}", node.index), 1))
+            }
             _ => numbered.push_str(piece),
         }
     }
@@ -306,7 +359,8 @@ struct Depth {
 
 async fn reorg(call: Call<Depth>) -> Result<String, RpcError> {
     let (client, depth) = (call.client()?, call.parameters.depth);
-    let description = rumormill_scenario::run::reorg(&client, depth).await.map_err(RpcError::Rejected)?;
+    let description =
+        rumormill_scenario::run::reorg(&client, depth).await.map_err(RpcError::Rejected)?;
     if let Some(run) = &call.server.commands {
         run(CommandRequest::omitted("the reorgs that were made on request"));
     }
@@ -335,6 +389,9 @@ mod tests {
     #[test]
     fn loss_is_converted_exactly() {
         let parts = |percent| loss(percent).ok();
-        assert_eq!([0.57, 100.0, -0.0, -0.1, 100.1].map(parts), [Some(5_700), Some(1_000_000), Some(0), None, None]);
+        assert_eq!(
+            [0.57, 100.0, -0.0, -0.1, 100.1].map(parts),
+            [Some(5_700), Some(1_000_000), Some(0), None, None]
+        );
     }
 }

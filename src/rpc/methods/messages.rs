@@ -10,8 +10,9 @@ use serde_json::Value;
 use std::time::Duration;
 
 const DESCRIPTION: &str = "\
-Lists the first and the latest messages on each connection, oldest first. The last few closed connections are included. In a cluster of \
-more than 32, a node only starts capturing a peer's messages when you first ask for them.";
+Lists the first and the latest messages on each connection, oldest first. The last few closed \
+                           connections are included. In a cluster of more than 32, a node only \
+                           starts capturing a peer's messages when you first ask for them.";
 
 pub(super) fn add(methods: &mut Registry) {
     methods.add_in_process("net_messages", Access::Private, DESCRIPTION, messages);
@@ -42,7 +43,8 @@ struct CapturedEntry {
     /// Present for a message.
     #[serde(skip_serializing_if = "Option::is_none")]
     frame: Option<CapturedFrame>,
-    /// Present for a note. Its `what` is `opened`, `joined`, `malformed`, `valid`, `invalid`, `dropped`, `penalized`, `banned`, `mined`, `synced` or `closed`.
+    /// Present for a note. Its `what` is `opened`, `joined`, `malformed`, `valid`, `invalid`,
+    /// `dropped`, `penalized`, `banned`, `mined`, `synced` or `closed`.
     #[serde(skip_serializing_if = "Option::is_none")]
     note: Option<Value>,
 }
@@ -58,7 +60,8 @@ struct CapturedFrame {
     is_sent: bool,
     /// How many frames the connection had carried before it.
     index: u64,
-    /// Frames right before it that were not kept; `null` if the result has nothing earlier from its connection.
+    /// Frames right before it that were not kept; `null` if the result has nothing earlier from its
+    /// connection.
     missing: Option<u64>,
     /// Its size in bytes.
     size: u32,
@@ -89,10 +92,19 @@ struct CapturedField {
 async fn messages(call: Call<Selection>) -> Result<Vec<CapturedEntry>, RpcError> {
     let snapshot = call.server.run.snapshot();
     let node = call.find_node(&snapshot)?;
-    let remote = call.parameters.peer.as_deref().map(|peer| find_remote(&snapshot, node, peer)).transpose()?;
+    let remote = call
+        .parameters
+        .peer
+        .as_deref()
+        .map(|peer| find_remote(&snapshot, node, peer))
+        .transpose()?;
 
     let query = Query { remote, after: call.parameters.after.unwrap_or(0) };
-    let entries = call.any_client()?.captured(query).await?.ok_or(RpcError::Unsupported("this node captures no messages"))?;
+    let entries = call
+        .any_client()?
+        .captured(query)
+        .await?
+        .ok_or(RpcError::Unsupported("this node captures no messages"))?;
 
     let mut conversation = Conversation::default();
     conversation.extend(&entries, |_| Duration::ZERO);
@@ -100,15 +112,22 @@ async fn messages(call: Call<Selection>) -> Result<Vec<CapturedEntry>, RpcError>
     Ok(conversation.with_gaps().map(|(line, missing)| explain(&glossary, line, missing)).collect())
 }
 
-/// An address at which no peer is connected stands for itself, so that it also finds the connections that failed there.
+/// An address at which no peer is connected stands for itself, so that it also finds the
+/// connections that failed there.
 fn find_remote(snapshot: &Snapshot, node: &Node, text: &str) -> Result<Remote, RpcError> {
     match text.parse() {
-        Ok(address) if !node.peers.iter().any(|peer| peer.address == text) => Ok(Remote::Address(address)),
+        Ok(address) if !node.peers.iter().any(|peer| peer.address == text) => {
+            Ok(Remote::Address(address))
+        }
         _ => find_peer(snapshot, node, text),
     }
 }
 
-fn explain(glossary: &Glossary<'_>, line: &ConversationLine, missing: Option<u64>) -> CapturedEntry {
+fn explain(
+    glossary: &Glossary<'_>,
+    line: &ConversationLine,
+    missing: Option<u64>,
+) -> CapturedEntry {
     let entry = &line.entry;
     let note = match &entry.content {
         Content::Note(note) => serde_json::to_value(note).ok(),

@@ -1,7 +1,8 @@
 //! The methods by namespace, and their description as an OpenRPC document.
 //!
-//! A method is defined by one call of [`Registry::add`]. The types of its parameters and its result are described by their doc
-//! comments. `positions` says how to add a parameter to a released method.
+//! A method is defined by one call of [`Registry::add`]. The types of its parameters and its result
+//! are described by their doc comments. `positions` says how to add a parameter to a released
+//! method.
 
 pub(super) mod chain;
 mod documentation;
@@ -51,8 +52,8 @@ pub enum RpcError {
     #[error("{0}")]
     Parameters(String),
     #[error(
-        "this method needs the token: send the header \"Authorization: Bearer TOKEN\". The token is in the \
-         file rpc-token in the data directory"
+        "this method needs the token: send the header \"Authorization: Bearer TOKEN\". The token \
+         is in the file rpc-token in the data directory"
     )]
     NoToken,
     #[error("{0} is down")]
@@ -68,7 +69,10 @@ pub enum RpcError {
     UnknownMethod(String),
     #[error("this connection already has {SUBSCRIPTIONS} subscriptions, which is the limit")]
     TooManySubscriptions,
-    #[error("{0} is not the next nonce of the sender, or another transaction is taking it: sign again with `next_nonce`")]
+    #[error(
+        "{0} is not the next nonce of the sender, or another transaction is taking it: sign again \
+         with `next_nonce`"
+    )]
     NotNextNonce(u64),
 }
 
@@ -97,7 +101,9 @@ impl From<RequestError> for RpcError {
     fn from(error: RequestError) -> Self {
         match error {
             RequestError::Stopped => Self::NodeDown("the node".to_owned()),
-            RequestError::Rejected(_) | RequestError::Unstored(_) => Self::Rejected(error.to_string()),
+            RequestError::Rejected(_) | RequestError::Unstored(_) => {
+                Self::Rejected(error.to_string())
+            }
         }
     }
 }
@@ -131,8 +137,8 @@ impl<P> Call<P> {
 
     /// Access to a node on sockets.
     fn client(&self) -> Result<NodeClient, RpcError> {
-        let needs_sockets =
-            "this method needs nodes on sockets in one process: start the cluster with --engine sockets, and without --processes";
+        let needs_sockets = "this method needs nodes on sockets in one process: start the cluster \
+                             with --engine sockets, and without --processes";
         match self.any_client() {
             Ok(client) if client.is_simulated() => Err(RpcError::Unsupported(needs_sockets)),
             Err(RpcError::Unsupported(_)) => Err(RpcError::Unsupported(needs_sockets)),
@@ -145,7 +151,8 @@ impl<P> Call<P> {
         let nodes = &self.server.nodes;
         if nodes.is_empty() {
             return Err(RpcError::Unsupported(
-                "this method needs all nodes in one process: omit --processes when you start the cluster",
+                "this method needs all nodes in one process: omit --processes when you start the \
+                 cluster",
             ));
         }
 
@@ -184,8 +191,13 @@ impl Registry {
         Self { entries: SmallMap::new(), schemas, methods: Vec::new() }
     }
 
-    fn add<P, R, F>(&mut self, name: &'static str, access: Access, description: &str, method: fn(Call<P>) -> F)
-    where
+    fn add<P, R, F>(
+        &mut self,
+        name: &'static str,
+        access: Access,
+        description: &str,
+        method: fn(Call<P>) -> F,
+    ) where
         P: DeserializeOwned + JsonSchema + Send + 'static,
         R: Serialize + JsonSchema,
         F: Future<Output = Result<R, RpcError>> + Send + 'static,
@@ -199,12 +211,19 @@ impl Registry {
                 to_raw_value(&result).map_err(|error| RpcError::Rejected(error.to_string()))
             })
         };
-        self.entries.insert(name, RegisteredMethod { access, names, method: Some(Arc::new(method)) });
+        self.entries
+            .insert(name, RegisteredMethod { access, names, method: Some(Arc::new(method)) });
     }
 
-    /// The same for a method that calls [`Call::client`], which needs nodes on sockets in this process.
-    fn add_direct<P, R, F>(&mut self, name: &'static str, access: Access, description: &str, method: fn(Call<P>) -> F)
-    where
+    /// The same for a method that calls [`Call::client`], which needs nodes on sockets in this
+    /// process.
+    fn add_direct<P, R, F>(
+        &mut self,
+        name: &'static str,
+        access: Access,
+        description: &str,
+        method: fn(Call<P>) -> F,
+    ) where
         P: DeserializeOwned + JsonSchema + Send + 'static,
         R: Serialize + JsonSchema,
         F: Future<Output = Result<R, RpcError>> + Send + 'static,
@@ -213,9 +232,15 @@ impl Registry {
         self.mark_last(documentation::SOCKETS);
     }
 
-    /// The same for a method that calls [`Call::any_client`], which needs the nodes in this process.
-    fn add_in_process<P, R, F>(&mut self, name: &'static str, access: Access, description: &str, method: fn(Call<P>) -> F)
-    where
+    /// The same for a method that calls [`Call::any_client`], which needs the nodes in this
+    /// process.
+    fn add_in_process<P, R, F>(
+        &mut self,
+        name: &'static str,
+        access: Access,
+        description: &str,
+        method: fn(Call<P>) -> F,
+    ) where
         P: DeserializeOwned + JsonSchema + Send + 'static,
         R: Serialize + JsonSchema,
         F: Future<Output = Result<R, RpcError>> + Send + 'static,
@@ -232,14 +257,22 @@ impl Registry {
 
     /// For the last method, if nobody would want to call it without choosing the node.
     fn show_node_in_example(&mut self) {
-        if let Some(node) = self.methods.last_mut().and_then(|method| method["params"].as_array_mut()?.last_mut()) {
+        if let Some(node) =
+            self.methods.last_mut().and_then(|method| method["params"].as_array_mut()?.last_mut())
+        {
             node["schema"]["examples"] = json!(["n2"]);
         }
     }
 
     /// Adds the description of a method. Returns the names of its parameters in order.
-    fn describe<P: JsonSchema, R: JsonSchema>(&mut self, name: &str, access: Access, description: &str) -> Vec<String> {
-        let (parameters, result) = (P::json_schema(&mut self.schemas), self.schemas.subschema_for::<R>());
+    fn describe<P: JsonSchema, R: JsonSchema>(
+        &mut self,
+        name: &str,
+        access: Access,
+        description: &str,
+    ) -> Vec<String> {
+        let (parameters, result) =
+            (P::json_schema(&mut self.schemas), self.schemas.subschema_for::<R>());
         self.describe_schemas(name, access, description, &parameters, &result)
     }
 
@@ -251,10 +284,15 @@ impl Registry {
         schema: &Schema,
         result: &Schema,
     ) -> Vec<String> {
-        let required = schema.get("required").and_then(Value::as_array).cloned().unwrap_or_default();
-        let properties = schema.get("properties").and_then(Value::as_object).cloned().unwrap_or_default();
+        let required =
+            schema.get("required").and_then(Value::as_array).cloned().unwrap_or_default();
+        let properties =
+            schema.get("properties").and_then(Value::as_object).cloned().unwrap_or_default();
         let mut names: Vec<String> = properties.keys().cloned().collect();
-        let node_position = properties.values().position(|schema| schema[AFTER_NODE] == true).unwrap_or(names.len());
+        let node_position = properties
+            .values()
+            .position(|schema| schema[AFTER_NODE] == true)
+            .unwrap_or(names.len());
         let mut parameters: Vec<Value> = Vec::new();
         for (name, mut schema) in properties {
             let text = schema.as_object_mut().and_then(|schema| schema.remove("description"));
@@ -262,7 +300,8 @@ impl Registry {
             parameters.push(json!({ "name": name, "description": text, "required": required, "schema": schema }));
         }
         if name != "rpc.discover" {
-            let text = "Which node of a cluster, by its name, id or address. Defaults to the first.";
+            let text =
+                "Which node of a cluster, by its name, id or address. Defaults to the first.";
             let node = json!({ "name": NODE, "description": text, "required": false, "schema": { "type": "string" } });
             parameters.insert(node_position, node);
             names.insert(node_position, NODE.to_owned());
@@ -311,12 +350,18 @@ impl Methods {
     pub fn new(server: Arc<Context>) -> Self {
         let (mut entries, document) = methods();
         let mut described = document["methods"].as_array().into_iter().flatten();
-        let subscribe = described.find(|method| method["name"] == SUBSCRIBE).cloned().unwrap_or_default();
+        let subscribe =
+            described.find(|method| method["name"] == SUBSCRIBE).cloned().unwrap_or_default();
         let discover = move |_, _, _| -> MethodFuture {
-            let document = to_raw_value(&document).map_err(|error| RpcError::Rejected(error.to_string()));
+            let document =
+                to_raw_value(&document).map_err(|error| RpcError::Rejected(error.to_string()));
             Box::pin(std::future::ready(document))
         };
-        let discover = RegisteredMethod { access: Access::Read, names: Vec::new(), method: Some(Arc::new(discover)) };
+        let discover = RegisteredMethod {
+            access: Access::Read,
+            names: Vec::new(),
+            method: Some(Arc::new(discover)),
+        };
         entries.insert("rpc.discover", discover);
         Self { server, entries, subscribe }
     }
@@ -325,13 +370,21 @@ impl Methods {
         self.entries.get(name).ok_or_else(|| {
             let names: Vec<&str> = self.entries.keys().copied().collect();
             let similar = similar_method(name, &names);
-            let hint = similar.map_or_else(|| "rpc.discover lists them".to_owned(), |name| format!("did you mean `{name}`?"));
+            let hint = similar.map_or_else(
+                || "rpc.discover lists them".to_owned(),
+                |name| format!("did you mean `{name}`?"),
+            );
             RpcError::UnknownMethod(format!("Method not found: {hint}"))
         })
     }
 
     /// Calls a method with the JSON of its parameters.
-    pub async fn call(&self, access: Access, name: &str, params: Option<&str>) -> Result<Box<RawValue>, RpcError> {
+    pub async fn call(
+        &self,
+        access: Access,
+        name: &str,
+        params: Option<&str>,
+    ) -> Result<Box<RawValue>, RpcError> {
         let entry = self.entry(name)?;
         if !access.allows(entry.access) {
             return Err(RpcError::NoToken);
@@ -340,7 +393,8 @@ impl Methods {
             return Err(RpcError::ReadOnly);
         }
         let (node, parameters) = parameters::parse(name, params, &entry.names)?;
-        let method = entry.method.as_ref().ok_or(RpcError::Unsupported("this method needs a WebSocket"))?;
+        let method =
+            entry.method.as_ref().ok_or(RpcError::Unsupported("this method needs a WebSocket"))?;
         method(Arc::clone(&self.server), node, parameters).await
     }
 }
@@ -352,7 +406,8 @@ pub(crate) fn document() -> Value {
 
 /// All methods, and the document that describes them.
 fn methods() -> (SmallMap<&'static str, RegisteredMethod>, Value) {
-    let settings = SchemaSettings::draft07().with(|settings| settings.definitions_path = "/components/schemas".into());
+    let settings = SchemaSettings::draft07()
+        .with(|settings| settings.definitions_path = "/components/schemas".into());
     let mut registry = Registry::new(settings.into_generator());
     node::add(&mut registry);
     overview::add(&mut registry);
@@ -373,8 +428,12 @@ fn methods() -> (SmallMap<&'static str, RegisteredMethod>, Value) {
     (registry.entries, document)
 }
 
-/// The method that the user probably means: one that's spelled almost the same, or one that ends with the word.
+/// The method that the user probably means: one that's spelled almost the same, or one that ends
+/// with the word.
 pub(crate) fn similar_method<'a>(guess: &str, names: &[&'a str]) -> Option<&'a str> {
-    let completed = names.iter().copied().find(|name| name.split_once('_').is_some_and(|(_, word)| word == guess));
+    let completed = names
+        .iter()
+        .copied()
+        .find(|name| name.split_once('_').is_some_and(|(_, word)| word == guess));
     completed.or_else(|| nearest(guess, names.iter().copied()))
 }

@@ -1,4 +1,5 @@
-//! Finds nodes, peers and accounts by anything that the program prints for them: a name, an address, or a whole or short id.
+//! Finds nodes, peers and accounts by anything that the program prints for them: a name, an
+//! address, or a whole or short id.
 
 use super::parameters::abbreviated;
 use super::short_ids::{self, is_short_id, the_only};
@@ -28,7 +29,8 @@ impl<'a> Known<'a> {
 
     fn is_called(self, text: &str) -> bool {
         let is_at = |address: &str| self.is_at(address);
-        !text.is_empty() && (is_at(text) || node_name::is_called(Some(self.name), self.id, text, is_at))
+        !text.is_empty()
+            && (is_at(text) || node_name::is_called(Some(self.name), self.id, text, is_at))
     }
 
     fn is_at(self, text: &str) -> bool {
@@ -61,7 +63,9 @@ fn select<'a>(known: &[Known<'a>], text: &str) -> Result<Option<&'a str>, RpcErr
 
 /// One of this server's nodes.
 pub(super) fn find_node<'a>(snapshot: &'a Snapshot, text: &str) -> Result<&'a Node, RpcError> {
-    if let Some(node) = snapshot.nodes.iter().find(|node| node.stable_name() == text || node.id == text) {
+    if let Some(node) =
+        snapshot.nodes.iter().find(|node| node.stable_name() == text || node.id == text)
+    {
         return Ok(node);
     }
 
@@ -69,8 +73,13 @@ pub(super) fn find_node<'a>(snapshot: &'a Snapshot, text: &str) -> Result<&'a No
     let id = select(&nodes, text)?;
     let found = snapshot.nodes.iter().find(|node| Some(&*node.id) == id);
     found.ok_or_else(|| {
-        let names: Vec<_> = snapshot.nodes.iter().take(LISTED).map(|node| node.stable_name()).collect();
-        RpcError::Parameters(format!("no node is called {:?}: this server has {}", abbreviated(text), names.join(", ")))
+        let names: Vec<_> =
+            snapshot.nodes.iter().take(LISTED).map(|node| node.stable_name()).collect();
+        RpcError::Parameters(format!(
+            "no node is called {:?}: this server has {}",
+            abbreviated(text),
+            names.join(", ")
+        ))
     })
 }
 
@@ -78,7 +87,8 @@ fn banned(node: &Node) -> Vec<Known<'_>> {
     node.bans.iter().map(|ban| Known { id: &ban.id, name: &ban.name, address: "" }).collect()
 }
 
-/// Everyone that a node knows. The connected peers come first, because others may have had their addresses before them.
+/// Everyone that a node knows. The connected peers come first, because others may have had their
+/// addresses before them.
 fn acquaintances<'a>(snapshot: &'a Snapshot, node: &'a Node) -> [Vec<Known<'a>>; 5] {
     let mut connected = Vec::new();
     for peer in &node.peers {
@@ -86,7 +96,11 @@ fn acquaintances<'a>(snapshot: &'a Snapshot, node: &'a Node) -> [Vec<Known<'a>>;
     }
     let mut absent = Vec::new();
     for peer in &node.absent_peers {
-        absent.push(Known { id: peer.id.as_ref().unwrap_or(&peer.address), name: &peer.name, address: &peer.address });
+        absent.push(Known {
+            id: peer.id.as_ref().unwrap_or(&peer.address),
+            name: &peer.name,
+            address: &peer.address,
+        });
     }
     let members = snapshot.nodes.iter().map(Known::of).collect();
     let others = snapshot.others.iter().map(|(name, id)| Known { id, name, address: "" }).collect();
@@ -120,7 +134,9 @@ impl<P> Call<P> {
         let snapshot = self.server.run.snapshot();
         match find_peer(&snapshot, self.find_node(&snapshot)?, text)? {
             Remote::Node(id) => Ok(id),
-            Remote::Address(address) => Err(RpcError::Rejected(format!("{address} is not connected: net_peers lists who is"))),
+            Remote::Address(address) => Err(RpcError::Rejected(format!(
+                "{address} is not connected: net_peers lists who is"
+            ))),
         }
     }
 
@@ -148,11 +164,15 @@ impl<P> Call<P> {
 
         let found = short_ids::accounts(&self.any_client()?, &self.known_accounts()?, text).await?;
         let account = the_only(text, &found)?.map(AccountId);
-        account
-            .ok_or_else(|| RpcError::Parameters(format!("the node knows no account that begins with {text}: give all 64 digits")))
+        account.ok_or_else(|| {
+            RpcError::Parameters(format!(
+                "the node knows no account that begins with {text}: give all 64 digits"
+            ))
+        })
     }
 
-    /// The same for an account that gets coins. A peer's name won't do for that, because it's only a claim.
+    /// The same for an account that gets coins. A peer's name won't do for that, because it's only
+    /// a claim.
     pub(super) async fn recipient(&self, text: &str) -> Result<AccountId, RpcError> {
         if is_short_id(text) {
             return self.account(text).await;
@@ -162,7 +182,9 @@ impl<P> Call<P> {
         }
 
         let account = self.peer(text)?.account();
-        Err(RpcError::Parameters(format!("any peer can claim to be {text}, so check its account and pay that: {account}")))
+        Err(RpcError::Parameters(format!(
+            "any peer can claim to be {text}, so check its account and pay that: {account}"
+        )))
     }
 }
 
@@ -174,7 +196,17 @@ mod tests {
     fn peer_is_found_by_whatever_is_printed_for_it() {
         let id = format!("{:0<64}", "0081234567abc");
         let bob = [Known { id: &id, name: "bob", address: "127.0.0.1:8081" }];
-        for text in ["bob", "bob#0081", "bob#8081", "00812345", "81234567", "8081", ":8081", "localhost:8081", "127.0.0.1:8081"] {
+        for text in [
+            "bob",
+            "bob#0081",
+            "bob#8081",
+            "00812345",
+            "81234567",
+            "8081",
+            ":8081",
+            "localhost:8081",
+            "127.0.0.1:8081",
+        ] {
             assert_eq!(select(&bob, text).unwrap(), Some(&*id), "{text}");
         }
         for text in ["", "bo", "bob#8082", "008", "8123", "10.0.0.1:8081"] {

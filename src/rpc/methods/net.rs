@@ -8,7 +8,8 @@ use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{BookEntry, Command, DialState, HostPeer, canonical};
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::model::{
-    Ban, KindTraffic, KnownAddress, Peer, PeerTrouble, ReputationCause, ReputationChange, ReputationTerm,
+    Ban, KindTraffic, KnownAddress, Peer, PeerTrouble, ReputationCause, ReputationChange,
+    ReputationTerm,
 };
 use rumormill_scenario::values::format;
 use rumormill_scenario::values::format::short_id;
@@ -23,15 +24,31 @@ use tokio::net::lookup_host;
 pub(super) fn add(methods: &mut Registry) {
     methods.add("net_peers", Read, "Lists a node's connections.", peers);
     methods.add("net_bans", Read, "Lists banned peers and IP addresses.", bans);
-    methods.add_direct("net_addresses", Read, "Lists up to 1,000 entries of the address book, newest first.", addresses);
-    methods.add_direct("net_connect", Write, "Dials an address, and redials it whenever the connection drops.", connect);
+    methods.add_direct(
+        "net_addresses",
+        Read,
+        "Lists up to 1,000 entries of the address book, newest first.",
+        addresses,
+    );
+    methods.add_direct(
+        "net_connect",
+        Write,
+        "Dials an address, and redials it whenever the connection drops.",
+        connect,
+    );
     methods.add_direct(
         "net_forget",
         Write,
-        "Removes an address from the address book, so the node stops dialing it. Open connections stay open.",
+        "Removes an address from the address book, so the node stops dialing it. Open connections \
+         stay open.",
         forget,
     );
-    methods.add_direct("net_disconnect", Write, "Disconnects a peer, which is free to reconnect.", disconnect);
+    methods.add_direct(
+        "net_disconnect",
+        Write,
+        "Disconnects a peer, which is free to reconnect.",
+        disconnect,
+    );
     methods.add_direct("net_ban", Write, "Bans a peer or an IP address.", ban);
     methods.add_direct("net_unban", Write, "Lifts a ban.", unban);
 }
@@ -45,7 +62,8 @@ pub(super) fn add(methods: &mut Registry) {
 pub(crate) struct PeerInfo {
     /// 64 hexadecimal digits.
     pub id: String,
-    /// Its name if it's one of this server's nodes, or else eight digits of its id, without leading zeros.
+    /// Its name if it's one of this server's nodes, or else eight digits of its id, without leading
+    /// zeros.
     pub name: String,
     /// What the dashboard calls it: the name that the peer claims, or else its address.
     pub label: String,
@@ -88,7 +106,8 @@ pub(crate) struct PeerInfo {
     clock_offset: Option<i64>,
     /// Seconds since anything arrived from the peer, as of the node's last reading.
     last_heard: Option<f64>,
-    /// Its messages by kind since the connection was made, the most bytes first; `null` if the node doesn't count them.
+    /// Its messages by kind since the connection was made, the most bytes first; `null` if the node
+    /// doesn't count them.
     #[serde(skip_deserializing)]
     #[schemars(!skip_deserializing)]
     traffic: Option<Vec<KindInfo>>,
@@ -135,7 +154,11 @@ struct ChangeInfo {
 
 impl ChangeInfo {
     fn new(change: &ReputationChange, now: Duration) -> Self {
-        Self { age: now.saturating_sub(change.at).as_secs(), points: change.delta, reason: change.reason.clone() }
+        Self {
+            age: now.saturating_sub(change.at).as_secs(),
+            points: change.delta,
+            reason: change.reason.clone(),
+        }
     }
 }
 
@@ -167,7 +190,8 @@ impl From<&KindTraffic> for KindInfo {
 /// One term of a reputation.
 #[derive(Clone, Serialize, JsonSchema)]
 struct TermInfo {
-    /// The reason for a penalty or a reward, or else `decay`, `cap` or `unknown` (for changes that weren't observed).
+    /// The reason for a penalty or a reward, or else `decay`, `cap` or `unknown` (for changes that
+    /// weren't observed).
     reason: String,
     /// How often the penalty or reward was given.
     count: Option<u64>,
@@ -210,7 +234,10 @@ async fn peers(call: Call<NoParameters>) -> Result<Vec<PeerInfo>, RpcError> {
         height: peer.height,
         rtt_ms: peer.rtt.map(|rtt| rtt.as_secs_f64() * 1_000.0),
         reputation: peer.reputation,
-        last_change: peer.reputation_history.first().map(|change| format!("{:+}: {}", change.delta, change.reason)),
+        last_change: peer
+            .reputation_history
+            .first()
+            .map(|change| format!("{:+}: {}", change.delta, change.reason)),
         bytes_in: peer.bytes.0,
         bytes_out: peer.bytes.1,
         messages_in: peer.messages.0,
@@ -221,9 +248,13 @@ async fn peers(call: Call<NoParameters>) -> Result<Vec<PeerInfo>, RpcError> {
         rate_in: Some(peer.rate.0),
         rate_out: Some(peer.rate.1),
         height_is_lower_bound: peer.is_height_lower_bound,
-        silent: peer.silent_since.map(|since| snapshot.clock.elapsed.saturating_sub(since).as_secs()),
+        silent: peer
+            .silent_since
+            .map(|since| snapshot.clock.elapsed.saturating_sub(since).as_secs()),
         clock_offset: peer.clock_offset,
-        last_heard: peer.heard_at.map(|at| snapshot.clock.elapsed.saturating_sub(at).as_millis() as f64 / 1_000.0),
+        last_heard: peer
+            .heard_at
+            .map(|at| snapshot.clock.elapsed.saturating_sub(at).as_millis() as f64 / 1_000.0),
         traffic: peer.kinds.as_deref().map(traffic),
         reputation_terms: peer.reputation_terms.iter().map(TermInfo::from).collect(),
         requests_answered: peer.requests.map(|(answered, _)| answered),
@@ -274,17 +305,20 @@ struct AddressInfo {
     /// Seconds since a node was last seen there. With `all` it can be `null`.
     #[schemars(with = "u64")]
     age: Option<u64>,
-    /// Where it came from: `given`, `kept` from an earlier run, or `from` a peer, a network of peers or a DNS seed.
+    /// Where it came from: `given`, `kept` from an earlier run, or `from` a peer, a network of
+    /// peers or a DNS seed.
     source: String,
     /// Whether a dial has ever succeeded, even in an earlier run.
     has_answered: bool,
-    /// Seconds since a connection with it last worked in this run, whichever side had dialed; 0 while it is open.
+    /// Seconds since a connection with it last worked in this run, whichever side had dialed; 0
+    /// while it is open.
     last_success: Option<u64>,
     /// Failed dials and short connections in a row.
     failures: u32,
     /// `idle`, `dialing` or `connected`. Only this node's own dials count.
     state: &'static str,
-    /// Seconds until an idle address may be dialed again. The node dials it then if it needs a peer.
+    /// Seconds until an idle address may be dialed again. The node dials it then if it needs a
+    /// peer.
     next_attempt: Option<u64>,
 }
 
@@ -299,23 +333,40 @@ struct WhichAddresses {
 
 async fn addresses(call: Call<WhichAddresses>) -> Result<Vec<AddressInfo>, RpcError> {
     let mut entries = call.client()?.query(|state| state.address_book(system_time())).await?;
-    entries.retain(|entry| call.parameters.all == Some(true) || entry.node.is_some() && entry.last_seen.is_some());
+    entries.retain(|entry| {
+        call.parameters.all == Some(true) || entry.node.is_some() && entry.last_seen.is_some()
+    });
     entries.shared_sort_by_key(|entry| (entry.last_seen.unwrap_or(Duration::MAX), entry.address));
     let node = call.node()?;
     let name = |start: &[u8]| {
-        let has_start = |peer: &&Peer| peer.id.parse().is_ok_and(|id: NodeId| id.0.starts_with(start));
+        let has_start =
+            |peer: &&Peer| peer.id.parse().is_ok_and(|id: NodeId| id.0.starts_with(start));
         node.peers.iter().find(has_start).map(|peer| peer.name.clone())
     };
     let info = |entry: &BookEntry| {
-        let KnownAddress { address, source, has_answered, last_success, failures, state, .. } = KnownAddress::new(entry, name);
+        let KnownAddress { address, source, has_answered, last_success, failures, state, .. } =
+            KnownAddress::new(entry, name);
         let (state, last_success, next_attempt) = match state {
             DialState::Idle(wait) => ("idle", last_success, Some(wait.as_secs())),
             DialState::Dialing => ("dialing", last_success, None),
             DialState::Connected => ("connected", Some(Duration::ZERO), None),
         };
-        let (id, age) = (entry.node.map(|id| id.to_string()).unwrap_or_default(), entry.last_seen.map(|age| age.as_secs()));
+        let (id, age) = (
+            entry.node.map(|id| id.to_string()).unwrap_or_default(),
+            entry.last_seen.map(|age| age.as_secs()),
+        );
         let last_success = last_success.map(|age| age.as_secs());
-        AddressInfo { address, id, age, source, has_answered, last_success, failures, state, next_attempt }
+        AddressInfo {
+            address,
+            id,
+            age,
+            source,
+            has_answered,
+            last_success,
+            failures,
+            state,
+            next_attempt,
+        }
     };
     Ok(entries.iter().take(ENTRIES).map(info).collect())
 }
@@ -333,7 +384,10 @@ async fn connect(call: Call<Address>) -> Result<bool, RpcError> {
     let invalid = |reason: &str| RpcError::Parameters(format!("address {text:?}: {reason}"));
     let peer: PeerAddress = text.parse().map_err(|error: String| invalid(&error))?;
     let Some(address) = peer.socket_address() else {
-        let found = lookup_host((peer.host.as_str(), peer.port)).await.map_err(|error| invalid(&error.to_string()))?.count();
+        let found = lookup_host((peer.host.as_str(), peer.port))
+            .await
+            .map_err(|error| invalid(&error.to_string()))?
+            .count();
         if found == 0 {
             return Err(invalid("there is no such address"));
         }
@@ -358,7 +412,8 @@ struct KnownPeer {
 
 async fn forget(call: Call<KnownPeer>) -> Result<bool, RpcError> {
     let (client, text) = (call.client()?, &call.parameters.address);
-    let peer: PeerAddress = text.parse().map_err(|error| RpcError::Parameters(format!("address {text:?}: {error}")))?;
+    let peer: PeerAddress =
+        text.parse().map_err(|error| RpcError::Parameters(format!("address {text:?}: {error}")))?;
     let command = match peer.socket_address().map(canonical) {
         Some(address) => {
             let book = client.query(|state| state.address_book(system_time())).await?;
@@ -366,10 +421,16 @@ async fn forget(call: Call<KnownPeer>) -> Result<bool, RpcError> {
         }
         None => {
             let is_named = move |host: &&HostPeer| host.host == peer.host && host.port == peer.port;
-            client.query(|state| state.given_hosts().find(is_named).cloned()).await?.map(Command::ForgetHost)
+            client
+                .query(|state| state.given_hosts().find(is_named).cloned())
+                .await?
+                .map(Command::ForgetHost)
         }
     };
-    call.execute(command.ok_or_else(|| RpcError::Rejected(format!("{text} is not in the address book")))?).await?;
+    call.execute(
+        command.ok_or_else(|| RpcError::Rejected(format!("{text} is not in the address book")))?,
+    )
+    .await?;
     Ok(true)
 }
 

@@ -17,24 +17,41 @@ use serde::{Deserialize, Serialize};
 pub(super) fn add(methods: &mut Registry) {
     methods.add("node_list", Read, "Lists this server's nodes.", list);
     methods.add("node_status", Read, "Sums up a node's chain, peers and problems.", status);
-    methods.add_in_process("node_pay", Write, "Makes a payment from the node's own account, and returns its id.", pay);
+    methods.add_in_process(
+        "node_pay",
+        Write,
+        "Makes a payment from the node's own account, and returns its id.",
+        pay,
+    );
     methods.add(
         "node_set_log_level",
         Write,
-        "Changes the log file's level until the node stops. A cluster without a dashboard has no log file.",
+        "Changes the log file's level until the node stops. A cluster without a dashboard has no \
+         log file.",
         set_log_level,
     );
     methods.add("sync_status", Read, "Shows how far the node has synced.", sync);
-    methods.add_direct("sync_pause", Write, "Stops requesting headers and blocks until you call `sync_resume`.", pause_sync);
+    methods.add_direct(
+        "sync_pause",
+        Write,
+        "Stops requesting headers and blocks until you call `sync_resume`.",
+        pause_sync,
+    );
     methods.add_direct("sync_resume", Write, "Resumes a paused sync.", resume_sync);
     methods.add("mining_status", Read, "Shows whether the node is mining, and how fast.", mining);
-    methods.add_direct("mining_start", Write, "Starts mining, or changes the hash rate.", start_mining);
+    methods.add_direct(
+        "mining_start",
+        Write,
+        "Starts mining, or changes the hash rate.",
+        start_mining,
+    );
     methods.add_direct("mining_stop", Write, "Stops mining.", stop_mining);
     methods.add_direct(
         "mining_mine",
         Write,
-        "Mines blocks now, even if the node isn't a miner, and returns their ids once they're stored. The chain must use proof of work. \
-         With a block time above 5 s, it mines only a few at once, because more would raise the difficulty.",
+        "Mines blocks now, even if the node isn't a miner, and returns their ids once they're \
+         stored. The chain must use proof of work. With a block time above 5 s, it mines only a \
+         few at once, because more would raise the difficulty.",
         mine,
     );
 }
@@ -60,7 +77,8 @@ pub(crate) struct NodeSummary {
     /// Whether the cluster has started without it, and it has yet to join.
     #[schemars(with = "bool")]
     pub joins_later: Option<bool>,
-    /// Why it's unusable: it couldn't start, its store is failing, or its clock is behind the chain.
+    /// Why it's unusable: it couldn't start, its store is failing, or its clock is behind the
+    /// chain.
     pub failure: Option<String>,
 }
 
@@ -94,8 +112,9 @@ pub struct NodeStatus {
     pub agent: String,
     /// The address that it listens on.
     pub address: String,
-    /// Whether others can dial it: `reachable`, `behind-router`, `unknown`, `blocked` or `wrong-family`. A blocked node has no
-    /// router to blame, and one in the wrong family listens on IPv4 while its peers use IPv6, or the reverse.
+    /// Whether others can dial it: `reachable`, `behind-router`, `unknown`, `blocked` or
+    /// `wrong-family`. A blocked node has no router to blame, and one in the wrong family listens
+    /// on IPv4 while its peers use IPv6, or the reverse.
     #[serde(default)]
     pub reachability: Option<String>,
     /// The address at which a peer reached it, or else the one that a peer sees it connect from.
@@ -116,7 +135,8 @@ pub struct NodeStatus {
     pub tip: String,
     /// Seconds since the tip changed.
     pub tip_age: u64,
-    /// Age of the tip's block in seconds. It differs from `tip_age` after a start or a synchronization.
+    /// Age of the tip's block in seconds. It differs from `tip_age` after a start or a
+    /// synchronization.
     #[serde(default)]
     pub block_age: Option<u64>,
     /// What the dashboard calls the node: its name, or else its port.
@@ -136,7 +156,8 @@ pub struct NodeStatus {
     pub mempool: u64,
     /// The node's balance, in hundredths of a coin.
     pub balance: u64,
-    /// The hash rate, if the node mines. On a chain without proof of work: the entries of its plot, or its weight.
+    /// The hash rate, if the node mines. On a chain without proof of work: the entries of its plot,
+    /// or its weight.
     pub mining: Option<u64>,
     /// What's wrong, worst first.
     pub problems: Vec<String>,
@@ -151,7 +172,8 @@ pub struct NodeStatus {
 /// The progress of a sync.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct SyncStatus {
-    /// `idle` (no peers), `searching`, `headers`, `state`, `blocks`, `validating`, `synced` or `paused`.
+    /// `idle` (no peers), `searching`, `headers`, `state`, `blocks`, `validating`, `synced` or
+    /// `paused`.
     pub phase: String,
     /// Height of the tip.
     pub height: u64,
@@ -164,10 +186,12 @@ pub struct SyncStatus {
     pub blocks_per_second: f64,
     /// Estimated seconds until the target is reached, once the speed is steady.
     pub seconds_left: Option<u64>,
-    /// Whether the peers have dropped the blocks that the node needs next. `problems` says what helps.
+    /// Whether the peers have dropped the blocks that the node needs next. `problems` says what
+    /// helps.
     #[serde(default)]
     pub stalled: bool,
-    /// `in-sync`, `downloading`, `stalled`, `behind`, `alone`, `cannot-follow`, `paused` or `not-running`.
+    /// `in-sync`, `downloading`, `stalled`, `behind`, `alone`, `cannot-follow`, `paused` or
+    /// `not-running`.
     #[serde(default)]
     pub status: Option<String>,
     /// The status in words, as in the dashboard's header.
@@ -184,9 +208,11 @@ pub struct SyncStatus {
 impl SyncStatus {
     fn of(snapshot: &Snapshot, node: &Node) -> Self {
         let (sync, phase) = (&node.sync, node.sync.phase);
-        let target = if phase == SyncPhase::Synced { node.height } else { sync.target.max(node.height) };
+        let target =
+            if phase == SyncPhase::Synced { node.height } else { sync.target.max(node.height) };
         // While the node waits for the first headers, the target is unknown.
-        let is_unknown = matches!(phase, SyncPhase::Discovering | SyncPhase::Headers) && target == node.height;
+        let is_unknown =
+            matches!(phase, SyncPhase::Discovering | SyncPhase::Headers) && target == node.height;
         let phase = format::phase(phase);
         Self {
             phase: phase.to_owned(),
@@ -237,7 +263,12 @@ fn node_status(snapshot: &Snapshot, assessment: &Assessment, node: &Node) -> Nod
         tip_age: snapshot.clock.elapsed.saturating_sub(node.tip_since).as_secs(),
         sync: SyncStatus::of(snapshot, node),
         peers: ready_peers(node),
-        peer_labels: node.peers.iter().filter(|peer| peer.is_ready).map(|peer| peer.name.clone()).collect(),
+        peer_labels: node
+            .peers
+            .iter()
+            .filter(|peer| peer.is_ready)
+            .map(|peer| peer.name.clone())
+            .collect(),
         max_peers: node.max_peers,
         bans: node.ban_count() as usize,
         mempool: node.mempool.0,
@@ -268,10 +299,15 @@ async fn pay(call: Call<NewPayment>) -> Result<String, RpcError> {
     let to = call.recipient(&call.parameters.to).await?;
 
     if let Some(nonce) = replaces {
-        return Ok(client.replace_transfer(to, amount, fee.unwrap_or(DEFAULT_FEE), nonce).await?.to_string());
+        return Ok(client
+            .replace_transfer(to, amount, fee.unwrap_or(DEFAULT_FEE), nonce)
+            .await?
+            .to_string());
     }
     if amount == 0 {
-        return Err(RpcError::Parameters("amount is 0: the smallest one is 1, a hundredth of a coin".to_owned()));
+        return Err(RpcError::Parameters(
+            "amount is 0: the smallest one is 1, a hundredth of a coin".to_owned(),
+        ));
     }
     let fee = fee.unwrap_or(DEFAULT_FEE);
     let id = client.transfer(to, amount, fee).await?;
@@ -282,13 +318,18 @@ async fn pay(call: Call<NewPayment>) -> Result<String, RpcError> {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct LogLevel {
-    /// `error`, `warn`, `info`, `debug` or `trace`, or a filter such as `info,rumormill_node::net=debug`.
+    /// `error`, `warn`, `info`, `debug` or `trace`, or a filter such as
+    /// `info,rumormill_node::net=debug`.
     #[schemars(extend("examples" = ["debug"]))]
     level: String,
 }
 
 async fn set_log_level(call: Call<LogLevel>) -> Result<bool, RpcError> {
-    let set = call.server.set_log_level.as_ref().ok_or(RpcError::Unsupported("this run has no log file"))?;
+    let set = call
+        .server
+        .set_log_level
+        .as_ref()
+        .ok_or(RpcError::Unsupported("this run has no log file"))?;
     set(&call.parameters.level).map(|()| true).map_err(RpcError::Parameters)
 }
 
@@ -347,10 +388,14 @@ async fn start_mining(call: Call<Speed>) -> Result<bool, RpcError> {
 
     let tries_per_second = hashes_per_second.unwrap_or(Mining::DEFAULT_TRIES);
     if tries_per_second == 0 {
-        return Err(RpcError::Parameters("hashes_per_second is 0: use mining_stop to stop mining".to_owned()));
+        return Err(RpcError::Parameters(
+            "hashes_per_second is 0: use mining_stop to stop mining".to_owned(),
+        ));
     }
     if tries_per_second > MAX_TRIES {
-        return Err(RpcError::Parameters(format!("hashes_per_second is {tries_per_second}, the limit is {MAX_TRIES}")));
+        return Err(RpcError::Parameters(format!(
+            "hashes_per_second is {tries_per_second}, the limit is {MAX_TRIES}"
+        )));
     }
     call.change_mining(MiningChange::Rate(tries_per_second)).await?;
     Ok(true)
@@ -375,15 +420,19 @@ struct Blocks {
 async fn mine(call: Call<Blocks>) -> Result<Vec<String>, RpcError> {
     let count = call.parameters.blocks.unwrap_or(1);
     if count > MINED_BLOCKS {
-        return Err(RpcError::Parameters(format!("blocks is {count}, the limit is {MINED_BLOCKS}")));
+        return Err(RpcError::Parameters(format!(
+            "blocks is {count}, the limit is {MINED_BLOCKS}"
+        )));
     }
     let client = call.client()?;
     if !call.parameters.raise_difficulty.unwrap_or_default() {
-        let possible = client.query(move |state: &State| state.blocks_at_once(count, node_time())).await?;
+        let possible =
+            client.query(move |state: &State| state.blocks_at_once(count, node_time())).await?;
         if possible < count {
             return Err(RpcError::Rejected(format!(
-                "{} at once would raise the difficulty, and delay the blocks after them. Possible now: {possible}, and more with time. \
-                 Request fewer, or set `raise_difficulty` to true",
+                "{} at once would raise the difficulty, and delay the blocks after them. Possible \
+                 now: {possible}, and more with time. Request fewer, or set `raise_difficulty` to \
+                 true",
                 format::plural(count.into(), "block", "blocks"),
             )));
         }
@@ -394,7 +443,8 @@ async fn mine(call: Call<Blocks>) -> Result<Vec<String>, RpcError> {
     mine_in_turn(count, || mine_one(&client)).await
 }
 
-/// Mines one block after the other. Each gets its own time limit, so a busy machine only makes the call slower.
+/// Mines one block after the other. Each gets its own time limit, so a busy machine only makes the
+/// call slower.
 async fn mine_in_turn<F>(count: u32, mine_one: impl Fn() -> F) -> Result<Vec<String>, RpcError>
 where
     F: Future<Output = Result<String, RpcError>>,

@@ -1,7 +1,7 @@
 //! Keeps transfers that are submitted at the same time from taking the same nonce.
 //!
-//! The node checks a signature on another thread, so a transfer is not in the mempool as soon as it is submitted. Until then, its
-//! nonce is reserved here.
+//! The node checks a signature on another thread, so a transfer is not in the mempool as soon as it
+//! is submitted. Until then, its nonce is reserved here.
 
 use super::RpcError;
 use rumormill_node::chain::{AccountId, ChainId, Transfer};
@@ -12,14 +12,18 @@ use std::sync::Mutex;
 
 type Key = (ChainId, AccountId, u64);
 
-/// It has at most one entry for each running request. All nodes of the process share it, because they may relay to each other.
+/// It has at most one entry for each running request. All nodes of the process share it, because
+/// they may relay to each other.
 static RESERVED: Mutex<SmallSet<Key>> = Mutex::new(SmallSet::new());
 
 /// Ends when it is dropped.
 pub(super) struct Reservation(Key);
 
 /// Reserves the nonce of a transaction, if it is the next one of its sender.
-pub(super) async fn reserve(node: &NodeClient, &Transfer { chain, from, nonce, .. }: &Transfer) -> Result<Reservation, RpcError> {
+pub(super) async fn reserve(
+    node: &NodeClient,
+    &Transfer { chain, from, nonce, .. }: &Transfer,
+) -> Result<Reservation, RpcError> {
     let key = (chain, from, nonce);
     if !lock(&RESERVED).insert(key) {
         return Err(RpcError::NotNextNonce(nonce));

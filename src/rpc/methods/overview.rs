@@ -10,7 +10,12 @@ use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
 pub(super) fn add(methods: &mut Registry) {
-    methods.add("node_overview", Read, "Shows a node's uptime, its missing peers and its recent events.", overview);
+    methods.add(
+        "node_overview",
+        Read,
+        "Shows a node's uptime, its missing peers and its recent events.",
+        overview,
+    );
 }
 
 /// A node's recent past.
@@ -34,7 +39,8 @@ pub(crate) struct Overview {
     pub discovery: Option<Vec<Counter>>,
     /// The bytes that it has sent to its peers since it started.
     pub bytes_sent: Option<u64>,
-    /// The bytes that its data directory takes on the disk, or `null` if it has none. In a cluster, it's the directory of all nodes.
+    /// The bytes that its data directory takes on the disk, or `null` if it has none. In a cluster,
+    /// it's the directory of all nodes.
     pub disk_bytes: Option<u64>,
 }
 
@@ -88,19 +94,23 @@ async fn overview(call: Call<NoParameters>) -> Result<Overview, RpcError> {
     let (snapshot, run) = (call.server.run.snapshot(), call.server.run.info());
     let (node, now) = (call.find_node(&snapshot)?, snapshot.clock.elapsed);
     let missing = |peer: &AbsentPeer| {
-        let (state, reason) = match (node.bans.iter().find(|ban| Some(&ban.id) == peer.id.as_ref()), &peer.absence) {
-            (Some(ban), _) => ("banned", Some(&ban.reason)),
-            (_, Absence::Dialing) => ("dialing", None),
-            (_, Absence::Refused(reason)) => ("refused", Some(reason)),
-            (_, Absence::Left(reason)) => ("left", Some(reason)),
-        };
+        let (state, reason) =
+            match (node.bans.iter().find(|ban| Some(&ban.id) == peer.id.as_ref()), &peer.absence) {
+                (Some(ban), _) => ("banned", Some(&ban.reason)),
+                (_, Absence::Dialing) => ("dialing", None),
+                (_, Absence::Refused(reason)) => ("refused", Some(reason)),
+                (_, Absence::Left(reason)) => ("left", Some(reason)),
+            };
         MissingPeer {
             label: peer.name.clone(),
             address: peer.address.clone(),
             state: state.to_owned(),
             reason: reason.cloned(),
             age: now.saturating_sub(peer.since).as_secs(),
-            next_attempt: peer.next_attempt.and_then(|at| at.checked_sub(now)).map(|left| left.as_secs()),
+            next_attempt: peer
+                .next_attempt
+                .and_then(|at| at.checked_sub(now))
+                .map(|left| left.as_secs()),
             has_other_chain: peer.has_other_chain,
             ended_by: peer.ended_by,
             id: peer.id.clone(),
@@ -116,7 +126,10 @@ async fn overview(call: Call<NoParameters>) -> Result<Overview, RpcError> {
         severity: event.severity.map(|severity| word(severity).to_owned()),
         text: event.text.clone(),
     };
-    let events = snapshot.events.iter().filter(|event| event.nodes.is_empty() || event.nodes.contains(&node.index));
+    let events = snapshot
+        .events
+        .iter()
+        .filter(|event| event.nodes.is_empty() || event.nodes.contains(&node.index));
     Ok(Overview {
         uptime: uptime(node, now),
         transport: run.transport.clone(),
@@ -136,7 +149,8 @@ pub(super) fn uptime(node: &Node, now: Duration) -> Option<u64> {
     node.is_running().then(|| now.saturating_sub(node.started_at).as_secs())
 }
 
-/// Unix milliseconds. The times of the run that began at `start` are ahead by `lead` if the system clock was set back since.
+/// Unix milliseconds. The times of the run that began at `start` are ahead by `lead` if the system
+/// clock was set back since.
 fn by_system_clock(time: Time, start: Time, lead: Duration) -> u64 {
     let lead = if time < start { Duration::ZERO } else { lead };
     time.as_millis().saturating_sub(lead.as_millis() as u64)
@@ -148,8 +162,13 @@ mod tests {
 
     #[test]
     fn events_of_this_run_follow_a_clock_that_was_set_back() {
-        let times =
-            [8_000, 9_500].map(|time| by_system_clock(Time::from_millis(time), Time::from_millis(9_000), Duration::from_secs(5)));
+        let times = [8_000, 9_500].map(|time| {
+            by_system_clock(
+                Time::from_millis(time),
+                Time::from_millis(9_000),
+                Duration::from_secs(5),
+            )
+        });
         assert_eq!(times, [8_000, 4_500]);
     }
 }

@@ -1,4 +1,5 @@
-//! Reads the parameters of a call, and explains what's wrong with them in the terms of the method's description.
+//! Reads the parameters of a call, and explains what's wrong with them in the terms of the method's
+//! description.
 
 use super::RpcError;
 use super::positions::{NODE, name_values};
@@ -14,41 +15,76 @@ const REPEATED: usize = 120;
 /// A name that no parameter has.
 const PROBE: &str = "";
 
-/// Splits the parameters into the name of the node and those of the method. An array has them in the order of `names`.
-pub(super) fn parse(method: &str, params: Option<&str>, names: &[String]) -> Result<(Option<String>, Value), RpcError> {
+/// Splits the parameters into the name of the node and those of the method. An array has them in
+/// the order of `names`.
+pub(super) fn parse(
+    method: &str,
+    params: Option<&str>,
+    names: &[String],
+) -> Result<(Option<String>, Value), RpcError> {
     let params = params.map(serde_json::from_str).transpose();
-    let mut object = match params.map_err(|error| RpcError::Parameters(format!("invalid parameters: {error}")))? {
+    let mut object = match params
+        .map_err(|error| RpcError::Parameters(format!("invalid parameters: {error}")))?
+    {
         None | Some(Value::Null) => Map::new(),
         Some(Value::Object(object)) => object,
-        Some(Value::Array(values)) if values.len() <= names.len() => name_values(method, names, values),
+        Some(Value::Array(values)) if values.len() <= names.len() => {
+            name_values(method, names, values)
+        }
         Some(Value::Array(_)) => {
             let names: Vec<&str> = names.iter().map(String::as_str).collect();
-            return Err(RpcError::Parameters(format!("too many parameters: {method} takes {}", listed(&names))));
+            return Err(RpcError::Parameters(format!(
+                "too many parameters: {method} takes {}",
+                listed(&names)
+            )));
         }
-        Some(_) => return Err(RpcError::Parameters("invalid parameters: write them as an object or a list".to_owned())),
+        Some(_) => {
+            return Err(RpcError::Parameters(
+                "invalid parameters: write them as an object or a list".to_owned(),
+            ));
+        }
     };
 
     let node = match object.shift_remove(NODE) {
         None | Some(Value::Null) => None,
         Some(Value::String(name)) => Some(name),
-        Some(_) => return Err(RpcError::Parameters("`node` must be a string: a node's name, id or address".to_owned())),
+        Some(_) => {
+            return Err(RpcError::Parameters(
+                "`node` must be a string: a node's name, id or address".to_owned(),
+            ));
+        }
     };
     Ok((node, Value::Object(object)))
 }
 
 /// Converts the parameters of the method that `method` describes.
-pub(super) fn convert<P>(method: &Value, given: &Value, read: fn(&Value) -> Result<P, serde_json::Error>) -> Result<P, RpcError> {
+pub(super) fn convert<P>(
+    method: &Value,
+    given: &Value,
+    read: fn(&Value) -> Result<P, serde_json::Error>,
+) -> Result<P, RpcError> {
     read(given).map_err(|error| {
-        let explanation = explain(method, given, &|parameters| read(parameters).err().map(|error| error.to_string()));
-        RpcError::Parameters(explanation.unwrap_or_else(|| format!("invalid parameters: {}", abbreviated(&error.to_string()))))
+        let explanation = explain(method, given, &|parameters| {
+            read(parameters).err().map(|error| error.to_string())
+        });
+        RpcError::Parameters(
+            explanation.unwrap_or_else(|| {
+                format!("invalid parameters: {}", abbreviated(&error.to_string()))
+            }),
+        )
     })
 }
 
 /// Describes the first parameter that's unknown or invalid, or else one that's missing.
-fn explain(method: &Value, given: &Value, error_of: &dyn Fn(&Value) -> Option<String>) -> Option<String> {
+fn explain(
+    method: &Value,
+    given: &Value,
+    error_of: &dyn Fn(&Value) -> Option<String>,
+) -> Option<String> {
     let described = method["params"].as_array()?;
 
-    // Serde's errors don't name the field. It reads them in order, so a value is valid if it gets as far as the probe.
+    // Serde's errors don't name the field. It reads them in order, so a value is valid if it gets
+    // as far as the probe.
     let at_probe = error_of(&json!({ PROBE: null }));
     for (name, value) in given.as_object()? {
         let Some(parameter) = described.iter().find(|parameter| parameter["name"] == **name) else {
@@ -60,7 +96,9 @@ fn explain(method: &Value, given: &Value, error_of: &dyn Fn(&Value) -> Option<St
         }
     }
 
-    let missing = described.iter().find(|parameter| parameter["required"] == true && given.get(name_of(parameter)).is_none())?;
+    let missing = described.iter().find(|parameter| {
+        parameter["required"] == true && given.get(name_of(parameter)).is_none()
+    })?;
     Some(format!("the parameter `{}` is missing. {}", name_of(missing), description_of(missing)))
 }
 

@@ -1,4 +1,5 @@
-//! `chain_payment`, `chain_payments` and `chain_find`: what became of payments, and ids in their short form.
+//! `chain_payment`, `chain_payments` and `chain_find`: what became of payments, and ids in their
+//! short form.
 
 use super::Access::Read;
 use super::chain::{AccountQuery, TransactionQuery, TransferInfo, find_in_blocks};
@@ -17,17 +18,25 @@ use std::collections::BTreeMap;
 pub(super) fn add(methods: &mut Registry) {
     methods.add_in_process("chain_payment", Read, PAYMENT, payment);
     methods.add_in_process("chain_payments", Read, PAYMENTS, payments);
-    methods.add_in_process("chain_find", Read, "Finds the accounts and recent payments that match a short id.", find);
+    methods.add_in_process(
+        "chain_find",
+        Read,
+        "Finds the accounts and recent payments that match a short id.",
+        find,
+    );
 }
 
-const PAYMENT: &str = "Shows what became of a payment, even if it was replaced or reversed. Returns null for an unknown one.";
-const PAYMENTS: &str = "Lists up to 1,000 of an account's payments that aren't in a block: pending, replaced and reversed ones.";
+const PAYMENT: &str = "Shows what became of a payment, even if it was replaced or reversed. \
+                       Returns null for an unknown one.";
+const PAYMENTS: &str = "Lists up to 1,000 of an account's payments that aren't in a block: \
+                        pending, replaced and reversed ones.";
 
 /// A payment, and what became of it.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct PaymentInfo {
     pub transfer: TransferInfo,
-    /// `pending`, `queued`, `confirmed`, `returned`, `unaffordable`, `replaced`, `conflict`, `reversed`, `dropped` or `unknown`.
+    /// `pending`, `queued`, `confirmed`, `returned`, `unaffordable`, `replaced`, `conflict`,
+    /// `reversed`, `dropped` or `unknown`.
     pub state: String,
     /// The payment and its state in words.
     pub description: String,
@@ -41,7 +50,8 @@ pub struct PaymentInfo {
     pub confirmations: u64,
     /// The id of the payment with the same nonce that took its place.
     pub rival: Option<String>,
-    /// The lowest fee that replaces it and all known conflicting payments, or `null` if a block has used its nonce.
+    /// The lowest fee that replaces it and all known conflicting payments, or `null` if a block has
+    /// used its nonce.
     pub replacement_fee: Option<u64>,
     /// Whether it was submitted to this node, which keeps it until it is deep in the chain.
     pub kept: bool,
@@ -49,9 +59,16 @@ pub struct PaymentInfo {
 
 impl PaymentInfo {
     /// `tip` is the height of the node's tip. `snapshot` has the names of accounts.
-    fn new(id: &TxId, payment: &Payment, replacement_fee: Option<u64>, tip: u64, snapshot: &Snapshot) -> Self {
+    fn new(
+        id: &TxId,
+        payment: &Payment,
+        replacement_fee: Option<u64>,
+        tip: u64,
+        snapshot: &Snapshot,
+    ) -> Self {
         let Payment { transaction, status, since, is_kept, dropped_at } = payment;
-        let height = if let PaymentStatus::Confirmed { height, .. } = status { Some(*height) } else { None };
+        let height =
+            if let PaymentStatus::Confirmed { height, .. } = status { Some(*height) } else { None };
         Self {
             transfer: transaction.into(),
             state: status.name().to_owned(),
@@ -76,13 +93,22 @@ fn unfollowed(transaction: &Transaction, status: PaymentStatus, since: u64) -> P
 
 /// The payments from and to an account that are in no block.
 pub(super) fn of_account(state: &State, account: &AccountId) -> BTreeMap<TxId, Payment> {
-    let concerns = |Transaction { transfer, .. }: &Transaction| transfer.from == *account || transfer.to == *account;
+    let concerns = |Transaction { transfer, .. }: &Transaction| {
+        transfer.from == *account || transfer.to == *account
+    };
     let pending = state.mempool().entries().filter(|(_, transaction)| concerns(transaction));
-    let mut all: BTreeMap<_, _> =
-        pending.map(|(id, transaction)| (id, unfollowed(transaction, PaymentStatus::Pending, 0))).collect();
-    let is_listed =
-        |payment: &Payment| concerns(&payment.transaction) && !matches!(payment.status, PaymentStatus::Confirmed { .. });
-    all.extend(state.payments().filter(|(_, payment)| is_listed(payment)).map(|(id, payment)| (id, *payment)));
+    let mut all: BTreeMap<_, _> = pending
+        .map(|(id, transaction)| (id, unfollowed(transaction, PaymentStatus::Pending, 0)))
+        .collect();
+    let is_listed = |payment: &Payment| {
+        concerns(&payment.transaction) && !matches!(payment.status, PaymentStatus::Confirmed { .. })
+    };
+    all.extend(
+        state
+            .payments()
+            .filter(|(_, payment)| is_listed(payment))
+            .map(|(id, payment)| (id, *payment)),
+    );
     all
 }
 
@@ -90,25 +116,45 @@ async fn payment(call: Call<TransactionQuery>) -> Result<Option<PaymentInfo>, Rp
     let client = call.any_client()?;
     let Some(id) = short_ids::payment(&client, &call.parameters.id).await? else { return Ok(None) };
     let find = move |state: &State| {
-        let followed = state.payments().find(|(known, _)| *known == id).map(|(_, payment)| *payment);
-        let pending = || state.mempool().get(&id).map(|transaction| unfollowed(transaction, PaymentStatus::Pending, 0));
+        let followed =
+            state.payments().find(|(known, _)| *known == id).map(|(_, payment)| *payment);
+        let pending = || {
+            state
+                .mempool()
+                .get(&id)
+                .map(|transaction| unfollowed(transaction, PaymentStatus::Pending, 0))
+        };
         let payment = followed.or_else(pending);
-        (payment, payment.and_then(|payment| state.replacement_fee(&payment.transaction.transfer)), state.ledger().tip().height)
+        (
+            payment,
+            payment.and_then(|payment| state.replacement_fee(&payment.transaction.transfer)),
+            state.ledger().tip().height,
+        )
     };
     let (mut payment, fee, tip) = client.query(find).await?;
     if payment.is_none()
         && let Some((header, found)) = find_in_blocks(&client, tip, &id).await?
     {
-        payment = Some(unfollowed(&found, PaymentStatus::Confirmed { block: header.id(), height: header.height }, header.time));
+        payment = Some(unfollowed(
+            &found,
+            PaymentStatus::Confirmed { block: header.id(), height: header.height },
+            header.time,
+        ));
     }
-    Ok(payment.map(|payment| PaymentInfo::new(&id, &payment, fee, tip, &call.server.run.snapshot())))
+    Ok(payment
+        .map(|payment| PaymentInfo::new(&id, &payment, fee, tip, &call.server.run.snapshot())))
 }
 
 async fn payments(call: Call<AccountQuery>) -> Result<Vec<PaymentInfo>, RpcError> {
     let account = call.account(&call.parameters.account).await?;
     let list = move |state: &State| {
-        let with_fee = |(id, payment): (TxId, Payment)| (id, payment, state.replacement_fee(&payment.transaction.transfer));
-        (of_account(state, &account).into_iter().map(with_fee).collect::<Vec<_>>(), state.ledger().tip().height)
+        let with_fee = |(id, payment): (TxId, Payment)| {
+            (id, payment, state.replacement_fee(&payment.transaction.transfer))
+        };
+        (
+            of_account(state, &account).into_iter().map(with_fee).collect::<Vec<_>>(),
+            state.ledger().tip().height,
+        )
     };
     let (mut payments, tip) = call.any_client()?.query(list).await?;
     // Many waiting ones must not hide one that has failed.
@@ -116,7 +162,11 @@ async fn payments(call: Call<AccountQuery>) -> Result<Vec<PaymentInfo>, RpcError
         (payment.status.is_waiting(), Reverse((payment.since, payment.transaction.transfer.nonce)))
     });
     let snapshot = call.server.run.snapshot();
-    Ok(payments.iter().take(ENTRIES).map(|(id, payment, fee)| PaymentInfo::new(id, payment, *fee, tip, &snapshot)).collect())
+    Ok(payments
+        .iter()
+        .take(ENTRIES)
+        .map(|(id, payment, fee)| PaymentInfo::new(id, payment, *fee, tip, &snapshot))
+        .collect())
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -130,9 +180,11 @@ struct ShortId {
 /// The full ids that match a short id.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Matches {
-    /// Accounts on the chain, recipients of pending payments, and the accounts of the node and its peers.
+    /// Accounts on the chain, recipients of pending payments, and the accounts of the node and its
+    /// peers.
     pub accounts: Vec<String>,
-    /// Pending, kept and recently replaced payments. If nothing else matches, those in the last 1,000 blocks.
+    /// Pending, kept and recently replaced payments. If nothing else matches, those in the last
+    /// 1,000 blocks.
     pub payments: Vec<String>,
 }
 

@@ -1,7 +1,8 @@
 //! The order of parameters in an array. A position keeps its meaning in all later releases.
 //!
-//! `node` follows the parameters with which a method was first released. A parameter that is added later becomes the last field of its
-//! struct, and gets the attribute `#[schemars(extend("x-after-node" = true))]`.
+//! `node` follows the parameters with which a method was first released. A parameter that is added
+//! later becomes the last field of its struct, and gets the attribute
+//! `#[schemars(extend("x-after-node" = true))]`.
 
 use serde_json::{Map, Value};
 
@@ -11,13 +12,21 @@ pub(super) const NODE: &str = "node";
 /// The keyword in the schema of a parameter that follows `node`.
 pub(super) const AFTER_NODE: &str = "x-after-node";
 
-/// Version 0.1.1 put these parameters where version 0.1.0 has `node`. They are never strings, so the value tells which one is meant.
-const IN_PLACE_OF_NODE: [(&str, &str); 2] = [("node_pay", "replaces"), ("mempool_submit", "only_next_nonce")];
+/// Version 0.1.1 put these parameters where version 0.1.0 has `node`. They are never strings, so
+/// the value tells which one is meant.
+const IN_PLACE_OF_NODE: [(&str, &str); 2] =
+    [("node_pay", "replaces"), ("mempool_submit", "only_next_nonce")];
 
 /// Gives the values of an array the `names` of a method's parameters.
-pub(super) fn name_values(method: &str, names: &[String], values: Vec<Value>) -> Map<String, Value> {
+pub(super) fn name_values(
+    method: &str,
+    names: &[String],
+    values: Vec<Value>,
+) -> Map<String, Value> {
     let mut names = names.to_vec();
-    let shared = names.windows(2).position(|pair| IN_PLACE_OF_NODE.contains(&(method, &pair[0])) && pair[1] == NODE);
+    let shared = names
+        .windows(2)
+        .position(|pair| IN_PLACE_OF_NODE.contains(&(method, &pair[0])) && pair[1] == NODE);
     if let Some(position) = shared {
         let is_node = match values.get(position) {
             Some(Value::String(_)) => true,
@@ -41,7 +50,9 @@ mod tests {
     #[test]
     fn node_is_found_in_both_orders() {
         let names = ["fee", "replaces", NODE].map(str::to_owned);
-        let named = |method, values: Value| Value::from(name_values(method, &names, values.as_array().unwrap().clone()));
+        let named = |method, values: Value| {
+            Value::from(name_values(method, &names, values.as_array().unwrap().clone()))
+        };
         for (values, expected) in [
             (json!([1]), json!({ "fee": 1 })),
             (json!([1, "a"]), json!({ "fee": 1, "node": "a" })),
@@ -71,8 +82,14 @@ mod tests {
         assert_eq!(registry.describe::<Parameters, bool>("method", Access::Read, ""), order);
         let document = registry.document();
         let parameters = document["methods"][0]["params"].as_array().unwrap();
-        assert_eq!(parameters.iter().map(|parameter| &parameter["name"]).collect::<Vec<_>>(), order);
+        assert_eq!(
+            parameters.iter().map(|parameter| &parameter["name"]).collect::<Vec<_>>(),
+            order
+        );
         let reference = super::super::documentation(&document);
-        assert!(reference.contains("- `node` (string, optional)"), "its position is visible: {reference}");
+        assert!(
+            reference.contains("- `node` (string, optional)"),
+            "its position is visible: {reference}"
+        );
     }
 }

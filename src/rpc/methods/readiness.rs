@@ -8,7 +8,12 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub(super) fn add(methods: &mut Registry) {
-    methods.add("node_readiness", Read, "Shows whether each of this server's nodes has caught up.", readiness);
+    methods.add(
+        "node_readiness",
+        Read,
+        "Shows whether each of this server's nodes has caught up.",
+        readiness,
+    );
 }
 
 /// Whether a node has caught up.
@@ -35,7 +40,11 @@ pub(crate) struct Readiness {
 
 impl Readiness {
     fn of(snapshot: &Snapshot, node: &Node, joins_later: bool) -> Self {
-        let summary = if node.is_running() { diagnosis::describe_sync(snapshot, node) } else { node.state.into_str().to_owned() };
+        let summary = if node.is_running() {
+            diagnosis::describe_sync(snapshot, node)
+        } else {
+            node.state.into_str().to_owned()
+        };
         Self {
             name: node.stable_name().to_owned(),
             catch_up: CatchUp::of(snapshot, node),
@@ -57,5 +66,9 @@ impl Readiness {
 async fn readiness(call: Call<NoParameters>) -> Result<Vec<Readiness>, RpcError> {
     let run = &call.server.run;
     let snapshot = run.snapshot();
-    Ok(snapshot.nodes.iter().map(|node| Readiness::of(&snapshot, node, run.is_late(node.index))).collect())
+    Ok(snapshot
+        .nodes
+        .iter()
+        .map(|node| Readiness::of(&snapshot, node, run.is_late(node.index)))
+        .collect())
 }

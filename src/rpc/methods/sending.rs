@@ -14,16 +14,27 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-const PUBLISH: &str = "Publishes a message to every node that runs a protocol. After a burst of 500 messages, calls wait so that the node \
-publishes 250 a second, which is what its peers accept. Each full KiB of data counts as another message.";
+const PUBLISH: &str = "Publishes a message to every node that runs a protocol. After a burst of \
+                       500 messages, calls wait so that the node publishes 250 a second, which is \
+                       what its peers accept. Each full KiB of data counts as another message.";
 
-const DELIVER: &str = "Sends a message to some or all peers, and waits for their receipts. It tries up to three times, but no peer gets \
-the message twice.";
+const DELIVER: &str = "Sends a message to some or all peers, and waits for their receipts. It \
+                       tries up to three times, but no peer gets the message twice.";
 
 pub(super) fn add(methods: &mut Registry) {
     methods.add_direct("net_publish", Write, PUBLISH, publish);
-    methods.add_direct("net_broadcast", Write, "Publishes a message as `net_publish` does, and returns its id.", broadcast);
-    methods.add_direct("net_send", Write, "Sends a protocol's message to one connected peer.", send);
+    methods.add_direct(
+        "net_broadcast",
+        Write,
+        "Publishes a message as `net_publish` does, and returns its id.",
+        broadcast,
+    );
+    methods.add_direct(
+        "net_send",
+        Write,
+        "Sends a protocol's message to one connected peer.",
+        send,
+    );
     methods.add_direct("net_deliver", Write, DELIVER, deliver);
 }
 
@@ -64,12 +75,19 @@ fn decode(text: &str) -> Result<Vec<u8>, RpcError> {
         Some(digits) => {
             let mut data = vec![0; digits.len() / 2];
             let decoded = decode_hex(digits, &mut data).map(|()| data);
-            decoded.ok_or_else(|| RpcError::Parameters("data: expected pairs of hexadecimal digits after 0x".to_owned()))?
+            decoded.ok_or_else(|| {
+                RpcError::Parameters(
+                    "data: expected pairs of hexadecimal digits after 0x".to_owned(),
+                )
+            })?
         }
         None => text.into(),
     };
     if data.len() > MAX_DATA {
-        return Err(RpcError::Parameters(format!("data has {} bytes, the limit is {MAX_DATA}", data.len())));
+        return Err(RpcError::Parameters(format!(
+            "data has {} bytes, the limit is {MAX_DATA}",
+            data.len()
+        )));
     }
     Ok(data)
 }
@@ -90,7 +108,9 @@ async fn publish(call: Call<Publication>) -> Result<bool, RpcError> {
 async fn broadcast(call: Call<Publication>) -> Result<String, RpcError> {
     let command = paced_command(&call).await?;
     let Some(id) = call.client()?.originate(command.clone()).await? else {
-        return Err(RpcError::Parameters(format!("protocol and kind are limited to {MAX_TEXT} bytes each")));
+        return Err(RpcError::Parameters(format!(
+            "protocol and kind are limited to {MAX_TEXT} bytes each"
+        )));
     };
 
     call.note(command);
@@ -102,9 +122,18 @@ async fn send(call: Call<DirectMessage>) -> Result<bool, RpcError> {
     let DirectMessage { peer, protocol, kind, data } = &call.parameters;
     let to = call.peer(peer)?;
     if !client.peers().await?.contains(&to) {
-        return Err(RpcError::Rejected(format!("{} is not connected: net_peers lists who is", to.short())));
+        return Err(RpcError::Rejected(format!(
+            "{} is not connected: net_peers lists who is",
+            to.short()
+        )));
     }
-    call.execute(Command::Send { to, protocol: protocol.clone(), kind: kind.clone(), data: decode(data)? }).await?;
+    call.execute(Command::Send {
+        to,
+        protocol: protocol.clone(),
+        kind: kind.clone(),
+        data: decode(data)?,
+    })
+    .await?;
     Ok(true)
 }
 
@@ -131,14 +160,18 @@ impl ConfirmedMessage {
         let protocol = self.protocol.as_deref().unwrap_or_default();
         let kind = self.kind.as_deref().unwrap_or("message");
         if protocol.len().max(kind.len()) > MAX_TEXT {
-            return Err(RpcError::Parameters(format!("protocol and kind are limited to {MAX_TEXT} bytes each")));
+            return Err(RpcError::Parameters(format!(
+                "protocol and kind are limited to {MAX_TEXT} bytes each"
+            )));
         }
 
         let mut delivery = Delivery::new(NodeId::default(), protocol, kind, decode(&self.data)?);
         if let Some(seconds) = self.timeout {
             if !DELIVERY_TIMEOUT.contains(&seconds) {
                 let (shortest, longest) = DELIVERY_TIMEOUT.into_inner();
-                return Err(RpcError::Parameters(format!("timeout is {seconds}: choose {shortest} to {longest} seconds")));
+                return Err(RpcError::Parameters(format!(
+                    "timeout is {seconds}: choose {shortest} to {longest} seconds"
+                )));
             }
             delivery.timeout = Duration::from_secs_f64(seconds);
         }
@@ -199,9 +232,16 @@ async fn deliver(call: Call<ConfirmedMessage>) -> Result<Vec<Receipt>, RpcError>
 }
 
 /// The peers with these names, each once.
-fn select_peers(snapshot: &Snapshot, node: &Node, names: &[String]) -> Result<Vec<NodeId>, RpcError> {
+fn select_peers(
+    snapshot: &Snapshot,
+    node: &Node,
+    names: &[String],
+) -> Result<Vec<NodeId>, RpcError> {
     if names.len() > ENTRIES {
-        return Err(RpcError::Parameters(format!("peers has {} entries, and the limit is {ENTRIES}", names.len())));
+        return Err(RpcError::Parameters(format!(
+            "peers has {} entries, and the limit is {ENTRIES}",
+            names.len()
+        )));
     }
 
     let mut peers = Vec::new();
@@ -224,7 +264,8 @@ fn select_peers(snapshot: &Snapshot, node: &Node, names: &[String]) -> Result<Ve
 fn peer_name(snapshot: &Snapshot, node: &Node, peer: NodeId) -> String {
     let id = peer.to_string();
     let connected = node.peers.iter().find(|peer| peer.id == id).map(|peer| &peer.name);
-    let absent = node.absent_peers.iter().find(|peer| peer.id.as_ref() == Some(&id)).map(|peer| &peer.name);
+    let absent =
+        node.absent_peers.iter().find(|peer| peer.id.as_ref() == Some(&id)).map(|peer| &peer.name);
     let other = snapshot.nodes.iter().find(|other| other.id == id).map(|other| &other.name);
     connected.or(absent).or(other).cloned().unwrap_or_else(|| peer.short())
 }

@@ -1,4 +1,5 @@
-//! Completes the short ids of blocks, accounts and payments, as the dashboard and the logs print them.
+//! Completes the short ids of blocks, accounts and payments, as the dashboard and the logs print
+//! them.
 
 use super::RpcError;
 use super::chain::Blocks;
@@ -17,7 +18,8 @@ const LISTED: usize = 10;
 
 /// Whether a text can be an id or the start of one.
 pub(super) fn is_short_id(text: &str) -> bool {
-    (SHORT_ID_DIGITS..=ID_DIGITS).contains(&text.len()) && text.bytes().all(|digit| digit.is_ascii_hexdigit())
+    (SHORT_ID_DIGITS..=ID_DIGITS).contains(&text.len())
+        && text.bytes().all(|digit| digit.is_ascii_hexdigit())
 }
 
 /// Collects the ids that begin with some digits, with or without their leading zeros.
@@ -28,7 +30,10 @@ struct Search {
 
 impl Search {
     fn new(text: &str) -> Self {
-        Self { digits: text.chars().filter_map(|digit| digit.to_digit(16)).collect(), found: Vec::new() }
+        Self {
+            digits: text.chars().filter_map(|digit| digit.to_digit(16)).collect(),
+            found: Vec::new(),
+        }
     }
 
     fn offer(&mut self, id: Id) {
@@ -40,7 +45,8 @@ impl Search {
     }
 
     fn is_at(&self, id: &Id, start: usize) -> bool {
-        start + self.digits.len() <= ID_DIGITS && self.digits.iter().zip(start..).all(|(wanted, at)| digit(id, at) == *wanted)
+        start + self.digits.len() <= ID_DIGITS
+            && self.digits.iter().zip(start..).all(|(wanted, at)| digit(id, at) == *wanted)
     }
 }
 
@@ -74,7 +80,10 @@ pub(super) async fn block(client: &NodeClient, text: &str) -> Result<Option<Bloc
     }
 
     let mut search = Search::new(text);
-    let short = text.trim_start_matches('0').get(..SHORT_ID_DIGITS).and_then(|short| u32::from_str_radix(short, 16).ok());
+    let short = text
+        .trim_start_matches('0')
+        .get(..SHORT_ID_DIGITS)
+        .and_then(|short| u32::from_str_radix(short, 16).ok());
     let query = client.query(move |state: &State| {
         let ledger = state.ledger();
         let candidates = match short {
@@ -91,7 +100,8 @@ pub(super) async fn block(client: &NodeClient, text: &str) -> Result<Option<Bloc
 }
 
 fn all_blocks(ledger: &Ledger) -> Vec<BlockId> {
-    let mut ids: Vec<BlockId> = (0..=ledger.tip().height).filter_map(|height| ledger.at_height(height)).collect();
+    let mut ids: Vec<BlockId> =
+        (0..=ledger.tip().height).filter_map(|height| ledger.at_height(height)).collect();
     for tip in ledger.branch_tips() {
         let mut id = tip.id;
         while let Some(header) = ledger.header(&id)
@@ -105,7 +115,11 @@ fn all_blocks(ledger: &Ledger) -> Vec<BlockId> {
 }
 
 /// Searches `known`, the accounts on the chain, and those that pending payments will create.
-pub(super) async fn accounts(client: &NodeClient, known: &[AccountId], text: &str) -> Result<Vec<Id>, RpcError> {
+pub(super) async fn accounts(
+    client: &NodeClient,
+    known: &[AccountId],
+    text: &str,
+) -> Result<Vec<Id>, RpcError> {
     let query = client.query(|state: &State| {
         let mut others = vec![state.id().account()];
         for peer in state.ready_peers() {
@@ -178,6 +192,7 @@ pub(super) fn check(text: &str) -> Result<(), RpcError> {
         return Ok(());
     }
     Err(RpcError::Parameters(format!(
-        "the parameter `id` is invalid: expected {SHORT_ID_DIGITS} to {ID_DIGITS} hexadecimal digits"
+        "the parameter `id` is invalid: expected {SHORT_ID_DIGITS} to {ID_DIGITS} hexadecimal \
+         digits"
     )))
 }

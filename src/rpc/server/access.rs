@@ -1,12 +1,14 @@
 //! Decides which HTTP requests reach the methods, and answers monitoring tools.
 //!
-//! A web page can send requests to servers on the user's machine, and with DNS rebinding it can even read the answers. So a server
-//! on loopback accepts requests without a token only if their `Host` is a loopback address, and their `Origin` is the server.
+//! A web page can send requests to servers on the user's machine, and with DNS rebinding it can
+//! even read the answers. So a server on loopback accepts requests without a token only if their
+//! `Host` is a loopback address, and their `Origin` is the server.
 
 use super::metrics;
 use crate::rpc::Context;
 use http::header::{
-    ACCEPT, ALLOW, AUTHORIZATION, CONNECTION, CONTENT_TYPE, HOST, HeaderName, HeaderValue, ORIGIN, VARY, WWW_AUTHENTICATE,
+    ACCEPT, ALLOW, AUTHORIZATION, CONNECTION, CONTENT_TYPE, HOST, HeaderName, HeaderValue, ORIGIN,
+    VARY, WWW_AUTHENTICATE,
 };
 use http::{Request, StatusCode};
 use http_body_util::Full;
@@ -59,11 +61,15 @@ impl Rules {
     /// The status and the text of the response.
     pub(crate) fn check<B>(&self, request: &Request<B>) -> Result<Access, (StatusCode, String)> {
         let denied = |status, reason: &str| Err((status, format!("{reason}\n")));
-        let header = |name: HeaderName| request.headers().get(name).and_then(|value| value.to_str().ok());
+        let header =
+            |name: HeaderName| request.headers().get(name).and_then(|value| value.to_str().ok());
         // A browser cannot add headers to a WebSocket.
-        let parameter = || request.uri().query()?.split('&').find_map(|pair| pair.strip_prefix("token="));
+        let parameter =
+            || request.uri().query()?.split('&').find_map(|pair| pair.strip_prefix("token="));
         let credentials = header(AUTHORIZATION).and_then(|value| value.split_once(' '));
-        let bearer = credentials.filter(|(scheme, _)| scheme.eq_ignore_ascii_case("Bearer")).map(|(_, token)| token);
+        let bearer = credentials
+            .filter(|(scheme, _)| scheme.eq_ignore_ascii_case("Bearer"))
+            .map(|(_, token)| token);
         let token = bearer.or_else(parameter);
         match token {
             Some(token)
@@ -84,17 +90,22 @@ impl Rules {
         if !self.address.ip().is_loopback() {
             return denied(
                 StatusCode::UNAUTHORIZED,
-                "this server needs a token, because other machines can reach it: send the header \"Authorization: Bearer TOKEN\"",
+                "this server needs a token, because other machines can reach it: send the header \
+                 \"Authorization: Bearer TOKEN\"",
             );
         }
         let host = header(HOST).unwrap_or_default();
         if !is_loopback(host) {
-            return denied(StatusCode::FORBIDDEN, "only requests to localhost or a loopback address are allowed without a token");
+            return denied(
+                StatusCode::FORBIDDEN,
+                "only requests to localhost or a loopback address are allowed without a token",
+            );
         }
         match header(ORIGIN) {
-            Some(origin) if origin.strip_prefix("http://") != Some(host) => {
-                denied(StatusCode::FORBIDDEN, "web pages of other origins need the token: connect to ws://HOST:PORT/?token=TOKEN")
-            }
+            Some(origin) if origin.strip_prefix("http://") != Some(host) => denied(
+                StatusCode::FORBIDDEN,
+                "web pages of other origins need the token: connect to ws://HOST:PORT/?token=TOKEN",
+            ),
             _ => Ok(Access::Read),
         }
     }
@@ -102,13 +113,19 @@ impl Rules {
     pub(crate) async fn monitoring(&self, path: &str) -> Response {
         if path == "/metrics" {
             let mut metrics = response(StatusCode::OK, metrics::of_run(&self.context.run).await);
-            metrics.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static("text/plain; version=0.0.4; charset=utf-8"));
+            metrics.headers_mut().insert(
+                CONTENT_TYPE,
+                HeaderValue::from_static("text/plain; version=0.0.4; charset=utf-8"),
+            );
             return metrics;
         }
         for (index, client) in self.context.nodes.all() {
             let answer = tokio::time::timeout(HEALTH_TIMEOUT, client.tip()).await;
             if !matches!(answer, Ok(Ok(_))) {
-                return response(StatusCode::SERVICE_UNAVAILABLE, format!("node {index} does not answer\n"));
+                return response(
+                    StatusCode::SERVICE_UNAVAILABLE,
+                    format!("node {index} does not answer\n"),
+                );
             }
         }
         if path == "/ready"
@@ -138,7 +155,9 @@ fn is_loopback(host: &str) -> bool {
 pub(crate) fn response(status: StatusCode, text: String) -> Response {
     let mut response = Response::new(Full::from(text));
     *response.status_mut() = status;
-    response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static("text/plain; charset=utf-8"));
+    response
+        .headers_mut()
+        .insert(CONTENT_TYPE, HeaderValue::from_static("text/plain; charset=utf-8"));
     let (name, value) = match status {
         StatusCode::UNAUTHORIZED => (WWW_AUTHENTICATE, "Bearer realm=\"rumormill\""),
         StatusCode::METHOD_NOT_ALLOWED => (ALLOW, METHODS),
@@ -151,13 +170,18 @@ pub(crate) fn response(status: StatusCode, text: String) -> Response {
     response
 }
 
-/// Lets a page of this origin read the response. Without the token, it gets nothing but the reason for its refusal.
+/// Lets a page of this origin read the response. Without the token, it gets nothing but the reason
+/// for its refusal.
 pub(crate) fn allow_origin(mut response: Response, origin: Option<HeaderValue>) -> Response {
     if let Some(origin) = origin {
         let headers = response.headers_mut();
         headers.insert(http::header::ACCESS_CONTROL_ALLOW_ORIGIN, origin);
-        headers.insert(http::header::ACCESS_CONTROL_ALLOW_HEADERS, HeaderValue::from_static("authorization, content-type"));
-        headers.insert(http::header::ACCESS_CONTROL_ALLOW_METHODS, HeaderValue::from_static(METHODS));
+        headers.insert(
+            http::header::ACCESS_CONTROL_ALLOW_HEADERS,
+            HeaderValue::from_static("authorization, content-type"),
+        );
+        headers
+            .insert(http::header::ACCESS_CONTROL_ALLOW_METHODS, HeaderValue::from_static(METHODS));
         headers.insert(VARY, HeaderValue::from_static("origin"));
     }
     response

@@ -21,7 +21,8 @@ use tokio::time::Instant;
 
 /// The path at which another node of this user asks for the port.
 pub(super) const MOVE: &str = "/move";
-/// How long a node waits for a server to leave its port. It takes milliseconds, unless the machine is very busy.
+/// How long a node waits for a server to leave its port. It takes milliseconds, unless the machine
+/// is very busy.
 const MOVE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Where other programs find the server.
@@ -42,13 +43,25 @@ pub(super) struct Binding {
 }
 
 impl Binding {
-    pub(super) fn new(node: Option<SocketAddr>, directory: RpcDirectory, context: Arc<Context>) -> Self {
+    pub(super) fn new(
+        node: Option<SocketAddr>,
+        directory: RpcDirectory,
+        context: Arc<Context>,
+    ) -> Self {
         let (retry, wanted, can_move, moves) = Default::default();
-        Self { node, directory: Mutex::new(Some(directory)), retry, wanted, can_move, moves, context }
+        Self {
+            node,
+            directory: Mutex::new(Some(directory)),
+            retry,
+            wanted,
+            can_move,
+            moves,
+            context,
+        }
     }
 
-    /// Tells other programs where the server is. If that fails, as on a full disk, it is a failure until a later call succeeds. Returns
-    /// the error, which it has reported.
+    /// Tells other programs where the server is. If that fails, as on a full disk, it is a failure
+    /// until a later call succeeds. Returns the error, which it has reported.
     pub(super) fn publish(&self, address: SocketAddr) -> Option<String> {
         let result = lock(&self.directory).as_mut()?.publish(address, self.node);
         let error = result.err().map(|error| CliError::rpc_files(error).to_string());
@@ -61,9 +74,12 @@ impl Binding {
         error
     }
 
-    /// Names the directories that have the address, so that a client can tell if stale or copied files have led it here.
+    /// Names the directories that have the address, so that a client can tell if stale or copied
+    /// files have led it here.
     pub(super) fn identify(&self, mut response: Response) -> Response {
-        let directories = lock(&self.directory).as_ref().map(|directory| Fingerprint::join(directory.fingerprints()));
+        let directories = lock(&self.directory)
+            .as_ref()
+            .map(|directory| Fingerprint::join(directory.fingerprints()));
         if let Ok(value) = HeaderValue::from_str(&directories.unwrap_or_default()) {
             response.headers_mut().insert(DIRECTORIES_HEADER, value);
         }
@@ -91,7 +107,9 @@ impl Binding {
     fn report(&self, address: SocketAddr) {
         let wanted = self.wanted.load(Ordering::Relaxed);
         let is_elsewhere = wanted != 0 && wanted != address.port();
-        let text = || format!("the RPC server is on {address}, because another program uses port {wanted}");
+        let text = || {
+            format!("the RPC server is on {address}, because another program uses port {wanted}")
+        };
         self.context.report(RPC_PORT, is_elsewhere.then(text));
     }
 
@@ -120,7 +138,10 @@ impl Binding {
 async fn post_move(Endpoint { address, token, .. }: &Endpoint) -> io::Result<bool> {
     const AGREED: &[u8] = b"HTTP/1.1 200";
     let mut stream = TcpStream::connect(address).await?;
-    let token = token.as_ref().map(|token| format!("Authorization: Bearer {token}\r\n")).unwrap_or_default();
+    let token = token
+        .as_ref()
+        .map(|token| format!("Authorization: Bearer {token}\r\n"))
+        .unwrap_or_default();
     let headers = format!("Host: {address}\r\n{token}Content-Length: 0\r\nConnection: close");
     stream.write_all(format!("POST {MOVE} HTTP/1.1\r\n{headers}\r\n\r\n").as_bytes()).await?;
     let mut status = [0; AGREED.len()];

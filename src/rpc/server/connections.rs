@@ -1,7 +1,7 @@
 //! The connections to the RPC server, and their limit.
 //!
-//! Each connection takes an open file, which peers and the database need too. So the server uses at most a quarter of them, and a new
-//! connection replaces the one that has been idle for longest.
+//! Each connection takes an open file, which peers and the database need too. So the server uses at
+//! most a quarter of them, and a new connection replaces the one that has been idle for longest.
 
 use crate::rpc::limits::CONNECTIONS;
 use rumormill_node::small_map::SmallMap;
@@ -55,7 +55,10 @@ impl Connections {
         }
         state.last += 1;
         let (number, close) = (state.last, Arc::<Notify>::default());
-        state.open.insert(number, OpenConnection { busy: 0, used: Instant::now(), close: Arc::clone(&close) });
+        state.open.insert(
+            number,
+            OpenConnection { busy: 0, used: Instant::now(), close: Arc::clone(&close) },
+        );
         Some(ConnectionSlot { connections: Arc::clone(self), number, close })
     }
 }
@@ -91,12 +94,15 @@ impl Drop for ConnectionSlot {
     }
 }
 
-/// How many connections the server may have: a quarter of the files that this process may open, up to [`CONNECTIONS`].
+/// How many connections the server may have: a quarter of the files that this process may open, up
+/// to [`CONNECTIONS`].
 pub(crate) fn most_connections() -> usize {
     #[cfg(unix)]
     {
         let files = rustix::process::getrlimit(rustix::process::Resource::Nofile).current;
-        files.map_or(CONNECTIONS, |files| usize::try_from(files / 4).unwrap_or(CONNECTIONS).clamp(8, CONNECTIONS))
+        files.map_or(CONNECTIONS, |files| {
+            usize::try_from(files / 4).unwrap_or(CONNECTIONS).clamp(8, CONNECTIONS)
+        })
     }
     #[cfg(not(unix))]
     CONNECTIONS

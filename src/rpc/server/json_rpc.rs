@@ -32,7 +32,8 @@ pub struct Caller {
 struct Request<'a> {
     #[serde(borrow)]
     jsonrpc: Cow<'a, str>,
-    /// As the client wrote it: strings, all numbers and `null` are ids. A request without one is a notification.
+    /// As the client wrote it: strings, all numbers and `null` are ids. A request without one is a
+    /// notification.
     #[serde(borrow, default, deserialize_with = "present")]
     id: Option<&'a RawValue>,
     #[serde(borrow)]
@@ -50,7 +51,8 @@ fn is_id(value: &RawValue) -> bool {
     matches!(value.get().as_bytes().first(), Some(b'"' | b'-' | b'0'..=b'9' | b'n'))
 }
 
-/// Executes the requests in a text. Returns `None` if it contains only notifications, or if the answer was sent already.
+/// Executes the requests in a text. Returns `None` if it contains only notifications, or if the
+/// answer was sent already.
 pub async fn answer(caller: &Caller, text: &[u8]) -> Option<String> {
     if text.trim_ascii_start().first() != Some(&b'[') {
         return answer_one(caller, text, caller.session.as_ref()).await;
@@ -80,7 +82,11 @@ pub async fn answer(caller: &Caller, text: &[u8]) -> Option<String> {
     (!answers.is_empty()).then(|| answers + "]")
 }
 
-async fn answer_one(caller: &Caller, text: &[u8], session: Option<&Arc<Session>>) -> Option<String> {
+async fn answer_one(
+    caller: &Caller,
+    text: &[u8],
+    session: Option<&Arc<Session>>,
+) -> Option<String> {
     let request = match serde_json::from_slice::<Request>(text) {
         Ok(request) if request.jsonrpc == "2.0" && request.id.is_none_or(is_id) => request,
         _ => return Some(invalid_request(text)),
@@ -99,13 +105,16 @@ async fn answer_one(caller: &Caller, text: &[u8], session: Option<&Arc<Session>>
             }
             Err(error) => Err(error),
         },
-        (SUBSCRIBE, None, _) => {
-            Err(RpcError::Unsupported("a subscription needs a request of its own over a WebSocket: connect to ws://HOST:PORT"))
-        }
+        (SUBSCRIBE, None, _) => Err(RpcError::Unsupported(
+            "a subscription needs a request of its own over a WebSocket: connect to ws://HOST:PORT",
+        )),
         (UNSUBSCRIBE, ..) => {
-            let params = params.and_then(|params| serde_json::from_str::<serde_json::Value>(params).ok());
-            let number = params.and_then(|params| params.get(0).or(params.get("subscription"))?.as_u64());
-            let ended = session.zip(number).is_some_and(|(session, number)| session.unsubscribe(number));
+            let params =
+                params.and_then(|params| serde_json::from_str::<serde_json::Value>(params).ok());
+            let number =
+                params.and_then(|params| params.get(0).or(params.get("subscription"))?.as_u64());
+            let ended =
+                session.zip(number).is_some_and(|(session, number)| session.unsubscribe(number));
             to_raw_value(&ended).map_err(|error| RpcError::Rejected(error.to_string()))
         }
         _ => caller.methods.call(caller.access, &method, params).await,
@@ -123,7 +132,10 @@ fn success(id: &str, result: &str) -> String {
 }
 
 fn error(id: &str, code: i32, message: &str) -> String {
-    format!("{{\"jsonrpc\":\"2.0\",\"id\":{id},\"error\":{}}}", json!({ "code": code, "message": message }))
+    format!(
+        "{{\"jsonrpc\":\"2.0\",\"id\":{id},\"error\":{}}}",
+        json!({ "code": code, "message": message })
+    )
 }
 
 fn parse_error(reason: &serde_json::Error) -> String {
@@ -131,7 +143,11 @@ fn parse_error(reason: &serde_json::Error) -> String {
 }
 
 fn too_long(id: &str) -> String {
-    error(id, LONG_RESPONSE, &format!("the answer has more than {RESPONSE_BYTES} bytes: request less at a time"))
+    error(
+        id,
+        LONG_RESPONSE,
+        &format!("the answer has more than {RESPONSE_BYTES} bytes: request less at a time"),
+    )
 }
 
 /// The answer to a message that is too long to be read.
@@ -149,7 +165,11 @@ fn invalid_request(text: &[u8]) -> String {
     if let Err(reason) = serde_json::from_slice::<IgnoredAny>(text) {
         return parse_error(&reason);
     }
-    let id = serde_json::from_slice::<Identified>(text).ok().and_then(|request| request.id).filter(|id| is_id(id));
-    let message = "Invalid request: it needs \"jsonrpc\": \"2.0\", a method, and an id that is a string or a number";
+    let id = serde_json::from_slice::<Identified>(text)
+        .ok()
+        .and_then(|request| request.id)
+        .filter(|id| is_id(id));
+    let message = "Invalid request: it needs \"jsonrpc\": \"2.0\", a method, and an id that is a \
+                   string or a number";
     error(id.map_or("null", RawValue::get), INVALID_REQUEST, message)
 }

@@ -1,7 +1,9 @@
-//! The RPC server: accepts connections up to a limit, and answers JSON-RPC 2.0 over HTTP and WebSocket.
+//! The RPC server: accepts connections up to a limit, and answers JSON-RPC 2.0 over HTTP and
+//! WebSocket.
 //!
-//! `access` checks the host, the origin and the token of each request, and serves `/health`, `/ready` and the Prometheus `metrics`.
-//! `binding` lets the server leave its port to a node that needs it.
+//! `access` checks the host, the origin and the token of each request, and serves `/health`,
+//! `/ready` and the Prometheus `metrics`. `binding` lets the server leave its port to a node that
+//! needs it.
 
 pub(super) mod access;
 mod binding;
@@ -57,8 +59,8 @@ pub struct RpcServer {
 impl RpcServer {
     /// Starts a server in the current runtime, and writes its address to `directory`.
     ///
-    /// `node` is the address of the node, if there is a single one. The server also starts if the files cannot be written, as on a full
-    /// disk. It reports that, and writes them once it can.
+    /// `node` is the address of the node, if there is a single one. The server also starts if the
+    /// files cannot be written, as on a full disk. It reports that, and writes them once it can.
     pub fn start(
         listener: TcpListener,
         node: Option<SocketAddr>,
@@ -74,7 +76,9 @@ impl RpcServer {
             && is_cluster
         {
             // A cluster without a dashboard doesn't print its own log.
-            write_stderr(format_args!("warning: {error}. Commands may not find the cluster until that works"));
+            write_stderr(format_args!(
+                "warning: {error}. Commands may not find the cluster until that works"
+            ));
         }
 
         let (stop, stopped) = watch::channel(false);
@@ -89,8 +93,8 @@ impl RpcServer {
         Ok(Self { address, stop, binding, token })
     }
 
-    /// Sets the port that the server should have, and reports if it has another one. If it `can_move`, it leaves its port to a node of
-    /// this user that needs it.
+    /// Sets the port that the server should have, and reports if it has another one. If it
+    /// `can_move`, it leaves its port to a node of this user that needs it.
     pub fn set_wanted_port(&self, port: u16, can_move: bool) {
         self.binding.set_wanted(self.address, port, can_move);
     }
@@ -102,12 +106,17 @@ impl RpcServer {
     /// Where the server and its token are, in words.
     pub fn describe(&self) -> String {
         match lock(&self.binding.directory).as_ref().and_then(RpcDirectory::token_file) {
-            Some(file) => format!("JSON-RPC on http://{}, with the token in {}", self.address, file.display()),
+            Some(file) => {
+                format!("JSON-RPC on http://{}, with the token in {}", self.address, file.display())
+            }
             None if token_variable().is_some() => {
                 format!("JSON-RPC on http://{}, with the token in {TOKEN_VARIABLE}", self.address)
             }
             // Nobody could know it otherwise.
-            None => format!("JSON-RPC on http://{}, with the token {}, which cannot be stored", self.address, self.token),
+            None => format!(
+                "JSON-RPC on http://{}, with the token {}, which cannot be stored",
+                self.address, self.token
+            ),
         }
     }
 
@@ -172,16 +181,27 @@ async fn serve(mut listener: TcpListener, service: Arc<Service>) {
         let stream = match accepted {
             Ok((stream, _)) => stream,
             // The client closed the connection before it was accepted, as macOS reports it.
-            Err(error) if matches!(error.kind(), ErrorKind::ConnectionAborted | ErrorKind::InvalidInput) => continue,
+            Err(error)
+                if matches!(
+                    error.kind(),
+                    ErrorKind::ConnectionAborted | ErrorKind::InvalidInput
+                ) =>
+            {
+                continue;
+            }
             Err(error) => {
-                // Most likely there are no free file descriptors. They are freed as connections end.
+                // Most likely there are no free file descriptors. They are freed as connections
+                // end.
                 failure.begin(format!("the RPC server cannot accept connections: {error}"));
                 tokio::time::sleep(ACCEPT_RETRY).await;
                 continue;
             }
         };
         let Some(slot) = connections.add().map(Arc::new) else {
-            failure.begin("the RPC server refuses connections: there are too many, and all are in use".to_owned());
+            failure.begin(
+                "the RPC server refuses connections: there are too many, and all are in use"
+                    .to_owned(),
+            );
             continue;
         };
         // Fails if the client has disconnected, which the first read reports too.
@@ -210,7 +230,8 @@ async fn serve(mut listener: TcpListener, service: Arc<Service>) {
     }
 }
 
-/// A failure of the server. Clients can cause it again and again, so it is reported once, and is over after a while without it.
+/// A failure of the server. Clients can cause it again and again, so it is reported once, and is
+/// over after a while without it.
 struct Failure {
     context: Arc<Context>,
     ends: Option<Instant>,
@@ -263,7 +284,8 @@ impl Service {
         let _busy = slot.busy();
         let pages = ["/health", "/ready", "/metrics"];
         let page = pages.into_iter().find(|page| request.uri().path() == *page);
-        if let Some(page) = page.filter(|_| matches!(*request.method(), Method::GET | Method::HEAD)) {
+        if let Some(page) = page.filter(|_| matches!(*request.method(), Method::GET | Method::HEAD))
+        {
             return self.rules.monitoring(page).await;
         }
         let origin = request.headers().get(ORIGIN).cloned();
@@ -274,15 +296,25 @@ impl Service {
         let access = match self.rules.check(&request) {
             Ok(access) => access,
             // A page has to be able to read why it was refused.
-            Err((status, reason)) => return allow_origin(self.binding.identify(response(status, reason)), origin),
+            Err((status, reason)) => {
+                return allow_origin(self.binding.identify(response(status, reason)), origin);
+            }
         };
         if request.uri().path() == MOVE {
             let moves = access == Access::Write && self.binding.request_move();
-            return response(if moves { StatusCode::OK } else { StatusCode::FORBIDDEN }, String::new());
+            return response(
+                if moves { StatusCode::OK } else { StatusCode::FORBIDDEN },
+                String::new(),
+            );
         }
         let caller = Caller { methods: Arc::clone(&self.methods), access, session: None };
-        // Clients also offer other protocols, such as h2c, and a server that does not have them ignores that (RFC 9110, 7.8).
-        let mut offers = request.headers().get_all(UPGRADE).iter().flat_map(|value| value.as_bytes().split(|byte| *byte == b','));
+        // Clients also offer other protocols, such as h2c, and a server that does not have them
+        // ignores that (RFC 9110, 7.8).
+        let mut offers = request
+            .headers()
+            .get_all(UPGRADE)
+            .iter()
+            .flat_map(|value| value.as_bytes().split(|byte| *byte == b','));
         if offers.any(|offer| offer.trim_ascii().eq_ignore_ascii_case(b"websocket")) {
             return self.binding.identify(self.upgrade(request, caller, Arc::clone(&slot)));
         }
@@ -290,11 +322,19 @@ impl Service {
     }
 
     /// Answers the handshake of a WebSocket, which then runs in a task.
-    fn upgrade(&self, request: Request<Incoming>, caller: Caller, slot: Arc<ConnectionSlot>) -> Response {
+    fn upgrade(
+        &self,
+        request: Request<Incoming>,
+        caller: Caller,
+        slot: Arc<ConnectionSlot>,
+    ) -> Response {
         let answer = match create_response_with_body(&request, Full::default) {
             Ok(answer) => answer,
             Err(error) => {
-                let mut refusal = response(StatusCode::BAD_REQUEST, format!("invalid WebSocket handshake: {error}\n"));
+                let mut refusal = response(
+                    StatusCode::BAD_REQUEST,
+                    format!("invalid WebSocket handshake: {error}\n"),
+                );
                 refusal.headers_mut().insert(SEC_WEBSOCKET_VERSION, HeaderValue::from_static("13"));
                 return refusal;
             }
@@ -313,14 +353,26 @@ impl Service {
 /// Executes the requests in the body of an HTTP request.
 async fn post(request: Request<Incoming>, caller: &Caller) -> Response {
     if request.method() != Method::POST {
-        return response(StatusCode::METHOD_NOT_ALLOWED, "send JSON-RPC requests with POST, or over a WebSocket\n".to_owned());
+        return response(
+            StatusCode::METHOD_NOT_ALLOWED,
+            "send JSON-RPC requests with POST, or over a WebSocket\n".to_owned(),
+        );
     }
-    let content = request.headers().get(CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
-    if !content.split(';').next().is_some_and(|kind| kind.trim().eq_ignore_ascii_case("application/json")) {
+    let content = request
+        .headers()
+        .get(CONTENT_TYPE)
+        .and_then(|value| value.to_str().ok())
+        .unwrap_or_default();
+    if !content
+        .split(';')
+        .next()
+        .is_some_and(|kind| kind.trim().eq_ignore_ascii_case("application/json"))
+    {
         let reason = "send the header \"Content-Type: application/json\"\n".to_owned();
         return response(StatusCode::UNSUPPORTED_MEDIA_TYPE, reason);
     }
-    let body = tokio::time::timeout(BODY, Limited::new(request.into_body(), REQUEST_BYTES).collect());
+    let body =
+        tokio::time::timeout(BODY, Limited::new(request.into_body(), REQUEST_BYTES).collect());
     let Ok(body) = body.await else {
         return response(
             StatusCode::REQUEST_TIMEOUT,
@@ -330,7 +382,10 @@ async fn post(request: Request<Incoming>, caller: &Caller) -> Response {
     let body = match body {
         Ok(body) => body.to_bytes(),
         Err(error) if error.is::<LengthLimitError>() => {
-            return response(StatusCode::PAYLOAD_TOO_LARGE, format!("the request has more than {REQUEST_BYTES} bytes\n"));
+            return response(
+                StatusCode::PAYLOAD_TOO_LARGE,
+                format!("the request has more than {REQUEST_BYTES} bytes\n"),
+            );
         }
         Err(error) => return response(StatusCode::BAD_REQUEST, format!("{error}\n")),
     };
@@ -338,7 +393,9 @@ async fn post(request: Request<Incoming>, caller: &Caller) -> Response {
         None => response(StatusCode::NO_CONTENT, String::new()),
         Some(answer) => {
             let mut response = Response::new(Full::new(Bytes::from(answer)));
-            response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static("application/json; charset=utf-8"));
+            response
+                .headers_mut()
+                .insert(CONTENT_TYPE, HeaderValue::from_static("application/json; charset=utf-8"));
             response
         }
     }

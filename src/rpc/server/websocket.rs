@@ -3,7 +3,9 @@
 use super::connections::ConnectionSlot;
 use super::json_rpc::{Caller, answer, long_request};
 use super::stopped;
-use crate::rpc::limits::{CLOSE_TIMEOUT, CONNECTION_MESSAGES, PING, REQUEST_BYTES, REQUESTS, SUBSCRIPTIONS};
+use crate::rpc::limits::{
+    CLOSE_TIMEOUT, CONNECTION_MESSAGES, PING, REQUEST_BYTES, REQUESTS, SUBSCRIPTIONS,
+};
 use crate::rpc::methods::{Feed, Methods, RpcError};
 use crate::timer;
 use futures_util::stream::{SplitSink, SplitStream};
@@ -23,7 +25,8 @@ use tokio_tungstenite::tungstenite::protocol::frame::coding::CloseCode;
 use tokio_tungstenite::tungstenite::protocol::{CloseFrame, Role, WebSocketConfig};
 use tokio_tungstenite::tungstenite::{Bytes, Error, Message};
 
-/// The longest message that is read to the end, so that the connection outlives a request that is somewhat too long.
+/// The longest message that is read to the end, so that the connection outlives a request that is
+/// somewhat too long.
 const READ_BYTES: usize = 2 * REQUEST_BYTES;
 /// Bytes of each buffer of a connection.
 const BUFFER: usize = 8 << 10;
@@ -52,13 +55,19 @@ impl Session {
 
     /// Queues an event. Returns false if the client does not read for too long.
     pub async fn notify(&self, number: u64, event: &str, timeout: Duration) -> bool {
-        let message =
-            format!("{{\"jsonrpc\":\"2.0\",\"method\":\"events\",\"params\":{{\"subscription\":{number},\"result\":{event}}}}}");
+        let message = format!(
+            "{{\"jsonrpc\":\"2.0\",\"method\":\"events\",\"params\":{{\"subscription\":{number},\
+             \"result\":{event}}}}}"
+        );
         self.messages.send_timeout(message, timeout).await.is_ok()
     }
 
     /// Checks a subscription, and gives it a number.
-    pub fn subscribe(&self, methods: &Methods, params: Option<&str>) -> Result<(u64, Feed), RpcError> {
+    pub fn subscribe(
+        &self,
+        methods: &Methods,
+        params: Option<&str>,
+    ) -> Result<(u64, Feed), RpcError> {
         let selection = methods.selection(params)?;
         let mut subscriptions = lock(&self.subscriptions);
         if subscriptions.open.len() >= SUBSCRIPTIONS {
@@ -78,7 +87,9 @@ impl Session {
             let _busy = session.slot.busy();
             let reason = feed.forward(&session, number).await;
             let params = json!({ "subscription": number, "error": reason });
-            session.send(json!({ "jsonrpc": "2.0", "method": "events", "params": params }).to_string()).await;
+            session
+                .send(json!({ "jsonrpc": "2.0", "method": "events", "params": params }).to_string())
+                .await;
             lock(&session.subscriptions).open.remove(&number);
         });
         if let Some(open) = lock(&self.subscriptions).open.get_mut(&number) {
@@ -95,7 +106,12 @@ impl Session {
 }
 
 /// Serves a connection until one of the sides ends it.
-pub(crate) async fn serve(upgraded: Upgraded, caller: Caller, slot: Arc<ConnectionSlot>, mut stop: watch::Receiver<bool>) {
+pub(crate) async fn serve(
+    upgraded: Upgraded,
+    caller: Caller,
+    slot: Arc<ConnectionSlot>,
+    mut stop: watch::Receiver<bool>,
+) {
     let config = WebSocketConfig::default().read_buffer_size(BUFFER).write_buffer_size(BUFFER);
     let config = config.max_message_size(Some(READ_BYTES)).max_frame_size(Some(READ_BYTES));
     let socket = Socket::from_raw_socket(TokioIo::new(upgraded), Role::Server, Some(config)).await;
@@ -115,14 +131,24 @@ pub(crate) async fn serve(upgraded: Upgraded, caller: Caller, slot: Arc<Connecti
         () = session.slot.closed() => CloseCode::Again,
         () = closed => CloseCode::Away,
     };
-    // Without a closing frame, clients report an abnormal end. This fails if the client has closed the connection itself.
-    let _ = timeout(CLOSE_TIMEOUT, sender.send(Message::Close(Some(CloseFrame { code, reason: "".into() })))).await;
+    // Without a closing frame, clients report an abnormal end. This fails if the client has closed
+    // the connection itself.
+    let _ = timeout(
+        CLOSE_TIMEOUT,
+        sender.send(Message::Close(Some(CloseFrame { code, reason: "".into() }))),
+    )
+    .await;
     let open = std::mem::take(&mut lock(&session.subscriptions).open);
     open.into_values().flatten().for_each(|subscription| subscription.abort());
 }
 
 /// Executes the requests that arrive. Returns why the connection ends.
-async fn read(mut receiver: SplitStream<Socket>, caller: &Caller, session: &Arc<Session>, heard: &Mutex<Instant>) -> CloseCode {
+async fn read(
+    mut receiver: SplitStream<Socket>,
+    caller: &Caller,
+    session: &Arc<Session>,
+    heard: &Mutex<Instant>,
+) -> CloseCode {
     let mut requests = JoinSet::new();
     loop {
         let received = receiver.next().await;
@@ -134,7 +160,9 @@ async fn read(mut receiver: SplitStream<Socket>, caller: &Caller, session: &Arc<
             }
             Some(Ok(message @ (Message::Text(_) | Message::Binary(_)))) => message.into_data(),
             // The next read sends the answer to a ping or a closing frame.
-            Some(Ok(Message::Ping(_) | Message::Pong(_) | Message::Close(_) | Message::Frame(_))) => continue,
+            Some(Ok(
+                Message::Ping(_) | Message::Pong(_) | Message::Close(_) | Message::Frame(_),
+            )) => continue,
             Some(Err(Error::Capacity(_))) => {
                 // The rest of the message cannot be skipped, so the connection ends.
                 session.send(long_request(REQUEST_BYTES)).await;
@@ -159,8 +187,13 @@ async fn read(mut receiver: SplitStream<Socket>, caller: &Caller, session: &Arc<
     }
 }
 
-/// Sends what is queued, and pings. Returns when the connection fails, or if nothing arrives for three pings.
-async fn write(sender: &mut SplitSink<Socket, Message>, mut queued: mpsc::Receiver<String>, heard: &Mutex<Instant>) {
+/// Sends what is queued, and pings. Returns when the connection fails, or if nothing arrives for
+/// three pings.
+async fn write(
+    sender: &mut SplitSink<Socket, Message>,
+    mut queued: mpsc::Receiver<String>,
+    heard: &Mutex<Instant>,
+) {
     let mut pings = timer::every(PING, Instant::now() + PING);
     loop {
         let sent = tokio::select! {

@@ -32,7 +32,8 @@ fn easy_chain() -> ChainSpec {
 }
 
 async fn start_with_store(store: &SharedStore, config: Config) -> Server {
-    Server::start_by(Node::builder(easy_chain()).config(config).store(Box::new(store.clone()))).await
+    Server::start_by(Node::builder(easy_chain()).config(config).store(Box::new(store.clone())))
+        .await
 }
 
 /// The node finds a block every few milliseconds.
@@ -49,7 +50,8 @@ async fn overlapping_calls_return_their_own_blocks() {
     let server = Server::start_on(easy_chain(), Config::default()).await;
     let client = server.client().await;
 
-    let (first, second, third) = tokio::join!(mine(&client, 15), mine(&client, 15), mine(&client, 15));
+    let (first, second, third) =
+        tokio::join!(mine(&client, 15), mine(&client, 15), mine(&client, 15));
 
     let ids: HashSet<String> = [first, second, third].concat().into_iter().collect();
     assert_eq!(ids.len(), 45);
@@ -85,8 +87,12 @@ async fn block_on_request_confirms_earlier_payments_while_the_node_mines() {
         let mined = mine(&client, 1).await;
 
         let height = block(&client, &mined[0]).await["header"]["height"].as_u64().unwrap();
-        let payment: Value = client.call("chain_transaction", json!({ "id": payment })).await.unwrap();
-        assert!(payment["height"].as_u64().is_some_and(|confirmed| confirmed <= height), "block {height}: {payment}");
+        let payment: Value =
+            client.call("chain_transaction", json!({ "id": payment })).await.unwrap();
+        assert!(
+            payment["height"].as_u64().is_some_and(|confirmed| confirmed <= height),
+            "block {height}: {payment}"
+        );
     }
     server.stop().await;
 }
@@ -94,13 +100,15 @@ async fn block_on_request_confirms_earlier_payments_while_the_node_mines() {
 #[tokio::test(flavor = "multi_thread")]
 async fn blocks_that_are_not_stored_are_an_error() {
     let disk = DiskSwitch::default();
-    let store = SharedStore::new(Box::new(MemoryStore::new())).with_disk(disk.clone(), "alice".into());
+    let store =
+        SharedStore::new(Box::new(MemoryStore::new())).with_disk(disk.clone(), "alice".into());
     let server = start_with_store(&store, Config::default()).await;
     let client = server.client().await;
     mine(&client, 2).await;
 
     disk.set_full(true);
-    for error in [try_to_mine(&client, 3).await.unwrap_err(), reorg(&client, 1).await.unwrap_err()] {
+    for error in [try_to_mine(&client, 3).await.unwrap_err(), reorg(&client, 1).await.unwrap_err()]
+    {
         assert!(error.contains("cannot store"), "{error}");
     }
 
@@ -110,7 +118,11 @@ async fn blocks_that_are_not_stored_are_an_error() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn chain_without_proof_of_work_refuses_blocks_on_request() {
-    let server = Server::start_on(ChainSpec { seal: SealKind::Clock, ..ChainSpec::lab() }, Config::default()).await;
+    let server = Server::start_on(
+        ChainSpec { seal: SealKind::Clock, ..ChainSpec::lab() },
+        Config::default(),
+    )
+    .await;
     let error = try_to_mine(&server.client().await, 1).await.unwrap_err();
     assert!(error.contains("proof of work"), "{error}");
     server.stop().await;

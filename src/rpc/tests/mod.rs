@@ -40,21 +40,38 @@ impl Server {
     }
 
     async fn start_on(spec: ChainSpec, config: Config) -> Self {
-        Self::start_by(Node::builder(ChainSpec { initial_difficulty: 10, ..spec }).config(config)).await
+        Self::start_by(Node::builder(ChainSpec { initial_difficulty: 10, ..spec }).config(config))
+            .await
     }
 
     async fn start_by(builder: NodeBuilder) -> Self {
         open_files::raise(open_files::USUAL);
-        let run = RunInfo { nodes: vec!["alice".to_owned()], start: system_time(), speed_percent: 100, ..RunInfo::default() };
+        let run = RunInfo {
+            nodes: vec!["alice".to_owned()],
+            start: system_time(),
+            speed_percent: 100,
+            ..RunInfo::default()
+        };
         let run = LiveRun::start(run, RunClock::default(), true).unwrap();
         let builder = builder.listen(([127, 0, 0, 1], 0)).event_sink(0, run.sink());
         let node = builder.spawn().await.unwrap();
         let (nodes, directory) = (NodeClients::default(), tempfile::tempdir().unwrap());
         nodes.insert(0, NodeClient::clone(&node));
         let listen = ListenAddress { address: ([127, 0, 0, 1], 0).into(), any_port: true };
-        let context = Context { run: Arc::clone(&run), nodes, commands: None, set_log_level: None, is_readonly: false };
-        let rpc =
-            RpcServer::start(listen.bind().unwrap(), node.address(), RpcDirectory::of_node(directory.path()), context).unwrap();
+        let context = Context {
+            run: Arc::clone(&run),
+            nodes,
+            commands: None,
+            set_log_level: None,
+            is_readonly: false,
+        };
+        let rpc = RpcServer::start(
+            listen.bind().unwrap(),
+            node.address(),
+            RpcDirectory::of_node(directory.path()),
+            context,
+        )
+        .unwrap();
         let token = Endpoint::in_directory(directory.path()).unwrap().token.unwrap();
         Self { node, run, rpc, directory, token }
     }
@@ -64,16 +81,28 @@ impl Server {
     }
 
     /// Sends an HTTP request. Returns the status, and the body.
-    async fn http(&self, method: &str, path: &str, headers: &[(&str, &str)], body: &str) -> (u16, String) {
+    async fn http(
+        &self,
+        method: &str,
+        path: &str,
+        headers: &[(&str, &str)],
+        body: &str,
+    ) -> (u16, String) {
         let mut stream = TcpStream::connect(self.rpc.address()).await.unwrap();
         let host = self.rpc.address().to_string();
-        let mut request = format!("{method} {path} HTTP/1.1\r\nConnection: close\r\nContent-Length: {}\r\n", body.len());
+        let mut request = format!(
+            "{method} {path} HTTP/1.1\r\nConnection: close\r\nContent-Length: {}\r\n",
+            body.len()
+        );
         if !headers.iter().any(|(name, _)| *name == "Host") {
             request += &format!("Host: {host}\r\n");
         }
         headers.iter().for_each(|(name, value)| request += &format!("{name}: {value}\r\n"));
-        // A server that refuses a long body closes early. On macOS, both calls can then fail although the answer arrives.
-        let _ = stream.write_all(format!("{request}Content-Type: application/json\r\n\r\n{body}").as_bytes()).await;
+        // A server that refuses a long body closes early. On macOS, both calls can then fail
+        // although the answer arrives.
+        let _ = stream
+            .write_all(format!("{request}Content-Type: application/json\r\n\r\n{body}").as_bytes())
+            .await;
         let mut answer = Vec::new();
         let _ = tokio::time::timeout(TIMEOUT, stream.read_to_end(&mut answer)).await.unwrap();
         let answer = String::from_utf8(answer).unwrap();
@@ -115,12 +144,17 @@ async fn every_documented_method_exists_and_checks_its_parameters() {
         }
         let unknown = server.post(&request(name, &json!({ "no_such_parameter": 1 }))).await;
         let code = unknown["error"]["code"].as_i64();
-        assert!(code == Some(if method["x-token"] == true { -32_001 } else { -32_602 }) || name == "rpc.discover", "{unknown}");
+        assert!(
+            code == Some(if method["x-token"] == true { -32_001 } else { -32_602 })
+                || name == "rpc.discover",
+            "{unknown}"
+        );
     }
     server.stop().await;
 }
 
-/// The server is given a wrong parameter after the example, so that it reads the example and calls nothing.
+/// The server is given a wrong parameter after the example, so that it reads the example and calls
+/// nothing.
 #[tokio::test(flavor = "multi_thread")]
 async fn examples_are_valid_parameters() {
     let server = Server::start().await;
@@ -151,7 +185,10 @@ async fn node_is_controlled_at_run_time() {
     let client = server.client().await;
     let mined: Vec<String> = client.call("mining_mine", json!({ "blocks": 3 })).await.unwrap();
     let tip: Value = client.call("chain_tip", json!({})).await.unwrap();
-    assert_eq!((mined.len(), &tip["height"], tip["id"].as_str()), (3, &json!(3), mined.last().map(String::as_str)));
+    assert_eq!(
+        (mined.len(), &tip["height"], tip["id"].as_str()),
+        (3, &json!(3), mined.last().map(String::as_str))
+    );
     let status: NodeStatus = client.call("node_status", json!({})).await.unwrap();
     assert_eq!((status.name.as_str(), status.height, status.mining), ("alice", 3, None));
     assert_eq!(status.balance, 3 * 5_000);
@@ -159,11 +196,17 @@ async fn node_is_controlled_at_run_time() {
     let reorg: String = client.call("lab_reorg", json!({ "depth": 2 })).await.unwrap();
     assert!(reorg.starts_with("replaced 2 blocks"), "{reorg}");
     let forks: Value = client.call("chain_forks", json!({})).await.unwrap();
-    assert_eq!((&forks[0]["state"], &forks[1]["state"], &forks[1]["length"]), (&json!("main"), &json!("valid"), &json!(2)));
+    assert_eq!(
+        (&forks[0]["state"], &forks[1]["state"], &forks[1]["length"]),
+        (&json!("main"), &json!("valid"), &json!(2))
+    );
     let old: Value = client.call("chain_block", json!({ "block": mined[2] })).await.unwrap();
     assert_eq!(old["on_main_chain"], false);
     let replaced: Value = client.call("chain_block", json!({ "block": 1 })).await.unwrap();
-    assert_eq!((&replaced["header"]["id"], &replaced["on_main_chain"]), (&json!(mined[0]), &json!(true)));
+    assert_eq!(
+        (&replaced["header"]["id"], &replaced["on_main_chain"]),
+        (&json!(mined[0]), &json!(true))
+    );
 
     let again: String = client.call("lab_reorg", json!({ "depth": 1 })).await.unwrap();
     assert!(again.starts_with("replaced 1 block;"), "{again}");
@@ -173,7 +216,8 @@ async fn node_is_controlled_at_run_time() {
     let error = client.call::<String>("lab_reorg", json!({ "depth": height })).await.unwrap_err();
     assert!(error.to_string().contains("block 1 is final"), "{error}");
 
-    let started: bool = client.call("mining_start", json!({ "hashes_per_second": 1 })).await.unwrap();
+    let started: bool =
+        client.call("mining_start", json!({ "hashes_per_second": 1 })).await.unwrap();
     let mining: Value = client.call("mining_status", json!({})).await.unwrap();
     assert_eq!((started, &mining["hashes_per_second"]), (true, &json!(1)));
     client.call::<bool>("mining_stop", json!({})).await.unwrap();
@@ -184,10 +228,16 @@ async fn node_is_controlled_at_run_time() {
         let sync: Value = client.call("sync_status", json!({})).await.unwrap();
         assert_eq!(sync["phase"], phase);
     }
-    for (address, error) in [("127.0.0.1", "host:port"), ("abc@127.0.0.1:80", "64 hexadecimal"), ("127.0.0.1:0", "out of range")]
-    {
+    for (address, error) in [
+        ("127.0.0.1", "host:port"),
+        ("abc@127.0.0.1:80", "64 hexadecimal"),
+        ("127.0.0.1:0", "out of range"),
+    ] {
         let rejected = client.call::<bool>("net_connect", json!({ "address": address })).await;
-        assert!(matches!(&rejected, Err(ClientError::Failed(text)) if text.contains(error)), "{rejected:?}");
+        assert!(
+            matches!(&rejected, Err(ClientError::Failed(text)) if text.contains(error)),
+            "{rejected:?}"
+        );
     }
     let address = format!("{}@localhost:{}", "ab".repeat(32), server.rpc.address().port());
     assert!(client.call::<bool>("net_connect", json!({ "address": address })).await.unwrap());
@@ -196,7 +246,10 @@ async fn node_is_controlled_at_run_time() {
     for address in [address, other] {
         assert!(client.call::<bool>("net_forget", json!({ "address": address })).await.unwrap());
         let again = client.call::<bool>("net_forget", json!({ "address": address })).await;
-        assert!(matches!(&again, Err(ClientError::Failed(text)) if text.contains("not in the address book")), "{again:?}");
+        assert!(
+            matches!(&again, Err(ClientError::Failed(text)) if text.contains("not in the address book")),
+            "{again:?}"
+        );
     }
     for (method, parameters) in [
         ("node_pay", json!({ "to": "ab".repeat(32), "amount": 0 })),
@@ -206,19 +259,29 @@ async fn node_is_controlled_at_run_time() {
         assert!(client.call::<Value>(method, parameters).await.is_err(), "{method}");
     }
     let unsupported = client.call::<Value>("lab_kill", json!({})).await;
-    assert!(matches!(&unsupported, Err(ClientError::Failed(error)) if error.contains("single node")), "{unsupported:?}");
+    assert!(
+        matches!(&unsupported, Err(ClientError::Failed(error)) if error.contains("single node")),
+        "{unsupported:?}"
+    );
     server.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn blocks_on_request_raise_the_difficulty_only_if_wanted() {
-    let server = Server::start_on(ChainSpec { block_time_ms: 60_000, ..ChainSpec::lab() }, Config::default()).await;
+    let server = Server::start_on(
+        ChainSpec { block_time_ms: 60_000, ..ChainSpec::lab() },
+        Config::default(),
+    )
+    .await;
     let client = server.client().await;
     let mine = |parameters| client.call::<Vec<String>>("mining_mine", parameters);
     assert_eq!(mine(json!({ "blocks": 2 })).await.unwrap().len(), 2);
     let refused = mine(json!({ "blocks": 50 })).await;
     let reason = "50 blocks at once would raise the difficulty";
-    assert!(matches!(&refused, Err(ClientError::Failed(error)) if error.contains(reason)), "{refused:?}");
+    assert!(
+        matches!(&refused, Err(ClientError::Failed(error)) if error.contains(reason)),
+        "{refused:?}"
+    );
     let tip: Value = client.call("chain_tip", json!({})).await.unwrap();
     assert_eq!(tip["height"], 2, "none of them is mined");
     assert_eq!(mine(json!({ "blocks": 50, "raise_difficulty": true })).await.unwrap().len(), 50);
@@ -230,8 +293,14 @@ async fn history_skips_missing_blocks() {
     let sync = Sync { keep_blocks: Some(2), ..Sync::default() };
     let server = Server::start_with(Config { sync, ..Config::default() }).await;
     let client = server.client().await;
-    client.call::<Vec<String>>("mining_mine", json!({ "blocks": 20, "raise_difficulty": true })).await.unwrap();
-    let history: Value = client.call("chain_history", json!({ "account": server.node.id().account() })).await.unwrap();
+    client
+        .call::<Vec<String>>("mining_mine", json!({ "blocks": 20, "raise_difficulty": true }))
+        .await
+        .unwrap();
+    let history: Value = client
+        .call("chain_history", json!({ "account": server.node.id().account() }))
+        .await
+        .unwrap();
     assert_eq!((history["entries"].as_array().unwrap().len(), &history["next"]), (2, &Value::Null));
     server.stop().await;
 }
@@ -240,7 +309,8 @@ async fn history_skips_missing_blocks() {
 fn token_file_is_read_as_windows_saves_it() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("token");
-    let utf16: Vec<u8> = "\u{feff}0123456789abcdef\r\n".encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let utf16: Vec<u8> =
+        "\u{feff}0123456789abcdef\r\n".encode_utf16().flat_map(u16::to_le_bytes).collect();
     let files: [&[u8]; 3] = [b"\xef\xbb\xbf0123456789abcdef\r\n", &utf16, b"\n0123456789abcdef"];
     for bytes in files {
         std::fs::write(&path, bytes).unwrap();
@@ -258,7 +328,8 @@ async fn changes_need_the_token() {
     let token = format!("Bearer {}", server.token);
     let (_, answer) = server.http("POST", "/", &[("Authorization", &token)], &change).await;
     assert!(answer.contains("\"result\":true"), "{answer}");
-    let (status, answer) = server.http("POST", "/", &[("Authorization", "Bearer wrong")], &change).await;
+    let (status, answer) =
+        server.http("POST", "/", &[("Authorization", "Bearer wrong")], &change).await;
     assert!(status == 401 && answer.contains("rpc-token"), "{status} {answer}");
     server.stop().await;
 }
@@ -271,7 +342,10 @@ async fn notifications_are_executed_without_an_answer() {
     for (body, height) in [(mine.to_string(), 1), (json!([mine, mine]).to_string(), 3)] {
         let answer = server.http("POST", "/", &[("Authorization", &token)], &body).await;
         assert_eq!(answer, (204, String::new()));
-        assert_eq!(server.post(&request("chain_tip", &json!({}))).await["result"]["height"], height);
+        assert_eq!(
+            server.post(&request("chain_tip", &json!({}))).await["result"]["height"],
+            height
+        );
     }
     let mixed = json!([mine, { "jsonrpc": "2.0", "id": 7, "method": "node_list" }]).to_string();
     let (_, answer) = server.http("POST", "/", &[("Authorization", &token)], &mixed).await;
@@ -284,7 +358,10 @@ async fn notifications_are_executed_without_an_answer() {
 async fn subscription_over_http_names_the_websocket() {
     let server = Server::start().await;
     let error = server.post(&request("events_subscribe", &json!({}))).await["error"].clone();
-    assert!(error["code"] == -32_004 && error["message"].as_str().unwrap().contains("WebSocket"), "{error}");
+    assert!(
+        error["code"] == -32_004 && error["message"].as_str().unwrap().contains("WebSocket"),
+        "{error}"
+    );
     server.stop().await;
 }
 
@@ -308,7 +385,10 @@ async fn node_is_found_by_its_port_wherever_its_directory_is() {
     let port = server.node.address().unwrap().port().to_string();
     let client = Client::connect(Some(&port), None).await.unwrap();
     assert_eq!(client.endpoint.address, server.rpc.address().to_string());
-    assert_eq!((client.endpoint.token.as_ref(), client.endpoint.name()), (Some(&server.token), port));
+    assert_eq!(
+        (client.endpoint.token.as_ref(), client.endpoint.name()),
+        (Some(&server.token), port)
+    );
     server.stop().await;
 }
 
@@ -321,10 +401,14 @@ fn servers_that_start_together_are_all_found() {
     };
     std::thread::scope(|scope| {
         let threads: Vec<_> = (1..=64).map(|port| scope.spawn(move || publish(port))).collect();
-        let directories: Vec<_> = threads.into_iter().map(|thread| thread.join().unwrap().unwrap()).collect();
+        let directories: Vec<_> =
+            threads.into_iter().map(|thread| thread.join().unwrap().unwrap()).collect();
         let found = Endpoint::all();
         for port in 1..=directories.len() {
-            assert!(found.iter().any(|endpoint| endpoint.address == format!("127.0.0.1:{port}")), "{port}: {found:?}");
+            assert!(
+                found.iter().any(|endpoint| endpoint.address == format!("127.0.0.1:{port}")),
+                "{port}: {found:?}"
+            );
         }
     });
 }
@@ -357,7 +441,8 @@ async fn other_hosts_and_origins_need_the_token() {
     ] {
         let (status, _) = server.http("POST", "/", &[(header, value)], &read).await;
         assert_eq!(status, if allowed { 200 } else { 403 }, "{header}: {value}");
-        let (status, _) = server.http("POST", "/", &[(header, value), ("Authorization", &token)], &read).await;
+        let (status, _) =
+            server.http("POST", "/", &[(header, value), ("Authorization", &token)], &read).await;
         assert_eq!(status, 200, "{header}: {value} with the token");
     }
     server.stop().await;
@@ -386,7 +471,8 @@ async fn malformed_and_excessive_requests_are_errors() {
         (&request("chain_tip", &json!({ "node": "nobody" })), -32_602),
     ] {
         let (_, answer) = server.http("POST", "/", &[], body).await;
-        let found = serde_json::from_str::<Value>(&answer).map(|answer| answer["error"]["code"].as_i64());
+        let found =
+            serde_json::from_str::<Value>(&answer).map(|answer| answer["error"]["code"].as_i64());
         assert!(matches!(&found, Ok(Some(found)) if *found == code), "{:.80}: {answer}", body);
     }
     let batch = vec![request("chain_tip", &json!([])); 101].join(",");
@@ -394,10 +480,20 @@ async fn malformed_and_excessive_requests_are_errors() {
     assert!(answer.contains("error") && answer.len() < 1_000, "{answer}");
     let (status, _) = server.http("POST", "/", &[], &" ".repeat(2 << 20)).await;
     assert_eq!(status, 413);
-    let batch = server.post(&format!("[{},{}]", request("chain_tip", &json!([])), request("node_list", &json!([])))).await;
+    let batch = server
+        .post(&format!(
+            "[{},{}]",
+            request("chain_tip", &json!([])),
+            request("node_list", &json!([]))
+        ))
+        .await;
     assert_eq!(batch.as_array().map(Vec::len), Some(2));
     let notification = json!({ "jsonrpc": "2.0", "method": "chain_tip" }).to_string();
-    assert_eq!(server.http("POST", "/", &[], &notification).await.1, "", "a notification has no answer");
+    assert_eq!(
+        server.http("POST", "/", &[], &notification).await.1,
+        "",
+        "a notification has no answer"
+    );
     server.stop().await;
 }
 
@@ -444,9 +540,17 @@ async fn subscriptions_are_filtered_and_limited() {
     let line = tokio::time::timeout(TIMEOUT, blocks.next()).await.unwrap().unwrap();
     assert!(line.get().contains(&mined[0]), "{line}");
     let unknown = client.subscribe(json!({ "nodes": ["bob"] })).await;
-    assert!(matches!(&unknown, Err(ClientError::Failed(error)) if error.contains("bob")), "{:?}", unknown.err());
+    assert!(
+        matches!(&unknown, Err(ClientError::Failed(error)) if error.contains("bob")),
+        "{:?}",
+        unknown.err()
+    );
     let unknown = client.subscribe(json!({ "events": ["block-mind"] })).await;
-    assert!(matches!(&unknown, Err(ClientError::Failed(error)) if error.contains("`block-mined`")), "{:?}", unknown.err());
+    assert!(
+        matches!(&unknown, Err(ClientError::Failed(error)) if error.contains("`block-mined`")),
+        "{:?}",
+        unknown.err()
+    );
     let mut open = vec![blocks];
     while let Ok(subscription) = client.events().await {
         open.push(subscription);
@@ -460,8 +564,9 @@ async fn subscriptions_are_filtered_and_limited() {
 async fn slow_subscriber_is_dropped_with_a_reason() {
     let server = Server::start().await;
     let mut stream = TcpStream::connect(server.rpc.address()).await.unwrap();
-    let upgrade = "GET / HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n\
-                   Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n";
+    let upgrade = "GET / HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: \
+                   websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: \
+                   dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n";
     stream.write_all(upgrade.as_bytes()).await.unwrap();
     let subscribe = request("events_subscribe", &json!([]));
     // A text frame with a mask of zeros.
@@ -518,7 +623,9 @@ async fn readiness(server: &Server, expected: u16) -> String {
             }
         }
     };
-    tokio::time::timeout(TIMEOUT, answers).await.unwrap_or_else(|_| panic!("/ready does not answer with {expected}"))
+    tokio::time::timeout(TIMEOUT, answers)
+        .await
+        .unwrap_or_else(|_| panic!("/ready does not answer with {expected}"))
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -530,7 +637,11 @@ async fn first_node_is_ready_until_it_loses_its_peers() {
     assert!(status.healthy && status.peers == 0, "{status:?}");
     assert_eq!(status.sync.status.as_deref(), Some("alone"));
     assert_eq!(client.node_readiness().await.unwrap()[0].catch_up, CatchUp::First);
-    let second = Server::start_with(Config { bootstrap: vec![server.node.address().unwrap()], ..Config::default() }).await;
+    let second = Server::start_with(Config {
+        bootstrap: vec![server.node.address().unwrap()],
+        ..Config::default()
+    })
+    .await;
     readiness(&second, 200).await;
     second.stop().await;
     assert_eq!(readiness(&server, 503).await, "alice has no peers\n");
@@ -542,12 +653,20 @@ async fn first_node_is_ready_until_it_loses_its_peers() {
 async fn node_that_does_not_reach_its_peers_is_not_ready() {
     // Bound, but nobody answers there.
     let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-    let server = Server::start_with(Config { bootstrap: vec![silent.local_addr().unwrap()], ..Config::default() }).await;
+    let server = Server::start_with(Config {
+        bootstrap: vec![silent.local_addr().unwrap()],
+        ..Config::default()
+    })
+    .await;
     let mut events = server.node.events();
     for _ in 0..2 {
-        let stats = async { while !matches!(events.next().await.unwrap(), Event::TrafficStats { .. }) {} };
+        let stats =
+            async { while !matches!(events.next().await.unwrap(), Event::TrafficStats { .. }) {} };
         tokio::time::timeout(TIMEOUT, stats).await.expect("the node reports no traffic");
-        assert_eq!(server.http("GET", "/ready", &[], "").await, (503, "alice has no peers\n".to_owned()));
+        assert_eq!(
+            server.http("GET", "/ready", &[], "").await,
+            (503, "alice has no peers\n".to_owned())
+        );
     }
     server.stop().await;
 }
@@ -565,7 +684,11 @@ async fn failures_are_visible_until_they_are_over() {
     assert_eq!(readiness(&server, 503).await, "alice: blocks not stored: 74; the disk is full\n");
     let status: NodeStatus = client.call("node_status", json!({})).await.unwrap();
     assert!(!status.healthy, "{status:?}");
-    assert!(status.problems.contains(&"alice: entry 7 is damaged. Make a new plot".to_owned()), "{:?}", status.problems);
+    assert!(
+        status.problems.contains(&"alice: entry 7 is damaged. Make a new plot".to_owned()),
+        "{:?}",
+        status.problems
+    );
     let metrics = async || server.http("GET", "/metrics", &[], "").await.1;
     let text = metrics().await;
     for line in [
@@ -586,7 +709,11 @@ async fn failures_are_visible_until_they_are_over() {
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
     let status: NodeStatus = client.call("node_status", json!({})).await.unwrap();
-    assert!(status.healthy && status.problems.iter().any(|problem| problem.contains("resolved: entry 7")), "{status:?}");
+    assert!(
+        status.healthy
+            && status.problems.iter().any(|problem| problem.contains("resolved: entry 7")),
+        "{status:?}"
+    );
     assert!(!status.problems.concat().contains("Make a new plot"), "{status:?}");
     server.stop().await;
 }
@@ -622,7 +749,8 @@ async fn server_leaves_its_port_to_a_node_that_needs_it() {
     let listener = tokio::net::TcpListener::bind(&before.address).await.unwrap();
     let moved = endpoint().address;
     assert_ne!(moved, before.address);
-    let problem = format!("alice: the RPC server is on {moved}, because another program uses port {port}");
+    let problem =
+        format!("alice: the RPC server is on {moved}, because another program uses port {port}");
     let client = server.client().await;
     let status = async {
         loop {
@@ -643,7 +771,8 @@ async fn server_leaves_its_port_to_a_node_that_needs_it() {
 fn token_remains_when_a_server_moves() {
     // Without a data directory, its files are in a new place then.
     let mut directory = RpcDirectory::temporary();
-    let [first, second] = [1, 2].map(|port| directory.publish(([127, 0, 0, 1], port).into(), None).unwrap());
+    let [first, second] =
+        [1, 2].map(|port| directory.publish(([127, 0, 0, 1], port).into(), None).unwrap());
     assert_eq!(first, second);
 }
 

@@ -7,8 +7,8 @@ use rumormill_scenario::state::diagnosis::CatchUp;
 use serde_json::{Value, json};
 use tokio::net::TcpListener;
 
-/// Connects to a server that has only these methods, each with a fixed result. Like version 0.1.0, it can't check nonces or
-/// resume mining. It starts mining only at 500 hashes per second.
+/// Connects to a server that has only these methods, each with a fixed result. Like version 0.1.0,
+/// it can't check nonces or resume mining. It starts mining only at 500 hashes per second.
 async fn client_of(results: Value) -> Client {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap().to_string();
@@ -26,9 +26,16 @@ async fn client_of(results: Value) -> Client {
 
 fn answer(request: &Value, results: &Value) -> Value {
     let code = match results.get(request["method"].as_str().unwrap()) {
-        Some(_) if request["params"].get("only_next_nonce").is_some() => RpcError::INVALID_PARAMETERS,
+        Some(_) if request["params"].get("only_next_nonce").is_some() => {
+            RpcError::INVALID_PARAMETERS
+        }
         Some(_) if request["params"].get("resume").is_some() => RpcError::INVALID_PARAMETERS,
-        Some(_) if request["method"] == "mining_start" && request["params"]["hashes_per_second"] != 500 => RpcError::NODE_DOWN,
+        Some(_)
+            if request["method"] == "mining_start"
+                && request["params"]["hashes_per_second"] != 500 =>
+        {
+            RpcError::NODE_DOWN
+        }
         Some(result) => return json!({ "id": request["id"], "result": result }),
         None => RpcError::UNKNOWN_METHOD,
     };
@@ -59,8 +66,10 @@ async fn readiness_is_derived_from_the_sync_status() {
     ];
     for (fields, expected) in cases {
         let nodes = json!([{ "name": "n0", "state": "ok" }, { "name": "n1", "state": "down" }]);
-        let client = client_of(json!({ "node_list": nodes, "sync_status": sync_with(&fields) })).await;
-        let judged: Vec<_> = client.node_readiness().await.unwrap().iter().map(|node| node.catch_up).collect();
+        let client =
+            client_of(json!({ "node_list": nodes, "sync_status": sync_with(&fields) })).await;
+        let judged: Vec<_> =
+            client.node_readiness().await.unwrap().iter().map(|node| node.catch_up).collect();
         assert_eq!(judged, [expected, CatchUp::NotRunning], "{fields}");
     }
 }
@@ -72,7 +81,9 @@ fn judgment_of_a_later_version_is_not_taken_for_success() {
 
 #[tokio::test]
 async fn status_gains_a_summary_but_its_json_stays_as_it_was_sent() {
-    for (phase, summary, seconds_left) in [("synced", "complete", None), ("blocks", "blocks: 50% of 10", Some(5))] {
+    for (phase, summary, seconds_left) in
+        [("synced", "complete", None), ("blocks", "blocks: 50% of 10", Some(5))]
+    {
         let sent = json!({
             "name": "n0", "id": "", "agent": "", "address": "", "state": "ok", "healthy": true, "health": "", "height": 5, "tip": "",
             "tip_age": 0, "sync": sync_with(&json!({ "phase": phase })), "peers": 0, "max_peers": 8, "bans": 0, "mempool": 0,
@@ -102,10 +113,14 @@ async fn payment_is_submitted_and_found_without_the_methods_for_payments() {
 
     let keys = ChainSpec::lab_faucet();
     let account = keys.account_id();
-    let transaction = Transfer { chain: ChainId(1), from: account, to: account, amount: 1, fee: 1, nonce: 0 }.sign(&keys);
+    let transaction =
+        Transfer { chain: ChainId(1), from: account, to: account, amount: 1, fee: 1, nonce: 0 }
+            .sign(&keys);
     for (height, confirmations) in [(None, 0), (Some(7), 2)] {
         let found = json!({ "transfer": TransferInfo::from(&transaction), "height": height, "confirmations": confirmations });
-        let client = client_of(json!({ "mempool_submit": transaction.id(), "chain_transaction": found })).await;
+        let client =
+            client_of(json!({ "mempool_submit": transaction.id(), "chain_transaction": found }))
+                .await;
         client.mempool_submit_next(&transaction).await.unwrap();
         assert!(client.chain_payments(&account).await.unwrap().is_empty());
 

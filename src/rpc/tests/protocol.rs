@@ -8,15 +8,21 @@ use tokio_tungstenite::tungstenite::Message;
 use tokio_tungstenite::tungstenite::protocol::CloseFrame;
 use tokio_tungstenite::tungstenite::protocol::frame::coding::CloseCode;
 
-/// A request that is taken for a notification is executed without an answer, so clients would send payments again.
+/// A request that is taken for a notification is executed without an answer, so clients would send
+/// payments again.
 #[tokio::test(flavor = "multi_thread")]
 async fn every_number_is_an_id() {
     let server = Server::start().await;
     let token = format!("Bearer {}", server.token);
-    for id in ["-1", "1.0", "0.8414709848078965", "1e3", "18446744073709551616", "\"a\\u0062\"", "null"] {
+    for id in
+        ["-1", "1.0", "0.8414709848078965", "1e3", "18446744073709551616", "\"a\\u0062\"", "null"]
+    {
         let body = format!("{{\"method\":\"mining_mine\",\"id\":{id},\"jsonrpc\":\"2.0\"}}");
         let (status, answer) = server.http("POST", "/", &[("Authorization", &token)], &body).await;
-        assert!(status == 200 && answer.contains(&format!("\"id\":{id},\"result\":[")), "{id}: {status} {answer}");
+        assert!(
+            status == 200 && answer.contains(&format!("\"id\":{id},\"result\":[")),
+            "{id}: {status} {answer}"
+        );
     }
     for id in ["true", "[1]", "{}"] {
         let body = format!("{{\"jsonrpc\":\"2.0\",\"id\":{id},\"method\":\"mining_mine\"}}");
@@ -40,7 +46,9 @@ async fn errors_name_the_parameter() {
         ("chain_tip", json!({ "node": 5 }), "`node`"),
         ("chain_tipp", json!({}), "`chain_tip`"),
     ] {
-        let (_, answer) = server.http("POST", "/", &[("Authorization", &token)], &request(method, &parameters)).await;
+        let (_, answer) = server
+            .http("POST", "/", &[("Authorization", &token)], &request(method, &parameters))
+            .await;
         let answer: Value = serde_json::from_str(&answer).unwrap();
         assert!(answer["error"]["message"].as_str().unwrap().contains(name), "{method}: {answer}");
     }
@@ -84,23 +92,40 @@ async fn new_connection_replaces_the_one_that_is_idle_for_longest() {
 /// A cluster in a simulation has no nodes that could be asked directly.
 #[tokio::test(flavor = "multi_thread")]
 async fn methods_that_need_sockets_are_marked() {
-    let run = RunInfo { nodes: vec!["alice".to_owned()], start: system_time(), speed_percent: 100, ..RunInfo::default() };
+    let run = RunInfo {
+        nodes: vec!["alice".to_owned()],
+        start: system_time(),
+        speed_percent: 100,
+        ..RunInfo::default()
+    };
     let run = LiveRun::start(run, RunClock::default(), true).unwrap();
-    let context = Context { run, nodes: NodeClients::default(), commands: None, set_log_level: None, is_readonly: false };
+    let context = Context {
+        run,
+        nodes: NodeClients::default(),
+        commands: None,
+        set_log_level: None,
+        is_readonly: false,
+    };
     let methods = methods::Methods::new(Arc::new(context));
     let document = methods.call(Access::Write, "rpc.discover", None).await.unwrap();
     let document: Value = serde_json::from_str(document.get()).unwrap();
     let mut checked = 0;
     for method in document["methods"].as_array().unwrap() {
         let name = method["name"].as_str().unwrap();
-        let required = method["params"].as_array().unwrap().iter().any(|parameter| parameter["required"] == true);
+        let required = method["params"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .any(|parameter| parameter["required"] == true);
         if required || name.starts_with("events_") {
             continue;
         }
         let result = methods.call(Access::Write, name, None).await;
-        let needs_sockets = matches!(&result, Err(error) if error.to_string().contains("needs nodes on sockets"));
+        let needs_sockets =
+            matches!(&result, Err(error) if error.to_string().contains("needs nodes on sockets"));
         assert_eq!(needs_sockets, method["x-sockets"] == true, "{name}: {result:?}");
-        let needs_process = matches!(&result, Err(error) if error.to_string().contains("omit --processes"));
+        let needs_process =
+            matches!(&result, Err(error) if error.to_string().contains("omit --processes"));
         assert_eq!(needs_process, method["x-in-process"] == true, "{name}: {result:?}");
         checked += 1;
     }
@@ -125,8 +150,12 @@ async fn websocket_outlives_a_request_that_is_too_long() {
 #[tokio::test(flavor = "multi_thread")]
 async fn websocket_ends_with_a_closing_frame() {
     let server = Server::start().await;
-    let connect =
-        async || client_async("ws://localhost", TcpStream::connect(server.rpc.address()).await.unwrap()).await.unwrap().0;
+    let connect = async || {
+        client_async("ws://localhost", TcpStream::connect(server.rpc.address()).await.unwrap())
+            .await
+            .unwrap()
+            .0
+    };
     let (mut leaving, mut staying) = (connect().await, connect().await);
     let closing = |code| Message::Close(Some(CloseFrame { code, reason: "".into() }));
     leaving.send(closing(CloseCode::Normal)).await.unwrap();
@@ -138,8 +167,13 @@ async fn websocket_ends_with_a_closing_frame() {
 #[tokio::test(flavor = "multi_thread")]
 async fn offer_of_another_protocol_is_ignored() {
     let server = Server::start().await;
-    let headers = [("Connection", "Upgrade, HTTP2-Settings"), ("Upgrade", "h2c"), ("HTTP2-Settings", "AAMAAABk")];
-    let (status, answer) = server.http("POST", "/", &headers, &request("chain_tip", &json!([]))).await;
+    let headers = [
+        ("Connection", "Upgrade, HTTP2-Settings"),
+        ("Upgrade", "h2c"),
+        ("HTTP2-Settings", "AAMAAABk"),
+    ];
+    let (status, answer) =
+        server.http("POST", "/", &headers, &request("chain_tip", &json!([]))).await;
     assert!(status == 200 && answer.contains("\"result\""), "{status} {answer}");
     server.stop().await;
 }
@@ -154,10 +188,16 @@ async fn errors_have_the_headers_that_http_and_browsers_need() {
         ("POST /?token=wrong", "", "www-authenticate: bearer"),
         ("POST /?token=wrong", page, "access-control-allow-origin: http://example.org"),
         ("OPTIONS /", page, "access-control-allow-methods: post"),
-        ("GET /", "Upgrade: websocket\r\nSec-WebSocket-Version: 8\r\n", "sec-websocket-version: 13"),
+        (
+            "GET /",
+            "Upgrade: websocket\r\nSec-WebSocket-Version: 8\r\n",
+            "sec-websocket-version: 13",
+        ),
     ] {
-        let (mut stream, mut answer) = (TcpStream::connect(server.rpc.address()).await.unwrap(), String::new());
-        let request = format!("{start} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n{headers}\r\n");
+        let (mut stream, mut answer) =
+            (TcpStream::connect(server.rpc.address()).await.unwrap(), String::new());
+        let request =
+            format!("{start} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n{headers}\r\n");
         stream.write_all(request.as_bytes()).await.unwrap();
         stream.read_to_string(&mut answer).await.unwrap();
         assert!(answer.to_lowercase().contains(expected), "{request}{answer}");
@@ -167,7 +207,8 @@ async fn errors_have_the_headers_that_http_and_browsers_need() {
 
 /// A value of the type that a schema describes.
 fn sample(schema: &Value, document: &Value) -> Value {
-    if let Some(other) = schema["$ref"].as_str().and_then(|pointer| document.pointer(&pointer[1..])) {
+    if let Some(other) = schema["$ref"].as_str().and_then(|pointer| document.pointer(&pointer[1..]))
+    {
         return sample(other, document);
     }
     if let Some(first) = ["anyOf", "oneOf", "allOf"].iter().find_map(|key| schema[key].get(0)) {
@@ -188,30 +229,39 @@ async fn every_method_takes_its_parameters_as_the_document_describes_them() {
     let server = Server::start().await;
     let document: Value = server.client().await.call("rpc.discover", json!({})).await.unwrap();
     let stream = TcpStream::connect(server.rpc.address()).await.unwrap();
-    let (mut socket, _) = client_async(format!("ws://localhost/?token={}", server.token), stream).await.unwrap();
+    let (mut socket, _) =
+        client_async(format!("ws://localhost/?token={}", server.token), stream).await.unwrap();
     let mut error_of = async |method: &str, params: Value| {
         socket.send(Message::text(request(method, &params))).await.unwrap();
         let deadline = tokio::time::Instant::now() + TIMEOUT;
         loop {
-            let message = tokio::time::timeout_at(deadline, socket.next()).await.expect("the request gets no answer");
-            let answer: Value = serde_json::from_slice(&message.unwrap().unwrap().into_data()).unwrap_or_default();
+            let message = tokio::time::timeout_at(deadline, socket.next())
+                .await
+                .expect("the request gets no answer");
+            let answer: Value =
+                serde_json::from_slice(&message.unwrap().unwrap().into_data()).unwrap_or_default();
             if answer.get("id").is_some() {
                 return answer["error"]["message"].as_str().unwrap_or_default().to_owned();
             }
         }
     };
     for method in document["methods"].as_array().unwrap() {
-        let (name, parameters) = (method["name"].as_str().unwrap(), method["params"].as_array().unwrap());
-        let names: Vec<_> = parameters.iter().map(|parameter| parameter["name"].as_str().unwrap()).collect();
-        // No node has the empty name, so nothing changes. One value after the other has a wrong type, which the error has to name.
-        let samples: Vec<_> = parameters.iter().map(|parameter| sample(&parameter["schema"], &document)).collect();
+        let (name, parameters) =
+            (method["name"].as_str().unwrap(), method["params"].as_array().unwrap());
+        let names: Vec<_> =
+            parameters.iter().map(|parameter| parameter["name"].as_str().unwrap()).collect();
+        // No node has the empty name, so nothing changes. One value after the other has a wrong
+        // type, which the error has to name.
+        let samples: Vec<_> =
+            parameters.iter().map(|parameter| sample(&parameter["schema"], &document)).collect();
         for wrong in (0..names.len()).map(Some).chain([None]) {
             let mut values = samples.clone();
             wrong.into_iter().for_each(|position| values[position] = json!([[]]));
             let by_name = error_of(name, names.iter().copied().zip(values.clone()).collect()).await;
-            let is_misread = ["but found", "invalid type", "hundredths", "` is missing", "unknown parameter"]
-                .iter()
-                .any(|words| by_name.contains(words));
+            let is_misread =
+                ["but found", "invalid type", "hundredths", "` is missing", "unknown parameter"]
+                    .iter()
+                    .any(|words| by_name.contains(words));
             assert!(wrong.is_some() || !is_misread, "{name}: {by_name}");
             if method["paramStructure"] == "either" {
                 assert_eq!(error_of(name, values.into()).await, by_name, "{name}, {wrong:?}");

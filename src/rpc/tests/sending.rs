@@ -34,12 +34,16 @@ async fn one_call_reports_two_receipts_and_the_timeout_of_a_frozen_peer() {
     let server = Server::start_with(patient()).await;
     let peers = [peer_of(&server).await, peer_of(&server).await, peer_of(&server).await];
     let client = server.client().await;
-    let all: Value = client.call("net_deliver", json!({ "data": "hello", "timeout": 50 })).await.unwrap();
+    let all: Value =
+        client.call("net_deliver", json!({ "data": "hello", "timeout": 50 })).await.unwrap();
     assert_eq!(statuses(&all), ["confirmed"; 3]);
 
     peers[1].set_paused(true);
     let ids = [0, 1, 2, 0].map(|index| peers[index].id().to_string());
-    let receipts: Value = client.call("net_deliver", json!({ "data": "hello", "peers": ids, "timeout": 6 })).await.unwrap();
+    let receipts: Value = client
+        .call("net_deliver", json!({ "data": "hello", "peers": ids, "timeout": 6 }))
+        .await
+        .unwrap();
     assert_eq!(statuses(&receipts), ["confirmed", "timeout", "confirmed"]);
     assert_eq!(
         (&receipts[1]["peer"], &receipts[1]["sent"], &receipts[1]["receipt_ms"]),
@@ -88,12 +92,18 @@ async fn broadcast_returns_the_id_under_which_the_message_spreads() {
     let client = server.client().await;
     let mut events = server.node.events();
 
-    let error = client.net_broadcast(&"a".repeat(MAX_TEXT + 1), "line", b"hello").await.unwrap_err().to_string();
+    let error = client
+        .net_broadcast(&"a".repeat(MAX_TEXT + 1), "line", b"hello")
+        .await
+        .unwrap_err()
+        .to_string();
     assert!(error.contains("limited to"), "{error}");
 
     let sent = client.net_broadcast(&"a".repeat(MAX_TEXT), "line", b"hello").await.unwrap();
     loop {
-        if let Event::Published { id, .. } = tokio::time::timeout(TIMEOUT, events.next()).await.unwrap().unwrap() {
+        if let Event::Published { id, .. } =
+            tokio::time::timeout(TIMEOUT, events.next()).await.unwrap().unwrap()
+        {
             return assert_eq!(sent, Some(id));
         }
     }
@@ -104,7 +114,11 @@ async fn burst_is_published_at_the_rate_that_peers_accept_despite_a_frozen_peer(
     let server = Server::start_with(patient()).await;
     let client = server.client().await;
     let message = json!({ "protocol": "chat", "kind": "line", "data": "a".repeat(MAX_DATA) });
-    assert_eq!(client.call::<Value>("net_publish", message.clone()).await.unwrap(), true, "without peers");
+    assert_eq!(
+        client.call::<Value>("net_publish", message.clone()).await.unwrap(),
+        true,
+        "without peers"
+    );
 
     let frozen = peer_of(&server).await;
     frozen.set_paused(true);

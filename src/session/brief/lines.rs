@@ -1,7 +1,8 @@
 //! Turns the records of a run into the lines of `--brief`.
 //!
-//! The dashboard rewrites an event as more nodes take part in it, but a printed line is final. So this looks at the dashboard's list at
-//! intervals, and prints what has had time to settle. The intervals are in the run's own time, so a seed always gives the same lines.
+//! The dashboard rewrites an event as more nodes take part in it, but a printed line is final. So
+//! this looks at the dashboard's list at intervals, and prints what has had time to settle. The
+//! intervals are in the run's own time, so a seed always gives the same lines.
 
 use super::repeats::Repeats;
 use rumormill_node::proto::Time;
@@ -17,13 +18,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 const LOOK_INTERVAL: Duration = Duration::from_secs(1);
-/// Each look costs a snapshot. At full speed, the interval therefore grows to the time so far divided by this.
+/// Each look costs a snapshot. At full speed, the interval therefore grows to the time so far
+/// divided by this.
 const LONG_RUN_DIVISOR: u32 = 100;
 /// By this age, an event usually names all the nodes that take part in it.
 const SETTLING: Duration = Duration::from_secs(5);
 /// How far back the diagnosis may date a problem, or add a node to it.
 const HINDSIGHT: Duration = Duration::from_secs(120);
-/// The status follows a silence as long as the run was old when it began, within these limits. Somebody is waiting for each line.
+/// The status follows a silence as long as the run was old when it began, within these limits.
+/// Somebody is waiting for each line.
 const SILENCE: RangeInclusive<Duration> = Duration::from_secs(10)..=Duration::from_secs(30);
 /// The limits of that silence at full speed, where an hour should take only a few lines.
 const SILENCE_AT_FULL_SPEED: RangeInclusive<Duration> = Duration::from_secs(60)..=Duration::MAX;
@@ -100,8 +103,10 @@ impl Brief {
                 self.pending.push(Line { time, kind: Kind::Note, text: sanitize(note) })
             }
             RunEvent::Lost { count } => {
-                let text =
-                    format!("{} arrived too fast to be read, so events may be missing", plural(*count, "report", "reports"));
+                let text = format!(
+                    "{} arrived too fast to be read, so events may be missing",
+                    plural(*count, "report", "reports")
+                );
                 self.pending.push(Line { time, kind: Kind::Event, text });
             }
             _ => {}
@@ -114,7 +119,11 @@ impl Brief {
             let elapsed = self.next_look.since(self.start);
             self.look(self.next_look, self.start + elapsed.saturating_sub(SETTLING));
 
-            let interval = if self.is_full_speed { LOOK_INTERVAL.max(elapsed / LONG_RUN_DIVISOR) } else { LOOK_INTERVAL };
+            let interval = if self.is_full_speed {
+                LOOK_INTERVAL.max(elapsed / LONG_RUN_DIVISOR)
+            } else {
+                LOOK_INTERVAL
+            };
             self.next_look = self.next_look + interval;
         }
     }
@@ -134,7 +143,8 @@ impl Brief {
         std::mem::take(&mut self.settled)
     }
 
-    /// Prints the lines from before `until`, using the dashboard's events as of `now`. Returns the snapshot that it has taken for that.
+    /// Prints the lines from before `until`, using the dashboard's events as of `now`. Returns the
+    /// snapshot that it has taken for that.
     fn look(&mut self, now: Time, until: Time) -> Arc<Snapshot> {
         let snapshot = self.state.run_snapshot(now);
         let oldest_first = snapshot.pasts.iter().flat_map(|past| past.events.iter().rev());
@@ -142,7 +152,11 @@ impl Brief {
             // An event that keeps repeating never settles, so its beginning is told too.
             let is_due = event.time < until || (self.told_until..until).contains(&event.since);
             if is_due && self.is_news(event) {
-                self.pending.push(Line { time: event.time, kind: Kind::Event, text: event.text.clone() });
+                self.pending.push(Line {
+                    time: event.time,
+                    kind: Kind::Event,
+                    text: event.text.clone(),
+                });
                 self.told.push(Arc::clone(event));
             }
         }
@@ -158,7 +172,8 @@ impl Brief {
             }
         }
 
-        // The status waits like the other lines, so that all of them come in the order of their times.
+        // The status waits like the other lines, so that all of them come in the order of their
+        // times.
         if now >= self.status_due && self.pending.iter().all(|line| line.kind != Kind::State) {
             self.pending.push(Line { time: now, kind: Kind::State, text: self.status(&snapshot) });
         }
@@ -168,7 +183,11 @@ impl Brief {
     /// `all 8 nodes agree on block 4; 61 kB of traffic so far`
     fn status(&self, snapshot: &Snapshot) -> String {
         let assessment = self.state.assessment();
-        format!("{}; {} of traffic so far", sanitize(&assessment.status().text), bytes(snapshot.totals.bytes_in))
+        format!(
+            "{}; {} of traffic so far",
+            sanitize(&assessment.status().text),
+            bytes(snapshot.totals.bytes_in)
+        )
     }
 
     fn is_worth_printing(&mut self, line: &Line) -> bool {
@@ -183,7 +202,10 @@ impl Brief {
         if kind == Kind::State
             && let count @ 1.. = self.repeats.take_left_out()
         {
-            text.push_str(&format!("; {} like those above", plural(count, "more event", "more events")));
+            text.push_str(&format!(
+                "; {} like those above",
+                plural(count, "more event", "more events")
+            ));
         }
 
         let age = time.since(self.start);
@@ -197,7 +219,8 @@ impl Brief {
         }
 
         // Only a problem is worth a line out of order.
-        let is_recent_problem = event.severity.is_some() && self.told_until.since(event.time) <= HINDSIGHT;
+        let is_recent_problem =
+            event.severity.is_some() && self.told_until.since(event.time) <= HINDSIGHT;
         is_recent_problem && !self.told.iter().any(|told| covers(told, event))
     }
 }
@@ -208,7 +231,8 @@ fn silence_after(age: Duration, is_full_speed: bool) -> Duration {
     age.clamp(*limits.start(), *limits.end())
 }
 
-/// Whether an event is the same as one that was told, or what is left of that after some of its nodes have moved to a later row.
+/// Whether an event is the same as one that was told, or what is left of that after some of its
+/// nodes have moved to a later row.
 fn covers(told: &RecentEvent, event: &RecentEvent) -> bool {
     let is_same_moment = (told.time..told.time + SETTLING).contains(&event.time);
     is_same_moment && told.severity == event.severity && told.nodes.is_superset(&event.nodes)
@@ -230,12 +254,20 @@ mod tests {
     }
 
     fn action(at: Time, text: &str) -> Record {
-        let control = RunEvent::Log { level: LogLevel::Info, node: None, target: "events".to_owned(), text: text.to_owned() };
+        let control = RunEvent::Log {
+            level: LogLevel::Info,
+            node: None,
+            target: "events".to_owned(),
+            text: text.to_owned(),
+        };
         Record::Control { at, control }
     }
 
     fn note(at: Time, text: &str) -> Record {
-        Record::Control { at, control: RunEvent::Scene(Scene { note: Some(text.to_owned()), ..Scene::default() }) }
+        Record::Control {
+            at,
+            control: RunEvent::Scene(Scene { note: Some(text.to_owned()), ..Scene::default() }),
+        }
     }
 
     /// The settled lines of one kind.
@@ -255,11 +287,18 @@ mod tests {
 
     #[test]
     fn status_fills_each_silence_and_comes_more_rarely_at_full_speed() {
-        assert_eq!(times_of_status(brief(), &[]), ["0:10", "0:20", "0:40", "1:10", "1:40", "2:10", "2:40"]);
+        assert_eq!(
+            times_of_status(brief(), &[]),
+            ["0:10", "0:20", "0:40", "1:10", "1:40", "2:10", "2:40"]
+        );
 
-        assert_eq!(times_of_status(brief(), &[action(second(9), "You killed n1")])[..2], ["0:19", "0:38"]);
+        assert_eq!(
+            times_of_status(brief(), &[action(second(9), "You killed n1")])[..2],
+            ["0:19", "0:38"]
+        );
 
-        let at_full_speed = Brief::new(&RunInfo::new(&Preset::find("hello").unwrap(), 2, START, Speed::FULL));
+        let at_full_speed =
+            Brief::new(&RunInfo::new(&Preset::find("hello").unwrap(), 2, START, Speed::FULL));
         assert_eq!(times_of_status(at_full_speed, &[]), ["1:00", "2:00"]);
     }
 
@@ -306,10 +345,16 @@ mod tests {
         for number in 1..=60 {
             brief.add(&action(second(number), "You restarted n1"));
         }
-        assert_eq!(take(&mut brief, Kind::Event), [" 0:07  event  You restarted n1 (7 times in 6 s)"]);
+        assert_eq!(
+            take(&mut brief, Kind::Event),
+            [" 0:07  event  You restarted n1 (7 times in 6 s)"]
+        );
 
         brief.finish(second(60));
-        assert_eq!(take(&mut brief, Kind::Event), [" 1:00  event  You restarted n1 (60 times in 59 s)"]);
+        assert_eq!(
+            take(&mut brief, Kind::Event),
+            [" 1:00  event  You restarted n1 (60 times in 59 s)"]
+        );
     }
 
     #[test]

@@ -1,6 +1,8 @@
-//! `cluster --brief`: prints a demo's notes, the dashboard's events and now and then its status, in a thread of its own.
+//! `cluster --brief`: prints a demo's notes, the dashboard's events and now and then its status, in
+//! a thread of its own.
 //!
-//! `lines` turns the records of a run into lines, and `repeats` keeps those from saying the same thing again and again.
+//! `lines` turns the records of a run into lines, and `repeats` keeps those from saying the same
+//! thing again and again.
 
 mod lines;
 mod repeats;
@@ -13,12 +15,18 @@ use rumormill_node::util::{escape_unprintable, sanitize};
 use rumormill_scenario::state::{EventQueue, Record, RunEvent, RunInfo};
 use std::io::{self, Write};
 
-/// Returns once the reader has taken the run's last line, has closed the pipe, or has been abandoned.
+/// Returns once the reader has taken the run's last line, has closed the pipe, or has been
+/// abandoned.
 pub(super) fn print(run: &RunInfo, queue: &EventQueue, clock: &RunClock, mut out: Printer) {
     check_stdout(print_all(run, queue, clock, &mut out));
 }
 
-fn print_all(run: &RunInfo, queue: &EventQueue, clock: &RunClock, out: &mut Printer) -> io::Result<()> {
+fn print_all(
+    run: &RunInfo,
+    queue: &EventQueue,
+    clock: &RunClock,
+    out: &mut Printer,
+) -> io::Result<()> {
     if !run.about.is_empty() {
         writeln!(out, "{}: {}\n", sanitize(&run.title), escape_unprintable(run.about.trim_end()))?;
     }

@@ -26,7 +26,8 @@ struct Occurrences {
 }
 
 impl Repeats {
-    /// Whether to print a note. Its author has chosen its figures, so only the very same text is a repeat.
+    /// Whether to print a note. Its author has chosen its figures, so only the very same text is a
+    /// repeat.
     pub(super) fn admit_note(&mut self, text: &str) -> bool {
         self.notes.insert(text.to_owned())
     }
@@ -53,10 +54,12 @@ impl Repeats {
     }
 }
 
-/// What is left of a sentence without its figures, its plurals and its count of repeats. Names stay, so events of different nodes differ.
+/// What is left of a sentence without its figures, its plurals and its count of repeats. Names
+/// stay, so events of different nodes differ.
 fn pattern(text: &str) -> String {
     let sentence = text.split_once(" (").map_or(text, |(sentence, _)| sentence);
-    let words = sentence.split(' ').filter(|word| !word.starts_with(|first: char| first.is_ascii_digit()));
+    let words =
+        sentence.split(' ').filter(|word| !word.starts_with(|first: char| first.is_ascii_digit()));
     words.map(|word| word.trim_end_matches('s')).collect::<Vec<_>>().join(" ")
 }
 
@@ -66,7 +69,10 @@ mod tests {
 
     #[test]
     fn events_are_alike_unless_they_differ_in_more_than_figures() {
-        assert_eq!(pattern("n1 dropped 1 block in a reorg"), pattern("n1 dropped 12 blocks in a reorg (3 times in 9 s)"));
+        assert_eq!(
+            pattern("n1 dropped 1 block in a reorg"),
+            pattern("n1 dropped 12 blocks in a reorg (3 times in 9 s)")
+        );
         assert_ne!(pattern("The preset killed n1"), pattern("The preset killed n2"));
     }
 

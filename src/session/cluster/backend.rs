@@ -15,7 +15,11 @@ use rumormill_scenario::{Backend, Preset, RunDirectory, SocketBackend};
 /// Minimum number of initial blocks for which a message explains the delay.
 const LONG_CHAIN: u32 = 1_000;
 
-pub(super) fn create(settings: &ClusterSettings<'_>, preset: &Preset, site: &Site) -> Result<Box<dyn Backend>, CliError> {
+pub(super) fn create(
+    settings: &ClusterSettings<'_>,
+    preset: &Preset,
+    site: &Site,
+) -> Result<Box<dyn Backend>, CliError> {
     let earlier = site.earlier_network();
     if preset.chain.blocks >= LONG_CHAIN && earlier.is_none() {
         write_stderr(format_args!("mining the first {} blocks of the chain…", preset.chain.blocks));
@@ -25,7 +29,11 @@ pub(super) fn create(settings: &ClusterSettings<'_>, preset: &Preset, site: &Sit
     }
 
     raise_file_limit(preset, settings.processes);
-    let mut backend = if settings.processes { in_processes(preset, site)? } else { in_this_process(settings, preset, site) };
+    let mut backend = if settings.processes {
+        in_processes(preset, site)?
+    } else {
+        in_this_process(settings, preset, site)
+    };
     backend.set_realm(site.realm());
     if site.is_realm_open() {
         backend.open_realm();
@@ -46,30 +54,45 @@ fn in_this_process(settings: &ClusterSettings<'_>, preset: &Preset, site: &Site)
     match &site.directory {
         Some(directory) => {
             let start_ms = directory.description().start_ms;
-            SocketBackend::in_process_at(directory.path.clone(), start_ms, preset, protocols, workers, runtime)
+            SocketBackend::in_process_at(
+                directory.path.clone(),
+                start_ms,
+                preset,
+                protocols,
+                workers,
+                runtime,
+            )
         }
         None => SocketBackend::in_process(preset, protocols, workers, runtime),
     }
 }
 
 fn in_processes(preset: &Preset, site: &Site) -> Result<SocketBackend, CliError> {
-    let program =
-        own_path().map_err(|error| CliError::Runtime(format!("--processes: cannot find the path of this program: {error}")))?;
+    let program = own_path().map_err(|error| {
+        CliError::Runtime(format!("--processes: cannot find the path of this program: {error}"))
+    })?;
 
     Ok(match &site.directory {
-        Some(directory) => SocketBackend::processes_at(directory.path.clone(), directory.description().start_ms, preset, program),
+        Some(directory) => SocketBackend::processes_at(
+            directory.path.clone(),
+            directory.description().start_ms,
+            preset,
+            program,
+        ),
         None => SocketBackend::processes(preset, program, temporary_directory()?),
     })
 }
 
-/// Creates a directory for the data of the nodes' processes. Removes the directories of runs that were killed.
+/// Creates a directory for the data of the nodes' processes. Removes the directories of runs that
+/// were killed.
 fn temporary_directory() -> Result<RunDirectory, CliError> {
     let failed = |error: String| CliError::Runtime(format!("--processes: {error}"));
     let parent = std::env::temp_dir();
     let directory = RunDirectory::create(&parent).map_err(|error| match error {
-        StoreError::NotWritable { reason, .. } => {
-            failed(format!("cannot write to {}: {reason}. Set TMPDIR to another directory", parent.display()))
-        }
+        StoreError::NotWritable { reason, .. } => failed(format!(
+            "cannot write to {}: {reason}. Set TMPDIR to another directory",
+            parent.display()
+        )),
         error => failed(error.to_string()),
     })?;
     for path in directory.remove_abandoned() {
@@ -78,17 +101,24 @@ fn temporary_directory() -> Result<RunDirectory, CliError> {
     Ok(directory)
 }
 
-/// Warns if the nodes of a cluster on sockets may not get their links. With `has_processes`, this process has only pipes to them.
+/// Warns if the nodes of a cluster on sockets may not get their links. With `has_processes`, this
+/// process has only pipes to them.
 fn raise_file_limit(preset: &Preset, has_processes: bool) {
     let nodes = u64::from(preset.nodes.count);
-    let sought = if preset.nodes.seek_peers() { nodes * (Config::default().max_outbound as u64).min(nodes / 2) } else { 0 };
+    let sought = if preset.nodes.seek_peers() {
+        nodes * (Config::default().max_outbound as u64).min(nodes / 2)
+    } else {
+        0
+    };
     let links = if has_processes { 0 } else { sought.max(preset.edges().len() as u64) };
-    // Both ends of each link are here. A node also has its listener, and a connection that is being replaced.
+    // Both ends of each link are here. A node also has its listener, and a connection that is being
+    // replaced.
     let needed = 2 * links + 3 * nodes + open_files::BESIDE_CONNECTIONS;
     if let Some(allowed) = open_files::raise(needed) {
         write_stderr(format_args!(
-            "warning: {nodes} nodes on sockets need up to {needed} open files, but this system allows {allowed}, so links may be missing. \
-             Raise the limit (ulimit -n {needed}), or use fewer nodes or --engine simulation"
+            "warning: {nodes} nodes on sockets need up to {needed} open files, but this system \
+             allows {allowed}, so links may be missing. Raise the limit (ulimit -n {needed}), or \
+             use fewer nodes or --engine simulation"
         ));
     }
 }

@@ -14,7 +14,8 @@ pub(crate) fn run_child(shutdown: Shutdown) -> Result<ExitCode, CliError> {
     let _context = runtime.enter();
     signals::listen_as_child(shutdown.clone())?;
     let setup = rumormill_scenario::read_setup().map_err(CliError::Usage)?;
-    let result = rumormill_scenario::run_child(&setup, &runtime, Workers::new(THREADS), shutdown.wait());
+    let result =
+        rumormill_scenario::run_child(&setup, &runtime, Workers::new(THREADS), shutdown.wait());
     result.map_err(|error| CliError::Runtime(error.to_string()))?;
     Ok(shutdown.reason().map_or(ExitCode::SUCCESS, Reason::exit_code))
 }

@@ -69,7 +69,8 @@ impl RunListener for ClusterListener {
         }
         let whole_seconds = |time: Duration| format_duration(Duration::from_secs(time.as_secs()));
         let end = end.map_or_else(String::new, |end| format!(" of {}", whole_seconds(end)));
-        let [met, missed, pending] = [Verdict::Met, Verdict::Missed, Verdict::Pending].map(|verdict| so_far.count(verdict));
+        let [met, missed, pending] =
+            [Verdict::Met, Verdict::Missed, Verdict::Pending].map(|verdict| so_far.count(verdict));
         write_stderr(format_args!(
             "{}{end}: {}; {met} met, {missed} missed, {pending} pending",
             whole_seconds(so_far.elapsed),
@@ -83,11 +84,13 @@ impl RunListener for ClusterListener {
             return self.outputs.control(RunEvent::Notice { text });
         }
         let missed = outcome.lines.iter().filter(|line| line.verdict == Verdict::Missed);
-        let missed: Vec<_> = missed.map(|line| format!("missed: {} ({})", line.text, line.measured)).collect();
-        let reason = if missed.is_empty() { outcome.tips.describe(&self.names) } else { missed.join("; ") };
+        let missed: Vec<_> =
+            missed.map(|line| format!("missed: {} ({})", line.text, line.measured)).collect();
+        let reason =
+            if missed.is_empty() { outcome.tips.describe(&self.names) } else { missed.join("; ") };
         write_stderr(format_args!(
-            "the run failed: {reason}\n--keep leaves the nodes running. Press Ctrl-C, or send SIGTERM to process {}, to stop them and print \
-             the report",
+            "the run failed: {reason}\n--keep leaves the nodes running. Press Ctrl-C, or send \
+             SIGTERM to process {}, to stop them and print the report",
             std::process::id()
         ));
     }

@@ -1,4 +1,5 @@
-//! Runs the nodes of a preset: in a simulation, in this process, or in one process each. [`run`] lists the steps.
+//! Runs the nodes of a preset: in a simulation, in this process, or in one process each. [`run`]
+//! lists the steps.
 
 mod backend;
 mod child;
@@ -49,8 +50,13 @@ pub(crate) struct ClusterSettings<'a> {
 }
 
 /// Runs a cluster until its end or the shutdown, and reports the result.
-pub(crate) fn run(settings: &ClusterSettings<'_>, preset: &Preset, shutdown: &Shutdown) -> Result<ExitCode, CliError> {
-    // Only the data directory knows whether this is the cluster's first run, so it is read before the plan is made.
+pub(crate) fn run(
+    settings: &ClusterSettings<'_>,
+    preset: &Preset,
+    shutdown: &Shutdown,
+) -> Result<ExitCode, CliError> {
+    // Only the data directory knows whether this is the cluster's first run, so it is read before
+    // the plan is made.
     let site = Site::open(settings, preset)?;
     let preset = site.stored_preset().unwrap_or(preset);
     let plan = match site.earlier_network() {
@@ -58,9 +64,11 @@ pub(crate) fn run(settings: &ClusterSettings<'_>, preset: &Preset, shutdown: &Sh
         Some(_) => ClusterPlan::later_run(settings, preset),
     };
 
-    let opened = open::open(settings, &plan, preset, &site, shutdown).inspect_err(|_| site.abandon())?;
+    let opened =
+        open::open(settings, &plan, preset, &site, shutdown).inspect_err(|_| site.abandon())?;
 
-    let mut cluster = RunningCluster::start(settings, &plan, &site, opened, shutdown).inspect_err(|_| site.abandon())?;
+    let mut cluster = RunningCluster::start(settings, &plan, &site, opened, shutdown)
+        .inspect_err(|_| site.abandon())?;
 
     let result = cluster.serve(&plan, &site, shutdown);
 
@@ -82,6 +90,9 @@ pub(crate) fn run(settings: &ClusterSettings<'_>, preset: &Preset, shutdown: &Sh
 }
 
 /// The backend for one of several seeds, which has neither a data directory nor ports of its own.
-pub(crate) fn backend_for_seed(settings: &ClusterSettings<'_>, preset: &Preset) -> Result<Box<dyn Backend>, CliError> {
+pub(crate) fn backend_for_seed(
+    settings: &ClusterSettings<'_>,
+    preset: &Preset,
+) -> Result<Box<dyn Backend>, CliError> {
     backend::create(settings, preset, &Site::default())
 }

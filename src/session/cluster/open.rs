@@ -35,13 +35,16 @@ pub(super) fn open(
     }
 
     let backend = open_backend(settings, preset, site, shutdown)?;
-    let invitation = backend.start_ms().and_then(|start_ms| Invitation::new(preset, start_ms, site.path(), site.realm()));
+    let invitation = backend
+        .start_ms()
+        .and_then(|start_ms| Invitation::new(preset, start_ms, site.path(), site.realm()));
     let session = open_session(plan, backend.as_ref(), invitation.as_ref())?;
     Ok(OpenCluster { backend, session, invitation })
 }
 
-/// Creates the backend, and begins to handle signals as late as possible. Until then a signal ends the process at once, which is
-/// what the user wants while the first blocks of a long chain are mined.
+/// Creates the backend, and begins to handle signals as late as possible. Until then a signal ends
+/// the process at once, which is what the user wants while the first blocks of a long chain are
+/// mined.
 fn open_backend(
     settings: &ClusterSettings<'_>,
     preset: &Preset,
@@ -60,7 +63,11 @@ fn open_backend(
 }
 
 /// Also tells the user how another node can join.
-fn open_session(plan: &ClusterPlan<'_>, backend: &dyn Backend, invitation: Option<&Invitation>) -> Result<Session, CliError> {
+fn open_session(
+    plan: &ClusterPlan<'_>,
+    backend: &dyn Backend,
+    invitation: Option<&Invitation>,
+) -> Result<Session, CliError> {
     let start = backend.start_time();
     let mut info = plan.run_info(start);
 

@@ -27,7 +27,11 @@ impl<'a> ClusterPlan<'a> {
     pub(super) fn first_run(settings: &ClusterSettings<'a>, preset: &Preset) -> Self {
         let session = SessionPlan {
             has_state_readers: settings.rpc.is_some(),
-            backpressure: if preset.engine == EngineKind::Simulation { Backpressure::Wait } else { Backpressure::Drop },
+            backpressure: if preset.engine == EngineKind::Simulation {
+                Backpressure::Wait
+            } else {
+                Backpressure::Drop
+            },
             is_unattended: settings.duration.is_some(),
             switching: switching(settings),
             ..settings.session
@@ -44,9 +48,16 @@ impl<'a> ClusterPlan<'a> {
         } else {
             headless(settings, preset, &scenario)
         };
-        let wants_verdict = settings.duration.is_some() || settings.keep || settings.reports.has_files();
+        let wants_verdict =
+            settings.duration.is_some() || settings.keep || settings.reports.has_files();
         let is_free_play = session.has_dashboard() && !wants_verdict;
-        Self { preset: preset.clone(), scenario, run_settings: RunSettings { readers, ..run_settings }, session, is_free_play }
+        Self {
+            preset: preset.clone(),
+            scenario,
+            run_settings: RunSettings { readers, ..run_settings },
+            session,
+            is_free_play,
+        }
     }
 
     /// A run that resumes from a data directory. The timeline and the expectations are over.
@@ -78,7 +89,9 @@ impl<'a> ClusterPlan<'a> {
 /// A run can't be left for another one while the user expects something to come of it.
 fn switching(settings: &ClusterSettings<'_>) -> Switching {
     if settings.data_dir.is_some() {
-        Switching::Refused("can't switch presets, because this cluster has a data directory. Quit first")
+        Switching::Refused(
+            "can't switch presets, because this cluster has a data directory. Quit first",
+        )
     } else if settings.session.record.is_some() {
         Switching::Refused("can't switch presets, because this run is being recorded. Quit first")
     } else if settings.reports.has_files() {
@@ -98,8 +111,10 @@ fn scenario(settings: &ClusterSettings<'_>, preset: &Preset) -> Plan {
 
 /// A run without a dashboard goes as fast as it can, and ends with its verdict.
 fn headless(settings: &ClusterSettings<'_>, preset: &Preset, scenario: &Plan) -> RunSettings {
-    // Nodes on sockets of which nothing is expected are a network to work with, and run until they are stopped.
-    let ends_by_itself = preset.engine == EngineKind::Simulation || !scenario.expectations.is_empty();
+    // Nodes on sockets of which nothing is expected are a network to work with, and run until they
+    // are stopped.
+    let ends_by_itself =
+        preset.engine == EngineKind::Simulation || !scenario.expectations.is_empty();
     let default_duration = ends_by_itself.then(|| scenario.default_duration());
 
     RunSettings {
@@ -112,12 +127,14 @@ fn headless(settings: &ClusterSettings<'_>, preset: &Preset, scenario: &Plan) ->
         is_inspectable: settings.rpc.is_some(),
         keep_if_failed: settings.keep,
         readonly: settings.readonly,
-        reports_memory: settings.reports.has_report() || settings.session.format == Some(Format::Json),
+        reports_memory: settings.reports.has_report()
+            || settings.session.format == Some(Format::Json),
         readers: Readers::default(),
     }
 }
 
-/// A run on a dashboard goes at a pace for people, and stays open after its verdict unless `--duration` has asked for an end.
+/// A run on a dashboard goes at a pace for people, and stays open after its verdict unless
+/// `--duration` has asked for an end.
 fn on_dashboard(settings: &ClusterSettings<'_>, preset: &Preset, scenario: &Plan) -> RunSettings {
     RunSettings {
         duration: settings.duration.or(scenario.duration),
@@ -153,7 +170,8 @@ mod tests {
         reports: ReportArguments,
     }
 
-    /// Passes on the settings of `rumormill cluster` without arguments, with lines in this format or a dashboard.
+    /// Passes on the settings of `rumormill cluster` without arguments, with lines in this format
+    /// or a dashboard.
     fn with_settings(format: Option<Format>, check: impl FnOnce(ClusterSettings<'_>)) {
         let arguments = Arguments::parse_from(["cluster"]);
         let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
@@ -207,7 +225,9 @@ mod tests {
         let preset = Preset { engine: EngineKind::Sockets, ..demo() };
         with_settings(Some(Format::Plain), |settings| {
             let first = ClusterPlan::first_run(&settings, &preset);
-            assert!(first.run_settings.duration.is_some() && !first.scenario.expectations.is_empty());
+            assert!(
+                first.run_settings.duration.is_some() && !first.scenario.expectations.is_empty()
+            );
 
             let later = ClusterPlan::later_run(&settings, &preset);
             assert_eq!(later.run_settings.duration, None);

@@ -1,4 +1,5 @@
-//! The ports of a cluster's nodes: whether they are free, and what has to be forgotten when the nodes leave them.
+//! The ports of a cluster's nodes: whether they are free, and what has to be forgotten when the
+//! nodes leave them.
 
 use crate::error::CliError;
 use crate::lookup::node_directories;
@@ -27,7 +28,10 @@ pub(super) fn check(first: u16, count: usize, transport: TransportKind) -> Resul
     for port in first..=last {
         while let Err(error) = try_bind(port, transport) {
             if Instant::now() >= deadline {
-                let error = format!("--port {first}: a node cannot listen on port {port}: {error}. Choose another --port");
+                let error = format!(
+                    "--port {first}: a node cannot listen on port {port}: {error}. Choose another \
+                     --port"
+                );
                 return Err(CliError::Runtime(error));
             }
             std::thread::sleep(PATIENCE / 20);
@@ -36,8 +40,13 @@ pub(super) fn check(first: u16, count: usize, transport: TransportKind) -> Resul
     Ok(())
 }
 
-/// The addresses to which the nodes won't return. `earlier` has the port of each node, and `first` is the value of `--port`.
-pub(super) fn vacated(earlier: &[Option<u16>], first: Option<u16>, transport: TransportKind) -> Vec<SocketAddr> {
+/// The addresses to which the nodes won't return. `earlier` has the port of each node, and `first`
+/// is the value of `--port`.
+pub(super) fn vacated(
+    earlier: &[Option<u16>],
+    first: Option<u16>,
+    transport: TransportKind,
+) -> Vec<SocketAddr> {
     let mut addresses = Vec::new();
     for (index, port) in earlier.iter().enumerate() {
         let Some(port) = *port else { continue };
@@ -52,8 +61,8 @@ pub(super) fn vacated(earlier: &[Option<u16>], first: Option<u16>, transport: Tr
     addresses
 }
 
-/// Takes addresses out of the address books in a cluster's directory, so that the nodes don't dial whoever has them now. For a copy of a
-/// cluster, that is usually the original.
+/// Takes addresses out of the address books in a cluster's directory, so that the nodes don't dial
+/// whoever has them now. For a copy of a cluster, that is usually the original.
 pub(super) fn forget(addresses: &[SocketAddr], cluster: &Path) {
     if addresses.is_empty() {
         return;
@@ -71,7 +80,11 @@ pub(super) fn forget(addresses: &[SocketAddr], cluster: &Path) {
 
 fn try_bind(port: u16, transport: TransportKind) -> io::Result<()> {
     let address = on_loopback(port);
-    if transport == TransportKind::Quic { UdpSocket::bind(address).map(drop) } else { bind_tcp(address).map(drop) }
+    if transport == TransportKind::Quic {
+        UdpSocket::bind(address).map(drop)
+    } else {
+        bind_tcp(address).map(drop)
+    }
 }
 
 fn on_loopback(port: u16) -> SocketAddr {

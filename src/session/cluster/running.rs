@@ -27,14 +27,16 @@ pub(super) struct RunningCluster {
     session: Session,
     invitation: Option<Invitation>,
     rpc: Option<RpcServer>,
-    /// Takes the place of the server's entry on the user's list, if nodes on sockets have no server.
+    /// Takes the place of the server's entry on the user's list, if nodes on sockets have no
+    /// server.
     _listing: Option<Listing>,
     /// From the dashboard and the RPC server.
     commands: Receiver<CommandRequest>,
 }
 
 impl RunningCluster {
-    /// Starts the RPC server and the display. The nodes follow in [`Self::serve`], because the scenario says when each one starts.
+    /// Starts the RPC server and the display. The nodes follow in [`Self::serve`], because the
+    /// scenario says when each one starts.
     pub(super) fn start(
         settings: &ClusterSettings<'_>,
         plan: &ClusterPlan<'_>,
@@ -49,10 +51,14 @@ impl RunningCluster {
         let mut listing = None;
         if rpc.is_none() && !plan.is_simulation() {
             let name = plan.preset.name.clone();
-            listing = ServerlessCluster { name, process: std::process::id(), has_several_seeds: false }.list();
+            listing =
+                ServerlessCluster { name, process: std::process::id(), has_several_seeds: false }
+                    .list();
         }
 
-        if let Some(text) = site.directory.as_ref().and_then(|directory| directory.unintended_start()) {
+        if let Some(text) =
+            site.directory.as_ref().and_then(|directory| directory.unintended_start())
+        {
             warn(&session, text);
         }
         let protocols = settings.protocols.commands();
@@ -60,12 +66,16 @@ impl RunningCluster {
             warn(&session, text);
         }
         if let Err(error) = site.remember(protocols) {
-            warn(&session, format!("the cluster's --port and --protocol aren't saved yet: {error}"));
+            warn(
+                &session,
+                format!("the cluster's --port and --protocol aren't saved yet: {error}"),
+            );
         }
 
         if plan.session.falls_back_to_log() {
             write_stderr(format_args!(
-                "hint: without a terminal, this prints the whole log. Add --brief for just the main events"
+                "hint: without a terminal, this prints the whole log. Add --brief for just the \
+                 main events"
             ));
         }
 
@@ -77,16 +87,29 @@ impl RunningCluster {
         Ok(Self { backend, session, invitation, rpc, _listing: listing, commands })
     }
 
-    /// Has the runner start the nodes, play the scenario and take commands, until the end or the shutdown.
-    pub(super) fn serve(&mut self, plan: &ClusterPlan<'_>, site: &Site, shutdown: &Shutdown) -> EndedRun {
+    /// Has the runner start the nodes, play the scenario and take commands, until the end or the
+    /// shutdown.
+    pub(super) fn serve(
+        &mut self,
+        plan: &ClusterPlan<'_>,
+        site: &Site,
+        shutdown: &Shutdown,
+    ) -> EndedRun {
         site.forget_vacated_ports(&plan.preset);
 
-        let listener = Arc::new(ClusterListener::new(plan, Arc::clone(&self.session.outputs), shutdown));
+        let listener =
+            Arc::new(ClusterListener::new(plan, Arc::clone(&self.session.outputs), shutdown));
         let mut scenario = Scenario::new(self.backend.as_mut(), &plan.scenario)
             .settings(plan.run_settings.clone())
             .listener(listener)
             .on_save_as(saver(plan, &self.session));
-        for sink in self.session.outputs.sinks().into_iter().chain(self.invitation.as_ref().map(Invitation::sink)) {
+        for sink in self
+            .session
+            .outputs
+            .sinks()
+            .into_iter()
+            .chain(self.invitation.as_ref().map(Invitation::sink))
+        {
             scenario = scenario.sink(sink);
         }
 
@@ -107,7 +130,8 @@ impl RunningCluster {
         EndedRun { result, length: self.backend.elapsed() }
     }
 
-    /// Returns the closed server, by which `rumormill stop` still finds a process that is waiting for the reader of its output.
+    /// Returns the closed server, by which `rumormill stop` still finds a process that is waiting
+    /// for the reader of its output.
     pub(super) fn stop(mut self, plan: &ClusterPlan<'_>, site: &Site) -> Option<RpcServer> {
         // The runner has ended, so the server has nobody left to pass its calls to.
         if let Some(server) = &self.rpc {
@@ -132,10 +156,13 @@ impl RunningCluster {
     }
 }
 
-/// Why the data directory of a stopped cluster lacks something. `failed` has the nodes whose last commit has failed.
+/// Why the data directory of a stopped cluster lacks something. `failed` has the nodes whose last
+/// commit has failed.
 fn unsaved(plan: &ClusterPlan<'_>, site: &Site, failed: &[(u32, String)]) -> Option<String> {
     let directory = site.directory.as_ref()?;
-    let Some(((first, reason), others)) = failed.split_first() else { return directory.save_pending().err() };
+    let Some(((first, reason), others)) = failed.split_first() else {
+        return directory.save_pending().err();
+    };
 
     let name = plan.preset.node_name(*first);
     Some(match others.len() {
@@ -161,8 +188,13 @@ fn start_rpc(
     session: &Session,
     commands: Sender<CommandRequest>,
 ) -> Result<Option<RpcServer>, CliError> {
-    let Some((server, run)) = settings.rpc.zip(session.outputs.state.clone()) else { return Ok(None) };
-    run.set_late_nodes(site.earlier_network().map_or_else(|| plan.scenario.late.clone(), |network| network.late_nodes()));
+    let Some((server, run)) = settings.rpc.zip(session.outputs.state.clone()) else {
+        return Ok(None);
+    };
+    run.set_late_nodes(
+        site.earlier_network()
+            .map_or_else(|| plan.scenario.late.clone(), |network| network.late_nodes()),
+    );
 
     let context = rpc::Context {
         run,
@@ -175,8 +207,8 @@ fn start_rpc(
     start_for_cluster(server, site.first_port, site.path(), context, session.info.start)
 }
 
-/// What `:save` does: it writes the preset with the user's changes to the current directory. A simulation keeps its current speed,
-/// unless that has no limit.
+/// What `:save` does: it writes the preset with the user's changes to the current directory. A
+/// simulation keeps its current speed, unless that has no limit.
 fn saver(plan: &ClusterPlan<'_>, session: &Session) -> SavePresetAs {
     let original = plan.preset.clone();
     let simulation = if plan.is_simulation() { session.outputs.state.clone() } else { None };

@@ -20,17 +20,22 @@ pub(super) struct Site {
 impl Site {
     /// Locks the data directory, if there is one.
     pub(super) fn open(settings: &ClusterSettings<'_>, preset: &Preset) -> Result<Self, CliError> {
-        let Some(path) = settings.data_dir else { return Ok(Self { directory: None, first_port: settings.port }) };
+        let Some(path) = settings.data_dir else {
+            return Ok(Self { directory: None, first_port: settings.port });
+        };
 
         let directory = ClusterDirectory::open(path, preset, settings.preset_arguments)?;
         let first_port = settings.port.or(directory.description().first_port);
         Ok(Self { directory: Some(Arc::new(directory)), first_port })
     }
 
-    /// Checks that the ports of the nodes are free, if the user has chosen them, so that no node is missing from the start.
+    /// Checks that the ports of the nodes are free, if the user has chosen them, so that no node is
+    /// missing from the start.
     pub(super) fn check_ports(&self, preset: &Preset) -> Result<(), CliError> {
         let Some(first) = self.first_port else { return Ok(()) };
-        let count = self.earlier_network().map_or(preset.nodes.count as usize, |network| network.ports().len());
+        let count = self
+            .earlier_network()
+            .map_or(preset.nodes.count as usize, |network| network.ports().len());
         ports::check(first, count, preset.transport)
     }
 
@@ -51,7 +56,8 @@ impl Site {
         let options: Vec<&str> = missing.flat_map(|command| ["--protocol", command]).collect();
         let options = sanitize(&shell::join(&options));
         Some(format!(
-            "this cluster ran with `{options}` before, and now runs without it. If that's a mistake, stop it and pass that again"
+            "this cluster ran with `{options}` before, and now runs without it. If that's a \
+             mistake, stop it and pass that again"
         ))
     }
 
@@ -60,7 +66,11 @@ impl Site {
         let Some(directory) = &self.directory else { return Ok(()) };
         let stored = directory.description();
         // Forgotten ones stay, for the warning in the next run.
-        let protocols = if protocols.len() < stored.protocols.len() { stored.protocols.clone() } else { protocols };
+        let protocols = if protocols.len() < stored.protocols.len() {
+            stored.protocols.clone()
+        } else {
+            protocols
+        };
         if self.first_port == stored.first_port && protocols == stored.protocols {
             return Ok(());
         }

@@ -15,8 +15,8 @@ use std::io::{self, IsTerminal};
 use std::process::ExitCode;
 use std::time::Duration;
 
-/// The exit code of a run with `--duration` or `--seeds`, or of a study, that the user ended before its verdict, as shells use it for
-/// Ctrl-C.
+/// The exit code of a run with `--duration` or `--seeds`, or of a study, that the user ended before
+/// its verdict, as shells use it for Ctrl-C.
 pub(crate) const INTERRUPTED: u8 = 130;
 
 pub(super) struct EndedRun {
@@ -77,7 +77,8 @@ enum Ending {
     Account,
     /// The table of nodes and the summary, below the story of `--brief`.
     Brief,
-    /// The lines for scripts, and then the table and the summary for somebody who has expected a dashboard.
+    /// The lines for scripts, and then the table and the summary for somebody who has expected a
+    /// dashboard.
     AfterLog,
     /// Whatever suits the format that the user has chosen.
     Usual,
@@ -97,7 +98,9 @@ impl Ending {
     }
 
     fn print(self, session: &SessionPlan<'_>, report: &Report<'_>, length: Duration) {
-        let with_table = || format!("{}\n{}", node_table::text(&report.facts.node_rows()), report.summary(length));
+        let with_table = || {
+            format!("{}\n{}", node_table::text(&report.facts.node_rows()), report.summary(length))
+        };
         match self {
             Self::Account => report::print_for_people(&report.account(length), session.record),
             Self::Brief => report::print_for_people(&with_table(), session.record),
@@ -113,7 +116,11 @@ impl Ending {
 
     /// Whether the reader of standard error sees the summary, there or on the same terminal.
     fn reaches_stderr(self, session: &SessionPlan<'_>) -> bool {
-        if report::is_for_people(session.format) { io::stderr().is_terminal() } else { self == Self::AfterLog }
+        if report::is_for_people(session.format) {
+            io::stderr().is_terminal()
+        } else {
+            self == Self::AfterLog
+        }
     }
 
     /// What to try next.
@@ -121,7 +128,9 @@ impl Ending {
         let other = match (self, Sequel::of_demo(&plan.preset.name)) {
             (Self::Account | Self::Usual, _) => return None,
             (Self::AfterLog, _) => "Or add --brief to read just the main events.".to_owned(),
-            (Self::Brief, Some(demo @ Sequel::Demo(_))) => format!("Or read the next demo: {} --brief", demo.command()),
+            (Self::Brief, Some(demo @ Sequel::Demo(_))) => {
+                format!("Or read the next demo: {} --brief", demo.command())
+            }
             (Self::Brief, _) => format!("Or pick another preset: {} preset list", shell::program()),
         };
 
@@ -129,7 +138,8 @@ impl Ending {
         let first = match plan.run_settings.duration {
             Some(duration) if !outcome.has_verdict => {
                 format!(
-                    "Next, let it run for {} to get a verdict, or in a terminal{without} to see the dashboard.",
+                    "Next, let it run for {} to get a verdict, or in a terminal{without} to see \
+                     the dashboard.",
                     format_duration(duration)
                 )
             }

@@ -1,7 +1,8 @@
 //! The data directory of a cluster, from which it resumes.
 //!
-//! A directory becomes a cluster's when its [`Description`] appears, so a first start that is killed earlier leaves nothing that a second
-//! one would mind. Each node has a data directory within it.
+//! A directory becomes a cluster's when its [`Description`] appears, so a first start that is
+//! killed earlier leaves nothing that a second one would mind. Each node has a data directory
+//! within it.
 
 mod same_cluster;
 
@@ -53,21 +54,30 @@ enum Before {
 }
 
 impl ClusterDirectory {
-    /// Opens the directory of a cluster with this preset, or makes a missing or empty one into that.
-    pub(crate) fn open(path: &Path, preset: &Preset, arguments: &PresetArguments) -> Result<Self, CliError> {
+    /// Opens the directory of a cluster with this preset, or makes a missing or empty one into
+    /// that.
+    pub(crate) fn open(
+        path: &Path,
+        preset: &Preset,
+        arguments: &PresetArguments,
+    ) -> Result<Self, CliError> {
         // The lock is a file too, which has no place in a directory of something else.
         if Description::read(path)?.is_none() {
             check_is_empty(path)?;
         }
         let absolute = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
-        let missing: Vec<PathBuf> =
-            absolute.ancestors().take_while(|directory| !directory.exists()).map(Path::to_owned).collect();
+        let missing: Vec<PathBuf> = absolute
+            .ancestors()
+            .take_while(|directory| !directory.exists())
+            .map(Path::to_owned)
+            .collect();
         let locked = lock_directory(path)?;
 
         let (description, before) = match Description::read(path)? {
             Some(description) => (description.clone(), Before::Cluster(Box::new(description))),
             None => {
-                let created = create(path, preset, arguments).inspect_err(|_| remove(path, &missing));
+                let created =
+                    create(path, preset, arguments).inspect_err(|_| remove(path, &missing));
                 (created.map_err(CliError::Runtime)?, Before::Unused { missing })
             }
         };
@@ -85,19 +95,26 @@ impl ClusterDirectory {
         })
     }
 
-    /// Takes back what a start has done, after that was refused. Ignores errors, because the user has to hear of the refusal.
+    /// Takes back what a start has done, after that was refused. Ignores errors, because the user
+    /// has to hear of the refusal.
     pub(crate) fn abandon(&self) {
         match &self.before {
             Before::Unused { missing } => remove(&self.path, missing),
-            Before::Cluster(earlier) if **earlier != self.description() => _ = earlier.write(&self.path),
+            Before::Cluster(earlier) if **earlier != self.description() => {
+                _ = earlier.write(&self.path)
+            }
             Before::Cluster(_) => {}
         }
     }
 
-    /// A warning if this run has created a cluster of the default preset. That's what a resume does if its directory is mistyped.
+    /// A warning if this run has created a cluster of the default preset. That's what a resume does
+    /// if its directory is mistyped.
     pub(crate) fn unintended_start(&self) -> Option<String> {
         let is_new = matches!(self.before, Before::Unused { .. });
-        let text = format!("there was no cluster to resume in {}, so this is a new {DEFAULT} cluster", self.path.display());
+        let text = format!(
+            "there was no cluster to resume in {}, so this is a new {DEFAULT} cluster",
+            self.path.display()
+        );
         (is_new && self.preset.name == DEFAULT).then(|| sanitize(&text))
     }
 
@@ -128,12 +145,14 @@ impl ClusterDirectory {
     }
 }
 
-/// Removes the files of a cluster that has never run, and then the directories that were made for it.
+/// Removes the files of a cluster that has never run, and then the directories that were made for
+/// it.
 fn remove(path: &Path, made: &[PathBuf]) {
     for node in node_directories(path) {
         let _ = fs::remove_dir_all(node);
     }
-    // In this order, a process that is killed leaves a directory that is still a cluster's, or that counts as empty.
+    // In this order, a process that is killed leaves a directory that is still a cluster's, or that
+    // counts as empty.
     for name in [TOKEN_FILE, DESCRIPTION_FILE, NETWORK_FILE, LOCK_FILE] {
         let _ = fs::remove_file(path.join(name));
     }
@@ -142,28 +161,33 @@ fn remove(path: &Path, made: &[PathBuf]) {
     }
 }
 
-/// Refuses a data directory for a single node if a cluster keeps its own files there, unless it already holds a node.
+/// Refuses a data directory for a single node if a cluster keeps its own files there, unless it
+/// already holds a node.
 pub(crate) fn check_room_for_node(path: &Path) -> Result<(), CliError> {
     let Some(cluster) = ClusterPath::of(path) else { return Ok(()) };
     if !cluster.is_reserved() || path.join(KEY_FILE).exists() {
         return Ok(());
     }
 
-    let join = shell::join(&["rumormill", "node", "--cluster", &cluster.directory.to_string_lossy()]);
+    let join =
+        shell::join(&["rumormill", "node", "--cluster", &cluster.directory.to_string_lossy()]);
     Err(CliError::Usage(format!(
-        "--data-dir {}: it belongs to a cluster. Resume that with `{}`, join it with `{join}`, or choose another directory",
+        "--data-dir {}: it belongs to a cluster. Resume that with `{}`, join it with `{join}`, or \
+         choose another directory",
         path.display(),
         resume_command(&cluster.directory)
     )))
 }
 
-/// Locks the directory of a cluster or of one of its nodes. The lock can be taken for a moment by a command that tests it, or by the
-/// processes of a cluster that was just killed.
+/// Locks the directory of a cluster or of one of its nodes. The lock can be taken for a moment by a
+/// command that tests it, or by the processes of a cluster that was just killed.
 pub(crate) fn lock_directory(path: &Path) -> Result<DataDirectory, StoreError> {
     let deadline = Instant::now() + LOCK_PATIENCE;
     loop {
         match DataDirectory::open(path) {
-            Err(StoreError::Locked { .. }) if Instant::now() < deadline => std::thread::sleep(LOCK_PATIENCE / 50),
+            Err(StoreError::Locked { .. }) if Instant::now() < deadline => {
+                std::thread::sleep(LOCK_PATIENCE / 50)
+            }
             result => return result,
         }
     }
@@ -171,26 +195,48 @@ pub(crate) fn lock_directory(path: &Path) -> Result<DataDirectory, StoreError> {
 
 /// Accepts only what the system or an interrupted [`create`] leaves behind.
 fn check_is_empty(path: &Path) -> Result<(), CliError> {
-    let own = [LOCK_FILE.to_owned(), NETWORK_FILE.to_owned(), format!("{NETWORK_FILE}.new"), format!("{DESCRIPTION_FILE}.new")];
+    let own = [
+        LOCK_FILE.to_owned(),
+        NETWORK_FILE.to_owned(),
+        format!("{NETWORK_FILE}.new"),
+        format!("{DESCRIPTION_FILE}.new"),
+    ];
     let names = fs::read_dir(path).into_iter().flatten().flatten().map(|entry| entry.file_name());
-    match names.filter(|name| !is_system_file(name) && !own.iter().any(|own| name == own.as_str())).min() {
+    match names
+        .filter(|name| !is_system_file(name) && !own.iter().any(|own| name == own.as_str()))
+        .min()
+    {
         None => Ok(()),
         Some(name) => Err(CliError::Usage(format!(
-            "--data-dir {}: it isn't the directory of a cluster, and has other files, such as {name:?}. Choose a new or empty directory",
+            "--data-dir {}: it isn't the directory of a cluster, and has other files, such as \
+             {name:?}. Choose a new or empty directory",
             path.display()
         ))),
     }
 }
 
-fn create(path: &Path, preset: &Preset, arguments: &PresetArguments) -> Result<Description, String> {
+fn create(
+    path: &Path,
+    preset: &Preset,
+    arguments: &PresetArguments,
+) -> Result<Description, String> {
     if let Some(file) = preset.topology.file() {
-        let copied = fs::read(file.path()).and_then(|bytes| replace_file(&path.join(NETWORK_FILE), &bytes));
-        copied.map_err(|error| format!("cannot copy {} to {}: {error}", file.path().display(), path.display()))?;
+        let copied =
+            fs::read(file.path()).and_then(|bytes| replace_file(&path.join(NETWORK_FILE), &bytes));
+        copied.map_err(|error| {
+            format!("cannot copy {} to {}: {error}", file.path().display(), path.display())
+        })?;
     }
 
     let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
     let start_ms = u64::try_from(now.as_millis()).unwrap_or(u64::MAX);
-    let description = Description::new(path, preset.name.clone(), portable_text(preset), arguments.clone(), start_ms);
+    let description = Description::new(
+        path,
+        preset.name.clone(),
+        portable_text(preset),
+        arguments.clone(),
+        start_ms,
+    );
     description.write(path)?;
     Ok(description)
 }
@@ -198,17 +244,23 @@ fn create(path: &Path, preset: &Preset, arguments: &PresetArguments) -> Result<D
 /// A preset as TOML, which names the copy of its network file instead of the original.
 fn portable_text(preset: &Preset) -> String {
     let text = preset.to_toml();
-    let (Some(file), Ok(mut table)) = (preset.topology.file(), text.parse::<toml::Table>()) else { return text };
+    let (Some(file), Ok(mut table)) = (preset.topology.file(), text.parse::<toml::Table>()) else {
+        return text;
+    };
 
     if let Some(Value::Table(topology)) = table.get_mut("topology") {
-        for (_, value) in topology.iter_mut().filter(|(_, value)| value.as_str().map(Path::new) == Some(file.path())) {
+        for (_, value) in topology
+            .iter_mut()
+            .filter(|(_, value)| value.as_str().map(Path::new) == Some(file.path()))
+        {
             *value = NETWORK_FILE.into();
         }
     }
     table.to_string()
 }
 
-/// A preset without what applies only to its first run: the timeline, the story and the expectations.
+/// A preset without what applies only to its first run: the timeline, the story and the
+/// expectations.
 pub(crate) fn for_later_runs(preset: &Preset) -> Preset {
     Preset {
         duration: None,

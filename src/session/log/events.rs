@@ -1,4 +1,5 @@
-//! The lines of a node's events. Generated payments would fill the log with two lines each, so they get fewer.
+//! The lines of a node's events. Generated payments would fill the log with two lines each, so they
+//! get fewer.
 
 use super::{EVENT_TARGET, USERS_PAYMENT};
 use rumormill_node::chain::{PaymentStatus, TxId};
@@ -15,9 +16,11 @@ pub(crate) struct EventLog {
     names: Names,
     sync_target: AtomicU64,
     routine: Routine,
-    /// The payments of users among the latest events. The node reports the status of a payment just before its submission.
+    /// The payments of users among the latest events. The node reports the status of a payment just
+    /// before its submission.
     kept: Vec<TxId>,
-    /// Small payments to the node in the latest block, which share a line. Nothing tells whether a user or a generator has made them.
+    /// Small payments to the node in the latest block, which share a line. Nothing tells whether a
+    /// user or a generator has made them.
     received: Vec<NodeEvent>,
     /// The height of that block.
     height: u64,
@@ -39,10 +42,14 @@ impl EventLog {
         self.names.follow(event.node, &event.event);
 
         let is_users = is_users_payment(&event.event, MAX_SAMPLE_PAYMENT);
-        let level =
-            level_of(&event, &self.sync_target).map(|usual| self.routine.level(event.at, event.node, &event.event, usual));
+        let level = level_of(&event, &self.sync_target)
+            .map(|usual| self.routine.level(event.at, event.node, &event.event, usual));
         match event.event {
-            Event::Payment { status: PaymentStatus::Confirmed { height, .. }, is_received: true, .. } if !is_users => {
+            Event::Payment {
+                status: PaymentStatus::Confirmed { height, .. },
+                is_received: true,
+                ..
+            } if !is_users => {
                 if self.height != height {
                     self.write_received();
                     self.height = height;
@@ -72,7 +79,11 @@ impl EventLog {
                 for event in all {
                     let Event::Payment { id, transfer, .. } = &event.event else { continue };
                     let is_same = payer.replace(transfer.from) == Some(transfer.from);
-                    let before = if is_same { ",".to_owned() } else { format!("; from {}:", self.names.account(&transfer.from)) };
+                    let before = if is_same {
+                        ",".to_owned()
+                    } else {
+                        format!("; from {}:", self.names.account(&transfer.from))
+                    };
                     list.push_str(&format!("{before} {} {}", id.short(), coins(transfer.amount)));
                 }
                 let node = self.names.node(first.node);
@@ -84,7 +95,13 @@ impl EventLog {
 
 /// Logs an event of a node, which synchronizes up to the height `sync_target`.
 pub fn event(event: &NodeEvent, names: &Names, sync_target: &AtomicU64) {
-    write(event, names, level_of(event, sync_target), is_users_payment(&event.event, MAX_SAMPLE_PAYMENT), "");
+    write(
+        event,
+        names,
+        level_of(event, sync_target),
+        is_users_payment(&event.event, MAX_SAMPLE_PAYMENT),
+        "",
+    );
 }
 
 fn level_of(event: &NodeEvent, sync_target: &AtomicU64) -> Option<LogLevel> {
@@ -95,7 +112,8 @@ fn level_of(event: &NodeEvent, sync_target: &AtomicU64) -> Option<LogLevel> {
 }
 
 fn sentence(event: &Event, names: &Names) -> String {
-    let text = describe(event, names, &|connection: ConnectionId| format!("connection {}", connection.0));
+    let text =
+        describe(event, names, &|connection: ConnectionId| format!("connection {}", connection.0));
     match event {
         // A name is only a claim, so the file says once who has made it.
         Event::NewPeer { peer, .. } => format!("{text}, id {}", peer.short()),
@@ -103,7 +121,13 @@ fn sentence(event: &Event, names: &Names) -> String {
     }
 }
 
-fn write(event: &NodeEvent, names: &Names, level: Option<LogLevel>, is_users_payment: bool, summary: &str) {
+fn write(
+    event: &NodeEvent,
+    names: &Names,
+    level: Option<LogLevel>,
+    is_users_payment: bool,
+    summary: &str,
+) {
     /// Logs with a level and a name that are known only at run time.
     macro_rules! log {
         ($level:expr, $name:expr) => {

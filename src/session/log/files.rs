@@ -1,4 +1,5 @@
-//! The files of the log. `tracing-appender` rotates them; this adds what it does not report or repair.
+//! The files of the log. `tracing-appender` rotates them; this adds what it does not report or
+//! repair.
 
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::store::directory::create_private;
@@ -14,7 +15,8 @@ const SUFFIX: &str = "log";
 /// Daily log files that are kept.
 pub const LOG_FILES: usize = 7;
 
-/// Writes to `rumormill.<day>.log`, and creates that file and its directory again if somebody removes them.
+/// Writes to `rumormill.<day>.log`, and creates that file and its directory again if somebody
+/// removes them.
 #[derive(Debug)]
 pub(super) struct DailyFiles {
     directory: PathBuf,
@@ -27,7 +29,10 @@ pub(super) struct DailyFiles {
 impl DailyFiles {
     pub(super) fn open(directory: &Path) -> io::Result<Self> {
         create_private(directory)?;
-        let builder = RollingFileAppender::builder().rotation(Rotation::DAILY).filename_prefix(PREFIX).filename_suffix(SUFFIX);
+        let builder = RollingFileAppender::builder()
+            .rotation(Rotation::DAILY)
+            .filename_prefix(PREFIX)
+            .filename_suffix(SUFFIX);
         let appender = builder.build(directory).map_err(|error| {
             let cause = error.source().and_then(|cause| cause.downcast_ref()).map(io::Error::kind);
             io::Error::new(cause.unwrap_or(io::ErrorKind::Other), error)
@@ -46,9 +51,12 @@ impl Write for DailyFiles {
     fn write(&mut self, record: &[u8]) -> io::Result<usize> {
         let written = self.appender.as_mut().map(|appender| appender.write(record));
         let file = todays_file(&self.directory);
-        // The appender succeeds although its file was removed, or although it could not create that of a new day.
+        // The appender succeeds although its file was removed, or although it could not create that
+        // of a new day.
         let Some(written) = written.filter(|_| file.is_file()) else {
-            let failed = |error: io::Error| io::Error::new(error.kind(), format!("cannot create {}: {error}", file.display()));
+            let failed = |error: io::Error| {
+                io::Error::new(error.kind(), format!("cannot create {}: {error}", file.display()))
+            };
             *self = Self::open(&self.directory).map_err(failed)?;
             return self.appender.as_mut().map_or(Ok(0), |appender| appender.write(record));
         };
@@ -71,7 +79,8 @@ fn todays_file(directory: &Path) -> PathBuf {
     directory.join(format!("{PREFIX}.{date}.{SUFFIX}"))
 }
 
-/// Keeps the last [`LOG_FILES`] files. The appender's own limit would also remove a user's copy such as `rumormill.crash.log`.
+/// Keeps the last [`LOG_FILES`] files. The appender's own limit would also remove a user's copy
+/// such as `rumormill.crash.log`.
 fn remove_old(directory: &Path) {
     for path in daily_files(directory).iter().rev().skip(LOG_FILES) {
         // If this fails, it is tried again the next day.
@@ -86,7 +95,8 @@ pub(super) fn daily_files(directory: &Path) -> Vec<PathBuf> {
         matches!(parts[..], [PREFIX, date, SUFFIX] if humantime::parse_rfc3339(&format!("{date}T00:00:00Z")).is_ok())
     };
     let entries = fs::read_dir(directory).into_iter().flatten().flatten();
-    let mut names: Vec<_> = entries.filter_map(|entry| entry.file_name().into_string().ok()).filter(is_log).collect();
+    let mut names: Vec<_> =
+        entries.filter_map(|entry| entry.file_name().into_string().ok()).filter(is_log).collect();
     names.shared_sort();
     names.into_iter().map(|name| directory.join(name)).collect()
 }
@@ -96,7 +106,8 @@ mod tests {
     use super::*;
 
     fn files(directory: &Path) -> Vec<PathBuf> {
-        let mut files: Vec<_> = fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path()).collect();
+        let mut files: Vec<_> =
+            fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path()).collect();
         files.sort_unstable();
         files
     }
@@ -105,7 +116,10 @@ mod tests {
     fn each_day_has_a_file_and_the_oldest_are_removed() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path();
-        let (of_day, copy) = (|day| path.join(format!("rumormill.2020-01-{day}.log")), path.join("rumormill.old.log"));
+        let (of_day, copy) = (
+            |day| path.join(format!("rumormill.2020-01-{day}.log")),
+            path.join("rumormill.old.log"),
+        );
         let mut log = DailyFiles::open(path).unwrap();
         (10..20).map(of_day).chain([copy.clone()]).for_each(|file| fs::write(file, "x").unwrap());
         log.current = of_day(19);
@@ -130,7 +144,10 @@ mod tests {
         fs::remove_file(&path).unwrap();
         log.write_all(b"a record\n").unwrap();
         assert_eq!(fs::read(todays_file(&path)).unwrap(), b"a record\n");
-        assert_eq!(std::os::unix::fs::MetadataExt::mode(&fs::metadata(&path).unwrap()) & 0o777, 0o700);
+        assert_eq!(
+            std::os::unix::fs::MetadataExt::mode(&fs::metadata(&path).unwrap()) & 0o777,
+            0o700
+        );
     }
 
     #[test]

@@ -5,14 +5,22 @@ use std::io::{self, Write};
 use tokio::sync::watch;
 
 impl Priority {
-    /// The size of a day's log up to which it takes these records, and the line that says so. The rest is left to higher priorities.
+    /// The size of a day's log up to which it takes these records, and the line that says so. The
+    /// rest is left to higher priorities.
     pub(super) fn limit(self) -> (u64, &'static str) {
         match self {
-            Self::Routine => {
-                (LOG_BYTES / 4 * 3, "the log of this day is nearly full: only warnings and payments until midnight (UTC)")
+            Self::Routine => (
+                LOG_BYTES / 4 * 3,
+                "the log of this day is nearly full: only warnings and payments until midnight \
+                 (UTC)",
+            ),
+            Self::Warning => (
+                LOG_BYTES / 16 * 15,
+                "the log of this day is full: only payments until midnight (UTC)",
+            ),
+            Self::Payment => {
+                (LOG_BYTES, "the log of this day is full: nothing more until midnight (UTC)")
             }
-            Self::Warning => (LOG_BYTES / 16 * 15, "the log of this day is full: only payments until midnight (UTC)"),
-            Self::Payment => (LOG_BYTES, "the log of this day is full: nothing more until midnight (UTC)"),
         }
     }
 }
@@ -23,15 +31,24 @@ pub(super) struct DailyLimit<W, D> {
     today: D,
     day: u64,
     written: u64,
-    /// The highest priority that has reached its limit. Smaller records that would fit are omitted too, so that there are no gaps.
+    /// The highest priority that has reached its limit. Smaller records that would fit are omitted
+    /// too, so that there are no gaps.
     omitted: Option<Priority>,
-    /// Why records are lost, which nobody could read in the log. Routine records beyond their limit are no failure.
+    /// Why records are lost, which nobody could read in the log. Routine records beyond their limit
+    /// are no failure.
     pub failure: watch::Sender<Option<String>>,
 }
 
 impl<W: Write, D: FnMut() -> u64> DailyLimit<W, D> {
     pub(super) fn new(inner: W, written: u64, mut today: D) -> Self {
-        Self { inner, day: today(), today, written, omitted: None, failure: watch::Sender::new(None) }
+        Self {
+            inner,
+            day: today(),
+            today,
+            written,
+            omitted: None,
+            failure: watch::Sender::new(None),
+        }
     }
 
     pub(super) fn write(&mut self, priority: Priority, record: &[u8]) {
@@ -44,7 +61,10 @@ impl<W: Write, D: FnMut() -> u64> DailyLimit<W, D> {
         }
         let failure = match self.write_limited(priority, record) {
             Err(error) => Some(format!("the log cannot be written: {error}")),
-            Ok(()) => self.omitted.filter(|omitted| *omitted > Priority::Routine).map(|omitted| omitted.limit().1.to_owned()),
+            Ok(()) => self
+                .omitted
+                .filter(|omitted| *omitted > Priority::Routine)
+                .map(|omitted| omitted.limit().1.to_owned()),
         };
         self.failure.send_if_modified(|known| std::mem::replace(known, failure.clone()) != failure);
     }

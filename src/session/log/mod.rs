@@ -1,8 +1,9 @@
-//! The log file: one for each day (UTC), with a limited size. `tracing-appender` writes it on a background thread. Nothing is
-//! logged to the screen.
+//! The log file: one for each day (UTC), with a limited size. `tracing-appender` writes it on a
+//! background thread. Nothing is logged to the screen.
 //!
-//! Each record has a priority. The queue of the `writer` thread and the daily `limit` keep room for the higher ones, so routine
-//! records never displace warnings or the payments of users. `events` has the lines of a node's events, and `files` the rotation.
+//! Each record has a priority. The queue of the `writer` thread and the daily `limit` keep room for
+//! the higher ones, so routine records never displace warnings or the payments of users. `events`
+//! has the lines of a node's events, and `files` the rotation.
 
 mod events;
 mod files;
@@ -31,13 +32,15 @@ use tracing_subscriber::util::SubscriberInitExt;
 use tracing_subscriber::{Registry, fmt, registry, reload};
 use writer::WriterThread;
 
-/// Bytes logged in a day by all runs with the same data directory. A quiet node writes about 3 MiB at level info.
+/// Bytes logged in a day by all runs with the same data directory. A quiet node writes about 3 MiB
+/// at level info.
 pub const LOG_BYTES: u64 = 32 << 20;
 
 #[derive(Debug, thiserror::Error)]
 pub enum LogError {
     #[error(
-        "'{filter}' is not a log level: {reason}. Use error, warn, info, debug or trace, or a list such as info,rumormill_node=debug"
+        "'{filter}' is not a log level: {reason}. Use error, warn, info, debug or trace, or a \
+         list such as info,rumormill_node=debug"
     )]
     Filter { filter: String, reason: String },
     #[error("cannot write logs to {}: {reason}. Choose another directory, or make this one writable", directory.display())]
@@ -70,10 +73,11 @@ impl LogGuard {
     }
 }
 
-/// Logs to `rumormill.<day>.log` in `directory`, which is created if necessary. Keeps the files of a week and writes
-/// at most `LOG_BYTES` a day.
+/// Logs to `rumormill.<day>.log` in `directory`, which is created if necessary. Keeps the files of
+/// a week and writes at most `LOG_BYTES` a day.
 ///
-/// `level` is a level or a list of `target=level`. The default is the environment variable `RUST_LOG`, or else `info`.
+/// `level` is a level or a list of `target=level`. The default is the environment variable
+/// `RUST_LOG`, or else `info`.
 pub fn init(directory: &Path, level: Option<&str>) -> Result<LogGuard, LogError> {
     let filter = match level {
         Some(level) => parse_filter(level)?,
@@ -81,7 +85,8 @@ pub fn init(directory: &Path, level: Option<&str>) -> Result<LogGuard, LogError>
     };
     let mut limited = DailyLimit::new(open(directory)?, bytes_written_today(directory), today);
     let failure = limited.failure.subscribe();
-    let writer = WriterThread::start(move |priority, record| limited.write(priority, record)).map_err(LogError::Thread)?;
+    let writer = WriterThread::start(move |priority, record| limited.write(priority, record))
+        .map_err(LogError::Thread)?;
     let (layer, filter) = reload::Layer::new(filter);
     let lines = fmt::layer().with_writer(writer.records.clone()).with_ansi(false);
     registry().with(layer).with(lines).try_init().map_err(|_| LogError::AlreadySetUp)?;
@@ -90,9 +95,15 @@ pub fn init(directory: &Path, level: Option<&str>) -> Result<LogGuard, LogError>
 
 /// The highest level of the events that a log with this filter contains.
 pub fn event_level(filter: &Targets) -> LogLevel {
-    let levels = [(LogLevel::Trace, Level::TRACE), (LogLevel::Debug, Level::DEBUG), (LogLevel::Info, Level::INFO)];
-    let enabled =
-        levels.into_iter().chain([(LogLevel::Warn, Level::WARN)]).find(|(_, level)| filter.would_enable(EVENT_TARGET, level));
+    let levels = [
+        (LogLevel::Trace, Level::TRACE),
+        (LogLevel::Debug, Level::DEBUG),
+        (LogLevel::Info, Level::INFO),
+    ];
+    let enabled = levels
+        .into_iter()
+        .chain([(LogLevel::Warn, Level::WARN)])
+        .find(|(_, level)| filter.would_enable(EVENT_TARGET, level));
     enabled.map_or(LogLevel::Error, |(level, _)| level)
 }
 
@@ -101,7 +112,9 @@ pub fn parse_filter(text: &str) -> Result<Targets, LogError> {
     let text = text.trim();
     let invalid = |reason: String| LogError::Filter { filter: text.to_owned(), reason };
     // `Targets` accepts any word as the name of a target, even a misspelled level.
-    let is_known = |directive: &str| directive.contains('=') || directive.to_ascii_lowercase().parse::<LogLevel>().is_ok();
+    let is_known = |directive: &str| {
+        directive.contains('=') || directive.to_ascii_lowercase().parse::<LogLevel>().is_ok()
+    };
     match text.split(',').find(|directive| !text.is_empty() && !is_known(directive)) {
         Some(unknown) => Err(invalid(format!("{unknown} is not known"))),
         None => rename_modules(if text.is_empty() { "info" } else { text })
@@ -110,10 +123,14 @@ pub fn parse_filter(text: &str) -> Result<Targets, LogError> {
     }
 }
 
-/// The filter in `RUST_LOG`. The variable may be meant for other programs: what is not a filter is ignored, and without a level for
-/// this program, it is `info`.
+/// The filter in `RUST_LOG`. The variable may be meant for other programs: what is not a filter is
+/// ignored, and without a level for this program, it is `info`.
 fn environment_filter(text: &str) -> Targets {
-    let valid: Vec<_> = text.split(',').map(str::trim).filter(|part| !part.is_empty() && parse_filter(part).is_ok()).collect();
+    let valid: Vec<_> = text
+        .split(',')
+        .map(str::trim)
+        .filter(|part| !part.is_empty() && parse_filter(part).is_ok())
+        .collect();
     let is_ours = |part: &&str| !part.contains('=') || part.starts_with("rumormill");
     let default = if valid.iter().any(is_ours) { "" } else { "info," };
     parse_filter(format!("{default}{}", valid.join(",")).trim_end_matches(',')).unwrap_or_default()
@@ -123,15 +140,23 @@ fn open(directory: &Path) -> Result<DailyFiles, LogError> {
     match DailyFiles::open(directory) {
         // The first record reports the failure, which ends once there is space.
         Err(error) if is_disk_full(&error) => Ok(DailyFiles::unopened(directory)),
-        opened => opened.map_err(|error| LogError::Directory { directory: directory.to_owned(), reason: error.to_string() }),
+        opened => opened.map_err(|error| LogError::Directory {
+            directory: directory.to_owned(),
+            reason: error.to_string(),
+        }),
     }
 }
 
 /// The size of all logs changed since midnight (UTC).
 fn bytes_written_today(directory: &Path) -> u64 {
-    let files = std::fs::read_dir(directory).into_iter().flatten().flatten().filter_map(|entry| entry.metadata().ok());
+    let files = std::fs::read_dir(directory)
+        .into_iter()
+        .flatten()
+        .flatten()
+        .filter_map(|entry| entry.metadata().ok());
     let today = today();
-    let changed_today = files.filter(|file| file.is_file() && file.modified().is_ok_and(|at| day(at) == today));
+    let changed_today =
+        files.filter(|file| file.is_file() && file.modified().is_ok_and(|at| day(at) == today));
     changed_today.fold(0, |sum, file| sum.saturating_add(file.len()))
 }
 

@@ -14,11 +14,19 @@ const TAIL: u64 = 32 * 1_024;
 
 /// The last lines of the log in a data directory, oldest first. There are none if it can't be read.
 pub(crate) fn last_lines(data_directory: &Path) -> Vec<(Time, LogLevel, String)> {
-    let tail = daily_files(&data_directory.join("logs")).pop().and_then(|path| read_tail(&path).ok()).unwrap_or_default();
+    let tail = daily_files(&data_directory.join("logs"))
+        .pop()
+        .and_then(|path| read_tail(&path).ok())
+        .unwrap_or_default();
     let text = String::from_utf8_lossy(&tail);
 
-    let mut lines: Vec<_> =
-        text.lines().rev().filter_map(parse).filter(|line| line.1 <= LogLevel::Info).take(LAST_LINES).collect();
+    let mut lines: Vec<_> = text
+        .lines()
+        .rev()
+        .filter_map(parse)
+        .filter(|line| line.1 <= LogLevel::Info)
+        .take(LAST_LINES)
+        .collect();
     lines.reverse();
     lines
 }
@@ -54,13 +62,22 @@ mod tests {
 
         let logs = directory.path().join("logs");
         fs::create_dir(&logs).unwrap();
-        let line = |number| format!("1970-01-01T00:00:07.000000Z  WARN rumormill::event: line: {number} node=al\n");
+        let line = |number| {
+            format!("1970-01-01T00:00:07.000000Z  WARN rumormill::event: line: {number} node=al\n")
+        };
         fs::write(logs.join("rumormill.1970-01-01.log"), line(9_999)).unwrap();
         let text: String = (0..1_000).map(line).collect();
-        fs::write(logs.join("rumormill.1970-01-02.log"), [text.as_bytes(), b"\xff\0\n1970-01-01T00:0"].concat()).unwrap();
+        fs::write(
+            logs.join("rumormill.1970-01-02.log"),
+            [text.as_bytes(), b"\xff\0\n1970-01-01T00:0"].concat(),
+        )
+        .unwrap();
 
         let lines = last_lines(directory.path());
         assert_eq!(lines.len(), LAST_LINES);
-        assert_eq!(lines.last(), Some(&(Time::from_millis(7_000), LogLevel::Warn, "line: 999".to_owned())));
+        assert_eq!(
+            lines.last(),
+            Some(&(Time::from_millis(7_000), LogLevel::Warn, "line: 999".to_owned()))
+        );
     }
 }

@@ -14,7 +14,9 @@ fn missing_directory_is_created_and_a_file_is_rejected() {
     assert_eq!(std::fs::read_dir(&directory).unwrap().count(), 1);
     let file = parent.path().join("file");
     std::fs::write(&file, "x").unwrap();
-    assert!(matches!(open(&file).unwrap_err(), LogError::Directory { directory, .. } if directory == file));
+    assert!(
+        matches!(open(&file).unwrap_err(), LogError::Directory { directory, .. } if directory == file)
+    );
 }
 
 #[test]
@@ -45,7 +47,9 @@ fn filters_are_levels_or_lists() {
         let filter = parse_filter(&format!("info,{earlier}=debug")).unwrap();
         assert!(filter.would_enable(current, &tracing::Level::DEBUG), "{earlier}");
     }
-    assert!(matches!(parse_filter("rumormill=loud"), Err(LogError::Filter { filter, .. }) if filter == "rumormill=loud"));
+    assert!(
+        matches!(parse_filter("rumormill=loud"), Err(LogError::Filter { filter, .. }) if filter == "rumormill=loud")
+    );
 }
 
 #[test]
@@ -53,7 +57,9 @@ fn each_day_has_a_limit() {
     let (day, mut written) = (Cell::new(5), Vec::new());
     let mut log = DailyLimit::new(&mut written, 3 << 20, || day.get());
     let mut failures = Vec::new();
-    for (priority, letter) in [(Priority::Routine, b'R'), (Priority::Warning, b'W'), (Priority::Payment, b'P')] {
+    for (priority, letter) in
+        [(Priority::Routine, b'R'), (Priority::Warning, b'W'), (Priority::Payment, b'P')]
+    {
         (0..40).for_each(|_| log.write(priority, &vec![letter; 1 << 20]));
         log.write(Priority::Routine, b"R");
         failures.push(log.failure.borrow().is_some());
@@ -64,29 +70,55 @@ fn each_day_has_a_limit() {
     let part = |letter: &str, mebibytes: usize, priority: Priority| {
         format!("{}{}\n", letter.repeat(mebibytes << 20), priority.limit().1)
     };
-    let parts = [part("R", 21, Priority::Routine), part("W", 6, Priority::Warning), part("P", 2, Priority::Payment)];
+    let parts = [
+        part("R", 21, Priority::Routine),
+        part("W", 6, Priority::Warning),
+        part("P", 2, Priority::Payment),
+    ];
     assert!(written == (parts.concat() + "next day").as_bytes());
 }
 
 #[test]
 fn generated_payments_share_a_line_and_those_of_users_have_their_own() {
     let (sender, written) = std::sync::mpsc::channel();
-    let record = move |priority, line: &[u8]| sender.send((priority, String::from_utf8_lossy(line).into_owned())).unwrap();
+    let record = move |priority, line: &[u8]| {
+        sender.send((priority, String::from_utf8_lossy(line).into_owned())).unwrap()
+    };
     let thread = WriterThread::start(record).unwrap();
-    let lines = registry().with(parse_filter("info").unwrap()).with(fmt::layer().with_writer(thread.records.clone()));
+    let lines = registry()
+        .with(parse_filter("info").unwrap())
+        .with(fmt::layer().with_writer(thread.records.clone()));
     let id = |number| TxId([number; 32]);
     let payment = |number, amount, status, is_kept| {
         let (from, to) = (AccountId([0xab; 32]), AccountId([2; 32]));
-        let transfer = Transfer { chain: ChainSpec::lab().chain, from, to, amount, fee: 1, nonce: 0 };
+        let transfer =
+            Transfer { chain: ChainSpec::lab().chain, from, to, amount, fee: 1, nonce: 0 };
         let is_received = status != PaymentStatus::Pending;
-        Event::Payment { id: id(number), transfer, status, is_kept, is_received, age: Duration::ZERO }
+        Event::Payment {
+            id: id(number),
+            transfer,
+            status,
+            is_kept,
+            is_received,
+            age: Duration::ZERO,
+        }
     };
     let submitted = |number, is_kept| {
-        [payment(number, 5, PaymentStatus::Pending, is_kept), Event::TransactionAccepted { id: id(number), from: None }]
+        [
+            payment(number, 5, PaymentStatus::Pending, is_kept),
+            Event::TransactionAccepted { id: id(number), from: None },
+        ]
     };
-    let received =
-        |number, amount, height| payment(number, amount, PaymentStatus::Confirmed { block: BlockId([0; 32]), height }, false);
-    let blocks = [received(0x33, 25, 7), received(0x44, 26, 7), received(0x55, 1, 7), received(0x66, 1, 8), Event::Stopped];
+    let received = |number, amount, height| {
+        payment(number, amount, PaymentStatus::Confirmed { block: BlockId([0; 32]), height }, false)
+    };
+    let blocks = [
+        received(0x33, 25, 7),
+        received(0x44, 26, 7),
+        received(0x55, 1, 7),
+        received(0x66, 1, 8),
+        Event::Stopped,
+    ];
     tracing::subscriber::with_default(lines, || {
         let mut log = EventLog::new(Names::new(&["alice".to_owned()]));
         for event in submitted(0x11, false).into_iter().chain(submitted(0x22, true)).chain(blocks) {
@@ -97,13 +129,18 @@ fn generated_payments_share_a_line_and_those_of_users_have_their_own() {
     let expected = [
         (Priority::Payment, "submitted transaction 22222222"),
         (Priority::Payment, "44444444"),
-        (Priority::Routine, "2 small payments in block 7; from abababab: 33333333 0.25, 55555555 0.01"),
+        (
+            Priority::Routine,
+            "2 small payments in block 7; from abababab: 33333333 0.25, 55555555 0.01",
+        ),
         (Priority::Payment, "66666666"),
         (Priority::Routine, "stopped"),
     ];
     let written: Vec<_> = written.iter().collect();
-    let is_expected =
-        written.iter().zip(expected).all(|((priority, line), wanted)| *priority == wanted.0 && line.contains(wanted.1));
+    let is_expected = written
+        .iter()
+        .zip(expected)
+        .all(|((priority, line), wanted)| *priority == wanted.0 && line.contains(wanted.1));
     assert!(is_expected && written.len() == expected.len(), "{written:#?}");
 }
 
@@ -113,7 +150,8 @@ fn lost_records_are_a_failure_until_the_next_one_is_written() {
     struct Disk<'a>(&'a Cell<usize>);
     impl Write for Disk<'_> {
         fn write(&mut self, record: &[u8]) -> std::io::Result<usize> {
-            let left = self.0.get().checked_sub(record.len()).ok_or(std::io::ErrorKind::StorageFull)?;
+            let left =
+                self.0.get().checked_sub(record.len()).ok_or(std::io::ErrorKind::StorageFull)?;
             self.0.set(left);
             Ok(record.len())
         }
@@ -133,7 +171,9 @@ fn lost_records_are_a_failure_until_the_next_one_is_written() {
     assert!(!write("1234567").0, "the same again");
     room.set(1_000);
     assert_eq!(write("12345"), (true, String::new()));
-    assert!(matches!(write("a record beyond the limit"), (true, error) if error.contains("nothing more until midnight")));
+    assert!(
+        matches!(write("a record beyond the limit"), (true, error) if error.contains("nothing more until midnight"))
+    );
     day.set(6);
     assert_eq!(write("next day"), (true, String::new()));
 }
@@ -159,18 +199,29 @@ fn environment_filter_ignores_what_is_not_for_this_program() {
 #[test]
 fn lines_have_the_names_of_screens_and_a_failing_address_has_one() {
     let (sender, written) = std::sync::mpsc::channel();
-    let thread =
-        WriterThread::start(move |_, line: &[u8]| sender.send(String::from_utf8_lossy(line).into_owned()).unwrap()).unwrap();
-    let lines =
-        registry().with(parse_filter("info").unwrap()).with(fmt::layer().with_writer(thread.records.clone()).with_ansi(false));
+    let thread = WriterThread::start(move |_, line: &[u8]| {
+        sender.send(String::from_utf8_lossy(line).into_owned()).unwrap()
+    })
+    .unwrap();
+    let lines = registry()
+        .with(parse_filter("info").unwrap())
+        .with(fmt::layer().with_writer(thread.records.clone()).with_ansi(false));
 
     let own = NodeId([0xcd; 32]);
     let peer = NodeId([0xab; 32]);
     let address = ([127, 0, 0, 1], 8081).into();
-    let failure = Event::DialFailed { address, reason: DialError::Refused, retry_in: Duration::from_secs(1) };
+    let failure =
+        Event::DialFailed { address, reason: DialError::Refused, retry_in: Duration::from_secs(1) };
     let agent = "rumormill/0.1.4 (bob)".to_owned();
     let events = [
-        Event::Started { id: own, height: 0, tip: BlockId([0; 32]), balance: 0, max_peers: 8, mining: None },
+        Event::Started {
+            id: own,
+            height: 0,
+            tip: BlockId([0; 32]),
+            balance: 0,
+            max_peers: 8,
+            mining: None,
+        },
         Event::Listening { address: ([127, 0, 0, 1], 8080).into() },
         failure.clone(),
         failure,
@@ -186,7 +237,9 @@ fn lines_have_the_names_of_screens_and_a_failing_address_has_one() {
     drop(thread);
 
     let text: String = written.iter().collect();
-    for expected in ["cannot connect", "new peer bob at", "id abababab", "the ban of bob has ended node=:8080"] {
+    for expected in
+        ["cannot connect", "new peer bob at", "id abababab", "the ban of bob has ended node=:8080"]
+    {
         assert_eq!(text.matches(expected).count(), 1, "{expected} in\n{text}");
     }
 }

@@ -1,4 +1,5 @@
-//! The queue of `tracing-appender`, which spares nodes the wait for the disk, with room for the records of higher priorities.
+//! The queue of `tracing-appender`, which spares nodes the wait for the disk, with room for the
+//! records of higher priorities.
 
 use super::Priority;
 use rumormill_node::util::catch_panic;
@@ -85,7 +86,9 @@ impl<F: FnMut(Priority, &[u8])> Write for Output<F> {
             (self.write)(Priority::ALL[usize::from(*priority)], record);
         }
         if let dropped @ 1.. = self.counts.dropped.swap(0, Ordering::Relaxed) {
-            let note = format!("{dropped} records are missing: they came faster than they could be written\n");
+            let note = format!(
+                "{dropped} records are missing: they came faster than they could be written\n"
+            );
             (self.write)(Priority::Warning, note.as_bytes());
         }
         self.counts.waiting.fetch_sub(1, Ordering::Relaxed);
@@ -107,10 +110,15 @@ impl WriterThread {
     pub(super) fn start(write: impl FnMut(Priority, &[u8]) + Send + 'static) -> io::Result<Self> {
         let counts = Arc::new(Counts::default());
         let output = Output { write, counts: Arc::clone(&counts) };
-        let builder = NonBlockingBuilder::default().buffered_lines_limit(WAITING_RECORDS).thread_name("log");
+        let builder =
+            NonBlockingBuilder::default().buffered_lines_limit(WAITING_RECORDS).thread_name("log");
         // The builder panics if the system refuses a thread.
-        let (queue, guard) = catch_panic(|| builder.finish(output)).ok_or(io::ErrorKind::QuotaExceeded)?;
-        Ok(Self { records: Records { queue, counts, priority: Priority::Routine }, guard: Some(guard) })
+        let (queue, guard) =
+            catch_panic(|| builder.finish(output)).ok_or(io::ErrorKind::QuotaExceeded)?;
+        Ok(Self {
+            records: Records { queue, counts, priority: Priority::Routine },
+            guard: Some(guard),
+        })
     }
 }
 
@@ -137,8 +145,10 @@ mod tests {
     fn busy_disk_delays_nobody_and_only_routine_records_are_missing() {
         // The disk is busy until the test takes what it is given.
         let (disk, written) = sync_channel(0);
-        let thread =
-            WriterThread::start(move |_, record| disk.send(String::from_utf8_lossy(record).into_owned()).unwrap()).unwrap();
+        let thread = WriterThread::start(move |_, record| {
+            disk.send(String::from_utf8_lossy(record).into_owned()).unwrap()
+        })
+        .unwrap();
         let lines = tracing_subscriber::fmt::layer().with_writer(thread.records.clone());
         let count = 3 * WAITING_RECORDS;
         tracing::subscriber::with_default(tracing_subscriber::registry().with(lines), || {
@@ -150,7 +160,10 @@ mod tests {
             std::iter::from_fn(|| Some(written.recv_timeout(Duration::from_secs(60)).unwrap()))
                 .take_while(|record| !record.contains("a payment"))
                 .partition(|record| record.contains("records are missing"));
-        let missing: usize = notes.iter().map(|note| note.split(' ').next().unwrap().parse::<usize>().unwrap()).sum();
+        let missing: usize = notes
+            .iter()
+            .map(|note| note.split(' ').next().unwrap().parse::<usize>().unwrap())
+            .sum();
         assert!(missing >= WAITING_RECORDS, "{missing}");
         assert_eq!(whole.len() + missing, count + 1);
         assert!(whole.last().unwrap().contains("a warning"));

@@ -7,7 +7,8 @@ use rumormill_node::Node;
 use rumormill_node::proto::{EventSink, NodeEvent};
 use rumormill_scenario::run::OwnFaults;
 use rumormill_scenario::state::model::{
-    Answer, Capability, FaultRequest, Host, HostCommand, HostReport, NodeRequest, PlaybackRequest, Receipt, RunRequest, Undoable,
+    Answer, Capability, FaultRequest, Host, HostCommand, HostReport, NodeRequest, PlaybackRequest,
+    Receipt, RunRequest, Undoable,
 };
 use rumormill_scenario::state::{ConversationReader, RunEvent};
 use std::sync::Arc;
@@ -60,7 +61,17 @@ impl<'a> NodeHost<'a> {
 
         let faults = OwnFaults::new(host, &name);
         let practice_peers = PracticePeers::new(practice, node);
-        Self { host, node, name, outputs, payments, practice_peers, faults, next_undo: None, conversation: None }
+        Self {
+            host,
+            node,
+            name,
+            outputs,
+            payments,
+            practice_peers,
+            faults,
+            next_undo: None,
+            conversation: None,
+        }
     }
 
     /// Returns `None` if the command needs no answer.
@@ -107,14 +118,17 @@ impl<'a> NodeHost<'a> {
 
     async fn perform_on_run(&mut self, request: &RunRequest) -> Answer {
         let missing = match *request {
-            RunRequest::AllMining { is_on } => return self.perform_on_node(&NodeRequest::Mining { is_on }).await,
+            RunRequest::AllMining { is_on } => {
+                return self.perform_on_node(&NodeRequest::Mining { is_on }).await;
+            }
             RunRequest::ToggleTraffic => return Ok(self.toggle_payments()),
 
             RunRequest::Topology(_) => Capability::Topology,
             RunRequest::Dismiss(_) => Capability::Dismiss,
-            RunRequest::HashRate { .. } | RunRequest::SavePreset(_) | RunRequest::SaveChains | RunRequest::RestoreChains(_) => {
-                Capability::ClusterFaults
-            }
+            RunRequest::HashRate { .. }
+            | RunRequest::SavePreset(_)
+            | RunRequest::SaveChains
+            | RunRequest::RestoreChains(_) => Capability::ClusterFaults,
         };
         Err(self.host.refusal(missing))
     }

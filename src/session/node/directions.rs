@@ -9,8 +9,8 @@ use std::convert::Infallible;
 use std::net::{IpAddr, SocketAddr};
 use std::path::Path;
 
-/// Gives the dashboard its directions, and new ones whenever this machine's address changes. `cluster` is the value of `--cluster`,
-/// and `listening` the address that the node has got.
+/// Gives the dashboard its directions, and new ones whenever this machine's address changes.
+/// `cluster` is the value of `--cluster`, and `listening` the address that the node has got.
 pub(super) async fn keep_current(
     plan: &StartPlan<'_>,
     settings: &Settings,

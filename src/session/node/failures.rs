@@ -1,4 +1,5 @@
-//! Parts of a node that don't work as the user wants. The node runs without them, and shows each as one of its problems.
+//! Parts of a node that don't work as the user wants. The node runs without them, and shows each as
+//! one of its problems.
 
 use crate::output::write_stderr;
 use crate::session::log::LogGuard;

@@ -1,4 +1,5 @@
-//! The data directory of a node that joins a cluster. It is used only if it has no chain yet, or that of this very cluster.
+//! The data directory of a node that joins a cluster. It is used only if it has no chain yet, or
+//! that of this very cluster.
 
 use super::plan::Network;
 use crate::rpc::Fingerprint;
@@ -9,7 +10,8 @@ use rumormill_node::store::{DataDirectory, DiskStore, StoreError};
 use rumormill_scenario::values::shell;
 use std::path::Path;
 
-/// Has the fingerprint of the directory, and the realm in which its node last ran. The store can't tell a cluster from its copy.
+/// Has the fingerprint of the directory, and the realm in which its node last ran. The store can't
+/// tell a cluster from its copy.
 const REALM_FILE: &str = "cluster-realm";
 const MAX_FILE: u64 = 1_024;
 const CHOOSE_ANOTHER: &str = "Choose another directory";
@@ -23,13 +25,17 @@ pub(super) enum Claim {
 pub(super) fn claim(path: &Path, network: &Network) -> Result<Claim, StoreError> {
     let refused = |reason: &str, remedy: &str| {
         let path = path.display();
-        Ok(Claim::Refused(format!("--data-dir {path}: {reason}, so this node runs in memory, with a new key. {remedy}")))
+        Ok(Claim::Refused(format!(
+            "--data-dir {path}: {reason}, so this node runs in memory, with a new key. {remedy}"
+        )))
     };
     if check_room_for_node(path).is_err() {
         return refused("it belongs to a cluster", CHOOSE_ANOTHER);
     }
     let directory = match DataDirectory::open(path) {
-        Err(StoreError::Locked { .. }) => return refused("it is in use by another process", CHOOSE_ANOTHER),
+        Err(StoreError::Locked { .. }) => {
+            return refused("it is in use by another process", CHOOSE_ANOTHER);
+        }
         result => result?,
     };
 
@@ -41,9 +47,16 @@ pub(super) fn claim(path: &Path, network: &Network) -> Result<Claim, StoreError>
         if let Err(StoreError::OtherChain { .. }) = DiskStore::open(path, &network.spec) {
             return refused("it holds another chain", CHOOSE_ANOTHER);
         }
-        if last_realm(path, &fingerprint).is_some_and(|last| last != realm && last != running_realm) {
-            let reset = format!("{} store reset {}", shell::program(), shell::quote(&path.to_string_lossy()));
-            let remedy = format!("To keep the old key and follow this copy, run `{reset}` and restart the node");
+        if last_realm(path, &fingerprint).is_some_and(|last| last != realm && last != running_realm)
+        {
+            let reset = format!(
+                "{} store reset {}",
+                shell::program(),
+                shell::quote(&path.to_string_lossy())
+            );
+            let remedy = format!(
+                "To keep the old key and follow this copy, run `{reset}` and restart the node"
+            );
             return refused("it holds the chain of another copy of this cluster", &remedy);
         }
     }
@@ -53,7 +66,8 @@ pub(super) fn claim(path: &Path, network: &Network) -> Result<Claim, StoreError>
     Ok(Claim::Granted(directory))
 }
 
-/// `None` if the directory has been copied or moved since, as it is along with its cluster. It is then free to join any copy.
+/// `None` if the directory has been copied or moved since, as it is along with its cluster. It is
+/// then free to join any copy.
 fn last_realm(path: &Path, fingerprint: &str) -> Option<String> {
     let text = read_text(&path.join(REALM_FILE), MAX_FILE).ok()?;
     let (written_in, realm) = text.split_once(' ')?;

@@ -32,12 +32,12 @@ pub(crate) struct RunArguments {
     /// Record the run to a new file, for `rumormill replay`
     #[arg(long, value_name = "FILE")]
     record: Option<PathBuf>,
-    /// Send peers this many automatic payments a second, as long as the node has more than 10 coins. Press T on the dashboard to
-    /// start or stop them
+    /// Send peers this many automatic payments a second, as long as the node has more than 10
+    /// coins. Press T on the dashboard to start or stop them
     #[arg(long, value_name = "RATE", value_parser = sample_payments::parse_rate, allow_negative_numbers = true)]
     traffic: Option<f64>,
-    /// Join a cluster that runs on sockets. Give its data directory or process id, as shown on its dashboard. Without --data-dir,
-    /// the node keeps everything in memory
+    /// Join a cluster that runs on sockets. Give its data directory or process id, as shown on its
+    /// dashboard. Without --data-dir, the node keeps everything in memory
     #[arg(long, value_name = "DIR|PID")]
     cluster: Option<PathBuf>,
     #[command(flatten)]
@@ -60,7 +60,8 @@ pub(crate) fn run(
     arguments.display.check()?;
     let runtime = start_runtime(thread_count())?;
     let result = runtime.block_on(run_steps(configuration, arguments, protocols, shutdown));
-    // Does not wait for a database that is still being opened or repaired: it survives that like a kill.
+    // Does not wait for a database that is still being opened or repaired: it survives that like a
+    // kill.
     runtime.shutdown_background();
     result
 }
@@ -94,7 +95,13 @@ async fn run_steps(
 
     let outputs = &session.shared.outputs;
     let cluster = arguments.cluster.as_deref();
-    let directions = directions::keep_current(&plan, &configuration.settings, cluster, running.node.address(), outputs);
+    let directions = directions::keep_current(
+        &plan,
+        &configuration.settings,
+        cluster,
+        running.node.address(),
+        outputs,
+    );
     let reason = tokio::select! {
         never = directions, if plan.session.has_dashboard() => match never {},
         reason = serve::serve(&plan, arguments.traffic, &mut running, outputs, shutdown) => reason,
@@ -123,7 +130,10 @@ async fn unless_shut_down<T>(shutdown: &Shutdown, work: impl Future<Output = T>)
 /// The id of the node with these settings. Creates its key if it has none.
 pub(crate) fn stored_id(settings: &Settings) -> Result<NodeId, CliError> {
     if settings.ephemeral {
-        return Err(CliError::Usage("--print-id: an ephemeral node has another id at each start. Omit --ephemeral".to_owned()));
+        return Err(CliError::Usage(
+            "--print-id: an ephemeral node has another id at each start. Omit --ephemeral"
+                .to_owned(),
+        ));
     }
     Ok(Home::open(&Location::of(settings))?.keys.node_id())
 }

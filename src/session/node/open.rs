@@ -1,4 +1,5 @@
-//! Opens what a node needs before it starts: its data directory and key, and all that takes its events.
+//! Opens what a node needs before it starts: its data directory and key, and all that takes its
+//! events.
 
 use super::failures::{LOG, PartFailures};
 use super::guest_directory::{self, Claim};
@@ -38,7 +39,10 @@ pub(super) struct NodeSession {
     journal: Option<JournalWriter>,
 }
 
-pub(super) fn open(plan: &StartPlan<'_>, shutdown: &Shutdown) -> Result<(Home, NodeSession), CliError> {
+pub(super) fn open(
+    plan: &StartPlan<'_>,
+    shutdown: &Shutdown,
+) -> Result<(Home, NodeSession), CliError> {
     let mut failures = PartFailures::default();
     for failure in &plan.failures {
         failures.add(failure.part, failure.error.clone());
@@ -60,13 +64,16 @@ pub(super) fn open(plan: &StartPlan<'_>, shutdown: &Shutdown) -> Result<(Home, N
     });
 
     let info = plan.run_info(&home.keys.node_id(), system_time());
-    let shared = Session::open(&plan.session, info, RunClock::default(), failures.on_recording_failed())?;
+    let shared =
+        Session::open(&plan.session, info, RunClock::default(), failures.on_recording_failed())?;
 
     // The journal is opened before the store, so that it can record why that fails.
     let mut journal = None;
     if let Some(run) = &shared.outputs.state {
         let outputs = Arc::clone(&shared.outputs);
-        let writer = JournalWriter::start(Arc::clone(run), home.path(), move |control| outputs.control(control));
+        let writer = JournalWriter::start(Arc::clone(run), home.path(), move |control| {
+            outputs.control(control)
+        });
         journal = Some(writer.map_err(CliError::thread)?);
         journal::show_last_lines(run, last_lines);
     }
@@ -89,12 +96,14 @@ fn open_home(plan: &StartPlan<'_>, failures: &mut PartFailures) -> Result<Home, 
 /// Raises the limit on open files for all of a node's connections.
 fn raise_file_limit(config: &Config) -> Result<(), String> {
     let connections = config.max_inbound + config.max_outbound;
-    let needed = (connections + PENDING_INBOUND + PENDING_DIALS) as u64 + open_files::BESIDE_CONNECTIONS;
+    let needed =
+        (connections + PENDING_INBOUND + PENDING_DIALS) as u64 + open_files::BESIDE_CONNECTIONS;
     match open_files::raise(needed) {
         None => Ok(()),
         Some(allowed) => Err(format!(
-            "{connections} connections (--max-inbound plus --max-outbound) need up to {needed} open files, but this system allows \
-             {allowed}. Raise the limit (ulimit -n {needed}, or LimitNOFILE= in a systemd unit), or allow fewer connections"
+            "{connections} connections (--max-inbound plus --max-outbound) need up to {needed} \
+             open files, but this system allows {allowed}. Raise the limit (ulimit -n {needed}, \
+             or LimitNOFILE= in a systemd unit), or allow fewer connections"
         )),
     }
 }
@@ -106,7 +115,12 @@ fn introduce(plan: &StartPlan<'_>, session: &Session) {
     }
     if let Some(text) = plan.notice {
         write_stderr(format_args!("{text}"));
-        let line = RunEvent::Log { level: LogLevel::Info, node: Some(0), target: "net".to_owned(), text: text.to_owned() };
+        let line = RunEvent::Log {
+            level: LogLevel::Info,
+            node: Some(0),
+            target: "net".to_owned(),
+            text: text.to_owned(),
+        };
         session.outputs.control(line);
     }
 }
@@ -137,11 +151,14 @@ impl Home {
 
 fn open_default(network: Option<&NetworkName>, port: u16) -> Result<DataDirectory, CliError> {
     match DataDirectory::open_first(&data_directories(network, port)?) {
-        // The node that has this directory has the port too, so another directory alone wouldn't help.
+        // The node that has this directory has the port too, so another directory alone wouldn't
+        // help.
         Err(StoreError::Locked { path, pid }) if port != 0 => {
             let holder = pid.map(|pid| format!(" (pid {pid})")).unwrap_or_default();
             let path = path.display();
-            Err(CliError::Runtime(format!("{path} is in use by another process{holder}. Stop it, or choose another port")))
+            Err(CliError::Runtime(format!(
+                "{path} is in use by another process{holder}. Stop it, or choose another port"
+            )))
         }
         result => Ok(result?),
     }
@@ -153,7 +170,10 @@ impl NodeSession {
         let mut sinks = self.shared.outputs.sinks();
 
         if self.log.is_some() {
-            let mut names = Names::of_run(&RunInfo { nodes: vec![plan.log_name_for(id)], ..self.shared.info.clone() });
+            let mut names = Names::of_run(&RunInfo {
+                nodes: vec![plan.log_name_for(id)],
+                ..self.shared.info.clone()
+            });
             names.set_peers(&plan.network.members);
             let log = Mutex::new(EventLog::new(names));
             sinks.push(Arc::new(move |event| lock(&log).add(event)));

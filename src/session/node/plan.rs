@@ -18,8 +18,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-const WITHOUT_UPNP: &str = "--upnp: this program was built without UPnP, so others can dial the node only if the port is \
-                            forwarded. Build it with `cargo build --release --features upnp`";
+const WITHOUT_UPNP: &str = "--upnp: this program was built without UPnP, so others can dial the \
+                            node only if the port is forwarded. Build it with `cargo build \
+                            --release --features upnp`";
 
 pub(super) enum NodeKind {
     /// Its settings choose its chain.
@@ -34,7 +35,8 @@ pub(super) struct StartPlan<'a> {
     pub network: Network,
     pub location: Location,
     pub plot: Plot,
-    /// The configuration of the state machine. [`super::start`] adds what depends on the node's key and plot.
+    /// The configuration of the state machine. [`super::start`] adds what depends on the node's key
+    /// and plot.
     pub config: Config,
     pub miner_threads: NonZeroUsize,
     /// The address that the user wants for peers.
@@ -95,17 +97,26 @@ pub(super) enum Plot {
 }
 
 impl<'a> StartPlan<'a> {
-    pub(super) fn new(configuration: &Configuration, kind: NodeKind, session: SessionPlan<'a>) -> Self {
+    pub(super) fn new(
+        configuration: &Configuration,
+        kind: NodeKind,
+        session: SessionPlan<'a>,
+    ) -> Self {
         let settings = &configuration.settings;
         let (network, location) = match kind {
             NodeKind::Standalone => (Network::named_by(settings), Location::of(settings)),
-            NodeKind::InCluster(cluster) => (Network::of_cluster(cluster), Location::of_guest(settings)),
+            NodeKind::InCluster(cluster) => {
+                (Network::of_cluster(cluster), Location::of_guest(settings))
+            }
         };
 
         let rpc = settings.rpc_address();
         // The journal in a data directory is a part of the state.
         let keeps_journal = !matches!(location, Location::Memory);
-        let has_state_readers = rpc.is_some() || settings.join.is_some() || keeps_journal || session.falls_back_to_log();
+        let has_state_readers = rpc.is_some()
+            || settings.join.is_some()
+            || keeps_journal
+            || session.falls_back_to_log();
 
         Self {
             name: settings.name.as_ref().map(|name| name.0.clone()),
@@ -113,7 +124,8 @@ impl<'a> StartPlan<'a> {
             network,
             location,
             plot: Plot::of(settings),
-            miner_threads: NonZeroUsize::new(settings.miner_threads.0 as usize).unwrap_or(NonZeroUsize::MIN),
+            miner_threads: NonZeroUsize::new(settings.miner_threads.0 as usize)
+                .unwrap_or(NonZeroUsize::MIN),
             listen: settings.listen_address(),
             rpc,
             uses_upnp: settings.upnp && cfg!(feature = "upnp"),
@@ -141,7 +153,11 @@ impl<'a> StartPlan<'a> {
     }
 
     pub(super) fn host(&self) -> Host {
-        let joined = if self.class.is_some() { Some(HostKind::Class) } else { self.network.entry.map(|_| HostKind::Cluster) };
+        let joined = if self.class.is_some() {
+            Some(HostKind::Class)
+        } else {
+            self.network.entry.map(|_| HostKind::Cluster)
+        };
         let has_proof_of_work = self.network.spec.seal == SealKind::Work;
         Host { has_proof_of_work, is_public: !self.is_in_lab, joined, ..Host::single_node() }
     }
@@ -265,7 +281,10 @@ fn failures(configuration: &Configuration) -> Vec<PartFailure> {
 
 fn notice(settings: &Settings) -> Option<&'static str> {
     let cannot_punch = cfg!(windows) && settings.hole_punching && !settings.listen.is_loopback();
-    cannot_punch.then_some("there is no hole punching on Windows: behind a router, this node has only the peers that it can dial")
+    cannot_punch.then_some(
+        "there is no hole punching on Windows: behind a router, this node has only the peers that \
+         it can dial",
+    )
 }
 
 #[cfg(test)]
@@ -279,16 +298,23 @@ mod tests {
     use rumormill_scenario::state::model::Capability;
     use std::path::Path;
 
-    /// Checks the plan of `rumormill node` with these arguments, on a terminal unless they say otherwise.
+    /// Checks the plan of `rumormill node` with these arguments, on a terminal unless they say
+    /// otherwise.
     fn check_plan(kind: NodeKind, arguments: &str, check: impl FnOnce(&StartPlan<'_>)) {
-        let command = DisplayArguments::augment_args(ConfigArguments::augment_args(Command::new("node")));
+        let command =
+            DisplayArguments::augment_args(ConfigArguments::augment_args(Command::new("node")));
         let matches = command.no_binary_name(true).get_matches_from(arguments.split(' '));
         let config = ConfigArguments::from_arg_matches(&matches).unwrap();
-        let configuration = Configuration::load(config, &matches, std::iter::empty(), |_, _| None).unwrap();
+        let configuration =
+            Configuration::load(config, &matches, std::iter::empty(), |_, _| None).unwrap();
 
         let display = DisplayArguments::from_arg_matches(&matches).unwrap();
         let format = matches.get_flag("headless").then_some(Format::Plain);
-        check(&StartPlan::new(&configuration, kind, SessionPlan { format, ..SessionPlan::new(&display, None) }));
+        check(&StartPlan::new(
+            &configuration,
+            kind,
+            SessionPlan { format, ..SessionPlan::new(&display, None) },
+        ));
     }
 
     fn address(port: u16) -> SocketAddr {
@@ -300,7 +326,11 @@ mod tests {
         check_plan(NodeKind::Standalone, "8081 127.0.0.1:8080", |plan| {
             assert_eq!(plan.listen, address(8081));
             assert_eq!(plan.config.bootstrap, [address(8080)]);
-            assert!(matches!(plan.location, Location::Default { network: None, port: 8081 }), "{:?}", plan.location);
+            assert!(
+                matches!(plan.location, Location::Default { network: None, port: 8081 }),
+                "{:?}",
+                plan.location
+            );
             assert_eq!(plan.plot, Plot::Unused);
             assert!(plan.failures.is_empty());
         });
@@ -320,9 +350,14 @@ mod tests {
 
     #[test]
     fn practice_peers_are_only_for_a_lab_node_on_its_own() {
-        check_plan(NodeKind::Standalone, "8081 8080", |plan| assert!(plan.host().can(Capability::PracticePeers)));
+        check_plan(NodeKind::Standalone, "8081 8080", |plan| {
+            assert!(plan.host().can(Capability::PracticePeers))
+        });
 
-        let guest = NodeKind::InCluster(cluster(Arc::new(ChainSpec::lab()), (NodeId::default(), "n0".to_owned())));
+        let guest = NodeKind::InCluster(cluster(
+            Arc::new(ChainSpec::lab()),
+            (NodeId::default(), "n0".to_owned()),
+        ));
         let refusals = [
             (NodeKind::Standalone, "--join 127.0.0.1:7000", "not in a class"),
             (guest, "8081", "not as a cluster's guest"),
@@ -332,7 +367,8 @@ mod tests {
         ];
         for (kind, arguments, reason) in refusals {
             check_plan(kind, arguments, |plan| {
-                let refusal = plan.host().require(Capability::PracticePeers).unwrap_err().to_string();
+                let refusal =
+                    plan.host().require(Capability::PracticePeers).unwrap_err().to_string();
                 assert!(refusal.contains(reason), "{arguments}: {refusal}");
             });
         }
@@ -344,16 +380,24 @@ mod tests {
         let spec = Arc::new(ChainName::Space.spec());
         let cluster = cluster(Arc::clone(&spec), member.clone());
 
-        check_plan(NodeKind::InCluster(cluster), "8081 8080 --network monday --data-dir mine", |plan| {
-            assert!(Arc::ptr_eq(&plan.network.spec, &spec));
-            assert!(matches!(&plan.location, Location::Guest(path) if path.ends_with("mine")), "{:?}", plan.location);
-            assert_eq!(plan.config.bootstrap, [address(8080), address(9000)]);
+        check_plan(
+            NodeKind::InCluster(cluster),
+            "8081 8080 --network monday --data-dir mine",
+            |plan| {
+                assert!(Arc::ptr_eq(&plan.network.spec, &spec));
+                assert!(
+                    matches!(&plan.location, Location::Guest(path) if path.ends_with("mine")),
+                    "{:?}",
+                    plan.location
+                );
+                assert_eq!(plan.config.bootstrap, [address(8080), address(9000)]);
 
-            let info = plan.run_info(&member.0, Time(0));
-            assert_eq!(info.transport.as_deref(), Some("plain"));
-            assert_eq!((info.chain, info.network), (None, None));
-            assert_eq!(plan.network.members, [member]);
-        });
+                let info = plan.run_info(&member.0, Time(0));
+                assert_eq!(info.transport.as_deref(), Some("plain"));
+                assert_eq!((info.chain, info.network), (None, None));
+                assert_eq!(plan.network.members, [member]);
+            },
+        );
     }
 
     #[test]
@@ -366,15 +410,23 @@ mod tests {
             ("--headless --ephemeral --no-rpc --join 127.0.0.1:7000", true),
         ];
         for (arguments, has_state) in cases {
-            check_plan(NodeKind::Standalone, arguments, |plan| assert_eq!(plan.session.has_state(), has_state, "{arguments}"));
+            check_plan(NodeKind::Standalone, arguments, |plan| {
+                assert_eq!(plan.session.has_state(), has_state, "{arguments}")
+            });
         }
     }
 
     #[test]
     fn plot_is_used_only_on_a_chain_of_space() {
-        check_plan(NodeKind::Standalone, "--chain space", |plan| assert_eq!(plan.plot, Plot::Default));
+        check_plan(NodeKind::Standalone, "--chain space", |plan| {
+            assert_eq!(plan.plot, Plot::Default)
+        });
         check_plan(NodeKind::Standalone, "--chain space --plot big", |plan| {
-            assert!(matches!(&plan.plot, Plot::Given(path) if path.ends_with(Path::new("big"))), "{:?}", plan.plot);
+            assert!(
+                matches!(&plan.plot, Plot::Given(path) if path.ends_with(Path::new("big"))),
+                "{:?}",
+                plan.plot
+            );
         });
     }
 

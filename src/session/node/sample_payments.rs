@@ -19,8 +19,15 @@ pub(super) const RESERVE: u64 = 1_000;
 
 /// Parses the payments a second.
 pub(super) fn parse_rate(text: &str) -> Result<f64, String> {
-    let rate = text.strip_suffix("/s").unwrap_or(text).parse().ok().filter(|rate| RATES.contains(rate));
-    rate.ok_or_else(|| format!("write the payments a second, from {} to {}, as in --traffic 0.5", RATES.start(), RATES.end()))
+    let rate =
+        text.strip_suffix("/s").unwrap_or(text).parse().ok().filter(|rate| RATES.contains(rate));
+    rate.ok_or_else(|| {
+        format!(
+            "write the payments a second, from {} to {}, as in --traffic 0.5",
+            RATES.start(),
+            RATES.end()
+        )
+    })
 }
 
 pub(super) struct SamplePayments {
@@ -51,7 +58,11 @@ impl SamplePayments {
             return "stops its automatic payments".to_owned();
         }
         self.timer = Some(timer::every(Duration::from_secs_f64(1.0 / self.rate), Instant::now()));
-        format!("sends automatic payments to its peers, {} a second, while it has more than {} coins", self.rate, RESERVE / 100)
+        format!(
+            "sends automatic payments to its peers, {} a second, while it has more than {} coins",
+            self.rate,
+            RESERVE / 100
+        )
     }
 
     /// Waits until the next payment is due.
@@ -81,15 +92,22 @@ pub(super) async fn send(node: &Node, to: AccountId, number: u64) -> Result<(), 
     let next_nonce = node.query(move |state| state.next_nonce(&own)).await?;
 
     if can_pay(account.balance, next_nonce.saturating_sub(account.nonce)) {
-        node.command(Command::SampleTransfer { to, amount: 1 + number * 7 % MAX_SAMPLE_PAYMENT, fee: 1 + number % MAX_FEE });
+        node.command(Command::SampleTransfer {
+            to,
+            amount: 1 + number * 7 % MAX_SAMPLE_PAYMENT,
+            fee: 1 + number % MAX_FEE,
+        });
     }
     Ok(())
 }
 
-/// Whether the mempool takes another payment after those that wait. While nobody mines, each rejected one would be a warning.
+/// Whether the mempool takes another payment after those that wait. While nobody mines, each
+/// rejected one would be a warning.
 fn can_pay(balance: u64, waiting: u64) -> bool {
     // The other half of the nonces is left for the user.
-    balance > RESERVE && waiting < POOL_ACCOUNT_CHAIN / 2 && (waiting + 1) * (MAX_SAMPLE_PAYMENT + MAX_FEE) <= balance
+    balance > RESERVE
+        && waiting < POOL_ACCOUNT_CHAIN / 2
+        && (waiting + 1) * (MAX_SAMPLE_PAYMENT + MAX_FEE) <= balance
 }
 
 #[cfg(test)]
@@ -101,14 +119,19 @@ mod tests {
     fn rate_is_within_its_limits() {
         assert_eq!(["0.5", "2/s"].map(parse_rate), [Ok(0.5), Ok(2.0)]);
         for invalid in ["0", "-1", "101", "NaN", "inf", "fast", ""] {
-            assert!(parse_rate(invalid).is_err_and(|error| error.contains("--traffic 0.5")), "{invalid}");
+            assert!(
+                parse_rate(invalid).is_err_and(|error| error.contains("--traffic 0.5")),
+                "{invalid}"
+            );
         }
     }
 
     #[test]
     fn payments_stop_before_the_mempool_rejects_them() {
         assert!(can_pay(RESERVE + 1, 20) && !can_pay(RESERVE, 0));
-        assert!(!can_pay(100 * MAX_SAMPLE_PAYMENT, 100) && !can_pay(u64::MAX, POOL_ACCOUNT_CHAIN - 1));
+        assert!(
+            !can_pay(100 * MAX_SAMPLE_PAYMENT, 100) && !can_pay(u64::MAX, POOL_ACCOUNT_CHAIN - 1)
+        );
     }
 
     #[tokio::test(start_paused = true)]

@@ -1,5 +1,5 @@
-//! Looks after a running node until the shutdown: passes commands to it, ends its faults, reads its counters, and times its sample
-//! payments and those of its practice peers.
+//! Looks after a running node until the shutdown: passes commands to it, ends its faults, reads its
+//! counters, and times its sample payments and those of its practice peers.
 //!
 //! Networking, mining and sync are not here. They run in the node's own task.
 

@@ -67,7 +67,9 @@ pub(super) async fn start(
     let (builder, instructions) = with_class(builder, plan, session);
     let node = builder.spawn().await.map_err(|error| start_error(&error))?;
 
-    if let Some(deletion) = directory.as_deref().and_then(|directory| DeletionWatch::new(directory, CHAIN_FILE)) {
+    if let Some(deletion) =
+        directory.as_deref().and_then(|directory| DeletionWatch::new(directory, CHAIN_FILE))
+    {
         tokio::spawn(deletion.report_to(NodeClient::clone(&node)));
     }
 
@@ -98,7 +100,8 @@ fn open_plot(plan: &StartPlan<'_>, home: &Home) -> Result<Option<PlotFile>, CliE
     let Some(path) = path else {
         if plan.config.mining.is_some_and(|mining| mining.tries_per_second > MAX_MEMORY_PLOT) {
             write_stderr(format_args!(
-                "warning: a plot in memory has only {MAX_MEMORY_PLOT} entries. Make a larger one with `rumormill plot`"
+                "warning: a plot in memory has only {MAX_MEMORY_PLOT} entries. Make a larger one \
+                 with `rumormill plot`"
             ));
         }
         return Ok(None);
@@ -108,7 +111,10 @@ fn open_plot(plan: &StartPlan<'_>, home: &Home) -> Result<Option<PlotFile>, CliE
     let error = if plot.runs() == 0 {
         "it is not finished. Run `rumormill plot` again to continue".to_owned()
     } else if plot.miner() != home.keys.account_id() {
-        format!("it belongs to another node, {}. Make one with `rumormill plot`", plot.miner().short())
+        format!(
+            "it belongs to another node, {}. Make one with `rumormill plot`",
+            plot.miner().short()
+        )
     } else {
         return Ok(Some(plot));
     };
@@ -116,7 +122,12 @@ fn open_plot(plan: &StartPlan<'_>, home: &Home) -> Result<Option<PlotFile>, CliE
 }
 
 /// Adds what depends on the node's id and plot to the planned configuration.
-fn complete_config(plan: &StartPlan<'_>, id: NodeId, plot: Option<&PlotFile>, situation: &SituationArguments) -> Config {
+fn complete_config(
+    plan: &StartPlan<'_>,
+    id: NodeId,
+    plot: Option<&PlotFile>,
+    situation: &SituationArguments,
+) -> Config {
     let mut config = plan.config.clone();
 
     if let Some(mining) = &mut config.mining
@@ -159,7 +170,12 @@ fn builder(plan: &StartPlan<'_>, home: Home, plot: Option<PlotFile>) -> NodeBuil
     builder
 }
 
-fn with_protocols(builder: NodeBuilder, plan: &StartPlan<'_>, mut factories: ProtocolFactories, keys: KeyPair) -> NodeBuilder {
+fn with_protocols(
+    builder: NodeBuilder,
+    plan: &StartPlan<'_>,
+    mut factories: ProtocolFactories,
+    keys: KeyPair,
+) -> NodeBuilder {
     if plan.session.shows_messages() {
         factories = factories.traced();
     }
@@ -170,7 +186,8 @@ fn with_protocols(builder: NodeBuilder, plan: &StartPlan<'_>, mut factories: Pro
     }
 }
 
-/// Has a member of a class report to its dashboard. Also returns the instructions from there; other nodes get none.
+/// Has a member of a class report to its dashboard. Also returns the instructions from there; other
+/// nodes get none.
 fn with_class(
     mut builder: NodeBuilder,
     plan: &StartPlan<'_>,
@@ -194,7 +211,8 @@ fn start_error(error: &StartError) -> CliError {
         StartError::Upnp(_) => format!("--upnp: {error}"),
         StartError::Store(_) | StartError::Secure(_) | StartError::System(_) => error.to_string(),
         StartError::Restore(_) => format!(
-            "{error}. `rumormill store reset` moves the stored chain aside and keeps the key; or choose another --data-dir"
+            "{error}. `rumormill store reset` moves the stored chain aside and keeps the key; or \
+             choose another --data-dir"
         ),
     })
 }
@@ -205,7 +223,9 @@ fn start_rpc(
     session: &NodeSession,
     directory: Option<&Path>,
 ) -> Result<Option<RpcServer>, CliError> {
-    let Some((listen, run)) = plan.rpc.zip(session.shared.outputs.state.clone()) else { return Ok(None) };
+    let Some((listen, run)) = plan.rpc.zip(session.shared.outputs.state.clone()) else {
+        return Ok(None);
+    };
 
     let nodes = NodeClients::default();
     nodes.insert(0, NodeClient::clone(node));
@@ -225,6 +245,7 @@ fn add_to_roster(plan: &StartPlan<'_>, node: &Node, directory: PathBuf) {
         chain: plan.network.chain_name.clone(),
         network: plan.network.name.clone(),
     };
-    // The node also runs if the list cannot be written, as in a container with a read-only file system.
+    // The node also runs if the list cannot be written, as in a container with a read-only file
+    // system.
     let _ = entry.add(system_time());
 }

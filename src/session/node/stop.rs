@@ -21,7 +21,8 @@ pub(super) async fn stop(
     // The node's peers are gone once it has stopped.
     let summary = summary(plan, &running, &session, shutdown);
 
-    // The files of the server are in the data directory, which another node can take once this one has stopped.
+    // The files of the server are in the data directory, which another node can take once this one
+    // has stopped.
     if let Some(server) = &running.rpc {
         server.withdraw();
     }
@@ -57,12 +58,18 @@ pub(super) async fn stop(
 }
 
 /// How the run went and what to try next, for somebody who has got the log for lack of a terminal.
-fn summary(plan: &StartPlan<'_>, running: &RunningNode, session: &NodeSession, shutdown: &Shutdown) -> Option<String> {
+fn summary(
+    plan: &StartPlan<'_>,
+    running: &RunningNode,
+    session: &NodeSession,
+    shutdown: &Shutdown,
+) -> Option<String> {
     if !plan.session.ends_with_summary(shutdown) {
         return None;
     }
 
-    let end = if shutdown.reason() == Some(Reason::Signal) { "it was stopped" } else { "it failed" };
+    let end =
+        if shutdown.reason() == Some(Reason::Signal) { "it was stopped" } else { "it failed" };
     let mut text = summary::of_node(session.shared.outputs.state.as_deref()?, end)?;
     if let Some(log) = &session.log {
         text.push_str(&format!("\nIts log is in {}.", log.directory.display()));

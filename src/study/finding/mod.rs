@@ -1,4 +1,5 @@
-//! The result of a study: for each varied key, the figure that shows best what it changed. The page and the terminal both tell it.
+//! The result of a study: for each varied key, the figure that shows best what it changed. The page
+//! and the terminal both tell it.
 
 mod sentence;
 #[cfg(test)]
@@ -10,8 +11,8 @@ use super::figure_style::leads;
 use super::summary::Group;
 use rumormill_node::shared_sort::SharedSort;
 
-/// The part of [`LEVEL`] that the [`leads`] share. All other figures share the rest. Without this, one of a hundred figures would
-/// nearly always seem to have changed.
+/// The part of [`LEVEL`] that the [`leads`] share. All other figures share the rest. Without this,
+/// one of a hundred figures would nearly always seem to have changed.
 const LEVEL_OF_LEADS: f64 = 0.8 * LEVEL;
 
 /// An effect of this size goes before a smaller one on a more important figure.
@@ -19,7 +20,8 @@ const LARGE: f64 = 0.2;
 
 /// The result of a study.
 pub(super) struct Finding {
-    /// The key for the horizontal axis: the first one with a clear effect. `None` if there are no two settings to compare.
+    /// The key for the horizontal axis: the first one with a clear effect. `None` if there are no
+    /// two settings to compare.
     pub key: Option<usize>,
     /// The figure for the first chart.
     pub figure: Option<usize>,
@@ -77,15 +79,21 @@ impl Finding {
         let mut outcomes = Vec::new();
         let mut changed = Vec::new();
         for key in (0..study.vary.len()).filter(|key| is_compared(study, groups, *key)) {
-            let effects: Vec<_> =
-                (0..study.figures.len()).filter_map(|figure| Effect::find(study, groups, key, figure)).collect();
+            let effects: Vec<_> = (0..study.figures.len())
+                .filter_map(|figure| Effect::find(study, groups, key, figure))
+                .collect();
             let outcome = outcome(&effects, &leads, groups);
-            changed.extend(effects.iter().filter(|effect| outcome.admits(effect)).map(|effect| effect.figure));
+            changed.extend(
+                effects.iter().filter(|effect| outcome.admits(effect)).map(|effect| effect.figure),
+            );
             outcomes.push((key, outcome));
         }
         outcomes.shared_sort_by_key(|(_, outcome)| outcome.rank());
 
-        let measured = leads.iter().copied().find(|figure| groups.iter().any(|group| group.figures[*figure].mean != 0.0));
+        let measured = leads
+            .iter()
+            .copied()
+            .find(|figure| groups.iter().any(|group| group.figures[*figure].mean != 0.0));
         let Some((key, first)) = outcomes.first() else {
             let sentences = vec![sentence::without_comparison(study, groups, measured)];
             return Self { key: None, figure: None, settings: Vec::new(), sentences, changed };
@@ -94,7 +102,10 @@ impl Finding {
             key: Some(*key),
             figure: first.effect().map(|effect| effect.figure).or(measured),
             settings: first.effect().map(|effect| effect.settings.clone()).unwrap_or_default(),
-            sentences: outcomes.iter().map(|(key, outcome)| sentence::of_key(study, groups, *key, outcome)).collect(),
+            sentences: outcomes
+                .iter()
+                .map(|(key, outcome)| sentence::of_key(study, groups, *key, outcome))
+                .collect(),
             changed,
         }
     }
@@ -102,16 +113,23 @@ impl Finding {
 
 /// Whether two settings with runs differ only in this key.
 fn is_compared(study: &Study, groups: &[Group], key: usize) -> bool {
-    study.lines(key).iter().any(|line| line.iter().filter(|setting| groups[**setting].runs > 0).count() > 1)
+    study
+        .lines(key)
+        .iter()
+        .any(|line| line.iter().filter(|setting| groups[**setting].runs > 0).count() > 1)
 }
 
 /// Chooses among the effects of a key.
 fn outcome(effects: &[Effect], leads: &[usize], groups: &[Group]) -> Outcome {
-    let main: Vec<_> = leads.iter().filter_map(|lead| effects.iter().find(|effect| effect.figure == *lead)).collect();
+    let main: Vec<_> = leads
+        .iter()
+        .filter_map(|lead| effects.iter().find(|effect| effect.figure == *lead))
+        .collect();
     let others: Vec<_> = effects.iter().filter(|effect| !leads.contains(&effect.figure)).collect();
 
     // A figure that is the same everywhere had no chance to be chosen.
-    let varying: Vec<_> = (0..groups[0].figures.len()).filter(|figure| Group::differ(groups, *figure)).collect();
+    let varying: Vec<_> =
+        (0..groups[0].figures.len()).filter(|figure| Group::differ(groups, *figure)).collect();
     let varying_leads = varying.iter().filter(|figure| leads.contains(figure)).count();
     let main_level = LEVEL_OF_LEADS / varying_leads.max(1) as f64;
     let other_level = (LEVEL - LEVEL_OF_LEADS) / (varying.len() - varying_leads).max(1) as f64;
@@ -125,7 +143,9 @@ fn outcome(effects: &[Effect], leads: &[usize], groups: &[Group]) -> Outcome {
     let candidates = if main.is_empty() { others } else { main };
     match most_telling(&candidates).cloned() {
         None => Outcome::Same,
-        Some(effect) if effects.iter().all(|effect| effect.chance.is_none()) => Outcome::Untested(effect),
+        Some(effect) if effects.iter().all(|effect| effect.chance.is_none()) => {
+            Outcome::Untested(effect)
+        }
         Some(effect) => Outcome::Unclear(effect),
     }
 }

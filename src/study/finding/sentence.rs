@@ -18,10 +18,17 @@ pub(super) fn of_key(study: &Study, groups: &[Group], key: usize, outcome: &Outc
     let others = study.other_values(key, effect.settings[0]);
     let condition = if others.is_empty() { others } else { format!(" (with {others})") };
     let Words { figure, first, last, .. } = &words;
-    let course = format!("{figure} was {} at {} and {} at {}{condition}", first.number, first.value, last.number, last.value);
+    let course = format!(
+        "{figure} was {} at {} and {} at {}{condition}",
+        first.number, first.value, last.number, last.value
+    );
     match outcome {
-        Outcome::Clear(_) => format!("{}{condition}.", words.change(name, study.vary[key].numbers.is_some())),
-        Outcome::Untested(_) => format!("There are too few seeds to tell whether {name} has an effect: {course}."),
+        Outcome::Clear(_) => {
+            format!("{}{condition}.", words.change(name, study.vary[key].numbers.is_some()))
+        }
+        Outcome::Untested(_) => {
+            format!("There are too few seeds to tell whether {name} has an effect: {course}.")
+        }
         _ => format!("Varying {name} had no clear effect: {course}, but that may be chance."),
     }
 }
@@ -40,7 +47,11 @@ pub(super) fn without_comparison(study: &Study, groups: &[Group], figure: Option
     match (groups, figure) {
         ([group], Some(figure)) if failed == 0 => {
             let column = &study.figures[figure];
-            format!("{verdict}, and {} was {}.", phrase(column), mean(column, &group.figures[figure]))
+            format!(
+                "{verdict}, and {} was {}.",
+                phrase(column),
+                mean(column, &group.figures[figure])
+            )
         }
         ([_], _) => format!("{verdict}."),
         _ => format!("{verdict}, and too few settings have runs for a comparison."),
@@ -65,7 +76,11 @@ struct Words<'a> {
 impl<'a> Point<'a> {
     fn new(study: &'a Study, groups: &[Group], key: usize, figure: usize, setting: usize) -> Self {
         let mean = groups[setting].figures[figure].mean;
-        Self { value: &study.settings[setting].values[key], mean, number: number(&study.figures[figure], mean) }
+        Self {
+            value: &study.settings[setting].values[key],
+            mean,
+            number: number(&study.figures[figure], mean),
+        }
     }
 }
 
@@ -86,9 +101,20 @@ impl<'a> Words<'a> {
         let action = if is_ordered { "Raising" } else { "Changing" };
         let cause = format!("{action} {key} from {} to {}", first.value, last.value);
         let Some(turn) = turn else {
-            return format!("{cause} {} {figure} from {} to {}", verb(first, last), first.number, last.number);
+            return format!(
+                "{cause} {} {figure} from {} to {}",
+                verb(first, last),
+                first.number,
+                last.number
+            );
         };
-        let there = format!("{} {figure} from {} to {} at {}", verb(first, turn), first.number, turn.number, turn.value);
+        let there = format!(
+            "{} {figure} from {} to {} at {}",
+            verb(first, turn),
+            first.number,
+            turn.number,
+            turn.value
+        );
         format!("{cause} first {there}, and then {} it to {}", verb(turn, last), last.number)
     }
 }

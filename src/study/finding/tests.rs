@@ -4,7 +4,10 @@ use crate::study::summary::tests::{groups, study};
 /// The sentences about a study whose stale rates are these percentages, for each setting and seed.
 fn told(vary: &[&str], percentages: &[&[f64]]) -> String {
     let study = study(vary);
-    let rates: Vec<Vec<f64>> = percentages.iter().map(|runs| runs.iter().map(|percent| percent / 100.0).collect()).collect();
+    let rates: Vec<Vec<f64>> = percentages
+        .iter()
+        .map(|runs| runs.iter().map(|percent| percent / 100.0).collect())
+        .collect();
     Finding::new(&study, &groups(&study, &[("stale_rate", rates)])).sentences.join(" ")
 }
 
@@ -24,7 +27,8 @@ fn turn_is_told_only_if_it_differs_from_both_ends() {
     let vary = ["links.latency=10ms,20ms,30ms"];
     assert_eq!(
         told(&vary, &[LOW, HIGH, LOW]),
-        "Raising links.latency from 10ms to 30ms first increased the stale rate from 2% to 12% at 20ms, and then reduced it to 2%."
+        "Raising links.latency from 10ms to 30ms first increased the stale rate from 2% to 12% at \
+         20ms, and then reduced it to 2%."
     );
     assert_eq!(
         told(&vary, &[LOW, &[9.0, 17.0, 10.0, 16.0], HIGH]),
@@ -44,8 +48,8 @@ fn words_have_no_order() {
 fn key_with_an_effect_comes_first() {
     assert_eq!(
         told(&["relay.fan_out=3,4", "links.latency=10ms,1s"], &[LOW, HIGH, LOW, HIGH]),
-        "Raising links.latency from 10ms to 1s increased the stale rate from 2% to 12% (with relay.fan_out = 3). \
-         Varying relay.fan_out changed no figure by 1% or more."
+        "Raising links.latency from 10ms to 1s increased the stale rate from 2% to 12% (with \
+         relay.fan_out = 3). Varying relay.fan_out changed no figure by 1% or more."
     );
 }
 
@@ -54,22 +58,33 @@ fn what_proves_nothing_is_no_effect() {
     let vary = ["links.latency=10ms,1s"];
     assert_eq!(
         told(&vary, &[LOW, &[0.0, 9.0, 1.0, 6.0]]),
-        "Varying links.latency had no clear effect: the stale rate was 2% at 10ms and 4% at 1s, but that may be chance."
+        "Varying links.latency had no clear effect: the stale rate was 2% at 10ms and 4% at 1s, \
+         but that may be chance."
     );
     assert_eq!(
         told(&vary, &[&[1.0], &[9.0]]),
-        "There are too few seeds to tell whether links.latency has an effect: the stale rate was 1% at 10ms and 9% at 1s."
+        "There are too few seeds to tell whether links.latency has an effect: the stale rate was \
+         1% at 10ms and 9% at 1s."
     );
-    assert_eq!(told(&vary, &[&[50.0; 4], &[50.01; 4]]), "Varying links.latency changed no figure by 1% or more.");
+    assert_eq!(
+        told(&vary, &[&[50.0; 4], &[50.01; 4]]),
+        "Varying links.latency changed no figure by 1% or more."
+    );
     // The seeds that both have show a rise, and the means a fall.
     assert!(told(&vary, &[&[1.0, 1.0, 1.0, 90.0], &[5.0; 3]]).contains("no clear effect"));
 }
 
 #[test]
 fn runs_without_a_comparison_have_a_result() {
-    assert_eq!(told(&["links.latency=10ms"], &[LOW]), "None of the 4 runs failed, and the stale rate was 2.0 ±1.3%.");
+    assert_eq!(
+        told(&["links.latency=10ms"], &[LOW]),
+        "None of the 4 runs failed, and the stale rate was 2.0 ±1.3%."
+    );
     assert_eq!(told(&[], &[&[]]), "No run has ended yet.");
-    assert!(told(&["links.latency=10ms,1s"], &[LOW, &[]]).ends_with("too few settings have runs for a comparison."));
+    assert!(
+        told(&["links.latency=10ms,1s"], &[LOW, &[]])
+            .ends_with("too few settings have runs for a comparison.")
+    );
 }
 
 #[test]
@@ -77,14 +92,18 @@ fn failures_of_a_protocol_come_before_its_values() {
     let mut study = study(&["relay.fan_out=3,4"]);
     study.figures.push("values_term_mean".to_owned());
     let terms = ("values_term_mean", vec![LOW.to_vec(), HIGH.to_vec()]);
-    for (failed, expected) in [(0.0, "the mean of \"term\" from 2 to 12."), (1.0, "the share of failed runs from 0% to 100%.")] {
+    for (failed, expected) in [
+        (0.0, "the mean of \"term\" from 2 to 12."),
+        (1.0, "the share of failed runs from 0% to 100%."),
+    ] {
         let figures = [terms.clone(), ("failure_rate", vec![vec![0.0; 4], vec![failed; 4]])];
         let sentences = Finding::new(&study, &groups(&study, &figures)).sentences;
         assert!(sentences[0].ends_with(expected), "{sentences:?}");
     }
 }
 
-/// The highest and the lowest of eight settings pass a plain t-test in at least one of these figures most of the time.
+/// The highest and the lowest of eight settings pass a plain t-test in at least one of these
+/// figures most of the time.
 #[test]
 fn noise_is_rarely_called_an_effect() {
     const STUDIES: usize = 200;
@@ -92,8 +111,17 @@ fn noise_is_rarely_called_an_effect() {
     let mut state = 1;
     let mut clear = 0;
     for _ in 0..STUDIES {
-        let columns = ["stale_rate", "blocks_p95_us", "reorg_depth", "bytes_sent", "duplicates", "deliveries"];
-        let figures = columns.map(|column| (column, (0..8).map(|_| (0..4).map(|_| noise(&mut state)).collect()).collect()));
+        let columns = [
+            "stale_rate",
+            "blocks_p95_us",
+            "reorg_depth",
+            "bytes_sent",
+            "duplicates",
+            "deliveries",
+        ];
+        let figures = columns.map(|column| {
+            (column, (0..8).map(|_| (0..4).map(|_| noise(&mut state)).collect()).collect())
+        });
         let finding = Finding::new(&study, &groups(&study, &figures));
         clear += usize::from(!finding.sentences[0].contains("no clear effect"));
         assert_eq!(finding.changed.is_empty(), finding.sentences[0].contains("no clear effect"));
@@ -105,7 +133,8 @@ fn noise_is_rarely_called_an_effect() {
 fn noise(state: &mut u64) -> f64 {
     let mut sum = 0.0;
     for _ in 0..6 {
-        *state = state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        *state =
+            state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         sum += (*state >> 11) as f64 / (1_u64 << 53) as f64;
     }
     sum

@@ -10,7 +10,8 @@ use std::collections::BTreeSet;
 use std::iter::successors;
 use std::time::Duration;
 
-/// When the first fault begins after the earlier ones were dropped. The nodes need that long to connect and begin their work.
+/// When the first fault begins after the earlier ones were dropped. The nodes need that long to
+/// connect and begin their work.
 const LEAD: Duration = Duration::from_secs(2);
 /// How much later than before a smaller preset may fail.
 const SLACK: Duration = Duration::from_secs(2);
@@ -22,36 +23,57 @@ const SHORTEST_FAULT: Duration = Duration::from_millis(250);
 pub(super) struct Case {
     pub preset: Preset,
     pub failure: RunFailure,
-    /// The times of the faults that must stay. An expectation is written for the script of its preset, and without those steps a
-    /// correct program could miss it too. A violation or an exception is wrong whatever has led to it.
+    /// The times of the faults that must stay. An expectation is written for the script of its
+    /// preset, and without those steps a correct program could miss it too. A violation or an
+    /// exception is wrong whatever has led to it.
     pub premise: BTreeSet<Duration>,
 }
 
 impl Case {
     /// A preset exactly as it was run. `duration` is that of `--duration`.
-    pub(super) fn as_run(preset: &Preset, duration: Option<Duration>, run: &FinishedRun, failure: RunFailure) -> Self {
-        let preset = Preset { duration: duration.or(preset.duration), draws: Draws::default(), ..preset.clone() };
-        let premise = if failure.is_of_protocol() { BTreeSet::new() } else { run.scripted_times.clone() };
+    pub(super) fn as_run(
+        preset: &Preset,
+        duration: Option<Duration>,
+        run: &FinishedRun,
+        failure: RunFailure,
+    ) -> Self {
+        let preset = Preset {
+            duration: duration.or(preset.duration),
+            draws: Draws::default(),
+            ..preset.clone()
+        };
+        let premise =
+            if failure.is_of_protocol() { BTreeSet::new() } else { run.scripted_times.clone() };
         Self { preset, failure, premise }
     }
 
     /// Whether all of its faults have a fixed time, so that they can be removed one by one.
     pub(super) fn has_fixed_faults(&self) -> bool {
-        self.preset.random_faults.is_empty() && self.preset.triggers.iter().all(|trigger| trigger.fault.is_none())
+        self.preset.random_faults.is_empty()
+            && self.preset.triggers.iter().all(|trigger| trigger.fault.is_none())
     }
 
-    /// The same run up to its failure, with the `faults` that it has had, and without its story and its other expectations.
+    /// The same run up to its failure, with the `faults` that it has had, and without its story and
+    /// its other expectations.
     ///
-    /// A preset can't undo a fault after its end. In the first of the two cases such faults end with the run, and in the second they
-    /// last for good. Neither is sure to fail.
+    /// A preset can't undo a fault after its end. In the first of the two cases such faults end
+    /// with the run, and in the second they last for good. Neither is sure to fail.
     pub(super) fn trimmed(&self, faults: Vec<TimelineEntry>) -> [Self; 2] {
         let Self { preset, failure, .. } = self;
-        let is_missed = |expectation: &&Expectation| failure.kind == FailureKind::Expectation(expectation.to_string());
-        let expectations: Vec<_> = preset.expectations.iter().find(is_missed).cloned().into_iter().collect();
+        let is_missed = |expectation: &&Expectation| {
+            failure.kind == FailureKind::Expectation(expectation.to_string())
+        };
+        let expectations: Vec<_> =
+            preset.expectations.iter().find(is_missed).cloned().into_iter().collect();
         // What is expected of the end of a run would mean something else in a shorter one.
-        let has_moment = failure.is_of_protocol() || expectations.iter().any(|expectation| expectation.time().is_some());
+        let has_moment = failure.is_of_protocol()
+            || expectations.iter().any(|expectation| expectation.time().is_some());
         let whole = Plan::new(preset).default_duration();
-        let duration = if has_moment { whole.min(Duration::from_secs(failure.at.as_secs() + 1)) } else { whole };
+        let duration = if has_moment {
+            whole.min(Duration::from_secs(failure.at.as_secs() + 1))
+        } else {
+            whole
+        };
 
         let preset = Preset {
             timeline: faults.into_iter().filter(|entry| entry.at <= failure.at).collect(),
@@ -75,12 +97,16 @@ impl Case {
         [ending.ending_at(duration), lasting.ending_at(duration)]
     }
 
-    /// A fault that would end after the run ends with it. If it lasted for good, no program could recover from it.
+    /// A fault that would end after the run ends with it. If it lasted for good, no program could
+    /// recover from it.
     fn ending_at(mut self, end: Duration) -> Self {
         self.preset.duration = Some(end);
-        self.preset.timeline.retain(|entry| entry.at < end || entry.at == end && entry.fault.duration.is_none());
+        self.preset
+            .timeline
+            .retain(|entry| entry.at < end || entry.at == end && entry.fault.duration.is_none());
         for entry in &mut self.preset.timeline {
-            entry.fault.duration = entry.fault.duration.map(|duration| duration.min(end - entry.at));
+            entry.fault.duration =
+                entry.fault.duration.map(|duration| duration.min(end - entry.at));
         }
         self
     }
@@ -104,16 +130,23 @@ impl Case {
 
     /// `5 faults in 9s`
     pub(super) fn size(&self) -> String {
-        format!("{} in {}", self.faults(), format_duration(self.preset.duration.unwrap_or_default()))
+        format!(
+            "{} in {}",
+            self.faults(),
+            format_duration(self.preset.duration.unwrap_or_default())
+        )
     }
 
     /// The positions of the faults that may be removed or changed.
     pub(super) fn optional(&self) -> Vec<usize> {
         let timeline = &self.preset.timeline;
-        (0..timeline.len()).filter(|position| !self.premise.contains(&timeline[*position].at)).collect()
+        (0..timeline.len())
+            .filter(|position| !self.premise.contains(&timeline[*position].at))
+            .collect()
     }
 
-    /// The cases with fewer, earlier or shorter faults, the largest steps first. None runs for more than `longest`.
+    /// The cases with fewer, earlier or shorter faults, the largest steps first. None runs for more
+    /// than `longest`.
     pub(super) fn smaller(&self, longest: Duration) -> Vec<Self> {
         let duration = self.preset.duration.unwrap_or(longest);
         let with = |timeline: Vec<TimelineEntry>, earlier: Duration| {
@@ -122,22 +155,35 @@ impl Case {
         };
 
         let mut cases = Vec::new();
-        // The cause is usually among the last faults. An expectation has its own times, against which they cannot move.
+        // The cause is usually among the last faults. An expectation has its own times, against
+        // which they cannot move.
         if self.failure.is_of_protocol() {
             cases.extend(self.last_faults().map(|(timeline, earlier)| with(timeline, earlier)));
         }
-        cases.extend(self.fewer_faults().into_iter().chain(self.shorter_faults()).map(|timeline| with(timeline, Duration::ZERO)));
+        cases.extend(
+            self.fewer_faults()
+                .into_iter()
+                .chain(self.shorter_faults())
+                .map(|timeline| with(timeline, Duration::ZERO)),
+        );
         cases
     }
 
-    /// More and more of the last faults, moved to the start of the run, each time with how much earlier they are.
+    /// More and more of the last faults, moved to the start of the run, each time with how much
+    /// earlier they are.
     fn last_faults(&self) -> impl Iterator<Item = (Vec<TimelineEntry>, Duration)> {
         let timeline = &self.preset.timeline;
-        let counts = successors(Some(1), |count| Some(count + 1 + count / 3)).take_while(|count| *count < timeline.len());
+        let counts = successors(Some(1), |count| Some(count + 1 + count / 3))
+            .take_while(|count| *count < timeline.len());
         counts.chain([timeline.len()]).filter_map(|count| {
             let last = &timeline[timeline.len() - count..];
             let earlier = last.first()?.at.checked_sub(LEAD).filter(|time| !time.is_zero())?;
-            Some((last.iter().map(|entry| TimelineEntry { at: entry.at - earlier, ..entry.clone() }).collect(), earlier))
+            Some((
+                last.iter()
+                    .map(|entry| TimelineEntry { at: entry.at - earlier, ..entry.clone() })
+                    .collect(),
+                earlier,
+            ))
         })
     }
 
@@ -145,10 +191,16 @@ impl Case {
     fn fewer_faults(&self) -> Vec<Vec<TimelineEntry>> {
         let optional = self.optional();
         let mut timelines = Vec::new();
-        for length in successors(Some(optional.len()), |length| Some(length / 2)).take_while(|length| *length > 0) {
+        for length in successors(Some(optional.len()), |length| Some(length / 2))
+            .take_while(|length| *length > 0)
+        {
             for removed in optional.chunks(length) {
-                let kept =
-                    self.preset.timeline.iter().enumerate().filter(|(position, _)| removed.binary_search(position).is_err());
+                let kept = self
+                    .preset
+                    .timeline
+                    .iter()
+                    .enumerate()
+                    .filter(|(position, _)| removed.binary_search(position).is_err());
                 timelines.push(kept.map(|(_, entry)| entry.clone()).collect());
             }
         }

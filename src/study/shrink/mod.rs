@@ -1,6 +1,8 @@
-//! `cluster --shrink`: finds a seed that fails, and saves a preset with few faults that fails in the same way.
+//! `cluster --shrink`: finds a seed that fails, and saves a preset with few faults that fails in
+//! the same way.
 //!
-//! `case` says what may be removed without changing what the failure means, and `search` makes the runs.
+//! `case` says what may be removed without changing what the failure means, and `search` makes the
+//! runs.
 
 mod case;
 mod search;
@@ -26,14 +28,15 @@ use std::process::ExitCode;
 use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
 
-/// Runs that the search for a smaller preset may take. It is no time, so that the result does not depend on the machine.
+/// Runs that the search for a smaller preset may take. It is no time, so that the result does not
+/// depend on the machine.
 const BUDGET: u64 = 3_000;
 /// The seeds that are tried for a smaller preset, as distances from its own.
 const SEEDS: [Range<u64>; 3] = [0..2, 2..8, 8..24];
 /// What the title of a saved preset gets before its number of faults.
 const SHRUNK: &str = " (shrunk to ";
-const NOT_DETERMINISTIC: &str =
-    "The program isn't deterministic: look for a clock, unseeded random numbers, or state outside the program";
+const NOT_DETERMINISTIC: &str = "The program isn't deterministic: look for a clock, unseeded \
+                                 random numbers, or state outside the program";
 
 /// The arguments of `rumormill cluster` with the same names describe most fields.
 pub(crate) struct Shrink<'a> {
@@ -60,15 +63,28 @@ enum End {
 impl Shrink<'_> {
     /// Shrinks the run with the first of the seeds that fails.
     pub(crate) fn run(&self, cancelled: &AtomicBool) -> Result<ExitCode, CliError> {
-        let mut search = Search { protocols: self.protocols, cancelled, jobs: self.jobs, runs: 0, unchecked: 0 };
-        let progress = |runs| replace_line(&format!("looking for a failure: {runs} of {} seeds", self.seeds.len()));
-        let found = search.first_failing(self.preset, self.duration, self.seeds.iter().copied(), |_| true, progress);
+        let mut search =
+            Search { protocols: self.protocols, cancelled, jobs: self.jobs, runs: 0, unchecked: 0 };
+        let progress = |runs| {
+            replace_line(&format!("looking for a failure: {runs} of {} seeds", self.seeds.len()))
+        };
+        let found = search.first_failing(
+            self.preset,
+            self.duration,
+            self.seeds.iter().copied(),
+            |_| true,
+            progress,
+        );
         replace_line("");
         self.protocols.print_warnings();
         let Some(first) = found? else { return Ok(report_no_failure(&search)) };
 
         let failed = self.preset.with_seed(first.preset.seed)?;
-        let after = if first.has_fixed_faults() { format!(" after {}", first.faults()) } else { String::new() };
+        let after = if first.has_fixed_faults() {
+            format!(" after {}", first.faults())
+        } else {
+            String::new()
+        };
         write_stdout(&format!("seed {} fails{after}: {}\n", failed.seed, first.failure.text));
         if let drawn @ [_, ..] = failed.draws.drawn() {
             write_stdout(&format!("  drawn: {}\n", drawn.join(", ")));
@@ -81,19 +97,30 @@ impl Shrink<'_> {
         } else if search.needs_random_faults(self.preset, self.duration, &first)? {
             (first.clone(), End::NeedsRandomFaults)
         } else {
-            minimize(&mut search, &first, self.duration.unwrap_or_else(|| Plan::new(&failed).default_duration()))?
+            minimize(
+                &mut search,
+                &first,
+                self.duration.unwrap_or_else(|| Plan::new(&failed).default_duration()),
+            )?
         };
 
         let text = self.text_of(&smallest);
         let replay = search.replay(&smallest, &text)?;
         if replay == Replay::Passes {
             write_stdout(&format!(
-                "No preset was saved, because the failure doesn't repeat with the same seed. {NOT_DETERMINISTIC}\n"
+                "No preset was saved, because the failure doesn't repeat with the same seed. \
+                 {NOT_DETERMINISTIC}\n"
             ));
             return Ok(ExitCode::FAILURE);
         }
-        let path = save_as_new(Path::new(""), &format!("{}-shrunk", self.preset.name.trim_end_matches("-shrunk")), &text);
-        let path = path.inspect_err(|_| write_stderr(format_args!("{text}"))).map_err(CliError::Runtime)?;
+        let path = save_as_new(
+            Path::new(""),
+            &format!("{}-shrunk", self.preset.name.trim_end_matches("-shrunk")),
+            &text,
+        );
+        let path = path
+            .inspect_err(|_| write_stderr(format_args!("{text}")))
+            .map_err(CliError::Runtime)?;
 
         let conclusion = conclusion(&smallest, end, &replay);
         if end == End::NeedsWholePreset {
@@ -114,11 +141,23 @@ impl Shrink<'_> {
 
     /// The file of a case.
     fn text_of(&self, case: &Case) -> String {
-        let title = case.preset.title.rsplit_once(SHRUNK).map_or(case.preset.title.as_str(), |(title, _)| title);
+        let title = case
+            .preset
+            .title
+            .rsplit_once(SHRUNK)
+            .map_or(case.preset.title.as_str(), |(title, _)| title);
         let saved = Preset {
-            title: if case.has_fixed_faults() { format!("{title}{SHRUNK}{})", case.faults()) } else { title.to_owned() },
+            title: if case.has_fixed_faults() {
+                format!("{title}{SHRUNK}{})", case.faults())
+            } else {
+                title.to_owned()
+            },
             about: format!("This run fails: {}", case.failure.text),
-            needs_protocol: self.protocols.name().map(str::to_owned).or_else(|| case.preset.needs_protocol.clone()),
+            needs_protocol: self
+                .protocols
+                .name()
+                .map(str::to_owned)
+                .or_else(|| case.preset.needs_protocol.clone()),
             ..case.preset.clone()
         };
         saved.to_toml()
@@ -126,11 +165,17 @@ impl Shrink<'_> {
 
     fn print_next_steps(&self, saved: &Path) {
         write_stdout(&format!(
-            "Almost any change shifts the timing, so a pass of the shrunk preset doesn't prove a fix. Repeat the whole search:\n  {}\n",
+            "Almost any change shifts the timing, so a pass of the shrunk preset doesn't prove a \
+             fix. Repeat the whole search:\n  {}\n",
             self.search_command
         ));
         let path = saved.to_string_lossy();
-        let command = format!("{} cluster {}{}", shell::program(), shell::quote(&path), self.protocols.arguments());
+        let command = format!(
+            "{} cluster {}{}",
+            shell::program(),
+            shell::quote(&path),
+            self.protocols.arguments()
+        );
         write_stdout(&format!("To play it:\n  {command}\n"));
     }
 }
@@ -140,14 +185,20 @@ fn print_case(case: &Case) {
         write_stdout(&format!("  {}\n", describe(entry)));
     }
     write_stdout(&format!("  {}\n", case.failure.text));
-    write_stdout(&format!("It uses seed {}. Any loss, jitter or reordering on its links is unchanged.\n", case.preset.seed));
+    write_stdout(&format!(
+        "It uses seed {}. Any loss, jitter or reordering on its links is unchanged.\n",
+        case.preset.seed
+    ));
 }
 
 fn report_no_failure(search: &Search<'_>) -> ExitCode {
     if search.is_cancelled() {
         return ExitCode::from(INTERRUPTED);
     }
-    write_stdout(&format!("{} without a failure, so there is nothing to shrink\n", plural(search.runs, "run", "runs")));
+    write_stdout(&format!(
+        "{} without a failure, so there is nothing to shrink\n",
+        plural(search.runs, "run", "runs")
+    ));
     if search.unchecked > 0 {
         write_stderr(format_args!("warning: in {} of them, {NOTHING_CHECKED}", search.unchecked));
     }
@@ -155,7 +206,11 @@ fn report_no_failure(search: &Search<'_>) -> ExitCode {
 }
 
 /// The smallest case that repeats the failure of the first one. None runs for more than `longest`.
-fn minimize(search: &mut Search<'_>, first: &Case, longest: Duration) -> Result<(Case, End), CliError> {
+fn minimize(
+    search: &mut Search<'_>,
+    first: &Case,
+    longest: Duration,
+) -> Result<(Case, End), CliError> {
     let mut size = first.size();
     let mut error = None;
     let failing = |case: &Case, distances: Range<u64>| {
@@ -164,8 +219,15 @@ fn minimize(search: &mut Search<'_>, first: &Case, longest: Duration) -> Result<
         }
         let Ok(preset) = case.as_saved() else { return ControlFlow::Continue(None) };
         let seeds = distances.map(|distance| preset.seed.wrapping_add(distance));
-        let progress = |runs| replace_line(&format!("shrinking: {size}; {runs} of at most {BUDGET} runs"));
-        match search.first_failing(&preset, None, seeds, |failure| case.is_repeated_by(failure), progress) {
+        let progress =
+            |runs| replace_line(&format!("shrinking: {size}; {runs} of at most {BUDGET} runs"));
+        match search.first_failing(
+            &preset,
+            None,
+            seeds,
+            |failure| case.is_repeated_by(failure),
+            progress,
+        ) {
             Ok(None) => ControlFlow::Continue(None),
             Ok(Some(found)) => {
                 size = found.size();
@@ -178,7 +240,8 @@ fn minimize(search: &mut Search<'_>, first: &Case, longest: Duration) -> Result<
             }
         }
     };
-    let (smallest, is_minimal) = shrink(first.clone(), &SEEDS, |case| case.smaller(longest), failing);
+    let (smallest, is_minimal) =
+        shrink(first.clone(), &SEEDS, |case| case.smaller(longest), failing);
     replace_line("");
 
     match error {
@@ -193,20 +256,35 @@ fn minimize(search: &mut Search<'_>, first: &Case, longest: Duration) -> Result<
 fn conclusion(case: &Case, end: End, replay: &Replay) -> String {
     let scripted = (case.preset.timeline.len() - case.optional().len()) as u64;
     let text = match (replay, end) {
-        (Replay::Varies, _) => return format!("Warning: two replays of it fail, but they differ. {NOT_DETERMINISTIC}"),
-        (Replay::Interrupted, _) | (_, End::Interrupted) => "It was interrupted, so a smaller preset may exist",
-        (_, End::NeedsWholePreset) => "Its faults can't be removed one by one, because it passes once they have fixed times",
+        (Replay::Varies, _) => {
+            return format!(
+                "Warning: two replays of it fail, but they differ. {NOT_DETERMINISTIC}"
+            );
+        }
+        (Replay::Interrupted, _) | (_, End::Interrupted) => {
+            "It was interrupted, so a smaller preset may exist"
+        }
+        (_, End::NeedsWholePreset) => {
+            "Its faults can't be removed one by one, because it passes once they have fixed times"
+        }
         (_, End::NeedsRandomFaults) => {
-            "It keeps all faults, because without the random ones, runs that meet the expectation would miss it too"
+            "It keeps all faults, because without the random ones, runs that meet the expectation \
+             would miss it too"
         }
         (_, End::BudgetUsedUp) if case.failure.is_of_protocol() => {
-            "The budget of runs is used up, so a smaller preset may exist: shrink the saved one again"
+            "The budget of runs is used up, so a smaller preset may exist: shrink the saved one \
+             again"
         }
         (_, End::BudgetUsedUp) => "The budget of runs is used up, so a smaller preset may exist",
-        (_, End::Minimal) if case.preset.timeline.is_empty() => "It is minimal: it fails without any fault",
+        (_, End::Minimal) if case.preset.timeline.is_empty() => {
+            "It is minimal: it fails without any fault"
+        }
         (_, End::Minimal) if scripted > 0 => {
             let kept = plural(scripted, "scripted fault", "scripted faults");
-            return format!("It keeps {kept}, on which the expectation may depend, and no random one that isn't needed");
+            return format!(
+                "It keeps {kept}, on which the expectation may depend, and no random one that \
+                 isn't needed"
+            );
         }
         (_, End::Minimal) => {
             return format!(
@@ -220,6 +298,9 @@ fn conclusion(case: &Case, end: End, replay: &Replay) -> String {
 
 /// `at 2s 150ms: kill n1 for 1s`
 fn describe(TimelineEntry { at, fault }: &TimelineEntry) -> String {
-    let duration = fault.duration.map(|duration| format!(" for {}", format_duration(duration))).unwrap_or_default();
+    let duration = fault
+        .duration
+        .map(|duration| format!(" for {}", format_duration(duration)))
+        .unwrap_or_default();
     format!("at {}: {}{duration}", format_duration(*at), fault.kind)
 }

@@ -41,18 +41,26 @@ impl Search<'_> {
     }
 
     /// # Errors
-    /// A program couldn't start or was killed, which must not pass for a failure or for the lack of one.
-    fn simulate(&self, preset: &Preset, duration: Option<Duration>) -> Result<FinishedRun, CliError> {
+    /// A program couldn't start or was killed, which must not pass for a failure or for the lack of
+    /// one.
+    fn simulate(
+        &self,
+        preset: &Preset,
+        duration: Option<Duration>,
+    ) -> Result<FinishedRun, CliError> {
         let run = runs::simulate_for(preset, duration, self.protocols, self.cancelled);
         self.protocols.check()?;
         match &run.kill {
-            Some(kill) if !self.is_cancelled() => Err(CliError::Runtime(format!("{kill}. Repeat the command"))),
+            Some(kill) if !self.is_cancelled() => {
+                Err(CliError::Runtime(format!("{kill}. Repeat the command")))
+            }
             _ => Ok(run),
         }
     }
 
-    /// Runs a preset with these seeds, until one has a failure that `is_wanted`. The case that it returns has been seen to fail. Neither
-    /// that nor the count of runs depends on how many take place at a time.
+    /// Runs a preset with these seeds, until one has a failure that `is_wanted`. The case that it
+    /// returns has been seen to fail. Neither that nor the count of runs depends on how many take
+    /// place at a time.
     pub(super) fn first_failing(
         &mut self,
         preset: &Preset,
@@ -68,7 +76,13 @@ impl Search<'_> {
             let batch = presets.by_ref().take(threads).collect::<Result<Vec<_>, _>>()?;
             let mut results = Vec::new();
             let work = |(position, preset)| (position, self.simulate(preset, duration));
-            runs::for_each(batch.len(), batch.iter().enumerate(), self.cancelled, work, |result| results.extend(result))?;
+            runs::for_each(
+                batch.len(),
+                batch.iter().enumerate(),
+                self.cancelled,
+                work,
+                |result| results.extend(result),
+            )?;
             results.shared_sort_by_key(|(position, _)| *position);
 
             for (position, run) in results {
@@ -80,7 +94,9 @@ impl Search<'_> {
                 self.unchecked += u64::from(run.report.nothing_checked);
                 // That of a protocol is the one that `--seeds` names.
                 let wanted = run.failures.iter().filter(|failure| is_wanted(failure));
-                if let Some(failure) = wanted.min_by_key(|failure| !failure.is_of_protocol()).cloned() {
+                if let Some(failure) =
+                    wanted.min_by_key(|failure| !failure.is_of_protocol()).cloned()
+                {
                     let case = Case::as_run(&batch[position], duration, &run, failure);
                     return self.trim(case, run.faults).map(Some);
                 }
@@ -98,22 +114,33 @@ impl Search<'_> {
                 break;
             }
             self.runs += 1;
-            if let Some(failure) = run.failures.into_iter().find(|failure| case.is_repeated_by(failure)) {
+            if let Some(failure) =
+                run.failures.into_iter().find(|failure| case.is_repeated_by(failure))
+            {
                 return Ok(Case { failure, ..trimmed });
             }
         }
         Ok(case)
     }
 
-    /// Whether a run that meets the expectation of this case misses it once its random faults are gone. The expectation then counts
-    /// on them, as one does that asks for restarts.
-    pub(super) fn needs_random_faults(&self, preset: &Preset, duration: Option<Duration>, case: &Case) -> Result<bool, CliError> {
+    /// Whether a run that meets the expectation of this case misses it once its random faults are
+    /// gone. The expectation then counts on them, as one does that asks for restarts.
+    pub(super) fn needs_random_faults(
+        &self,
+        preset: &Preset,
+        duration: Option<Duration>,
+        case: &Case,
+    ) -> Result<bool, CliError> {
         if case.failure.is_of_protocol() || case.optional().is_empty() {
             return Ok(false);
         }
 
         let fails = |preset: &Preset| -> Result<bool, CliError> {
-            Ok(self.simulate(preset, duration)?.failures.iter().any(|failure| case.is_repeated_by(failure)))
+            Ok(self
+                .simulate(preset, duration)?
+                .failures
+                .iter()
+                .any(|failure| case.is_repeated_by(failure)))
         };
         for distance in 1..=CONTROL_SEEDS {
             let whole = preset.with_seed(case.preset.seed.wrapping_add(distance))?;
@@ -132,7 +159,9 @@ impl Search<'_> {
         let preset = Preset::parse(&case.preset.name, text)?;
         let first = self.simulate(&preset, None)?;
         let second = self.simulate(&preset, None)?;
-        let both_fail = [&first, &second].iter().all(|run| run.failures.iter().any(|failure| case.is_repeated_by(failure)));
+        let both_fail = [&first, &second]
+            .iter()
+            .all(|run| run.failures.iter().any(|failure| case.is_repeated_by(failure)));
 
         Ok(if !first.is_complete || !second.is_complete {
             Replay::Interrupted

@@ -5,7 +5,9 @@ use crate::session::{LiveRun, RunClock};
 use rumormill_node::Node;
 use rumormill_node::chain::ChainSpec;
 use rumormill_node::proto::{Config, Mining};
-use rumormill_scenario::class::{Aggregator, Class, Collector, Follower, Instruction, Members, Reporter};
+use rumormill_scenario::class::{
+    Aggregator, Class, Collector, Follower, Instruction, Members, Reporter,
+};
 use rumormill_scenario::preset::Fault;
 use rumormill_scenario::state::model::{ClassTopology, LinkEnd, Snapshot, UserCommand};
 use rumormill_scenario::state::{Record, RunEvent, RunInfo};
@@ -32,7 +34,11 @@ struct Teacher {
 
 impl Teacher {
     async fn start(topology: ClassTopology) -> Self {
-        let info = RunInfo { nodes: vec!["dashboard".to_owned()], start: system_time(), ..RunInfo::default() };
+        let info = RunInfo {
+            nodes: vec!["dashboard".to_owned()],
+            start: system_time(),
+            ..RunInfo::default()
+        };
         let start = info.start;
         let run = LiveRun::start(info, RunClock::default(), true).unwrap();
         let (sink, shown) = (run.sink(), Arc::clone(&run));
@@ -42,7 +48,10 @@ impl Teacher {
         };
         let (aggregator, members) = (Aggregator::new(output, 1, system_time), Members::default());
         let collector = Collector::new(aggregator, members.clone(), "dashboard".to_owned());
-        let node = Node::builder(fast_chain()).listen(([127, 0, 0, 1], 0)).event_sink(0, run.sink()).protocol(collector);
+        let node = Node::builder(fast_chain())
+            .listen(([127, 0, 0, 1], 0))
+            .event_sink(0, run.sink())
+            .protocol(collector);
         let class = Class::new(members.clone(), topology, start);
         Self { node: node.spawn().await.unwrap(), run, class, members }
     }
@@ -64,7 +73,12 @@ impl Teacher {
             if done(&snapshot) {
                 return snapshot;
             }
-            assert!(Instant::now() < deadline, "{what}: {:?} {:?}", member_links(&snapshot), snapshot.ranking);
+            assert!(
+                Instant::now() < deadline,
+                "{what}: {:?} {:?}",
+                member_links(&snapshot),
+                snapshot.ranking
+            );
             sleep(Duration::from_millis(200)).await;
         }
     }
@@ -79,7 +93,13 @@ fn member_links(snapshot: &Snapshot) -> BTreeSet<String> {
     let name = |node: u32| snapshot.node_name(node).into_owned();
     let links = snapshot.links.iter().filter(|link| link.from > 0 && !link.cut);
     links
-        .filter_map(|link| if let LinkEnd::Node(to) = link.to { Some(format!("{}-{}", name(link.from), name(to))) } else { None })
+        .filter_map(|link| {
+            if let LinkEnd::Node(to) = link.to {
+                Some(format!("{}-{}", name(link.from), name(to)))
+            } else {
+                None
+            }
+        })
         .collect()
 }
 
@@ -91,11 +111,14 @@ struct Student {
 
 impl Student {
     async fn join(name: &str, dashboard: SocketAddr) -> Self {
-        let info = RunInfo { nodes: vec![name.to_owned()], start: system_time(), ..RunInfo::default() };
+        let info =
+            RunInfo { nodes: vec![name.to_owned()], start: system_time(), ..RunInfo::default() };
         let run = LiveRun::start(info, RunClock::default(), true).unwrap();
         let (sender, mut instructions) = mpsc::unbounded_channel();
         let reporter =
-            Reporter::new(run.clone(), dashboard.to_string().parse().ok(), move |instruction| drop(sender.send(instruction)));
+            Reporter::new(run.clone(), dashboard.to_string().parse().ok(), move |instruction| {
+                drop(sender.send(instruction))
+            });
         let mining = Some(Mining { tries_per_second: 2_000 });
         let node = Node::builder(fast_chain())
             .config(Config { mining, ..Config::default() })
@@ -104,14 +127,17 @@ impl Student {
             .event_sink(0, run.sink())
             .protocol(reporter);
         let node = Arc::new(node.spawn().await.unwrap());
-        let (followed, shown, mut follower) = (Arc::downgrade(&node), Arc::clone(&run), Follower::new(mining));
+        let (followed, shown, mut follower) =
+            (Arc::downgrade(&node), Arc::clone(&run), Follower::new(mining));
         tokio::spawn(async move {
             while let Some(instruction) = instructions.recv().await
                 && let Some(node) = followed.upgrade()
             {
                 match instruction {
                     Instruction::Show(control) => shown.control(system_time(), control),
-                    Instruction::Follow { dashboard, orders } => follower.follow(&node, dashboard, *orders),
+                    Instruction::Follow { dashboard, orders } => {
+                        follower.follow(&node, dashboard, *orders)
+                    }
                 }
             }
         });
@@ -131,9 +157,15 @@ async fn class_has_names_a_topology_and_a_ranking() {
     let mut students = Vec::new();
     for (count, name) in (1..).zip(["anna", "ben", "cara", "dave", "Anna"]) {
         students.push(Student::join(name, address).await);
-        teacher.wait("a member joins", |snapshot| snapshot.ranking.as_ref().is_some_and(|places| places.len() == count)).await;
+        teacher
+            .wait("a member joins", |snapshot| {
+                snapshot.ranking.as_ref().is_some_and(|places| places.len() == count)
+            })
+            .await;
     }
-    let ring = ["anna-ben", "ben-cara", "cara-dave", "dave-Anna-2", "anna-Anna-2"].map(str::to_owned).into();
+    let ring = ["anna-ben", "ben-cara", "cara-dave", "dave-Anna-2", "anna-Anna-2"]
+        .map(str::to_owned)
+        .into();
     teacher.wait("a ring", |snapshot| member_links(snapshot) == ring).await;
     let deadline = Instant::now() + TIMEOUT;
     while students[0].peers() != ["dashboard", "ben", "Anna-2"].map(str::to_owned).into() {
@@ -142,9 +174,16 @@ async fn class_has_names_a_topology_and_a_ranking() {
         sleep(Duration::from_millis(100)).await;
     }
     assert_eq!(students[4].run.snapshot().nodes[0].name, "Anna-2");
-    let snapshot = teacher.wait("a block", |snapshot| snapshot.ranking.iter().flatten().any(|place| place.blocks > 1)).await;
+    let snapshot = teacher
+        .wait("a block", |snapshot| snapshot.ranking.iter().flatten().any(|place| place.blocks > 1))
+        .await;
     let places = snapshot.ranking.as_ref().unwrap();
-    assert!(places[0].place == 1 && places[0].balance > 0 && places.is_sorted_by_key(|place| place.place), "{places:?}");
+    assert!(
+        places[0].place == 1
+            && places[0].balance > 0
+            && places.is_sorted_by_key(|place| place.place),
+        "{places:?}"
+    );
 
     assert!(teacher.run(&UserCommand::Topology(ClassTopology::Star)).is_ok());
     let star = ["anna-ben", "anna-cara", "anna-dave", "anna-Anna-2"].map(str::to_owned).into();
@@ -157,7 +196,9 @@ async fn member_with_an_older_version_takes_part_through_the_dashboard() {
     let mut teacher = Teacher::start(ClassTopology::Line).await;
     let address = teacher.node.address().unwrap();
     let old = Student::join("old", address).await;
-    teacher.wait("it joins", |snapshot| snapshot.nodes.len() == 2 && !snapshot.nodes[1].id.is_empty()).await;
+    teacher
+        .wait("it joins", |snapshot| snapshot.nodes.len() == 2 && !snapshot.nodes[1].id.is_empty())
+        .await;
     teacher.members.set_follows(&old.node.id(), false);
     let mut others = Vec::new();
     // The line has the order in which they join.
@@ -168,7 +209,9 @@ async fn member_with_an_older_version_takes_part_through_the_dashboard() {
     let is_complete = |snapshot: &Snapshot| {
         let tips: BTreeSet<_> = snapshot.nodes.iter().map(|node| &node.tip).collect();
         let mined = snapshot.ranking.iter().flatten().filter(|place| place.blocks > 0).count();
-        member_links(snapshot) == ["anna-ben", "ben-cara"].map(str::to_owned).into() && tips.len() == 1 && mined == 4
+        member_links(snapshot) == ["anna-ben", "ben-cara"].map(str::to_owned).into()
+            && tips.len() == 1
+            && mined == 4
     };
     teacher.wait("one chain with blocks of all", is_complete).await;
     drop(others);
@@ -178,9 +221,13 @@ async fn member_with_an_older_version_takes_part_through_the_dashboard() {
 async fn class_of_three() -> (Teacher, [Student; 3], u32) {
     let mut teacher = Teacher::start(ClassTopology::Free).await;
     let address = teacher.node.address().unwrap();
-    let students =
-        [Student::join("anna", address).await, Student::join("ben", address).await, Student::join("cara", address).await];
-    let snapshot = teacher.wait("all are linked", |snapshot| member_links(snapshot).len() == 3).await;
+    let students = [
+        Student::join("anna", address).await,
+        Student::join("ben", address).await,
+        Student::join("cara", address).await,
+    ];
+    let snapshot =
+        teacher.wait("all are linked", |snapshot| member_links(snapshot).len() == 3).await;
     let cara = snapshot.nodes.iter().find(|node| node.name == "cara").unwrap().index;
     (teacher, students, cara)
 }
@@ -218,11 +265,17 @@ async fn members_carry_out_faults_and_bans() {
     let error = teacher.run(&inject(Fault::Kill(cara.into()), 5)).unwrap_err();
     assert!(error.contains("other machines"), "{error}");
     teacher.run(&inject(Fault::Pause(cara.into()), 5)).unwrap();
-    teacher.run(&inject(Fault::link(cara, None, LinkChange::latency(Duration::from_millis(300))), 60)).unwrap();
+    teacher
+        .run(&inject(Fault::link(cara, None, LinkChange::latency(Duration::from_millis(300))), 60))
+        .unwrap();
     teacher.wait("a pause", |snapshot| snapshot.node(cara).unwrap().mining.is_none()).await;
-    let is_slow = |snapshot: &Snapshot| snapshot.links.iter().any(|link| link.rtt.is_some_and(|rtt| rtt.as_millis() >= 500));
+    let is_slow = |snapshot: &Snapshot| {
+        snapshot.links.iter().any(|link| link.rtt.is_some_and(|rtt| rtt.as_millis() >= 500))
+    };
     teacher.wait("latency", is_slow).await;
-    teacher.wait("mining continues", |snapshot| snapshot.node(cara).unwrap().mining.is_some()).await;
+    teacher
+        .wait("mining continues", |snapshot| snapshot.node(cara).unwrap().mining.is_some())
+        .await;
 
     let id = students[1].node.id().to_string();
     let ban = |seconds| UserCommand::Ban {
@@ -232,12 +285,18 @@ async fn members_carry_out_faults_and_bans() {
         duration: Some(Duration::from_secs(seconds)),
     };
     assert_eq!(teacher.run(&ban(30)).unwrap(), "cara bans ben for 30s");
-    let snapshot = teacher.wait("a ban", |snapshot| !snapshot.node(cara).unwrap().bans.is_empty()).await;
+    let snapshot =
+        teacher.wait("a ban", |snapshot| !snapshot.node(cara).unwrap().bans.is_empty()).await;
     let left = snapshot.node(cara).unwrap().bans[0].until.saturating_sub(snapshot.clock.elapsed);
     assert!(left <= Duration::from_secs(30), "{left:?}");
     teacher.run(&ban(600)).unwrap();
     let is_extended = |snapshot: &Snapshot| {
-        snapshot.node(cara).unwrap().bans.iter().any(|ban| ban.until > snapshot.clock.elapsed + Duration::from_secs(60))
+        snapshot
+            .node(cara)
+            .unwrap()
+            .bans
+            .iter()
+            .any(|ban| ban.until > snapshot.clock.elapsed + Duration::from_secs(60))
     };
     teacher.wait("a longer ban", is_extended).await;
 }

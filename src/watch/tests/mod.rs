@@ -54,7 +54,12 @@ async fn wait_until(what: &str, done: impl Fn() -> bool) {
 
 /// The nodes whose start is among the events.
 fn started(events: &Received<NodeEvent>) -> BTreeSet<NodeId> {
-    lock(events).iter().filter_map(|event| if let Event::Started { id, .. } = event.event { Some(id) } else { None }).collect()
+    lock(events)
+        .iter()
+        .filter_map(
+            |event| if let Event::Started { id, .. } = event.event { Some(id) } else { None },
+        )
+        .collect()
 }
 
 /// A reporter that tells when it has decided on its first request, because it sends no refusal.
@@ -66,7 +71,10 @@ struct ObservedReporter {
 
 fn observe(reporter: Reporter) -> (ObservedReporter, Arc<AtomicBool>) {
     let has_decided = Arc::default();
-    (ObservedReporter { reporter, is_asked: false, has_decided: Arc::clone(&has_decided) }, has_decided)
+    (
+        ObservedReporter { reporter, is_asked: false, has_decided: Arc::clone(&has_decided) },
+        has_decided,
+    )
 }
 
 impl Protocol for ObservedReporter {
@@ -97,13 +105,16 @@ impl Protocol for ObservedReporter {
 #[tokio::test(flavor = "multi_thread")]
 async fn nodes_that_join_report_over_their_own_connection() {
     let (aggregator, events, controls) = aggregator();
-    let dashboard = Node::builder(ChainSpec::lab()).listen(([127, 0, 0, 1], 0)).protocol(collector(aggregator));
+    let dashboard =
+        Node::builder(ChainSpec::lab()).listen(([127, 0, 0, 1], 0)).protocol(collector(aggregator));
     let dashboard = dashboard.spawn().await.unwrap();
     let mut students = Vec::new();
     for name in ["anna", "ben"] {
         let run = RunInfo { nodes: vec![name.to_owned()], start: now(), ..RunInfo::default() };
         let run = LiveRun::start(run, RunClock::default(), true).unwrap();
-        let node = Node::builder(ChainSpec::lab()).bootstrap(dashboard.address()).event_sink(0, run.sink());
+        let node = Node::builder(ChainSpec::lab())
+            .bootstrap(dashboard.address())
+            .event_sink(0, run.sink());
         students.push(node.protocol(Reporter::new(run, None, |_| {})).spawn().await.unwrap());
     }
     wait_until("both students report", || started(&events).len() >= 2).await;
@@ -121,16 +132,28 @@ async fn nodes_that_join_report_over_their_own_connection() {
 async fn only_the_dashboard_joined_by_its_host_name_gets_the_events() {
     let (curious, curious_events, _) = aggregator();
     let (aggregator, events, _) = aggregator();
-    let node = |aggregator| Node::builder(ChainSpec::lab()).listen(([127, 0, 0, 1], 0)).protocol(collector(aggregator));
-    let (dashboard, curious) = (node(aggregator).spawn().await.unwrap(), node(curious).spawn().await.unwrap());
-    let joined = PeerAddress { host: "localhost".to_owned(), port: dashboard.address().unwrap().port(), id: None };
+    let node = |aggregator| {
+        Node::builder(ChainSpec::lab()).listen(([127, 0, 0, 1], 0)).protocol(collector(aggregator))
+    };
+    let (dashboard, curious) =
+        (node(aggregator).spawn().await.unwrap(), node(curious).spawn().await.unwrap());
+    let joined = PeerAddress {
+        host: "localhost".to_owned(),
+        port: dashboard.address().unwrap().port(),
+        id: None,
+    };
     let run = RunInfo { nodes: vec!["anna".to_owned()], start: now(), ..RunInfo::default() };
     let run = LiveRun::start(run, RunClock::default(), true).unwrap();
-    let student = Node::builder(ChainSpec::lab()).event_sink(0, run.sink()).bootstrap(curious.address());
+    let student =
+        Node::builder(ChainSpec::lab()).event_sink(0, run.sink()).bootstrap(curious.address());
     let (reporter, has_decided) = observe(Reporter::new(run, Some(joined.clone()), |_| {}));
     let student = student.protocol(reporter).spawn().await.unwrap();
     wait_until("the given peer asks", || has_decided.load(Ordering::Relaxed)).await;
-    student.command(Command::ConnectHost(HostPeer { host: joined.host, port: joined.port, node: None }));
+    student.command(Command::ConnectHost(HostPeer {
+        host: joined.host,
+        port: joined.port,
+        node: None,
+    }));
     wait_until("the dashboard gets the events", || started(&events).contains(&student.id())).await;
     assert!(lock(&curious_events).is_empty());
     for node in [student, curious, dashboard] {
@@ -143,11 +166,14 @@ async fn only_the_dashboard_joined_by_its_host_name_gets_the_events() {
 async fn only_the_joined_dashboard_gets_the_events() {
     let (curious, curious_events, _) = aggregator();
     let (aggregator, events, _) = aggregator();
-    let node = |aggregator| Node::builder(ChainSpec::lab()).listen(([127, 0, 0, 1], 0)).protocol(collector(aggregator));
+    let node = |aggregator| {
+        Node::builder(ChainSpec::lab()).listen(([127, 0, 0, 1], 0)).protocol(collector(aggregator))
+    };
     let dashboard = node(aggregator).spawn().await.unwrap();
     let run = RunInfo { nodes: vec!["anna".to_owned()], start: now(), ..RunInfo::default() };
     let run = LiveRun::start(run, RunClock::default(), true).unwrap();
-    let student = Node::builder(ChainSpec::lab()).listen(([127, 0, 0, 1], 0)).event_sink(0, run.sink());
+    let student =
+        Node::builder(ChainSpec::lab()).listen(([127, 0, 0, 1], 0)).event_sink(0, run.sink());
     let (reporter, has_decided) = observe(Reporter::new(run, None, |_| {}));
     let student = student.protocol(reporter).spawn().await.unwrap();
     let curious = node(curious).bootstrap(student.address()).spawn().await.unwrap();

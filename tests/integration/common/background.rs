@@ -19,7 +19,8 @@ impl Drop for Background {
 
 #[cfg(unix)]
 impl Background {
-    /// Suspends the process, and returns once it stands still. A thread that is waiting for the disk can delay that by seconds.
+    /// Suspends the process, and returns once it stands still. A thread that is waiting for the
+    /// disk can delay that by seconds.
     pub(crate) fn freeze(&self) {
         use rustix::process::{Pid, Signal, WaitOptions, kill_process, waitpid};
 
@@ -39,7 +40,15 @@ pub(crate) fn program(home: &Path) -> Command {
 
 pub(crate) fn start(home: &Path, arguments: &[&str]) -> Background {
     let mut command = program(home);
-    Background(command.args(arguments).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap())
+    Background(
+        command
+            .args(arguments)
+            .stdin(Stdio::null())
+            .stdout(Stdio::null())
+            .stderr(Stdio::null())
+            .spawn()
+            .unwrap(),
+    )
 }
 
 /// Repeats a command until its output contains `text`. Returns the output.
@@ -57,21 +66,26 @@ pub(crate) fn wait_for(home: &Path, arguments: &[&str], text: &str) -> String {
     }
 }
 
-/// Calls a function with a client of the node whose data directory is `node`, or else of the only node or cluster that runs.
+/// Calls a function with a client of the node whose data directory is `node`, or else of the only
+/// node or cluster that runs.
 pub(crate) fn with_client<T>(home: &Path, work: impl AsyncFnOnce(Client) -> T) -> T {
     let directory = Some(home.join("node")).filter(|directory| directory.exists());
-    let directory =
-        directory.unwrap_or_else(|| std::fs::read_dir(home.join("rumormill/runs")).unwrap().next().unwrap().unwrap().path());
+    let directory = directory.unwrap_or_else(|| {
+        std::fs::read_dir(home.join("rumormill/runs")).unwrap().next().unwrap().unwrap().path()
+    });
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().unwrap();
     runtime.block_on(async { work(Client::connect(directory.to_str(), None).await.unwrap()).await })
 }
 
 pub(crate) fn mine(home: &Path, blocks: u32) {
     let parameters = serde_json::json!({ "blocks": blocks });
-    with_client(home, async |client| client.call::<Vec<String>>("mining_mine", parameters).await.unwrap());
+    with_client(home, async |client| {
+        client.call::<Vec<String>>("mining_mine", parameters).await.unwrap()
+    });
 }
 
-/// Runs a command to its end, with `home` as its working directory. Returns the exit code, standard output and standard error.
+/// Runs a command to its end, with `home` as its working directory. Returns the exit code, standard
+/// output and standard error.
 pub(crate) fn run_in(home: &Path, line: &str) -> (Option<i32>, String, String) {
     let mut command = program(home);
     command.current_dir(home).args(shell_words::split(line).unwrap());
@@ -89,7 +103,9 @@ pub(crate) fn output_of(home: &Path, line: &str) -> String {
 pub(crate) fn start_in(home: &Path, line: &str) -> Background {
     let mut command = program(home);
     command.current_dir(home).args(shell_words::split(line).unwrap()).arg("--headless");
-    Background(command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap())
+    Background(
+        command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap(),
+    )
 }
 
 /// Calls a method with `rumormill rpc` until its result is the wanted one, and returns that.

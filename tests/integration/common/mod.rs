@@ -18,14 +18,17 @@ use std::time::{Duration, Instant};
 /// Timeout for what takes a second or two on an idle machine.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(90);
 
-/// Timeout for a whole command. A protocol program waits for a core at each event, which is slow beside the sweeps of other tests.
+/// Timeout for a whole command. A protocol program waits for a core at each event, which is slow
+/// beside the sweeps of other tests.
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(1_800);
 
 /// The built binary, without configuration from this environment.
 pub(crate) fn rumormill() -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_rumormill"));
     command.env("RUST_BACKTRACE", "0").env_remove("RUST_LOG");
-    for (variable, _) in std::env::vars_os().filter(|(variable, _)| variable.to_string_lossy().starts_with("RUMORMILL_")) {
+    for (variable, _) in std::env::vars_os()
+        .filter(|(variable, _)| variable.to_string_lossy().starts_with("RUMORMILL_"))
+    {
         command.env_remove(variable);
     }
     command
@@ -123,18 +126,28 @@ impl TestNodes {
         let index = self.spawn(command);
         let is_listening = |known: &Known| !known.address.is_empty() && !known.id.is_empty();
         self.wait("listening", |known| is_listening(&known[index]) || known[index].ended);
-        assert!(is_listening(&self.known[index]), "node {index} ended: {:?}", self.end(index, TIMEOUT));
+        assert!(
+            is_listening(&self.known[index]),
+            "node {index} ended: {:?}",
+            self.end(index, TIMEOUT)
+        );
         index
     }
 
     fn spawn(&mut self, mut command: Command) -> usize {
         let index = self.nodes.len();
-        let mut child = command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+        let mut child = command
+            .stdin(Stdio::null())
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped())
+            .spawn()
+            .unwrap();
         let (stdout, mut stderr) = (child.stdout.take().unwrap(), child.stderr.take().unwrap());
         let sender = self.line_sender.clone();
         let reader = std::thread::spawn(move || {
             for line in BufReader::new(stdout).lines().map_while(Result::ok) {
-                let value = serde_json::from_str(&line).unwrap_or_else(|error| panic!("not JSON ({error}): {line}"));
+                let value = serde_json::from_str(&line)
+                    .unwrap_or_else(|error| panic!("not JSON ({error}): {line}"));
                 let _ = sender.send((index, Some(value)));
             }
             let _ = sender.send((index, None));
@@ -149,13 +162,19 @@ impl TestNodes {
         index
     }
 
-    /// Reads the nodes' output until `done` returns true. Panics with everything known after a timeout.
+    /// Reads the nodes' output until `done` returns true. Panics with everything known after a
+    /// timeout.
     pub(crate) fn wait(&mut self, what: &str, done: impl Fn(&[Known]) -> bool) {
         self.wait_within(TIMEOUT, what, done);
     }
 
     /// The same with another timeout.
-    pub(crate) fn wait_within(&mut self, timeout: Duration, what: &str, done: impl Fn(&[Known]) -> bool) {
+    pub(crate) fn wait_within(
+        &mut self,
+        timeout: Duration,
+        what: &str,
+        done: impl Fn(&[Known]) -> bool,
+    ) {
         let deadline = Instant::now() + timeout;
         while !done(&self.known) {
             match self.lines.recv_timeout(deadline.saturating_duration_since(Instant::now())) {
@@ -163,7 +182,10 @@ impl TestNodes {
                 Ok((index, None)) => self.known[index].ended = true,
                 Err(RecvTimeoutError::Timeout | RecvTimeoutError::Disconnected) => {
                     let errors = self.errors_of_ended();
-                    panic!("not within {timeout:?}: {what}; known: {:#?}; errors: {errors:?}", self.known)
+                    panic!(
+                        "not within {timeout:?}: {what}; known: {:#?}; errors: {errors:?}",
+                        self.known
+                    )
                 }
             }
         }
@@ -176,7 +198,8 @@ impl TestNodes {
     #[cfg(unix)]
     pub(crate) fn signal(&self, index: usize, signal: rustix::process::Signal) {
         let number = i32::try_from(self.nodes[index].child.id()).unwrap();
-        rustix::process::kill_process(rustix::process::Pid::from_raw(number).unwrap(), signal).unwrap();
+        rustix::process::kill_process(rustix::process::Pid::from_raw(number).unwrap(), signal)
+            .unwrap();
     }
 
     /// Waits until a process ends. Returns its exit status and standard error.

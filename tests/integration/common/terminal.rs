@@ -42,7 +42,9 @@ impl Terminal {
     }
 
     pub(crate) fn start(mut command: CommandBuilder) -> Self {
-        let pty = native_pty_system().openpty(PtySize { rows: 36, cols: 120, pixel_width: 0, pixel_height: 0 }).unwrap();
+        let pty = native_pty_system()
+            .openpty(PtySize { rows: 36, cols: 120, pixel_width: 0, pixel_height: 0 })
+            .unwrap();
         let modes = modes(&pty);
         command.env("TERM", "xterm-256color");
         // Without it, the dashboard draws ASCII characters.
@@ -64,7 +66,10 @@ impl Terminal {
         while !done(&self.screen.screen().contents()) {
             match self.output.recv_timeout(deadline.saturating_duration_since(Instant::now())) {
                 Ok(bytes) => self.screen.process(&bytes),
-                Err(_) => panic!("not within {time:?}: {what}; the screen:\n{}", self.screen.screen().contents()),
+                Err(_) => panic!(
+                    "not within {time:?}: {what}; the screen:\n{}",
+                    self.screen.screen().contents()
+                ),
             }
         }
     }
@@ -137,12 +142,20 @@ impl Terminal {
         assert_eq!(status.exit_code(), 0, "{}", screen.contents());
         assert!(!screen.alternate_screen(), "the alternate screen was not left");
         assert!(!screen.hide_cursor(), "the cursor is still hidden");
-        assert_eq!(screen.mouse_protocol_mode(), vt100::MouseProtocolMode::None, "the mouse is still captured");
+        assert_eq!(
+            screen.mouse_protocol_mode(),
+            vt100::MouseProtocolMode::None,
+            "the mouse is still captured"
+        );
         assert!(!screen.bracketed_paste(), "bracketed paste is still on");
     }
 
     pub(crate) fn assert_modes_restored(&self) {
-        assert_eq!(modes(self.pty.as_ref().unwrap()), self.modes, "the terminal's modes have changed");
+        assert_eq!(
+            modes(self.pty.as_ref().unwrap()),
+            self.modes,
+            "the terminal's modes have changed"
+        );
     }
 }
 
@@ -155,8 +168,8 @@ impl Drop for Terminal {
     }
 }
 
-/// Sends on the output until the terminal closes, with each frame as one piece. However the reads fall on a busy machine, a test then
-/// sees every frame, and never half of one.
+/// Sends on the output until the terminal closes, with each frame as one piece. However the reads
+/// fall on a busy machine, a test then sees every frame, and never half of one.
 fn forward_frames(mut reader: impl Read, send: &Sender<Vec<u8>>) {
     let mut bytes = [0; 16_384];
     let mut piece = Vec::new();

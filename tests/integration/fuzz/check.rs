@@ -47,7 +47,8 @@ pub(super) struct Outcome {
     pub max_reorg: u64,
     /// Bans of adversaries by honest nodes.
     pub bans: usize,
-    /// How often honest nodes lowered the reputation of others, by reason. It must not lead to a ban or a disconnect.
+    /// How often honest nodes lowered the reputation of others, by reason. It must not lead to a
+    /// ban or a disconnect.
     pub penalties: BTreeMap<String, usize>,
     pub trace_hash: Hash256,
     /// How often an honest node has moved to a shorter chain.
@@ -67,7 +68,10 @@ pub(super) fn check(scenario: &Scenario) -> Outcome {
             }
             let is_relevant = matches!(
                 event.event,
-                Event::Banned { .. } | Event::Disconnected { .. } | Event::Reputation { .. } | Event::Reorg { .. }
+                Event::Banned { .. }
+                    | Event::Disconnected { .. }
+                    | Event::Reputation { .. }
+                    | Event::Reorg { .. }
             );
             if is_relevant && honest.contains(&event.node) {
                 events.lock().unwrap().push(event);
@@ -103,7 +107,8 @@ pub(super) fn check(scenario: &Scenario) -> Outcome {
         trace_hash: player.simulation().trace_hash(),
         retreats: finals.retreats,
     };
-    let honest_ids = honest.iter().map(|node| (node_keys(scenario.seed, *node).node_id(), *node)).collect();
+    let honest_ids =
+        honest.iter().map(|node| (node_keys(scenario.seed, *node).node_id(), *node)).collect();
     events.lock().unwrap().iter().for_each(|event| check_event(event, &honest_ids, &mut outcome));
     outcome
 }
@@ -116,14 +121,22 @@ fn check_agreement(player: &mut Player, honest: &[u32], mut time: Duration) -> O
         let simulation = player.simulation();
         let tips: BTreeSet<_> = honest
             .iter()
-            .map(|node| simulation.node(*node as usize).map(|node| (node.ledger().tip().id, node.ledger().tip().height)))
+            .map(|node| {
+                simulation
+                    .node(*node as usize)
+                    .map(|node| (node.ledger().tip().id, node.ledger().tip().height))
+            })
             .collect();
         let is_agreed = tips.len() == 1;
         if is_agreed && tips.iter().flatten().any(|(_, tip)| *tip > height) {
             return None;
         }
         if time >= end {
-            return Some(if is_agreed { Violation::NoGrowth } else { Violation::NoAgreement(describe_tips(simulation, honest)) });
+            return Some(if is_agreed {
+                Violation::NoGrowth
+            } else {
+                Violation::NoAgreement(describe_tips(simulation, honest))
+            });
         }
         time = (time + TIP_CHECK_INTERVAL).min(end);
         player.run_until(time);
@@ -146,7 +159,9 @@ fn check_event(event: &NodeEvent, honest: &BTreeMap<NodeId, u32>, outcome: &mut 
             outcome.bans += usize::from(!honest.contains_key(peer));
             (peer, reason.to_string())
         }
-        Event::Disconnected { peer, reason: reason @ DisconnectReason::LowReputation(_), .. } => (peer, reason.to_string()),
+        Event::Disconnected {
+            peer, reason: reason @ DisconnectReason::LowReputation(_), ..
+        } => (peer, reason.to_string()),
         _ => return,
     };
     if let Some(peer) = honest.get(peer) {
@@ -174,7 +189,8 @@ fn check_ledger(index: u32, node: &State, violations: &mut Vec<Violation>) {
     let ledger = node.ledger();
     let tip = ledger.tip();
     let sum: u128 = ledger.state().iter().map(|(_, account)| u128::from(account.balance)).sum();
-    let allocated: u128 = ledger.spec().allocation.iter().map(|(_, balance)| u128::from(*balance)).sum();
+    let allocated: u128 =
+        ledger.spec().allocation.iter().map(|(_, balance)| u128::from(*balance)).sum();
     let expected = allocated + u128::from(ledger.spec().reward) * u128::from(tip.height);
     if sum != expected {
         violations.push(Violation::Supply { node: index, height: tip.height, sum, expected });
@@ -185,7 +201,9 @@ fn check_ledger(index: u32, node: &State, violations: &mut Vec<Violation>) {
 }
 
 fn lowest_height(simulation: &Simulation, honest: &[u32]) -> u64 {
-    let heights = honest.iter().map(|node| simulation.node(*node as usize).map_or(0, |node| node.ledger().tip().height));
+    let heights = honest
+        .iter()
+        .map(|node| simulation.node(*node as usize).map_or(0, |node| node.ledger().tip().height));
     heights.min().unwrap_or(0)
 }
 
@@ -194,15 +212,19 @@ pub(super) fn describe_tips(simulation: &Simulation, honest: &[u32]) -> String {
         Some(node) => {
             let (tip, headers) = (node.ledger().tip(), node.ledger().best_header().height);
             let peers = node.ready_peers().len();
-            format!("n{index} at {} {} (headers to {headers}, {peers} peers)", tip.height, tip.id.short())
+            format!(
+                "n{index} at {} {} (headers to {headers}, {peers} peers)",
+                tip.height,
+                tip.id.short()
+            )
         }
         None => format!("n{index} down"),
     });
     tips.collect::<Vec<_>>().join(", ")
 }
 
-/// Runs a scenario as the preset that a failing seed prints, with the same fault scheduler. Between steps, its nodes can be
-/// inspected.
+/// Runs a scenario as the preset that a failing seed prints, with the same fault scheduler. Between
+/// steps, its nodes can be inspected.
 pub(super) struct Player {
     backend: SimulationBackend,
     faults: FaultScheduler,

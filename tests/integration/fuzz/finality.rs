@@ -1,5 +1,6 @@
-//! The random scenarios with a protocol that makes blocks final. No node may drop such a block, and because all nodes agree on them, they
-//! must converge after the faults as they do without the protocol.
+//! The random scenarios with a protocol that makes blocks final. No node may drop such a block, and
+//! because all nodes agree on them, they must converge after the faults as they do without the
+//! protocol.
 
 use super::generate::generate;
 use super::scenario::Scenario;
@@ -14,7 +15,8 @@ use std::time::Duration;
 
 const INTERVAL: Duration = Duration::from_secs(2);
 
-/// The first node makes its tip final again and again, and tells all others. Alone in a partition, it so forces a light branch on them.
+/// The first node makes its tip final again and again, and tells all others. Alone in a partition,
+/// it so forces a light branch on them.
 struct Dictator {
     leader: NodeId,
     /// The leader's last decision, which survives even a full disk.
@@ -78,11 +80,19 @@ impl FinalBlocks {
     pub(super) fn on_event(&mut self, &NodeEvent { node, ref event, .. }: &NodeEvent) {
         let height = self.last.get(&node).map_or(0, |(_, height)| *height);
         match *event {
-            Event::Finalized { id, height: new } if new >= height => drop(self.last.insert(node, (id, new))),
+            Event::Finalized { id, height: new } if new >= height => {
+                drop(self.last.insert(node, (id, new)))
+            }
             Event::Finalized { .. } => drop(self.dropped.insert(node)),
-            Event::Reorg { fork_height, .. } if fork_height < height => drop(self.dropped.insert(node)),
-            Event::Started { .. } if self.forgetful.contains(&node) => drop(self.last.remove(&node)),
-            Event::TipChanged { height, .. } => self.retreats += usize::from(self.heights.insert(node, height) > Some(height)),
+            Event::Reorg { fork_height, .. } if fork_height < height => {
+                drop(self.dropped.insert(node))
+            }
+            Event::Started { .. } if self.forgetful.contains(&node) => {
+                drop(self.last.remove(&node))
+            }
+            Event::TipChanged { height, .. } => {
+                self.retreats += usize::from(self.heights.insert(node, height) > Some(height))
+            }
             _ => {}
         }
     }
@@ -90,8 +100,12 @@ impl FinalBlocks {
     /// Compares the reports with the ledgers, which a restart may have changed without an event.
     pub(super) fn compare(&mut self, simulation: &Simulation) {
         for (node, (id, height)) in &self.last {
-            let Some(ledger) = simulation.node(*node as usize).map(|node| node.ledger()) else { continue };
-            if ledger.at_height(*height) != Some(*id) || ledger.final_block().is_none_or(|block| block.height < *height) {
+            let Some(ledger) = simulation.node(*node as usize).map(|node| node.ledger()) else {
+                continue;
+            };
+            if ledger.at_height(*height) != Some(*id)
+                || ledger.final_block().is_none_or(|block| block.height < *height)
+            {
                 self.dropped.insert(*node);
             }
         }

@@ -20,16 +20,18 @@ const RUN_SECONDS: RangeInclusive<u64> = 40..=90;
 
 const MAX_FAULTS: u32 = 5;
 
-/// Duration of a fault in milliseconds: up to twice the time after which a silent connection is closed.
+/// Duration of a fault in milliseconds: up to twice the time after which a silent connection is
+/// closed.
 const FAULT_MILLIS: RangeInclusive<u32> = 2_000..=25_000;
 
-/// Clocks of any two nodes then differ by less than the two minutes that headers may lie in the future.
+/// Clocks of any two nodes then differ by less than the two minutes that headers may lie in the
+/// future.
 const MAX_CLOCK_SKEW_SECONDS: u64 = 50;
 
 const MS: Duration = Duration::from_millis(1);
 
-/// Generates a network of connected honest nodes, fewer than a third of adversaries, any kind of links, traffic, and faults that
-/// all end.
+/// Generates a network of connected honest nodes, fewer than a third of adversaries, any kind of
+/// links, traffic, and faults that all end.
 pub(super) fn generate(seed: u64) -> Scenario {
     let mut rng = ChaCha8Rng::seed_from_u64(seed ^ u64::from_le_bytes(*b"scenario"));
     let nodes = rng.random_range(NODES);
@@ -37,10 +39,12 @@ pub(super) fn generate(seed: u64) -> Scenario {
     let honest = nodes - adversaries;
     let duration = Duration::from_secs(rng.random_range(RUN_SECONDS));
     let mut miners: BTreeSet<u32> = (0..honest).filter(|_| rng.random_range(0..2) == 0).collect();
-    // At least two, because a single miner never causes a fork, and more than there are adversaries.
+    // At least two, because a single miner never causes a fork, and more than there are
+    // adversaries.
     miners.extend(0..(adversaries + 2).min(honest));
-    let adversaries: Vec<_> =
-        (honest..nodes).map(|node| Adversaries { nodes: Selection::of_nodes([node]), attack: attack(&mut rng) }).collect();
+    let adversaries: Vec<_> = (honest..nodes)
+        .map(|node| Adversaries { nodes: Selection::of_nodes([node]), attack: attack(&mut rng) })
+        .collect();
     miners.extend((honest..nodes).filter(|_| rng.random_range(0..2) == 0));
     Scenario {
         seed,
@@ -159,7 +163,10 @@ fn fault(rng: &mut ChaCha8Rng, nodes: u32) -> Fault {
                     ..LinkChange::default()
                 },
             };
-            let (from, to) = (Selection::of_nodes(few_nodes(rng, nodes)), Selection::of_nodes(few_nodes(rng, nodes)));
+            let (from, to) = (
+                Selection::of_nodes(few_nodes(rng, nodes)),
+                Selection::of_nodes(few_nodes(rng, nodes)),
+            );
             Fault::Link { from, to, one_way: rng.random_range(0..2) != 0, change }
         }
         4 => Fault::Pause(Selection::of_nodes(few_nodes(rng, nodes))),
@@ -169,7 +176,10 @@ fn fault(rng: &mut ChaCha8Rng, nodes: u32) -> Fault {
         _ => {
             let nodes = Selection::of_nodes(few_nodes(rng, nodes));
             let millis = 1_000 * rng.random_range(1..=MAX_CLOCK_SKEW_SECONDS) as i64;
-            Fault::ClockSkew { nodes, millis: if rng.random_range(0..2) == 0 { -millis } else { millis } }
+            Fault::ClockSkew {
+                nodes,
+                millis: if rng.random_range(0..2) == 0 { -millis } else { millis },
+            }
         }
     }
 }

@@ -1,6 +1,7 @@
-//! Random scenarios in the simulation. Whatever happens, the honest nodes must agree in the end, keep a valid ledger, and
-//! penalize only adversaries. `payments` plays them with users who pay, `finality` with final blocks, and `oracle` with users who look
-//! at the dashboard. `healing` makes them harsher, and demands more afterwards.
+//! Random scenarios in the simulation. Whatever happens, the honest nodes must agree in the end,
+//! keep a valid ledger, and penalize only adversaries. `payments` plays them with users who pay,
+//! `finality` with final blocks, and `oracle` with users who look at the dashboard. `healing` makes
+//! them harsher, and demands more afterwards.
 //!
 //! A seed that fails is shrunk and printed as a preset. To test more seeds:
 //! `SCENARIOS=1000 cargo test --release --test integration fuzz -- --ignored`
@@ -35,9 +36,12 @@ fn check_scenario(scenario: &Scenario) -> Outcome {
     let mut steps = 0;
     let smallest = shrink(scenario, |candidate| {
         steps += 1;
-        steps <= MAX_SHRINK_STEPS && check(candidate).violations.iter().any(|violation| discriminant(violation) == kind)
+        steps <= MAX_SHRINK_STEPS
+            && check(candidate).violations.iter().any(|violation| discriminant(violation) == kind)
     });
-    let list = |violations: &[Violation]| violations.iter().map(|violation| format!("  {violation}\n")).collect::<String>();
+    let list = |violations: &[Violation]| {
+        violations.iter().map(|violation| format!("  {violation}\n")).collect::<String>()
+    };
     panic!(
         "seed {} fails:\n{}The smallest scenario that fails in this way:\n{}\n{}",
         scenario.seed,
@@ -60,14 +64,18 @@ fn scenarios_20_to_199_hold() {
 
 #[test]
 fn regressions_hold() {
-    // Bodies of a better branch were rejected because their height was below the one that an unknown header needs.
+    // Bodies of a better branch were rejected because their height was below the one that an
+    // unknown header needs.
     check_seeds([309]);
 }
 
 #[test]
 #[ignore = "takes minutes to hours: run it manually, in release mode"]
 fn by_hand_a_thousand_more_scenarios_hold() {
-    let count = std::env::var("SCENARIOS").ok().and_then(|count| count.parse().ok()).unwrap_or(1_000);
-    let failed: Vec<_> = (200..200 + count).filter(|seed| std::panic::catch_unwind(|| check_seeds([*seed])).is_err()).collect();
+    let count =
+        std::env::var("SCENARIOS").ok().and_then(|count| count.parse().ok()).unwrap_or(1_000);
+    let failed: Vec<_> = (200..200 + count)
+        .filter(|seed| std::panic::catch_unwind(|| check_seeds([*seed])).is_err())
+        .collect();
     assert!(failed.is_empty(), "{} of {count} seeds fail: {failed:?}", failed.len());
 }

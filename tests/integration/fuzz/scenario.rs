@@ -5,7 +5,8 @@ use rumormill_node::link::LinkConditions;
 use rumormill_scenario::preset::{EngineKind, Fault, TimedFault, TimelineEntry};
 use rumormill_scenario::values::LinkChange;
 use rumormill_scenario::{
-    Adversaries, Chain, Expectation, Links, Mining, Nodes, Preset, Relay, Seal, Selection, Settings, Topology, TrafficRate, What,
+    Adversaries, Chain, Expectation, Links, Mining, Nodes, Preset, Relay, Seal, Selection,
+    Settings, Topology, TrafficRate, What,
 };
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -16,8 +17,9 @@ const TRIES_PER_SECOND: u64 = 40;
 /// Several latencies long, so that forks are exceptions.
 pub(super) const BLOCK_TIME: Duration = Duration::from_secs(3);
 
-/// How long after the last fault the honest nodes may take to agree: the longest pause between dials, two unanswered requests of
-/// 20 s, a ban caused by an adversary, and some blocks to decide a fork.
+/// How long after the last fault the honest nodes may take to agree: the longest pause between
+/// dials, two unanswered requests of 20 s, a ban caused by an adversary, and some blocks to decide
+/// a fork.
 pub(super) const GRACE: Duration = Duration::from_secs(120);
 
 /// Everything needed to repeat a scenario.
@@ -63,10 +65,14 @@ impl Scenario {
         while let Some(node) = queue.pop() {
             let links = self.edges.iter().flat_map(|(a, b)| [(*a, *b), (*b, *a)]);
             let neighbors = links.filter(|(from, _)| *from == node).map(|(_, to)| to);
-            queue.extend(neighbors.filter(|other| !self.is_adversary(*other) && reached.insert(*other)));
+            queue.extend(
+                neighbors.filter(|other| !self.is_adversary(*other) && reached.insert(*other)),
+            );
         }
         let has_miner = self.miners.iter().any(|miner| !self.is_adversary(*miner));
-        reached.len() == honest.len() && (has_miner || self.situation == Situation::StillChain) && self.nodes >= 2
+        reached.len() == honest.len()
+            && (has_miner || self.situation == Situation::StillChain)
+            && self.nodes >= 2
     }
 
     /// The same scenario without one node. The indices of the nodes after it decrease by one.
@@ -74,21 +80,39 @@ impl Scenario {
         let new_index = |node: u32| if node > removed { node - 1 } else { node };
         let remaining = |selection: &Selection| match selection {
             Selection::All => Selection::All,
-            some => Selection::of_nodes(some.iter(self.nodes).filter(|node| *node != removed).map(new_index)),
+            some => Selection::of_nodes(
+                some.iter(self.nodes).filter(|node| *node != removed).map(new_index),
+            ),
         };
         let timeline = self.timeline.iter().map(|entry| TimelineEntry {
-            fault: TimedFault { kind: with_selections(&entry.fault.kind, &remaining), ..entry.fault },
+            fault: TimedFault {
+                kind: with_selections(&entry.fault.kind, &remaining),
+                ..entry.fault
+            },
             ..*entry
         });
-        let adversaries = self.adversaries.iter().filter(|adversaries| adversaries.nodes != Selection::of_nodes([removed]));
+        let adversaries = self
+            .adversaries
+            .iter()
+            .filter(|adversaries| adversaries.nodes != Selection::of_nodes([removed]));
         let edges = self.edges.iter().filter(|(a, b)| *a != removed && *b != removed);
         Self {
             nodes: self.nodes - 1,
-            miners: self.miners.iter().filter(|miner| **miner != removed).map(|miner| new_index(*miner)).collect(),
+            miners: self
+                .miners
+                .iter()
+                .filter(|miner| **miner != removed)
+                .map(|miner| new_index(*miner))
+                .collect(),
             edges: edges.map(|(a, b)| (new_index(*a), new_index(*b))).collect(),
-            timeline: timeline.filter(|entry| affects_any(&entry.fault.kind, self.nodes - 1)).collect(),
+            timeline: timeline
+                .filter(|entry| affects_any(&entry.fault.kind, self.nodes - 1))
+                .collect(),
             adversaries: adversaries
-                .map(|adversaries| Adversaries { nodes: remaining(&adversaries.nodes), ..adversaries.clone() })
+                .map(|adversaries| Adversaries {
+                    nodes: remaining(&adversaries.nodes),
+                    ..adversaries.clone()
+                })
                 .collect(),
             ..self.clone()
         }
@@ -139,9 +163,17 @@ impl Scenario {
             reputation: Default::default(),
             discovery: Default::default(),
             timing: Default::default(),
-            traffic: TrafficRate { transactions_per_second: f64::from(self.transactions_per_second), ..TrafficRate::default() },
+            traffic: TrafficRate {
+                transactions_per_second: f64::from(self.transactions_per_second),
+                ..TrafficRate::default()
+            },
             // A preset rejects faults on links that do not exist.
-            timeline: self.timeline.iter().filter(|entry| self.has_affected_link(&entry.fault.kind)).cloned().collect(),
+            timeline: self
+                .timeline
+                .iter()
+                .filter(|entry| self.has_affected_link(&entry.fault.kind))
+                .cloned()
+                .collect(),
             random_faults: Vec::new(),
             story: Vec::new(),
             adversaries: self.adversaries.clone(),
@@ -154,7 +186,14 @@ impl Scenario {
                     by: Some(end),
                     from: None,
                 },
-                Expectation { what: What::BansOf, nodes: honest, at_least: None, at_most: Some(0.0), by: None, from: None },
+                Expectation {
+                    what: What::BansOf,
+                    nodes: honest,
+                    at_least: None,
+                    at_most: Some(0.0),
+                    by: None,
+                    from: None,
+                },
             ],
         };
         self.situation.adjust(&mut preset);
@@ -175,7 +214,8 @@ fn is_empty(selection: &Selection) -> bool {
 fn affects_any(fault: &Fault, nodes: u32) -> bool {
     match fault {
         Fault::Partition { groups } => {
-            groups.iter().any(|group| !is_empty(group)) && groups.iter().all(|group| group.size(nodes) < nodes)
+            groups.iter().any(|group| !is_empty(group))
+                && groups.iter().all(|group| group.size(nodes) < nodes)
         }
         fault => !fault.clone().selections_mut().into_iter().any(|nodes| is_empty(nodes)),
     }

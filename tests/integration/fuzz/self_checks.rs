@@ -29,11 +29,16 @@ fn printed_preset_repeats_the_scenario() {
         at: at * SECOND,
         fault: TimedFault { kind: fault, duration: Some(duration * SECOND) },
     };
-    let scenario = Scenario { timeline: faults.map(entry).into(), duration: 40 * SECOND, ..generate(4) };
-    let preset = Preset::parse("printed", &scenario.to_preset().to_toml()).unwrap_or_else(|error| panic!("{error}"));
+    let scenario =
+        Scenario { timeline: faults.map(entry).into(), duration: 40 * SECOND, ..generate(4) };
+    let preset = Preset::parse("printed", &scenario.to_preset().to_toml())
+        .unwrap_or_else(|error| panic!("{error}"));
     let mut backend = SimulationBackend::new(&NodeFactory::new(&preset, None));
     let plan = Plan::new(&preset);
-    let outcome = rumormill_scenario::Scenario::new(&mut backend, &plan).duration(plan.duration.unwrap()).run().outcome;
+    let outcome = rumormill_scenario::Scenario::new(&mut backend, &plan)
+        .duration(plan.duration.unwrap())
+        .run()
+        .outcome;
     let mut player = Player::new(&scenario, Arc::new(|_| {}));
     player.run_until(outcome.elapsed);
     assert_eq!(Some(player.simulation().trace_hash()), outcome.trace_hash);
@@ -59,14 +64,22 @@ fn generated_scenarios_are_valid() {
             assert!(entry.at + entry.fault.duration.unwrap() <= scenario.duration, "{scenario:?}");
         }
     }
-    assert!(scenarios.iter().any(|scenario| scenario.timeline.is_empty() && scenario.adversaries.is_empty()));
+    assert!(
+        scenarios
+            .iter()
+            .any(|scenario| scenario.timeline.is_empty() && scenario.adversaries.is_empty())
+    );
     assert!(scenarios.iter().any(|scenario| scenario.adversaries.len() >= 2));
 }
 
 #[test]
 fn removing_a_node_renumbers_the_others() {
     let has_partition = |scenario: &Scenario| {
-        scenario.nodes >= 6 && scenario.timeline.iter().any(|entry| matches!(entry.fault.kind, Fault::Partition { .. }))
+        scenario.nodes >= 6
+            && scenario
+                .timeline
+                .iter()
+                .any(|entry| matches!(entry.fault.kind, Fault::Partition { .. }))
     };
     let scenario = (0..).map(generate).find(has_partition).unwrap();
     for removed in 0..scenario.nodes {
@@ -81,7 +94,8 @@ fn removing_a_node_renumbers_the_others() {
 
 #[test]
 fn failing_scenario_is_shrunk_to_what_the_failure_needs() {
-    // Reorgs of three blocks are normal after a partition and very rare otherwise, so they serve as a failure here.
+    // Reorgs of three blocks are normal after a partition and very rare otherwise, so they serve as
+    // a failure here.
     let fails = |scenario: &Scenario| check(scenario).max_reorg >= 3;
     let is_large = |scenario: &Scenario| scenario.nodes >= 6 && scenario.timeline.len() >= 3;
     let large = (0..).map(generate).find(|scenario| is_large(scenario) && fails(scenario)).unwrap();
@@ -96,11 +110,19 @@ fn failing_scenario_is_shrunk_to_what_the_failure_needs() {
 
 #[test]
 fn shrinking_removes_everything_unrelated() {
-    let has_pause = |scenario: &Scenario| scenario.timeline.iter().any(|entry| matches!(entry.fault.kind, Fault::Pause(_)));
-    let is_large = |scenario: &Scenario| scenario.timeline.len() >= 4 && scenario.adversaries.len() >= 2;
-    let large = (0..).map(generate).find(|scenario| has_pause(scenario) && is_large(scenario)).unwrap();
+    let has_pause = |scenario: &Scenario| {
+        scenario.timeline.iter().any(|entry| matches!(entry.fault.kind, Fault::Pause(_)))
+    };
+    let is_large =
+        |scenario: &Scenario| scenario.timeline.len() >= 4 && scenario.adversaries.len() >= 2;
+    let large =
+        (0..).map(generate).find(|scenario| has_pause(scenario) && is_large(scenario)).unwrap();
     let small = shrink(&large, has_pause);
-    assert_eq!((small.nodes, small.timeline.len(), small.adversaries.len(), small.miners.len()), (2, 1, 0, 1), "{small:?}");
+    assert_eq!(
+        (small.nodes, small.timeline.len(), small.adversaries.len(), small.miners.len()),
+        (2, 1, 0, 1),
+        "{small:?}"
+    );
     assert_eq!(shrink(&large, |_| false), large, "a scenario that does not fail stays as it is");
 }
 
@@ -109,7 +131,8 @@ fn preset_survives_writing_and_parsing() {
     for seed in 0..200 {
         let preset = generate(seed).to_preset();
         let parsed = Preset::parse(&preset.name, &preset.to_toml());
-        let parsed = parsed.unwrap_or_else(|error| panic!("seed {seed}: {error}\n{}", preset.to_toml()));
+        let parsed =
+            parsed.unwrap_or_else(|error| panic!("seed {seed}: {error}\n{}", preset.to_toml()));
         assert_eq!(parsed, preset, "seed {seed}");
     }
 }

@@ -10,12 +10,15 @@ const SEEDS: [Range<u64>; 2] = [0..1, 1..3];
 
 const MIN_DURATION: Duration = Duration::from_secs(5);
 
-/// Returns the smallest scenario found that still fails. Each step removes one thing, until nothing more can go. If `scenario`
-/// itself does not fail, it is returned unchanged.
+/// Returns the smallest scenario found that still fails. Each step removes one thing, until nothing
+/// more can go. If `scenario` itself does not fail, it is returned unchanged.
 pub(super) fn shrink(scenario: &Scenario, mut fails: impl FnMut(&Scenario) -> bool) -> Scenario {
     let valid = |scenario: &Scenario| smaller(scenario).filter(Scenario::is_valid).collect();
     let failing = |scenario: &Scenario, distances: Range<u64>| {
-        let mut variants = distances.map(|distance| Scenario { seed: scenario.seed.wrapping_add(distance), ..scenario.clone() });
+        let mut variants = distances.map(|distance| Scenario {
+            seed: scenario.seed.wrapping_add(distance),
+            ..scenario.clone()
+        });
         ControlFlow::Continue(variants.find(&mut fails))
     };
     rumormill_scenario::run::shrink(scenario.clone(), &SEEDS, valid, failing).0
@@ -49,7 +52,14 @@ fn smaller(scenario: &Scenario) -> impl Iterator<Item = Scenario> + '_ {
         smaller
     });
     let duration = shorter(scenario);
-    nodes.chain(faults).chain(adversaries).chain(links).chain(traffic).chain(duration).chain(miners).chain(edges)
+    nodes
+        .chain(faults)
+        .chain(adversaries)
+        .chain(links)
+        .chain(traffic)
+        .chain(duration)
+        .chain(miners)
+        .chain(edges)
 }
 
 /// Three quarters as long, with the faults that still fit.

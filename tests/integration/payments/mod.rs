@@ -31,7 +31,8 @@ fn call(home: &Path, method: &str, parameters: Value) -> Value {
 
 /// Starts a node that mines only on request.
 fn quiet_node(home: &Path, options: &[&str]) -> Background {
-    let node = start(home, &[&["node", "0", "--headless", "--ephemeral", "--no-mine"], options].concat());
+    let node =
+        start(home, &[&["node", "0", "--headless", "--ephemeral", "--no-mine"], options].concat());
     wait_for(home, &["status"], "address");
     node
 }
@@ -76,7 +77,10 @@ fn coins_are_paid_from_a_wallet() {
     wait_for(home, &["pay", &receiver, "12.5", "--wait"], "\n");
     assert_eq!(wait_for(home, &["balance", &receiver], "12"), "12.50\n");
     let history = wait_for(home, &["history"], "received");
-    assert!(history.contains("sent") && history.contains("-12.50") && history.contains(&receiver), "{history}");
+    assert!(
+        history.contains("sent") && history.contains("-12.50") && history.contains(&receiver),
+        "{history}"
+    );
     let mut command = program(home);
     command.args(["pay", account.trim(), "1000"]);
     let (code, _, errors) = run(command);
@@ -90,11 +94,13 @@ fn payments_at_the_same_time_replace_none_of_each_other() {
     let _node = quiet_node(home, &[]);
     let receiver = "ab".repeat(32);
     fund(home);
-    // With the same nonce, equal transfers would be one, and a higher fee would replace a lower one.
+    // With the same nonce, equal transfers would be one, and a higher fee would replace a lower
+    // one.
     let fees: Vec<_> = (1..=8).map(|fee| format!("0.{fee}")).collect();
     let payments = fees.iter().map(|fee| vec!["pay", &receiver, "1", "--fee", fee]);
     let gifts = std::iter::repeat_n(vec!["faucet", "1", "--to", &receiver], 8);
-    let mut commands: Vec<_> = payments.chain(gifts).map(|arguments| start(home, &arguments)).collect();
+    let mut commands: Vec<_> =
+        payments.chain(gifts).map(|arguments| start(home, &arguments)).collect();
     assert!(commands.iter_mut().all(|command| command.0.wait().unwrap().success()));
     mine(home, 1);
     assert_eq!(wait_for(home, &["balance", &receiver], "\n"), "16.00\n");
@@ -106,11 +112,15 @@ fn payment_waits_for_its_confirmations() {
     let home = home.path();
     let _node = quiet_node(home, &[]);
     let mut command = program(home);
-    command.args(["faucet", "--to", &"ab".repeat(32), "--wait=3"]).stdout(Stdio::null()).stderr(Stdio::piped());
+    command
+        .args(["faucet", "--to", &"ab".repeat(32), "--wait=3"])
+        .stdout(Stdio::null())
+        .stderr(Stdio::piped());
     let mut faucet = Background(command.spawn().unwrap());
     let mut lines = BufReader::new(faucet.0.stderr.take().unwrap()).lines().map(Result::unwrap);
     assert_eq!(lines.next().unwrap(), "waiting for a block with the payment");
-    for expected in ["1 of 3 confirmations", "2 of 3 confirmations", "paid 100.00 coins in block 1"] {
+    for expected in ["1 of 3 confirmations", "2 of 3 confirmations", "paid 100.00 coins in block 1"]
+    {
         mine(home, 1);
         assert_eq!(lines.next().unwrap(), expected);
     }
@@ -122,7 +132,10 @@ fn payment_waits_for_its_confirmations() {
 fn history_of_a_pruned_node_says_where_it_begins() {
     let home = tempfile::tempdir().unwrap();
     let home = home.path();
-    let _node = start(home, &["node", "0", "--headless", "--ephemeral", "--no-mine", "--sync-keep-blocks", "100"]);
+    let _node = start(
+        home,
+        &["node", "0", "--headless", "--ephemeral", "--no-mine", "--sync-keep-blocks", "100"],
+    );
     wait_for(home, &["status"], "healthy");
     let receiver = "ab".repeat(32);
     let history = || {
@@ -133,7 +146,10 @@ fn history_of_a_pruned_node_says_where_it_begins() {
     wait_for(home, &["faucet", "--to", &receiver], "\n");
     mine(home, 1);
     let (code, entries, warnings) = history();
-    assert!(code == Some(0) && entries.contains("+100.00") && warnings.is_empty(), "{entries}{warnings}");
+    assert!(
+        code == Some(0) && entries.contains("+100.00") && warnings.is_empty(),
+        "{entries}{warnings}"
+    );
     // A few at a time, because each request has a time limit.
     (0..20).for_each(|_| mine(home, 20));
     let (code, _, warnings) = history();
@@ -143,13 +159,20 @@ fn history_of_a_pruned_node_says_where_it_begins() {
 #[test]
 fn payment_and_its_wait_survive_a_killed_node() {
     let home = tempfile::tempdir().unwrap();
-    let (home, port) = (home.path(), TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port().to_string());
+    let (home, port) = (
+        home.path(),
+        TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port().to_string(),
+    );
     let directory = home.join("node");
-    let arguments = ["node", &port, "--headless", "--no-mine", "--data-dir", directory.to_str().unwrap()];
+    let arguments =
+        ["node", &port, "--headless", "--no-mine", "--data-dir", directory.to_str().unwrap()];
     let node = start(home, &arguments);
     wait_for(home, &["status"], "healthy");
     let mut command = program(home);
-    command.args(["faucet", "--to", &"ab".repeat(32), "--wait"]).stdout(Stdio::null()).stderr(Stdio::piped());
+    command
+        .args(["faucet", "--to", &"ab".repeat(32), "--wait"])
+        .stdout(Stdio::null())
+        .stderr(Stdio::piped());
     let mut faucet = Background(command.spawn().unwrap());
     let mut lines = BufReader::new(faucet.0.stderr.take().unwrap()).lines().map(Result::unwrap);
     assert_eq!(lines.next().unwrap(), "waiting for a block with the payment");
@@ -173,7 +196,10 @@ fn waiting_payments_are_shown_bumped_and_cancelled() {
     assert_eq!(receiver, format!("the receiver is {shop}\n"));
     let (_, second, _) = command(home, &["pay", &shop, "20"]);
     let (_, balance, pending) = command(home, &["balance"]);
-    assert_eq!((&*balance, &*pending), ("100.00\n", "pending: +0.00 and -30.51, which are in no block yet\n"));
+    assert_eq!(
+        (&*balance, &*pending),
+        ("100.00\n", "pending: +0.00 and -30.51, which are in no block yet\n")
+    );
 
     let (code, _, error) = command(home, &["bump", short(&first), "--fee", "0.51"]);
     assert!(code == Some(1) && error.contains("a fee of at least 0.55 coins"), "{error}");
@@ -182,15 +208,25 @@ fn waiting_payments_are_shown_bumped_and_cancelled() {
     mine(home, 1);
     assert_eq!(command(home, &["balance"]), (Some(0), "89.43\n".to_owned(), String::new()));
     let (_, history, _) = command(home, &["history", "--all"]);
-    assert!(history.contains(&format!("payment {}, its rival is {}", short(&first), short(&bumped))), "{history}");
+    assert!(
+        history.contains(&format!("payment {}, its rival is {}", short(&first), short(&bumped))),
+        "{history}"
+    );
     assert!(history.contains(", a cancellation") && !history.contains("-0.00"), "{history}");
     let (code, _, error) = command(home, &["cancel", bumped.trim()]);
-    assert!(code == Some(1) && error.contains("it is too late") && error.contains("is in block 2"), "{error}");
+    assert!(
+        code == Some(1) && error.contains("it is too late") && error.contains("is in block 2"),
+        "{error}"
+    );
     let (code, _, error) = command(home, &["pay", "12345678", "1"]);
-    assert!(code == Some(2) && error.contains("the node knows no account that begins with 12345678"), "{error}");
+    assert!(
+        code == Some(2) && error.contains("the node knows no account that begins with 12345678"),
+        "{error}"
+    );
 
     let pay = json!({ "to": "ab".repeat(32), "amount": 5 });
-    let own = with_client(home, async |client| client.call::<String>("node_pay", pay).await.unwrap());
+    let own =
+        with_client(home, async |client| client.call::<String>("node_pay", pay).await.unwrap());
     assert_eq!(command(home, &["cancel", &own]).0, Some(0));
     mine(home, 1);
     assert_eq!(command(home, &["balance", &"ab".repeat(32)]).1, "0.00\n");
@@ -201,7 +237,9 @@ fn victim_of_a_double_spend_is_told_of_the_payment_and_its_rival() {
     let homes = [(); 2].map(|()| tempfile::tempdir().unwrap());
     let [victim, thief] = homes.each_ref().map(|home| home.path());
     let mut command_line = program(victim);
-    command_line.args(["node", "0", "--headless", "--ephemeral", "--no-mine"]).stdout(Stdio::piped());
+    command_line
+        .args(["node", "0", "--headless", "--ephemeral", "--no-mine"])
+        .stdout(Stdio::piped());
     let mut node = Background(command_line.spawn().unwrap());
     let _other = start(thief, &["node", "0", "--headless", "--ephemeral", "--no-mine"]);
     let (account, address) = (status(victim, "id"), status(thief, "address"));
@@ -209,7 +247,9 @@ fn victim_of_a_double_spend_is_told_of_the_payment_and_its_rival() {
     let rival = wait_for(thief, &["faucet", "90", "--to", &"ab".repeat(32)], "\n");
     mine(victim, 1);
     mine(thief, 3);
-    with_client(victim, async |client| client.call::<Value>("net_connect", json!({ "address": address })).await.unwrap());
+    with_client(victim, async |client| {
+        client.call::<Value>("net_connect", json!({ "address": address })).await.unwrap()
+    });
 
     let names_both = |text: &str| {
         text.contains(&format!("payment {} of 90.00", short(&payment)))
@@ -230,17 +270,35 @@ fn victim_of_a_double_spend_is_told_of_the_payment_and_its_rival() {
 fn simulated_cluster_takes_payments() {
     let home = tempfile::tempdir().unwrap();
     let home = home.path();
-    let _cluster =
-        start(home, &["cluster", "hello", "--engine", "simulation", "--speed", "20x", "--headless", "--rpc", "--duration", "9h"]);
+    let _cluster = start(
+        home,
+        &[
+            "cluster",
+            "hello",
+            "--engine",
+            "simulation",
+            "--speed",
+            "20x",
+            "--headless",
+            "--rpc",
+            "--duration",
+            "9h",
+        ],
+    );
     let shop = "ab".repeat(32);
     wait_for(home, &["status"], "healthy");
     let id = wait_for(home, &["faucet", "5", "--to", &shop, "--wait=2"], "\n");
     assert_eq!(command(home, &["balance", &shop]).1, "5.00\n");
     assert!(command(home, &["history", &shop]).1.contains("+5.00"));
     with_client(home, async |client| {
-        let payment: Value = client.call("chain_payment", json!({ "id": id.trim(), "node": "n1" })).await.unwrap();
-        let block: Value = client.call("chain_block", json!({ "block": payment["height"] })).await.unwrap();
-        assert!(block["transactions"].as_array().unwrap().contains(&payment["transfer"]), "{payment} {block}");
+        let payment: Value =
+            client.call("chain_payment", json!({ "id": id.trim(), "node": "n1" })).await.unwrap();
+        let block: Value =
+            client.call("chain_block", json!({ "block": payment["height"] })).await.unwrap();
+        assert!(
+            block["transactions"].as_array().unwrap().contains(&payment["transfer"]),
+            "{payment} {block}"
+        );
         let refused = client.call::<Value>("mining_mine", json!({})).await.unwrap_err();
         assert!(refused.to_string().contains("--engine sockets"), "{refused}");
     });

@@ -12,10 +12,17 @@ fn scripts_are_warned_and_go_on() {
     let shop = "ab".repeat(32);
     fund(home);
     let (code, first, warning) = command(home, &["pay", &shop, "0.01", "--fee", "40"]);
-    assert!(code == Some(0) && warning.starts_with("warning: the fee of 40.00 is above the amount"), "{warning}");
+    assert!(
+        code == Some(0) && warning.starts_with("warning: the fee of 40.00 is above the amount"),
+        "{warning}"
+    );
     let (code, second, warning) = command(home, &["pay", &shop, "0.01"]);
     assert!(
-        code == Some(0) && warning.contains(&format!("already has a payment of 0.01 to this receiver, {}", short(&first))),
+        code == Some(0)
+            && warning.contains(&format!(
+                "already has a payment of 0.01 to this receiver, {}",
+                short(&first)
+            )),
         "{warning}"
     );
     let (code, _, warning) = command(home, &["bump", second.trim(), "--fee", "30"]);
@@ -34,11 +41,16 @@ fn node_that_is_far_behind_is_named() {
     (0..10).for_each(|_| mine(ahead, 20));
     assert_eq!(command(ahead, &["balance"]).2, "");
     let _second = quiet_node(behind, &[&status(ahead, "address")]);
-    wait_until("the node has the headers", || call(behind, "sync_status", json!({}))["target"] == 201);
-    for arguments in [&["balance", &account][..], &["history", &account], &["faucet", "--to", &account]] {
+    wait_until("the node has the headers", || {
+        call(behind, "sync_status", json!({}))["target"] == 201
+    });
+    for arguments in
+        [&["balance", &account][..], &["history", &account], &["faucet", "--to", &account]]
+    {
         let (code, _, warning) = command(behind, arguments);
         assert!(
-            code == Some(0) && warning.contains("at block 0 of 201, so its balances and nonces are old"),
+            code == Some(0)
+                && warning.contains("at block 0 of 201, so its balances and nonces are old"),
             "{arguments:?}: {warning}"
         );
     }
@@ -62,7 +74,9 @@ fn user_at_a_terminal_confirms_a_name_and_a_high_fee() {
         command.args([&["pay"], arguments].concat());
         command.env("XDG_DATA_HOME", home);
         let mut terminal = Terminal::start(command);
-        terminal.wait(TIMEOUT, shown, |screen| screen.contains(shown) && screen.contains(&bob) && screen.contains("[y/N]"));
+        terminal.wait(TIMEOUT, shown, |screen| {
+            screen.contains(shown) && screen.contains(&bob) && screen.contains("[y/N]")
+        });
         terminal.press(answer);
         terminal.end().exit_code()
     };

@@ -14,13 +14,18 @@ const SPREADS: &str = r#"
 #[test]
 fn sweep_has_a_protocols_figures_and_leaves_the_unknown_ones_empty() {
     let folder = Folder::new("params = { quiet = false }", SPREADS);
-    let (code, output, errors) =
-        folder.run("sweep test.toml --protocol 'sh test.sh' --vary params.quiet=false,true --out runs.csv");
+    let (code, output, errors) = folder.run(
+        "sweep test.toml --protocol 'sh test.sh' --vary params.quiet=false,true --out runs.csv",
+    );
     assert_eq!(code, Some(0), "{output}{errors}");
     assert!(output.contains("Coverage  Protocol bytes"), "{output}");
 
     let results = folder.read("runs.csv");
-    assert!(results.contains(",protocol_messages,protocol_bytes,protocol_coverage,protocol_duplicates\n"), "{results}");
+    assert!(
+        results
+            .contains(",protocol_messages,protocol_bytes,protocol_coverage,protocol_duplicates\n"),
+        "{results}"
+    );
     for (quiet, duplicates, coverage) in [("false", "2", "1.0"), ("true", "", "")] {
         let row = results.lines().find(|row| row.starts_with(quiet)).unwrap();
         let cells: Vec<_> = row.rsplit(',').collect();
@@ -35,7 +40,8 @@ fn comparison_shows_unreported_duplicates_as_unknown() {
     assert_eq!(folder.cluster("--report quiet.json --set params.quiet=true").0, Some(0));
 
     let (_, table, _) = folder.run("compare told.json quiet.json --html page.html");
-    let rows: Vec<_> = table.lines().map(|row| row.split_whitespace().collect::<Vec<_>>().join(" ")).collect();
+    let rows: Vec<_> =
+        table.lines().map(|row| row.split_whitespace().collect::<Vec<_>>().join(" ")).collect();
     for row in ["protocol messages 4 4 +0%", "coverage 100.0% --"] {
         assert!(rows.iter().any(|found| found == row), "{row}:\n{table}");
     }
@@ -43,15 +49,25 @@ fn comparison_shows_unreported_duplicates_as_unknown() {
     assert_eq!(duplicates, ["duplicates 2 --"; 2], "{table}");
 
     let page = folder.read("page.html");
-    assert_eq!(page.matches(r#""duplicates":null"#).count(), 2, "the quiet run's own, and its protocol's");
+    assert_eq!(
+        page.matches(r#""duplicates":null"#).count(),
+        2,
+        "the quiet run's own, and its protocol's"
+    );
 }
 
 #[test]
 fn rumor_from_a_stranger_gets_a_warning() {
     let stranger = "ab".repeat(32);
-    let folder = Folder::new("", &format!(r#"*'"start"'*) echo '{{"do":"heard","rumor":"news","from":"{stranger}"}}' ;;"#));
+    let folder = Folder::new(
+        "",
+        &format!(r#"*'"start"'*) echo '{{"do":"heard","rumor":"news","from":"{stranger}"}}' ;;"#),
+    );
     let (code, output, errors) = folder.cluster("");
     assert_eq!(code, Some(0), "{output}{errors}");
-    assert!(format!("{output}{errors}").contains("the rumor \"news\" was not counted, because "), "{output}{errors}");
+    assert!(
+        format!("{output}{errors}").contains("the rumor \"news\" was not counted, because "),
+        "{output}{errors}"
+    );
     assert!(!output.contains("published messages"), "{output}");
 }

@@ -13,7 +13,10 @@ const FINALIZES: &str = r#"*'"start"'*) echo '{"do":"mine"}' ;;
 fn pass_counts_the_compared_keys() {
     let (code, output, errors) = Folder::new("", AGREES).cluster("--seeds 1..2");
     assert_eq!((code, &*errors), (Some(0), ""));
-    assert!(output.contains("seed 2: met, 1 of 1 expectations met; 1 key, 1 compared between nodes"), "{output}");
+    assert!(
+        output.contains("seed 2: met, 1 of 1 expectations met; 1 key, 1 compared between nodes"),
+        "{output}"
+    );
 }
 
 #[test]
@@ -23,12 +26,22 @@ fn run_that_checks_nothing_says_so_everywhere() {
         let folder = Folder::new("", program);
         let (code, output, _) = folder.cluster("--junit junit.xml --report report.json");
         assert!(code == Some(0) && output.contains("WARNING: nothing was checked"), "{output}");
-        assert!(folder.read("junit.xml").contains(r#"tests="1" failures="0" errors="0" skipped="1""#));
+        assert!(
+            folder.read("junit.xml").contains(r#"tests="1" failures="0" errors="0" skipped="1""#)
+        );
         assert_eq!(folder.report()["nothing_checked"], true);
 
-        for command in ["cluster test.toml", "cluster test.toml --shrink", "sweep test.toml --report sweep.html"] {
-            let (code, _, errors) = folder.run(&format!("{command} --protocol 'sh test.sh' --seeds 1..2"));
-            assert!(code == Some(0) && errors.contains("nothing was checked"), "{command}: {errors}");
+        for command in [
+            "cluster test.toml",
+            "cluster test.toml --shrink",
+            "sweep test.toml --report sweep.html",
+        ] {
+            let (code, _, errors) =
+                folder.run(&format!("{command} --protocol 'sh test.sh' --seeds 1..2"));
+            assert!(
+                code == Some(0) && errors.contains("nothing was checked"),
+                "{command}: {errors}"
+            );
         }
         assert!(folder.read("sweep.html").contains("In 2 of 2 runs, nothing was checked"));
     }
@@ -36,24 +49,39 @@ fn run_that_checks_nothing_says_so_everywhere() {
 
 #[test]
 fn conflicting_final_blocks_fail_the_run_unless_they_are_those_of_liars() {
-    let apart = "timeline = [{ at = '0s', fault = { cut = true } }]\nchain = { constant_difficulty = true }\n\
-                 expect = [{ what = 'bans', at_most = 0 }]\n";
+    let apart = "timeline = [{ at = '0s', fault = { cut = true } }]\nchain = { \
+                 constant_difficulty = true }\nexpect = [{ what = 'bans', at_most = 0 }]\n";
     let (code, output, errors) = Folder::new(apart, FINALIZES).cluster("");
-    assert!(code == Some(1) && output.contains("MISSED: the final blocks of honest nodes are on one chain"), "{output}{errors}");
+    assert!(
+        code == Some(1)
+            && output.contains("MISSED: the final blocks of honest nodes are on one chain"),
+        "{output}{errors}"
+    );
 
     let liars = format!("{apart}adversary = [{{ nodes = 'n1..n2', behavior = 'liar' }}]");
     let (code, output, errors) = Folder::new(&liars, FINALIZES).cluster("");
-    assert!(code == Some(0) && output.contains("only one node has final blocks"), "{output}{errors}");
+    assert!(
+        code == Some(0) && output.contains("only one node has final blocks"),
+        "{output}{errors}"
+    );
 }
 
 #[test]
 fn run_that_cannot_start_voids_an_earlier_junit_file() {
     let folder = Folder::new("", AGREES);
-    for mistake in ["--seed many", "--set nodes.count=0", "--protocol ./missing", "--protocol 'sh missing.sh' --seeds 1..2"] {
+    for mistake in [
+        "--seed many",
+        "--set nodes.count=0",
+        "--protocol ./missing",
+        "--protocol 'sh missing.sh' --seeds 1..2",
+    ] {
         assert_eq!(folder.cluster("--junit junit.xml").0, Some(0));
         assert_ne!(folder.cluster(&format!("{mistake} --junit=junit.xml")).0, Some(0), "{mistake}");
         let junit = folder.read("junit.xml");
-        assert!(junit.contains(r#"errors="1""#) && !junit.contains("compared"), "{mistake}: {junit}");
+        assert!(
+            junit.contains(r#"errors="1""#) && !junit.contains("compared"),
+            "{mistake}: {junit}"
+        );
     }
 
     fs::write(folder.0.path().join("notes.xml"), "<?xml version='1.0'?><mine/>").unwrap();
@@ -63,17 +91,33 @@ fn run_that_cannot_start_voids_an_earlier_junit_file() {
 
 #[test]
 fn each_seed_is_a_junit_suite_with_what_it_drew() {
-    let folder = Folder::new("[draw]\nnodes.count = [2, 4]\n[[expect]]\nwhat = 'connected'\nat_least = 2", AGREES);
-    let (code, output, errors) = folder.cluster("--seeds 1..6 --jobs 1 --junit junit.xml --report report.json");
+    let folder = Folder::new(
+        "[draw]\nnodes.count = [2, 4]\n[[expect]]\nwhat = 'connected'\nat_least = 2",
+        AGREES,
+    );
+    let (code, output, errors) =
+        folder.cluster("--seeds 1..6 --jobs 1 --junit junit.xml --report report.json");
     assert!(code == Some(1) && output.contains("  drawn: nodes.count = 2"), "{output}{errors}");
 
     let junit = folder.read("junit.xml");
-    for (suite, report) in junit.split("<testsuite ").skip(1).zip(folder.report().as_array().unwrap()) {
+    for (suite, report) in
+        junit.split("<testsuite ").skip(1).zip(folder.report().as_array().unwrap())
+    {
         let drawn = format!("nodes.count = {}", report["nodes"]);
-        assert!(suite.starts_with(&format!("name=\"test.seed-{}\"", report["seed"])) && suite.contains(&drawn), "{suite}");
-        assert_eq!((suite.contains("<failure"), &report["drawn"][0]), (report["nodes"] == 2, &drawn.into()));
+        assert!(
+            suite.starts_with(&format!("name=\"test.seed-{}\"", report["seed"]))
+                && suite.contains(&drawn),
+            "{suite}"
+        );
+        assert_eq!(
+            (suite.contains("<failure"), &report["drawn"][0]),
+            (report["nodes"] == 2, &drawn.into())
+        );
     }
-    assert!(junit.matches("<testsuite ").count() == 6 && junit.contains(r#"failures="0""#), "{junit}");
+    assert!(
+        junit.matches("<testsuite ").count() == 6 && junit.contains(r#"failures="0""#),
+        "{junit}"
+    );
 
     let reports = folder.report();
     let failed = reports.as_array().unwrap().iter().filter(|report| report["nodes"] == 2);
@@ -99,7 +143,11 @@ fn sweep_is_not_continued_with_other_lists_to_draw_from() {
     assert_eq!(folder.run("sweep test.toml --seeds 1..2").0, Some(0));
     assert!(folder.read("runs.csv").ends_with(",nodes.count = 3\n"));
 
-    fs::write(folder.0.path().join("test.toml"), folder.read("test.toml").replace("[3, 3]", "[3, 3, 3]")).unwrap();
+    fs::write(
+        folder.0.path().join("test.toml"),
+        folder.read("test.toml").replace("[3, 3]", "[3, 3, 3]"),
+    )
+    .unwrap();
     assert_eq!(folder.run("sweep test.toml --seeds 1..3").0, Some(2));
 }
 

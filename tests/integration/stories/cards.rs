@@ -11,7 +11,8 @@ fn at_note(name: &str, words: &str) -> Presenter {
 
 /// The number in front of the last occurrence of these words.
 fn number_before(picture: &str, words: &str) -> u64 {
-    let (before, _) = picture.rsplit_once(words).unwrap_or_else(|| panic!("no {words:?}:\n{picture}"));
+    let (before, _) =
+        picture.rsplit_once(words).unwrap_or_else(|| panic!("no {words:?}:\n{picture}"));
     before.split_whitespace().next_back().unwrap().parse().unwrap()
 }
 
@@ -19,7 +20,11 @@ fn number_before(picture: &str, words: &str) -> u64 {
 fn dropped_payments_are_pending_or_in_both_branches() {
     let picture = at_note("partition-heal", "pending again").picture(PROJECTOR);
     let pending = number_before(&picture, " from dropped blocks");
-    assert_eq!(number_before(&picture, " payments"), pending + number_before(&picture, " in both rows"), "{picture}");
+    assert_eq!(
+        number_before(&picture, " payments"),
+        pending + number_before(&picture, " in both rows"),
+        "{picture}"
+    );
     assert!(picture.contains("since the fork"), "{picture}");
 }
 

@@ -12,13 +12,17 @@ fn measure(number: usize, figure: StageFigure, settings: &[&str]) -> [f64; 2] {
     let changes: Vec<_> = settings.iter().map(|setting| preset_change(setting).unwrap()).collect();
 
     let values = [runs.before, runs.after].map(|run| {
-        let mut presenter = Presenter::of_demo(&Preset::parse_with(&run.name, &run.to_toml(), &changes).unwrap());
+        let mut presenter =
+            Presenter::of_demo(&Preset::parse_with(&run.name, &run.to_toml(), &changes).unwrap());
         while !presenter.is_at_end() {
             presenter.next();
         }
         presenter.shown().stage.as_ref().unwrap().numbers[&figure] as f64
     });
-    println!("lesson {number} with {settings:?}: {figure:?} goes from {} to {}", values[0], values[1]);
+    println!(
+        "lesson {number} with {settings:?}: {figure:?} goes from {} to {}",
+        values[0], values[1]
+    );
     values
 }
 
@@ -43,9 +47,11 @@ macro_rules! causes {
 causes! {
     /// Each extra zero takes 16 times as many tries, at any hash rate.
     lesson_0: [&[][..], &["nodes.mining.tries_per_second=64"]].iter().all(|rate| (15.5..16.5).contains(&factor(0, Difficulty, rate)));
-    /// A block has to go from neighbor to neighbor. With enough neighbors, the ring is short without shortcuts.
+    /// A block has to go from neighbor to neighbor. With enough neighbors, the ring is short
+    /// without shortcuts.
     lesson_1: rise(1, BlockP95, &["topology.degree=24"]) < rise(1, BlockP95, &[]) / 4.0;
-    /// Blocks go stale because others are found while they spread, which is rare with a long block time.
+    /// Blocks go stale because others are found while they spread, which is rare with a long block
+    /// time.
     lesson_2: rise(2, Stale, &["nodes.mining.block_time=60s"]) < rise(2, Stale, &[]) / 4.0;
     /// The same, so a short block time does no harm if blocks spread at once.
     lesson_3: rise(3, StaleRate, &["links.latency=1ms", "links.jitter=0s"]) < rise(3, StaleRate, &[]) / 2.0;

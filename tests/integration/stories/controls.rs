@@ -99,7 +99,11 @@ fn answer_has_the_prediction_and_offers_the_next_lesson() {
     presenter.go_to("pure chance");
 
     let screen = presenter.screen(PROJECTOR);
-    assert!(screen.contains("You predicted: about the same") && screen.contains("Next lesson: rumormill lesson 9"), "{screen}");
+    assert!(
+        screen.contains("You predicted: about the same")
+            && screen.contains("Next lesson: rumormill lesson 9"),
+        "{screen}"
+    );
 }
 
 #[test]
@@ -107,7 +111,10 @@ fn notes_of_one_moment_are_separate_steps() {
     let mut presenter = Presenter::of_demo(&three_steps());
     presenter.next();
     presenter.next();
-    assert_eq!((presenter.note().as_str(), presenter.shown().clock.elapsed), ("Three.", Duration::from_secs(20)));
+    assert_eq!(
+        (presenter.note().as_str(), presenter.shown().clock.elapsed),
+        ("Three.", Duration::from_secs(20))
+    );
     assert!(presenter.app.waits_on_slide() && presenter.is_at_end());
 }
 
@@ -143,7 +150,10 @@ fn autoplay_leaves_a_longer_note_up_for_longer() {
         }
         presenter.hurry();
     }
-    assert!(times[0] >= Duration::from_secs(2) && times[1] >= times[0] + Duration::from_secs(2), "{times:?}");
+    assert!(
+        times[0] >= Duration::from_secs(2) && times[1] >= times[0] + Duration::from_secs(2),
+        "{times:?}"
+    );
 
     presenter.type_text("a");
     presenter.talk(Duration::from_secs(600));
@@ -156,7 +166,8 @@ fn users_binding_wins_over_a_key_of_the_stage() {
     assert!(keys.set("help", &[Key { code: KeyCode::Char(' '), control: false }]));
     keys.resolve_conflicts();
 
-    let mut presenter = Presenter::with_options(&three_steps(), Options { keys, ..Options::default() });
+    let mut presenter =
+        Presenter::with_options(&three_steps(), Options { keys, ..Options::default() });
     presenter.type_text(" ");
     assert!(presenter.screen(PROJECTOR).contains("Esc closes") && presenter.app.waits_on_slide());
 
@@ -175,16 +186,27 @@ fn story_that_waits_in_vain_says_so_when_its_run_is_due_to_end() {
     "#;
     let mut presenter = Presenter::of_demo(&small_preset(text));
     presenter.next();
-    assert!(presenter.is_off_script() && presenter.note().contains("hasn't happened"), "{}", presenter.note());
+    assert!(
+        presenter.is_off_script() && presenter.note().contains("hasn't happened"),
+        "{}",
+        presenter.note()
+    );
 }
 
 #[test]
 fn main_panel_is_the_one_that_a_small_screen_keeps() {
     for (main, title) in [("network", "Network"), ("chain", "Chain"), ("peers", "Peers of n0")] {
-        let panels = r#"timeline.0.stage=[{ panel = "network" }, { panel = "peers" }, { panel = "chain" }]"#;
-        let mut presenter = Presenter::of_demo(&demo("partition-heal", &[panels, &format!("timeline.0.main_panel={main}")]));
+        let panels =
+            r#"timeline.0.stage=[{ panel = "network" }, { panel = "peers" }, { panel = "chain" }]"#;
+        let mut presenter = Presenter::of_demo(&demo(
+            "partition-heal",
+            &[panels, &format!("timeline.0.main_panel={main}")],
+        ));
         let picture = presenter.picture((60, 15));
-        let titles: Vec<_> = ["Network", "Chain", "Peers of n0"].into_iter().filter(|title| picture.contains(title)).collect();
+        let titles: Vec<_> = ["Network", "Chain", "Peers of n0"]
+            .into_iter()
+            .filter(|title| picture.contains(title))
+            .collect();
         assert_eq!(titles, [title], "{picture}");
     }
 }
@@ -194,7 +216,11 @@ fn lesson_that_was_interfered_with_gives_no_answer() {
     let mut presenter = Presenter::of_lesson(lesson(8));
     presenter.inject("kill = 'n3'");
     presenter.go_to("side by side");
-    assert!(presenter.app.is_at_answer() && presenter.note().contains("doesn't apply"), "{}", presenter.note());
+    assert!(
+        presenter.app.is_at_answer() && presenter.note().contains("doesn't apply"),
+        "{}",
+        presenter.note()
+    );
 }
 
 #[test]
@@ -220,7 +246,8 @@ fn only_the_messages_of_the_current_step_are_marked_as_new() {
     presenter.go_to("They prove the work");
 
     let drawing = presenter.drawing(PROJECTOR);
-    let marks = ["get-headers after", "peers 1 address", "headers blocks 1 to 12"]
-        .map(|words| drawing.lines().find(|line| line.contains(words)).and_then(|line| line.chars().next()));
+    let marks = ["get-headers after", "peers 1 address", "headers blocks 1 to 12"].map(|words| {
+        drawing.lines().find(|line| line.contains(words)).and_then(|line| line.chars().next())
+    });
     assert_eq!(marks, [Some(' '), Some('+'), Some('▶')], "{drawing}");
 }

@@ -1,4 +1,5 @@
-//! Every demo and lesson plays to its end and back with PageDown and PageUp, and its pictures show its subject.
+//! Every demo and lesson plays to its end and back with PageDown and PageUp, and its pictures show
+//! its subject.
 //!
 //! With `--nocapture`, a test prints all its slides.
 
@@ -31,11 +32,13 @@ fn real_time(presenter: &Presenter) -> Duration {
     let shown = presenter.shown();
     let changes = shown.story.iter().filter_map(|moment| Some((moment.at, moment.scene.speed?)));
     let start = (Duration::ZERO, presenter.preset().dashboard_speed());
-    let speeds: Vec<_> = [start].into_iter().chain(changes).chain([(shown.clock.elapsed, Speed::REAL)]).collect();
+    let speeds: Vec<_> =
+        [start].into_iter().chain(changes).chain([(shown.clock.elapsed, Speed::REAL)]).collect();
     speeds.windows(2).map(|pair| pair[0].1.real_time(pair[1].0 - pair[0].0)).sum()
 }
 
-/// Plays a story to its end, back to its start, and to its end again. At both sizes, one of its pictures must have all of `subject`.
+/// Plays a story to its end, back to its start, and to its end again. At both sizes, one of its
+/// pictures must have all of `subject`.
 fn check_deck(mut presenter: Presenter, subject: &[&str]) -> Vec<Slide> {
     let title = presenter.preset().title.clone();
     let mut slides = Vec::new();
@@ -45,15 +48,22 @@ fn check_deck(mut presenter: Presenter, subject: &[&str]) -> Vec<Slide> {
         faults.extend(subjects::faults(&mut presenter));
         truth::check_slide(&presenter);
         assert!(!presenter.is_off_script(), "{title} leaves its script after {:?}", slides.last());
-        assert!(presenter.app.is_at_answer() || real_time(&presenter) <= TWO_MINUTES, "{title} takes too long");
-        let way_out = if presenter.app.hashed_text().is_some() { "Esc stop typing" } else { "quit" };
+        assert!(
+            presenter.app.is_at_answer() || real_time(&presenter) <= TWO_MINUTES,
+            "{title} takes too long"
+        );
+        let way_out =
+            if presenter.app.hashed_text().is_some() { "Esc stop typing" } else { "quit" };
         for size in [(60, 15), (60, 44), (80, 19), (99, 30), (400, 120)] {
             assert!(presenter.screen(size).contains(way_out), "{title} at {size:?}");
         }
 
         let note = presenter.note();
         let screen = presenter.screen(PROJECTOR);
-        assert!(note.split(' ').all(|word| screen.contains(word)), "{note:?} is cut off:\n{screen}");
+        assert!(
+            note.split(' ').all(|word| screen.contains(word)),
+            "{note:?} is cut off:\n{screen}"
+        );
         slides.push(slide(&mut presenter));
         if presenter.is_at_end() {
             let sequel = presenter.shown().stage.as_ref().and_then(|stage| stage.sequel.as_ref());
@@ -70,7 +80,11 @@ fn check_deck(mut presenter: Presenter, subject: &[&str]) -> Vec<Slide> {
     for size in 0..2 {
         let pictures: Vec<_> = slides.iter().map(|slide| slide.pictures[size].as_str()).collect();
         let is_clear = |picture: &&str| subject.iter().all(|word| picture.contains(word));
-        assert!(pictures.iter().any(is_clear), "no picture of {title} has {subject:?}:\n{}", pictures.join("\n\n"));
+        assert!(
+            pictures.iter().any(is_clear),
+            "no picture of {title} has {subject:?}:\n{}",
+            pictures.join("\n\n")
+        );
     }
 
     let backward = slides.iter().rev().skip(1).map(|slide| (KeyCode::PageUp, slide));
@@ -92,22 +106,32 @@ fn check_demo(name: &str, subject: &[&str]) {
 
     let slides = check_deck(Presenter::of_demo(&preset), subject);
     for text in preset.steps().iter().filter_map(|scene| scene.note.as_ref()) {
-        assert!(slides.iter().any(|slide| truth::is_note_of(text, &slide.note)), "{name} never says {text:?}");
+        assert!(
+            slides.iter().any(|slide| truth::is_note_of(text, &slide.note)),
+            "{name} never says {text:?}"
+        );
     }
 }
 
 /// It plays both runs, and ends with an answer from their figures.
 fn check_lesson(number: usize, subject: &[&str]) {
     let runs = lesson(number);
-    assert!([&runs.before, &runs.after].into_iter().flat_map(Preset::steps).all(|scene| scene.pause), "lesson {number}");
+    assert!(
+        [&runs.before, &runs.after].into_iter().flat_map(Preset::steps).all(|scene| scene.pause),
+        "lesson {number}"
+    );
     let conclusion = runs.conclusion.clone().unwrap();
 
     let slides = check_deck(Presenter::of_lesson(runs), subject);
     let answer = slides.last().unwrap();
-    let figures = truth::values_in(&conclusion, &answer.note).unwrap_or_else(|| panic!("{:?} is no answer", answer.note));
+    let figures = truth::values_in(&conclusion, &answer.note)
+        .unwrap_or_else(|| panic!("{:?} is no answer", answer.note));
     assert!(figures.len() >= 2, "lesson {number} compares nothing");
     for picture in &answer.pictures {
-        assert!(figures.iter().all(|figure| picture.contains(figure)), "{figures:?} aren't all on the screen:\n{picture}");
+        assert!(
+            figures.iter().all(|figure| picture.contains(figure)),
+            "{figures:?} aren't all on the screen:\n{picture}"
+        );
     }
 }
 
@@ -196,8 +220,8 @@ fn every_demo_and_lesson_is_played() {
     assert_eq!(lessons_play::TESTED, rumormill_scenario::preset::lessons::numbered().count());
 }
 
-/// Seeds of twenty with which a story has to reach its end in two minutes. Chance decides whether a fork or an attack happens in time,
-/// but a story must not need a lucky seed.
+/// Seeds of twenty with which a story has to reach its end in two minutes. Chance decides whether a
+/// fork or an attack happens in time, but a story must not need a lucky seed.
 const WHOLE_STORIES: usize = 18;
 
 fn check_twenty_seeds(presets: impl Iterator<Item = Preset>) {
@@ -214,7 +238,10 @@ fn check_twenty_seeds(presets: impl Iterator<Item = Preset>) {
             too_rare.push((preset.title, whole));
         }
     }
-    assert!(too_rare.is_empty(), "fewer than {WHOLE_STORIES} of 20 stories reach their end in time: {too_rare:?}");
+    assert!(
+        too_rare.is_empty(),
+        "fewer than {WHOLE_STORIES} of 20 stories reach their end in time: {too_rare:?}"
+    );
 }
 
 #[test]

@@ -1,4 +1,5 @@
-//! The first steps of lesson 0, in which one types a text and mines it. The expected hashes are those of `sha256sum`.
+//! The first steps of lesson 0, in which one types a text and mines it. The expected hashes are
+//! those of `sha256sum`.
 
 use super::lesson;
 use super::presenter::{DESKTOP, PROJECTOR, Presenter};
@@ -13,7 +14,8 @@ fn control(character: char) -> Input {
 }
 
 fn quits_with_q(presenter: &mut Presenter) -> bool {
-    presenter.app.respond(&Input::Key(Key { code: KeyCode::Char('q'), control: false }).into()) == Some(UserCommand::Quit.into())
+    presenter.app.respond(&Input::Key(Key { code: KeyCode::Char('q'), control: false }).into())
+        == Some(UserCommand::Quit.into())
 }
 
 #[test]
@@ -26,7 +28,10 @@ fn lesson_starts_with_the_hash_of_what_is_typed() {
     presenter.press(KeyCode::Backspace);
     let screen = presenter.screen(PROJECTOR);
     assert!(screen.lines().any(|line| line.trim() == HASH_OF_ABC), "{screen}");
-    assert!(["type here", "next", "stop typing"].iter().all(|words| screen.contains(words)), "{screen}");
+    assert!(
+        ["type here", "next", "stop typing"].iter().all(|words| screen.contains(words)),
+        "{screen}"
+    );
 }
 
 #[test]
@@ -37,7 +42,12 @@ fn typing_triggers_no_other_key() {
 
     let typed: String = (' '..='~').chain(['é', '漢']).collect();
     for character in typed.chars() {
-        assert_eq!(presenter.app.respond(&Input::Key(Key { code: KeyCode::Char(character), control: false }).into()), None);
+        assert_eq!(
+            presenter.app.respond(
+                &Input::Key(Key { code: KeyCode::Char(character), control: false }).into()
+            ),
+            None
+        );
     }
     presenter.app.respond(&Input::Paste("!\n".to_owned()).into());
     assert_eq!(presenter.app.hashed_text(), Some(format!("{typed}!").as_str()));
@@ -50,7 +60,9 @@ fn typing_triggers_no_other_key() {
 fn keys_of_the_stage_work_after_escape_and_wherever_the_text_is_out_of_sight() {
     let mut presenter = Presenter::of_lesson(lesson(0));
     presenter.press(KeyCode::Esc);
-    assert!(presenter.screen(PROJECTOR).contains("press Enter to type") && quits_with_q(&mut presenter));
+    assert!(
+        presenter.screen(PROJECTOR).contains("press Enter to type") && quits_with_q(&mut presenter)
+    );
     presenter.press(KeyCode::Enter);
     assert!(!quits_with_q(&mut presenter));
 
@@ -74,8 +86,14 @@ fn nonces_fail_until_one_gives_the_typed_text_its_zeros() {
     let screen = presenter.screen(DESKTOP);
     let tries: Vec<_> = screen.lines().filter(|line| line.contains("nonce 34")).collect();
     let (last, earlier) = tries.split_last().unwrap();
-    assert!(last.contains("nonce 3463") && last.contains("hash 000") && last.contains("has 3 zeros"), "{screen}");
-    assert!(earlier.len() > 5 && earlier.iter().all(|line| line.contains("too few zeros")), "{screen}");
+    assert!(
+        last.contains("nonce 3463") && last.contains("hash 000") && last.contains("has 3 zeros"),
+        "{screen}"
+    );
+    assert!(
+        earlier.len() > 5 && earlier.iter().all(|line| line.contains("too few zeros")),
+        "{screen}"
+    );
 
     presenter.type_text(" world");
     assert!(presenter.screen(DESKTOP).contains("5 tries;"), "another text needs another nonce");

@@ -21,13 +21,15 @@ use rumormill_scenario::{Preset, preset_change};
 fn demo(name: &str, changes: &[&str]) -> Preset {
     // A debug build takes minutes for a thousand nodes.
     let smaller = (name == "thousand").then_some("nodes.count=200");
-    let changes: Vec<_> = smaller.iter().chain(changes).map(|change| preset_change(change).unwrap()).collect();
+    let changes: Vec<_> =
+        smaller.iter().chain(changes).map(|change| preset_change(change).unwrap()).collect();
     Preset::find_with(name, &changes).unwrap_or_else(|error| panic!("{error}"))
 }
 
 /// A ring with these keys.
 fn small_preset(keys: &str) -> Preset {
-    let text = format!("title = 'Test'\nabout = 'For tests.'\nseed = 1\ntopology.kind = 'ring'\n{keys}");
+    let text =
+        format!("title = 'Test'\nabout = 'For tests.'\nseed = 1\ntopology.kind = 'ring'\n{keys}");
     Preset::parse("test", &text).unwrap_or_else(|error| panic!("{error}"))
 }
 

@@ -13,7 +13,10 @@ fn leftovers(presenter: &mut Presenter) -> String {
 
 #[test]
 fn no_frame_of_a_slide_replays_an_earlier_moment() {
-    let mut presenter = Presenter::of_demo(&demo("double-spend", &["stage = [{ panel = 'network' }]", "main_panel = 'network'"]));
+    let mut presenter = Presenter::of_demo(&demo(
+        "double-spend",
+        &["stage = [{ panel = 'network' }]", "main_panel = 'network'"],
+    ));
     let mut with_network = 0;
     while !presenter.is_at_end() {
         presenter.next();
@@ -22,7 +25,10 @@ fn no_frame_of_a_slide_replays_an_earlier_moment() {
             presenter.app.draw(buffer.area, &mut buffer);
             let frame = presenter.app.text(&buffer);
 
-            assert!(!frame.contains("does not have it yet") && !frame.contains("slow motion"), "{frame}");
+            assert!(
+                !frame.contains("does not have it yet") && !frame.contains("slow motion"),
+                "{frame}"
+            );
             with_network += usize::from(frame.contains("Network"));
             presenter.app.animate(Duration::from_millis(250));
         }
@@ -32,10 +38,14 @@ fn no_frame_of_a_slide_replays_an_earlier_moment() {
 
 #[test]
 fn named_node_has_a_label_in_every_picture_of_the_network() {
-    for (name, node) in [("world", "n17"), ("eclipse", "n22"), ("small-world-50", "n31"), ("thousand", "n150")] {
-        let timeline = format!("timeline = [{{ at = '1s', pause = true, note = 'Look at {node}.' }}]");
+    for (name, node) in
+        [("world", "n17"), ("eclipse", "n22"), ("small-world-50", "n31"), ("thousand", "n150")]
+    {
+        let timeline =
+            format!("timeline = [{{ at = '1s', pause = true, note = 'Look at {node}.' }}]");
         let panels = "stage = [{ panel = 'network' }, { panel = 'figures', show = ['stale'] }]";
-        let mut presenter = Presenter::of_demo(&demo(name, &[&timeline, panels, "main_panel = 'network'"]));
+        let mut presenter =
+            Presenter::of_demo(&demo(name, &[&timeline, panels, "main_panel = 'network'"]));
 
         assert!(presenter.marked(PROJECTOR).contains(node), "{}", presenter.drawing(PROJECTOR));
         assert!(!leftovers(&mut presenter).contains(node), "{}", presenter.drawing(PROJECTOR));
@@ -66,7 +76,10 @@ fn dial_bounces_off_the_router_before_the_hole_punch() {
     assert!(punch.blocked_dial.unwrap() < punch.requested);
 
     let picture = presenter.picture(PROJECTOR);
-    assert!(picture.contains(": blocked") && picture.contains(&punch.sides[0].target.to_string()), "{picture}");
+    assert!(
+        picture.contains(": blocked") && picture.contains(&punch.sides[0].target.to_string()),
+        "{picture}"
+    );
 }
 
 #[test]

@@ -17,7 +17,10 @@ fn over_demo(switching: Switching) -> Presenter {
 fn picker_matches_its_approved_screen() {
     let mut presenter = over_demo(Switching::Allowed);
     presenter.type_text("Ogjj");
-    insta::assert_snapshot!("picker", [PROJECTOR, DESKTOP].map(|size| presenter.drawing(size)).join("\n"));
+    insta::assert_snapshot!(
+        "picker",
+        [PROJECTOR, DESKTOP].map(|size| presenter.drawing(size)).join("\n")
+    );
 }
 
 #[test]
@@ -45,7 +48,10 @@ fn end_of_a_demo_leads_to_the_next_story() {
         presenter.next();
     }
     let screen = presenter.screen(PROJECTOR);
-    assert!(screen.contains("Next lesson: lesson 0. Press O to start it, or to pick another."), "{screen}");
+    assert!(
+        screen.contains("Next lesson: lesson 0. Press O to start it, or to pick another."),
+        "{screen}"
+    );
 
     presenter.type_text("O");
     assert_eq!(presenter.app.choice(), None);
@@ -73,7 +79,11 @@ fn search_narrows_the_list_and_escape_leads_back_step_by_step() {
 fn click_selects_an_entry() {
     let mut presenter = over_demo(Switching::Allowed);
     presenter.type_text("Og");
-    let row = presenter.drawing(PROJECTOR).lines().position(|line| line.contains(" Around the world ")).unwrap();
+    let row = presenter
+        .drawing(PROJECTOR)
+        .lines()
+        .position(|line| line.contains(" Around the world "))
+        .unwrap();
     presenter.app.respond(&Input::Click { column: 5, row: row as u16 }.into());
     presenter.type_text("\n");
     assert_eq!(presenter.app.choice(), Some(Choice::Preset("world")));
@@ -82,8 +92,10 @@ fn click_selects_an_entry() {
 #[test]
 fn picker_is_offered_only_where_it_works() {
     assert!(over_demo(Switching::Allowed).screen(PROJECTOR).contains("O presets"));
-    for (switching, answer) in [(Switching::Unsupported, "only on the dashboard of"), (Switching::Refused("not now"), "not now")]
-    {
+    for (switching, answer) in [
+        (Switching::Unsupported, "only on the dashboard of"),
+        (Switching::Refused("not now"), "not now"),
+    ] {
         let mut presenter = over_demo(switching);
         presenter.type_text("O");
         let screen = presenter.screen(PROJECTOR);

@@ -1,4 +1,5 @@
-//! Each preset that isn't a demo shows its point within twenty seconds, under a sentence on what to watch.
+//! Each preset that isn't a demo shows its point within twenty seconds, under a sentence on what to
+//! watch.
 //!
 //! With `--nocapture`, the test prints these screens.
 
@@ -41,7 +42,8 @@ fn every_preset_has_a_point() {
 fn presets_show_their_point() {
     let mut missing = Vec::new();
     for (name, words) in POINTS {
-        let mut presenter = Presenter::after(&demo(name, &["engine=simulation"]), Duration::from_secs(20));
+        let mut presenter =
+            Presenter::after(&demo(name, &["engine=simulation"]), Duration::from_secs(20));
         for size in [PROJECTOR, DESKTOP] {
             println!("{}", presenter.drawing(size));
             let screen = presenter.screen(size);

@@ -49,13 +49,18 @@ impl Presenter {
     }
 
     pub(super) fn with_options(preset: &Preset, options: Options) -> Self {
-        Self::new(LiveSimulation::start(preset.clone(), None, no_saving()), dashboard_of_cluster(options))
+        Self::new(
+            LiveSimulation::start(preset.clone(), None, no_saving()),
+            dashboard_of_cluster(options),
+        )
     }
 
     /// A run as it is after this much real time at its own speed, with no key pressed.
     pub(super) fn after(preset: &Preset, real_time: Duration) -> Self {
-        let mut presenter =
-            Self { run: LiveSimulation::start(preset.clone(), None, no_saving()), app: dashboard_of_cluster(Options::default()) };
+        let mut presenter = Self {
+            run: LiveSimulation::start(preset.clone(), None, no_saving()),
+            app: dashboard_of_cluster(Options::default()),
+        };
         let step = real_time * preset.dashboard_speed().percent() / 100 / SNAPSHOTS_UNTIL_THEN;
         for count in 1..=SNAPSHOTS_UNTIL_THEN {
             presenter.run.skip_to(step * count);
@@ -90,7 +95,9 @@ impl Presenter {
     /// Injects a fault, written as in a preset.
     pub(super) fn inject(&mut self, fault: &str) {
         let nodes = self.shown().nodes.len();
-        let mut preset = small_preset(&format!("nodes.count = {nodes}\ntimeline = [{{ at = '1s', fault = {{ {fault} }} }}]"));
+        let mut preset = small_preset(&format!(
+            "nodes.count = {nodes}\ntimeline = [{{ at = '1s', fault = {{ {fault} }} }}]"
+        ));
         self.command(UserCommand::Inject(preset.timeline.remove(0).fault));
     }
 
@@ -174,7 +181,11 @@ impl Presenter {
 
     /// How the ending names what comes next. Only a demo's dashboard can start it.
     pub(super) fn offer_of(&self, sequel: &Sequel) -> String {
-        if self.run.is_lesson() { sequel.command() } else { format!("{}. Press O", sequel.choice().unwrap().name()) }
+        if self.run.is_lesson() {
+            sequel.command()
+        } else {
+            format!("{}. Press O", sequel.choice().unwrap().name())
+        }
     }
 
     /// The preset of the current run.
@@ -226,12 +237,17 @@ impl Presenter {
 }
 
 fn without_head(mut buffer: Buffer) -> Buffer {
-    let note = rows(&buffer).skip(1).take_while(|row| row.trim().is_empty() || row.trim_start().starts_with('▌'));
+    let note = rows(&buffer)
+        .skip(1)
+        .take_while(|row| row.trim().is_empty() || row.trim_start().starts_with('▌'));
     let covered = 1 + note.count();
     Clear.render(Rect { height: covered as u16, ..buffer.area }, &mut buffer);
     buffer
 }
 
 fn rows(buffer: &Buffer) -> impl Iterator<Item = String> {
-    buffer.content.chunks(buffer.area.width.into()).map(|row| row.iter().map(Cell::symbol).collect())
+    buffer
+        .content
+        .chunks(buffer.area.width.into())
+        .map(|row| row.iter().map(Cell::symbol).collect())
 }

@@ -6,7 +6,8 @@ use rumormill_scenario::preset::PanelKind;
 use strum::VariantArray as _;
 
 /// Their demos need a flood of messages, or a long chain.
-const OF_HEAVY_DEMOS: [PanelKind; 4] = [PanelKind::Curve, PanelKind::Mempool, PanelKind::Peers, PanelKind::Download];
+const OF_HEAVY_DEMOS: [PanelKind; 4] =
+    [PanelKind::Curve, PanelKind::Mempool, PanelKind::Peers, PanelKind::Download];
 
 fn approve(name: &str, presenter: &mut Presenter) {
     let screens = [PROJECTOR, DESKTOP].map(|size| presenter.drawing(size));
@@ -38,7 +39,17 @@ fn check_panels(kinds: impl IntoIterator<Item = PanelKind>) {
     for kind in kinds {
         let (mut presenter, words) = example(kind);
         presenter.go_to(words);
-        assert!(presenter.shown().stage.as_ref().unwrap().panels.iter().any(|panel| panel.kind() == kind), "{kind:?}");
+        assert!(
+            presenter
+                .shown()
+                .stage
+                .as_ref()
+                .unwrap()
+                .panels
+                .iter()
+                .any(|panel| panel.kind() == kind),
+            "{kind:?}"
+        );
         approve(&format!("{kind:?}").to_lowercase(), &mut presenter);
     }
 }

@@ -1,6 +1,8 @@
-//! Compares each note with what the dashboard shows at that moment, even in runs that leave their script.
+//! Compares each note with what the dashboard shows at that moment, even in runs that leave their
+//! script.
 //!
-//! The runner tells a story from its own facts, and the dashboard has a separate model. So one checks the other.
+//! The runner tells a story from its own facts, and the dashboard has a separate model. So one
+//! checks the other.
 
 use super::demo;
 use super::presenter::{PROJECTOR, Presenter};
@@ -12,14 +14,19 @@ use rumormill_scenario::preset::{DEMOS, Trigger, When};
 use rumormill_scenario::state::model::{BlockPlace, Node, Snapshot, UserCommand};
 use std::collections::BTreeSet;
 
-/// The values that a note has in place of the names in a text; `None` if it isn't made from that text.
+/// The values that a note has in place of the names in a text; `None` if it isn't made from that
+/// text.
 pub(super) fn values_in<'a>(text: &str, note: &'a str) -> Option<Vec<&'a str>> {
     let mut fixed = text.split(['{', '}']).step_by(2).peekable();
     let mut rest = note.strip_prefix(fixed.next()?)?;
     let mut values = Vec::new();
     while let Some(words) = fixed.next() {
         let value;
-        (value, rest) = if fixed.peek().is_some() { rest.split_once(words)? } else { (rest.strip_suffix(words)?, "") };
+        (value, rest) = if fixed.peek().is_some() {
+            rest.split_once(words)?
+        } else {
+            (rest.strip_suffix(words)?, "")
+        };
         values.push(value);
     }
     rest.is_empty().then_some(values)
@@ -32,10 +39,18 @@ pub(super) fn is_note_of(text: &str, note: &str) -> bool {
 /// Whether the dashboard shows what an entry has waited for.
 fn is_shown(&Trigger { when, ref nodes, at_least, .. }: &Trigger, snapshot: &Snapshot) -> bool {
     let running = || snapshot.nodes.iter().filter(|node| node.is_running());
-    let subjects =
-        || running().filter(|node| nodes.contains(node.index) && (*nodes != Selection::All || node.adversary.is_none()));
+    let subjects = || {
+        running().filter(|node| {
+            nodes.contains(node.index) && (*nodes != Selection::All || node.adversary.is_none())
+        })
+    };
     let is_subject = |name: &str| subjects().any(|node| node.name == name);
-    let received = || snapshot.payments.iter().filter(|payment| is_subject(&snapshot.account_name(&payment.transfer.to)));
+    let received = || {
+        snapshot
+            .payments
+            .iter()
+            .filter(|payment| is_subject(&snapshot.account_name(&payment.transfer.to)))
+    };
     match when {
         When::Time => true,
         When::Height => subjects().all(|node| node.height >= at_least),
@@ -43,20 +58,32 @@ fn is_shown(&Trigger { when, ref nodes, at_least, .. }: &Trigger, snapshot: &Sna
         When::Fork => snapshot.fork().is_some(),
         When::Agreement => subjects().map(|node| &node.tip).collect::<BTreeSet<_>>().len() == 1,
         When::Reorg => snapshot.reorgs.iter().any(|reorg| reorg.deepest >= at_least),
-        When::Outweighed => snapshot.reorgs.iter().any(|reorg| reorg.new.blocks.len() < reorg.old.blocks.len()),
+        When::Outweighed => {
+            snapshot.reorgs.iter().any(|reorg| reorg.new.blocks.len() < reorg.old.blocks.len())
+        }
         When::Refused => snapshot.chain.iter().any(|block| block.refused.is_some()),
-        When::Waiting => snapshot.payments.iter().filter(|payment| payment.status.is_waiting()).count() as u64 >= at_least,
-        When::Punched => snapshot.links.iter().filter(|link| link.is_punched).count() as u64 >= at_least,
+        When::Waiting => {
+            snapshot.payments.iter().filter(|payment| payment.status.is_waiting()).count() as u64
+                >= at_least
+        }
+        When::Punched => {
+            snapshot.links.iter().filter(|link| link.is_punched).count() as u64 >= at_least
+        }
         // The user's own faults may still be active.
         When::Healed => true,
         When::Ban => running().flat_map(|node| &node.bans).any(|ban| is_subject(&ban.name)),
-        When::Penalty => running()
-            .any(|node| node.peers.iter().any(|peer| is_subject(&peer.name) && peer.reputation < 0.0) || !node.bans.is_empty()),
+        When::Penalty => running().any(|node| {
+            node.peers.iter().any(|peer| is_subject(&peer.name) && peer.reputation < 0.0)
+                || !node.bans.is_empty()
+        }),
         When::Confirmed => received().any(|payment| snapshot.confirmations(payment) >= at_least),
-        When::Reversed => received().any(|payment| matches!(payment.status, PaymentStatus::Reversed { .. })),
+        When::Reversed => {
+            received().any(|payment| matches!(payment.status, PaymentStatus::Reversed { .. }))
+        }
         When::Lead | When::DoubleSpend => snapshot.chain.iter().any(|block| block.is_secret),
         When::GaveUp => {
-            received().next().is_some() || snapshot.payments.iter().any(|payment| snapshot.confirmations(payment) > 0)
+            received().next().is_some()
+                || snapshot.payments.iter().any(|payment| snapshot.confirmations(payment) > 0)
         }
     }
 }
@@ -75,7 +102,8 @@ fn subject(run: &Snapshot) -> &Node {
 
 fn has_only_hostile_peers(run: &Snapshot) -> bool {
     let peers = &subject(run).peers;
-    !peers.is_empty() && peers.iter().all(|peer| run.node(peer.node.unwrap()).unwrap().adversary.is_some())
+    !peers.is_empty()
+        && peers.iter().all(|peer| run.node(peer.node.unwrap()).unwrap().adversary.is_some())
 }
 
 /// The adversaries' share of the hash power, in percent.
@@ -91,11 +119,14 @@ fn has_reversal(run: &Snapshot) -> bool {
 
 type Statement = (&'static str, fn(&Snapshot) -> bool);
 
-/// What the demos say in words, and what that means on the dashboard. None of this looks at the claims of an entry.
+/// What the demos say in words, and what that means on the dashboard. None of this looks at the
+/// claims of an entry.
 const STATEMENTS: &[Statement] = &[
     ("The network has split in two", |run| partitions(run) > 0),
     ("The partition is over", |run| partitions(run) == 0),
-    ("Only one branch can survive", |run| running(run).map(|node| &node.tip).collect::<BTreeSet<_>>().len() > 1),
+    ("Only one branch can survive", |run| {
+        running(run).map(|node| &node.tip).collect::<BTreeSet<_>>().len() > 1
+    }),
     ("In a 51% attack", |run| hostile_power(run) >= 50),
     ("Waiting is no defense", |run| hostile_power(run) >= 50 && has_reversal(run)),
     ("that takes luck", |run| hostile_power(run) < 50 && has_reversal(run)),
@@ -107,7 +138,9 @@ const STATEMENTS: &[Statement] = &[
     ("has an honest peer", |run| !has_only_hostile_peers(run) && subject(run).lag <= 1),
     ("with an honest peer", |run| !has_only_hostile_peers(run) && subject(run).lag <= 1),
     ("the honest miners won the race", |run| {
-        run.chain.iter().any(|block| block.place == BlockPlace::Stale && *block.miner == *subject(run).name)
+        run.chain
+            .iter()
+            .any(|block| block.place == BlockPlace::Stale && *block.miner == *subject(run).name)
     }),
     ("isn't surrounded", |run| !subject(run).peers.is_empty() && !has_only_hostile_peers(run)),
     ("keeps up with the network", |run| subject(run).lag <= 1),
@@ -118,7 +151,9 @@ const STATEMENTS: &[Statement] = &[
     ("All is still quiet", |run| run.clock.elapsed.as_millis() < 100),
     ("it's eclipsed", |run| has_only_hostile_peers(run) && subject(run).lag <= 1),
     ("its peers pass on no blocks", |run| has_only_hostile_peers(run) && subject(run).lag > 1),
-    ("no public node is left", |run| running(run).all(|node| node.group.as_deref() != Some("public"))),
+    ("no public node is left", |run| {
+        running(run).all(|node| node.group.as_deref() != Some("public"))
+    }),
     ("Only the mobile node is alone", |run| {
         running(run).all(|node| node.peers.is_empty() == (node.group.as_deref() == Some("mobile")))
     }),
@@ -126,10 +161,14 @@ const STATEMENTS: &[Statement] = &[
     ("It's now in sync", |run| subject(run).lag <= 1),
     ("bob has dialed alice", |run| subject(run).peers.iter().any(|peer| &*peer.name == "alice")),
     ("alice's payment is still pending", |run| {
-        run.payments.iter().any(|payment| payment.status.is_waiting() && run.account_name(&payment.transfer.from) == "alice")
+        run.payments.iter().any(|payment| {
+            payment.status.is_waiting() && run.account_name(&payment.transfer.from) == "alice"
+        })
     }),
     ("have both paid the shop", |run| {
-        ["alice", "bob"].iter().all(|name| run.payments.iter().any(|payment| run.account_name(&payment.transfer.from) == *name))
+        ["alice", "bob"].iter().all(|name| {
+            run.payments.iter().any(|payment| run.account_name(&payment.transfer.from) == *name)
+        })
     }),
     ("Stale blocks are the price of distance", |run| run.faults.is_empty()),
 ];
@@ -139,15 +178,28 @@ pub(super) fn check_slide(presenter: &Presenter) {
     let preset = presenter.preset();
     let run = presenter.shown();
     let note = presenter.note();
-    let context = format!("{} with seed {} at {:?} says {note:?}", preset.title, preset.seed, run.clock.elapsed);
+    let context = format!(
+        "{} with seed {} at {:?} says {note:?}",
+        preset.title, preset.seed, run.clock.elapsed
+    );
 
-    assert!(!note.contains(['{', '}']) && !note.contains("--"), "{context}, in which a value is missing");
+    assert!(
+        !note.contains(['{', '}']) && !note.contains("--"),
+        "{context}, in which a value is missing"
+    );
     for trigger in &preset.triggers {
         let is_told = trigger.scene.note.as_ref().is_some_and(|text| is_note_of(text, &note));
-        assert!(!is_told || is_shown(trigger, run), "{context}, but the dashboard shows no {:?}", trigger.when);
+        assert!(
+            !is_told || is_shown(trigger, run),
+            "{context}, but the dashboard shows no {:?}",
+            trigger.when
+        );
     }
     for (words, is_true) in STATEMENTS {
-        assert!(!note.contains(words) || is_true(run), "{context}, but the dashboard contradicts {words:?}");
+        assert!(
+            !note.contains(words) || is_true(run),
+            "{context}, but the dashboard contradicts {words:?}"
+        );
     }
 }
 
@@ -177,17 +229,24 @@ fn settings_that_break_a_claim_end_the_story_but_not_the_stage() {
         let mut presenter = Presenter::of_demo(&demo(name, &[change]));
         check_to_end(&mut presenter);
 
-        let notes: Vec<_> = presenter.shown().story.iter().filter_map(|moment| moment.scene.note.clone()).collect();
+        let notes: Vec<_> =
+            presenter.shown().story.iter().filter_map(|moment| moment.scene.note.clone()).collect();
         assert!(notes.iter().all(|note| !note.contains(false_note)), "{name}: {notes:?}");
         let screen = presenter.screen(PROJECTOR);
-        assert!(screen.contains("off script") && screen.contains("has left the script"), "{screen}");
+        assert!(
+            screen.contains("off script") && screen.contains("has left the script"),
+            "{screen}"
+        );
 
         let before = presenter.shown().clock.elapsed;
         presenter.command(UserCommand::TogglePause);
         while presenter.shown().clock.elapsed == before {
             presenter.talk(std::time::Duration::ZERO);
         }
-        assert!(presenter.is_off_script() && presenter.drawing(PROJECTOR).contains("──"), "{name} keeps its panels");
+        assert!(
+            presenter.is_off_script() && presenter.drawing(PROJECTOR).contains("──"),
+            "{name} keeps its panels"
+        );
     }
 }
 
@@ -211,7 +270,8 @@ fn own_partition_is_not_called_over() {
 
 /// Plays a demo with a random setting, and with random faults at its steps.
 fn check_with_interference(name: &str, seed: u64) {
-    const SETTINGS: [&[&str]; 4] = [&[], &["links.latency=400ms"], &["links.loss=5%"], &["seed=77"]];
+    const SETTINGS: [&[&str]; 4] =
+        [&[], &["links.latency=400ms"], &["links.loss=5%"], &["seed=77"]];
 
     let mut random = ChaCha8Rng::seed_from_u64(seed);
     let mut presenter = Presenter::of_demo(&demo(name, SETTINGS.choose(&mut random).unwrap()));
@@ -226,7 +286,10 @@ fn check_with_interference(name: &str, seed: u64) {
         if random.random_bool(0.4) {
             let duration = ["", ", for = '5s'", ", for = '40s'"].choose(&mut random).unwrap();
             let fault = format!("{}{duration}", faults.choose(&mut random).unwrap());
-            println!("{name}, interference {seed}, at {:?}: {fault}", presenter.shown().clock.elapsed);
+            println!(
+                "{name}, interference {seed}, at {:?}: {fault}",
+                presenter.shown().clock.elapsed
+            );
             presenter.inject(&fault);
         }
         presenter.next();
@@ -267,7 +330,8 @@ fn payments_shown_as_waiting_are_in_no_block() {
     // A node that lacks the last block still reports the payments in it as pending.
     let run = presenter.shown();
     let last_block = run.chain.last().unwrap().transfers.clone().unwrap();
-    let reported: Vec<_> = run.payments.iter().filter(|payment| payment.status.is_waiting()).collect();
+    let reported: Vec<_> =
+        run.payments.iter().filter(|payment| payment.status.is_waiting()).collect();
     let pending = reported.iter().filter(|payment| !last_block.contains(&payment.transfer)).count();
     assert!(pending < reported.len(), "all nodes have the block already");
 
@@ -287,8 +351,13 @@ fn node_that_has_served_a_download_sees_no_flood() {
     }
 
     let links = run.nodes.iter().flat_map(|node| node.peers.iter().map(move |peer| (node, peer)));
-    let busy: Vec<_> = links.filter(|(node, peer)| peer.message_rate >= 200 && peer.height == node.height).collect();
-    assert!(busy.iter().any(|(node, _)| node.sync.downloaded == 0), "no server has seen the end of the download");
+    let busy: Vec<_> = links
+        .filter(|(node, peer)| peer.message_rate >= 200 && peer.height == node.height)
+        .collect();
+    assert!(
+        busy.iter().any(|(node, _)| node.sync.downloaded == 0),
+        "no server has seen the end of the download"
+    );
     for (node, peer) in busy {
         assert_eq!(run.peer_trouble(node, peer), None, "{} at {}", peer.name, node.name);
     }
@@ -297,7 +366,12 @@ fn node_that_has_served_a_download_sees_no_flood() {
 #[test]
 fn newcomer_has_mined_nothing_before_it_starts() {
     let presenter = Presenter::of_demo(&demo("handshake", &[]));
-    let miners: BTreeSet<_> =
-        presenter.shown().chain.iter().filter(|block| block.height > 0).map(|block| &*block.miner).collect();
+    let miners: BTreeSet<_> = presenter
+        .shown()
+        .chain
+        .iter()
+        .filter(|block| block.height > 0)
+        .map(|block| &*block.miner)
+        .collect();
     assert_eq!(miners, BTreeSet::from(["alice", "carol"]));
 }

@@ -11,19 +11,30 @@ fn check_ending(name: &str, change: &str, words: &str) {
         println!("{}", presenter.drawing(PROJECTOR));
         assert!(!screen.contains("V Stage"), "a missed expectation has opened a view:\n{screen}");
         truth::check_slide(&presenter);
-        assert!(presenter.note().split(' ').all(|word| screen.contains(word)), "the note is cut off:\n{screen}");
+        assert!(
+            presenter.note().split(' ').all(|word| screen.contains(word)),
+            "the note is cut off:\n{screen}"
+        );
         if presenter.is_at_end() {
             break;
         }
         presenter.next();
     }
-    assert!(!presenter.is_off_script() && presenter.note().contains(words), "{name} with {change}: {}", presenter.note());
+    assert!(
+        !presenter.is_off_script() && presenter.note().contains(words),
+        "{name} with {change}: {}",
+        presenter.note()
+    );
 }
 
 #[test]
 fn double_spend_follows_the_hash_power() {
     check_ending("double-spend", "nodes.group.0.hash_power=70%", "that needs no luck");
-    check_ending("double-spend", "nodes.group.0.hash_power=10%", "hasn't taken back a single payment");
+    check_ending(
+        "double-spend",
+        "nodes.group.0.hash_power=10%",
+        "hasn't taken back a single payment",
+    );
 }
 
 #[test]
@@ -52,7 +63,11 @@ fn honest_peer_from_the_presenter_ends_an_eclipse() {
         presenter.inject("link = 'n30', to = 'n20'");
         presenter.next();
         truth::check_slide(&presenter);
-        assert!(presenter.note().contains("needs every one of a node's links"), "{}", presenter.note());
+        assert!(
+            presenter.note().contains("needs every one of a node's links"),
+            "{}",
+            presenter.note()
+        );
     }
 }
 
@@ -91,7 +106,10 @@ fn large_blocks_need_no_fee_market() {
 
 /// A ring of three nodes with these entries.
 fn story(entries: &str) -> Presenter {
-    let text = format!("duration = '20s'\nstage = [{{ panel = 'network' }}]\nnodes.count = 3\ntimeline = [{entries}]");
+    let text = format!(
+        "duration = '20s'\nstage = [{{ panel = 'network' }}]\nnodes.count = 3\ntimeline = \
+         [{entries}]"
+    );
     Presenter::of_demo(&small_preset(&text))
 }
 
@@ -137,9 +155,14 @@ fn alternative_waits_until_its_claims_hold() {
 
 #[test]
 fn stage_says_in_words_what_is_different_and_the_log_names_the_claim() {
-    let presenter = story("{ at = '1s', pause = true, if = ['nodes = 3', 'down > alone'], note = 'One.' }");
+    let presenter =
+        story("{ at = '1s', pause = true, if = ['nodes = 3', 'down > alone'], note = 'One.' }");
     let facts = "the number of stopped nodes is 0 and the number of nodes without a peer is 0";
-    assert!(presenter.note().starts_with(&format!("This run has left the script: {facts},")), "{}", presenter.note());
+    assert!(
+        presenter.note().starts_with(&format!("This run has left the script: {facts},")),
+        "{}",
+        presenter.note()
+    );
 
     let reason = r#"it needs "down > alone", but down is 0 nodes and alone is 0 nodes"#;
     assert!(presenter.shown().logs.iter().any(|line| line.text.ends_with(reason)));
@@ -147,12 +170,18 @@ fn stage_says_in_words_what_is_different_and_the_log_names_the_claim() {
 
 #[test]
 fn value_without_plain_words_is_not_named() {
-    let presenter = story("{ at = '1s', pause = true, if = ['duplicates_per_delivery > 9'], note = 'One.' }");
-    assert_eq!(presenter.note(), "This run has left the script: its next step doesn't apply here. The panels stay live.");
+    let presenter =
+        story("{ at = '1s', pause = true, if = ['duplicates_per_delivery > 9'], note = 'One.' }");
+    assert_eq!(
+        presenter.note(),
+        "This run has left the script: its next step doesn't apply here. The panels stay live."
+    );
 }
 
 #[test]
 fn stage_names_the_event_that_holds_up_a_step() {
-    let presenter = story("{ when = 'ban', name = 'ban' }, { when = 'agreement', after = 'ban', note = 'One.' }");
+    let presenter = story(
+        "{ when = 'ban', name = 'ban' }, { when = 'agreement', after = 'ban', note = 'One.' }",
+    );
     assert!(presenter.note().contains("it waits for a ban"), "{}", presenter.note());
 }

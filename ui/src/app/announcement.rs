@@ -28,8 +28,8 @@ pub(super) struct Announced {
 }
 
 impl App {
-    /// What a screen reader announces after the dashboard was drawn into `buf`: a new status or problem and, after a key,
-    /// what it has opened or selected. Empty if there is nothing new.
+    /// What a screen reader announces after the dashboard was drawn into `buf`: a new status or
+    /// problem and, after a key, what it has opened or selected. Empty if there is nothing new.
     pub fn announcement(&mut self, buf: &Buffer, after_key: bool) -> String {
         let buf = &self.transcribe(buf);
         let last = &mut self.announced;
@@ -41,7 +41,9 @@ impl App {
                     parts.push(popup.help.to_owned());
                     parts.extend(popup.warnings.iter().cloned());
                 }
-            } else if self.ui.location.shows(Overlay::Help) || self.ui.stage().is_some() && last.view.take().is_some() {
+            } else if self.ui.location.shows(Overlay::Help)
+                || self.ui.stage().is_some() && last.view.take().is_some()
+            {
                 parts.push(plain_text(buf, last.page));
             } else if self.ui.stage().is_some() {
                 parts.push(plain_text(buf, last.messages));
@@ -60,7 +62,9 @@ impl App {
         let problem = assessment.problems().first().map(|group| &group.problem);
         let problem = problem.filter(|problem| problem.severity > Severity::Notice);
         // Its numbers change with each block.
-        let words = status.text.replace(|character: char| character.is_ascii_digit() || character == ',', "");
+        let words = status
+            .text
+            .replace(|character: char| character.is_ascii_digit() || character == ',', "");
         let topic = (words, problem.map(|problem| problem.kind.clone()));
         if last.topic.replace(topic.clone()).is_some_and(|before| before != topic) {
             parts.push(status.text.clone());
@@ -70,7 +74,8 @@ impl App {
         parts.join(". ")
     }
 
-    /// The screen that the dashboard was last drawn into, as text. Unlike [`plain_text`], it includes the large digits of a stage.
+    /// The screen that the dashboard was last drawn into, as text. Unlike [`plain_text`], it
+    /// includes the large digits of a stage.
     pub fn text(&self, buf: &Buffer) -> String {
         plain_text(&self.transcribe(buf), buf.area)
     }
@@ -88,12 +93,23 @@ impl App {
 /// The text in a part of the screen, without frames, curves and bars.
 pub fn plain_text(buf: &Buffer, area: Rect) -> String {
     let area = area.intersection(buf.area);
-    let is_drawing = |symbol: &str| symbol.chars().all(|part| matches!(part, '\u{2500}'..='\u{25ff}' | '\u{2800}'..='\u{28ff}'));
+    let is_drawing = |symbol: &str| {
+        symbol.chars().all(|part| matches!(part, '\u{2500}'..='\u{25ff}' | '\u{2800}'..='\u{28ff}'))
+    };
     let row = |y| {
         let symbols = (area.left()..area.right()).map(|x| buf[(x, y)].symbol());
-        let text: String = symbols.map(|symbol| if is_drawing(symbol) { " " } else { symbol }).collect();
+        let text: String =
+            symbols.map(|symbol| if is_drawing(symbol) { " " } else { symbol }).collect();
         // The gaps between columns remain.
-        text.split("  ").map(str::trim).filter(|column| !column.is_empty()).collect::<Vec<_>>().join("  ")
+        text.split("  ")
+            .map(str::trim)
+            .filter(|column| !column.is_empty())
+            .collect::<Vec<_>>()
+            .join("  ")
     };
-    (area.top()..area.bottom()).map(row).filter(|row| !row.is_empty()).collect::<Vec<_>>().join("\n")
+    (area.top()..area.bottom())
+        .map(row)
+        .filter(|row| !row.is_empty())
+        .collect::<Vec<_>>()
+        .join("\n")
 }

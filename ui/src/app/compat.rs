@@ -1,8 +1,11 @@
-//! The methods that return a released command. Their callers declare nothing, so the method that they call stands for that.
+//! The methods that return a released command. Their callers declare nothing, so the method that
+//! they call stands for that.
 
 use super::App;
 use crate::keys::{Gesture, Input};
-use rumormill_scenario::state::model::{CommandSet, Host, HostCommand, HostKind, RunCommand, Snapshot, UserCommand};
+use rumormill_scenario::state::model::{
+    CommandSet, Host, HostCommand, HostKind, RunCommand, Snapshot, UserCommand,
+};
 use std::sync::Arc;
 
 /// What a program that takes a [`RunCommand`] gets for a command, while this snapshot is shown.
@@ -21,13 +24,15 @@ impl App {
         to_run_command(self.command_for(gesture)?, self.shown())
     }
 
-    /// The command that autoplay has for the run, once. Ask for it after [`animate`](Self::animate).
+    /// The command that autoplay has for the run, once. Ask for it after
+    /// [`animate`](Self::animate).
     pub const fn take_due_command(&mut self) -> Option<UserCommand> {
         let Some(slide) = self.due_slide.take() else { return None };
         Some(UserCommand::Slide(slide))
     }
 
-    /// [`set_run_snapshot`](Self::set_run_snapshot) without the further facts, so the Sync view shows less.
+    /// [`set_run_snapshot`](Self::set_run_snapshot) without the further facts, so the Sync view
+    /// shows less.
     #[deprecated(since = "0.1.6", note = "use `set_run_snapshot`")]
     pub fn set_snapshot(&mut self, snapshot: Arc<Snapshot>) -> bool {
         self.set_run_snapshot(snapshot.into())

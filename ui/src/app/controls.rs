@@ -1,4 +1,5 @@
-//! For controls outside the dashboard, such as the buttons of a page. Unlike keys, they do the same whatever the user is typing.
+//! For controls outside the dashboard, such as the buttons of a page. Unlike keys, they do the same
+//! whatever the user is typing.
 
 use super::App;
 use crate::input::command_line;
@@ -15,7 +16,8 @@ impl App {
         self.applicable().map(Action::name)
     }
 
-    /// Cancels a pop-up or a text input, and performs one of the [`actions`](Self::actions). Does nothing for another name.
+    /// Cancels a pop-up or a text input, and performs one of the [`actions`](Self::actions). Does
+    /// nothing for another name.
     pub(super) fn press_control(&mut self, name: &str) -> Option<HostCommand> {
         let action = self.applicable().find(|action| action.name() == name)?;
         self.uncover_page();
@@ -30,7 +32,8 @@ impl App {
         self.apply(outcome.unwrap_or_else(Outcome::Rejected))
     }
 
-    /// The text in the panel `hash`, while that is on the screen. A phone needs a field of the page to show its keyboard.
+    /// The text in the panel `hash`, while that is on the screen. A phone needs a field of the page
+    /// to show its keyboard.
     pub fn hashed_text(&self) -> Option<&str> {
         self.stage.hashed_text(&self.ui)
     }
@@ -71,11 +74,13 @@ impl App {
         // The buttons of a story are beside its note, whatever the dashboard shows.
         let has_story = mode != InputMode::Stage && self.ui.has_steps();
         let story = has_story.then_some([Action::PreviousStep, Action::NextStep, Action::Autoplay]);
-        self.keys.enabled(mode, self.ui.key_context()).chain(story.into_iter().flatten()).filter(move |action| match *action {
-            Action::Show(view) => view.applies_to(&self.ui) && mode != InputMode::View(view),
-            Action::Stage | Action::Topology | Action::NextView => !is_on_stage,
-            Action::Undo | Action::Presets => has_use(&self.ui, *action),
-            _ => true,
-        })
+        self.keys.enabled(mode, self.ui.key_context()).chain(story.into_iter().flatten()).filter(
+            move |action| match *action {
+                Action::Show(view) => view.applies_to(&self.ui) && mode != InputMode::View(view),
+                Action::Stage | Action::Topology | Action::NextView => !is_on_stage,
+                Action::Undo | Action::Presets => has_use(&self.ui, *action),
+                _ => true,
+            },
+        )
     }
 }

@@ -1,6 +1,8 @@
-//! Puts the screen together: the header, a page, the line for problems, the keys, and what floats above them.
+//! Puts the screen together: the header, a page, the line for problems, the keys, and what floats
+//! above them.
 //!
-//! A tiny screen has only the first line and the page, and a last line while the user has to enter something.
+//! A tiny screen has only the first line and the page, and a last line while the user has to enter
+//! something.
 
 use super::App;
 use super::handlers::pages::Pages;
@@ -26,7 +28,8 @@ impl App {
         }
     }
 
-    /// Draws the dashboard for a terminal, which has a cursor of its own. Returns where that belongs while the user types.
+    /// Draws the dashboard for a terminal, which has a cursor of its own. Returns where that
+    /// belongs while the user types.
     pub(crate) fn draw_without_cursor(&mut self, area: Rect, buf: &mut Buffer) -> Option<Position> {
         let cursor = self.draw_frame(area, buf);
         let is_visible = self.input_mode().takes_text() && !cursor.is_empty();
@@ -223,7 +226,9 @@ impl Frame<'_> {
 
     fn draw_messages(&mut self, ctx: &mut RenderContext<'_>, line: Rect) {
         let notice = self.notices.line(ctx.snapshot);
-        if notice.is_none() && self.stage.is_some_and(|stage| stage.draw_remark(ctx, line, self.draws_notes)) {
+        if notice.is_none()
+            && self.stage.is_some_and(|stage| stage.draw_remark(ctx, line, self.draws_notes))
+        {
             return;
         }
 

@@ -21,10 +21,14 @@ impl Halt {
     pub(super) fn message(self, ui: &UiState, keys: &KeyMap, glyphs: GlyphSet) -> String {
         let (action, text) = match self {
             Self::Run => (Action::Pause, "the run has stopped at its failure"),
-            Self::Screen => (Action::Freeze, "the screen stands still at the failure, while the nodes go on"),
+            Self::Screen => {
+                (Action::Freeze, "the screen stands still at the failure, while the nodes go on")
+            }
         };
         match keys.label(action, ui.key_context(), glyphs) {
-            Some(key) if ui.snapshot.clock.mode != ClockMode::Ended => format!("{text}; {key} continues"),
+            Some(key) if ui.snapshot.clock.mode != ClockMode::Ended => {
+                format!("{text}; {key} continues")
+            }
             _ => text.to_owned(),
         }
     }

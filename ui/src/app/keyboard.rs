@@ -18,14 +18,16 @@ impl App {
     /// Whether a key has an action that the terminal carries out, even in a text field.
     pub(crate) fn is_for_terminal(&self, input: &Input, action: Action) -> bool {
         let Input::Key(key) = input else { return false };
-        !self.is_text(*key) && self.keys.lookup(*key, InputMode::Help, self.ui.key_context()) == Some(action)
+        !self.is_text(*key)
+            && self.keys.lookup(*key, InputMode::Help, self.ui.key_context()) == Some(action)
     }
 
     fn is_text(&self, key: Key) -> bool {
         key.character().is_some() && self.input_mode().takes_text()
     }
 
-    /// Whether the user has opened something over the view. People leave that as they leave a pager, and don't expect it to end the run.
+    /// Whether the user has opened something over the view. People leave that as they leave a
+    /// pager, and don't expect it to end the run.
     pub(super) fn is_covered(&self) -> bool {
         let has_picker = self.picker.is_some() && self.ui.switching != Switching::BeforeFirstRun;
         let has_description = self.notices.description(&self.ui) == Some(Description::Requested);
@@ -57,7 +59,8 @@ impl App {
 
     /// Also leaves a text on the stage behind this one, so that the next Ctrl-C quits.
     fn leave_field(&mut self) -> Option<HostCommand> {
-        let command = self.act(if self.popup.is_some() { Action::Cancel } else { Action::CancelInput });
+        let command =
+            self.act(if self.popup.is_some() { Action::Cancel } else { Action::CancelInput });
         self.stage.stop_typing();
         command
     }
@@ -69,10 +72,15 @@ impl App {
         self.act(key.edit_with_alt()?)
     }
 
-    /// Whether a key with Alt is meant for a field. People edit a number with the same habits as a text.
-    #[cfg_attr(not(feature = "terminal"), allow(dead_code, reason = "only a terminal confuses Alt with Esc"))]
+    /// Whether a key with Alt is meant for a field. People edit a number with the same habits as a
+    /// text.
+    #[cfg_attr(
+        not(feature = "terminal"),
+        allow(dead_code, reason = "only a terminal confuses Alt with Esc")
+    )]
     pub(crate) fn takes_alt(&self, key: Key) -> bool {
-        let edits_number = self.popup.as_ref().is_some_and(PopUp::takes_number) && key.edit_with_alt().is_some();
+        let edits_number =
+            self.popup.as_ref().is_some_and(PopUp::takes_number) && key.edit_with_alt().is_some();
         edits_number || self.input_mode().takes_text()
     }
 
@@ -121,7 +129,9 @@ impl App {
             return self.insert(command_line::without_prompt(text));
         }
         if !mode.takes_text() {
-            return self.apply(Outcome::rejected("nothing was pasted: first open the command line, a filter or a form"));
+            return self.apply(Outcome::rejected(
+                "nothing was pasted: first open the command line, a filter or a form",
+            ));
         }
         self.insert(text)
     }

@@ -1,4 +1,5 @@
-//! The dashboard without a terminal: snapshots and inputs in, frames and commands out. It neither blocks nor reads a clock.
+//! The dashboard without a terminal: snapshots and inputs in, frames and commands out. It neither
+//! blocks nor reads a clock.
 //!
 //! [`App`] owns the parts of the dashboard, and routes between them. The parts don't know it.
 //!
@@ -43,7 +44,9 @@ use notices::Notices;
 use options::Options;
 use ratatui::layout::Rect;
 use rumormill_scenario::preset::gallery::Choice;
-use rumormill_scenario::state::model::{CommandSet, HostCommand, HostStatus, PlaybackRequest, RunSnapshot, Snapshot};
+use rumormill_scenario::state::model::{
+    CommandSet, HostCommand, HostStatus, PlaybackRequest, RunSnapshot, Snapshot,
+};
 use std::sync::Arc;
 use std::time::Duration;
 use story::Story;
@@ -97,7 +100,8 @@ impl App {
         }
     }
 
-    /// Says whether the program can start what the user picks. It then has to ask for the [`choice`](Self::choice) after each input.
+    /// Says whether the program can start what the user picks. It then has to ask for the
+    /// [`choice`](Self::choice) after each input.
     pub fn set_switching(&mut self, switching: Switching) {
         self.ui.switching = switching;
         self.picker = (switching == Switching::BeforeFirstRun).then(|| Picker::new(&self.ui));
@@ -114,11 +118,16 @@ impl App {
 
     /// Chooses the colors that suit the terminal's background.
     #[cfg(any(feature = "terminal", test))]
-    pub(crate) fn set_background(&mut self, background: crate::style::contrast::Rgb, depth: crate::style::palette::ColorDepth) {
+    pub(crate) fn set_background(
+        &mut self,
+        background: crate::style::contrast::Rgb,
+        depth: crate::style::palette::ColorDepth,
+    ) {
         self.theme = Theme::on_background(background, depth);
     }
 
-    /// Shows a newer snapshot, or keeps it until the screen is unfrozen. Returns whether the screen changes.
+    /// Shows a newer snapshot, or keeps it until the screen is unfrozen. Returns whether the screen
+    /// changes.
     pub fn set_run_snapshot(&mut self, snapshot: RunSnapshot) -> bool {
         self.take_answers(&snapshot.host);
         let Some(snapshot) = self.playback.receive(snapshot) else { return false };
@@ -135,7 +144,10 @@ impl App {
         self.answer_count = host.answer_count;
     }
 
-    fn show(&mut self, RunSnapshot { snapshot, sync_details, pasts, host, flaws, rumor_senders, .. }: RunSnapshot) {
+    fn show(
+        &mut self,
+        RunSnapshot { snapshot, sync_details, pasts, host, flaws, rumor_senders, .. }: RunSnapshot,
+    ) {
         self.ui.host_status = host;
         self.ui.flaws = flaws;
         self.ui.rumor_senders = rumor_senders;
@@ -161,7 +173,8 @@ impl App {
         self.follow_failures();
     }
 
-    /// Does what the new scenes of the story ask for. They wait for somebody who types, because another view would close the text.
+    /// Does what the new scenes of the story ask for. They wait for somebody who types, because
+    /// another view would close the text.
     fn follow_story(&mut self) {
         if self.typing.is_active() {
             return;
@@ -174,7 +187,8 @@ impl App {
         }
     }
 
-    /// Opens the failure that the shown snapshot adds, unless that would interrupt somebody who types.
+    /// Opens the failure that the shown snapshot adds, unless that would interrupt somebody who
+    /// types.
     fn follow_failures(&mut self) {
         let Some(halt) = self.failures.halt_at(&self.ui.snapshot) else { return };
         if self.is_asking() {
@@ -191,7 +205,10 @@ impl App {
 
     /// Whether a pop-up, the picker or a text input is open.
     fn is_asking(&self) -> bool {
-        self.popup.is_some() || self.picker.is_some() || self.typing.is_active() || self.stage.is_asking()
+        self.popup.is_some()
+            || self.picker.is_some()
+            || self.typing.is_active()
+            || self.stage.is_asking()
     }
 
     /// Lets time pass on the screen, for what moves there. Returns whether the screen changes.
@@ -205,7 +222,10 @@ impl App {
 
     /// Returns whether the screen changes.
     fn advance_autoplay(&mut self, by: Duration) -> bool {
-        if self.ui.location.shows(Overlay::Help) || self.ui.location.shows(Overlay::Menu) || self.is_asking() {
+        if self.ui.location.shows(Overlay::Help)
+            || self.ui.location.shows(Overlay::Menu)
+            || self.is_asking()
+        {
             return false;
         }
 
@@ -241,7 +261,8 @@ impl App {
         self.playback.is_autoplaying()
     }
 
-    /// The command that autoplay has for the run, once. Ask for it after [`animate`](Self::animate).
+    /// The command that autoplay has for the run, once. Ask for it after
+    /// [`animate`](Self::animate).
     #[doc(hidden)]
     pub fn due_command(&mut self) -> Option<HostCommand> {
         let slide = self.due_slide.take()?;

@@ -22,13 +22,18 @@ impl App {
         match self.hit_at(position, |_| true)? {
             // The frame can be older than a pop-up, as after the first half of a double click.
             Hit::Action(action)
-                if self.keys.enabled(self.input_mode(), self.ui.key_context()).any(|enabled| enabled == action) =>
+                if self
+                    .keys
+                    .enabled(self.input_mode(), self.ui.key_context())
+                    .any(|enabled| enabled == action) =>
             {
                 return self.act(action);
             }
             _ if self.popup.is_some() || self.typing.rumor_line().is_some() => {}
             Hit::Tab(view) => return self.act(Action::Show(view)),
-            Hit::Node(_) | Hit::Link(..) | Hit::Column(_) | Hit::Row(_) if self.ui.location.shows(Overlay::Problems) => {
+            Hit::Node(_) | Hit::Link(..) | Hit::Column(_) | Hit::Row(_)
+                if self.ui.location.shows(Overlay::Problems) =>
+            {
                 self.ui.location.pop()
             }
             Hit::Node(index) => {
@@ -80,7 +85,10 @@ impl App {
 
     /// Selects the node, link or peer under the mouse, and opens its menu.
     pub(super) fn right_click(&mut self, position: (u16, u16)) -> Option<HostCommand> {
-        let has_menu = self.keys.enabled(self.input_mode(), self.ui.key_context()).any(|action| action == Action::Menu);
+        let has_menu = self
+            .keys
+            .enabled(self.input_mode(), self.ui.key_context())
+            .any(|action| action == Action::Menu);
         if self.is_asking() || !has_menu {
             return None;
         }
@@ -95,14 +103,25 @@ impl App {
 
     /// The topmost accepted hit under the mouse.
     fn hit_at(&self, position: (u16, u16), accept: impl Fn(Hit) -> bool) -> Option<Hit> {
-        self.hits.iter().rev().find(|(area, hit)| area.contains(position.into()) && accept(*hit)).map(|(_, hit)| *hit)
+        self.hits
+            .iter()
+            .rev()
+            .find(|(area, hit)| area.contains(position.into()) && accept(*hit))
+            .map(|(_, hit)| *hit)
     }
 
     /// Moves the focus to the field of a pop-up or the panel under the mouse.
     fn focus_at(&mut self, position: (u16, u16)) {
-        match (self.hit_at(position, |hit| matches!(hit, Hit::Field(_) | Hit::Panel(_))), &mut self.popup) {
-            (Some(Hit::Field(field)), Some(popup)) if field < popup.fields.len() => popup.selected = field,
-            (Some(Hit::Panel(panel)), None) if !self.ui.location.is_covered() && self.typing.rumor_line().is_none() => {
+        match (
+            self.hit_at(position, |hit| matches!(hit, Hit::Field(_) | Hit::Panel(_))),
+            &mut self.popup,
+        ) {
+            (Some(Hit::Field(field)), Some(popup)) if field < popup.fields.len() => {
+                popup.selected = field
+            }
+            (Some(Hit::Panel(panel)), None)
+                if !self.ui.location.is_covered() && self.typing.rumor_line().is_none() =>
+            {
                 self.ui.set_focus(panel);
                 self.pages.view(&self.ui).focused(&mut self.ui);
             }

@@ -1,13 +1,18 @@
-//! What the dashboard says for a while: its answer to a key, the run's notice, the meaning of the selection, and the description.
+//! What the dashboard says for a while: its answer to a key, the run's notice, the meaning of the
+//! selection, and the description.
 //!
-//! Their time is counted in snapshots, of which there are four a second, regardless of the run's speed.
+//! Their time is counted in snapshots, of which there are four a second, regardless of the run's
+//! speed.
 
 use crate::state::UiState;
-use rumormill_scenario::state::model::{Answer, HostCommand, PlaybackRequest, Snapshot, answer_text};
+use rumormill_scenario::state::model::{
+    Answer, HostCommand, PlaybackRequest, Snapshot, answer_text,
+};
 
 /// For a notice and for the meaning of the selection: six seconds.
 const NOTICE_SNAPSHOTS: u8 = 24;
-/// For the description of the run, or until a key is pressed: 12 seconds, enough to read three lines.
+/// For the description of the run, or until a key is pressed: 12 seconds, enough to read three
+/// lines.
 const INTRODUCTION_SNAPSHOTS: u8 = 48;
 /// For a description that the user has asked for.
 const REQUESTED_SNAPSHOTS: u8 = u8::MAX;
@@ -41,7 +46,8 @@ impl Notices {
         if next.notice == ui.snapshot.notice || self.answer.is_some() {
             self.notice_left = self.notice_left.saturating_sub(1);
         } else {
-            // On a stage, the notes tell of the story's faults, and the user's own action has the line while it is followed.
+            // On a stage, the notes tell of the story's faults, and the user's own action has the
+            // line while it is followed.
             let is_free = ui.stage().is_none() && ui.play.deeds.progress.is_none();
             let is_wanted = std::mem::take(&mut self.awaits_notice) || is_free;
             self.notice_left = if is_wanted { NOTICE_SNAPSHOTS } else { 0 };
@@ -50,7 +56,8 @@ impl Notices {
         if next.about == ui.snapshot.about {
             // A requested description must not turn into an introduction, over which `q` quits.
             let is_last_requested = self.description_left == INTRODUCTION_SNAPSHOTS + 1;
-            self.description_left = if is_last_requested { 0 } else { self.description_left.saturating_sub(1) };
+            self.description_left =
+                if is_last_requested { 0 } else { self.description_left.saturating_sub(1) };
         } else {
             self.description_left = INTRODUCTION_SNAPSHOTS;
         }
@@ -84,13 +91,15 @@ impl Notices {
         self.notice_left = NOTICE_SNAPSHOTS;
     }
 
-    /// A replay or another program answers only with a notice. One about the pace isn't worth the line.
+    /// A replay or another program answers only with a notice. One about the pace isn't worth the
+    /// line.
     pub(super) fn await_result(&mut self, command: &HostCommand) {
         use PlaybackRequest::{Slide, Speed, TogglePause};
         if self.answer.take().is_some() {
             self.notice_left = 0;
         }
-        self.awaits_notice = !matches!(command, HostCommand::Playback(TogglePause | Speed(_) | Slide(_)));
+        self.awaits_notice =
+            !matches!(command, HostCommand::Playback(TogglePause | Speed(_) | Slide(_)));
     }
 
     pub(super) const fn withdraw_notice(&mut self) {
@@ -100,7 +109,9 @@ impl Notices {
 
     pub(super) fn confirm_copy(&mut self, copied: Option<&str>) {
         self.message = Some(match copied {
-            Some(text) if text.lines().count() > 1 => format!("copied {} lines", text.lines().count()),
+            Some(text) if text.lines().count() > 1 => {
+                format!("copied {} lines", text.lines().count())
+            }
             Some(text) => format!("copied {text}"),
             None => "nothing is selected".to_owned(),
         });
@@ -118,7 +129,8 @@ impl Notices {
         self.description_left = REQUESTED_SNAPSHOTS;
     }
 
-    /// A story or a stage introduces its run itself, so the description then appears only on request.
+    /// A story or a stage introduces its run itself, so the description then appears only on
+    /// request.
     pub(super) fn description(&self, ui: &UiState) -> Option<Description> {
         if self.description_left > INTRODUCTION_SNAPSHOTS {
             return Some(Description::Requested);

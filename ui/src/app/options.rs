@@ -10,7 +10,8 @@ use crate::view_id::ViewId;
 use crate::widgets::table::current_title;
 use std::collections::BTreeMap;
 
-/// The starts of the names of terminals whose fonts have no Braille: the consoles of Linux and the BSDs, and serial ones.
+/// The starts of the names of terminals whose fonts have no Braille: the consoles of Linux and the
+/// BSDs, and serial ones.
 const CONSOLES: [&str; 6] = ["linux", "cons25", "wsvt", "vt1", "vt2", "dumb"];
 
 /// Parts of the names of terminals with all colors. SSH passes on the name, but not `COLORTERM`.
@@ -39,7 +40,9 @@ pub struct Options {
 
 /// The names of the tables whose columns can be chosen, with the titles of these columns.
 pub fn tables() -> BTreeMap<&'static str, &'static [&'static str]> {
-    let table = |view: &ViewId| view.create().table(&UiState::default()).map(|table| (table.name, table.titles));
+    let table = |view: &ViewId| {
+        view.create().table(&UiState::default()).map(|table| (table.name, table.titles))
+    };
     ViewId::ALL.iter().filter_map(table).collect()
 }
 
@@ -66,21 +69,24 @@ impl Default for Options {
 }
 
 impl Options {
-    /// `NO_COLOR` disables colors, and a locale without UTF-8 or a console without Braille selects ASCII symbols. `COLORTERM`
-    /// and `TERM` tell the number of colors.
+    /// `NO_COLOR` disables colors, and a locale without UTF-8 or a console without Braille selects
+    /// ASCII symbols. `COLORTERM` and `TERM` tell the number of colors.
     pub fn from_environment() -> Self {
         Self::from_variables(|name| std::env::var(name).ok())
     }
 
     fn from_variables(variable: impl Fn(&str) -> Option<String>) -> Self {
         let non_empty = |name: &str| variable(name).filter(|value| !value.is_empty());
-        // The first variable that is set counts, as in the C library. Windows has UTF-8 consoles, but no such variables.
-        let locale = non_empty("LC_ALL").or_else(|| non_empty("LC_CTYPE")).or_else(|| non_empty("LANG"));
+        // The first variable that is set counts, as in the C library. Windows has UTF-8 consoles,
+        // but no such variables.
+        let locale =
+            non_empty("LC_ALL").or_else(|| non_empty("LC_CTYPE")).or_else(|| non_empty("LANG"));
         let locale = locale.unwrap_or_default().to_ascii_lowercase();
         let unicode = cfg!(windows) || locale.contains("utf-8") || locale.contains("utf8");
         let term = variable("TERM").unwrap_or_default();
         // Under GNU screen, the name of the terminal follows `screen.`.
-        let is_console = CONSOLES.iter().any(|name| term.trim_start_matches("screen.").starts_with(name));
+        let is_console =
+            CONSOLES.iter().any(|name| term.trim_start_matches("screen.").starts_with(name));
         // Windows Terminal sets neither of the usual variables.
         let has_rgb = matches!(variable("COLORTERM").as_deref(), Some("truecolor" | "24bit"))
             || term.is_empty() && variable("WT_SESSION").is_some()
@@ -94,7 +100,11 @@ impl Options {
         };
         Self {
             colors,
-            theme: if non_empty("NO_COLOR").is_some() { ThemeName::Mono } else { ThemeName::Default },
+            theme: if non_empty("NO_COLOR").is_some() {
+                ThemeName::Mono
+            } else {
+                ThemeName::Default
+            },
             glyphs: if unicode && !is_console { GlyphSet::Unicode } else { GlyphSet::Ascii },
             ..Self::default()
         }
@@ -107,7 +117,9 @@ mod tests {
     use strum::VariantArray;
 
     fn with(variables: &[(&str, &str)]) -> Options {
-        Options::from_variables(|name| variables.iter().find(|(known, _)| *known == name).map(|(_, value)| (*value).to_owned()))
+        Options::from_variables(|name| {
+            variables.iter().find(|(known, _)| *known == name).map(|(_, value)| (*value).to_owned())
+        })
     }
 
     #[test]
@@ -137,8 +149,14 @@ mod tests {
     fn number_of_colors_follows_the_terminal() {
         let colors = |term, colorterm| with(&[("TERM", term), ("COLORTERM", colorterm)]).colors;
         assert_eq!([colors("xterm", ""), colors("linux", "truecolor")], [ColorDepth::Sixteen; 2]);
-        assert_eq!([colors("xterm-256color", ""), colors("screen-256color", "truecolor")], [ColorDepth::Indexed; 2]);
-        assert_eq!([colors("xterm-256color", "truecolor"), colors("xterm-kitty", "")], [ColorDepth::Rgb; 2]);
+        assert_eq!(
+            [colors("xterm-256color", ""), colors("screen-256color", "truecolor")],
+            [ColorDepth::Indexed; 2]
+        );
+        assert_eq!(
+            [colors("xterm-256color", "truecolor"), colors("xterm-kitty", "")],
+            [ColorDepth::Rgb; 2]
+        );
     }
 
     #[test]
@@ -148,7 +166,9 @@ mod tests {
             ("peers", "id,dir,state,height,RTT,in/s,out/s,rep,last change,up,address,version"),
         ];
         for (table, titles) in former {
-            titles.split(',').for_each(|title| assert!(has_column(table, title), "{table}: {title}"));
+            titles
+                .split(',')
+                .for_each(|title| assert!(has_column(table, title), "{table}: {title}"));
         }
         assert!(!has_column("nodes", "RTT") && !has_column("no table", "state"));
     }

@@ -1,8 +1,8 @@
 //! The way of a key to its effect:
 //!
 //! 1. `keyboard` looks up its [`Action`] among the bindings of the current [`InputMode`].
-//! 2. `route` passes that to the [`Handler`] for what it acts on, together with the state that this handler needs. A stage
-//!    takes its own keys first.
+//! 2. `route` passes that to the [`Handler`] for what it acts on, together with the state that this
+//!    handler needs. A stage takes its own keys first.
 //! 3. `apply` carries out the handler's [`Outcome`], which may be a command for the run.
 //! 4. `finish` prepares the screen for the result of that command, and returns it.
 
@@ -72,7 +72,8 @@ impl App {
         if self.ui.location.shows(Overlay::Help) { InputMode::Help } else { self.ui.screen_mode() }
     }
 
-    /// Performs the action that the user has chosen, in place of the last message and the description.
+    /// Performs the action that the user has chosen, in place of the last message and the
+    /// description.
     pub(super) fn act(&mut self, action: Action) -> Option<HostCommand> {
         let was_described = self.notices.description(&self.ui).is_some();
         self.notices.dismiss();
@@ -151,7 +152,9 @@ impl App {
 
     fn open_picker(&mut self) -> Outcome {
         match self.ui.switching {
-            Switching::Unsupported => Outcome::rejected("presets: only on the dashboard of `rumormill cluster`"),
+            Switching::Unsupported => {
+                Outcome::rejected("presets: only on the dashboard of `rumormill cluster`")
+            }
             Switching::Refused(reason) => Outcome::rejected(reason),
             Switching::Allowed | Switching::BeforeFirstRun => {
                 self.picker = Some(Picker::new(&self.ui));
@@ -174,9 +177,15 @@ impl App {
                 self.ui.location.pop();
                 Outcome::Nothing
             }
-            Purpose::List => problems::perform(action, &mut self.pages.problems, self.pages.rows, &self.ui),
+            Purpose::List => {
+                problems::perform(action, &mut self.pages.problems, self.pages.rows, &self.ui)
+            }
             Purpose::Elsewhere => self.route(action),
-            Purpose::Subject if action == Action::Enter && self.pages.problems.toggle_parts(&self.ui) => Outcome::Nothing,
+            Purpose::Subject
+                if action == Action::Enter && self.pages.problems.toggle_parts(&self.ui) =>
+            {
+                Outcome::Nothing
+            }
             Purpose::Subject => {
                 let selected = self.pages.problems.selected(&self.ui).cloned();
                 self.ui.location.pop();
@@ -205,7 +214,9 @@ impl App {
             Outcome::Open(screen) => return self.navigate(|pages, ui| pages.open(screen, ui)),
             Outcome::Switch(screen) => return self.navigate(|pages, ui| pages.switch(screen, ui)),
             Outcome::Leave => return self.navigate(|pages, ui| pages.leave(Location::pop, ui)),
-            Outcome::LeaveAll => return self.navigate(|pages, ui| pages.leave(Location::pop_all, ui)),
+            Outcome::LeaveAll => {
+                return self.navigate(|pages, ui| pages.leave(Location::pop_all, ui));
+            }
             Outcome::Back => {
                 let next = self.pages.back(&mut self.ui);
                 return self.apply(next);
@@ -213,7 +224,9 @@ impl App {
             Outcome::Show(snapshot) => self.show(snapshot),
             Outcome::Perform(action) => return self.perform(action),
             Outcome::Send(command) if self.ui.host.takes(&command) => return Some(command),
-            Outcome::Send(_) => self.notices.message = Some("this program cannot do that".to_owned()),
+            Outcome::Send(_) => {
+                self.notices.message = Some("this program cannot do that".to_owned())
+            }
             Outcome::Prompt(popup) => self.popup = Some(popup),
             Outcome::Chat => {
                 self.apply(Outcome::open_view(ViewId::Node));
@@ -223,13 +236,19 @@ impl App {
                 self.copied = text.filter(|text| !text.is_empty());
                 self.notices.confirm_copy(self.copied.as_deref());
             }
-            Outcome::Done(message) | Outcome::Rejected(message) => self.notices.message = Some(message),
+            Outcome::Done(message) | Outcome::Rejected(message) => {
+                self.notices.message = Some(message)
+            }
         }
         None
     }
 
-    /// Goes to another screen. The text input, the help and the menu were about the one that is left.
-    fn navigate(&mut self, go: impl FnOnce(&mut Pages, &mut UiState) -> Outcome) -> Option<HostCommand> {
+    /// Goes to another screen. The text input, the help and the menu were about the one that is
+    /// left.
+    fn navigate(
+        &mut self,
+        go: impl FnOnce(&mut Pages, &mut UiState) -> Outcome,
+    ) -> Option<HostCommand> {
         self.close_input();
         self.ui.location.close(Overlay::Help);
         self.ui.location.close(Overlay::Menu);
@@ -249,7 +268,8 @@ impl App {
         self.stage.close_input();
     }
 
-    /// Returns what the run has to do after an input: its command, or else a change of the link that the user listens to.
+    /// Returns what the run has to do after an input: its command, or else a change of the link
+    /// that the user listens to.
     fn finish(&mut self, command: Option<HostCommand>) -> Option<HostCommand> {
         let command = command.map(|command| run::with_known_address(command, &self.ui));
         if let Some(command) = &command {

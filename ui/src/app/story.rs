@@ -1,6 +1,7 @@
 //! Decides who chooses what is shown: the story of a preset, or the user.
 //!
-//! The story does until the user opens something, and again once the user lets the run go on or returns to the stage.
+//! The story does until the user opens something, and again once the user lets the run go on or
+//! returns to the stage.
 
 use crate::input::outcome::Outcome;
 use crate::keys::Action;
@@ -20,7 +21,8 @@ pub(super) struct Story {
 }
 
 impl Story {
-    /// The scenes that a snapshot adds. They are skipped for good while the user has chosen the view.
+    /// The scenes that a snapshot adds. They are skipped for good while the user has chosen the
+    /// view.
     pub(super) fn scenes_to_play<'a>(&mut self, snapshot: &'a Snapshot) -> &'a [Moment] {
         let first_new = self.scenes.saturating_sub(snapshot.unlisted_scenes);
         self.scenes = snapshot.unlisted_scenes + snapshot.story.len();

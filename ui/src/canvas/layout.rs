@@ -49,7 +49,10 @@ pub(crate) fn bottom(area: Rect, rows: u16) -> (Rect, Rect) {
 /// The left `columns` columns and the rest.
 pub(crate) fn left(area: Rect, columns: u16) -> (Rect, Rect) {
     let columns = columns.min(area.width);
-    (Rect { width: columns, ..area }, Rect { x: area.x + columns, width: area.width - columns, ..area })
+    (
+        Rect { width: columns, ..area },
+        Rect { x: area.x + columns, width: area.width - columns, ..area },
+    )
 }
 
 /// An area without its first and last column, so that text does not touch a frame.
@@ -64,7 +67,10 @@ pub(crate) fn row(area: Rect, index: usize) -> Rect {
 }
 
 /// Successive rows of a list, each with the position of its item.
-pub(crate) fn rows(list: Rect, positions: impl IntoIterator<Item = usize>) -> impl Iterator<Item = (Rect, usize)> {
+pub(crate) fn rows(
+    list: Rect,
+    positions: impl IntoIterator<Item = usize>,
+) -> impl Iterator<Item = (Rect, usize)> {
     positions.into_iter().enumerate().map(move |(index, position)| (row(list, index), position))
 }
 

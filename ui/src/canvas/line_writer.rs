@@ -1,7 +1,8 @@
-//! Writes text, bars and sparklines into a row of a buffer, from left to right and never outside its area.
+//! Writes text, bars and sparklines into a row of a buffer, from left to right and never outside
+//! its area.
 //!
-//! Names, user agents and reasons come from untrusted peers. Control characters in them do not reach the terminal, and wide
-//! characters do not shift columns.
+//! Names, user agents and reasons come from untrusted peers. Control characters in them do not
+//! reach the terminal, and wide characters do not shift columns.
 
 use crate::style::glyphs::Glyphs;
 use ratatui::buffer::{Buffer, CellWidth as _};
@@ -12,15 +13,22 @@ use std::borrow::Cow;
 use std::net::{IpAddr, SocketAddr};
 use unicode_segmentation::UnicodeSegmentation as _;
 
-/// Whether a character is left out. Besides unprintable ones, those are the characters that join or restyle their neighbors:
-/// terminals disagree about the width of the result, which would shift columns. An emoji is therefore drawn in its plain form.
+/// Whether a character is left out. Besides unprintable ones, those are the characters that join or
+/// restyle their neighbors: terminals disagree about the width of the result, which would shift
+/// columns. An emoji is therefore drawn in its plain form.
 fn is_omitted(character: char) -> bool {
     let is_joiner = matches!(character, '\u{200c}' | '\u{200d}');
-    let is_variation_selector = matches!(character, '\u{fe00}'..='\u{fe0f}' | '\u{e0100}'..='\u{e01ef}');
+    let is_variation_selector =
+        matches!(character, '\u{fe00}'..='\u{fe0f}' | '\u{e0100}'..='\u{e01ef}');
     let is_skin_tone = matches!(character, '\u{1f3fb}'..='\u{1f3ff}');
     let is_keycap = character == '\u{20e3}';
     let is_flag_tag = matches!(character, '\u{e0020}'..='\u{e007f}');
-    is_unprintable(character) || is_joiner || is_variation_selector || is_skin_tone || is_keycap || is_flag_tag
+    is_unprintable(character)
+        || is_joiner
+        || is_variation_selector
+        || is_skin_tone
+        || is_keycap
+        || is_flag_tag
 }
 
 /// The characters of a text that are drawn.
@@ -37,7 +45,8 @@ pub(crate) fn width(text: &str) -> usize {
     visible(text).graphemes(true).map(|grapheme| usize::from(grapheme.cell_width())).sum()
 }
 
-/// Shortens an address that is too wide from its beginning, which the machines on one network share. Other names stay as they are.
+/// Shortens an address that is too wide from its beginning, which the machines on one network
+/// share. Other names stay as they are.
 pub(crate) fn fit_address<'a>(name: &'a str, columns: usize, ellipsis: &str) -> Cow<'a, str> {
     let is_address = name.parse::<SocketAddr>().is_ok() || name.parse::<IpAddr>().is_ok();
     if !is_address || width(name) <= columns {
@@ -45,9 +54,14 @@ pub(crate) fn fit_address<'a>(name: &'a str, columns: usize, ellipsis: &str) -> 
     }
 
     // If the last number and the port don't both fit, the host tells more.
-    let host = name.parse::<SocketAddr>().map_or_else(|_| name.to_owned(), |address| address.ip().to_string());
+    let host = name
+        .parse::<SocketAddr>()
+        .map_or_else(|_| name.to_owned(), |address| address.ip().to_string());
     let room = columns.saturating_sub(width(ellipsis));
-    let mut ends = name.match_indices(['.', ':']).map(|(at, _)| &name[at + 1..]).filter(|end| end.contains(['.', ':']));
+    let mut ends = name
+        .match_indices(['.', ':'])
+        .map(|(at, _)| &name[at + 1..])
+        .filter(|end| end.contains(['.', ':']));
     match ends.find(|end| end.len() <= room) {
         Some(end) => format!("{ellipsis}{end}").into(),
         None => format!("{ellipsis}{}", last_columns(&host, room)).into(),
@@ -68,7 +82,8 @@ pub(crate) fn last_columns(text: &str, columns: usize) -> &str {
 
 /// Whether the word after a space is a unit, which belongs to the number before it: `14 s`
 fn is_before_unit(text: &str, space: usize) -> bool {
-    let unit = text[space + 1..].split(' ').next().unwrap_or_default().trim_end_matches(['.', ',', ';']);
+    let unit =
+        text[space + 1..].split(' ').next().unwrap_or_default().trim_end_matches(['.', ',', ';']);
     unit.len() <= 2 && text[..space].ends_with(|character: char| character.is_ascii_digit())
 }
 
@@ -177,7 +192,14 @@ impl<'a> LineWriter<'a> {
     }
 
     /// Draws a bar, `columns` wide including its ends: `━━━╸────` or `[|||   ]`. A value above zero fills at least half a cell.
-    pub(crate) fn bar(&mut self, columns: usize, value: f64, max: f64, fill: Style, track: Style) -> &mut Self {
+    pub(crate) fn bar(
+        &mut self,
+        columns: usize,
+        value: f64,
+        max: f64,
+        fill: Style,
+        track: Style,
+    ) -> &mut Self {
         let [start, end] = self.glyphs.set.choose(["", ""], ["[", "]"]);
         // Empty, half full, full. They are thin, so that bars in adjacent rows stay apart.
         let symbols = self.glyphs.set.choose(["─", "╸", "━"], [" ", "|", "|"]);
@@ -196,17 +218,25 @@ impl<'a> LineWriter<'a> {
         self.put(end, track)
     }
 
-    /// Draws a bar that begins in the middle of about `columns`, and reaches the right end for 1 and the left one for -1.
-    pub(crate) fn centered_bar(&mut self, columns: usize, share: f64, fill: Style, track: Style) -> &mut Self {
+    /// Draws a bar that begins in the middle of about `columns`, and reaches the right end for 1
+    /// and the left one for -1.
+    pub(crate) fn centered_bar(
+        &mut self,
+        columns: usize,
+        share: f64,
+        fill: Style,
+        track: Style,
+    ) -> &mut Self {
         let [empty, middle, full, to_right, to_left] =
             self.glyphs.set.choose(["─", "┼", "━", "╸", "╺"], ["-", "|", "=", "=", "="]);
         let cells = columns.saturating_sub(1) / 2;
         let halves = (share.abs().min(1.0) * (cells * 2) as f64).ceil() as usize;
-        let cell = |distance: usize, is_filled: bool, half| match halves.saturating_sub(distance * 2) {
-            1 if is_filled => (half, fill),
-            2.. if is_filled => (full, fill),
-            _ => (empty, track),
-        };
+        let cell =
+            |distance: usize, is_filled: bool, half| match halves.saturating_sub(distance * 2) {
+                1 if is_filled => (half, fill),
+                2.. if is_filled => (full, fill),
+                _ => (empty, track),
+            };
         let left = (0..cells).rev().map(|distance| cell(distance, share < 0.0, to_left));
         let right = (0..cells).map(|distance| cell(distance, share > 0.0, to_right));
         for (symbol, style) in left.chain([(middle, track)]).chain(right) {
@@ -215,13 +245,21 @@ impl<'a> LineWriter<'a> {
         self
     }
 
-    /// Draws the last `columns` values, newest on the right. It leaves a gap above `max`, so that rows stay apart.
-    pub(crate) fn sparkline(&mut self, columns: usize, values: &[u64], max: u64, style: Style) -> &mut Self {
+    /// Draws the last `columns` values, newest on the right. It leaves a gap above `max`, so that
+    /// rows stay apart.
+    pub(crate) fn sparkline(
+        &mut self,
+        columns: usize,
+        values: &[u64],
+        max: u64,
+        style: Style,
+    ) -> &mut Self {
         let symbols = self.glyphs.set.choose(&EIGHTHS[..6], &["_", ".", "-", "=", "*", "#"]);
         let values = &values[values.len().saturating_sub(columns)..];
         self.skip(columns - values.len());
         for value in values {
-            let level = u128::from(*value.min(&max)) * (symbols.len() - 1) as u128 / u128::from(max.max(1));
+            let level =
+                u128::from(*value.min(&max)) * (symbols.len() - 1) as u128 / u128::from(max.max(1));
             self.put(symbols[level as usize], style);
         }
         self
@@ -274,15 +312,23 @@ mod tests {
     #[test]
     fn long_text_ends_with_an_ellipsis() {
         let row = written(12, |writer| {
-            writer.left(5, "abcdefg", Style::new()).right(4, "42", Style::new()).put("xyzzy", Style::new());
+            writer
+                .left(5, "abcdefg", Style::new())
+                .right(4, "42", Style::new())
+                .put("xyzzy", Style::new());
         });
         assert_eq!(row, "abcd…  42xy…");
     }
 
     #[test]
     fn centered_bar_grows_from_zero_to_both_sides() {
-        let bar = |share| written(9, |writer| _ = writer.centered_bar(9, share, Style::new(), Style::new()));
-        assert_eq!([0.0, 0.05, 0.5, -0.3, -7.0].map(bar), ["────┼────", "────┼╸───", "────┼━━──", "──╺━┼────", "━━━━┼────"]);
+        let bar = |share| {
+            written(9, |writer| _ = writer.centered_bar(9, share, Style::new(), Style::new()))
+        };
+        assert_eq!(
+            [0.0, 0.05, 0.5, -0.3, -7.0].map(bar),
+            ["────┼────", "────┼╸───", "────┼━━──", "──╺━┼────", "━━━━┼────"]
+        );
     }
 
     #[test]

@@ -1,4 +1,5 @@
-//! Reads the arguments of a command, finds the nodes and peers that they name, and says what is wrong with the others.
+//! Reads the arguments of a command, finds the nodes and peers that they name, and says what is
+//! wrong with the others.
 
 use super::fault_keys::LINK_FAULT;
 use super::outcome::Outcome;
@@ -35,25 +36,46 @@ impl Kind {
 
     /// Why a word is not of this kind.
     pub(super) fn explain(self, word: &str, ui: &UiState) -> String {
-        let (node, digits) = (ui.snapshot.node_name(ui.node), word.trim_end_matches(|unit: char| !unit.is_ascii_digit()));
+        let (node, digits) = (
+            ui.snapshot.node_name(ui.node),
+            word.trim_end_matches(|unit: char| !unit.is_ascii_digit()),
+        );
         let (number, has_unit) = (digits.parse::<f64>().ok(), digits.len() < word.len());
         match (self, number) {
             (Self::Node, _) => format!("there is no node {word}"),
-            (Self::Peer, _) => format!("{word} is no peer of {node}: write a peer's name, its address, or the start of its id"),
-            (Self::Ban, _) => format!("{node} has not banned {word}; the Peers view lists its bans"),
+            (Self::Peer, _) => format!(
+                "{word} is no peer of {node}: write a peer's name, its address, or the start of \
+                 its id"
+            ),
+            (Self::Ban, _) => {
+                format!("{node} has not banned {word}; the Peers view lists its bans")
+            }
             (Self::Topology, _) => format!("there is no topology {word}"),
             (Self::Word, _) => format!("{word} is unknown"),
             (Self::Number, _) => format!("{word} is no whole number"),
             (_, Some(..0.0)) => format!("{word} is negative"),
             (_, Some(0.0)) => format!("{word} would change nothing: write a value above 0"),
-            (Self::Duration, Some(_)) if !has_unit => format!("{word} has no unit: write {word}ms, {word}s or {word}m"),
-            (Self::Duration, _) => format!("{word} is no duration: write one such as 200ms, 30s or 5m"),
-            (Self::Share, Some(_)) if !has_unit => format!("{word} has no percent sign: write {word}%"),
-            (Self::Share, Some(percent)) if percent > 100.0 && word.ends_with('%') => format!("{word} is more than 100%"),
+            (Self::Duration, Some(_)) if !has_unit => {
+                format!("{word} has no unit: write {word}ms, {word}s or {word}m")
+            }
+            (Self::Duration, _) => {
+                format!("{word} is no duration: write one such as 200ms, 30s or 5m")
+            }
+            (Self::Share, Some(_)) if !has_unit => {
+                format!("{word} has no percent sign: write {word}%")
+            }
+            (Self::Share, Some(percent)) if percent > 100.0 && word.ends_with('%') => {
+                format!("{word} is more than 100%")
+            }
             (Self::Share, _) => format!("{word} is no share: write one such as 20%"),
-            (Self::Rate, Some(_)) if !has_unit => format!("{word} has no unit: write {word}KB or {word}MB"),
+            (Self::Rate, Some(_)) if !has_unit => {
+                format!("{word} has no unit: write {word}KB or {word}MB")
+            }
             (Self::Rate, _) => format!("{word} is no rate: write one such as 50KB or 1Mbit/s"),
-            (Self::Coins, _) => format!("{word} is no amount: {}", values::parse_coins(word).err().unwrap_or("write digits")),
+            (Self::Coins, _) => format!(
+                "{word} is no amount: {}",
+                values::parse_coins(word).err().unwrap_or("write digits")
+            ),
         }
     }
 }
@@ -76,18 +98,27 @@ impl<'a> Arguments<'a> {
     }
 
     /// Removes the first word that `parse` accepts.
-    pub(super) fn take<T>(&mut self, kind: Kind, parse: impl Fn(&str, &UiState) -> Option<T>) -> Option<T> {
-        let found = self.words.iter().enumerate().find_map(|(position, word)| Some((position, parse(word, self.ui)?)));
+    pub(super) fn take<T>(
+        &mut self,
+        kind: Kind,
+        parse: impl Fn(&str, &UiState) -> Option<T>,
+    ) -> Option<T> {
+        let found = self
+            .words
+            .iter()
+            .enumerate()
+            .find_map(|(position, word)| Some((position, parse(word, self.ui)?)));
         self.missing.extend(found.is_none().then_some(kind));
         let (position, value) = found?;
         self.words.remove(position);
         Some(value)
     }
 
-    /// The word that is left over because it is not what the command has looked for, and what that was. A word that begins with a
-    /// digit was probably meant as a value, and any other as a name.
+    /// The word that is left over because it is not what the command has looked for, and what that
+    /// was. A word that begins with a digit was probably meant as a value, and any other as a name.
     pub(super) fn mistake(&self) -> Option<(Kind, &'a str)> {
-        let [name, value] = [true, false].map(|is_name| self.missing.iter().copied().find(|kind| kind.is_name() == is_name));
+        let [name, value] = [true, false]
+            .map(|is_name| self.missing.iter().copied().find(|kind| kind.is_name() == is_name));
         let numeric = value.zip(self.words.iter().copied().find(|word| is_numeric(word)));
         numeric.or(name.zip(self.words.first().copied())).or(value.zip(self.words.last().copied()))
     }
@@ -105,7 +136,10 @@ impl<'a> Arguments<'a> {
     /// Two nodes, or the selected one and another.
     pub(super) fn pair(&mut self) -> Option<(u32, u32)> {
         let first = self.take(Kind::Node, find_node)?;
-        Some(self.take(Kind::Node, find_node).map_or((self.ui.node, first), |second| (first, second)))
+        Some(
+            self.take(Kind::Node, find_node)
+                .map_or((self.ui.node, first), |second| (first, second)),
+        )
     }
 
     pub(super) fn nodes(&mut self) -> Vec<u32> {
@@ -115,17 +149,27 @@ impl<'a> Arguments<'a> {
     /// The last argument of `command` as an address, which can be the name of a node.
     pub(super) fn address(&mut self, command: &str) -> Result<String, String> {
         match self.words.pop() {
-            Some(text) if text.contains(':') || text.starts_with('n') || text.parse::<u16>().is_ok() => Ok(text.to_owned()),
+            Some(text)
+                if text.contains(':') || text.starts_with('n') || text.parse::<u16>().is_ok() =>
+            {
+                Ok(text.to_owned())
+            }
             Some(text) if find_address(text, self.ui).is_some() => Ok(text.to_owned()),
-            Some(text) => Err(format!("{text} has no port: write an address such as 127.0.0.1:8081")),
+            Some(text) => {
+                Err(format!("{text} has no port: write an address such as 127.0.0.1:8081"))
+            }
             None => Err(format!("{command} needs an address, as in {command} 127.0.0.1:8081")),
         }
     }
 
     /// The id and the name of a peer of the selected node.
     pub(super) fn peer(&mut self) -> Result<(String, String), String> {
-        let peer = self.take(Kind::Peer, |text, ui| find_peer(text, ui).map(|peer| (peer.id.clone(), peer.name.clone())));
-        peer.ok_or_else(|| "name a peer of the selected node: its name, address, or the start of its id".to_owned())
+        let peer = self.take(Kind::Peer, |text, ui| {
+            find_peer(text, ui).map(|peer| (peer.id.clone(), peer.name.clone()))
+        });
+        peer.ok_or_else(|| {
+            "name a peer of the selected node: its name, address, or the start of its id".to_owned()
+        })
     }
 
     /// The id and the name of a peer or an IP address that the selected node has banned.
@@ -133,21 +177,31 @@ impl<'a> Arguments<'a> {
         let find = |text: &str, ui: &UiState| {
             let bans = &ui.selected_node()?.bans;
             let named = bans.iter().find(|ban| is_name(text, &ban.name) || ban.id == text);
-            named.or_else(|| bans.iter().find(|ban| starts_id(text, &ban.id))).map(|ban| (ban.id.clone(), ban.name.clone()))
+            named
+                .or_else(|| bans.iter().find(|ban| starts_id(text, &ban.id)))
+                .map(|ban| (ban.id.clone(), ban.name.clone()))
         };
-        self.take(Kind::Ban, find)
-            .ok_or_else(|| "unban needs a banned peer or IP address, as the Peers view lists them".to_owned())
+        self.take(Kind::Ban, find).ok_or_else(|| {
+            "unban needs a banned peer or IP address, as the Peers view lists them".to_owned()
+        })
     }
 
     pub(super) fn duration(&mut self, default: Option<Duration>) -> Option<Duration> {
         self.take(Kind::Duration, parse_duration).or(default)
     }
 
-    /// Takes the nodes before the change, because the start of an id can look like a value: `1234d`.
-    pub(super) fn link(&mut self, change: fn(&mut Self) -> Result<LinkChange, &'static str>) -> Result<Outcome, String> {
+    /// Takes the nodes before the change, because the start of an id can look like a value:
+    /// `1234d`.
+    pub(super) fn link(
+        &mut self,
+        change: fn(&mut Self) -> Result<LinkChange, &'static str>,
+    ) -> Result<Outcome, String> {
         let (from, to) = (self.node(), self.take(Kind::Node, find_node));
         let change = change(self)?;
-        Ok(Outcome::Send(HostCommand::inject(Fault::link(from, to, change), self.duration(LINK_FAULT))))
+        Ok(Outcome::Send(HostCommand::inject(
+            Fault::link(from, to, change),
+            self.duration(LINK_FAULT),
+        )))
     }
 }
 
@@ -171,7 +225,8 @@ pub(super) fn parse_percent(text: &str, ui: &UiState) -> Option<u32> {
 
 /// Bytes per second. `/s` is optional, and `50k` and `50kb` are short for `50kB`.
 pub(super) fn parse_rate(text: &str, _: &UiState) -> Option<u64> {
-    let size = Some(text.strip_suffix("/s").unwrap_or(text)).filter(|size| size.ends_with(char::is_alphabetic))?;
+    let size = Some(text.strip_suffix("/s").unwrap_or(text))
+        .filter(|size| size.ends_with(char::is_alphabetic))?;
     let in_bytes = || values::parse_size(&format!("{}B", size.strip_suffix('b').unwrap_or(size)));
     values::parse_size(size).or_else(in_bytes).filter(|rate| *rate > 0)
 }
@@ -182,14 +237,16 @@ pub(super) fn starts_id(text: &str, id: &str) -> bool {
     text.len() >= 4 && id.trim_start_matches('0').starts_with(text)
 }
 
-/// Whether a text is a name. The name of a node on this machine can be its port, for which the colon is optional.
+/// Whether a text is a name. The name of a node on this machine can be its port, for which the
+/// colon is optional.
 fn is_name(text: &str, name: &str) -> bool {
     name.eq_ignore_ascii_case(text) || name.strip_prefix(':') == Some(text)
 }
 
 /// Whether a text is an address, or the port of one on loopback.
 fn is_address(text: &str, address: &str) -> bool {
-    let is_port = |address: SocketAddr| address.ip().is_loopback() && is_name(text, &address_name(address));
+    let is_port =
+        |address: SocketAddr| address.ip().is_loopback() && is_name(text, &address_name(address));
     text == address || address.parse().is_ok_and(is_port)
 }
 
@@ -198,26 +255,47 @@ pub(super) fn find_node(text: &str, ui: &UiState) -> Option<u32> {
     let is_single = ui.is_single();
     let named = nodes.iter().find(|node| is_name(text, &node.name) || is_single && text == "you");
 
-    // Nodes behind tunnels can all have the same address. On a single node's dashboard, a bare port means a peer.
-    let addressed: Vec<_> =
-        nodes.iter().filter(|node| if is_single { node.address == text } else { is_address(text, &node.address) }).collect();
+    // Nodes behind tunnels can all have the same address. On a single node's dashboard, a bare port
+    // means a peer.
+    let addressed: Vec<_> = nodes
+        .iter()
+        .filter(
+            |node| if is_single { node.address == text } else { is_address(text, &node.address) },
+        )
+        .collect();
     let addressed = if let [only] = addressed[..] { Some(only) } else { None };
-    named.or(addressed).or_else(|| nodes.iter().find(|node| starts_id(text, &node.id))).map(|node| node.index)
+    named
+        .or(addressed)
+        .or_else(|| nodes.iter().find(|node| starts_id(text, &node.id)))
+        .map(|node| node.index)
 }
 
-/// What a node can dial for the name of another node, or of one of its present or former peers. A cluster knows its own names.
+/// What a node can dial for the name of another node, or of one of its present or former peers. A
+/// cluster knows its own names.
 pub(crate) fn find_address(text: &str, ui: &UiState) -> Option<String> {
     if let Some(node) = ui.snapshot.nodes.iter().find(|node| node.name.eq_ignore_ascii_case(text)) {
-        return Some(if ui.host.kind == HostKind::Cluster { &node.name } else { node.address_or_name() }.to_owned());
+        return Some(
+            if ui.host.kind == HostKind::Cluster { &node.name } else { node.address_or_name() }
+                .to_owned(),
+        );
     }
-    let row = PeerRow::all(ui.selected_node()?).into_iter().find(|row| row.name().eq_ignore_ascii_case(text))?;
+    let row = PeerRow::all(ui.selected_node()?)
+        .into_iter()
+        .find(|row| row.name().eq_ignore_ascii_case(text))?;
     row.address().map(str::to_owned)
 }
 
 /// A node, or a range of nodes as in a preset: `n3..n6`
 fn find_nodes(text: &str, ui: &UiState) -> Option<Vec<u32>> {
     let range = parse_node_range(text, |name| find_node(name, ui)).ok()?;
-    Some(ui.snapshot.nodes.iter().map(|node| node.index).filter(|index| range.contains(index)).collect())
+    Some(
+        ui.snapshot
+            .nodes
+            .iter()
+            .map(|node| node.index)
+            .filter(|index| range.contains(index))
+            .collect(),
+    )
 }
 
 /// A connected peer of the selected node.
@@ -226,12 +304,18 @@ pub(super) fn find_peer<'a>(text: &str, ui: &'a UiState) -> Option<&'a Peer> {
     find_among(text, &peers)
 }
 
-/// The peer that a text names. A port comes first, because it is easy to find a key whose id begins with its digits.
+/// The peer that a text names. A port comes first, because it is easy to find a key whose id begins
+/// with its digits.
 pub(super) fn find_among<'a>(text: &str, peers: &[&'a Peer]) -> Option<&'a Peer> {
     let name = port_name(text).unwrap_or_else(|| text.to_owned());
     let named = peers.iter().find(|peer| peer.name == name);
     let addressed = || peers.iter().find(|peer| is_address(text, &peer.address));
-    named.or_else(addressed).or_else(|| peers.iter().find(|peer| is_name(text, &peer.name) || starts_id(text, &peer.id))).copied()
+    named
+        .or_else(addressed)
+        .or_else(|| {
+            peers.iter().find(|peer| is_name(text, &peer.name) || starts_id(text, &peer.id))
+        })
+        .copied()
 }
 
 /// What a node without a name is called that listens on this port of this machine.

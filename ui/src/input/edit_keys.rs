@@ -1,4 +1,5 @@
-//! The keys that change a running cluster for good: its nodes, its links and its hash power; and the key for a double spend.
+//! The keys that change a running cluster for good: its nodes, its links and its hash power; and
+//! the key for a double spend.
 
 use super::outcome::Outcome;
 use super::popup::PopUp;
@@ -13,9 +14,11 @@ use std::time::Duration;
 const HASH_POWER: u32 = 300_000;
 /// The same for a double spend: three times what the others have, which wins in a few blocks.
 const ATTACK_POWER: u32 = 750_000;
-/// How many blocks behind that attacker gives up. With that power, one in 2,000 ever falls so far behind.
+/// How many blocks behind that attacker gives up. With that power, one in 2,000 ever falls so far
+/// behind.
 const GIVE_UP: u32 = 6;
-/// How long that attacker leaves its payment confirmed, so that an audience sees the victim get paid. Its lead only grows meanwhile.
+/// How long that attacker leaves its payment confirmed, so that an audience sees the victim get
+/// paid. Its lead only grows meanwhile.
 const PAID_TIME: Duration = Duration::from_secs(6);
 
 /// Seconds that a newcomer's download should take.
@@ -27,14 +30,22 @@ const OTHER_TRAFFIC: u64 = 500;
 /// With less, a link would take too long over the handshake.
 const MIN_BANDWIDTH: u64 = 1_000;
 
-/// Handles one of these keys. They apply to the selected node, and to the marked one or the other end of the selected link.
+/// Handles one of these keys. They apply to the selected node, and to the marked one or the other
+/// end of the selected link.
 pub(crate) fn outcome(action: Action, ui: &UiState) -> Outcome {
     let (snapshot, node) = (&*ui.snapshot, ui.node);
     let name = |node| snapshot.node_name(node);
-    let marked = || ui.here().marked.iter().copied().filter(|other| *other != node && snapshot.node(*other).is_some());
+    let marked = || {
+        ui.here()
+            .marked
+            .iter()
+            .copied()
+            .filter(|other| *other != node && snapshot.node(*other).is_some())
+    };
     let other = ui.here().link_to.or_else(|| marked().next());
     let send = |fault| Outcome::Send(HostCommand::inject(fault, None));
-    let prompt = |title, fault| Outcome::Prompt(PopUp::new(title, HostCommand::inject(fault, None)));
+    let prompt =
+        |title, fault| Outcome::Prompt(PopUp::new(title, HostCommand::inject(fault, None)));
     match (action, other) {
         (Action::AddNode, _) => {
             let peers: Vec<u32> = marked().chain([node]).collect();
@@ -45,10 +56,19 @@ pub(crate) fn outcome(action: Action, ui: &UiState) -> Outcome {
                 bandwidth: Some(bandwidth),
             }))
         }
-        (Action::RemoveNode, _) => prompt(format!("Remove {}", name(node)), Fault::Remove(node.into())),
-        (Action::HashPower, _) => prompt(format!("Hash power of {}", name(node)), Fault::HashPower { share: HASH_POWER, node }),
-        (Action::ToggleLink, None) => Outcome::Rejected("mark one node with v, and then select the other".to_owned()),
-        (Action::ToggleLink, Some(to)) if snapshot.linked_nodes(node).contains(&to) => send(Fault::Unlink { from: node, to }),
+        (Action::RemoveNode, _) => {
+            prompt(format!("Remove {}", name(node)), Fault::Remove(node.into()))
+        }
+        (Action::HashPower, _) => prompt(
+            format!("Hash power of {}", name(node)),
+            Fault::HashPower { share: HASH_POWER, node },
+        ),
+        (Action::ToggleLink, None) => {
+            Outcome::Rejected("mark one node with v, and then select the other".to_owned())
+        }
+        (Action::ToggleLink, Some(to)) if snapshot.linked_nodes(node).contains(&to) => {
+            send(Fault::Unlink { from: node, to })
+        }
         (Action::ToggleLink, Some(to)) => send(Fault::Connect { from: node, to }),
         _ => match other.or_else(|| snapshot.linked_nodes(node).first().copied()) {
             Some(victim) => double_spend(ui, victim),
@@ -57,9 +77,11 @@ pub(crate) fn outcome(action: Action, ui: &UiState) -> Outcome {
     }
 }
 
-/// The bytes per second from each of its peers with which a newcomer can be watched as it catches up.
+/// The bytes per second from each of its peers with which a newcomer can be watched as it catches
+/// up.
 fn download_rate(snapshot: &Snapshot, peers: u64) -> u64 {
-    let sizes: Vec<u64> = snapshot.chain.iter().map(|block| block.size).filter(|size| *size > 0).collect();
+    let sizes: Vec<u64> =
+        snapshot.chain.iter().map(|block| block.size).filter(|size| *size > 0).collect();
     let block_size = sizes.iter().sum::<u64>().checked_div(sizes.len() as u64).unwrap_or(0);
     let height = snapshot.nodes.iter().map(|node| node.height).max().unwrap_or(0);
 
@@ -74,7 +96,8 @@ fn download_rate(snapshot: &Snapshot, peers: u64) -> u64 {
 /// The blocks of as long a time as a download should take.
 fn recent_blocks(snapshot: &Snapshot) -> u64 {
     let is_recent = |age: Duration| age.as_secs() < DOWNLOAD_SECONDS;
-    snapshot.chain.iter().filter(|block| is_recent(block.age_at(snapshot.clock.elapsed))).count() as u64
+    snapshot.chain.iter().filter(|block| is_recent(block.age_at(snapshot.clock.elapsed))).count()
+        as u64
 }
 
 fn double_spend(ui: &UiState, victim: u32) -> Outcome {
@@ -82,12 +105,19 @@ fn double_spend(ui: &UiState, victim: u32) -> Outcome {
     let attempt = DoubleSpend { wait: PAID_TIME, give_up: GIVE_UP, ..DoubleSpend::against(victim) };
     if attacker.is_running() && attacker.balance <= attempt.amount {
         let [balance, amount] = [attacker.balance, attempt.amount].map(format::coins);
-        return Outcome::Rejected(format!("{} has {balance} coins, and needs more than {amount}: pay it first", attacker.name));
+        return Outcome::Rejected(format!(
+            "{} has {balance} coins, and needs more than {amount}: pay it first",
+            attacker.name
+        ));
     }
 
-    let title = format!("Double spend of {} against {}", attacker.name, ui.snapshot.node_name(victim));
-    let mut command =
-        HostCommand::Fault(FaultRequest::DoubleSpend { attacker: attacker.index, attempt, share: Some(ATTACK_POWER) });
+    let title =
+        format!("Double spend of {} against {}", attacker.name, ui.snapshot.node_name(victim));
+    let mut command = HostCommand::Fault(FaultRequest::DoubleSpend {
+        attacker: attacker.index,
+        attempt,
+        share: Some(ATTACK_POWER),
+    });
     if !ui.host.takes(&command) {
         command = HostCommand::Fault(FaultRequest::DoubleSpend {
             attacker: attacker.index,

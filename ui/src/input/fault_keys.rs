@@ -1,4 +1,5 @@
-//! Fault injection from the keyboard: turns the key of a fault into a command for the selected node or link, or into a pop-up.
+//! Fault injection from the keyboard: turns the key of a fault into a command for the selected node
+//! or link, or into a pop-up.
 
 use super::outcome::Outcome;
 use super::popup::PopUp;
@@ -28,8 +29,8 @@ pub(crate) fn active_pause(ui: &UiState, node: u32) -> bool {
     ui.snapshot.active_fault(FaultKind::Pause, node).is_some()
 }
 
-/// Handles the key of a fault. `link` is the other end of the selected link, `None` for all links of the selected node, or the
-/// reason why the link cannot be changed.
+/// Handles the key of a fault. `link` is the other end of the selected link, `None` for all links
+/// of the selected node, or the reason why the link cannot be changed.
 pub(crate) fn outcome(action: Action, ui: &UiState, link: Result<Option<u32>, String>) -> Outcome {
     let snapshot = &*ui.snapshot;
     let Some(node) = ui.selected_node() else { return Outcome::Nothing };
@@ -42,32 +43,62 @@ pub(crate) fn outcome(action: Action, ui: &UiState, link: Result<Option<u32>, St
                 Some(other) => format!("link {name}-{}", snapshot.node_name(other)),
                 None => format!("all links of {name}"),
             };
-            prompt(format!("{what} {links}"), HostCommand::inject(Fault::link(index, to, change), LINK_FAULT))
+            prompt(
+                format!("{what} {links}"),
+                HostCommand::inject(Fault::link(index, to, change), LINK_FAULT),
+            )
         }
     };
     match action {
         Action::Partition if ui.host.can(Capability::OwnFaults) => {
             let command = HostCommand::inject(Fault::separate([index]), NODE_FAULT);
-            Outcome::Prompt(PopUp::for_own_node("Go offline", "Your node leaves its peers, and carries on alone", command))
+            Outcome::Prompt(PopUp::for_own_node(
+                "Go offline",
+                "Your node leaves its peers, and carries on alone",
+                command,
+            ))
         }
         Action::Latency if ui.host.can(Capability::OwnFaults) => {
-            let command = HostCommand::inject(Fault::link(index, None, LinkChange::latency(OWN_LATENCY)), LINK_FAULT);
-            Outcome::Prompt(PopUp::for_own_node("Slow your links", "The delay of all that your node sends", command))
+            let command = HostCommand::inject(
+                Fault::link(index, None, LinkChange::latency(OWN_LATENCY)),
+                LINK_FAULT,
+            );
+            Outcome::Prompt(PopUp::for_own_node(
+                "Slow your links",
+                "The delay of all that your node sends",
+                command,
+            ))
         }
-        Action::AddNode => Outcome::Send(HostCommand::Fault(FaultRequest::Add { node: None, to: index.into(), bandwidth: None })),
-        Action::Kill => prompt(format!("Kill {name}"), HostCommand::inject(Fault::Kill(index.into()), NODE_FAULT)),
+        Action::AddNode => Outcome::Send(HostCommand::Fault(FaultRequest::Add {
+            node: None,
+            to: index.into(),
+            bandwidth: None,
+        })),
+        Action::Kill => prompt(
+            format!("Kill {name}"),
+            HostCommand::inject(Fault::Kill(index.into()), NODE_FAULT),
+        ),
         Action::Restart => Outcome::Send(HostCommand::inject(Fault::Restart(index.into()), None)),
-        Action::PauseNode if active_pause(ui, index) => Outcome::Send(HostCommand::undo(UndoTarget::Pause(index))),
+        Action::PauseNode if active_pause(ui, index) => {
+            Outcome::Send(HostCommand::undo(UndoTarget::Pause(index)))
+        }
         Action::PauseNode if ui.host.kind == HostKind::Class => {
-            let mut popup =
-                PopUp::new(format!("Pause mining of {name}"), HostCommand::inject(Fault::Pause(index.into()), NODE_FAULT));
+            let mut popup = PopUp::new(
+                format!("Pause mining of {name}"),
+                HostCommand::inject(Fault::Pause(index.into()), NODE_FAULT),
+            );
             popup.help = "The member mines no blocks, and does everything else";
             Outcome::Prompt(popup)
         }
-        Action::PauseNode => prompt(format!("Pause {name}"), HostCommand::inject(Fault::Pause(index.into()), NODE_FAULT)),
+        Action::PauseNode => prompt(
+            format!("Pause {name}"),
+            HostCommand::inject(Fault::Pause(index.into()), NODE_FAULT),
+        ),
         Action::Partition => partition(ui, index),
         Action::Cut => change_link("Cut", LinkChange::cut()),
-        Action::Latency => change_link("Latency on", LinkChange::latency(Duration::from_millis(200))),
+        Action::Latency => {
+            change_link("Latency on", LinkChange::latency(Duration::from_millis(200)))
+        }
         Action::Loss => change_link("Loss on", LinkChange::loss(200_000)),
         Action::Bandwidth => change_link("Bandwidth of", LinkChange::bandwidth(50_000)),
         Action::Undo => Outcome::Send(ui.undo_command()),
@@ -89,7 +120,8 @@ pub(crate) fn outcome(action: Action, ui: &UiState, link: Result<Option<u32>, St
 /// Separates the marked nodes, or else the selected one, from the others.
 fn partition(ui: &UiState, selected: u32) -> Outcome {
     let snapshot = &*ui.snapshot;
-    let mut group: Vec<u32> = ui.here().marked.iter().copied().filter(|index| snapshot.node(*index).is_some()).collect();
+    let mut group: Vec<u32> =
+        ui.here().marked.iter().copied().filter(|index| snapshot.node(*index).is_some()).collect();
     if group.is_empty() {
         group.push(selected);
     }
@@ -106,7 +138,8 @@ fn partition(ui: &UiState, selected: u32) -> Outcome {
 }
 
 fn names(snapshot: &Snapshot, nodes: &[u32]) -> String {
-    let mut names: Vec<_> = nodes.iter().take(MAX_NAMES).map(|index| snapshot.node_name(*index)).collect();
+    let mut names: Vec<_> =
+        nodes.iter().take(MAX_NAMES).map(|index| snapshot.node_name(*index)).collect();
     if nodes.len() > MAX_NAMES {
         names.push(format!("{} more", nodes.len() - MAX_NAMES).into());
     }
@@ -149,10 +182,16 @@ mod tests {
         let ui = ui();
         let (title, command) = prompt(outcome(Action::Cut, &ui, Ok(None)));
         assert_eq!(title, "Cut all links of n5");
-        assert_eq!(command, HostCommand::inject(Fault::link(5, None, LinkChange::cut()), LINK_FAULT));
+        assert_eq!(
+            command,
+            HostCommand::inject(Fault::link(5, None, LinkChange::cut()), LINK_FAULT)
+        );
         let (title, command) = prompt(outcome(Action::Loss, &ui, Ok(Some(6))));
         assert_eq!(title, "Loss on link n5-n6");
-        assert_eq!(command, HostCommand::inject(Fault::link(5, Some(6), LinkChange::loss(200_000)), LINK_FAULT));
+        assert_eq!(
+            command,
+            HostCommand::inject(Fault::link(5, Some(6), LinkChange::loss(200_000)), LINK_FAULT)
+        );
         assert_eq!(rejection(outcome(Action::Latency, &ui, Err("no".into()))), "no");
     }
 
@@ -160,7 +199,10 @@ mod tests {
     fn node_faults_apply_to_the_selected_node() {
         let ui = ui();
         assert_eq!(prompt(outcome(Action::Kill, &ui, Ok(None))).0, "Kill n5");
-        assert_eq!(outcome(Action::Restart, &ui, Ok(None)), Outcome::Send(HostCommand::inject(Fault::Restart(5.into()), None)));
+        assert_eq!(
+            outcome(Action::Restart, &ui, Ok(None)),
+            Outcome::Send(HostCommand::inject(Fault::Restart(5.into()), None))
+        );
         let (_, command) = prompt(outcome(Action::PauseNode, &ui, Ok(None)));
         assert_eq!(command, HostCommand::inject(Fault::Pause(5.into()), NODE_FAULT));
     }
@@ -168,14 +210,20 @@ mod tests {
     #[test]
     fn pause_key_resumes_a_paused_node() {
         let resume = Outcome::Send(HostCommand::undo(UndoTarget::Pause(5)));
-        for (kind, nodes, is_paused) in
-            [(FaultKind::Pause, vec![0, 5], true), (FaultKind::Pause, vec![6], false), (FaultKind::Kill, vec![5], false)]
-        {
+        for (kind, nodes, is_paused) in [
+            (FaultKind::Pause, vec![0, 5], true),
+            (FaultKind::Pause, vec![6], false),
+            (FaultKind::Kill, vec![5], false),
+        ] {
             let mut ui = ui();
             let mut snapshot = snapshots::snapshot(snapshots::TICK);
             snapshot.faults.push(snapshots::fault(3, kind, &nodes, "", 1, None));
             ui.show(Arc::new(snapshot));
-            assert_eq!(outcome(Action::PauseNode, &ui, Ok(None)) == resume, is_paused, "{kind:?} {nodes:?}");
+            assert_eq!(
+                outcome(Action::PauseNode, &ui, Ok(None)) == resume,
+                is_paused,
+                "{kind:?} {nodes:?}"
+            );
         }
     }
 
@@ -196,7 +244,10 @@ mod tests {
     #[test]
     fn undo_applies_to_the_last_or_all_faults() {
         let mut ui = ui();
-        assert_eq!(outcome(Action::Undo, &ui, Ok(None)), Outcome::Send(HostCommand::undo(UndoTarget::Latest(None))));
+        assert_eq!(
+            outcome(Action::Undo, &ui, Ok(None)),
+            Outcome::Send(HostCommand::undo(UndoTarget::Latest(None)))
+        );
         assert_eq!(
             prompt(outcome(Action::ClearFaults, &ui, Ok(None))),
             ("Undo all 2 faults".into(), HostCommand::undo(UndoTarget::AllFaults))

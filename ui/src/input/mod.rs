@@ -1,7 +1,7 @@
 //! Turns what the user types into actions and commands.
 //!
-//! The key of a fault gives a command for the selected node or link, or opens a pop-up that asks for the details.
-//! The command line takes the same commands as text.
+//! The key of a fault gives a command for the selected node or link, or opens a pop-up that asks
+//! for the details. The command line takes the same commands as text.
 
 pub(crate) mod arguments;
 pub(crate) mod command_line;

@@ -1,4 +1,5 @@
-//! Which of the host's actions work on the selected node as it is now. The menu lists only those, while a key gets a refusal that says why not.
+//! Which of the host's actions work on the selected node as it is now. The menu lists only those,
+//! while a key gets a refusal that says why not.
 
 use super::{fault_keys, play_keys};
 use crate::keys::Action;
@@ -22,7 +23,11 @@ pub(crate) fn works_now(action: Action, ui: &UiState) -> bool {
         Publish | Connect | Disconnect | Forget | Mining | AddNode => takes_commands(ui, node),
         Pay => takes_commands(ui, node) && node.balance > DEFAULT_FEE,
         Mine => takes_commands(ui, node) && has_proof_of_work,
-        HashPower => takes_commands(ui, node) && has_proof_of_work && (node.mining.is_none() || others_mine(ui, node)),
+        HashPower => {
+            takes_commands(ui, node)
+                && has_proof_of_work
+                && (node.mining.is_none() || others_mine(ui, node))
+        }
 
         Kill | PauseNode | Ban | Unban => node.is_running(),
         Partition | Latency if ui.host.can(Capability::OwnFaults) => !snapshot.is_offline(),
@@ -30,7 +35,9 @@ pub(crate) fn works_now(action: Action, ui: &UiState) -> bool {
         Cut | Latency | Loss | Bandwidth if let Some(other) = ui.here().link_to => {
             snapshot.linked_nodes(node.index).contains(&other)
         }
-        Cut | Latency | Loss | Bandwidth | NextLink => node.is_running() && !snapshot.linked_nodes(node.index).is_empty(),
+        Cut | Latency | Loss | Bandwidth | NextLink => {
+            node.is_running() && !snapshot.linked_nodes(node.index).is_empty()
+        }
         Partition => node.is_running() && snapshot.nodes.len() > ui.here().marked.len().max(1),
         RemoveNode | Mark => snapshot.nodes.len() > 1,
         _ => true,
@@ -46,17 +53,23 @@ pub(crate) fn remedy(ui: &UiState) -> Option<Action> {
 }
 
 fn would_end(action: Action, ui: &UiState) -> bool {
-    if action == Action::PauseNode { fault_keys::active_pause(ui, ui.node) } else { play_keys::is_in_effect(action, ui) }
+    if action == Action::PauseNode {
+        fault_keys::active_pause(ui, ui.node)
+    } else {
+        play_keys::is_in_effect(action, ui)
+    }
 }
 
 /// The members of a class only take commands from their own users.
 fn takes_commands(ui: &UiState, node: &Node) -> bool {
-    let is_member = ui.snapshot.ranking.iter().flatten().any(|standing| standing.node == node.index);
+    let is_member =
+        ui.snapshot.ranking.iter().flatten().any(|standing| standing.node == node.index);
     node.is_running() && !is_member && !fault_keys::active_pause(ui, node.index)
 }
 
 fn can_attack(ui: &UiState, node: &Node) -> bool {
-    let is_honest = node.adversary.is_none() && ui.snapshot.active_fault(FaultKind::Other, node.index).is_none();
+    let is_honest = node.adversary.is_none()
+        && ui.snapshot.active_fault(FaultKind::Other, node.index).is_none();
     is_honest && ui.host.can(Capability::Misbehavior) && takes_commands(ui, node)
 }
 
@@ -69,5 +82,8 @@ fn can_spend_twice(ui: &UiState, node: &Node) -> bool {
 }
 
 fn others_mine(ui: &UiState, node: &Node) -> bool {
-    ui.snapshot.nodes.iter().any(|other| other.index != node.index && other.is_running() && other.mining.is_some())
+    ui.snapshot
+        .nodes
+        .iter()
+        .any(|other| other.index != node.index && other.is_running() && other.mining.is_some())
 }

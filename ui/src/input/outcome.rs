@@ -8,7 +8,8 @@ use crate::view_id::ViewId;
 use rumormill_scenario::state::model::{HostCommand, Relay, RelayKind, RunSnapshot, Snapshot};
 use std::sync::Arc;
 
-/// A handler changes its own state, and returns whatever else has to happen. `App::apply` carries that out.
+/// A handler changes its own state, and returns whatever else has to happen. `App::apply` carries
+/// that out.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Outcome {
     Nothing,
@@ -58,7 +59,9 @@ impl Outcome {
     }
 
     pub(crate) fn too_long() -> Self {
-        Self::Rejected(format!("too long, so nothing was added: a line holds {MAX_TEXT} characters"))
+        Self::Rejected(format!(
+            "too long, so nothing was added: a line holds {MAX_TEXT} characters"
+        ))
     }
 
     pub(crate) fn rejected(reason: &str) -> Self {

@@ -6,11 +6,14 @@ use super::popup::{Mistake, PopUp};
 use crate::state::UiState;
 use crate::state::peer_rows::PeerRow;
 use rumormill_scenario::limits::DEFAULT_FEE;
-use rumormill_scenario::state::model::{HostCommand, NodeRequest, Payment, Peer, Snapshot, SyncPhase, Transfer};
+use rumormill_scenario::state::model::{
+    HostCommand, NodeRequest, Payment, Peer, Snapshot, SyncPhase, Transfer,
+};
 use rumormill_scenario::state::{fee_warning, lag_warning};
 use rumormill_scenario::values::{self, format};
 
-/// Digits of an account that the user confirms. A key for the 8 digits of a short id can be found by trying.
+/// Digits of an account that the user confirms. A key for the 8 digits of a short id can be found
+/// by trying.
 const CONFIRMED_DIGITS: usize = 16;
 
 struct Receiver {
@@ -73,8 +76,8 @@ fn parse_coins(text: &str) -> Option<u64> {
     values::parse_coins(text).ok().filter(|amount| *amount > 0)
 }
 
-/// Digits that can be a port name the receiver with that port. Any other match needs a confirmation, because the user may mean a peer
-/// that has left.
+/// Digits that can be a port name the receiver with that port. Any other match needs a
+/// confirmation, because the user may mean a peer that has left.
 fn find_receiver(text: &str, ui: &UiState) -> Option<Receiver> {
     if text.parse::<u16>().is_err() {
         return find_account(text, ui);
@@ -103,7 +106,8 @@ fn find_account(text: &str, ui: &UiState) -> Option<Receiver> {
     Some(Receiver { account: peer.id.clone(), is_claim: !starts_id(text, &peer.id) })
 }
 
-/// The connected peers of the selected node, and then those that have left. An account receives coins while its owner is away.
+/// The connected peers of the selected node, and then those that have left. An account receives
+/// coins while its owner is away.
 pub(super) fn payable_peers(ui: &UiState) -> Vec<&Peer> {
     let rows = ui.selected_node().map(PeerRow::all).unwrap_or_default();
     rows.into_iter().filter_map(PeerRow::last_seen).collect()
@@ -111,28 +115,45 @@ pub(super) fn payable_peers(ui: &UiState) -> Vec<&Peer> {
 
 /// Pays, or first asks if that may be a mistake.
 fn pay(ui: &UiState, node: u32, name: &str, amount: u64, fee: u64) -> Result<Outcome, String> {
-    let Receiver { account, is_claim } = find_receiver(name, ui).ok_or_else(|| unknown_receiver(ui, name))?;
-    if let Some(payer) = ui.snapshot.node(node).filter(|payer| payer.is_running() && payer.balance < amount.saturating_add(fee)) {
+    let Receiver { account, is_claim } =
+        find_receiver(name, ui).ok_or_else(|| unknown_receiver(ui, name))?;
+    if let Some(payer) = ui
+        .snapshot
+        .node(node)
+        .filter(|payer| payer.is_running() && payer.balance < amount.saturating_add(fee))
+    {
         let [balance, amount, fee] = [payer.balance, amount, fee].map(format::coins);
-        return Err(format!("{} has {balance} coins, and needs {amount} and the fee of {fee}", payer.name));
+        return Err(format!(
+            "{} has {balance} coins, and needs {amount} and the fee of {fee}",
+            payer.name
+        ));
     }
     let digits = account.get(..CONFIRMED_DIGITS).unwrap_or(&account);
     let title = format!("Pay {} to {name}, id {digits}?", format::coins(amount));
-    let command = HostCommand::Node(node, NodeRequest::Pay { to: account, name: name.to_owned(), amount, fee });
+    let command = HostCommand::Node(
+        node,
+        NodeRequest::Pay { to: account, name: name.to_owned(), amount, fee },
+    );
     let mut warnings = warnings(&ui.snapshot, node, amount, Some(fee));
-    warnings.extend(is_claim.then(|| "Any peer can claim a name. Compare the id with its `rumormill status`".to_owned()));
+    warnings.extend(is_claim.then(|| {
+        "Any peer can claim a name. Compare the id with its `rumormill status`".to_owned()
+    }));
     Ok(if warnings.is_empty() { Outcome::Send(command) } else { ask(title, command, warnings) })
 }
 
 /// Why a payment of a node may be a mistake. `fee` is `None` unless the user has chosen it.
 fn warnings(snapshot: &Snapshot, node: u32, amount: u64, fee: Option<u64>) -> Vec<String> {
     let Some(node) = snapshot.node(node) else { return Vec::new() };
-    let others =
-        snapshot.payments.iter().filter(|payment| payment.status.is_waiting() && payment.transfer.from.to_string() != node.id);
-    let of_fee = fee.and_then(|fee| fee_warning(amount, fee, others.map(|payment| payment.transfer.fee).collect()));
+    let others = snapshot.payments.iter().filter(|payment| {
+        payment.status.is_waiting() && payment.transfer.from.to_string() != node.id
+    });
+    let of_fee = fee.and_then(|fee| {
+        fee_warning(amount, fee, others.map(|payment| payment.transfer.fee).collect())
+    });
     let capitalize = |text: String| text[..1].to_uppercase() + &text[1..];
     // Of a node that is in sync, the target is only what a peer claims.
-    let of_lag = lag_warning(node.height, node.sync.target).filter(|_| node.sync.phase != SyncPhase::Synced);
+    let of_lag =
+        lag_warning(node.height, node.sync.target).filter(|_| node.sync.phase != SyncPhase::Synced);
     of_lag.into_iter().chain(of_fee).map(capitalize).collect()
 }
 
@@ -143,17 +164,25 @@ fn ask(title: String, command: HostCommand, warnings: Vec<String>) -> Outcome {
 }
 
 fn unknown_receiver(ui: &UiState, name: &str) -> String {
-    let example = payable_peers(ui).first().map(|peer| format!(" such as {}", peer.name)).unwrap_or_default();
-    let mistake = if name.is_empty() { "pay needs a receiver".to_owned() } else { format!("{name} is unknown") };
+    let example =
+        payable_peers(ui).first().map(|peer| format!(" such as {}", peer.name)).unwrap_or_default();
+    let mistake = if name.is_empty() {
+        "pay needs a receiver".to_owned()
+    } else {
+        format!("{name} is unknown")
+    };
     format!("{mistake}: name a node or peer{example}, or an account of 64 digits")
 }
 
-/// The form for a payment of the selected node. If it proposes a peer as the receiver, it opens on the amount.
+/// The form for a payment of the selected node. If it proposes a peer as the receiver, it opens on
+/// the amount.
 pub(crate) fn form(ui: &UiState, peer: Option<&Peer>) -> PopUp {
     let receiver = peer.map(|peer| peer.name.clone()).unwrap_or_default();
-    let fields = [("receiver", receiver), ("amount", String::new()), ("fee", format::coins(DEFAULT_FEE))];
+    let fields =
+        [("receiver", receiver), ("amount", String::new()), ("fee", format::coins(DEFAULT_FEE))];
     let balance = ui.selected_node().map_or(0, |node| node.balance);
-    let title = format!("Pay from {}, balance {}", ui.snapshot.node_name(ui.node), format::coins(balance));
+    let title =
+        format!("Pay from {}, balance {}", ui.snapshot.node_name(ui.node), format::coins(balance));
     let mut form = PopUp::form(title, "The receiver is a name, a port or an account", None, fields);
     if peer.is_some() {
         form.fields[0].is_proposal = true;
@@ -168,9 +197,17 @@ pub(crate) fn bump(snapshot: &Snapshot, payment: &Payment) -> Result<Outcome, St
     let title = format!("Bump {}", describe(snapshot, payment));
     let command = HostCommand::Node(node, NodeRequest::Replace { transfer });
     let fields = [("fee", format::coins(transfer.fee))];
-    let mut form = PopUp::form(title, "Miners take the payments with the highest fees first", Some(command), fields);
-    if !transfer.is_cancellation() && open_version(snapshot, payment).is_some_and(|version| version.transfer.is_cancellation()) {
-        form.warnings.push("It was cancelled. A bump withdraws the cancellation, and pays".to_owned());
+    let mut form = PopUp::form(
+        title,
+        "Miners take the payments with the highest fees first",
+        Some(command),
+        fields,
+    );
+    if !transfer.is_cancellation()
+        && open_version(snapshot, payment).is_some_and(|version| version.transfer.is_cancellation())
+    {
+        form.warnings
+            .push("It was cancelled. A bump withdraws the cancellation, and pays".to_owned());
     }
     Ok(Outcome::Prompt(form))
 }
@@ -178,9 +215,13 @@ pub(crate) fn bump(snapshot: &Snapshot, payment: &Payment) -> Result<Outcome, St
 /// Asks whether to cancel a payment.
 pub(crate) fn cancel(snapshot: &Snapshot, payment: &Payment) -> Result<Outcome, String> {
     let (node, transfer) = replacement(snapshot, payment, "cancel")?;
-    let title =
-        format!("Cancel {}, for a fee of {}?", describe(snapshot, original(snapshot, payment)), format::coins(transfer.fee));
-    let command = HostCommand::Node(node, NodeRequest::Replace { transfer: transfer.cancellation() });
+    let title = format!(
+        "Cancel {}, for a fee of {}?",
+        describe(snapshot, original(snapshot, payment)),
+        format::coins(transfer.fee)
+    );
+    let command =
+        HostCommand::Node(node, NodeRequest::Replace { transfer: transfer.cancellation() });
     Ok(ask(title, command, warnings(snapshot, node, 0, None)))
 }
 
@@ -188,34 +229,54 @@ pub(crate) fn cancel(snapshot: &Snapshot, payment: &Payment) -> Result<Outcome, 
 fn describe(snapshot: &Snapshot, Payment { id, transfer, .. }: &Payment) -> String {
     match transfer.is_cancellation() {
         true => format!("the cancellation {}", id.short()),
-        false => format!("{} of {} to {}", id.short(), format::coins(transfer.amount), snapshot.account_name(&transfer.to)),
+        false => format!(
+            "{} of {} to {}",
+            id.short(),
+            format::coins(transfer.amount),
+            snapshot.account_name(&transfer.to)
+        ),
     }
 }
 
 /// The payment that a cancellation cancels, if it is known. Any other payment stands for itself.
 pub(crate) fn original<'a>(snapshot: &'a Snapshot, payment: &'a Payment) -> &'a Payment {
-    snapshot.versions(payment).first().copied().filter(|_| payment.transfer.is_cancellation()).unwrap_or(payment)
+    snapshot
+        .versions(payment)
+        .first()
+        .copied()
+        .filter(|_| payment.transfer.is_cancellation())
+        .unwrap_or(payment)
 }
 
 fn open_version<'a>(snapshot: &'a Snapshot, payment: &Payment) -> Option<&'a Payment> {
     snapshot.versions(payment).into_iter().rfind(|version| version.status.is_open())
 }
 
-/// The node that can replace a payment, and the payment with the lowest fee that replaces all its versions. `verb` is the command that
-/// does the same for other payers.
-fn replacement(snapshot: &Snapshot, payment: &Payment, verb: &str) -> Result<(u32, Transfer), String> {
+/// The node that can replace a payment, and the payment with the lowest fee that replaces all its
+/// versions. `verb` is the command that does the same for other payers.
+fn replacement(
+    snapshot: &Snapshot,
+    payment: &Payment,
+    verb: &str,
+) -> Result<(u32, Transfer), String> {
     let (id, versions) = (payment.id.short(), snapshot.versions(payment));
     if let Some(mined) = versions.iter().find(|version| snapshot.confirmations(version) > 0) {
         return Err(format!("it is too late: {} is in a block", mined.id.short()));
     }
-    let current = open_version(snapshot, payment).ok_or_else(|| format!("it is too late: {id} is no longer pending"))?;
+    let current = open_version(snapshot, payment)
+        .ok_or_else(|| format!("it is too late: {id} is no longer pending"))?;
     let (old, new) = (&payment.transfer, &current.transfer);
     if !(old.pays_the_same(new) || old.is_cancellation() || new.is_cancellation()) {
-        return Err(format!("a different payment has taken its place: {}", describe(snapshot, current)));
+        return Err(format!(
+            "a different payment has taken its place: {}",
+            describe(snapshot, current)
+        ));
     }
     let payer = payment.transfer.from.to_string();
     let node = snapshot.nodes.iter().find(|node| node.id == payer);
-    let node = node.ok_or_else(|| format!("only its payer can {verb} it; for a wallet, run `rumormill {verb} {id}`"))?;
+    let node = node.ok_or_else(|| {
+        format!("only its payer can {verb} it; for a wallet, run `rumormill {verb} {id}`")
+    })?;
     Ok((node.index, Transfer { fee: snapshot.replacement_fee(payment), ..payment.transfer }))
 }
 
@@ -223,23 +284,31 @@ fn replacement(snapshot: &Snapshot, payment: &Payment, verb: &str) -> Result<(u3
 pub(crate) fn submit(form: &PopUp, ui: &UiState) -> Result<Outcome, Mistake> {
     let mistake = |field, text| Mistake { field: Some(field), text };
     let coins = |name| {
-        parse_coins(form.text(name)).ok_or_else(|| mistake(name, format!("the {name} is a number of coins, such as 12.50")))
+        parse_coins(form.text(name))
+            .ok_or_else(|| mistake(name, format!("the {name} is a number of coins, such as 12.50")))
     };
 
-    let Some(HostCommand::Node(node, NodeRequest::Replace { transfer: lowest })) = form.command() else {
+    let Some(HostCommand::Node(node, NodeRequest::Replace { transfer: lowest })) = form.command()
+    else {
         let receiver = form.text("receiver");
         if find_receiver(receiver, ui).is_none() {
             return Err(mistake("receiver", unknown_receiver(ui, receiver)));
         }
-        return pay(ui, ui.node, receiver, coins("amount")?, coins("fee")?).map_err(|text| mistake("amount", text));
+        return pay(ui, ui.node, receiver, coins("amount")?, coins("fee")?)
+            .map_err(|text| mistake("amount", text));
     };
 
     let fee = coins("fee")?;
     if fee < lowest.fee {
-        return Err(mistake("fee", format!("the lowest fee that replaces the payment is {}", format::coins(lowest.fee))));
+        return Err(mistake(
+            "fee",
+            format!("the lowest fee that replaces the payment is {}", format::coins(lowest.fee)),
+        ));
     }
-    let command = HostCommand::Node(node, NodeRequest::Replace { transfer: Transfer { fee, ..lowest } });
-    let warnings = warnings(&ui.snapshot, node, lowest.amount, Some(fee).filter(|fee| *fee > lowest.fee));
+    let command =
+        HostCommand::Node(node, NodeRequest::Replace { transfer: Transfer { fee, ..lowest } });
+    let warnings =
+        warnings(&ui.snapshot, node, lowest.amount, Some(fee).filter(|fee| *fee > lowest.fee));
     let title = format!("Offer a fee of {}?", format::coins(fee));
     Ok(if warnings.is_empty() { Outcome::Send(command) } else { ask(title, command, warnings) })
 }

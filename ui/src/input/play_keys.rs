@@ -1,4 +1,5 @@
-//! The actions that make a node misbehave, or stop and start mining. Each one takes itself back when it is chosen again.
+//! The actions that make a node misbehave, or stop and start mining. Each one takes itself back
+//! when it is chosen again.
 
 use super::outcome::Outcome;
 use super::popup::PopUp;
@@ -6,11 +7,13 @@ use crate::keys::Action;
 use crate::state::UiState;
 use rumormill_scenario::limits::DEFAULT_MISCONDUCT;
 use rumormill_scenario::state::model::{
-    Capability, FaultKind, FaultRequest, HostCommand, Misconduct, NodeRequest, RunRequest, UndoTarget,
+    Capability, FaultKind, FaultRequest, HostCommand, Misconduct, NodeRequest, RunRequest,
+    UndoTarget,
 };
 use std::time::Duration;
 
-/// Enough for a single node to be banned even if its reputation is good, and only one side can dial.
+/// Enough for a single node to be banned even if its reputation is good, and only one side can
+/// dial.
 const UNTIL_BANNED: Duration = Duration::from_secs(60);
 
 const fn misconduct_of(action: Action) -> Option<Misconduct> {
@@ -27,10 +30,13 @@ pub(crate) fn is_in_effect(action: Action, ui: &UiState) -> bool {
     let Some(node) = ui.selected_node() else { return false };
     match (action, misconduct_of(action)) {
         (_, Some(how)) => {
-            node.adversary.as_deref() == Some(how.into_str()) && ui.snapshot.active_fault(FaultKind::Other, node.index).is_some()
+            node.adversary.as_deref() == Some(how.into_str())
+                && ui.snapshot.active_fault(FaultKind::Other, node.index).is_some()
         }
         (Action::Mining, _) => node.mining.is_none(),
-        (Action::AllMining, _) => ui.snapshot.nodes.iter().all(|node| node.mining.is_none() || !node.is_running()),
+        (Action::AllMining, _) => {
+            ui.snapshot.nodes.iter().all(|node| node.mining.is_none() || !node.is_running())
+        }
         _ => false,
     }
 }
@@ -41,20 +47,31 @@ fn command(action: Action, ui: &UiState) -> HostCommand {
     let is_in_effect = is_in_effect(action, ui);
     match misconduct_of(action) {
         Some(_) if is_in_effect => HostCommand::undo(UndoTarget::Misbehavior(node)),
-        Some(how) => HostCommand::Fault(FaultRequest::Misbehave { node, how, duration: DEFAULT_MISCONDUCT }),
-        None if action == Action::Mining => HostCommand::Node(node, NodeRequest::Mining { is_on: is_in_effect }),
+        Some(how) => {
+            HostCommand::Fault(FaultRequest::Misbehave { node, how, duration: DEFAULT_MISCONDUCT })
+        }
+        None if action == Action::Mining => {
+            HostCommand::Node(node, NodeRequest::Mining { is_on: is_in_effect })
+        }
         None => HostCommand::Run(RunRequest::AllMining { is_on: is_in_effect }),
     }
 }
 
 pub(crate) fn outcome(action: Action, ui: &UiState) -> Outcome {
     let command = command(action, ui);
-    let HostCommand::Fault(FaultRequest::Misbehave { node, how, .. }) = command else { return Outcome::Send(command) };
+    let HostCommand::Fault(FaultRequest::Misbehave { node, how, .. }) = command else {
+        return Outcome::Send(command);
+    };
 
     if ui.host.can(Capability::OwnFaults) {
         let help = "It ends soon after a ban. Bans grow from 10 s to 1 min to 10 min";
-        let command = HostCommand::Fault(FaultRequest::Misbehave { node, how, duration: UNTIL_BANNED });
-        return Outcome::Prompt(PopUp::for_own_node(&format!("Start {}", how.activity()), help, command));
+        let command =
+            HostCommand::Fault(FaultRequest::Misbehave { node, how, duration: UNTIL_BANNED });
+        return Outcome::Prompt(PopUp::for_own_node(
+            &format!("Start {}", how.activity()),
+            help,
+            command,
+        ));
     }
 
     let title = format!("{} {}", ui.snapshot.node_name(node), how.action());

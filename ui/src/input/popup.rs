@@ -31,11 +31,14 @@ enum Unit {
 const DURATIONS: &[u64] = &[5, 10, 20, 30, 60, 120, 300, 600, 1_800, 3_600];
 
 impl Unit {
-    /// The values that the arrow keys step through, and the highest value that can be typed. All are within the limits of a
-    /// fault.
+    /// The values that the arrow keys step through, and the highest value that can be typed. All
+    /// are within the limits of a fault.
     const fn values(self) -> (&'static [u64], u64) {
         match self {
-            Self::Milliseconds => (&[5, 10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000], MAX_LATENCY.as_millis() as u64),
+            Self::Milliseconds => (
+                &[5, 10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000],
+                MAX_LATENCY.as_millis() as u64,
+            ),
             Self::Percent => (&[1, 2, 5, 10, 20, 30, 50, 75, 90, 100], 100),
             Self::Blocks => (&[1, 2, 3, 4, 5, 6, 10, 20], MAX_RACE_BLOCKS as u64),
             Self::Kilobytes => (&[1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 10_000], 1_000_000),
@@ -76,7 +79,15 @@ const PARTS_PER_PERCENT: u32 = 10_000;
 
 impl Field {
     fn new(name: impl Into<Cow<'static, str>>, unit: Unit, value: Option<u64>) -> Self {
-        Self { name: name.into(), unit, value, typed: false, line: InputLine::default(), is_proposal: false, error: None }
+        Self {
+            name: name.into(),
+            unit,
+            value,
+            typed: false,
+            line: InputLine::default(),
+            is_proposal: false,
+            error: None,
+        }
     }
 
     pub(crate) fn is_text(&self) -> bool {
@@ -115,7 +126,9 @@ impl Field {
                 None if matches!(self.unit, Unit::Seconds(Some(_))) => None,
                 next => Some(next.copied().unwrap_or(now)),
             },
-            (Some(now), false) => choices.iter().rev().find(|choice| **choice < now).copied().or(Some(now)),
+            (Some(now), false) => {
+                choices.iter().rev().find(|choice| **choice < now).copied().or(Some(now))
+            }
             (None, true) => None,
             (None, false) => choices.last().copied(),
         };
@@ -139,11 +152,14 @@ impl Field {
             self.line = InputLine::default();
         }
         if !self.line.insert(text) {
-            self.error = Some(format!("too long, so nothing was added: a field holds {MAX_TEXT} characters"));
+            self.error = Some(format!(
+                "too long, so nothing was added: a field holds {MAX_TEXT} characters"
+            ));
         }
     }
 
-    /// Takes all of a text or nothing, because leaving out a space or a decimal point would change its meaning.
+    /// Takes all of a text or nothing, because leaving out a space or a decimal point would change
+    /// its meaning.
     fn paste(&mut self, text: &str) {
         let text = text.trim();
         let (_, highest) = self.unit.values();
@@ -156,7 +172,10 @@ impl Field {
             self.value = Some(value);
             self.typed = true;
         } else {
-            self.error = Some(format!("nothing was pasted: this takes a whole number up to {}", format::exact(highest)));
+            self.error = Some(format!(
+                "nothing was pasted: this takes a whole number up to {}",
+                format::exact(highest)
+            ));
         }
     }
 
@@ -184,9 +203,10 @@ fn details(fault: &Fault) -> (&'static str, Option<Field>) {
             let loss = Field::new("loss", Unit::Percent, Some(u64::from(loss / PARTS_PER_PERCENT)));
             ("The share of packets lost in both directions", Some(loss))
         }
-        Fault::Link { change: LinkChange { bandwidth: Some(limit), .. }, .. } => {
-            ("The bandwidth limit in each direction", Some(Field::new("limit", Unit::Kilobytes, Some(limit / 1000))))
-        }
+        Fault::Link { change: LinkChange { bandwidth: Some(limit), .. }, .. } => (
+            "The bandwidth limit in each direction",
+            Some(Field::new("limit", Unit::Kilobytes, Some(limit / 1000))),
+        ),
         Fault::Link { .. } => ("Drops everything in both directions", None),
         Fault::Remove(_) => ("It disconnects from its peers, and leaves the run", None),
         Fault::HashPower { share, .. } => (
@@ -199,13 +219,20 @@ fn details(fault: &Fault) -> (&'static str, Option<Field>) {
 
 /// The same for a double spend, in which the attacker may borrow a share of the hash power.
 fn race_details(attempt: &DoubleSpend, share: Option<u32>) -> (&'static str, Vec<Field>) {
-    let confirmations = Field::new("victim waits", Unit::Blocks, Some(attempt.confirmations.into()));
+    let confirmations =
+        Field::new("victim waits", Unit::Blocks, Some(attempt.confirmations.into()));
     let Some(share) = share else {
-        return ("It pays, and mines a secret branch that takes the coins back", vec![confirmations]);
+        return (
+            "It pays, and mines a secret branch that takes the coins back",
+            vec![confirmations],
+        );
     };
 
     let share = Field::new("hash power", Unit::Percent, Some((share / PARTS_PER_PERCENT).into()));
-    ("It borrows the power below, pays, and mines a branch without the payment", vec![share, confirmations])
+    (
+        "It borrows the power below, pays, and mines a branch without the payment",
+        vec![share, confirmations],
+    )
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -216,7 +243,8 @@ pub(crate) struct PopUp {
     pub help: &'static str,
     /// Why the action may be a mistake, in one sentence each.
     pub warnings: Vec<String>,
-    /// `None` if it chooses what is shown. Of a form, the command that its texts change, if it has one yet.
+    /// `None` if it chooses what is shown. Of a form, the command that its texts change, if it has
+    /// one yet.
     command: Option<HostCommand>,
     /// Whether its texts are checked before anything is sent.
     pub is_form: bool,
@@ -249,50 +277,77 @@ impl PopUp {
                 let lasts = Field::new("lasts", Unit::Seconds(None), Some(duration.as_secs()));
                 ("When it ends, its peers pardon it", Some(lasts))
             }
-            HostCommand::Fault(FaultRequest::DoubleSpend { attempt, share, .. }) => return race_details(attempt, *share),
-            HostCommand::Fault(FaultRequest::Undo(UndoTarget::AllFaults)) => ("Restarts killed nodes and restores links", None),
+            HostCommand::Fault(FaultRequest::DoubleSpend { attempt, share, .. }) => {
+                return race_details(attempt, *share);
+            }
+            HostCommand::Fault(FaultRequest::Undo(UndoTarget::AllFaults)) => {
+                ("Restarts killed nodes and restores links", None)
+            }
             HostCommand::Node(_, NodeRequest::Connect { .. }) => {
                 let address = Field::new("address", Unit::Text, None);
-                ("An address such as 127.0.0.1:8081, a port, or the name of a known node", Some(address))
+                (
+                    "An address such as 127.0.0.1:8081, a port, or the name of a known node",
+                    Some(address),
+                )
             }
             HostCommand::Node(_, NodeRequest::Forget { address }) => {
-                let address = Field { line: InputLine::new(address), ..Field::new("address", Unit::Text, None) };
+                let address = Field {
+                    line: InputLine::new(address),
+                    ..Field::new("address", Unit::Text, None)
+                };
                 ("It is not dialed again; an open connection stays", Some(address))
             }
             HostCommand::Node(_, NodeRequest::Rumor { .. }) => (
                 "One short line, which each node shows and passes on to its peers",
                 Some(Field::new("text", Unit::Sentence, None)),
             ),
-            HostCommand::Node(_, NodeRequest::Pay { .. }) => ("Once it is in a block, you can no longer cancel it", None),
+            HostCommand::Node(_, NodeRequest::Pay { .. }) => {
+                ("Once it is in a block, you can no longer cancel it", None)
+            }
             HostCommand::Node(_, NodeRequest::Replace { .. }) => {
                 ("An earlier version can still win, if a miner has it already", None)
             }
             // The other commands have no details.
             _ => ("", None),
         };
-        let unlimited =
-            if matches!(command, HostCommand::Node(_, NodeRequest::Ban { .. })) { "automatic" } else { "until undone" };
-        let lasts = command
-            .duration_mut()
-            .map(|duration| Field::new("lasts", Unit::Seconds(Some(unlimited)), duration.map(|duration| duration.as_secs())));
+        let unlimited = if matches!(command, HostCommand::Node(_, NodeRequest::Ban { .. })) {
+            "automatic"
+        } else {
+            "until undone"
+        };
+        let lasts = command.duration_mut().map(|duration| {
+            Field::new(
+                "lasts",
+                Unit::Seconds(Some(unlimited)),
+                duration.map(|duration| duration.as_secs()),
+            )
+        });
         (help, detail.into_iter().chain(lasts).collect())
     }
 
     /// Asks which columns to show.
     pub(crate) fn columns(table: &Table) -> Self {
-        let columns = table.titles.iter().map(|title| ((*title).to_owned(), !table.hidden.contains(title)));
+        let columns =
+            table.titles.iter().map(|title| ((*title).to_owned(), !table.hidden.contains(title)));
         Self::choices("Columns", "As many of the shown ones as fit are drawn", columns)
     }
 
     /// Asks what to show. Each choice has a name, and whether it is shown so far.
-    pub(crate) fn choices(title: &str, help: &'static str, choices: impl Iterator<Item = (String, bool)>) -> Self {
-        let fields = choices.map(|(name, is_shown)| Field::new(name, Unit::Column, Some(is_shown.into()))).collect();
+    pub(crate) fn choices(
+        title: &str,
+        help: &'static str,
+        choices: impl Iterator<Item = (String, bool)>,
+    ) -> Self {
+        let fields = choices
+            .map(|(name, is_shown)| Field::new(name, Unit::Column, Some(is_shown.into())))
+            .collect();
         Self { title: title.to_owned(), help, fields, ..Self::default() }
     }
 
     /// Also asks for a text.
     pub(crate) fn with_text(mut self, name: &'static str, text: impl Into<String>) -> Self {
-        self.fields.push(Field { line: InputLine::new(text), ..Field::new(name, Unit::Text, None) });
+        self.fields
+            .push(Field { line: InputLine::new(text), ..Field::new(name, Unit::Text, None) });
         self
     }
 
@@ -309,7 +364,10 @@ impl PopUp {
 
     /// The text in a field of a form.
     pub(crate) fn text(&self, name: &str) -> &str {
-        self.fields.iter().find(|field| field.is_text() && field.name == name).map_or("", |field| field.line.text())
+        self.fields
+            .iter()
+            .find(|field| field.is_text() && field.name == name)
+            .map_or("", |field| field.line.text())
     }
 
     /// The names of its [choices](Self::choices) that are hidden.
@@ -341,7 +399,9 @@ impl PopUp {
     }
 
     pub(crate) fn takes_number(&self) -> bool {
-        self.fields.get(self.selected).is_some_and(|field| !matches!(field.unit, Unit::Text | Unit::Sentence | Unit::Column))
+        self.fields
+            .get(self.selected)
+            .is_some_and(|field| !matches!(field.unit, Unit::Text | Unit::Sentence | Unit::Column))
     }
 
     pub(crate) fn type_char(&mut self, character: char) {
@@ -356,11 +416,14 @@ impl PopUp {
         }
     }
 
-    /// Selects the next text that is still empty, or asks for the selected one. Returns false if all are filled in.
+    /// Selects the next text that is still empty, or asks for the selected one. Returns false if
+    /// all are filled in.
     pub(crate) fn go_to_empty_field(&mut self) -> bool {
         let count = self.fields.len();
         let mut positions = (0..count).map(|steps| (self.selected + steps) % count);
-        let Some(position) = positions.find(|position| self.fields[*position].is_empty()) else { return false };
+        let Some(position) = positions.find(|position| self.fields[*position].is_empty()) else {
+            return false;
+        };
 
         if position == self.selected {
             let field = &mut self.fields[position];
@@ -399,28 +462,39 @@ impl PopUp {
             *duration = self.number("lasts").map(Duration::from_secs);
         }
         match &mut command {
-            HostCommand::Fault(FaultRequest::Inject(TimedFault { kind: Fault::Link { change, .. }, .. })) => {
+            HostCommand::Fault(FaultRequest::Inject(TimedFault {
+                kind: Fault::Link { change, .. },
+                ..
+            })) => {
                 let number = |name| self.number(name);
                 change.latency = number("delay").map(Duration::from_millis).or(change.latency);
                 // At most 100%, so it fits.
-                change.loss = number("loss").map(|percent| percent as u32 * PARTS_PER_PERCENT).or(change.loss);
-                change.bandwidth = number("limit").map(|kilobytes| kilobytes * 1000).or(change.bandwidth);
+                change.loss = number("loss")
+                    .map(|percent| percent as u32 * PARTS_PER_PERCENT)
+                    .or(change.loss);
+                change.bandwidth =
+                    number("limit").map(|kilobytes| kilobytes * 1000).or(change.bandwidth);
             }
             // The units of the fields keep both values small.
-            HostCommand::Fault(FaultRequest::Inject(TimedFault { kind: Fault::HashPower { share, .. }, .. })) => {
-                *share = self.number("share")? as u32 * PARTS_PER_PERCENT
-            }
+            HostCommand::Fault(FaultRequest::Inject(TimedFault {
+                kind: Fault::HashPower { share, .. },
+                ..
+            })) => *share = self.number("share")? as u32 * PARTS_PER_PERCENT,
             HostCommand::Fault(FaultRequest::Misbehave { duration, .. }) => {
                 *duration = Duration::from_secs(self.number("lasts")?)
             }
             HostCommand::Fault(FaultRequest::DoubleSpend { attempt, share, .. }) => {
-                *share = self.number("hash power").map(|percent| percent as u32 * PARTS_PER_PERCENT);
+                *share =
+                    self.number("hash power").map(|percent| percent as u32 * PARTS_PER_PERCENT);
                 attempt.confirmations = self.number("victim waits")? as u32;
             }
-            HostCommand::Node(_, NodeRequest::Rumor { text }) => self.text("text").trim().clone_into(text),
-            HostCommand::Node(_, NodeRequest::Connect { address } | NodeRequest::Forget { address }) => {
-                *address = self.fields.first().map(Field::text).unwrap_or_default()
+            HostCommand::Node(_, NodeRequest::Rumor { text }) => {
+                self.text("text").trim().clone_into(text)
             }
+            HostCommand::Node(
+                _,
+                NodeRequest::Connect { address } | NodeRequest::Forget { address },
+            ) => *address = self.fields.first().map(Field::text).unwrap_or_default(),
             _ => {}
         }
         Some(command)
@@ -428,10 +502,16 @@ impl PopUp {
 
     /// Everything in one line, for small screens: `Kill n3: lasts 30 s?`.
     pub(crate) fn line(&self) -> String {
-        let fields: Vec<_> = self.fields.iter().map(|field| format!("{} {}", field.name, field.text())).collect();
+        let fields: Vec<_> =
+            self.fields.iter().map(|field| format!("{} {}", field.name, field.text())).collect();
         let separator = if fields.is_empty() { "" } else { ": " };
-        let warnings: String =
-            self.warnings.iter().map(String::as_str).chain(self.error()).flat_map(|warning| [" ", warning]).collect();
+        let warnings: String = self
+            .warnings
+            .iter()
+            .map(String::as_str)
+            .chain(self.error())
+            .flat_map(|warning| [" ", warning])
+            .collect();
         format!("{}{separator}{}?{warnings}", self.title.trim_end_matches('?'), fields.join(", "))
     }
 }
@@ -444,7 +524,10 @@ mod tests {
 
     fn link_fault(fault: LinkChange) -> PopUp {
         let duration = Some(Duration::from_secs(60));
-        PopUp::new("Latency on link n1-n2".into(), HostCommand::inject(Fault::link(1, Some(2), fault), duration))
+        PopUp::new(
+            "Latency on link n1-n2".into(),
+            HostCommand::inject(Fault::link(1, Some(2), fault), duration),
+        )
     }
 
     fn type_text(popup: &mut PopUp, text: &str) {
@@ -455,9 +538,10 @@ mod tests {
     #[track_caller]
     fn link_command(popup: &PopUp) -> (LinkChange, Option<Duration>) {
         match popup.command() {
-            Some(HostCommand::Fault(FaultRequest::Inject(TimedFault { kind: Fault::Link { change, .. }, duration }))) => {
-                (change, duration)
-            }
+            Some(HostCommand::Fault(FaultRequest::Inject(TimedFault {
+                kind: Fault::Link { change, .. },
+                duration,
+            }))) => (change, duration),
             other => panic!("{other:?}"),
         }
     }
@@ -485,7 +569,10 @@ mod tests {
         popup.perform(Action::NextField);
         type_text(&mut popup, "90");
         assert_eq!(popup.fields[1].text(), "90 s");
-        assert_eq!(link_command(&popup), (LinkChange::latency(Duration::from_millis(35)), Some(Duration::from_secs(90))));
+        assert_eq!(
+            link_command(&popup),
+            (LinkChange::latency(Duration::from_millis(35)), Some(Duration::from_secs(90)))
+        );
         popup.perform(Action::NextField);
         assert_eq!(popup.selected, 0, "the first field follows the last");
     }
@@ -498,12 +585,19 @@ mod tests {
         (0..4).for_each(|_| popup.perform(Action::DeleteCharacter));
         popup.perform(Action::NextField);
         type_text(&mut popup, "0");
-        assert_eq!(link_command(&popup), (LinkChange::loss(10_000), Some(Duration::from_secs(1))), "zero becomes the minimum");
+        assert_eq!(
+            link_command(&popup),
+            (LinkChange::loss(10_000), Some(Duration::from_secs(1))),
+            "zero becomes the minimum"
+        );
     }
 
     #[test]
     fn unlimited_follows_the_longest_duration() {
-        let mut popup = PopUp::new(String::new(), HostCommand::inject(Fault::Kill(0.into()), Some(Duration::from_secs(30))));
+        let mut popup = PopUp::new(
+            String::new(),
+            HostCommand::inject(Fault::Kill(0.into()), Some(Duration::from_secs(30))),
+        );
         (0..20).for_each(|_| popup.perform(Action::Increase));
         assert_eq!(popup.fields[0].text(), "until undone");
         assert_eq!(popup.command(), Some(HostCommand::inject(Fault::Kill(0.into()), None)));

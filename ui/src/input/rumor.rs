@@ -1,4 +1,5 @@
-//! Takes the text of a rumor from its line in the Node view, from its pop-up, or from the command line.
+//! Takes the text of a rumor from its line in the Node view, from its pop-up, or from the command
+//! line.
 
 use super::arguments::{Arguments, find_node};
 use super::outcome::Outcome;
@@ -18,7 +19,8 @@ pub(crate) struct RumorLine {
 }
 
 impl RumorLine {
-    /// Sends the text and empties the line. A text that is too long stays, so that it can be shortened.
+    /// Sends the text and empties the line. A text that is too long stays, so that it can be
+    /// shortened.
     pub(crate) fn send(&mut self, node: u32) -> Outcome {
         let text = self.line.text().trim().to_owned();
         if let Err(reason) = check_length(&text) {
@@ -53,13 +55,18 @@ pub(crate) fn prompt(ui: &UiState) -> Outcome {
     if ui.is_single() {
         return Outcome::Chat;
     }
-    Outcome::Prompt(PopUp::new(format!("Spread a rumor from {}", ui.snapshot.node_name(ui.node)), command))
+    Outcome::Prompt(PopUp::new(
+        format!("Spread a rumor from {}", ui.snapshot.node_name(ui.node)),
+        command,
+    ))
 }
 
 pub(crate) fn check_length(text: &str) -> Result<(), String> {
     match text.chars().count() {
         ..=MAX_LENGTH => Ok(()),
-        length => Err(format!("a rumor can have {MAX_LENGTH} characters, and this one has {length}")),
+        length => {
+            Err(format!("a rumor can have {MAX_LENGTH} characters, and this one has {length}"))
+        }
     }
 }
 
@@ -88,6 +95,7 @@ fn take_sender(arguments: &mut Arguments<'_>) -> Result<u32, String> {
         arguments.words.remove(0);
         return Ok(node);
     }
-    let is_meant_as_node = first.strip_prefix('n').is_some_and(|digits| digits.parse::<u32>().is_ok());
+    let is_meant_as_node =
+        first.strip_prefix('n').is_some_and(|digits| digits.parse::<u32>().is_ok());
     if is_meant_as_node { Err(format!("there is no node {first}")) } else { Ok(ui.node) }
 }

@@ -52,11 +52,13 @@ pub enum Gesture {
         column: u16,
         row: u16,
     },
-    /// A control outside the dashboard performs one of the [`actions`](crate::App::actions), whatever the user is typing.
+    /// A control outside the dashboard performs one of the [`actions`](crate::App::actions),
+    /// whatever the user is typing.
     Action(String),
     /// The same for a text as the command line takes it.
     Command(String),
-    /// A key with Alt. In a text field, some move or delete by words, as in a shell. All others do nothing.
+    /// A key with Alt. In a text field, some move or delete by words, as in a shell. All others do
+    /// nothing.
     Alt(Key),
 }
 
@@ -96,14 +98,23 @@ impl FromStr for Key {
         let code = match (characters.next(), characters.as_str()) {
             (Some(character), "") if !character.is_control() => {
                 // Terminals send lower case with Ctrl.
-                Some(KeyCode::Char(if control { character.to_ascii_lowercase() } else { character }))
+                Some(KeyCode::Char(if control {
+                    character.to_ascii_lowercase()
+                } else {
+                    character
+                }))
             }
-            (Some('F'), number) if !control => number.parse().ok().filter(|number| (1..=12).contains(number)).map(KeyCode::F),
+            (Some('F'), number) if !control => {
+                number.parse().ok().filter(|number| (1..=12).contains(number)).map(KeyCode::F)
+            }
             _ => KEY_NAMES.iter().find(|(_, known, _)| *known == name).map(|(code, ..)| *code),
         };
         let code = code.ok_or_else(|| {
             let names = KEY_NAMES.map(|(_, name, _)| name).join(", ");
-            format!("{text:?} is not a key: write a character such as \"x\", \"Ctrl-X\", \"F1\" to \"F12\", or one of {names}")
+            format!(
+                "{text:?} is not a key: write a character such as \"x\", \"Ctrl-X\", \"F1\" to \
+                 \"F12\", or one of {names}"
+            )
         })?;
         Ok(Self { code, control })
     }
@@ -114,7 +125,9 @@ impl Key {
     pub(crate) fn label(self, set: GlyphSet) -> String {
         let name = match (KEY_NAMES.iter().find(|(known, ..)| *known == self.code), self.code) {
             (Some((_, name, symbol)), _) => set.choose(*symbol, *name).to_owned(),
-            (None, KeyCode::Char(character)) if self.control => character.to_ascii_uppercase().to_string(),
+            (None, KeyCode::Char(character)) if self.control => {
+                character.to_ascii_uppercase().to_string()
+            }
             (None, KeyCode::Char(character)) => character.to_string(),
             (None, KeyCode::F(number)) => format!("F{number}"),
             (None, code) => format!("{code:?}"),

@@ -63,10 +63,16 @@ impl Section {
 
     /// Names the views in which a binding works, beyond those in the heading.
     fn other_views(self, binding: &KeyBinding) -> String {
-        let (Self::Views(own), Scope::Views(views)) = (self, binding.scope) else { return String::new() };
+        let (Self::Views(own), Scope::Views(views)) = (self, binding.scope) else {
+            return String::new();
+        };
         let mut others = views.to_vec();
         others.retain(|view| !own.contains(view));
-        if others.is_empty() { String::new() } else { format!(" (also in {})", view_names(&others)) }
+        if others.is_empty() {
+            String::new()
+        } else {
+            format!(" (also in {})", view_names(&others))
+        }
     }
 }
 
@@ -93,7 +99,8 @@ fn is_navigation(action: Action) -> bool {
 fn controls_time(requires: Requires) -> bool {
     matches!(
         requires,
-        Requires::Can(Capability::Pause | Capability::Step | Capability::Speed | Capability::Seek) | Requires::Live
+        Requires::Can(Capability::Pause | Capability::Step | Capability::Speed | Capability::Seek)
+            | Requires::Live
     )
 }
 
@@ -122,7 +129,12 @@ pub fn key_table_markdown() -> String {
             let action = binding.action.name();
             let _ = match section {
                 Section::Navigation => writeln!(text, "- {keys}: {action}"),
-                _ => writeln!(text, "| {keys} | {action} | {}{} |", binding.help, section.other_views(binding)),
+                _ => writeln!(
+                    text,
+                    "| {keys} | {action} | {}{} |",
+                    binding.help,
+                    section.other_views(binding)
+                ),
             };
         }
         text.push('\n');

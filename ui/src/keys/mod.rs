@@ -1,5 +1,5 @@
-//! Key bindings. Dispatch, the footer, the menu, the help page and `docs/reference/keys.md` derive from one table, of which users can
-//! change the keys.
+//! Key bindings. Dispatch, the footer, the menu, the help page and `docs/reference/keys.md` derive
+//! from one table, of which users can change the keys.
 
 mod bindings;
 mod input;
@@ -173,12 +173,19 @@ pub(crate) enum Action {
 impl Action {
     /// The name in the configuration: `page-up`, or for a view its name.
     pub(crate) fn name(self) -> String {
-        if let Self::Show(view) = self { view.name().to_lowercase() } else { self.into_str().to_owned() }
+        if let Self::Show(view) = self {
+            view.name().to_lowercase()
+        } else {
+            self.into_str().to_owned()
+        }
     }
 
     const fn works_in_picker(self) -> bool {
         use Action::*;
-        let moves = matches!(self, Up | Down | PageUp | PageDown | HalfPageUp | HalfPageDown | First | Last | Home | End);
+        let moves = matches!(
+            self,
+            Up | Down | PageUp | PageDown | HalfPageUp | HalfPageDown | First | Last | Home | End
+        );
         moves || matches!(self, Enter | Back | Filter | Presets | Quit)
     }
 }
@@ -244,7 +251,15 @@ pub(crate) enum InputMode {
 impl InputMode {
     /// Whether any character can be typed.
     pub(crate) const fn takes_text(self) -> bool {
-        matches!(self, Self::Filter | Self::Command | Self::Rumor | Self::Amount | Self::HashedText | Self::Form)
+        matches!(
+            self,
+            Self::Filter
+                | Self::Command
+                | Self::Rumor
+                | Self::Amount
+                | Self::HashedText
+                | Self::Form
+        )
     }
 }
 
@@ -257,15 +272,31 @@ impl KeyBinding {
         match (self.scope, mode) {
             (Scope::Everywhere, InputMode::View(_) | InputMode::Stage | InputMode::Help)
             | (Scope::Stage, InputMode::Stage)
-            | (Scope::Input, InputMode::Filter | InputMode::Command | InputMode::Rumor | InputMode::Amount)
+            | (
+                Scope::Input,
+                InputMode::Filter | InputMode::Command | InputMode::Rumor | InputMode::Amount,
+            )
             | (Scope::CommandLine, InputMode::Command)
-            | (Scope::Text, InputMode::Filter | InputMode::Command | InputMode::Rumor | InputMode::Amount | InputMode::Form)
+            | (
+                Scope::Text,
+                InputMode::Filter
+                | InputMode::Command
+                | InputMode::Rumor
+                | InputMode::Amount
+                | InputMode::Form,
+            )
             | (Scope::PopUp, InputMode::PopUp | InputMode::Form)
             | (Scope::Number, InputMode::PopUp) => true,
-            (Scope::Stage, InputMode::HashedText) => matches!(self.action, Action::PreviousStep | Action::NextStep),
+            (Scope::Stage, InputMode::HashedText) => {
+                matches!(self.action, Action::PreviousStep | Action::NextStep)
+            }
             (Scope::Input, InputMode::HashedText) => self.action != Action::Accept,
-            (Scope::Text, InputMode::HashedText) => !matches!(self.action, Action::CursorLeft | Action::CursorRight),
-            (Scope::Everywhere | Scope::Views(_), InputMode::Picker) => self.action.works_in_picker(),
+            (Scope::Text, InputMode::HashedText) => {
+                !matches!(self.action, Action::CursorLeft | Action::CursorRight)
+            }
+            (Scope::Everywhere | Scope::Views(_), InputMode::Picker) => {
+                self.action.works_in_picker()
+            }
             (Scope::Views(views), InputMode::View(view)) => views.contains(&view),
             (Scope::Views(views), InputMode::Stage) => views.contains(&ViewId::Cluster),
             _ => false,
@@ -277,7 +308,8 @@ impl KeyBinding {
         self.scope == Scope::Stage && other.scope != Scope::Stage && !other.is_custom
     }
 
-    /// The key that the footer shows, for a binding that has any. While a view is covered, only one key quits.
+    /// The key that the footer shows, for a binding that has any. While a view is covered, only one
+    /// key quits.
     pub(crate) fn main_key(&self, is_covered: bool) -> Key {
         if self.action == Action::Quit && is_covered { CONTROL_C } else { self.keys[0] }
     }
@@ -315,7 +347,10 @@ impl KeyMap {
 
     /// The action that a key triggers.
     pub(crate) fn lookup(&self, key: Key, mode: InputMode, context: KeyContext) -> Option<Action> {
-        let bound = self.0.iter().filter(|binding| binding.keys.contains(&key) && binding.is_enabled(mode, context));
+        let bound = self
+            .0
+            .iter()
+            .filter(|binding| binding.keys.contains(&key) && binding.is_enabled(mode, context));
         let winner = bound.reduce(|first, later| {
             let is_users = first.scope == Scope::Stage && !first.is_custom && later.is_custom;
             if later.overrides(first) || is_users { later } else { first }
@@ -324,22 +359,41 @@ impl KeyMap {
     }
 
     /// The first key of an action that the run supports.
-    pub(crate) fn label(&self, action: Action, context: KeyContext, set: GlyphSet) -> Option<String> {
+    pub(crate) fn label(
+        &self,
+        action: Action,
+        context: KeyContext,
+        set: GlyphSet,
+    ) -> Option<String> {
         let mut bindings = self.0.iter().filter(|binding| binding.requires.is_met(context));
         Some(bindings.find(|binding| binding.action == action)?.keys.first()?.label(set))
     }
 
     /// The actions that work in a mode.
-    pub(crate) fn enabled(&self, mode: InputMode, context: KeyContext) -> impl Iterator<Item = Action> {
-        self.0.iter().filter(move |binding| binding.is_enabled(mode, context)).map(|binding| binding.action)
+    pub(crate) fn enabled(
+        &self,
+        mode: InputMode,
+        context: KeyContext,
+    ) -> impl Iterator<Item = Action> {
+        self.0
+            .iter()
+            .filter(move |binding| binding.is_enabled(mode, context))
+            .map(|binding| binding.action)
     }
 
     /// Why a key does nothing here, although it has an action.
-    pub(crate) fn unavailable(&self, key: Key, mode: InputMode, context: KeyContext) -> Option<String> {
+    pub(crate) fn unavailable(
+        &self,
+        key: Key,
+        mode: InputMode,
+        context: KeyContext,
+    ) -> Option<String> {
         // On a stage, the first view's reasons apply, and elsewhere the stage's keys aren't missed.
         let mode = if mode == InputMode::Stage { InputMode::View(ViewId::Cluster) } else { mode };
         let mut bindings = self.0.iter().filter(|binding| binding.keys.contains(&key));
-        let is_elsewhere = |binding: &&KeyBinding| matches!((binding.scope, mode), (Scope::Views(_), InputMode::View(_)));
+        let is_elsewhere = |binding: &&KeyBinding| {
+            matches!((binding.scope, mode), (Scope::Views(_), InputMode::View(_)))
+        };
         let here = bindings.clone().find(|binding| binding.works_in(mode));
         let binding = here.or_else(|| bindings.find(is_elsewhere))?;
         let reason = match binding.scope {
@@ -352,7 +406,9 @@ impl KeyMap {
 
     /// The bindings whose keys can be changed. While the user types, the keys are fixed.
     fn changeable(&mut self) -> impl Iterator<Item = &mut KeyBinding> {
-        self.0.iter_mut().filter(|binding| matches!(binding.scope, Scope::Everywhere | Scope::Views(_) | Scope::Stage))
+        self.0.iter_mut().filter(|binding| {
+            matches!(binding.scope, Scope::Everywhere | Scope::Views(_) | Scope::Stage)
+        })
     }
 
     /// The names of the actions whose keys can be changed.
@@ -360,8 +416,8 @@ impl KeyMap {
         Self::default().changeable().map(|binding| binding.action.name()).collect()
     }
 
-    /// Replaces the keys of an action wherever it is available; an empty list disables it. Ctrl-C still quits. Returns false if
-    /// there is no such action.
+    /// Replaces the keys of an action wherever it is available; an empty list disables it. Ctrl-C
+    /// still quits. Returns false if there is no such action.
     pub fn set(&mut self, action: &str, keys: &[Key]) -> bool {
         let mut keys = keys.to_vec();
         if action == Action::Quit.name() && !keys.contains(&CONTROL_C) {
@@ -369,7 +425,8 @@ impl KeyMap {
         }
         // Key bindings live as long as the program.
         let keys: &'static [Key] = keys.leak();
-        let mut bindings: Vec<_> = self.changeable().filter(|binding| binding.action.name() == action).collect();
+        let mut bindings: Vec<_> =
+            self.changeable().filter(|binding| binding.action.name() == action).collect();
         for binding in &mut bindings {
             binding.keys = keys;
             binding.is_custom = true;
@@ -377,29 +434,39 @@ impl KeyMap {
         !bindings.is_empty()
     }
 
-    /// A key that triggers two actions in the same place, if there is one, and the names of these actions.
+    /// A key that triggers two actions in the same place, if there is one, and the names of these
+    /// actions.
     pub fn conflict(&self) -> Option<(String, [String; 2])> {
         let (key, bindings) = self.ambiguous_key()?;
         Some((key.label(GlyphSet::Ascii), bindings.map(|index| self.0[index].action.name())))
     }
 
-    /// Takes the user's keys away from the actions that have them by default. Call it after the last [`set`](Self::set).
+    /// Takes the user's keys away from the actions that have them by default. Call it after the
+    /// last [`set`](Self::set).
     pub fn resolve_conflicts(&mut self) {
         while let Some((key, bindings)) = self.ambiguous_key()
             && let Some(index) = self.loser(key, bindings)
         {
             let binding = &mut self.0[index];
-            binding.keys = binding.keys.iter().copied().filter(|other| *other != key).collect::<Vec<_>>().leak();
+            binding.keys = binding
+                .keys
+                .iter()
+                .copied()
+                .filter(|other| *other != key)
+                .collect::<Vec<_>>()
+                .leak();
         }
     }
 
-    /// Which of two bindings has to give up the key that they share. `None` if only the user can decide that.
+    /// Which of two bindings has to give up the key that they share. `None` if only the user can
+    /// decide that.
     fn loser(&self, key: Key, bindings: [usize; 2]) -> Option<usize> {
         if key == CONTROL_C {
             return None;
         }
         let default = bindings.into_iter().find(|index| !self.0[*index].is_custom);
-        // An action can gain bindings in other views after the user has chosen its key. They must not invalidate that choice.
+        // An action can gain bindings in other views after the user has chosen its key. They must
+        // not invalidate that choice.
         default.or_else(|| bindings.into_iter().find(|index| self.is_additional(*index)))
     }
 
@@ -435,11 +502,18 @@ impl KeyMap {
                 _ => binding.is_enabled(mode, context),
             };
             let mut seen: Vec<(Key, usize)> = Vec::new();
-            for (index, binding) in self.0.iter().enumerate().filter(|(_, binding)| is_enabled(binding)) {
-                let clashes =
-                    |other: &KeyBinding| other.action != binding.action && !other.overrides(binding) && !binding.overrides(other);
+            for (index, binding) in
+                self.0.iter().enumerate().filter(|(_, binding)| is_enabled(binding))
+            {
+                let clashes = |other: &KeyBinding| {
+                    other.action != binding.action
+                        && !other.overrides(binding)
+                        && !binding.overrides(other)
+                };
                 for key in binding.keys {
-                    if let Some((_, other)) = seen.iter().find(|(known, other)| known == key && clashes(&self.0[*other])) {
+                    if let Some((_, other)) =
+                        seen.iter().find(|(known, other)| known == key && clashes(&self.0[*other]))
+                    {
                         return Some((*key, [*other, index]));
                     }
                     seen.push((*key, index));

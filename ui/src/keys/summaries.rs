@@ -53,8 +53,12 @@ impl KeyBinding {
             EditPayment => "edit the payment",
             Remine => "mine it again",
             CommandLine => "type a command",
-            PageUp | PageDown | HalfPageUp | HalfPageDown | First | Last | Home | End => return None,
-            NextView | PreviousView | Reverse | ResetCounters | Redraw | Suspend | Help => return None,
+            PageUp | PageDown | HalfPageUp | HalfPageDown | First | Last | Home | End => {
+                return None;
+            }
+            NextView | PreviousView | Reverse | ResetCounters | Redraw | Suspend | Help => {
+                return None;
+            }
             _ => self.name,
         })
     }

@@ -2,7 +2,11 @@ use super::*;
 use rumormill_scenario::state::model::Capability;
 
 fn modes() -> impl Iterator<Item = InputMode> {
-    ViewId::ALL.iter().copied().map(InputMode::View).chain([InputMode::Help, InputMode::Filter, InputMode::PopUp])
+    ViewId::ALL.iter().copied().map(InputMode::View).chain([
+        InputMode::Help,
+        InputMode::Filter,
+        InputMode::PopUp,
+    ])
 }
 
 /// A simulated cluster, and a replay.
@@ -23,7 +27,10 @@ fn users_can_change_keys() {
     let [run, _] = contexts();
     let action = |keys: &KeyMap, code| keys.lookup(Key { code, control: false }, mode, run);
     assert!(keys.set("kill", &["F5".parse().unwrap(), "K".parse().unwrap()]));
-    assert_eq!([KeyCode::F(5), KeyCode::Char('K')].map(|code| action(&keys, code)), [Some(Action::Kill); 2]);
+    assert_eq!(
+        [KeyCode::F(5), KeyCode::Char('K')].map(|code| action(&keys, code)),
+        [Some(Action::Kill); 2]
+    );
     assert_eq!((action(&keys, KeyCode::Char('x')), keys.conflict()), (None, None));
     assert!(keys.set("restart", &["K".parse().unwrap()]));
     assert_eq!(keys.conflict(), Some(("K".to_owned(), ["kill", "restart"].map(str::to_owned))));
@@ -31,28 +38,39 @@ fn users_can_change_keys() {
     assert!(!keys.set("fly", &[]));
     assert!(keys.set("quit", &[]));
     let control_c = Key { code: KeyCode::Char('c'), control: true };
-    assert_eq!((action(&keys, KeyCode::Char('q')), keys.lookup(control_c, mode, run)), (None, Some(Action::Quit)));
+    assert_eq!(
+        (action(&keys, KeyCode::Char('q')), keys.lookup(control_c, mode, run)),
+        (None, Some(Action::Quit))
+    );
 }
 
 #[test]
 fn users_key_wins_over_every_default() {
     let [run, _] = contexts();
-    for &key in KEY_BINDINGS.iter().flat_map(|binding| binding.keys).filter(|key| **key != CONTROL_C) {
+    for &key in
+        KEY_BINDINGS.iter().flat_map(|binding| binding.keys).filter(|key| **key != CONTROL_C)
+    {
         let mut keys = KeyMap::default();
         keys.set("help", &[key]);
         keys.resolve_conflicts();
         assert_eq!(keys.conflict(), None);
         for view in ViewId::ALL {
-            assert_eq!(keys.lookup(key, InputMode::View(*view), run), Some(Action::Help), "{key:?}");
+            assert_eq!(
+                keys.lookup(key, InputMode::View(*view), run),
+                Some(Action::Help),
+                "{key:?}"
+            );
         }
     }
 }
 
 #[test]
 fn only_the_users_own_bindings_and_ctrl_c_conflict() {
-    for (actions, key, is_conflict) in
-        [(&["kill", "restart"][..], "F5", true), (&["kill", "seek-back"], "F5", false), (&["kill"], "Ctrl-C", true)]
-    {
+    for (actions, key, is_conflict) in [
+        (&["kill", "restart"][..], "F5", true),
+        (&["kill", "seek-back"], "F5", false),
+        (&["kill"], "Ctrl-C", true),
+    ] {
         let mut keys = KeyMap::default();
         for action in actions {
             keys.set(action, &[key.parse().unwrap()]);
@@ -74,7 +92,10 @@ fn key_labels_are_parsed() {
 
 #[test]
 fn actions_have_different_names() {
-    let mut names: Vec<_> = KEY_BINDINGS.iter().map(|binding| (binding.action.name(), format!("{:?}", binding.action))).collect();
+    let mut names: Vec<_> = KEY_BINDINGS
+        .iter()
+        .map(|binding| (binding.action.name(), format!("{:?}", binding.action)))
+        .collect();
     names.sort_unstable();
     names.dedup();
     assert!(names.windows(2).all(|pair| pair[0].0 != pair[1].0), "{names:?}");
@@ -98,7 +119,8 @@ fn every_view_has_a_key_binding() {
         Action::Show(view) => Some((view, binding.keys)),
         _ => None,
     });
-    let expected: Vec<_> = ViewId::ALL.iter().map(|view| (*view, KeyCode::Char(view.digit()))).collect();
+    let expected: Vec<_> =
+        ViewId::ALL.iter().map(|view| (*view, KeyCode::Char(view.digit()))).collect();
     assert_eq!(bound.map(|(view, keys)| (view, keys[0].code)).collect::<Vec<_>>(), expected);
 }
 
@@ -125,13 +147,18 @@ fn key_table_matches_snapshot() {
 #[test]
 fn key_table_lists_every_binding_that_users_can_change() {
     let table = key_table_markdown();
-    let rows = table.lines().filter(|line| ["| `", "- `", "| In the menu"].iter().any(|start| line.starts_with(start)));
+    let rows = table
+        .lines()
+        .filter(|line| ["| `", "- `", "| In the menu"].iter().any(|start| line.starts_with(start)));
     assert_eq!(rows.count(), KeyMap::default().changeable().count());
 }
 
 #[test]
 fn keys_are_disabled_if_the_run_does_not_support_them() {
-    for binding in KEY_BINDINGS.iter().filter(|binding| !matches!(binding.requires, Requires::Nothing | Requires::Live)) {
+    for binding in KEY_BINDINGS
+        .iter()
+        .filter(|binding| !matches!(binding.requires, Requires::Nothing | Requires::Live))
+    {
         for mode in modes() {
             assert!(!binding.is_enabled(mode, KeyContext::default()), "{}", binding.name);
         }

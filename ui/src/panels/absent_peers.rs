@@ -11,7 +11,11 @@ use rumormill_scenario::values::format;
 use std::time::Duration;
 
 /// What has become of a peer that isn't connected, and why.
-pub(super) fn absence<'a>(ctx: &RenderContext<'_>, node: &'a Node, row: PeerRow<'a>) -> (String, Option<&'a str>) {
+pub(super) fn absence<'a>(
+    ctx: &RenderContext<'_>,
+    node: &'a Node,
+    row: PeerRow<'a>,
+) -> (String, Option<&'a str>) {
     let now = ctx.snapshot.clock.elapsed;
     if let Some(ban) = row.ban(node) {
         return (
@@ -21,27 +25,40 @@ pub(super) fn absence<'a>(ctx: &RenderContext<'_>, node: &'a Node, row: PeerRow<
     }
     let PeerRow::Absent(peer) = row else { return (String::new(), None) };
     match &peer.absence {
-        _ if peer.has_banned_node() && ctx.ui.is_single() => {
-            (format!("banned you, gone for {}", format::duration(now.saturating_sub(peer.since))), None)
-        }
+        _ if peer.has_banned_node() && ctx.ui.is_single() => (
+            format!("banned you, gone for {}", format::duration(now.saturating_sub(peer.since))),
+            None,
+        ),
         Absence::Dialing => ("dialing".to_owned(), None),
         Absence::Refused(reason) => ("not reached".to_owned(), Some(reason)),
         Absence::Left(reason) => {
             let verb = peer.ended_by.unwrap_or(EndedBy::Network).verb();
-            (format!("{verb} {} ago", format::duration(now.saturating_sub(peer.since))), Some(reason))
+            (
+                format!("{verb} {} ago", format::duration(now.saturating_sub(peer.since))),
+                Some(reason),
+            )
         }
     }
 }
 
 /// When the node dials a peer again: `in 12 s`
-pub(super) fn next_attempt(ctx: &RenderContext<'_>, node: &Node, row: PeerRow<'_>) -> Option<String> {
+pub(super) fn next_attempt(
+    ctx: &RenderContext<'_>,
+    node: &Node,
+    row: PeerRow<'_>,
+) -> Option<String> {
     let PeerRow::Absent(peer) = row else { return None };
     let wait = peer.next_attempt?.saturating_sub(ctx.snapshot.clock.elapsed);
-    (!wait.is_zero() && row.ban(node).is_none()).then(|| format!("in {}", format::duration(wait.max(Duration::from_secs(1)))))
+    (!wait.is_zero() && row.ban(node).is_none())
+        .then(|| format!("in {}", format::duration(wait.max(Duration::from_secs(1)))))
 }
 
 /// The symbol and the style of a row.
-pub(super) fn marks(ctx: &RenderContext<'_>, node: &Node, row: PeerRow<'_>) -> (&'static str, Style) {
+pub(super) fn marks(
+    ctx: &RenderContext<'_>,
+    node: &Node,
+    row: PeerRow<'_>,
+) -> (&'static str, Style) {
     match row.standing(ctx.snapshot, node) {
         Standing::Banned => (ctx.glyphs.down, ctx.theme.bad),
         Standing::Lost => (ctx.glyphs.down, ctx.theme.warn),

@@ -24,10 +24,14 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, scroll:
     let entries = node.address_book.as_ref().map_or(&[][..], |book| &book.entries);
     // The node reports this number less often than the entries.
     let known = u64::from(node.known_addresses).max(entries.len() as u64);
-    let connected = entries.iter().filter(|entry| entry.state == DialState::Connected).count() as u64;
+    let connected =
+        entries.iter().filter(|entry| entry.state == DialState::Connected).count() as u64;
     // Of a large book, the node lists only a part.
     let is_complete = !entries.is_empty() && known == entries.len() as u64;
-    let counts = [Some(format!("{} known", format::exact(known))), is_complete.then(|| format!("{connected} connected"))];
+    let counts = [
+        Some(format!("{} known", format::exact(known))),
+        is_complete.then(|| format!("{connected} connected")),
+    ];
     let inside = ctx.frame(area, "Address book", &ctx.join(counts));
 
     match node.address_book.as_deref() {
@@ -70,24 +74,46 @@ struct Columns {
 
 impl Columns {
     fn new(entries: &[KnownAddress]) -> Self {
-        let longest = |text: fn(&KnownAddress) -> &str| entries.iter().map(|entry| width(text(entry))).max().unwrap_or(0);
+        let longest = |text: fn(&KnownAddress) -> &str| {
+            entries.iter().map(|entry| width(text(entry))).max().unwrap_or(0)
+        };
         Self {
-            address: Column::text(0, "address", longest(|entry| &entry.address).clamp(14, 30) + GAP),
-            name: Column::text(3, "node", longest(|entry| entry.name.as_deref().unwrap_or_default()).clamp(4, 12) + GAP),
-            source: Column::text(2, "learned from", longest(KnownAddress::learned_from).clamp(12, 20) + GAP),
+            address: Column::text(
+                0,
+                "address",
+                longest(|entry| &entry.address).clamp(14, 30) + GAP,
+            ),
+            name: Column::text(
+                3,
+                "node",
+                longest(|entry| entry.name.as_deref().unwrap_or_default()).clamp(4, 12) + GAP,
+            ),
+            source: Column::text(
+                2,
+                "learned from",
+                longest(KnownAddress::learned_from).clamp(12, 20) + GAP,
+            ),
         }
     }
 
     /// `passed` is the time since the node has reported the entry.
-    fn cells(&self, ctx: &RenderContext<'_>, entry: &KnownAddress, passed: Duration) -> [Cell<'static>; 6] {
+    fn cells(
+        &self,
+        ctx: &RenderContext<'_>,
+        entry: &KnownAddress,
+        passed: Duration,
+    ) -> [Cell<'static>; 6] {
         let theme = ctx.theme;
         let name = entry.name.clone().unwrap_or_default();
         let (success, next) = match entry.state {
             DialState::Connected => ("now".to_owned(), String::new()),
             DialState::Dialing => (last_success(entry, passed), "dialing".to_owned()),
-            DialState::Idle(wait) => (last_success(entry, passed), next_attempt(wait.saturating_sub(passed))),
+            DialState::Idle(wait) => {
+                (last_success(entry, passed), next_attempt(wait.saturating_sub(passed)))
+            }
         };
-        let failures = if Attention::of(entry) < Attention::Connected { theme.warn } else { theme.label };
+        let failures =
+            if Attention::of(entry) < Attention::Connected { theme.warn } else { theme.label };
 
         [
             self.address.cell(entry.address.clone(), theme.text),
@@ -108,7 +134,11 @@ fn draw_entries(ctx: &mut RenderContext<'_>, area: Rect, book: &AddressBook, scr
 
     let passed = ctx.snapshot.clock.elapsed.saturating_sub(book.at);
     let all = Columns::new(&book.entries);
-    let (columns, _) = table::fit(&all.cells(ctx, first, passed), &BTreeSet::new(), usize::from(area.width).saturating_sub(1));
+    let (columns, _) = table::fit(
+        &all.cells(ctx, first, passed),
+        &BTreeSet::new(),
+        usize::from(area.width).saturating_sub(1),
+    );
     let (header, list) = layout::top(area, 1);
     table::header(ctx, header, 1, &columns, None);
 
@@ -131,5 +161,9 @@ fn last_success(entry: &KnownAddress, passed: Duration) -> String {
 }
 
 fn next_attempt(wait: Duration) -> String {
-    if wait.is_zero() { "when needed".to_owned() } else { format!("in {}", format::duration(wait.max(Duration::from_secs(1)))) }
+    if wait.is_zero() {
+        "when needed".to_owned()
+    } else {
+        format!("in {}", format::duration(wait.max(Duration::from_secs(1))))
+    }
 }

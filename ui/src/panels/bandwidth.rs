@@ -34,27 +34,51 @@ impl Series {
         self.rates.iter().copied().max().unwrap_or(0)
     }
 
-    fn draw(&self, ctx: &mut RenderContext<'_>, area: Rect, max: u64, side: Side, has_label_row: bool) {
+    fn draw(
+        &self,
+        ctx: &mut RenderContext<'_>,
+        area: Rect,
+        max: u64,
+        side: Side,
+        has_label_row: bool,
+    ) {
         let (theme, area) = (ctx.theme, layout::inset(area));
         let (label, chart) = match side {
             _ if !has_label_row => {
-                let (beside, chart) = layout::left(area, (self.label.len() + format::RATE_WIDTH + 4) as u16);
+                let (beside, chart) =
+                    layout::left(area, (self.label.len() + format::RATE_WIDTH + 4) as u16);
                 (if side == Side::Above { layout::bottom(beside, 1).1 } else { beside }, chart)
             }
             Side::Above => layout::top(area, 1),
             Side::Below => (layout::bottom(area, 1).1, layout::bottom(area, 1).0),
         };
-        let (now, peak) = (self.rates.last().copied().unwrap_or(0), format!("peak {}", format::rate(self.peak())));
+        let (now, peak) = (
+            self.rates.last().copied().unwrap_or(0),
+            format!("peak {}", format::rate(self.peak())),
+        );
         let mut writer = ctx.line(label);
-        writer.put(self.symbol, self.style).skip(1).put(self.label, theme.label).skip(1).put(&format::rate(now), theme.title);
+        writer
+            .put(self.symbol, self.style)
+            .skip(1)
+            .put(self.label, theme.label)
+            .skip(1)
+            .put(&format::rate(now), theme.title);
         if writer.room() > peak.len() {
             writer.end_at(peak.len()).put(&peak, theme.label);
         }
-        area_chart::draw(ctx, chart, &along_time_axis(&self.rates, chart.width.into()), max.max(MIN_SCALE), side, self.style);
+        area_chart::draw(
+            ctx,
+            chart,
+            &along_time_axis(&self.rates, chart.width.into()),
+            max.max(MIN_SCALE),
+            side,
+            self.style,
+        );
     }
 }
 
-/// The cell for a rate of a node or of one of its peers, in bytes per second. It is empty while the rate is unknown.
+/// The cell for a rate of a node or of one of its peers, in bytes per second. It is empty while the
+/// rate is unknown.
 pub(super) fn rate(node: &Node, bytes: u64) -> String {
     if node.lacks_rates { String::new() } else { format::bytes(bytes) }
 }
@@ -81,20 +105,35 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: Option<&Node>)
     let sender = if node.is_none() { main_sender(snapshot) } else { None };
     let inside = ctx.frame(area, &title, sender.as_deref().unwrap_or("last minute"));
     let is_measuring = |node: &Node| node.is_running() && node.lacks_rates;
-    if node.map_or_else(|| !snapshot.nodes.is_empty() && snapshot.nodes.iter().all(is_measuring), is_measuring) {
+    if node.map_or_else(
+        || !snapshot.nodes.is_empty() && snapshot.nodes.iter().all(is_measuring),
+        is_measuring,
+    ) {
         return ctx.placeholder(inside, "not measured yet");
     }
 
     let samples = node.map_or(&snapshot.traffic, |node| &node.traffic);
-    let rates = |bytes: fn(&TrafficSample) -> u64| samples[samples.len().saturating_sub(SECONDS)..].iter().map(bytes).collect();
+    let rates = |bytes: fn(&TrafficSample) -> u64| {
+        samples[samples.len().saturating_sub(SECONDS)..].iter().map(bytes).collect()
+    };
     let [down, up] = ctx.glyphs.set.choose(["▼", "▲"], ["v", "^"]);
-    let received = Series { symbol: down, label: "in ", style: theme.inbound, rates: rates(|sample| sample.bytes_in) };
+    let received = Series {
+        symbol: down,
+        label: "in ",
+        style: theme.inbound,
+        rates: rates(|sample| sample.bytes_in),
+    };
     // What the nodes of a cluster send, they also receive.
     if node.is_none() && snapshot.nodes.len() > 1 && snapshot.external_peers.is_empty() {
         let all = Series { label: "all nodes", ..received };
         return all.draw(ctx, inside, all.peak(), Side::Above, inside.height >= ROOM_FOR_LABEL);
     }
-    let sent = Series { symbol: up, label: "out", style: theme.outbound, rates: rates(|sample| sample.bytes_out) };
+    let sent = Series {
+        symbol: up,
+        label: "out",
+        style: theme.outbound,
+        rates: rates(|sample| sample.bytes_out),
+    };
     let half = inside.height / 2;
     let (above, below) = layout::top(layout::bottom(inside, 2 * half).1, half);
     // One scale, so that the directions can be compared.
@@ -103,7 +142,8 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: Option<&Node>)
     sent.draw(ctx, below, max, Side::Below, half >= ROOM_FOR_LABEL);
 }
 
-/// The highest rate in the seconds of each column of the chart. Columns from before the first sample are left out.
+/// The highest rate in the seconds of each column of the chart. Columns from before the first
+/// sample are left out.
 fn along_time_axis(rates: &[u64], columns: usize) -> Vec<u64> {
     let highest = |from_right: usize| {
         let (first, end) = (from_right * SECONDS / columns, (from_right + 1) * SECONDS / columns);
@@ -121,11 +161,23 @@ mod tests {
     fn sending(rates: [[u64; 2]; 2]) -> Option<String> {
         let node = |(name, rates): (&str, [u64; 2])| Node {
             name: name.to_owned(),
-            peers: (0..2).map(|peer| Peer { name: format!("p{peer}"), rate: (0, rates[peer]), ..Peer::default() }).collect(),
-            traffic: vec![TrafficSample { bytes_out: rates.iter().sum(), ..TrafficSample::default() }],
+            peers: (0..2)
+                .map(|peer| Peer {
+                    name: format!("p{peer}"),
+                    rate: (0, rates[peer]),
+                    ..Peer::default()
+                })
+                .collect(),
+            traffic: vec![TrafficSample {
+                bytes_out: rates.iter().sum(),
+                ..TrafficSample::default()
+            }],
             ..Node::default()
         };
-        main_sender(&Snapshot { nodes: ["ann", "ben"].into_iter().zip(rates).map(node).collect(), ..Snapshot::default() })
+        main_sender(&Snapshot {
+            nodes: ["ann", "ben"].into_iter().zip(rates).map(node).collect(),
+            ..Snapshot::default()
+        })
     }
 
     #[test]
@@ -139,7 +191,11 @@ mod tests {
     #[test]
     fn columns_follow_the_time_axis() {
         let rates: Vec<u64> = (1..=30).collect();
-        assert_eq!(along_time_axis(&rates, 6), [10, 20, 30], "half a minute fills half of the columns");
+        assert_eq!(
+            along_time_axis(&rates, 6),
+            [10, 20, 30],
+            "half a minute fills half of the columns"
+        );
         assert_eq!(along_time_axis(&rates, 120).len(), 60);
     }
 }

@@ -22,18 +22,34 @@ const AMOUNT: usize = 14;
 const MIN_ROWS: u16 = 3;
 
 /// It is open if it has the focus, and otherwise a preview beside the list.
-pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock, scroll: &mut Scroll) {
+pub(crate) fn draw(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    block: &ChainBlock,
+    scroll: &mut Scroll,
+) {
     let (theme, snapshot, separator) = (ctx.theme, ctx.snapshot, ctx.glyphs.separator);
     let arrows = ctx.glyphs.set.choose("←→", "Left/Right");
     let title = format!("Block {} {}", block.height, block.id);
-    let note = if ctx.active { format!("{arrows} other blocks {separator} Esc goes back") } else { "Enter opens".to_owned() };
+    let note = if ctx.active {
+        format!("{arrows} other blocks {separator} Esc goes back")
+    } else {
+        "Enter opens".to_owned()
+    };
     let inside = ctx.frame(area, &title, &note);
     let columns = usize::from(inside.width).saturating_sub(LABEL + 2);
     let position = snapshot.chain.iter().position(|other| other.hashes.0 == block.hashes.0);
     let label = |block: &ChainBlock| format!("{} {}", block.height, block.id);
-    let parent = block.parent.and_then(|parent| snapshot.chain.get(parent)).map_or_else(|| "not listed".to_owned(), label);
-    let children: Vec<_> =
-        snapshot.chain.iter().filter(|child| position.is_some() && child.parent == position).map(label).collect();
+    let parent = block
+        .parent
+        .and_then(|parent| snapshot.chain.get(parent))
+        .map_or_else(|| "not listed".to_owned(), label);
+    let children: Vec<_> = snapshot
+        .chain
+        .iter()
+        .filter(|child| position.is_some() && child.parent == position)
+        .map(label)
+        .collect();
     let place = match block.place {
         _ if let Some(flaw) = ctx.ui.flaws.get(&block.hashes.0) => format!("invalid: {flaw}"),
         _ if block.is_secret => "secret: no honest node has seen it".to_owned(),
@@ -41,7 +57,8 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock, 
         BlockPlace::Branch(number) => format!("on branch {}", theme.branch(number).0),
         BlockPlace::Stale => "stale: on no main chain".to_owned(),
     };
-    let successors = if children.is_empty() { String::new() } else { format!(", next {}", children.join(", ")) };
+    let successors =
+        if children.is_empty() { String::new() } else { format!(", next {}", children.join(", ")) };
     let age = format::duration(block.age_at(snapshot.clock.elapsed));
     let branch_work = match block.place {
         BlockPlace::Shared => String::new(),
@@ -53,22 +70,38 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock, 
         ("parent", format!("{parent}{successors}"), theme.text),
     ];
     if !ctx.ui.is_single() {
-        let nodes = if block.tip_of.is_empty() { "no node".to_owned() } else { names(snapshot, &block.tip_of, columns) };
+        let nodes = if block.tip_of.is_empty() {
+            "no node".to_owned()
+        } else {
+            names(snapshot, &block.tip_of, columns)
+        };
         rows.push(("tip of", nodes, theme.text));
     }
     rows.extend([
-        ("work", format!("{}{branch_work}", known(block.difficulty, || work(Some(block.difficulty)))), theme.text),
+        (
+            "work",
+            format!("{}{branch_work}", known(block.difficulty, || work(Some(block.difficulty)))),
+            theme.text,
+        ),
         ("size", known(block.size, || format::bytes(block.size)), theme.text),
         ("age", format!("{age}, first seen at {}", ctx.ui.moment(block.at)), theme.text),
     ]);
     for (row, (label, value, style)) in rows.iter().enumerate() {
-        ctx.line(layout::row(inside, row)).skip(1).left(LABEL, label, theme.label).put(value, *style);
+        ctx.line(layout::row(inside, row))
+            .skip(1)
+            .left(LABEL, label, theme.label)
+            .put(value, *style);
     }
     let below = layout::top(inside, rows.len() as u16).1;
     let (spread, below) = layout::top(below, u16::from(!ctx.ui.is_single()));
     match relay(snapshot, block) {
         Some(relay) => trace::draw_spread(ctx, spread, relay, LABEL),
-        None => drop(ctx.line(spread).skip(1).left(LABEL, "reached", theme.label).put("no longer recorded", theme.text)),
+        None => drop(
+            ctx.line(spread)
+                .skip(1)
+                .left(LABEL, "reached", theme.label)
+                .put("no longer recorded", theme.text),
+        ),
     }
     let below = draw_header(ctx, below, block);
     // A gap, if there is room.
@@ -91,7 +124,8 @@ pub(crate) fn put_hash(writer: &mut LineWriter<'_>, theme: &Theme, hash: &str, c
     writer.put(zeros, theme.ok.bold()).left(columns - zeros.len(), rest, theme.text);
 }
 
-/// Draws the parts of the header that are known, as far as they leave room for some transactions. Returns the rest of the area.
+/// Draws the parts of the header that are known, as far as they leave room for some transactions.
+/// Returns the rest of the area.
 fn draw_header(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock) -> Rect {
     let (theme, is_known) = (ctx.theme, block.hashes.0 != Default::default());
     let rows = [
@@ -101,7 +135,10 @@ fn draw_header(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock) -> R
         ("parent hash", is_known.then(|| block.hashes.1.to_string()), true),
         ("Merkle root", block.header.map(|header| header.tx_root.to_string()), false),
     ];
-    let rows: Vec<_> = rows.into_iter().filter_map(|(label, text, is_hash)| Some((label, text?, is_hash))).collect();
+    let rows: Vec<_> = rows
+        .into_iter()
+        .filter_map(|(label, text, is_hash)| Some((label, text?, is_hash)))
+        .collect();
     let reserved = if block.transactions == 0 { 1 } else { MIN_ROWS };
     let room = area.height.saturating_sub(reserved);
 
@@ -113,7 +150,11 @@ fn draw_header(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock) -> R
     for (row, (label, text, is_hash)) in rows.iter().enumerate() {
         let mut writer = ctx.line(layout::row(own, row));
         let columns = writer.skip(1).left(LABEL, label, theme.label).room();
-        if *is_hash { put_hash(&mut writer, theme, text, columns) } else { _ = writer.put(text, theme.text) }
+        if *is_hash {
+            put_hash(&mut writer, theme, text, columns)
+        } else {
+            _ = writer.put(text, theme.text)
+        }
     }
     rest
 }
@@ -131,8 +172,14 @@ fn halve_hashes(rows: &[(&'static str, String, bool)]) -> Vec<(&'static str, Str
     halved
 }
 
-/// Lists payer, payee and amount of each transfer. Only the visible rows are looked at, so that thousands scroll without delay.
-fn draw_transactions(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock, scroll: &mut Scroll) {
+/// Lists payer, payee and amount of each transfer. Only the visible rows are looked at, so that
+/// thousands scroll without delay.
+fn draw_transactions(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    block: &ChainBlock,
+    scroll: &mut Scroll,
+) {
     let (theme, count) = (ctx.theme, block.transactions as usize);
     let (title, list) = layout::top(area, 1);
     let transfers = block.transfers.as_deref().unwrap_or_default();
@@ -140,7 +187,10 @@ fn draw_transactions(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock
         _ if block.size == 0 => "its payments are unknown: it is older than this run".to_owned(),
         0 => "no payments".to_owned(),
         _ if transfers.is_empty() => {
-            format!("{}, unknown in this recording", format::plural(count as u64, "payment", "payments"))
+            format!(
+                "{}, unknown in this recording",
+                format::plural(count as u64, "payment", "payments")
+            )
         }
         _ => format::plural(count as u64, "payment", "payments"),
     };
@@ -151,23 +201,46 @@ fn draw_transactions(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock
     let (header, list) = layout::top(list, u16::from(list.height > MIN_ROWS));
     let visible = scroll.visible(list.height.into(), transfers.len());
     if visible.len() < count {
-        let range = format!("{}-{}", format::exact(visible.start as u64 + 1), format::exact(visible.end as u64));
+        let range = format!(
+            "{}-{}",
+            format::exact(visible.start as u64 + 1),
+            format::exact(visible.end as u64)
+        );
         let arrows = ctx.glyphs.set.choose("↑↓", "Up/Down");
-        let rest = if visible.end == transfers.len() && count > transfers.len() { ", the others are not listed" } else { "" };
-        ctx.line(title).skip(width(&text) + 1).put(&format!(", {arrows} {range}{rest}"), theme.label);
+        let rest = if visible.end == transfers.len() && count > transfers.len() {
+            ", the others are not listed"
+        } else {
+            ""
+        };
+        ctx.line(title)
+            .skip(width(&text) + 1)
+            .put(&format!(", {arrows} {range}{rest}"), theme.label);
     }
-    let longest = ctx.snapshot.nodes.iter().map(|node| width(&node.name)).max().unwrap_or(0).clamp(8, 16);
+    let longest =
+        ctx.snapshot.nodes.iter().map(|node| width(&node.name)).max().unwrap_or(0).clamp(8, 16);
     let numbers = transfers.len().to_string().len().max(3);
     let mut writer = ctx.line(header);
     writer.skip(1).right(numbers, "#", theme.label).skip(2).left(longest + 4, "payer", theme.label);
-    writer.left(longest, "payee", theme.label).right(AMOUNT, "coins", theme.label).right(AMOUNT / 2 + 2, "fee", theme.label);
+    writer.left(longest, "payee", theme.label).right(AMOUNT, "coins", theme.label).right(
+        AMOUNT / 2 + 2,
+        "fee",
+        theme.label,
+    );
     for (at, position) in layout::rows(list, visible) {
         let Transfer { from, to, amount, fee, .. } = &transfers[position];
         let (from, to) = (ctx.snapshot.account_name(from), ctx.snapshot.account_name(to));
         let (arrow, from, to) = (ctx.glyphs.arrow, ctx.name(&from), ctx.name(&to));
         let mut writer = ctx.line(at);
         writer.skip(1).right(numbers, &(position + 1).to_string(), theme.label).skip(2);
-        writer.left(longest, from.0, from.1).skip(1).left(3, arrow, theme.label).left(longest, to.0, to.1);
-        writer.right(AMOUNT, &format::coins(*amount), theme.title).right(AMOUNT / 2 + 2, &format::coins(*fee), theme.label);
+        writer
+            .left(longest, from.0, from.1)
+            .skip(1)
+            .left(3, arrow, theme.label)
+            .left(longest, to.0, to.1);
+        writer.right(AMOUNT, &format::coins(*amount), theme.title).right(
+            AMOUNT / 2 + 2,
+            &format::coins(*fee),
+            theme.label,
+        );
     }
 }

@@ -62,17 +62,22 @@ impl<'a> Row<'a> {
     /// Draws `blocks 54 to 59, empty`.
     pub(super) fn draw_run(&self, ctx: &mut RenderContext<'_>, area: Rect) {
         let theme = ctx.theme;
-        let [first, last] = [self.oldest(), self.relay].map(|block| block.height.unwrap_or_default());
-        let remark = if Reason::of(ctx.ui, self.relay) == Some(Reason::Empty) { ", empty" } else { "" };
+        let [first, last] =
+            [self.oldest(), self.relay].map(|block| block.height.unwrap_or_default());
+        let remark =
+            if Reason::of(ctx.ui, self.relay) == Some(Reason::Empty) { ", empty" } else { "" };
 
         let rest = feed::draw_start(ctx, area, self.relay, ctx.glyphs.message, true);
-        ctx.line(rest).put(&format!("blocks {first} to {last}"), theme.title).put(remark, theme.label);
+        ctx.line(rest)
+            .put(&format!("blocks {first} to {last}"), theme.title)
+            .put(remark, theme.label);
     }
 }
 
 /// The rows of some messages, with one for each run of blocks.
 pub(super) fn fold<'a>(ui: &UiState, newest_first: &[&'a Relay]) -> Vec<Row<'a>> {
-    let messages: Vec<_> = newest_first.iter().map(|&relay| (relay, Reason::of(ui, relay))).collect();
+    let messages: Vec<_> =
+        newest_first.iter().map(|&relay| (relay, Reason::of(ui, relay))).collect();
     let mut rows = Vec::new();
     for alike in messages.chunk_by(|(_, one), (_, other)| one.is_some() && one == other) {
         // The blocks of a download arrive in any order.

@@ -42,8 +42,16 @@ impl Blocks {
             return ctx.placeholder(inside, "only the genesis block");
         }
         let (theme, elapsed) = (ctx.theme, ctx.snapshot.clock.elapsed);
-        let heights = node.blocks.iter().map(|block| block.height.to_string().len()).max().unwrap_or(0).max(6) + 1;
-        let miners = node.blocks.iter().map(|block| width(&block.miner)).max().unwrap_or(0).clamp(5, 9) + 1;
+        let heights = node
+            .blocks
+            .iter()
+            .map(|block| block.height.to_string().len())
+            .max()
+            .unwrap_or(0)
+            .max(6)
+            + 1;
+        let miners =
+            node.blocks.iter().map(|block| width(&block.miner)).max().unwrap_or(0).clamp(5, 9) + 1;
         let write_row = |writer: &mut LineWriter<'_>, cells: [&str; 7], styles: [Style; 7]| {
             writer.skip(1).right(heights, cells[0], styles[0]).skip(2).left(9, cells[1], styles[1]);
             writer.left(miners, cells[2], styles[2]).right(9, cells[3], styles[3]);
@@ -57,7 +65,11 @@ impl Blocks {
             }
         };
         let (header, list) = layout::top(inside, u16::from(Size::of(ctx.buf.area) != Size::Tiny));
-        write_row(&mut ctx.line(header), ["height", "id", "miner", "payments", "size", "age", "from"], [theme.label; 7]);
+        write_row(
+            &mut ctx.line(header),
+            ["height", "id", "miner", "payments", "size", "age", "from"],
+            [theme.label; 7],
+        );
         let (selected, visible) = self.0.visible(list.height.into(), &node.blocks, id);
         ctx.mark_cut(&visible, node.blocks.len());
         for (at, position) in layout::rows(list, visible) {
@@ -65,7 +77,10 @@ impl Blocks {
             let from = match (&block.from, block.accepted) {
                 (Some(from), _) => from.clone(),
                 (None, 0) => "mined here".to_owned(),
-                (None, accepted) => format!("mined here, reached {}", format::plural(accepted.into(), "peer", "peers")),
+                (None, accepted) => format!(
+                    "mined here, reached {}",
+                    format::plural(accepted.into(), "peer", "peers")
+                ),
             };
             let (miner, color) = ctx.name(&block.miner);
             let cells = [
@@ -78,7 +93,8 @@ impl Blocks {
                 &from,
             ];
             let source = block.from.as_ref().map_or(theme.label, |from| ctx.name_style(from));
-            let styles = [theme.title, theme.label, color, theme.text, theme.label, theme.label, source];
+            let styles =
+                [theme.title, theme.label, color, theme.text, theme.label, theme.label, source];
             write_row(&mut ctx.line(at), cells, styles);
             ctx.finish_row(at, ctx.active && position == selected, Hit::Row(position));
         }

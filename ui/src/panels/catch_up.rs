@@ -1,4 +1,5 @@
-//! What a node does to catch up: its steps, and what it waits for. If it has nothing to download, how it last caught up.
+//! What a node does to catch up: its steps, and what it waits for. If it has nothing to download,
+//! how it last caught up.
 
 use super::progress::is_syncing;
 use crate::canvas::layout::{self, Size};
@@ -14,7 +15,8 @@ use std::time::Duration;
 
 /// Rows for the sentences below the steps.
 const SENTENCE_ROWS: u16 = 2;
-/// Columns of the name of a step with its symbol, and those that the text after its bar usually needs.
+/// Columns of the name of a step with its symbol, and those that the text after its bar usually
+/// needs.
 const NAME: usize = 20;
 const RESULT: usize = 40;
 const MIN_BAR: usize = 8;
@@ -43,7 +45,11 @@ impl Step {
         }
 
         let done = height.saturating_sub(start) as f64 / target.saturating_sub(start).max(1) as f64;
-        let result = if has_begun { format!("{} of {}", exact(height.min(target)), exact(target)) } else { String::new() };
+        let result = if has_begun {
+            format!("{} of {}", exact(height.min(target)), exact(target))
+        } else {
+            String::new()
+        };
         Self { name, done, has_begun, result }
     }
 }
@@ -61,7 +67,10 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
         return draw_idle(ctx, area, node, details);
     }
 
-    let note = ctx.join([node.synced_percent().map(|percent| format!("{percent}%")), node.sync.eta.map(format::time_left)]);
+    let note = ctx.join([
+        node.synced_percent().map(|percent| format!("{percent}%")),
+        node.sync.eta.map(format::time_left),
+    ]);
     let inside = layout::inset(ctx.frame(area, "Catching up", &note));
     let steps = steps(node, details);
     let (rows, rest) = layout::top(inside, steps.len() as u16);
@@ -78,16 +87,27 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
 
 fn steps(node: &Node, details: &SyncDetails) -> Vec<Step> {
     let sync = &node.sync;
-    let peers = Step { name: "Find peers", done: 1.0, has_begun: true, result: describe_peers(node) };
+    let peers =
+        Step { name: "Find peers", done: 1.0, has_begun: true, result: describe_peers(node) };
     let mut steps = vec![peers, headers_step(node, details)];
 
     if let Some(percent) = sync.state {
         let result = format!("{percent}%");
-        steps.push(Step { name: "Download state", done: f64::from(percent) / 100.0, has_begun: true, result });
+        steps.push(Step {
+            name: "Download state",
+            done: f64::from(percent) / 100.0,
+            has_begun: true,
+            result,
+        });
     }
 
     let has_blocks = sync.headers > sync.start && sync.state.is_none() || sync.downloaded > 0;
-    steps.push(Step::up_to(node, "Download blocks", node.height.saturating_add(waiting_blocks(node)), has_blocks));
+    steps.push(Step::up_to(
+        node,
+        "Download blocks",
+        node.height.saturating_add(waiting_blocks(node)),
+        has_blocks,
+    ));
     steps.push(Step::up_to(node, "Validate blocks", node.height, has_blocks));
     steps
 }
@@ -112,19 +132,27 @@ fn headers_step(node: &Node, details: &SyncDetails) -> Step {
     step
 }
 
-/// The blocks that have arrived before one that comes earlier in the chain. The ranges may be older than the tip.
+/// The blocks that have arrived before one that comes earlier in the chain. The ranges may be older
+/// than the tip.
 fn waiting_blocks(node: &Node) -> u64 {
-    let downloaded = node.sync.ranges.iter().filter(|range| range.state == DownloadState::Downloaded);
-    downloaded.map(|range| range.last.saturating_sub(node.height.max(range.first.saturating_sub(1)))).fold(0, u64::saturating_add)
+    let downloaded =
+        node.sync.ranges.iter().filter(|range| range.state == DownloadState::Downloaded);
+    downloaded
+        .map(|range| range.last.saturating_sub(node.height.max(range.first.saturating_sub(1))))
+        .fold(0, u64::saturating_add)
 }
 
 /// `11 peers, which report block 1,912`
 fn describe_peers(node: &Node) -> String {
     let heights = || node.peers.iter().filter(|peer| peer.is_ready).map(|peer| peer.height);
-    let (Some(lowest), Some(highest)) = (heights().min(), heights().max()) else { return "no peers".to_owned() };
+    let (Some(lowest), Some(highest)) = (heights().min(), heights().max()) else {
+        return "no peers".to_owned();
+    };
     match heights().count() {
         1 => format!("1 peer, which reports block {}", exact(highest)),
-        count if highest - lowest <= LAG_BLOCKS => format!("{count} peers, which report block {}", exact(highest)),
+        count if highest - lowest <= LAG_BLOCKS => {
+            format!("{count} peers, which report block {}", exact(highest))
+        }
         count => format!("{count} peers, at blocks {} to {}", exact(lowest), exact(highest)),
     }
 }
@@ -139,13 +167,21 @@ fn draw_step(ctx: &mut RenderContext<'_>, area: Rect, step: &Step) {
 
     let bar = usize::from(area.width).saturating_sub(NAME + RESULT + 2).clamp(MIN_BAR, MAX_BAR);
     let mut writer = ctx.line(area);
-    writer.left(2, symbol, style).left(NAME - 2, step.name, name_style).bar(bar, step.done, 1.0, style, theme.border);
+    writer.left(2, symbol, style).left(NAME - 2, step.name, name_style).bar(
+        bar,
+        step.done,
+        1.0,
+        style,
+        theme.border,
+    );
     ctx.put_with_names(layout::left(area, (NAME + bar + 2) as u16).1, &step.result, theme.text);
 }
 
 /// Why the node gets no further, if it doesn't.
 fn trouble(snapshot: &Snapshot, node: &Node) -> Option<String> {
-    if let Some(reason) = node.sync_failure().map(str::to_owned).or_else(|| explain_obstacle(snapshot, node)) {
+    if let Some(reason) =
+        node.sync_failure().map(str::to_owned).or_else(|| explain_obstacle(snapshot, node))
+    {
         return Some(reason);
     }
 
@@ -165,7 +201,11 @@ fn activity(snapshot: &Snapshot, node: &Node, details: &SyncDetails) -> String {
 
     if let Some(block) = &details.awaited {
         let when = ago(snapshot, block.requested_at);
-        sentences.push(format!("Validation is waiting for block {}, requested {when} from {}.", exact(block.height), block.from));
+        sentences.push(format!(
+            "Validation is waiting for block {}, requested {when} from {}.",
+            exact(block.height),
+            block.from
+        ));
     } else if let Some(name) = &node.sync.from {
         sentences.push(format!("It has asked {name} for headers, which come before the blocks."));
     }
@@ -196,7 +236,11 @@ fn draw_idle(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, details: &Syn
     if node.sync.history > 0 {
         state += &format!(", without the first {} blocks", exact(node.sync.history));
     }
-    let peers = if node.peers.iter().any(|peer| peer.is_ready) { format!("; {}", describe_peers(node)) } else { String::new() };
+    let peers = if node.peers.iter().any(|peer| peer.is_ready) {
+        format!("; {}", describe_peers(node))
+    } else {
+        String::new()
+    };
     ctx.line(inside).left(2, symbol, style).put(&state, theme.title).put(&peers, theme.text);
 
     let (text, style) = match trouble(snapshot, node) {
@@ -209,5 +253,10 @@ fn draw_idle(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, details: &Syn
 
 fn describe_last(snapshot: &Snapshot, details: &SyncDetails) -> String {
     let Some(last) = &details.last else { return "No catch-up so far".to_owned() };
-    format!("Last caught up {}: {} blocks in {}", ago(snapshot, last.ended_at), exact(last.blocks), format::millis(last.took))
+    format!(
+        "Last caught up {}: {} blocks in {}",
+        ago(snapshot, last.ended_at),
+        exact(last.blocks),
+        format::millis(last.took)
+    )
 }

@@ -76,16 +76,21 @@ pub(crate) struct Chain {
 }
 
 impl Chain {
-    /// The matching blocks with their positions. If the view shows one node, those of its main chain.
+    /// The matching blocks with their positions. If the view shows one node, those of its main
+    /// chain.
     fn matching<'a>(&self, ui: &'a UiState) -> Vec<(usize, &'a ChainBlock)> {
         let snapshot = &ui.snapshot;
         let matches = |block: &ChainBlock| {
             [&block.id, &block.miner].into_iter().any(|text| contains(text, &self.filter))
                 || contains(&block.height.to_string(), &self.filter)
         };
-        let main_chain = ui.selected_node().filter(|_| ui.here().one_node).map(|node| main_chain(snapshot, node));
+        let main_chain = ui
+            .selected_node()
+            .filter(|_| ui.here().one_node)
+            .map(|node| main_chain(snapshot, node));
         let is_shown = |(position, block): &(usize, &ChainBlock)| {
-            main_chain.as_ref().is_none_or(|chain| chain[*position]) && (self.filter.is_empty() || matches(block))
+            main_chain.as_ref().is_none_or(|chain| chain[*position])
+                && (self.filter.is_empty() || matches(block))
         };
         snapshot.chain.iter().enumerate().rev().filter(is_shown).collect()
     }
@@ -116,8 +121,10 @@ impl Chain {
         let rows = area.height.saturating_sub(Size::of(ctx.buf.area).border_rows() + header_height);
         let (selected, visible) = self.cursor.visible(rows.into(), &matching, id);
 
-        let note = ctx
-            .join([ctx.ui.shown_node().map(|node| format!("chain of {}", snapshot.node_name(node))), filter_note(&self.filter)]);
+        let note = ctx.join([
+            ctx.ui.shown_node().map(|node| format!("chain of {}", snapshot.node_name(node))),
+            filter_note(&self.filter),
+        ]);
         let inside = ctx.frame(area, "Blocks", &note);
         ctx.mark_cut(&visible, matching.len());
         if matching.is_empty() {
@@ -155,7 +162,11 @@ impl Chain {
         for (at, index) in layout::rows(list, visible) {
             let (position, block) = matching[index];
             let (symbol, style) = marker(position);
-            let style = if block.place == BlockPlace::Shared { ctx.name_style(&block.miner) } else { style };
+            let style = if block.place == BlockPlace::Shared {
+                ctx.name_style(&block.miner)
+            } else {
+                style
+            };
             let lines = &graph[blocks.len() - 1 - position];
             let cells = cells(ctx, block, columns[TIPS].width);
             let mut writer = ctx.line(at);
@@ -163,7 +174,9 @@ impl Chain {
             for column in 0..graph_width {
                 match lines.cells.get(column) {
                     _ if column == lines.column => writer.put(symbol, style),
-                    Some((line, item)) if has_lines => writer.put(line.symbol(set), marker(*item).1),
+                    Some((line, item)) if has_lines => {
+                        writer.put(line.symbol(set), marker(*item).1)
+                    }
                     _ => writer.skip(1),
                 };
             }
@@ -176,32 +189,48 @@ impl Chain {
 /// Position of the column with the nodes.
 const TIPS: usize = 7;
 
-/// Returns a function for the cells of a block. Their columns have room for those of all blocks. Its last argument is the width of
-/// the last column.
-fn cells<'a>(blocks: &'a [ChainBlock]) -> impl Fn(&RenderContext<'_>, &'a ChainBlock, usize) -> [Cell<'a>; 8] {
+/// Returns a function for the cells of a block. Their columns have room for those of all blocks.
+/// Its last argument is the width of the last column.
+fn cells<'a>(
+    blocks: &'a [ChainBlock],
+) -> impl Fn(&RenderContext<'_>, &'a ChainBlock, usize) -> [Cell<'a>; 8] {
     let heights = blocks.last().map_or(0, |block| block.height.to_string().len()).max(6) + 1;
     let miners = blocks.iter().map(|block| width(&block.miner)).max().unwrap_or(0).clamp(5, 9) + 1;
-    let works = blocks.iter().map(|block| work(Some(block.difficulty)).len()).max().unwrap_or(0).max(4) + 1;
+    let works =
+        blocks.iter().map(|block| work(Some(block.difficulty)).len()).max().unwrap_or(0).max(4) + 1;
     move |ctx, block, columns| {
         let theme = ctx.theme;
         let (text, title, tips) = match block.place {
-            BlockPlace::Stale => (theme.label, theme.label, ctx.ui.stale_or_invalid(block).to_owned()),
-            _ => (theme.text, theme.title, names(ctx.snapshot, &block.tip_of, columns.saturating_sub(3))),
+            BlockPlace::Stale => {
+                (theme.label, theme.label, ctx.ui.stale_or_invalid(block).to_owned())
+            }
+            _ => (
+                theme.text,
+                theme.title,
+                names(ctx.snapshot, &block.tip_of, columns.saturating_sub(3)),
+            ),
         };
         let (miner, color) = ctx.short_name(&block.miner, miners - 1);
-        let id_style = if let BlockPlace::Branch(number) = block.place { theme.branch(number).1 } else { theme.label };
+        let id_style = if let BlockPlace::Branch(number) = block.place {
+            theme.branch(number).1
+        } else {
+            theme.label
+        };
         let transactions = known(block.size, || format::count(block.transactions.into()));
         let size = known(block.size, || format::bytes(block.size));
         let age = format::duration(block.age_at(ctx.snapshot.clock.elapsed));
         [
             Column::number(0, "height", heights).cell(block.height.to_string(), title),
             Column::text(0, " id", 10).cell(format!(" {}", block.id), id_style),
-            Column::text(2, "miner", miners).cell(miner, if block.place == BlockPlace::Stale { text } else { color }),
-            Column::number(3, "work", works).cell(known(block.difficulty, || work(Some(block.difficulty))), text),
+            Column::text(2, "miner", miners)
+                .cell(miner, if block.place == BlockPlace::Stale { text } else { color }),
+            Column::number(3, "work", works)
+                .cell(known(block.difficulty, || work(Some(block.difficulty))), text),
             Column::number(5, "payments", 9).cell(transactions, text),
             Column::number(6, "size", format::BYTES_WIDTH + 1).cell(size, theme.label),
             Column::number(4, "age", format::DURATION_WIDTH + 1).cell(age, theme.label),
-            Column::text(1, "  tip of", if ctx.ui.is_single() { 0 } else { 15 }).cell(format!("  {tips}"), text),
+            Column::text(1, "  tip of", if ctx.ui.is_single() { 0 } else { 15 })
+                .cell(format!("  {tips}"), text),
         ]
     }
 }
@@ -238,10 +267,15 @@ pub(crate) fn draw_tips(ctx: &mut RenderContext<'_>, area: Rect, scroll: &mut Sc
         (None, 0) => "one chain".to_owned(),
         (None, count) => format!("{count} branches"),
     };
-    let heaviest = heaviest_branch(snapshot).map(|branch| format!("{} has more work", theme.branch(branch).0));
+    let heaviest =
+        heaviest_branch(snapshot).map(|branch| format!("{} has more work", theme.branch(branch).0));
     let all = ctx.join([heaviest.clone(), Some(note.clone())]);
     // The header also shows the fork.
-    let note = if width(&all) + " Tips    ".len() <= area.width.into() { all } else { heaviest.unwrap_or(note) };
+    let note = if width(&all) + " Tips    ".len() <= area.width.into() {
+        all
+    } else {
+        heaviest.unwrap_or(note)
+    };
     let inside = ctx.frame(area, "Tips", &note);
     let tips = tips(snapshot);
     if tips.is_empty() {
@@ -253,9 +287,15 @@ pub(crate) fn draw_tips(ctx: &mut RenderContext<'_>, area: Rect, scroll: &mut Sc
         _ => String::new(),
     };
     let works: Vec<String> = tips.iter().map(branch_work).collect();
-    let columns = works.iter().map(String::len).filter(|columns| *columns > 0).max().map_or(0, |columns| columns.max(4));
+    let columns = works
+        .iter()
+        .map(String::len)
+        .filter(|columns| *columns > 0)
+        .max()
+        .map_or(0, |columns| columns.max(4));
     let (title, gap) = if columns > 0 { ("work", 2) } else { ("", 0) };
-    let heights = tips.iter().map(|tip| tip.height.to_string().len()).max().unwrap_or(0).max("height".len());
+    let heights =
+        tips.iter().map(|tip| tip.height.to_string().len()).max().unwrap_or(0).max("height".len());
     let inside = ctx.column_titles(
         inside,
         tips.len(),
@@ -268,7 +308,12 @@ pub(crate) fn draw_tips(ctx: &mut RenderContext<'_>, area: Rect, scroll: &mut Sc
         let tip = tips[position];
         let (symbol, style) = marker(theme, ctx.glyphs.set, tip.place);
         let mut writer = ctx.line(at);
-        writer.skip(1).put(symbol, style).skip(1).right(heights, &tip.height.to_string(), theme.title).skip(1);
+        writer
+            .skip(1)
+            .put(symbol, style)
+            .skip(1)
+            .right(heights, &tip.height.to_string(), theme.title)
+            .skip(1);
         writer.left(9, &tip.id, style).right(columns, &works[position], theme.title).skip(gap);
         let room = writer.room();
         let names = names(snapshot, &tip.tip_of, room.saturating_sub(1));
@@ -278,7 +323,10 @@ pub(crate) fn draw_tips(ctx: &mut RenderContext<'_>, area: Rect, scroll: &mut Sc
 
 /// The blocks that are tips: by branch, and then those on a common chain.
 pub(crate) fn tips(snapshot: &Snapshot) -> Vec<&ChainBlock> {
-    let mut tips: Vec<_> = snapshot.chain.iter().rev().filter(|block| !block.tip_of.is_empty()).collect();
-    tips.shared_sort_by_key(|tip| if let BlockPlace::Branch(number) = tip.place { number.into() } else { u16::MAX });
+    let mut tips: Vec<_> =
+        snapshot.chain.iter().rev().filter(|block| !block.tip_of.is_empty()).collect();
+    tips.shared_sort_by_key(|tip| {
+        if let BlockPlace::Branch(number) = tip.place { number.into() } else { u16::MAX }
+    });
     tips
 }

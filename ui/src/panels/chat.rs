@@ -1,4 +1,5 @@
-//! The rumors of a single node as a chat: the last ones, oldest first, then the line for the next one, and a rule.
+//! The rumors of a single node as a chat: the last ones, oldest first, then the line for the next
+//! one, and a rule.
 
 use super::feed;
 use super::rumors::{self, RumorRow};
@@ -13,7 +14,8 @@ use rumormill_scenario::values::format;
 
 /// Rows for rumors in a panel of the usual height. A taller one gives them a third of its rows.
 const USUAL_ROWS: usize = 6;
-/// Columns of the longest name that the others are padded to, so that one long name doesn't take the room of all texts.
+/// Columns of the longest name that the others are padded to, so that one long name doesn't take
+/// the room of all texts.
 const MAX_PADDED_NAME: usize = 16;
 /// Rows of a panel from which it can spare one for the rule while the user doesn't type.
 const ROOM_FOR_RULE: u16 = 7;
@@ -25,7 +27,8 @@ struct Entry<'a> {
     height: u16,
 }
 
-/// The upper part of the panel with the relayed messages. It is empty until there is a rumor, or the user begins one.
+/// The upper part of the panel with the relayed messages. It is empty until there is a rumor, or
+/// the user begins one.
 #[derive(Default)]
 pub(super) struct Chat<'a> {
     /// Oldest first.
@@ -48,12 +51,16 @@ impl<'a> Chat<'a> {
         let mut demands = Vec::new();
         for relay in newest_first {
             let row = RumorRow::in_chat(ctx, relay, room, names);
-            demands.push(Demand { sender: ctx.ui.rumor_sender(relay).unwrap_or_default(), rows: row.height() });
+            demands.push(Demand {
+                sender: ctx.ui.rumor_sender(relay).unwrap_or_default(),
+                rows: row.height(),
+            });
             rows.push(row);
         }
 
         let line = ctx.rumor_line;
-        let has_rule = line.is_some() || (!newest_first.is_empty() && inside.height >= ROOM_FOR_RULE);
+        let has_rule =
+            line.is_some() || (!newest_first.is_empty() && inside.height >= ROOM_FOR_RULE);
         let free = inside.height.saturating_sub(u16::from(line.is_some()) + u16::from(has_rule));
         let heights = share_rows(&demands, rows_for_rumors(free.into(), ctx.ui.here().enlarged));
 
@@ -69,7 +76,12 @@ impl<'a> Chat<'a> {
 
     /// Where to find the rumors that have no room, so that they don't look lost.
     pub(super) fn note(&self) -> Option<String> {
-        (self.hidden > 0).then(|| format!("{} in Messages", format::plural(self.hidden as u64, "more rumor", "more rumors")))
+        (self.hidden > 0).then(|| {
+            format!(
+                "{} in Messages",
+                format::plural(self.hidden as u64, "more rumor", "more rumors")
+            )
+        })
     }
 
     /// The [keys](Relay::key) of the shown rumors, from the top down.
@@ -113,7 +125,11 @@ fn draw_line(ctx: &mut RenderContext<'_>, row: Rect, line: &InputLine) {
     let theme = ctx.theme;
     let prompt = ctx.glyphs.set.choose("› ", "> ");
     let length = line.text().trim().chars().count();
-    let warning = if length > MAX_LENGTH { format!(" {length}/{MAX_LENGTH} characters") } else { String::new() };
+    let warning = if length > MAX_LENGTH {
+        format!(" {length}/{MAX_LENGTH} characters")
+    } else {
+        String::new()
+    };
 
     let mut writer = ctx.line(layout::inset(row));
     let columns = writer.put(prompt, theme.ok).room().saturating_sub(width(&warning));
@@ -127,7 +143,8 @@ fn draw_line(ctx: &mut RenderContext<'_>, row: Rect, line: &InputLine) {
     }
 }
 
-/// How many of the `free` rows of a panel the rumors may take. The other messages keep at least about a third.
+/// How many of the `free` rows of a panel the rumors may take. The other messages keep at least
+/// about a third.
 fn rows_for_rumors(free: usize, is_enlarged: bool) -> usize {
     let most = free - (free + 1) / 3;
     if is_enlarged { most } else { most.min(USUAL_ROWS.max(free / 3)) }
@@ -139,8 +156,8 @@ struct Demand<'a> {
     rows: usize,
 }
 
-/// The rows that each rumor gets of `total`. Newer rumors come first, but no sender gets the last third while another one needs it,
-/// so that a flood doesn't hide the others.
+/// The rows that each rumor gets of `total`. Newer rumors come first, but no sender gets the last
+/// third while another one needs it, so that a flood doesn't hide the others.
 fn share_rows(newest_first: &[Demand<'_>], total: usize) -> Vec<usize> {
     let fair_share = total - total.div_ceil(3);
     let mut heights = vec![0; newest_first.len()];
@@ -148,7 +165,10 @@ fn share_rows(newest_first: &[Demand<'_>], total: usize) -> Vec<usize> {
 
     for limit in [fair_share, total] {
         for (position, demand) in newest_first.iter().enumerate() {
-            let of_sender = newest_first.iter().zip(&heights).filter(|(other, _)| other.sender == demand.sender);
+            let of_sender = newest_first
+                .iter()
+                .zip(&heights)
+                .filter(|(other, _)| other.sender == demand.sender);
             let taken: usize = of_sender.map(|(_, height)| height).sum();
             let granted = (demand.rows - heights[position]).min(limit - taken).min(free);
             heights[position] += granted;
@@ -163,7 +183,8 @@ mod tests {
     use super::*;
 
     fn shares(newest_first: &[(&str, usize)], total: usize) -> Vec<usize> {
-        let demands: Vec<_> = newest_first.iter().map(|&(sender, rows)| Demand { sender, rows }).collect();
+        let demands: Vec<_> =
+            newest_first.iter().map(|&(sender, rows)| Demand { sender, rows }).collect();
         share_rows(&demands, total)
     }
 
@@ -176,6 +197,9 @@ mod tests {
     #[test]
     fn one_sender_gets_all_rows_only_if_nobody_else_needs_them() {
         assert_eq!(shares(&[("eve", 2), ("eve", 2), ("eve", 2)], 6), [2, 2, 2]);
-        assert_eq!(shares(&[("eve", 2), ("eve", 2), ("eve", 2), ("ann", 1), ("ben", 1)], 6), [2, 2, 0, 1, 1]);
+        assert_eq!(
+            shares(&[("eve", 2), ("eve", 2), ("eve", 2), ("ann", 1), ("ben", 1)], 6),
+            [2, 2, 0, 1, 1]
+        );
     }
 }

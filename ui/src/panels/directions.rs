@@ -14,10 +14,12 @@ use std::time::Duration;
 const INDENT: usize = 3;
 /// Columns between a text and what to type.
 const GAP: usize = 2;
-/// Ends a row whose command goes on in the next one, so that a shell reads both as one. On Windows, that is PowerShell.
+/// Ends a row whose command goes on in the next one, so that a shell reads both as one. On Windows,
+/// that is PowerShell.
 const CONTINUATION: &str = if cfg!(windows) { " `" } else { " \\" };
 /// Explains the options of a friend's command. It fits into one row of the smallest screen.
-const FRIEND_NOTE: &str = "--listen lets others on your network connect too. --name NAME is optional.";
+const FRIEND_NOTE: &str =
+    "--listen lets others on your network connect too. --name NAME is optional.";
 /// How long to wait for a peer that has gone offline or was dropped, before suggesting another.
 const PATIENCE: Duration = Duration::from_secs(60);
 
@@ -36,7 +38,8 @@ impl Advice {
 /// Says how to get a first peer, below room for the `listed` rows. Returns the area for these.
 pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, listed: usize) -> Rect {
     let lines = fit(advice(ctx, node), area);
-    // The first peer that is missing matters more than the advice, and the advice more than the others.
+    // The first peer that is missing matters more than the advice, and the advice more than the
+    // others.
     let room = area.height.saturating_sub(rows(lines.len(), 0)).max(1);
     let (list, rest) = layout::top(area, rows(listed, 0).min(room));
 
@@ -45,12 +48,14 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, listed:
     list
 }
 
-/// The rows that a node without peers needs in an area of this width, for the advice and the first peer that is missing.
+/// The rows that a node without peers needs in an area of this width, for the advice and the first
+/// peer that is missing.
 pub(crate) fn height(ctx: &RenderContext<'_>, area: Rect, node: &Node) -> usize {
     fit(advice(ctx, node), area).len() + node.absent_peers.len().min(1)
 }
 
-/// Shows the command for further friends and then its note, as far as the `listed` rows and their header leave room for them.
+/// Shows the command for further friends and then its note, as far as the `listed` rows and their
+/// header leave room for them.
 pub(super) fn draw_invitation(ctx: &mut RenderContext<'_>, area: Rect, listed: usize) {
     let room = usize::from(area.height).saturating_sub(listed + 1);
     let mut lines = Vec::new();
@@ -64,7 +69,8 @@ pub(super) fn draw_invitation(ctx: &mut RenderContext<'_>, area: Rect, listed: u
     draw_lines(ctx, layout::bottom(area, rows(lines.len(), 0)).1, &lines);
 }
 
-/// Aligns the commands where there is room. One that is too long gets rows of its own, because it is useless without its end.
+/// Aligns the commands where there is room. One that is too long gets rows of its own, because it
+/// is useless without its end.
 fn fit(advice: Vec<Advice>, area: Rect) -> Vec<Advice> {
     let columns = usize::from(area.width).saturating_sub(INDENT);
     let labeled = advice.iter().filter(|advice| !advice.typed.is_empty());
@@ -75,7 +81,9 @@ fn fit(advice: Vec<Advice>, area: Rect) -> Vec<Advice> {
         let starts = [aligned, width(&text) + GAP];
         if typed.is_empty() {
             lines.push(Advice { text, typed });
-        } else if let Some(start) = starts.into_iter().find(|start| start + width(&typed) <= columns) {
+        } else if let Some(start) =
+            starts.into_iter().find(|start| start + width(&typed) <= columns)
+        {
             lines.push(Advice { text: format!("{text:start$}"), typed });
         } else {
             lines.push(Advice::new(&text, ""));
@@ -97,7 +105,10 @@ fn command_rows(command: &str, columns: usize) -> Vec<String> {
 fn draw_lines(ctx: &mut RenderContext<'_>, area: Rect, lines: &[Advice]) {
     let theme = ctx.theme;
     for (row, Advice { text, typed }) in lines.iter().enumerate() {
-        ctx.line(layout::row(area, row)).skip(INDENT).put(text, theme.text).put(typed, theme.accent.bold());
+        ctx.line(layout::row(area, row))
+            .skip(INDENT)
+            .put(text, theme.text)
+            .put(typed, theme.accent.bold());
     }
 }
 
@@ -115,7 +126,10 @@ fn advice(ctx: &RenderContext<'_>, node: &Node) -> Vec<Advice> {
         let arguments = dial_arguments(SocketAddr::new(ip, own.port()));
         advice.push(Advice::new("Start a peer in another terminal:", &command(ctx, &arguments)));
         if own.ip().is_loopback() {
-            advice.push(Advice::new("For friends on other machines:", "restart with --listen 0.0.0.0"));
+            advice.push(Advice::new(
+                "For friends on other machines:",
+                "restart with --listen 0.0.0.0",
+            ));
         }
     }
     advice.extend(press(ctx, Action::Connect, "Or connect to a running node:"));
@@ -127,23 +141,35 @@ fn advice(ctx: &RenderContext<'_>, node: &Node) -> Vec<Advice> {
 fn press(ctx: &RenderContext<'_>, action: Action, text: &str) -> Option<Advice> {
     let key = ctx.key_label(action)?;
     // In an open line, the key would only be a letter.
-    let keys = if ctx.rumor_line.is_some() { format!("press Esc, then {key}") } else { format!("press {key}") };
+    let keys = if ctx.rumor_line.is_some() {
+        format!("press Esc, then {key}")
+    } else {
+        format!("press {key}")
+    };
     Some(Advice::new(text, &keys))
 }
 
 /// Why starting another node wouldn't help.
 fn obstacle(ctx: &RenderContext<'_>, node: &Node) -> Option<&'static str> {
-    if matches!(ctx.condition(node), Condition::Connecting | Condition::NoAnswer | Condition::Unreachable) {
+    if matches!(
+        ctx.condition(node),
+        Condition::Connecting | Condition::NoAnswer | Condition::Unreachable
+    ) {
         Some("The node hasn't answered.")
     } else if !node.is_running() {
         Some("The node is not running.")
     } else if ctx.snapshot.is_offline() {
         Some("You are offline.")
-    } else if !ctx.ui.host.can(Capability::NodeRequests) || !ctx.ui.is_single() || node.adversary.is_some() {
+    } else if !ctx.ui.host.can(Capability::NodeRequests)
+        || !ctx.ui.is_single()
+        || node.adversary.is_some()
+    {
         Some("No peer is connected.")
     } else if !node.bans.is_empty() || node.absent_peers.iter().any(|peer| peer.has_banned_node()) {
         Some("The nodes reconnect a few seconds after the ban ends.")
-    } else if missing_node(ctx, node).is_none() && node.absent_peers.iter().any(|peer| may_return(ctx, node, peer)) {
+    } else if missing_node(ctx, node).is_none()
+        && node.absent_peers.iter().any(|peer| may_return(ctx, node, peer))
+    {
         Some("Waiting for your peers to return.")
     } else {
         None
@@ -152,7 +178,9 @@ fn obstacle(ctx: &RenderContext<'_>, node: &Node) -> Option<&'static str> {
 
 fn may_return(ctx: &RenderContext<'_>, node: &Node, peer: &AbsentPeer) -> bool {
     // A practice peer leaves only when the user has removed it.
-    if peer.ended_by == Some(EndedBy::Peer) && peer.last_seen.as_ref().is_some_and(|seen| seen.is_practice_peer_of(node)) {
+    if peer.ended_by == Some(EndedBy::Peer)
+        && peer.last_seen.as_ref().is_some_and(|seen| seen.is_practice_peer_of(node))
+    {
         return false;
     }
 
@@ -160,7 +188,8 @@ fn may_return(ctx: &RenderContext<'_>, node: &Node, peer: &AbsentPeer) -> bool {
     is_recent && peer.last_seen.is_some() && !peer.is_not_answering()
 }
 
-/// A node that the user has named, and that doesn't answer. The other addresses are only those of earlier peers.
+/// A node that the user has named, and that doesn't answer. The other addresses are only those of
+/// earlier peers.
 fn missing_node(ctx: &RenderContext<'_>, node: &Node) -> Option<SocketAddr> {
     let silent = node.absent_peers.iter().filter(|peer| peer.is_not_answering());
     let mut addresses = silent.filter_map(|peer| peer.address.parse::<SocketAddr>().ok());
@@ -171,11 +200,18 @@ fn start_missing(ctx: &RenderContext<'_>, address: SocketAddr) -> Advice {
     let ip = address.ip();
     let port = address.port();
     if ip.is_loopback() {
-        let listen = if ip == Ipv4Addr::LOCALHOST { String::new() } else { format!(" --listen {ip}") };
-        return Advice::new(&format!("Start :{port} in another terminal:"), &command(ctx, &format!("{port}{listen}")));
+        let listen =
+            if ip == Ipv4Addr::LOCALHOST { String::new() } else { format!(" --listen {ip}") };
+        return Advice::new(
+            &format!("Start :{port} in another terminal:"),
+            &command(ctx, &format!("{port}{listen}")),
+        );
     }
 
-    Advice::new(&format!("Start it on {ip} with:"), &command(ctx, &format!("{port} {}", listen_option(ip))))
+    Advice::new(
+        &format!("Start it on {ip} with:"),
+        &command(ctx, &format!("{port} {}", listen_option(ip))),
+    )
 }
 
 /// The command for a friend and its note, or nothing if other machines can't dial the node.

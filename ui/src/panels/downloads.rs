@@ -53,18 +53,29 @@ impl<'a> Map<'a> {
         let details = ctx.ui.sync_details.get(&node.index);
         if is_catching_up(node) {
             let senders = details.map(|details| &*details.senders);
-            let map =
-                Self { first: sync.start.saturating_add(1), last: sync.target, tip: node.height, ranges: &sync.ranges, senders };
+            let map = Self {
+                first: sync.start.saturating_add(1),
+                last: sync.target,
+                tip: node.height,
+                ranges: &sync.ranges,
+                senders,
+            };
             return (sync.target > node.height).then_some(map);
         }
 
         let finished = details?.last.as_ref()?;
         let (start, end) = finished.heights;
-        (end > start).then(|| Self { first: start + 1, last: end, tip: end, ranges: &[], senders: Some(&finished.senders) })
+        (end > start).then(|| Self {
+            first: start + 1,
+            last: end,
+            tip: end,
+            ranges: &[],
+            senders: Some(&finished.senders),
+        })
     }
 
-    /// The state of the blocks from `first` to `last` together. Blocks that are being downloaded matter most, because there are
-    /// few of them.
+    /// The state of the blocks from `first` to `last` together. Blocks that are being downloaded
+    /// matter most, because there are few of them.
     fn state(&self, first: u64, last: u64) -> BlockState {
         // The ranges may be older than the tip.
         let first = first.max(self.tip.saturating_add(1));
@@ -75,8 +86,14 @@ impl<'a> Map<'a> {
         let (mut requested, mut downloaded) = (0_u64, 0_u64);
         let start = self.ranges.partition_point(|range| range.last < first);
         for range in self.ranges[start..].iter().take_while(|range| range.first <= last) {
-            let sum = if range.state == DownloadState::Requested { &mut requested } else { &mut downloaded };
-            *sum = sum.saturating_add(range.last.min(last).saturating_sub(range.first.max(first))).saturating_add(1);
+            let sum = if range.state == DownloadState::Requested {
+                &mut requested
+            } else {
+                &mut downloaded
+            };
+            *sum = sum
+                .saturating_add(range.last.min(last).saturating_sub(range.first.max(first)))
+                .saturating_add(1);
         }
         match (requested, downloaded) {
             (0, 0) => BlockState::Missing,
@@ -104,10 +121,14 @@ impl<'a> Map<'a> {
         let blocks = self.last.saturating_sub(self.first).saturating_add(1);
         let scale = round_up(blocks.div_ceil(columns * u64::from(grid.height.max(1))));
 
-        let mut starts = (self.first..=self.last).step_by(usize::try_from(scale).unwrap_or(usize::MAX)).peekable();
+        let mut starts = (self.first..=self.last)
+            .step_by(usize::try_from(scale).unwrap_or(usize::MAX))
+            .peekable();
         for row in 0..usize::from(grid.height) {
             let Some(&height) = starts.peek() else { break };
-            let symbol = |first: u64| self.symbol(ctx, first, first.saturating_add(scale - 1).min(self.last));
+            let symbol = |first: u64| {
+                self.symbol(ctx, first, first.saturating_add(scale - 1).min(self.last))
+            };
             let symbols: Vec<_> = starts.by_ref().take(columns as usize).map(symbol).collect();
 
             let label = ctx.theme.label;
@@ -122,7 +143,8 @@ impl<'a> Map<'a> {
 
     fn draw_legend(&self, ctx: &mut RenderContext<'_>, area: Rect, scale: u64) {
         let theme = ctx.theme;
-        let states = if self.tip < self.last { &BlockState::ALL[..] } else { &[BlockState::Validated] };
+        let states =
+            if self.tip < self.last { &BlockState::ALL[..] } else { &[BlockState::Validated] };
         let gap = if area.width < ROOMY_LEGEND { 1 } else { 2 };
         let mut writer = ctx.line(area);
         for state in states {
@@ -139,7 +161,8 @@ impl<'a> Map<'a> {
     }
 }
 
-/// The next number with a single digit and zeros, so that the map doesn't shift whenever the chain grows.
+/// The next number with a single digit and zeros, so that the map doesn't shift whenever the chain
+/// grows.
 fn round_up(scale: u64) -> u64 {
     let unit = 10_u64.pow(scale.max(1).ilog10());
     scale.max(1).div_ceil(unit).saturating_mul(unit)

@@ -12,7 +12,8 @@ use rumormill_scenario::state::model::{EventGroup, RecentEvent, Time};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// A crash has the time of the node's last sign of life, which can be this much older than its last lines.
+/// A crash has the time of the node's last sign of life, which can be this much older than its last
+/// lines.
 const LAST_SIGN_OF_LIFE: Duration = Duration::from_secs(2);
 /// Columns by which a part is indented.
 const INDENT: usize = 2;
@@ -47,10 +48,15 @@ struct Key {
 }
 
 fn key(row: &Row<'_>) -> Key {
-    Key { since: row.event.since, first_node: row.event.nodes.first().copied(), is_part: row.is_part }
+    Key {
+        since: row.event.since,
+        first_node: row.event.nodes.first().copied(),
+        is_part: row.is_part,
+    }
 }
 
-/// The events of the run, or those that the shown node takes part in. A program that gives only snapshots has them ungrouped.
+/// The events of the run, or those that the shown node takes part in. A program that gives only
+/// snapshots has them ungrouped.
 fn matching(ui: &UiState) -> Vec<Row<'_>> {
     let node = ui.shown_node();
     let mut rows: Vec<Row<'_>> = match ui.past() {
@@ -65,17 +71,22 @@ fn matching(ui: &UiState) -> Vec<Row<'_>> {
     };
 
     if let Some(node) = node {
-        let takes_part = |event: &RecentEvent| event.nodes.is_empty() || event.nodes.contains(&node);
+        let takes_part =
+            |event: &RecentEvent| event.nodes.is_empty() || event.nodes.contains(&node);
         rows.retain(|row| takes_part(row.event) || row.parts.iter().any(|part| takes_part(part)));
     }
     rows
 }
 
-/// Whether the log reaches back to an event. Of earlier runs, it has only the last lines before a crash.
+/// Whether the log reaches back to an event. Of earlier runs, it has only the last lines before a
+/// crash.
 fn is_logged(ui: &UiState, event: &RecentEvent) -> bool {
     let Some(origin) = ui.snapshot.clock.origin else { return true };
     let reach = ui.snapshot.logs.first().and_then(|line| line.before_start);
-    event.time >= origin || reach.is_some_and(|reach| origin.since(event.time) <= reach.saturating_add(LAST_SIGN_OF_LIFE))
+    event.time >= origin
+        || reach.is_some_and(|reach| {
+            origin.since(event.time) <= reach.saturating_add(LAST_SIGN_OF_LIFE)
+        })
 }
 
 /// The last line has all the rest, so that it ends with an ellipsis when it is drawn.
@@ -102,7 +113,9 @@ impl Events {
         for row in matching(ui) {
             rows.push(row);
             if self.opened == Some(key(&row)) {
-                rows.extend(row.parts.iter().map(|part| Row { is_part: true, ..Row::without_parts(part) }));
+                rows.extend(
+                    row.parts.iter().map(|part| Row { is_part: true, ..Row::without_parts(part) }),
+                );
             }
         }
         rows
@@ -125,8 +138,8 @@ impl Events {
         self.cursor.step(by, &self.rows(ui), key);
     }
 
-    /// Shows or hides the parts of the selected event. Without any, opens its reorg, or else the log of the node that has reported
-    /// it, at its time.
+    /// Shows or hides the parts of the selected event. Without any, opens its reorg, or else the
+    /// log of the node that has reported it, at its time.
     pub(crate) fn open(&mut self, ui: &UiState) -> Outcome {
         let Some(row) = self.selected_row(ui) else { return Outcome::Nothing };
         if !row.parts.is_empty() {
@@ -141,30 +154,40 @@ impl Events {
             return Outcome::Open(Screen::Reorg(reorg));
         }
         if !is_logged(ui, &event) {
-            return Outcome::Rejected("that was in an earlier run: see the logs in the node's data directory".to_owned());
+            return Outcome::Rejected(
+                "that was in an earlier run: see the logs in the node's data directory".to_owned(),
+            );
         }
         Outcome::Open(Screen::LogAt { node: event.reporter, at: event.at })
     }
 
-    /// The newest events get more rows if they need them, as long as three events remain visible. Two are enough for a single node,
-    /// whose user has to read why their coins are gone.
+    /// The newest events get more rows if they need them, as long as three events remain visible.
+    /// Two are enough for a single node, whose user has to read why their coins are gone.
     pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
         let theme = ctx.theme;
         let events = self.rows(ctx.ui);
         let size = Size::of(ctx.buf.area);
         let rows = usize::from(area.height.saturating_sub(size.border_rows()));
         let (selected, visible) = self.cursor.visible(rows, &events, key);
-        let time =
-            events[visible.clone()].last().map_or(0, |oldest| ctx.ui.event_time(oldest.event).len()).max(ctx.time_columns());
-        let columns = usize::from(area.width).saturating_sub(time + if size == Size::Full { 6 } else { 4 });
+        let time = events[visible.clone()]
+            .last()
+            .map_or(0, |oldest| ctx.ui.event_time(oldest.event).len())
+            .max(ctx.time_columns());
+        let columns =
+            usize::from(area.width).saturating_sub(time + if size == Size::Full { 6 } else { 4 });
         let fewest = if ctx.snapshot.is_own_node() { 2 } else { 3 };
         let needed = (selected + 1).saturating_sub(visible.start).max(events.len().min(fewest));
         let mut spare_rows = rows.saturating_sub(needed);
 
         let is_incomplete = ctx.snapshot.nodes.iter().any(|node| node.lacks_history);
-        let has_parts =
-            ctx.active && events.get(selected).is_some_and(|row| !row.parts.is_empty() && self.opened != Some(key(row)));
-        let parts = ctx.key_label(Action::Enter).filter(|_| has_parts).map(|key| format!("{key} shows details"));
+        let has_parts = ctx.active
+            && events
+                .get(selected)
+                .is_some_and(|row| !row.parts.is_empty() && self.opened != Some(key(row)));
+        let parts = ctx
+            .key_label(Action::Enter)
+            .filter(|_| has_parts)
+            .map(|key| format!("{key} shows details"));
         let note = ctx.join([is_incomplete.then(|| "earlier ones unknown".to_owned()), parts]);
         let mut rest = ctx.frame(area, "Events", &note);
         if events.is_empty() {
@@ -188,7 +211,8 @@ impl Events {
             let when = ctx.ui.event_time(event);
             ctx.line(at).skip(1).right(time, &when, theme.label);
             for (row, line) in lines.into_iter().enumerate() {
-                let text = layout::left(layout::inset(layout::row(at, row)), (time + 2 + indent) as u16).1;
+                let text =
+                    layout::left(layout::inset(layout::row(at, row)), (time + 2 + indent) as u16).1;
                 match event.severity {
                     Some(severity) => {
                         let style = ctx.severity(severity).1;

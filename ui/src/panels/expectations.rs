@@ -15,7 +15,9 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, scroll: &mut Scroll)
     let met = lines.iter().filter(|line| line.verdict == Verdict::Met).count();
     let note = match lines.len() {
         0 => String::new(),
-        _ if lines.iter().any(|line| line.verdict == Verdict::Ungraded) => "no verdict after your changes".to_owned(),
+        _ if lines.iter().any(|line| line.verdict == Verdict::Ungraded) => {
+            "no verdict after your changes".to_owned()
+        }
         all => format!("{met} of {all} met"),
     };
     let inside = ctx.frame(area, "Expectations", &note);

@@ -16,7 +16,10 @@ const BAR: usize = 6;
 const ROOM_FOR_BAR: u16 = 52;
 
 fn time_left(fault: &FaultLine, now: Duration) -> String {
-    fault.time_left(now).map_or_else(|| "until undone".to_owned(), |left| format!("{} left", format::duration(left)))
+    fault.time_left(now).map_or_else(
+        || "until undone".to_owned(),
+        |left| format!("{} left", format::duration(left)),
+    )
 }
 
 /// Draws as many faults side by side as fit into a line.
@@ -34,7 +37,11 @@ pub(crate) fn short(ctx: &mut RenderContext<'_>, area: Rect) {
             writer.put(&more, theme.label);
             return;
         }
-        writer.put(&number, theme.warn).put(&fault.text, theme.text).skip(1).put(&left, theme.label);
+        writer
+            .put(&number, theme.warn)
+            .put(&fault.text, theme.text)
+            .skip(1)
+            .put(&left, theme.label);
     }
 }
 
@@ -44,23 +51,32 @@ pub(crate) fn list(ctx: &mut RenderContext<'_>, area: Rect, cursor: &mut Cursor<
     let inside = ctx.frame(area, "Active faults", &faults.len().to_string());
     if faults.is_empty() {
         let hint = match ctx.key_label(Action::Menu) {
-            Some(key) if ctx.ui.host.can(Capability::Faults) => format!("none: press {key} to choose one"),
+            Some(key) if ctx.ui.host.can(Capability::Faults) => {
+                format!("none: press {key} to choose one")
+            }
             _ => "none".to_owned(),
         };
         return ctx.placeholder(inside, &hint);
     }
-    let title = if ctx.snapshot.is_own_node() { "  #   fault" } else { "  #   fault and its line in a preset" };
+    let title = if ctx.snapshot.is_own_node() {
+        "  #   fault"
+    } else {
+        "  #   fault and its line in a preset"
+    };
     let inside = ctx.column_titles(inside, faults.len() * 2, title, "time left");
     // With enough room, each fault has a second row for its line in a preset.
     let height = if usize::from(inside.height) >= faults.len() * 2 { 2 } else { 1 };
-    let (selected, visible) = cursor.visible(usize::from(inside.height) / height, faults, |fault| fault.number);
+    let (selected, visible) =
+        cursor.visible(usize::from(inside.height) / height, faults, |fault| fault.number);
     ctx.mark_cut(&visible, faults.len());
     for (row, position) in visible.enumerate() {
         let at = layout::row(inside, row * height);
         draw_fault(ctx, at, &faults[position]);
         ctx.finish_row(at, ctx.active && position == selected, Hit::Row(position));
         if height == 2 {
-            ctx.line(layout::row(inside, row * height + 1)).skip(6).put(&faults[position].preset, theme.label);
+            ctx.line(layout::row(inside, row * height + 1))
+                .skip(6)
+                .put(&faults[position].preset, theme.label);
         }
     }
 }

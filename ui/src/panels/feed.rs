@@ -1,4 +1,5 @@
-//! A relayed message as a row: what it is in words, the path that it took, and how far it has spread.
+//! A relayed message as a row: what it is in words, the path that it took, and how far it has
+//! spread.
 
 use super::payments;
 use super::peer_details::drops;
@@ -66,9 +67,14 @@ pub(super) fn payment_of<'a>(ui: &'a UiState, relay: &Relay) -> Option<&'a Payme
     ui.summary.payments.get(&relay.key?).map(|payment| &**payment)
 }
 
-/// Returns the rows that it has taken. Only a rumor can take several. `is_short`: the list is a summary, whose times need no tenths of
-/// a second.
-pub(super) fn draw_row(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay, is_short: bool) -> u16 {
+/// Returns the rows that it has taken. Only a rumor can take several. `is_short`: the list is a
+/// summary, whose times need no tenths of a second.
+pub(super) fn draw_row(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    relay: &Relay,
+    is_short: bool,
+) -> u16 {
     let sentence = sentence(ctx, relay);
     let rest = draw_start(ctx, area, relay, sentence.symbol, is_short);
     if ctx.ui.rumor_sender(relay).is_some() {
@@ -78,8 +84,15 @@ pub(super) fn draw_row(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay, i
     1
 }
 
-/// Draws the time and the symbol of a row, and returns the area beside them. Rumors and the user's own messages have a star instead.
-pub(super) fn draw_start(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay, symbol: &str, is_short: bool) -> Rect {
+/// Draws the time and the symbol of a row, and returns the area beside them. Rumors and the user's
+/// own messages have a star instead.
+pub(super) fn draw_start(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    relay: &Relay,
+    symbol: &str,
+    is_short: bool,
+) -> Rect {
     let theme = ctx.theme;
     let time = if is_short { ctx.ui.time(relay.at) } else { ctx.ui.moment(relay.at) };
     let (symbol, style) = match ctx.ui.rumor_sender(relay) {
@@ -109,7 +122,13 @@ pub(super) fn sentence_and_path(room: usize, is_single: bool) -> (usize, usize) 
     ((room - path).min(MAX_SENTENCE), path)
 }
 
-fn draw_columns(ctx: &mut RenderContext<'_>, rest: Rect, relay: &Relay, sentence: Sentence, is_short: bool) {
+fn draw_columns(
+    ctx: &mut RenderContext<'_>,
+    rest: Rect,
+    relay: &Relay,
+    sentence: Sentence,
+    is_short: bool,
+) {
     let Sentence { mut words, remark, .. } = sentence;
     let theme = ctx.theme;
     let is_single = ctx.ui.is_single();
@@ -131,7 +150,9 @@ fn draw_columns(ctx: &mut RenderContext<'_>, rest: Rect, relay: &Relay, sentence
     if relay.kind == RelayKind::Block && !is_single && text.width < ROOM_FOR_MINER {
         words.truncate(1);
     }
-    words.extend(remark.filter(|(remark, _)| words.len() > 1 && columns(&words) + width(remark) < text.width.into()));
+    words.extend(remark.filter(|(remark, _)| {
+        words.len() > 1 && columns(&words) + width(remark) < text.width.into()
+    }));
     // A payment's sentence matters more than its path.
     if relay.kind == RelayKind::Transaction && columns(&words) >= text.width.into() {
         put(ctx, text.union(path), &words);
@@ -149,31 +170,40 @@ fn draw_columns(ctx: &mut RenderContext<'_>, rest: Rect, relay: &Relay, sentence
         _ if !relay.is_timed() && spread <= format::MILLIS_WIDTH + 1 => return,
         _ if !relay.is_timed() && seen >= running => ("to all".to_owned(), theme.label),
         _ if !relay.is_timed() => (format!("to {seen} of {running}"), theme.text),
-        _ if ends_at_shown_node || spread <= format::MILLIS_WIDTH + 1 => (format::millis(relay.took), theme.label),
+        _ if ends_at_shown_node || spread <= format::MILLIS_WIDTH + 1 => {
+            (format::millis(relay.took), theme.label)
+        }
         _ if seen >= running => (format!("to all in {}", format::millis(relay.took)), theme.label),
         _ => (format!("to {seen} of {running} in {}", format::millis(relay.took)), theme.text),
     };
     ctx.line(rest).right(spread, &text, style);
 }
 
-/// Names with arrows between them. A path that is too long loses its middle: the origin and the last nodes matter most.
+/// Names with arrows between them. A path that is too long loses its middle: the origin and the
+/// last nodes matter most.
 pub(super) fn path_of(ctx: &RenderContext<'_>, relay: &Relay, room: usize) -> Words {
     let label = ctx.theme.label;
-    let stop = |name: &String| if name == Relay::GAP { (ctx.glyphs.ellipsis.to_owned(), label) } else { named(ctx, name) };
+    let stop = |name: &String| {
+        if name == Relay::GAP { (ctx.glyphs.ellipsis.to_owned(), label) } else { named(ctx, name) }
+    };
     let mut stops: Words = relay.path.iter().map(stop).collect();
     match &relay.sent_to[..] {
         _ if !ctx.ui.is_single() => {}
         [] => {}
         [name] => stops.push(named(ctx, name)),
-        names => stops.push((format!("{} peers", names.len() as u64 + relay.unlisted_receivers), label)),
+        names => {
+            stops.push((format!("{} peers", names.len() as u64 + relay.unlisted_receivers), label))
+        }
     }
     if stops.len() < 2 {
-        let is_secret = ctx.snapshot.chain.iter().any(|block| block.is_secret && relay.is_of(block));
+        let is_secret =
+            ctx.snapshot.chain.iter().any(|block| block.is_secret && relay.is_of(block));
         stops.extend(is_secret.then(|| (" keeps it secret".to_owned(), label)));
         return if ctx.ui.is_single() { Words::new() } else { stops };
     }
     let arrow = (format!(" {} ", ctx.glyphs.arrow), label);
-    let fits = |stops: &Words| columns(stops) + stops.len().saturating_sub(1) * width(&arrow.0) <= room;
+    let fits =
+        |stops: &Words| columns(stops) + stops.len().saturating_sub(1) * width(&arrow.0) <= room;
     if stops.len() > 2 && !fits(&stops) && !ctx.ui.is_single() {
         stops[1] = (ctx.glyphs.ellipsis.to_owned(), label);
         while stops.len() > 3 && !fits(&stops) {
@@ -187,30 +217,48 @@ pub(super) fn path_of(ctx: &RenderContext<'_>, relay: &Relay, room: usize) -> Wo
 fn sentence(ctx: &RenderContext<'_>, relay: &Relay) -> Sentence {
     let (theme, snapshot, set) = (ctx.theme, ctx.snapshot, ctx.glyphs.set);
     let plain = |text: &str| (text.to_owned(), theme.text);
-    let [first, last] = [relay.path.first(), relay.path.last()].map(|name| named(ctx, name.map_or("", String::as_str)));
+    let [first, last] = [relay.path.first(), relay.path.last()]
+        .map(|name| named(ctx, name.map_or("", String::as_str)));
     let note = &relay.note;
     let words = match relay.kind {
         RelayKind::Block => return block_sentence(ctx, relay),
-        RelayKind::Transaction if let Some(payment) = payment_of(ctx.ui, relay) => return payment_sentence(ctx, payment),
+        RelayKind::Transaction if let Some(payment) = payment_of(ctx.ui, relay) => {
+            return payment_sentence(ctx, payment);
+        }
         RelayKind::Transaction => vec![plain("payment "), (relay.id.clone(), theme.label)],
         RelayKind::Message if let Some(sender) = ctx.ui.rumor_sender(relay) => {
             vec![plain("a rumor that claims to be from "), named(ctx, sender)]
         }
-        RelayKind::Message if ctx.ui.play.deeds.is_yours(relay) => vec![("your rumor".to_owned(), theme.ok.bold())],
+        RelayKind::Message if ctx.ui.play.deeds.is_yours(relay) => {
+            vec![("your rumor".to_owned(), theme.ok.bold())]
+        }
         RelayKind::Message => vec![plain(note)],
         RelayKind::Reorg
             if ctx.ui.is_single()
                 && let Some(reorg) = snapshot.reorg_of(relay) =>
         {
             let blocks = format::plural(reorg.deepest, "block", "blocks");
-            vec![first, (format!(" dropped {blocks} after block {} for a branch with more work", reorg.fork), theme.warn)]
+            vec![
+                first,
+                (
+                    format!(
+                        " dropped {blocks} after block {} for a branch with more work",
+                        reorg.fork
+                    ),
+                    theme.warn,
+                ),
+            ]
         }
         RelayKind::Reorg => vec![first, (format!(" {note}"), theme.warn)],
         RelayKind::Attack => vec![first, (format!(" {note}"), theme.bad)],
         RelayKind::Peers => vec![first, plain(" sent "), last, plain(&format!(" {note}"))],
         RelayKind::Connect => vec![first, plain(" connected to "), last],
-        RelayKind::Disconnect => vec![first, plain(" and "), last, plain(&format!(" disconnected: {note}"))],
-        RelayKind::Ban => vec![first, (" banned ".to_owned(), theme.bad), last, plain(&format!(": {note}"))],
+        RelayKind::Disconnect => {
+            vec![first, plain(" and "), last, plain(&format!(" disconnected: {note}"))]
+        }
+        RelayKind::Ban => {
+            vec![first, (" banned ".to_owned(), theme.bad), last, plain(&format!(": {note}"))]
+        }
     };
     let symbol = match relay.kind {
         RelayKind::Transaction => ctx.glyphs.payment,
@@ -225,17 +273,26 @@ fn block_sentence(ctx: &RenderContext<'_>, relay: &Relay) -> Sentence {
     let theme = ctx.theme;
     let block = ctx.snapshot.chain.iter().rev().find(|block| relay.is_of(block));
     let is_stale = block.is_some_and(|block| block.place == BlockPlace::Stale);
-    let mut words =
-        vec![(format!("block {}", relay.height.unwrap_or_default()), if is_stale { theme.label } else { theme.title })];
+    let mut words = vec![(
+        format!("block {}", relay.height.unwrap_or_default()),
+        if is_stale { theme.label } else { theme.title },
+    )];
     // The chain no longer has old blocks. One that came from no peer is the node's own.
-    let miner = block.map(|block| &block.miner).or(relay.path.first().filter(|origin| ctx.is_own(origin)));
-    words.extend(miner.into_iter().flat_map(|miner| [(" by ".to_owned(), theme.label), named(ctx, miner)]));
+    let miner =
+        block.map(|block| &block.miner).or(relay.path.first().filter(|origin| ctx.is_own(origin)));
+    words.extend(
+        miner.into_iter().flat_map(|miner| [(" by ".to_owned(), theme.label), named(ctx, miner)]),
+    );
     let remark = block.filter(|block| block.size > 0).map(|block| match block.transactions {
         _ if is_stale => format!(", {}", ctx.ui.stale_or_invalid(block)),
         0 => ", empty".to_owned(),
         count => format!(", {}", format::plural(count.into(), "payment", "payments")),
     });
-    Sentence { symbol: ctx.glyphs.message, words, remark: remark.map(|remark| (remark, theme.label)) }
+    Sentence {
+        symbol: ctx.glyphs.message,
+        words,
+        remark: remark.map(|remark| (remark, theme.label)),
+    }
 }
 
 /// `you pay carol 12.50  waiting`
@@ -256,9 +313,14 @@ fn payment_sentence(ctx: &RenderContext<'_>, payment: &Payment) -> Sentence {
         let style = if is_confirmed && ctx.is_own(&to) { theme.ok } else { theme.text };
         words.extend([named(ctx, &to), (format!(" {}", format::coins(transfer.amount)), style)]);
     }
-    let state = (format!("  {}", payments::state(snapshot, payment)), payments::status_style(ctx, &payment.status));
+    let state = (
+        format!("  {}", payments::state(snapshot, payment)),
+        payments::status_style(ctx, &payment.status),
+    );
     let remark = match payment.status {
-        PaymentStatus::Confirmed { height, .. } => Some((format!("  in block {height}"), theme.label)),
+        PaymentStatus::Confirmed { height, .. } => {
+            Some((format!("  in block {height}"), theme.label))
+        }
         // Generated traffic always waits for a moment.
         PaymentStatus::Pending if !payment.is_kept => None,
         _ => {
@@ -275,17 +337,32 @@ pub(super) fn draw_details(ctx: &mut RenderContext<'_>, area: Rect, relay: &Rela
     let plain = |text: String| vec![(text, theme.text)];
     let mut rows = vec![("what", sentence(ctx, relay).words)];
     if ctx.ui.rumor_sender(relay).is_some() {
-        for line in wrap(&rumors::quoted(relay), usize::from(area.width).saturating_sub(LABEL + 1)) {
+        for line in wrap(&rumors::quoted(relay), usize::from(area.width).saturating_sub(LABEL + 1))
+        {
             rows.push(("", vec![(line.to_owned(), theme.title)]));
         }
     }
     rows.push(("time", plain(ctx.ui.moment(relay.at))));
-    rows.extend(payment_of(ctx.ui, relay).map(|payment| ("state", plain(payments::state(ctx.snapshot, payment)))));
+    rows.extend(
+        payment_of(ctx.ui, relay)
+            .map(|payment| ("state", plain(payments::state(ctx.snapshot, payment)))),
+    );
     if !relay.hops.is_empty() {
         let sender = relay.path.iter().rev().nth(1).or(relay.path.last());
-        let receivers = relay.sent_to.iter().flat_map(|name| [(", ".to_owned(), theme.label), named(ctx, name)]).skip(1);
+        let receivers = relay
+            .sent_to
+            .iter()
+            .flat_map(|name| [(", ".to_owned(), theme.label), named(ctx, name)])
+            .skip(1);
         rows.push(("came from", sender.map(|name| named(ctx, name)).into_iter().collect()));
-        rows.push(("went on to", if relay.sent_to.is_empty() { plain("no peer".to_owned()) } else { receivers.collect() }));
+        rows.push((
+            "went on to",
+            if relay.sent_to.is_empty() {
+                plain("no peer".to_owned())
+            } else {
+                receivers.collect()
+            },
+        ));
         rows.push(("dropped", plain(drops(&relay.drops))));
     }
     for (row, (label, words)) in rows.iter().enumerate() {

@@ -11,7 +11,9 @@ use crate::state::{Hit, RenderContext, Switching, UiState};
 use crate::view_id::ViewId;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::diagnosis::ProblemGroup;
-use rumormill_scenario::state::model::{Capability, ClockMode, HostKind, NodeState, ProblemKind, RunKind, Severity};
+use rumormill_scenario::state::model::{
+    Capability, ClockMode, HostKind, NodeState, ProblemKind, RunKind, Severity,
+};
 use rumormill_scenario::values::shell;
 
 /// The keys that a screen puts into the footer.
@@ -27,7 +29,9 @@ pub(crate) struct Offer {
 const CONVERSATION: Offer = {
     use Action::*;
     Offer {
-        actions: Some(&[Up, Down, Enter, First, Last, Back, NextKind, Filter, Pause, Freeze, Help, Quit]),
+        actions: Some(&[
+            Up, Down, Enter, First, Last, Back, NextKind, Filter, Pause, Freeze, Help, Quit,
+        ]),
         names: &[(First, "handshake"), (Last, "follow")],
     }
 };
@@ -37,7 +41,13 @@ const LINKS: Offer = {
     use Action::*;
     Offer {
         actions: None,
-        names: &[(Up, "row"), (Down, "row"), (PreviousPanel, "column"), (NextPanel, "column"), (Enter, "its messages")],
+        names: &[
+            (Up, "row"),
+            (Down, "row"),
+            (PreviousPanel, "column"),
+            (NextPanel, "column"),
+            (Enter, "its messages"),
+        ],
     }
 };
 
@@ -50,14 +60,21 @@ const MENU: Offer = {
 /// The key hints while the line for rumors is open.
 const RUMOR: Offer = {
     use Action::*;
-    Offer { actions: Some(&[Accept, CancelInput]), names: &[(Accept, "send"), (CancelInput, "stop typing")] }
+    Offer {
+        actions: Some(&[Accept, CancelInput]),
+        names: &[(Accept, "send"), (CancelInput, "stop typing")],
+    }
 };
 
 /// Whether an action that the run supports would do anything at the moment.
 pub(crate) fn has_use(ui: &UiState, action: Action) -> bool {
     let snapshot = &ui.snapshot;
     match action {
-        Action::Left | Action::Right | Action::AllNodes | Action::Diagram if ui.listening().is_some() => false,
+        Action::Left | Action::Right | Action::AllNodes | Action::Diagram
+            if ui.listening().is_some() =>
+        {
+            false
+        }
         Action::Left | Action::Right | Action::AllNodes => !ui.is_single(),
         Action::Show(view) => view.applies_to(ui),
         Action::Undo => ui.next_undo().is_some(),
@@ -66,57 +83,99 @@ pub(crate) fn has_use(ui: &UiState, action: Action) -> bool {
         Action::Dismiss => ui.selected_node().is_some_and(|node| node.state == NodeState::Down),
         Action::NextNetwork => !ui.networks.list.is_empty(),
         Action::Describe => !snapshot.about.is_empty() || !snapshot.story.is_empty(),
-        Action::Diagram => snapshot.sequence.is_some() && !(snapshot.is_chainless && ui.shows_diagram()),
+        Action::Diagram => {
+            snapshot.sequence.is_some() && !(snapshot.is_chainless && ui.shows_diagram())
+        }
         Action::PreviousStep | Action::NextStep => ui.has_steps(),
         Action::Autoplay => ui.host.can(Capability::Pause) && ui.has_steps(),
         Action::Presets => ui.switching == Switching::Allowed,
         Action::NextCause => ui.shows_diagram(),
-        Action::Pay | Action::Mine | Action::DoubleSpend | Action::HashPower => !snapshot.is_chainless,
-        Action::InvalidBlocks | Action::ForgedPayments | Action::Mining | Action::AllMining => !snapshot.is_chainless,
+        Action::Pay | Action::Mine | Action::DoubleSpend | Action::HashPower => {
+            !snapshot.is_chainless
+        }
+        Action::InvalidBlocks | Action::ForgedPayments | Action::Mining | Action::AllMining => {
+            !snapshot.is_chainless
+        }
         _ => true,
     }
 }
 
 /// The keys of a view, of the help or of an input.
-pub(crate) fn keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputMode, popup: Option<&PopUp>) {
+pub(crate) fn keys(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    mode: InputMode,
+    popup: Option<&PopUp>,
+) {
     let offer = match mode {
         _ if ctx.ui.location.shows(Overlay::Menu) => MENU,
         InputMode::Rumor => RUMOR,
         InputMode::View(ViewId::Messages) if ctx.ui.listening().is_some() => CONVERSATION,
         InputMode::View(view) if view.is_links(ctx.snapshot) => LINKS,
-        _ => Offer { actions: main_actions(mode, ctx.ui.host.is_replay, ctx.ui.is_single(), ctx.ui.shows_diagram()), names: &[] },
+        _ => Offer {
+            actions: main_actions(
+                mode,
+                ctx.ui.host.is_replay,
+                ctx.ui.is_single(),
+                ctx.ui.shows_diagram(),
+            ),
+            names: &[],
+        },
     };
     offered_keys(ctx, area, mode, popup, offer);
 }
 
-/// As many key hints as fit. The last two, usually help and quit, take precedence, and so do the picker, the menu and undo.
-pub(crate) fn offered_keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputMode, popup: Option<&PopUp>, offer: Offer) {
+/// As many key hints as fit. The last two, usually help and quit, take precedence, and so do the
+/// picker, the menu and undo.
+pub(crate) fn offered_keys(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    mode: InputMode,
+    popup: Option<&PopUp>,
+    offer: Offer,
+) {
     let (theme, set) = (ctx.theme, ctx.glyphs.set);
     let is_covered = ctx.is_covered;
     let gap = if Size::of(ctx.buf.area) == Size::Full { 3 } else { 2 };
     let context = ctx.ui.key_context();
-    let enabled = || ctx.keys.bindings().iter().filter(|binding| !binding.keys.is_empty() && binding.is_enabled(mode, context));
+    let enabled = || {
+        ctx.keys
+            .bindings()
+            .iter()
+            .filter(|binding| !binding.keys.is_empty() && binding.is_enabled(mode, context))
+    };
     let has_use = |binding: &&KeyBinding| match binding.action {
         Action::Decrease | Action::Increase => popup.is_some_and(|popup| !popup.fields.is_empty()),
-        Action::PreviousField | Action::NextField => popup.is_some_and(|popup| popup.fields.len() > 1),
+        Action::PreviousField | Action::NextField => {
+            popup.is_some_and(|popup| popup.fields.len() > 1)
+        }
         // A cluster's footers have no room to spare.
-        Action::Traffic => ctx.ui.host.kind != HostKind::Cluster || mode == InputMode::View(ViewId::Payments),
+        Action::Traffic => {
+            ctx.ui.host.kind != HostKind::Cluster || mode == InputMode::View(ViewId::Payments)
+        }
         action => has_use(ctx.ui, action),
     };
     let undo = ctx.ui.next_undo().map(|next| format!("undo {}", next.name));
     let name = |binding: &KeyBinding| match binding.action {
         Action::Undo if let Some(undo) = &undo => undo.as_str(),
         Action::Pause if ctx.snapshot.clock.mode == ClockMode::Paused => "continue",
-        action => offer.names.iter().find(|(named, _)| *named == action).map_or(binding.name, |(_, name)| *name),
+        action => offer
+            .names
+            .iter()
+            .find(|(named, _)| *named == action)
+            .map_or(binding.name, |(_, name)| *name),
     };
     let bindings: Vec<&KeyBinding> = match offer.actions {
-        Some(actions) => {
-            actions.iter().filter_map(|action| enabled().rfind(|binding| binding.action == *action)).filter(has_use).collect()
-        }
+        Some(actions) => actions
+            .iter()
+            .filter_map(|action| enabled().rfind(|binding| binding.action == *action))
+            .filter(has_use)
+            .collect(),
         None => enabled().filter(|binding| binding.in_footer).filter(has_use).collect(),
     };
     let hints: Vec<&[&KeyBinding]> = bindings.chunk_by(|a, b| a.name == b.name).collect();
-    let (label, separator) = (|binding: &KeyBinding| binding.main_key(is_covered).label(set), set.choose("", "/"));
+    let (label, separator) =
+        (|binding: &KeyBinding| binding.main_key(is_covered).label(set), set.choose("", "/"));
     let columns = |group: &[&KeyBinding]| {
         let labels: Vec<String> = group.iter().map(|binding| label(binding)).collect();
         width(&labels.join(separator)) + 1 + width(name(group[0])) + gap
@@ -125,7 +184,8 @@ pub(crate) fn offered_keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputM
     let mut fits = vec![false; hints.len()];
     let offers_picker = bindings.iter().any(|binding| binding.action == Action::Presets);
     let last = (0..hints.len()).rev().take(2 + usize::from(offers_picker));
-    let first = (0..hints.len()).filter(|position| matches!(hints[*position][0].action, Action::Menu | Action::Undo));
+    let first = (0..hints.len())
+        .filter(|position| matches!(hints[*position][0].action, Action::Menu | Action::Undo));
     for position in last.chain(first).chain(0..hints.len()) {
         let columns = columns(hints[position]);
         // The last hint needs no gap behind it.
@@ -134,7 +194,12 @@ pub(crate) fn offered_keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputM
             room = room.saturating_sub(columns);
         }
     }
-    let hints: Vec<_> = hints.iter().zip(fits).filter(|(_, fits)| *fits).map(|(group, _)| (group, name(group[0]))).collect();
+    let hints: Vec<_> = hints
+        .iter()
+        .zip(fits)
+        .filter(|(_, fits)| *fits)
+        .map(|(group, _)| (group, name(group[0])))
+        .collect();
     let mut writer = ctx.line(area);
     writer.skip(1);
     let mut hits = Vec::new();
@@ -142,8 +207,13 @@ pub(crate) fn offered_keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputM
         for (position, binding) in group.iter().enumerate() {
             // The name that several keys share belongs to the last one.
             let is_last = position + 1 == group.len();
-            let (rest, style) = if is_last { (format!(" {name}"), theme.label) } else { (separator.to_owned(), theme.title) };
-            let area = writer.area_of(|writer| writer.put(&label(binding), theme.title).put(&rest, style));
+            let (rest, style) = if is_last {
+                (format!(" {name}"), theme.label)
+            } else {
+                (separator.to_owned(), theme.title)
+            };
+            let area =
+                writer.area_of(|writer| writer.put(&label(binding), theme.title).put(&rest, style));
             hits.push((area, Hit::Action(binding.action)));
         }
         writer.skip(gap);
@@ -152,17 +222,28 @@ pub(crate) fn offered_keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputM
 }
 
 /// What the user types, after a prompt, and the keys of the input.
-pub(crate) fn input(ctx: &mut RenderContext<'_>, area: Rect, prompt: &str, line: &InputLine, mode: InputMode) {
+pub(crate) fn input(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    prompt: &str,
+    line: &InputLine,
+    mode: InputMode,
+) {
     let theme = ctx.theme;
     let mut writer = ctx.line(area);
-    let cursor = line.draw(writer.skip(1).put(prompt, theme.accent), usize::from(area.width).saturating_sub(25).max(9), theme);
+    let cursor = line.draw(
+        writer.skip(1).put(prompt, theme.accent),
+        usize::from(area.width).saturating_sub(25).max(9),
+        theme,
+    );
     let used = area.width.saturating_sub(writer.room() as u16);
     ctx.cursor = cursor;
     keys(ctx, layout::left(area, used + 2).1, mode, None);
 }
 
-/// The first of these that there is: a message to the user, the progress of their latest action, a problem that needs attention, an explanation of the selection, the
-/// active faults, a problem that resolves by itself, and something to try. `view` is `None` while all problems are listed.
+/// The first of these that there is: a message to the user, the progress of their latest action, a
+/// problem that needs attention, an explanation of the selection, the active faults, a problem that
+/// resolves by itself, and something to try. `view` is `None` while all problems are listed.
 pub(crate) fn messages(
     ctx: &mut RenderContext<'_>,
     area: Rect,
@@ -173,7 +254,9 @@ pub(crate) fn messages(
     let snapshot = ctx.snapshot;
     // The first view of a single node says how to get a peer.
     let all = ctx.ui.summary.assessment.problems();
-    let is_on_page = |group: &ProblemGroup| ctx.ui.is_single() && all.len() == 1 && group.problem.kind == ProblemKind::NoPeers;
+    let is_on_page = |group: &ProblemGroup| {
+        ctx.ui.is_single() && all.len() == 1 && group.problem.kind == ProblemKind::NoPeers
+    };
     let worst = all.first().zip(view);
     // In a cluster, the user has caused the problems. Elsewhere they are news.
     let needs_attention = worst.is_some_and(|(group, _)| group.problem.severity > Severity::Notice);
@@ -185,7 +268,9 @@ pub(crate) fn messages(
         (_, None, _) if follows_action && let Some(progress) = &deeds.progress => {
             latest_action::draw_progress(ctx, area, progress);
         }
-        (Some((problem, view)), None, _) if needs_attention => problems::draw_line(ctx, area, problem, view),
+        (Some((problem, view)), None, _) if needs_attention => {
+            problems::draw_line(ctx, area, problem, view)
+        }
         (_, Some(message), _) => latest_action::draw_message(ctx, area, message, worst.is_some()),
         (_, _, Some(explanation)) => ctx.placeholder(area, explanation),
         _ if !snapshot.faults.is_empty() => faults::short(ctx, area),
@@ -203,15 +288,24 @@ pub(crate) fn messages(
 /// What the user of a single node can try first. Until it has a peer, the page says how to get one.
 fn suggestion(ctx: &RenderContext<'_>) -> Option<String> {
     let is_busy = ctx.is_covered || ctx.rumor_line.is_some();
-    if !ctx.snapshot.is_own_node() || ctx.ui.play.has_acted || is_busy || ctx.ui.selected_node()?.peers.is_empty() {
+    if !ctx.snapshot.is_own_node()
+        || ctx.ui.play.has_acted
+        || is_busy
+        || ctx.ui.selected_node()?.peers.is_empty()
+    {
         return None;
     }
 
-    let mut steps =
-        vec![(Action::Publish, "to spread a rumor"), (Action::Traffic, "to pay automatically"), (Action::Menu, "for more")];
+    let mut steps = vec![
+        (Action::Publish, "to spread a rumor"),
+        (Action::Traffic, "to pay automatically"),
+        (Action::Menu, "for more"),
+    ];
     steps.retain(|(action, _)| *action != Action::Traffic || !ctx.snapshot.sends_sample_payments);
-    let steps: Vec<String> =
-        steps.iter().filter_map(|(action, what)| Some(format!("{} {what}", ctx.key_label(*action)?))).collect();
+    let steps: Vec<String> = steps
+        .iter()
+        .filter_map(|(action, what)| Some(format!("{} {what}", ctx.key_label(*action)?)))
+        .collect();
     (!steps.is_empty()).then(|| format!("Try {}", steps.join(", ")))
 }
 
@@ -226,7 +320,11 @@ pub(crate) fn starting(ctx: &mut RenderContext<'_>, area: Rect) {
             writer.put(title, theme.title).put(" ", theme.text);
         }
     }
-    let text = if is_searching { " waiting for a node" } else { glyphs.set.choose(" starting…", " starting...") };
+    let text = if is_searching {
+        " waiting for a node"
+    } else {
+        glyphs.set.choose(" starting…", " starting...")
+    };
     writer.put(glyphs.starting, theme.busy).put(text, theme.text);
     if writer.room() > 12 {
         writer.end_at(8).put("q", theme.title).put(" quit", theme.label);
@@ -238,18 +336,29 @@ pub(crate) fn starting(ctx: &mut RenderContext<'_>, area: Rect) {
     let unreachable = &ctx.ui.host_status.unreachable;
     if !unreachable.is_empty() {
         let columns = usize::from(area.width).saturating_sub(2);
-        for (row, line) in unreachable.iter().flat_map(|sentence| wrap(sentence, columns)).enumerate() {
+        for (row, line) in
+            unreachable.iter().flat_map(|sentence| wrap(sentence, columns)).enumerate()
+        {
             ctx.line(layout::row(area, row + 2)).skip(1).put(line, theme.warn);
         }
         return;
     }
 
     let advice = [
-        ("None of your nodes runs on this machine. They appear here when they start.", String::new()),
+        (
+            "None of your nodes runs on this machine. They appear here when they start.",
+            String::new(),
+        ),
         ("Start one in another terminal:  ", format!("{} node 8080", shell::program())),
-        ("Or name one on another machine: ", format!("{} watch HOST:PORT --token-file FILE", shell::program())),
+        (
+            "Or name one on another machine: ",
+            format!("{} watch HOST:PORT --token-file FILE", shell::program()),
+        ),
     ];
     for (row, (text, typed)) in advice.into_iter().enumerate() {
-        ctx.line(layout::row(area, row + 2)).skip(1).put(text, theme.text).put(&typed, theme.accent.bold());
+        ctx.line(layout::row(area, row + 2))
+            .skip(1)
+            .put(text, theme.text)
+            .put(&typed, theme.accent.bold());
     }
 }

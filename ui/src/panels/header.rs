@@ -9,7 +9,9 @@ use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::diagnosis::Status;
-use rumormill_scenario::state::model::{Capability, Clock, ClockMode, HostKind, Known, Node, Reachability, Severity};
+use rumormill_scenario::state::model::{
+    Capability, Clock, ClockMode, HostKind, Known, Node, Reachability, Severity,
+};
 use rumormill_scenario::values::format;
 use std::cmp::Reverse;
 use std::time::Duration;
@@ -33,29 +35,51 @@ fn speed(clock: Clock) -> String {
 /// Where other nodes can dial a node, the most important first.
 pub(crate) fn address_details(node: &Node) -> Vec<String> {
     let reachability = match node.reachability {
-        Reachability::Reachable { address } if address.to_string() == node.address => Some("reachable".to_owned()),
+        Reachability::Reachable { address } if address.to_string() == node.address => {
+            Some("reachable".to_owned())
+        }
         Reachability::Reachable { .. } => Some(node.reachability.to_string()),
         Reachability::BehindRouter { .. } => Some("behind a router".to_owned()),
         Reachability::Blocked { .. } => Some("cannot be dialed".to_owned()),
-        Reachability::WrongFamily { address } => Some(format!("listens on IPv{} only", if address.is_ipv4() { 4 } else { 6 })),
+        Reachability::WrongFamily { address } => {
+            Some(format!("listens on IPv{} only", if address.is_ipv4() { 4 } else { 6 }))
+        }
         Reachability::Unknown => None,
     };
     // In a simulation, no one can dial it.
-    Some(node.address.clone()).filter(|address| !address.is_empty()).into_iter().chain(reachability).collect()
+    Some(node.address.clone())
+        .filter(|address| !address.is_empty())
+        .into_iter()
+        .chain(reachability)
+        .collect()
 }
 
-/// The line at the top. `age` is how far back the page is. On narrow screens, the details of the title go first.
+/// The line at the top. `age` is how far back the page is. On narrow screens, the details of the
+/// title go first.
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, frozen: bool, age: Option<Duration>) {
     let snapshot = ctx.snapshot;
     let (title, details) = match ctx.ui.single_node() {
         Some(node) => (node.name.as_str(), address_details(node)),
         None => {
             let nodes = format::plural(snapshot.nodes.len() as u64, "node", "nodes");
-            (snapshot.title.as_str(), [nodes].into_iter().chain(snapshot.seed.map(|seed| format!("seed {seed}"))).collect())
+            (
+                snapshot.title.as_str(),
+                [nodes]
+                    .into_iter()
+                    .chain(snapshot.seed.map(|seed| format!("seed {seed}")))
+                    .collect(),
+            )
         }
     };
     let (right, status) = (clock(ctx, frozen, age), ctx.ui.summary.assessment.status());
-    title_line(ctx, area, if title.is_empty() { "rumormill" } else { title }, &details, status, &right);
+    title_line(
+        ctx,
+        area,
+        if title.is_empty() { "rumormill" } else { title },
+        &details,
+        status,
+        &right,
+    );
 }
 
 fn status_mark(ctx: &RenderContext<'_>, status: &Status) -> (&'static str, Style) {
@@ -66,7 +90,8 @@ fn status_mark(ctx: &RenderContext<'_>, status: &Status) -> (&'static str, Style
     }
 }
 
-/// Names the network that is shown and the others with their status, if several are watched. Returns the rest of the area.
+/// Names the network that is shown and the others with their status, if several are watched.
+/// Returns the rest of the area.
 pub(crate) fn networks(ctx: &mut RenderContext<'_>, area: Rect) -> Rect {
     let theme = ctx.theme;
     let list = &ctx.ui.networks.list;
@@ -74,22 +99,34 @@ pub(crate) fn networks(ctx: &mut RenderContext<'_>, area: Rect) -> Rect {
     let shown = ctx.snapshot.network.as_deref().unwrap_or_default();
 
     // The worst come first, in case there is no room for all.
-    let mut others: Vec<_> =
-        list.iter().filter(|(name, _)| name != shown).map(|(name, status)| (name, status, status_mark(ctx, status))).collect();
+    let mut others: Vec<_> = list
+        .iter()
+        .filter(|(name, _)| name != shown)
+        .map(|(name, status)| (name, status, status_mark(ctx, status)))
+        .collect();
     others.shared_sort_by_key(|(_, status, _)| Reverse(status.severity));
     let key = ctx.key_label(Action::NextNetwork).unwrap_or_default();
 
     let mut writer = ctx.line(line);
     writer.skip(1).put("network ", theme.label).put(shown, theme.title).skip(GAP);
-    let button = writer.area_of(|writer| writer.put(&key, theme.title).put(" switches to", theme.label));
+    let button =
+        writer.area_of(|writer| writer.put(&key, theme.title).put(" switches to", theme.label));
     for (name, status, (symbol, style)) in others {
-        writer.skip(1).put(name, theme.text).skip(1).put(symbol, style).skip(1).put(&status.text, style).skip(GAP - 1);
+        writer
+            .skip(1)
+            .put(name, theme.text)
+            .skip(1)
+            .put(symbol, style)
+            .skip(1)
+            .put(&status.text, style)
+            .skip(GAP - 1);
     }
     ctx.hit(button, Hit::Action(Action::NextNetwork));
     rest
 }
 
-/// Draws a title with as many details as fit, a status, and texts at the right edge, of which the last ones matter most.
+/// Draws a title with as many details as fit, a status, and texts at the right edge, of which the
+/// last ones matter most.
 pub(crate) fn title_line(
     ctx: &mut RenderContext<'_>,
     area: Rect,
@@ -101,15 +138,20 @@ pub(crate) fn title_line(
     let theme = ctx.theme;
     let area = layout::inset(area);
     let (symbol, style) = status_mark(ctx, status);
-    let columns = |parts: &[(String, Style)]| parts.iter().map(|(text, _)| width(text) + GAP).sum::<usize>();
+    let columns =
+        |parts: &[(String, Style)]| parts.iter().map(|(text, _)| width(text) + GAP).sum::<usize>();
     let shortest = width(title).min(MIN_TITLE);
     let mut room = usize::from(area.width).saturating_sub(width(&status.text) + 2);
     while columns(right) > room || right.len() > 1 && columns(right) + shortest + GAP > room {
         right = &right[1..];
     }
     room -= columns(right);
-    let lefts = (0..=details.len()).rev().map(|count| ctx.join(details[..count].iter().cloned().map(Some)));
-    let details = lefts.into_iter().find(|text| width(title) + 2 + width(text) + GAP <= room).unwrap_or_default();
+    let lefts =
+        (0..=details.len()).rev().map(|count| ctx.join(details[..count].iter().cloned().map(Some)));
+    let details = lefts
+        .into_iter()
+        .find(|text| width(title) + 2 + width(text) + GAP <= room)
+        .unwrap_or_default();
     let title_style = ctx.name_style(title).add_modifier(Modifier::BOLD);
     let mut writer = ctx.line(area);
     if shortest + GAP <= room {
@@ -121,14 +163,22 @@ pub(crate) fn title_line(
         // It begins in the same column whatever it says, as long as there is room.
         writer.column((usize::from(area.width) * 2 / 5).min(room));
     }
-    writer.put(symbol, style).skip(1).put(&status.text, style.add_modifier(Modifier::BOLD)).end_at(columns(right));
+    writer
+        .put(symbol, style)
+        .skip(1)
+        .put(&status.text, style.add_modifier(Modifier::BOLD))
+        .end_at(columns(right));
     for (text, style) in right {
         writer.skip(GAP).put(text, *style);
     }
 }
 
 /// The balance of a single node, the time, and why it does not pass as usual.
-pub(crate) fn clock(ctx: &RenderContext<'_>, frozen: bool, age: Option<Duration>) -> Vec<(String, Style)> {
+pub(crate) fn clock(
+    ctx: &RenderContext<'_>,
+    frozen: bool,
+    age: Option<Duration>,
+) -> Vec<(String, Style)> {
     let (theme, snapshot, set) = (ctx.theme, ctx.snapshot, ctx.glyphs.set);
     let (clock, is_replay) = (snapshot.clock, snapshot.recording.is_some());
     let node = ctx.ui.single_node();
@@ -144,19 +194,26 @@ pub(crate) fn clock(ctx: &RenderContext<'_>, frozen: bool, age: Option<Duration>
         parts.push(("auto-pay on".to_owned(), theme.busy));
     }
     let mode = match clock.mode {
-        _ if age.is_some() => ctx.key_label(Action::SeekForward).map(|key| (format!("{key} forward"), theme.label)),
+        _ if age.is_some() => {
+            ctx.key_label(Action::SeekForward).map(|key| (format!("{key} forward"), theme.label))
+        }
         ClockMode::Paused => Some((format!("{} paused", ctx.glyphs.paused), theme.busy)),
         ClockMode::Ended => Some((format!("{} ended", set.choose("■", "#")), theme.busy)),
-        ClockMode::Live if is_replay => Some((format!("{} replay {}", ctx.glyphs.play, speed(clock)), theme.label)),
-        ClockMode::Live => {
-            ctx.ui.host.can(Capability::Speed).then(|| (format!("{} {}", ctx.glyphs.play, speed(clock)), theme.label))
+        ClockMode::Live if is_replay => {
+            Some((format!("{} replay {}", ctx.glyphs.play, speed(clock)), theme.label))
         }
+        ClockMode::Live => ctx
+            .ui
+            .host
+            .can(Capability::Speed)
+            .then(|| (format!("{} {}", ctx.glyphs.play, speed(clock)), theme.label)),
     };
     parts.extend(mode);
     parts.push(match node {
-        Some(node) if node.is_running() => {
-            (format!("up {}", format::duration(clock.elapsed.saturating_sub(node.started_at))), theme.label)
-        }
+        Some(node) if node.is_running() => (
+            format!("up {}", format::duration(clock.elapsed.saturating_sub(node.started_at))),
+            theme.label,
+        ),
         _ => (ctx.ui.time(clock.elapsed), theme.title),
     });
     let past = match age {
@@ -167,8 +224,8 @@ pub(crate) fn clock(ctx: &RenderContext<'_>, frozen: bool, age: Option<Duration>
     parts
 }
 
-/// The tabs of the views, and the number of active faults. On narrow screens only the current tab has a name. A view that this
-/// run lacks keeps a faint tab, so that the digits have no gaps.
+/// The tabs of the views, and the number of active faults. On narrow screens only the current tab
+/// has a name. A view that this run lacks keeps a faint tab, so that the digits have no gaps.
 pub(crate) fn tabs(ctx: &mut RenderContext<'_>, area: Rect, current: ViewId) {
     let theme = ctx.theme;
     let views = ViewId::ALL;
@@ -176,7 +233,8 @@ pub(crate) fn tabs(ctx: &mut RenderContext<'_>, area: Rect, current: ViewId) {
     // Whether all names fit, with this many columns around each.
     let others = 2 + stage.as_deref().map_or(0, width);
     let fits = |around: usize| {
-        views.iter().map(|view| view.title(ctx.snapshot).len() + around).sum::<usize>() + others <= area.width.into()
+        views.iter().map(|view| view.title(ctx.snapshot).len() + around).sum::<usize>() + others
+            <= area.width.into()
     };
     let (has_names, padding, gap) = (fits(3), if fits(4) { " " } else { "" }, usize::from(fits(6)));
     // Not all terminals with few colors show reversed text.
@@ -188,7 +246,9 @@ pub(crate) fn tabs(ctx: &mut RenderContext<'_>, area: Rect, current: ViewId) {
     let mut writer = ctx.line(area);
     writer.skip(usize::from(is_indented));
     let mut hits = Vec::new();
-    hits.extend(stage.map(|text| (writer.area_of(|writer| writer.put(&text, theme.accent)), Hit::Action(Action::Stage))));
+    hits.extend(stage.map(|text| {
+        (writer.area_of(|writer| writer.put(&text, theme.accent)), Hit::Action(Action::Stage))
+    }));
     for view in views.iter().copied() {
         let (digit, name) = (view.digit(), view.title(snapshot));
         let style = if view.applies_to(ui) { theme.label } else { theme.border };
@@ -202,7 +262,10 @@ pub(crate) fn tabs(ctx: &mut RenderContext<'_>, area: Rect, current: ViewId) {
     }
     let text = format::plural(faults, "active fault", "active faults");
     if faults > 0 && writer.room() > text.len() + 1 {
-        hits.push((writer.end_at(text.len() + 1).area_of(|writer| writer.put(&text, theme.warn)), Hit::Tab(ViewId::Faults)));
+        hits.push((
+            writer.end_at(text.len() + 1).area_of(|writer| writer.put(&text, theme.warn)),
+            Hit::Tab(ViewId::Faults),
+        ));
     }
     ctx.hits.extend(hits);
 }

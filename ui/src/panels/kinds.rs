@@ -1,4 +1,5 @@
-//! The received messages by kind, as bars of their bytes. The rows always add up to the total below them.
+//! The received messages by kind, as bars of their bytes. The rows always add up to the total below
+//! them.
 
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
@@ -17,7 +18,8 @@ const MAX_KIND: usize = 19;
 const COUNT: usize = format::COUNT_WIDTH + 5;
 const BYTES: usize = format::BYTES_WIDTH + 2;
 const MAX_BAR: usize = 40;
-/// Rows from which the panel has room for the titles of the columns, and then for the reasons of drops.
+/// Rows from which the panel has room for the titles of the columns, and then for the reasons of
+/// drops.
 const ROOM_FOR_TITLES: u16 = 7;
 const ROOM_FOR_DROPS: u16 = 12;
 /// The reasons for drops that are listed.
@@ -50,7 +52,8 @@ fn bars(kinds: &[&MessageCount], rows: usize) -> Vec<Bar> {
     let own = if kinds.len() <= rows { kinds.len() } else { rows.saturating_sub(1) };
     let (listed, rest) = kinds.split_at(own);
 
-    let mut bars: Vec<Bar> = listed.iter().map(|kind| Bar::sum(kind.kind.clone(), &[kind])).collect();
+    let mut bars: Vec<Bar> =
+        listed.iter().map(|kind| Bar::sum(kind.kind.clone(), &[kind])).collect();
     if !rest.is_empty() && own > 0 {
         bars.push(Bar::sum(format!("{} other kinds", rest.len()), rest));
     }
@@ -62,7 +65,10 @@ fn drops(messages: &[MessageCount]) -> Vec<String> {
     let mut drops: Vec<(u64, String)> = Vec::new();
     for kind in messages {
         for (reason, count) in &kind.dropped {
-            drops.push((*count, format!("{} dropped: {} {reason}", kind.kind, format::count(*count))));
+            drops.push((
+                *count,
+                format!("{} dropped: {} {reason}", kind.kind, format::count(*count)),
+            ));
         }
     }
     drops.shared_sort_by_key(|(count, _)| Reverse(*count));
@@ -73,7 +79,8 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
     let theme = ctx.theme;
     let messages = &ctx.snapshot.messages;
     let rate = format!("{} msg/s", format::count(messages.iter().map(|kind| kind.rate).sum()));
-    let note = ctx.join([(ctx.snapshot.nodes.len() > 1).then(|| "all nodes".to_owned()), Some(rate)]);
+    let note =
+        ctx.join([(ctx.snapshot.nodes.len() > 1).then(|| "all nodes".to_owned()), Some(rate)]);
     let inside = ctx.frame(area, "Messages by kind", &note);
 
     let kinds = received(messages);
@@ -81,8 +88,12 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
         return ctx.placeholder(inside, "no messages yet");
     }
     let drops = if inside.height >= ROOM_FOR_DROPS { drops(messages) } else { Vec::new() };
-    let names = kinds.iter().map(|kind| width(&kind.kind)).max().unwrap_or(0).clamp(MIN_KIND, MAX_KIND) + 1;
-    let columns = Columns { names, bar: usize::from(inside.width).saturating_sub(names + BYTES + COUNT + 2).min(MAX_BAR) };
+    let names =
+        kinds.iter().map(|kind| width(&kind.kind)).max().unwrap_or(0).clamp(MIN_KIND, MAX_KIND) + 1;
+    let columns = Columns {
+        names,
+        bar: usize::from(inside.width).saturating_sub(names + BYTES + COUNT + 2).min(MAX_BAR),
+    };
 
     let (titles, list) = layout::top(inside, u16::from(inside.height >= ROOM_FOR_TITLES));
     let mut writer = ctx.line(titles);
@@ -95,7 +106,13 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
     for (row, bar) in bars.iter().enumerate() {
         columns.draw(ctx, layout::row(list, row), bar, longest, theme.text);
     }
-    columns.draw(ctx, layout::row(list, bars.len()), &Bar::sum("total".to_owned(), &kinds), None, theme.title);
+    columns.draw(
+        ctx,
+        layout::row(list, bars.len()),
+        &Bar::sum("total".to_owned(), &kinds),
+        None,
+        theme.title,
+    );
 
     draw_waste(ctx, layout::row(list, bars.len() + 1));
     for (row, line) in (bars.len() + 2..).zip(&drops) {
@@ -111,7 +128,14 @@ struct Columns {
 
 impl Columns {
     /// `longest` is the number of bytes that fills a bar; `None` leaves the bar out.
-    fn draw(&self, ctx: &mut RenderContext<'_>, row: Rect, bar: &Bar, longest: Option<u64>, style: Style) {
+    fn draw(
+        &self,
+        ctx: &mut RenderContext<'_>,
+        row: Rect,
+        bar: &Bar,
+        longest: Option<u64>,
+        style: Style,
+    ) {
         let theme = ctx.theme;
         let mut writer = ctx.line(row);
         writer.skip(1).left(self.names - 1, &bar.name, style).skip(1);
@@ -121,7 +145,9 @@ impl Columns {
 
         // A number that is cut off would be wrong.
         writer.column(1 + self.names + self.bar);
-        for (columns, number) in [(BYTES, format::bytes(bar.bytes)), (COUNT, format::count(bar.messages))] {
+        for (columns, number) in
+            [(BYTES, format::bytes(bar.bytes)), (COUNT, format::count(bar.messages))]
+        {
             if writer.room() >= columns {
                 writer.right(columns, &number, style);
             }
@@ -129,7 +155,8 @@ impl Columns {
     }
 }
 
-/// The blocks, payments and published messages that arrived again. Nodes also count each known id in an announcement, which is no copy.
+/// The blocks, payments and published messages that arrived again. Nodes also count each known id
+/// in an announcement, which is no copy.
 fn copies(duplicates: u64, messages: &[MessageCount]) -> u64 {
     let announcements = messages.iter().find(|kind| kind.kind == MessageKind::Announce.name());
     duplicates.saturating_sub(announcements.map_or(0, |kind| kind.duplicates))
@@ -139,12 +166,18 @@ fn copies(duplicates: u64, messages: &[MessageCount]) -> u64 {
 fn draw_waste(ctx: &mut RenderContext<'_>, row: Rect) {
     let theme = ctx.theme;
     let totals = ctx.snapshot.totals;
-    let duplicates = format::plural(copies(totals.duplicates, &ctx.snapshot.messages), "duplicate", "duplicates");
+    let duplicates = format::plural(
+        copies(totals.duplicates, &ctx.snapshot.messages),
+        "duplicate",
+        "duplicates",
+    );
 
     let mut writer = ctx.line(row);
     writer.skip(1).put(&duplicates, theme.label);
     if totals.drops > 0 {
-        writer.put(", ", theme.label).put(&format!("{} lost", format::count(totals.drops)), theme.warn);
+        writer
+            .put(", ", theme.label)
+            .put(&format!("{} lost", format::count(totals.drops)), theme.warn);
     }
 }
 
@@ -155,7 +188,12 @@ mod tests {
     #[test]
     fn bars_add_up_to_the_total_in_any_number_of_rows() {
         let messages: Vec<MessageCount> = (0..6)
-            .map(|size| MessageCount { kind: format!("kind {size}"), count: size, bytes: 100 * size, ..MessageCount::default() })
+            .map(|size| MessageCount {
+                kind: format!("kind {size}"),
+                count: size,
+                bytes: 100 * size,
+                ..MessageCount::default()
+            })
             .collect();
         let kinds = received(&messages);
 
@@ -165,14 +203,27 @@ mod tests {
             assert_eq!(bars.iter().map(|bar| bar.bytes).sum::<u64>(), 1_500);
             assert_eq!(bars.iter().map(|bar| bar.messages).sum::<u64>(), 15);
         }
-        assert_eq!(bars(&kinds, 4)[3], Bar { name: "2 other kinds".to_owned(), messages: 3, bytes: 300 });
+        assert_eq!(
+            bars(&kinds, 4)[3],
+            Bar { name: "2 other kinds".to_owned(), messages: 3, bytes: 300 }
+        );
         assert_eq!(bars(&kinds, 1), []);
     }
 
     #[test]
     fn announced_ids_are_not_duplicates() {
-        let ids = MessageCount { kind: "announce".to_owned(), count: 10, duplicates: 400, ..MessageCount::default() };
-        let payments = MessageCount { kind: "transaction".to_owned(), count: 50, duplicates: 7, ..MessageCount::default() };
+        let ids = MessageCount {
+            kind: "announce".to_owned(),
+            count: 10,
+            duplicates: 400,
+            ..MessageCount::default()
+        };
+        let payments = MessageCount {
+            kind: "transaction".to_owned(),
+            count: 50,
+            duplicates: 7,
+            ..MessageCount::default()
+        };
         assert_eq!(copies(407, &[ids, payments]), 7);
     }
 }

@@ -12,24 +12,36 @@ use rumormill_scenario::values::format;
 /// The least lag that fills a chart, so that two late blocks don't look like a long download.
 pub(super) const MIN_SCALE: u64 = 10;
 
-/// The highest lag in each of these columns, oldest first. Those from before the node was seen are left out.
+/// The highest lag in each of these columns, oldest first. Those from before the node was seen are
+/// left out.
 pub(super) fn along_time_axis(ctx: &RenderContext<'_>, node: &Node, columns: u32) -> Vec<u64> {
     let Some(details) = ctx.ui.sync_details.get(&node.index) else { return Vec::new() };
-    let before_now = |columns_back: u32| ctx.snapshot.clock.elapsed.checked_sub(LAG_HISTORY * columns_back / columns);
-    let highest = |from_right: u32| details.highest_lag(before_now(from_right + 1).unwrap_or_default(), before_now(from_right)?);
+    let before_now = |columns_back: u32| {
+        ctx.snapshot.clock.elapsed.checked_sub(LAG_HISTORY * columns_back / columns)
+    };
+    let highest = |from_right: u32| {
+        details.highest_lag(before_now(from_right + 1).unwrap_or_default(), before_now(from_right)?)
+    };
     (0..columns).rev().filter_map(highest).collect()
 }
 
 /// Whether the chart of the selected node would show more than a flat line.
 pub(crate) fn has_lagged(ui: &UiState) -> bool {
     let now = ui.snapshot.clock.elapsed;
-    let highest = ui.sync_details.get(&ui.node).and_then(|details| details.highest_lag(now.saturating_sub(LAG_HISTORY), now));
+    let highest = ui
+        .sync_details
+        .get(&ui.node)
+        .and_then(|details| details.highest_lag(now.saturating_sub(LAG_HISTORY), now));
     highest.is_some_and(|lag| lag > 0)
 }
 
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
     let theme = ctx.theme;
-    let title = if ctx.ui.is_single() { "Blocks behind".to_owned() } else { format!("How far {} is behind", node.name) };
+    let title = if ctx.ui.is_single() {
+        "Blocks behind".to_owned()
+    } else {
+        format!("How far {} is behind", node.name)
+    };
     let now = node.is_running().then(|| format!("now {}", format::exact(node.missing_blocks())));
     let note = ctx.join([now, Some(format!("last {} minutes", LAG_HISTORY.as_secs() / 60))]);
     let inside = layout::inset(ctx.frame(area, &title, &note));

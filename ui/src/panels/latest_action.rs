@@ -19,7 +19,12 @@ const BAR: usize = 20;
 const GAP: usize = 2;
 
 /// The answer to a key or a command.
-pub(super) fn draw_message(ctx: &mut RenderContext<'_>, line: Rect, message: &str, offers_problems: bool) {
+pub(super) fn draw_message(
+    ctx: &mut RenderContext<'_>,
+    line: Rect,
+    message: &str,
+    offers_problems: bool,
+) {
     let rest = draw_sentence(ctx, line, (ctx.glyphs.notice, ctx.theme.busy), message);
     if offers_problems {
         offer_problems(ctx, rest);
@@ -50,7 +55,12 @@ pub(super) fn draw_progress(ctx: &mut RenderContext<'_>, line: Rect, progress: &
 }
 
 /// Returns what it leaves of the line.
-fn draw_sentence(ctx: &mut RenderContext<'_>, line: Rect, symbol: (&str, Style), text: &str) -> Rect {
+fn draw_sentence(
+    ctx: &mut RenderContext<'_>,
+    line: Rect,
+    symbol: (&str, Style),
+    text: &str,
+) -> Rect {
     if line.is_empty() {
         return line;
     }
@@ -74,7 +84,9 @@ fn draw_sentence(ctx: &mut RenderContext<'_>, line: Rect, symbol: (&str, Style),
 
 /// `18 s left · u stops it`, if it fits. Returns what it leaves of the area.
 fn draw_time_left(ctx: &mut RenderContext<'_>, area: Rect, fault: &FaultLine) -> Rect {
-    let left = fault.time_left(ctx.snapshot.clock.elapsed).map(|left| format!("{} left", format::duration(left)));
+    let left = fault
+        .time_left(ctx.snapshot.clock.elapsed)
+        .map(|left| format!("{} left", format::duration(left)));
     let is_latest = ctx.ui.next_undo().is_some_and(|next| next.fault == Some(fault.number));
     let undo = if is_latest { ctx.key_label(Action::Undo) } else { None };
     let text = ctx.join([left, undo.map(|key| format!("{key} stops it"))]);

@@ -1,4 +1,5 @@
-//! The links between watched nodes as a matrix of their pings, above the facts about the selected one.
+//! The links between watched nodes as a matrix of their pings, above the facts about the selected
+//! one.
 //!
 //! The selected node is the row, and the other end of the selected link is the column.
 
@@ -39,7 +40,9 @@ struct Widths {
 
 impl Widths {
     fn new(nodes: &[Node], columns: u16) -> Self {
-        let names = LETTER + nodes.iter().map(|node| width(&node.name)).max().unwrap_or(0).min(MAX_NAME) + 2;
+        let names = LETTER
+            + nodes.iter().map(|node| width(&node.name)).max().unwrap_or(0).min(MAX_NAME)
+            + 2;
         let cell = usize::from(columns).saturating_sub(names) / nodes.len().max(1);
         Self { names, cell: cell.clamp(NARROW_CELL, WIDEST_CELL) }
     }
@@ -51,7 +54,8 @@ impl Widths {
     }
 }
 
-/// The other end of the selected link. Until the user chooses one, it's that of the selected node's worst link.
+/// The other end of the selected link. Until the user chooses one, it's that of the selected node's
+/// worst link.
 pub(crate) fn other_end(ui: &UiState) -> Option<u32> {
     if let Some(chosen) = ui.here().link_to.filter(|chosen| *chosen != ui.node) {
         return Some(chosen);
@@ -71,7 +75,8 @@ pub(crate) fn step_row(ui: &mut UiState, by: isize) {
 }
 
 pub(crate) fn step_column(ui: &mut UiState, by: isize) {
-    let columns: Vec<u32> = ui.snapshot.nodes.iter().map(|node| node.index).filter(|other| *other != ui.node).collect();
+    let columns: Vec<u32> =
+        ui.snapshot.nodes.iter().map(|node| node.index).filter(|other| *other != ui.node).collect();
     let selected = other_end(ui);
     let position = columns.iter().position(|column| Some(*column) == selected).unwrap_or(0);
     ui.here_mut().link_to = columns.get(position.saturating_add_signed(by)).copied().or(selected);
@@ -83,20 +88,27 @@ impl LinkMatrix {
         let nodes = &snapshot.nodes;
         let states = LinkStates::new(snapshot, &ctx.ui.summary.assessment);
         let connected = states.iter().filter(|(_, state)| state.is_connected()).count();
-        let inside = ctx.frame(area, "Links", &format!("{} connected", format::exact(connected as u64)));
+        let inside =
+            ctx.frame(area, "Links", &format!("{} connected", format::exact(connected as u64)));
         let other = other_end(ctx.ui);
 
         let most = inside.height.saturating_sub(FACTS).max(inside.height.min(3));
-        let (matrix, facts) = layout::top(inside, u16::try_from(nodes.len() + 1).unwrap_or(most).min(most));
+        let (matrix, facts) =
+            layout::top(inside, u16::try_from(nodes.len() + 1).unwrap_or(most).min(most));
         let (titles, list) = layout::top(matrix, 1);
         let widths = Widths::new(nodes, inside.width);
         let fitting = usize::from(inside.width).saturating_sub(widths.names) / widths.cell;
 
         let column = other.and_then(|other| snapshot.position(other)).unwrap_or(0);
         let columns = self.columns.visible_with(column, fitting, nodes.len());
-        let rows = self.rows.visible_with(snapshot.position(ctx.ui.node).unwrap_or(0), list.height.into(), nodes.len());
+        let rows = self.rows.visible_with(
+            snapshot.position(ctx.ui.node).unwrap_or(0),
+            list.height.into(),
+            nodes.len(),
+        );
         ctx.mark_cut(&rows, nodes.len());
-        let unobserved = snapshot.links.iter().filter(|link| matches!(link.to, LinkEnd::ExternalPeer(_)));
+        let unobserved =
+            snapshot.links.iter().filter(|link| matches!(link.to, LinkEnd::ExternalPeer(_)));
         ctx.mark_undrawn_links(unobserved.count(), "");
 
         let grid = Grid { widths, columns, states: &states, other };
@@ -104,8 +116,15 @@ impl LinkMatrix {
         for (at, position) in layout::rows(list, rows) {
             grid.draw_row(ctx, at, position);
         }
-        if let Some((one, other)) = ctx.ui.selected_node().zip(other.and_then(|other| snapshot.node(other))) {
-            draw_facts(ctx, layout::top(facts, 1).1, [one, other], states.between(one.index, other.index));
+        if let Some((one, other)) =
+            ctx.ui.selected_node().zip(other.and_then(|other| snapshot.node(other)))
+        {
+            draw_facts(
+                ctx,
+                layout::top(facts, 1).1,
+                [one, other],
+                states.between(one.index, other.index),
+            );
         }
     }
 }
@@ -126,8 +145,10 @@ impl Grid<'_> {
         let have_room = nodes.iter().all(|node| width(&node.name) < self.widths.cell);
         for (shown, position) in self.columns.clone().enumerate() {
             let node = &nodes[position];
-            let style = if Some(node.index) == self.other { ctx.theme.title } else { ctx.theme.label };
-            ctx.line(self.widths.cell(row, shown)).put(if have_room { &node.name } else { letter(position) }, style);
+            let style =
+                if Some(node.index) == self.other { ctx.theme.title } else { ctx.theme.label };
+            ctx.line(self.widths.cell(row, shown))
+                .put(if have_room { &node.name } else { letter(position) }, style);
         }
     }
 
@@ -136,10 +157,18 @@ impl Grid<'_> {
         let nodes = &ctx.snapshot.nodes;
         let node = &nodes[position];
         let color = ctx.name_style(&node.name).bold();
-        ctx.line(row).skip(1).put(letter(position), theme.label).skip(1).left(self.widths.names - LETTER - 1, &node.name, color);
+        ctx.line(row).skip(1).put(letter(position), theme.label).skip(1).left(
+            self.widths.names - LETTER - 1,
+            &node.name,
+            color,
+        );
         ctx.hit(row, Hit::Node(node.index));
 
-        for (shown, other) in nodes[self.columns.clone()].iter().enumerate().filter(|(_, other)| other.index != node.index) {
+        for (shown, other) in nodes[self.columns.clone()]
+            .iter()
+            .enumerate()
+            .filter(|(_, other)| other.index != node.index)
+        {
             let cell = self.widths.cell(row, shown);
             let state = self.states.between(node.index, other.index);
             let (symbol, style) = match state {
@@ -147,7 +176,9 @@ impl Grid<'_> {
                 None => (ctx.glyphs.set.choose("·", "."), theme.border),
             };
             let text = match state {
-                Some(LinkState::Open) | None => connection(node, other).and_then(|peer| peer.rtt).map(format::millis),
+                Some(LinkState::Open) | None => {
+                    connection(node, other).and_then(|peer| peer.rtt).map(format::millis)
+                }
                 // The latest ping of a lossy link is often quick.
                 Some(state) => Some(state.word().to_owned()),
             };
@@ -155,7 +186,10 @@ impl Grid<'_> {
             let mut writer = ctx.line(cell);
             writer.put(symbol, style);
             if self.widths.cell >= CELL_WITH_PING {
-                writer.skip(1).put(&text.unwrap_or_default(), if state == Some(LinkState::Open) { theme.label } else { style });
+                writer.skip(1).put(
+                    &text.unwrap_or_default(),
+                    if state == Some(LinkState::Open) { theme.label } else { style },
+                );
             }
             ctx.hit(cell, Hit::Link(node.index, other.index));
             if node.index == ctx.ui.node && Some(other.index) == self.other {
@@ -170,7 +204,12 @@ fn connection<'a>(node: &'a Node, other: &Node) -> Option<&'a Peer> {
 }
 
 /// The state of a link, and how each of its ends sees it.
-fn draw_facts(ctx: &mut RenderContext<'_>, area: Rect, [one, other]: [&Node; 2], state: Option<LinkState>) {
+fn draw_facts(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    [one, other]: [&Node; 2],
+    state: Option<LinkState>,
+) {
     let theme = ctx.theme;
     let meaning = match state {
         None => "have no link",
@@ -183,7 +222,9 @@ fn draw_facts(ctx: &mut RenderContext<'_>, area: Rect, [one, other]: [&Node; 2],
         Some(_) => "have lost their link",
     };
     let style = state.map_or(theme.text, |state| look(ctx, state, None).1);
-    ctx.line(layout::row(area, 0)).skip(1).put(&format!("{} and {} {meaning}", one.name, other.name), style.bold());
+    ctx.line(layout::row(area, 0))
+        .skip(1)
+        .put(&format!("{} and {} {meaning}", one.name, other.name), style.bold());
 
     for (row, (node, other)) in (1..).zip([(one, other), (other, one)]) {
         let view = format!("{} {}", node.name, view_of(node, other, ctx.snapshot.clock.elapsed));
@@ -207,15 +248,25 @@ fn view_of(node: &Node, other: &Node, now: Duration) -> String {
 
     if let Some(peer) = connection(node, other) {
         let ping = match (peer.silent_since, peer.rtt) {
-            (Some(since), _) => format!("no pong for {}", format::duration(now.saturating_sub(since))),
+            (Some(since), _) => {
+                format!("no pong for {}", format::duration(now.saturating_sub(since)))
+            }
             (None, Some(rtt)) => {
-                let slowest = peer.rtt_history.iter().max().map_or(rtt, |micros| Duration::from_micros(*micros));
+                let slowest = peer
+                    .rtt_history
+                    .iter()
+                    .max()
+                    .map_or(rtt, |micros| Duration::from_micros(*micros));
                 format!("ping {} (up to {})", format::millis(rtt), format::millis(slowest))
             }
             (None, None) => "no ping yet".to_owned(),
         };
         let age = format::duration(now.saturating_sub(peer.connected_at));
-        return format!("sends {}, {ping}, rates {name} {:+.0}, connected {age} ago", format::rate(peer.rate.1), peer.reputation);
+        return format!(
+            "sends {}, {ping}, rates {name} {:+.0}, connected {age} ago",
+            format::rate(peer.rate.1),
+            peer.reputation
+        );
     }
 
     match node.absent_peers.iter().find(|peer| peer.id.as_ref() == Some(&other.id)) {
@@ -224,7 +275,10 @@ fn view_of(node: &Node, other: &Node, now: Duration) -> String {
                 Absence::Left(reason) | Absence::Refused(reason) => reason,
                 Absence::Dialing => "it is dialing",
             };
-            format!("has been without {name} for {}: {reason}", format::duration(now.saturating_sub(absent.since)))
+            format!(
+                "has been without {name} for {}: {reason}",
+                format::duration(now.saturating_sub(absent.since))
+            )
         }
         None => format!("has no connection to {name}"),
     }

@@ -15,7 +15,8 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// The titles of the columns that only a preset or a fault fills.
-const CONFIGURED_COLUMNS: [&str; 7] = ["latency", "loss", "lost", "limit/s", "corrupt", "reorder", "duplicate"];
+const CONFIGURED_COLUMNS: [&str; 7] =
+    ["latency", "loss", "lost", "limit/s", "corrupt", "reorder", "duplicate"];
 
 /// Limits above this are not noticeable: a full block takes less than eight seconds.
 const NOTICEABLE_LIMIT: u64 = 1_000_000;
@@ -24,12 +25,15 @@ const NOTICEABLE_LIMIT: u64 = 1_000_000;
 fn name(snapshot: &Snapshot, link: &Link) -> String {
     let to = match link.to {
         LinkEnd::Node(index) => snapshot.node_name(index),
-        LinkEnd::ExternalPeer(position) => snapshot.external_peers.get(position as usize).map_or("?", |peer| &*peer.name).into(),
+        LinkEnd::ExternalPeer(position) => {
+            snapshot.external_peers.get(position as usize).map_or("?", |peer| &*peer.name).into()
+        }
     };
     format!("{}-{to}", snapshot.node_name(link.from))
 }
 
-/// What is wrong with a link, or how its conditions differ from those of most links. The worst comes first.
+/// What is wrong with a link, or how its conditions differ from those of most links. The worst
+/// comes first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Change {
     Cut,
@@ -57,7 +61,9 @@ impl Baseline {
         Self {
             delay: most_common(links.iter().map(delay)),
             loss: most_common(links.iter().map(loss)).unwrap_or(0),
-            noise: array::from_fn(|kind| most_common(links.iter().map(|link| noise(link)[kind])).unwrap_or(0)),
+            noise: array::from_fn(|kind| {
+                most_common(links.iter().map(|link| noise(link)[kind])).unwrap_or(0)
+            }),
             bandwidth: most_common(links.iter().map(limit)).unwrap_or(u64::MAX),
         }
     }
@@ -77,19 +83,25 @@ fn loss(link: &Link) -> u32 {
 
 /// The shares of reordered, duplicated and corrupted packets: the higher ones of both directions.
 fn noise(link: &Link) -> [u32; 3] {
-    let shares = |conditions: LinkConditions| [conditions.reorder, conditions.duplicate, conditions.corrupt];
-    let (there, back) = link.configured.map_or_else(Default::default, |(there, back)| (shares(there), shares(back)));
+    let shares =
+        |conditions: LinkConditions| [conditions.reorder, conditions.duplicate, conditions.corrupt];
+    let (there, back) = link
+        .configured
+        .map_or_else(Default::default, |(there, back)| (shares(there), shares(back)));
     array::from_fn(|kind| there[kind].max(back[kind]))
 }
 
 /// The lower bandwidth of both directions.
 fn limit(link: &Link) -> u64 {
-    link.configured.map_or(u64::MAX, |(there, back)| there.bandwidth.unwrap_or(u64::MAX).min(back.bandwidth.unwrap_or(u64::MAX)))
+    link.configured.map_or(u64::MAX, |(there, back)| {
+        there.bandwidth.unwrap_or(u64::MAX).min(back.bandwidth.unwrap_or(u64::MAX))
+    })
 }
 
 /// The latency of both directions together.
 fn delay(link: &Link) -> Duration {
-    link.configured.map_or(Duration::ZERO, |(there, back)| there.latency.saturating_add(back.latency))
+    link.configured
+        .map_or(Duration::ZERO, |(there, back)| there.latency.saturating_add(back.latency))
 }
 
 fn change(link: &Link, baseline: &Baseline) -> Change {
@@ -112,7 +124,11 @@ fn change(link: &Link, baseline: &Baseline) -> Change {
 fn configured(link: &Link, text: impl Fn(LinkConditions) -> Option<String>) -> Option<String> {
     let (there, back) = link.configured.unwrap_or_default();
     let (there, back) = (text(there), text(back));
-    if there == back { there } else { Some([there, back].map(|text| text.unwrap_or_else(|| "-".to_owned())).join("/")) }
+    if there == back {
+        there
+    } else {
+        Some([there, back].map(|text| text.unwrap_or_else(|| "-".to_owned())).join("/"))
+    }
 }
 
 /// The links in the order of their rows.
@@ -123,7 +139,8 @@ fn sorted(ui: &UiState) -> Vec<(Change, &Link)> {
         Some(_) => Change::Dropping,
         None => change(link, &baseline),
     };
-    let mut links: Vec<(Change, &Link)> = ui.snapshot.links.iter().map(|link| (judged(link), link)).collect();
+    let mut links: Vec<(Change, &Link)> =
+        ui.snapshot.links.iter().map(|link| (judged(link), link)).collect();
     links.shared_sort_by_key(|(change, _)| *change);
     links
 }
@@ -154,21 +171,35 @@ impl Links {
         let links = sorted(ctx.ui);
         let changed = links.iter().filter(|(change, _)| *change != Change::None).count();
         // A class that you only look at has no configured links.
-        let is_measured_only =
-            !ctx.ui.host.can(Capability::Faults) && snapshot.links.iter().all(|link| link.configured.is_none());
+        let is_measured_only = !ctx.ui.host.can(Capability::Faults)
+            && snapshot.links.iter().all(|link| link.configured.is_none());
         let note = if is_measured_only {
             format::plural(links.len() as u64, "link", "links")
         } else {
-            format!("configured and measured {} {changed} of {} links are worse than usual", ctx.glyphs.separator, links.len())
+            format!(
+                "configured and measured {} {changed} of {} links are worse than usual",
+                ctx.glyphs.separator,
+                links.len()
+            )
         };
         let inside = ctx.frame(area, "Links", &note);
         if links.is_empty() {
             return ctx.placeholder(inside, "none");
         }
-        let names = snapshot.links.iter().map(|link| width(&name(snapshot, link))).max().unwrap_or(0).clamp(5, 11) + 1;
-        let cells = |ctx: &RenderContext<'_>, position: usize| cells(ctx, links[position].1, links[position].0, names);
+        let names = snapshot
+            .links
+            .iter()
+            .map(|link| width(&name(snapshot, link)))
+            .max()
+            .unwrap_or(0)
+            .clamp(5, 11)
+            + 1;
+        let cells = |ctx: &RenderContext<'_>, position: usize| {
+            cells(ctx, links[position].1, links[position].0, names)
+        };
         let hidden = if is_measured_only { CONFIGURED_COLUMNS.into() } else { BTreeSet::new() };
-        let (columns, _) = table::fit(&cells(ctx, 0), &hidden, usize::from(inside.width).saturating_sub(1));
+        let (columns, _) =
+            table::fit(&cells(ctx, 0), &hidden, usize::from(inside.width).saturating_sub(1));
         let (header, list) = layout::top(inside, u16::from(inside.height > 2));
         table::header(ctx, header, 1, &columns, None);
         let (selected, visible) = self.0.visible(usize::from(list.height), &links, key);
@@ -181,7 +212,12 @@ impl Links {
     }
 }
 
-fn cells(ctx: &RenderContext<'_>, link: &Link, change: Change, names: usize) -> [Cell<'static>; 11] {
+fn cells(
+    ctx: &RenderContext<'_>,
+    link: &Link,
+    change: Change,
+    names: usize,
+) -> [Cell<'static>; 11] {
     let (theme, glyphs) = (ctx.theme, ctx.glyphs);
     let (symbol, word, style) = match change {
         Change::Cut => (glyphs.down, "cut", theme.bad),
@@ -194,14 +230,19 @@ fn cells(ctx: &RenderContext<'_>, link: &Link, change: Change, names: usize) -> 
         Change::None => (glyphs.ok, "open", theme.ok),
     };
     // Without a fault, the preset has made the link like that.
-    let is_as_planned = ctx.snapshot.faults.is_empty() && (Change::Lossy..Change::None).contains(&change);
+    let is_as_planned =
+        ctx.snapshot.faults.is_empty() && (Change::Lossy..Change::None).contains(&change);
     let (symbol, style) = if is_as_planned { (glyphs.ok, theme.text) } else { (symbol, style) };
-    let configured = |column: Column, text: fn(LinkConditions) -> Option<String>| match configured(link, text) {
-        Some(text) => column.cell(text, theme.accent),
-        None => column.cell("-", theme.label),
-    };
+    let configured =
+        |column: Column, text: fn(LinkConditions) -> Option<String>| match configured(link, text) {
+            Some(text) => column.cell(text, theme.accent),
+            None => column.cell("-", theme.label),
+        };
     let measured = |column: Column, text: Option<String>| {
-        column.cell(text.unwrap_or_else(|| "--".to_owned()), if link.cut { theme.label } else { theme.text })
+        column.cell(
+            text.unwrap_or_else(|| "--".to_owned()),
+            if link.cut { theme.label } else { theme.text },
+        )
     };
     [
         Column::text(0, "link", names).cell(name(ctx.snapshot, link), theme.text),
@@ -210,13 +251,24 @@ fn cells(ctx: &RenderContext<'_>, link: &Link, change: Change, names: usize) -> 
             (!link.latency.is_zero()).then(|| format::millis(link.latency).replace(".0 ", " "))
         }),
         measured(Column::number(0, "ping", 8), link.rtt.filter(|_| !link.cut).map(format::millis)),
-        configured(Column::number(1, "loss", 7), |link| (link.loss > 0).then(|| format::share(link.loss))),
+        configured(Column::number(1, "loss", 7), |link| {
+            (link.loss > 0).then(|| format::share(link.loss))
+        }),
         measured(Column::number(1, "lost", 7), link.lost.map(format::share)),
         configured(Column::number(2, "limit/s", 9), |link| link.bandwidth.map(format::bytes)),
-        measured(Column::number(2, "now/s", format::BYTES_WIDTH + 1), Some(format::bytes(link.rate))),
-        configured(Column::number(3, "corrupt", 8), |link| (link.corrupt > 0).then(|| format::share(link.corrupt))),
-        configured(Column::number(4, "reorder", 8), |link| (link.reorder > 0).then(|| format::share(link.reorder))),
-        configured(Column::number(5, "duplicate", 10), |link| (link.duplicate > 0).then(|| format::share(link.duplicate))),
+        measured(
+            Column::number(2, "now/s", format::BYTES_WIDTH + 1),
+            Some(format::bytes(link.rate)),
+        ),
+        configured(Column::number(3, "corrupt", 8), |link| {
+            (link.corrupt > 0).then(|| format::share(link.corrupt))
+        }),
+        configured(Column::number(4, "reorder", 8), |link| {
+            (link.reorder > 0).then(|| format::share(link.reorder))
+        }),
+        configured(Column::number(5, "duplicate", 10), |link| {
+            (link.duplicate > 0).then(|| format::share(link.duplicate))
+        }),
     ]
 }
 
@@ -225,7 +277,11 @@ mod tests {
     use super::*;
 
     fn link(to: u32, conditions: LinkConditions) -> Link {
-        Link { to: LinkEnd::Node(to), configured: Some((conditions, conditions)), ..Link::default() }
+        Link {
+            to: LinkEnd::Node(to),
+            configured: Some((conditions, conditions)),
+            ..Link::default()
+        }
     }
 
     fn changes(links: &[Link]) -> Vec<Change> {
@@ -235,9 +291,21 @@ mod tests {
 
     #[test]
     fn unusual_delays_are_changes() {
-        let delayed =
-            |to, millis| link(to, LinkConditions { latency: Duration::from_millis(millis), ..LinkConditions::default() });
-        let links = [delayed(1, 15), delayed(2, 15), delayed(3, 215), Link { to: LinkEnd::Node(4), ..Link::default() }];
+        let delayed = |to, millis| {
+            link(
+                to,
+                LinkConditions {
+                    latency: Duration::from_millis(millis),
+                    ..LinkConditions::default()
+                },
+            )
+        };
+        let links = [
+            delayed(1, 15),
+            delayed(2, 15),
+            delayed(3, 215),
+            Link { to: LinkEnd::Node(4), ..Link::default() },
+        ];
         assert_eq!(changes(&links), [Change::None, Change::None, Change::Delayed, Change::None]);
         let regions: Vec<_> = (1..6).map(|to| delayed(to, u64::from(to) * 40)).collect();
         assert_eq!(changes(&regions), [Change::None; 5], "regions have different delays");
@@ -246,8 +314,12 @@ mod tests {
 
     #[test]
     fn loss_and_limits_of_most_links_are_no_changes() {
-        let home =
-            |to, loss, bandwidth| link(to, LinkConditions { loss, bandwidth: Some(bandwidth), ..LinkConditions::default() });
+        let home = |to, loss, bandwidth| {
+            link(
+                to,
+                LinkConditions { loss, bandwidth: Some(bandwidth), ..LinkConditions::default() },
+            )
+        };
         let links = [
             home(1, 1_000, 500_000),
             home(2, 1_000, 500_000),
@@ -255,7 +327,10 @@ mod tests {
             home(4, 9_000, 500_000),
             home(5, 0, 4_000),
         ];
-        assert_eq!(changes(&links), [Change::None, Change::None, Change::None, Change::Lossy, Change::Limited]);
+        assert_eq!(
+            changes(&links),
+            [Change::None, Change::None, Change::None, Change::Lossy, Change::Limited]
+        );
     }
 
     #[test]
@@ -266,7 +341,10 @@ mod tests {
             LinkConditions { duplicate: 1, ..clear },
             LinkConditions { corrupt: 1, ..clear },
         ] {
-            assert_eq!(changes(&[link(1, clear), link(2, clear), link(3, noisy)]), [Change::None, Change::None, Change::Noisy]);
+            assert_eq!(
+                changes(&[link(1, clear), link(2, clear), link(3, noisy)]),
+                [Change::None, Change::None, Change::Noisy]
+            );
         }
     }
 

@@ -1,4 +1,5 @@
-//! The menu: what the selected node, link or peer can do. Its entries are those of the table of bindings that work here.
+//! The menu: what the selected node, link or peer can do. Its entries are those of the table of
+//! bindings that work here.
 
 use super::footer::has_use;
 use crate::canvas::layout::{self, Size};
@@ -38,12 +39,20 @@ pub(crate) fn entries(keys: &KeyMap, ui: &UiState) -> Vec<Entry> {
         for binding in keys.bindings() {
             let Some(entry) = binding.menu.filter(|entry| entry.group == *group) else { continue };
             let action = binding.action;
-            if !binding.is_enabled(mode, ui.key_context()) || !has_use(ui, action) || !suits_selection(action, *group, ui) {
+            if !binding.is_enabled(mode, ui.key_context())
+                || !has_use(ui, action)
+                || !suits_selection(action, *group, ui)
+            {
                 continue;
             }
 
-            let key = binding.keys.iter().copied().find(|key| keys.lookup(*key, mode, ui.key_context()) == Some(action));
-            let wording = entry.opposite.filter(|_| is_in_effect(action, ui)).unwrap_or(entry.wording);
+            let key = binding
+                .keys
+                .iter()
+                .copied()
+                .find(|key| keys.lookup(*key, mode, ui.key_context()) == Some(action));
+            let wording =
+                entry.opposite.filter(|_| is_in_effect(action, ui)).unwrap_or(entry.wording);
             let mut label = wording.label.to_owned();
             let mut advice = wording.advice.to_owned();
             if action == Action::Undo
@@ -63,7 +72,8 @@ fn suits_selection(action: Action, group: Group, ui: &UiState) -> bool {
         return false;
     }
     if ui.here().link_to.is_some() {
-        return action == Action::Undo || group == Group::Links && !matches!(action, Action::Partition | Action::Mark);
+        return action == Action::Undo
+            || group == Group::Links && !matches!(action, Action::Partition | Action::Mark);
     }
     match action {
         Action::ToggleLink => other_marked(ui).is_some(),
@@ -75,11 +85,13 @@ fn suits_selection(action: Action, group: Group, ui: &UiState) -> bool {
 }
 
 fn is_peer_connected(ui: &UiState) -> bool {
-    ui.selected_node().is_some_and(|node| node.peers.iter().any(|peer| ui.peer.as_ref() == Some(&peer.id)))
+    ui.selected_node()
+        .is_some_and(|node| node.peers.iter().any(|peer| ui.peer.as_ref() == Some(&peer.id)))
 }
 
 fn is_peer_banned(ui: &UiState) -> bool {
-    ui.selected_node().is_some_and(|node| node.bans.iter().any(|ban| ui.peer.as_ref() == Some(&ban.id)))
+    ui.selected_node()
+        .is_some_and(|node| node.bans.iter().any(|ban| ui.peer.as_ref() == Some(&ban.id)))
 }
 
 fn other_marked(ui: &UiState) -> Option<u32> {
@@ -94,7 +106,9 @@ fn is_in_effect(action: Action, ui: &UiState) -> bool {
         Action::Traffic => ui.snapshot.sends_sample_payments,
         Action::Mark => ui.here().marked.contains(&ui.node),
         Action::NextLink => link_to.is_some(),
-        Action::ToggleLink => link_to.or(other_marked(ui)).is_some_and(|to| ui.snapshot.linked_nodes(ui.node).contains(&to)),
+        Action::ToggleLink => link_to
+            .or(other_marked(ui))
+            .is_some_and(|to| ui.snapshot.linked_nodes(ui.node).contains(&to)),
         _ => play_keys::is_in_effect(action, ui),
     }
 }
@@ -171,7 +185,8 @@ impl Menu {
     }
 
     pub(crate) fn step(&mut self, by: isize, entries: &[Entry]) {
-        let position = self.position(entries).saturating_add_signed(by).min(entries.len().saturating_sub(1));
+        let position =
+            self.position(entries).saturating_add_signed(by).min(entries.len().saturating_sub(1));
         self.selected = entries.get(position).map(|entry| entry.action);
     }
 
@@ -179,11 +194,21 @@ impl Menu {
     pub(crate) fn step_sideways(&mut self, by: isize, entries: &[Entry]) {
         let selected = self.selected(entries);
         for (position, column) in self.columns.iter().enumerate() {
-            let Some(row) = column.iter().position(|action| action.is_some() && *action == selected) else { continue };
-            let Some(beside) = position.checked_add_signed(by).and_then(|position| self.columns.get(position)) else { return };
+            let Some(row) =
+                column.iter().position(|action| action.is_some() && *action == selected)
+            else {
+                continue;
+            };
+            let Some(beside) =
+                position.checked_add_signed(by).and_then(|position| self.columns.get(position))
+            else {
+                return;
+            };
 
             let actions = beside.iter().enumerate().filter(|(_, action)| action.is_some());
-            self.selected = actions.min_by_key(|(other, _)| other.abs_diff(row)).and_then(|(_, action)| *action);
+            self.selected = actions
+                .min_by_key(|(other, _)| other.abs_diff(row))
+                .and_then(|(_, action)| *action);
             return;
         }
     }
@@ -192,19 +217,32 @@ impl Menu {
     pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, page: Rect) {
         let entries = entries(ctx.keys, ctx.ui);
         let columns = columns_for(&entries, page);
-        let action_of = |row: &Row| if let Row::Entry(position) = row { Some(entries[*position].action) } else { None };
-        self.columns = columns.iter().map(|column| column.iter().map(action_of).collect()).collect();
+        let action_of = |row: &Row| {
+            if let Row::Entry(position) = row { Some(entries[*position].action) } else { None }
+        };
+        self.columns =
+            columns.iter().map(|column| column.iter().map(action_of).collect()).collect();
 
-        let half = if Size::of(ctx.buf.area) == Size::Full { page.width - layout::share(page.width, 46) } else { 0 };
+        let half = if Size::of(ctx.buf.area) == Size::Full {
+            page.width - layout::share(page.width, 46)
+        } else {
+            0
+        };
         let width = (columns.len() as u16 * COLUMN + 2).max(MIN_WIDTH).max(half).min(page.width);
-        let area = layout::bottom(layout::left(page, page.width - width).1, height_of(&columns) + OTHER_ROWS).1;
+        let area = layout::bottom(
+            layout::left(page, page.width - width).1,
+            height_of(&columns) + OTHER_ROWS,
+        )
+        .1;
         let inside = ctx.floating_frame(area, &title(ctx.ui), "", true);
         ctx.hit(area, Hit::Menu);
 
         let has_advice = inside.height > 2 * ADVICE_ROWS;
         let (list, advice) = layout::bottom(inside, if has_advice { 1 + ADVICE_ROWS } else { 0 });
         let selected = self.position(&entries);
-        let row = columns.iter().find_map(|column| column.iter().position(|row| *row == Row::Entry(selected)));
+        let row = columns
+            .iter()
+            .find_map(|column| column.iter().position(|row| *row == Row::Entry(selected)));
         let rows = usize::from(height_of(&columns));
         let visible = self.scroll.visible_with(row.unwrap_or(0), list.height.into(), rows);
         ctx.mark_cut(&visible, rows);
@@ -215,13 +253,21 @@ impl Menu {
             let (own, others) = layout::left(rest, list.width / columns.len() as u16);
             rest = others;
             for (at, position) in layout::rows(own, visible.clone()) {
-                draw_row(ctx, at, column.get(position).copied().unwrap_or(Row::Gap), &entries, selected);
+                draw_row(
+                    ctx,
+                    at,
+                    column.get(position).copied().unwrap_or(Row::Gap),
+                    &entries,
+                    selected,
+                );
             }
         }
 
         let Some(entry) = entries.get(selected) else { return };
         let style = ctx.theme.text;
-        for (row, line) in wrap(&entry.advice, usize::from(advice.width).saturating_sub(2)).into_iter().enumerate() {
+        for (row, line) in
+            wrap(&entry.advice, usize::from(advice.width).saturating_sub(2)).into_iter().enumerate()
+        {
             ctx.line(layout::row(advice, row + 1)).skip(1).put(line, style);
         }
     }
@@ -235,7 +281,10 @@ fn draw_row(ctx: &mut RenderContext<'_>, at: Rect, row: Row, entries: &[Entry], 
         Row::Entry(position) => {
             let Entry { action, key, label, .. } = &entries[position];
             let key = key.map(|key| format!("{} ", key.label(ctx.glyphs.set))).unwrap_or_default();
-            ctx.line(at).skip(1).right(KEY.max(key.len()), &key, theme.accent.bold()).put(label, theme.text);
+            ctx.line(at)
+                .skip(1)
+                .right(KEY.max(key.len()), &key, theme.accent.bold())
+                .put(label, theme.text);
             ctx.finish_row(at, position == selected, Hit::Entry(*action));
         }
     }

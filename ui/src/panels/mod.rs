@@ -1,5 +1,5 @@
-//! Panels: each draws one part of a snapshot into an area, such as the table of nodes, the topology, or the block tree
-//! with a lane for each branch. Several views can show the same panel.
+//! Panels: each draws one part of a snapshot into an area, such as the table of nodes, the
+//! topology, or the block tree with a lane for each branch. Several views can show the same panel.
 
 pub(crate) mod absent_peers;
 pub(crate) mod address_book;

@@ -13,7 +13,9 @@ use crate::widgets::table::{self, Cell, Column, SortKey, Table};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_node::small_set::SmallSet;
-use rumormill_scenario::state::model::{FaultKind, Known, Node, NodeState, RunKind, Snapshot, SyncPhase};
+use rumormill_scenario::state::model::{
+    FaultKind, Known, Node, NodeState, RunKind, Snapshot, SyncPhase,
+};
 use rumormill_scenario::values::format::{self, short_id};
 
 /// A node and its mean reputation.
@@ -72,7 +74,8 @@ const SPARKLINE_STEP: usize = 5;
 
 /// The columns for the names and the states of nodes.
 pub(crate) fn name_and_state(nodes: &[Node], state_priority: u8) -> [Column; 2] {
-    let longest = |text: fn(&Node) -> &str| nodes.iter().map(|node| width(text(node))).max().unwrap_or(0);
+    let longest =
+        |text: fn(&Node) -> &str| nodes.iter().map(|node| width(text(node))).max().unwrap_or(0);
     let behavior = longest(|node| node.adversary.as_deref().unwrap_or_default());
     // The longest words come up only after a call of RPC, or in `watch`.
     let longest_word = if nodes.iter().any(|node| node.sync.phase == SyncPhase::Paused) {
@@ -82,7 +85,11 @@ pub(crate) fn name_and_state(nodes: &[Node], state_priority: u8) -> [Column; 2] 
     } else {
         Condition::BadLinks
     };
-    let max_name = if nodes.iter().any(|node| node.is_unnamed || node.id.is_empty()) { MAX_ADDRESS } else { MAX_NAME };
+    let max_name = if nodes.iter().any(|node| node.is_unnamed || node.id.is_empty()) {
+        MAX_ADDRESS
+    } else {
+        MAX_NAME
+    };
     [
         Column::text(0, "  node", longest(|node| &node.name).clamp(4, max_name) + 3),
         Column::text(state_priority, "state", behavior.clamp(longest_word.word().len(), 16) + 1),
@@ -99,24 +106,44 @@ fn last_minute(node: &Node) -> impl DoubleEndedIterator<Item = u64> {
 fn cells<'a>(snapshot: &'a Snapshot) -> impl Fn(&RenderContext<'_>, Row<'a>) -> [Cell<'a>; 16] {
     let nodes = &snapshot.nodes;
     let [name, state] = name_and_state(nodes, 0);
-    let heights = format::exact(nodes.iter().map(|node| node.height).max().unwrap_or(0)).len().max(5) + PARENTHESES;
-    let balances = format::coins(nodes.iter().map(|node| node.balance).max().unwrap_or(0)).len().max(8) + PARENTHESES + 1;
+    let heights =
+        format::exact(nodes.iter().map(|node| node.height).max().unwrap_or(0)).len().max(5)
+            + PARENTHESES;
+    let balances =
+        format::coins(nodes.iter().map(|node| node.balance).max().unwrap_or(0)).len().max(8)
+            + PARENTHESES
+            + 1;
     let has_adversaries = nodes.iter().any(|node| node.adversary.is_some());
-    // A node that misbehaves for a moment doesn't get a column, which would take the room of the reputation's bar.
-    let is_for_good = |node: &Node| node.adversary.is_some() && snapshot.active_fault(FaultKind::Other, node.index).is_none();
+    // A node that misbehaves for a moment doesn't get a column, which would take the room of the
+    // reputation's bar.
+    let is_for_good = |node: &Node| {
+        node.adversary.is_some() && snapshot.active_fault(FaultKind::Other, node.index).is_none()
+    };
     let hostile_columns = if nodes.iter().any(is_for_good) { 10 } else { 0 };
-    let groups = nodes.iter().filter_map(|node| node.group.as_deref()).map(width).max().map_or(0, |group| group.clamp(5, 12) + 3);
-    let tries = |node: &Node| node.mining.filter(|_| node.is_running()).map_or(0, |mining| mining.tries_per_second);
+    let groups = nodes
+        .iter()
+        .filter_map(|node| node.group.as_deref())
+        .map(width)
+        .max()
+        .map_or(0, |group| group.clamp(5, 12) + 3);
+    let tries = |node: &Node| {
+        node.mining.filter(|_| node.is_running()).map_or(0, |mining| mining.tries_per_second)
+    };
     let all_tries = nodes.iter().map(tries).fold(0, u64::saturating_add);
     // The shares matter where they differ.
     let speeds: SmallSet<u64> = nodes.iter().map(tries).filter(|tries| *tries > 0).collect();
     let peak = nodes.iter().flat_map(last_minute).max().unwrap_or(0);
     let rates = format::BYTES_WIDTH + 2;
     let is_watch = snapshot.kind == RunKind::Watch;
-    let has_restarted = |node: &Node| node.record.as_ref().is_some_and(|record| record.restarts > 0);
+    let has_restarted =
+        |node: &Node| node.record.as_ref().is_some_and(|record| record.restarts > 0);
     let restarts_priority = if nodes.iter().any(has_restarted) { 6 } else { SAYS_NOTHING + 1 };
     let lag_priority =
-        if is_watch && nodes.iter().any(|node| node.state >= NodeState::Syncing && node.lag > 0) { 5 } else { SAYS_NOTHING };
+        if is_watch && nodes.iter().any(|node| node.state >= NodeState::Syncing && node.lag > 0) {
+            5
+        } else {
+            SAYS_NOTHING
+        };
     move |ctx, (node, reputation)| {
         let (theme, color) = (ctx.theme, ctx.name_style(&node.name));
         let (_, word, state_style) = ctx.node_state(node);
@@ -124,7 +151,8 @@ fn cells<'a>(snapshot: &'a Snapshot) -> impl Fn(&RenderContext<'_>, Row<'a>) -> 
             (Condition::Syncing, Some(percent)) => format!("sync {percent}%"),
             _ => word.to_owned(),
         };
-        let numbers = if matches!(node.lasting(()), Known::Now(())) { theme.text } else { theme.label };
+        let numbers =
+            if matches!(node.lasting(()), Known::Now(())) { theme.text } else { theme.label };
         // The row of a node that doesn't run says so, and needs no question mark in every column.
         let shown = |value: Known<String>| match value {
             Known::Old(text) | Known::Now(text) if text.is_empty() => text,
@@ -137,13 +165,20 @@ fn cells<'a>(snapshot: &'a Snapshot) -> impl Fn(&RenderContext<'_>, Row<'a>) -> 
         let chain = usize::from(!ctx.snapshot.is_chainless);
         let uptime = format::duration(ctx.snapshot.clock.elapsed.saturating_sub(node.started_at));
         let restarts = node.record.as_ref().map_or(0, |record| record.restarts);
-        let more = if node.record.as_ref().is_some_and(|record| record.has_more_restarts) { "+" } else { "" };
+        let more = if node.record.as_ref().is_some_and(|record| record.has_more_restarts) {
+            "+"
+        } else {
+            ""
+        };
         let unless_zero = |count: u64, text: String| if count > 0 { text } else { String::new() };
         let hostile = ctx.snapshot.adversary_peers(node) as u64;
         let tip_style = node.branch.map_or(theme.label, |branch| theme.branch(branch).1);
         let power = format!("{:.0}%", tries(node) as f64 * 100.0 / all_tries as f64);
-        let reputations =
-            Column::number(if has_adversaries { 1 } else { 3 }, "reputation", REPUTATION_NUMBER + WATCHED_BAR * watched);
+        let reputations = Column::number(
+            if has_adversaries { 1 } else { 3 },
+            "reputation",
+            REPUTATION_NUMBER + WATCHED_BAR * watched,
+        );
         [
             name.marked(ctx.node_symbol(node), &node.name, color.bold()),
             state.cell(word, state_style),
@@ -152,13 +187,20 @@ fn cells<'a>(snapshot: &'a Snapshot) -> impl Fn(&RenderContext<'_>, Row<'a>) -> 
                 node.record.as_ref().map(|_| format!("{restarts}{more}")).unwrap_or_default(),
                 if restarts > 0 { theme.warn } else { theme.label },
             ),
-            Column::number(0, "height", (heights + watched) * chain).cell(started(format::exact(node.height)), numbers),
-            Column::number(lag_priority, "behind", 8 * chain).cell(unless_zero(node.lag, format::count(node.lag)), numbers),
+            Column::number(0, "height", (heights + watched) * chain)
+                .cell(started(format::exact(node.height)), numbers),
+            Column::number(lag_priority, "behind", 8 * chain)
+                .cell(unless_zero(node.lag, format::count(node.lag)), numbers),
             Column::number(2, "peers", 6).cell(running(node.peers.len().to_string()), numbers),
-            Column::number(2, "attackers", hostile_columns).cell(unless_zero(hostile, hostile.to_string()), theme.bad),
-            reputation.map_or(reputations.cell("", numbers), |value| reputations.centered(value, reputation_style(theme, value))),
-            Column::number(4, "in/s", rates).cell(running(bandwidth::rate(node, node.rate().0)), numbers),
-            Column::number(4, "out/s", rates).cell(running(bandwidth::rate(node, node.rate().1)), numbers),
+            Column::number(2, "attackers", hostile_columns)
+                .cell(unless_zero(hostile, hostile.to_string()), theme.bad),
+            reputation.map_or(reputations.cell("", numbers), |value| {
+                reputations.centered(value, reputation_style(theme, value))
+            }),
+            Column::number(4, "in/s", rates)
+                .cell(running(bandwidth::rate(node, node.rate().0)), numbers),
+            Column::number(4, "out/s", rates)
+                .cell(running(bandwidth::rate(node, node.rate().1)), numbers),
             Column::text(5, "  last minute", (table::SPARKLINE + 3) * unwatched).sparkline(
                 last_minute(node).collect(),
                 peak,
@@ -166,9 +208,12 @@ fn cells<'a>(snapshot: &'a Snapshot) -> impl Fn(&RenderContext<'_>, Row<'a>) -> 
             ),
             Column::number(if speeds.len() > 1 { 0 } else { 8 }, "power", 6 * unwatched * chain)
                 .cell(unless_zero(tries(node), power), numbers),
-            Column::number(9, "balance", balances * chain).cell(started(format::coins(node.balance)), numbers),
-            Column::text(6, "  group", groups).cell(format!("  {}", node.group.as_deref().unwrap_or_default()), theme.label),
-            Column::text(10, "  block id", 11 * unwatched * chain).cell(format!("  {}", short_id(&node.tip)), tip_style),
+            Column::number(9, "balance", balances * chain)
+                .cell(started(format::coins(node.balance)), numbers),
+            Column::text(6, "  group", groups)
+                .cell(format!("  {}", node.group.as_deref().unwrap_or_default()), theme.label),
+            Column::text(10, "  block id", 11 * unwatched * chain)
+                .cell(format!("  {}", short_id(&node.tip)), tip_style),
         ]
     }
 }
@@ -187,11 +232,18 @@ fn strip_columns(ctx: &RenderContext<'_>, area: Rect) -> u16 {
 
 /// How many nodes have each kind of trouble: `1 down`, `2 behind`
 fn trouble_counts(ctx: &RenderContext<'_>) -> Vec<(String, Style)> {
-    let troubles = ctx.ui.summary.assessment.counts().into_iter().filter(|(condition, _)| condition.is_trouble());
+    let troubles = ctx
+        .ui
+        .summary
+        .assessment
+        .counts()
+        .into_iter()
+        .filter(|(condition, _)| condition.is_trouble());
     troubles.map(|(condition, count)| (condition.counted(count), ctx.look(condition).1)).collect()
 }
 
-/// Says why a watched node is in trouble, in place of numbers that it doesn't have or that miss the point.
+/// Says why a watched node is in trouble, in place of numbers that it doesn't have or that miss the
+/// point.
 fn draw_cause(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
     if ctx.snapshot.kind != RunKind::Watch {
         return;
@@ -203,11 +255,13 @@ fn draw_cause(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
         (Condition::Stopped, _) => format!("at {since}"),
         (Condition::NoAnswer, _) if !node.id.is_empty() => format!("since {since}"),
         (Condition::Unreachable, _) => format!("from here since {since}, but its peers reach it"),
-        (Condition::NoAnswer | Condition::Down, _) => match node.reason.as_deref().unwrap_or_default() {
-            // Nobody knows since when.
-            reason if node.id.is_empty() => reason.to_owned(),
-            reason => format!("{since} {reason}"),
-        },
+        (Condition::NoAnswer | Condition::Down, _) => {
+            match node.reason.as_deref().unwrap_or_default() {
+                // Nobody knows since when.
+                reason if node.id.is_empty() => reason.to_owned(),
+                reason => format!("{since} {reason}"),
+            }
+        }
         (Condition::Banned | Condition::Penalized | Condition::Flooding, Some(reason)) => reason,
         _ => return,
     };
@@ -242,7 +296,8 @@ pub(crate) fn matches(node: &Node, ui: &UiState, filter: &str) -> bool {
 impl Nodes {
     fn rows<'a>(&self, ui: &'a UiState) -> Vec<Row<'a>> {
         let rows = ui.snapshot.nodes.iter().zip(ui.summary.reputation.iter().copied());
-        let mut rows: Vec<Row<'a>> = rows.filter(|(node, _)| matches(node, ui, &self.0.filter)).collect();
+        let mut rows: Vec<Row<'a>> =
+            rows.filter(|(node, _)| matches(node, ui, &self.0.filter)).collect();
         self.0.sort(&SORT_KEYS, &mut rows, |value, row| value(row));
         rows
     }
@@ -264,7 +319,11 @@ impl Nodes {
     }
 
     /// Draws it with the letters by which a matrix of links names the nodes.
-    pub(crate) fn draw_beside_matrix(&mut self, ctx: &mut RenderContext<'_>, area: Rect) -> SharedRows {
+    pub(crate) fn draw_beside_matrix(
+        &mut self,
+        ctx: &mut RenderContext<'_>,
+        area: Rect,
+    ) -> SharedRows {
         let inside = self.draw_frame(ctx, area);
         let (letters, table) = layout::left(layout::bottom(inside, matrix::LEGEND_ROWS).0, LETTER);
         let rows = self.draw_rows(ctx, table);
@@ -280,12 +339,15 @@ impl Nodes {
     fn draw_frame(&self, ctx: &mut RenderContext<'_>, area: Rect) -> Rect {
         let (ui, snapshot) = (ctx.ui, ctx.snapshot);
         let notes = [
-            ui.here().link_to.map(|to| format!("link {}-{}", snapshot.node_name(ui.node), snapshot.node_name(to))),
+            ui.here().link_to.map(|to| {
+                format!("link {}-{}", snapshot.node_name(ui.node), snapshot.node_name(to))
+            }),
             filter_note(&self.0.filter),
             (!ui.here().marked.is_empty()).then(|| format!("{} marked", ui.here().marked.len())),
             self.0.order(ctx.glyphs.set),
         ];
-        let mut parts: Vec<_> = notes.into_iter().flatten().map(|note| (note, ctx.theme.title)).collect();
+        let mut parts: Vec<_> =
+            notes.into_iter().flatten().map(|note| (note, ctx.theme.title)).collect();
         parts.extend(trouble_counts(ctx));
         ctx.frame_with_counts(area, "Nodes", parts)
     }
@@ -299,17 +361,26 @@ impl Nodes {
         // The last column does not touch the frame.
         let (area, strips) = layout::left(area, area.width - strip_columns(ctx, area));
         let room = usize::from(area.width).saturating_sub(SIGN + 1);
-        // Whoever runs a protocol watches its values, so they come before all columns that can be left out.
+        // Whoever runs a protocol watches its values, so they come before all columns that can be
+        // left out.
         let (required, _) = table::fit(&cells(ctx, (first, None)), &self.0.hidden, 0);
-        let values = values::Columns::new(ctx.snapshot, room.saturating_sub(required.iter().map(|column| column.width).sum()));
-        let (mut columns, free) = table::fit(&cells(ctx, (first, None)), &self.0.hidden, room - values.width());
+        let values = values::Columns::new(
+            ctx.snapshot,
+            room.saturating_sub(required.iter().map(|column| column.width).sum()),
+        );
+        let (mut columns, free) =
+            table::fit(&cells(ctx, (first, None)), &self.0.hidden, room - values.width());
         if columns[REPUTATION].width > 0 {
             columns[REPUTATION].width += free.min(MAX_BAR);
         }
-        let (header, list) = layout::top(area, u16::from(area.height > 2 || usize::from(area.height) > nodes.len()));
+        let (header, list) =
+            layout::top(area, u16::from(area.height > 2 || usize::from(area.height) > nodes.len()));
         table::header(ctx, header, SIGN, &columns, self.0.sorted_column());
         let (theme, ui) = (ctx.theme, ctx.ui);
-        values.header(ctx.line(header).skip(SIGN + columns.iter().map(|column| column.width).sum::<usize>()), theme);
+        values.header(
+            ctx.line(header).skip(SIGN + columns.iter().map(|column| column.width).sum::<usize>()),
+            theme,
+        );
         let strip_at = |row: Rect| layout::inset(Rect { y: row.y, height: row.height, ..strips });
         track_record::header(ctx, strip_at(header));
         let rows = self.rows(ui);
@@ -317,7 +388,8 @@ impl Nodes {
             ctx.placeholder(list, "no match; Esc clears the filter");
             return drawn;
         }
-        let is_trouble: Vec<bool> = rows.iter().map(|(node, _)| ctx.condition(node).is_trouble()).collect();
+        let is_trouble: Vec<bool> =
+            rows.iter().map(|(node, _)| ctx.condition(node).is_trouble()).collect();
         let folded = self.0.scroll.fold(selected_row(&rows, ui), list.height.into(), &is_trouble);
         ctx.mark_hidden(folded.hidden);
         for (at, position) in layout::rows(list, folded.shown) {
@@ -333,9 +405,16 @@ impl Nodes {
             }
             let numbers = layout::left(at, (SIGN + columns[0].width + columns[1].width) as u16).1;
             draw_cause(ctx, numbers, rows[position].0);
-            ctx.finish_row(at.union(Rect { y: at.y, height: 1, ..strips }), index == ui.node, Hit::Node(index));
-            let sign =
-                if ui.here().marked.contains(&index) { Some("*") } else { (ui.here().link_to == Some(index)).then_some("=") };
+            ctx.finish_row(
+                at.union(Rect { y: at.y, height: 1, ..strips }),
+                index == ui.node,
+                Hit::Node(index),
+            );
+            let sign = if ui.here().marked.contains(&index) {
+                Some("*")
+            } else {
+                (ui.here().link_to == Some(index)).then_some("=")
+            };
             if let Some((cell, sign)) = ctx.buf.cell_mut(at.as_position()).zip(sign) {
                 cell.set_symbol(sign);
             }

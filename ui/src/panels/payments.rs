@@ -12,7 +12,9 @@ use ratatui::style::Style;
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::state::describe_status;
-use rumormill_scenario::state::model::{AccountId, Capability, Involvement, Payment, PaymentStatus, Snapshot, TxId};
+use rumormill_scenario::state::model::{
+    AccountId, Capability, Involvement, Payment, PaymentStatus, Snapshot, TxId,
+};
 use rumormill_scenario::values::format;
 use std::cmp::Reverse;
 use std::time::Duration;
@@ -33,13 +35,20 @@ pub(crate) struct Payments {
 }
 
 impl Payments {
-    /// By [`rank`], and otherwise the newest first. The versions of a payment follow the one that holds its nonce.
+    /// By [`rank`], and otherwise the newest first. The versions of a payment follow the one that
+    /// holds its nonce.
     fn matching<'a>(&self, ui: &'a UiState) -> Vec<&'a Payment> {
         let snapshot = &*ui.snapshot;
         let matches = |payment: &&Payment| {
             let name = |account| contains(&snapshot.account_name(account), &self.filter);
-            let text = || contains(&payment.id.short(), &self.filter) || contains(&state(snapshot, payment), &self.filter);
-            self.filter.is_empty() || text() || name(&payment.transfer.from) || name(&payment.transfer.to)
+            let text = || {
+                contains(&payment.id.short(), &self.filter)
+                    || contains(&state(snapshot, payment), &self.filter)
+            };
+            self.filter.is_empty()
+                || text()
+                || name(&payment.transfer.from)
+                || name(&payment.transfer.to)
         };
         let (mut groups, mut positions) = (Vec::<Vec<&Payment>>::new(), SmallMap::new());
         for payment in &snapshot.payments {
@@ -51,7 +60,9 @@ impl Payments {
         }
         groups.retain(|versions| versions.iter().any(matches));
         for versions in &mut groups {
-            versions.shared_sort_by_key(|version| (snapshot.confirmations(version) == 0, version.status.rival().is_some()));
+            versions.shared_sort_by_key(|version| {
+                (snapshot.confirmations(version) == 0, version.status.rival().is_some())
+            });
         }
 
         let own = own_account(ui);
@@ -79,7 +90,10 @@ impl Payments {
         let count = match snapshot.unlisted_waiting() {
             0 => format!("{waiting} pending"),
             _ if !self.filter.is_empty() => format!("at least {waiting} pending"),
-            unlisted => format!("{} pending, {waiting} of them listed", format::exact(waiting as u64 + unlisted)),
+            unlisted => format!(
+                "{} pending, {waiting} of them listed",
+                format::exact(waiting as u64 + unlisted)
+            ),
         };
         let note = ctx.join([Some(count), filter_note(&self.filter)]);
         let inside = ctx.frame(area, "Payments", &note);
@@ -89,28 +103,48 @@ impl Payments {
                 true if ctx.ui.host.can(Capability::Traffic) => {
                     "none yet; $ opens a form to pay, and T starts automatic payments"
                 }
-                true if ctx.ui.host.can(Capability::NodeRequests) => "none yet; $ opens a form to pay",
+                true if ctx.ui.host.can(Capability::NodeRequests) => {
+                    "none yet; $ opens a form to pay"
+                }
                 true => "none yet",
             };
             return ctx.placeholder(inside, text);
         }
         let names = (usize::from(inside.width).saturating_sub(OTHER_COLUMNS) / 2).clamp(6, 17);
-        let draw_row = |ctx: &mut RenderContext<'_>, at: Rect, cells: [&str; 7], styles: [Style; 7]| {
+        let draw_row = |ctx: &mut RenderContext<'_>,
+                        at: Rect,
+                        cells: [&str; 7],
+                        styles: [Style; 7]| {
             let mut writer = ctx.line(at);
             writer.skip(1).right(TIME, cells[0], styles[0]).skip(1).left(9, cells[1], styles[1]);
-            writer.left(names, cells[2], styles[2]).left(names, cells[3], styles[3]).right(AMOUNT, cells[4], styles[4]);
+            writer
+                .left(names, cells[2], styles[2])
+                .left(names, cells[3], styles[3])
+                .right(AMOUNT, cells[4], styles[4]);
             writer.right(6, cells[5], styles[5]).skip(2).put(cells[6], styles[6]);
         };
         let (header, list) = layout::top(inside, u16::from(inside.height > 1));
-        draw_row(ctx, header, ["time", "id", "from", "to", "amount", "fee", "state"], [theme.label; 7]);
-        let (selected, visible) = self.cursor.visible(list.height.into(), &payments, |payment| payment.id);
+        draw_row(
+            ctx,
+            header,
+            ["time", "id", "from", "to", "amount", "fee", "state"],
+            [theme.label; 7],
+        );
+        let (selected, visible) =
+            self.cursor.visible(list.height.into(), &payments, |payment| payment.id);
         ctx.mark_cut(&visible, payments.len());
         // The first version of the selected payment is the one that counts, so it stays in sight.
-        let first = payments.iter().position(|payment| nonce(payment) == nonce(payments[selected])).unwrap_or(selected);
-        let hidden = visible.start.saturating_sub(first).min(visible.end.saturating_sub(selected + 1));
+        let first = payments
+            .iter()
+            .position(|payment| nonce(payment) == nonce(payments[selected]))
+            .unwrap_or(selected);
+        let hidden =
+            visible.start.saturating_sub(first).min(visible.end.saturating_sub(selected + 1));
         for (at, position) in layout::rows(list, visible.start - hidden..visible.end - hidden) {
             let (payment, transfer) = (payments[position], &payments[position].transfer);
-            let has_nonce = |other: Option<&&Payment>| other.is_some_and(|other| nonce(other) == nonce(payment));
+            let has_nonce = |other: Option<&&Payment>| {
+                other.is_some_and(|other| nonce(other) == nonce(payment))
+            };
             let is_version = has_nonce(payments[..position].last());
             let from = match (is_version, has_nonce(payments.get(position + 1))) {
                 (false, _) => snapshot.account_name(&transfer.from),
@@ -121,11 +155,30 @@ impl Payments {
                 true => ("(cancel)".into(), String::new()),
                 false => (snapshot.account_name(&transfer.to), format::coins(transfer.amount)),
             };
-            let (time, id, fee) = (time_of(ctx.ui, payment, payment.at), payment.id.short(), format::coins(transfer.fee));
-            let [(from, payer), (to, payee)] = [&from, &to].map(|name| ctx.short_name(name, names - 1));
-            let [payer, payee, amount_style] = if is_version { [theme.label; 3] } else { [payer, payee, theme.title] };
-            let styles = [theme.label, theme.label, payer, payee, amount_style, theme.label, status_style(ctx, &payment.status)];
-            draw_row(ctx, at, [&time, &id, &from, &to, &amount, &fee, &state(snapshot, payment)], styles);
+            let (time, id, fee) = (
+                time_of(ctx.ui, payment, payment.at),
+                payment.id.short(),
+                format::coins(transfer.fee),
+            );
+            let [(from, payer), (to, payee)] =
+                [&from, &to].map(|name| ctx.short_name(name, names - 1));
+            let [payer, payee, amount_style] =
+                if is_version { [theme.label; 3] } else { [payer, payee, theme.title] };
+            let styles = [
+                theme.label,
+                theme.label,
+                payer,
+                payee,
+                amount_style,
+                theme.label,
+                status_style(ctx, &payment.status),
+            ];
+            draw_row(
+                ctx,
+                at,
+                [&time, &id, &from, &to, &amount, &fee, &state(snapshot, payment)],
+                styles,
+            );
             ctx.finish_row(at, ctx.active && position == selected, Hit::Row(position));
         }
     }
@@ -157,7 +210,8 @@ fn rank(versions: &[&Payment], own: Option<AccountId>, now: Duration) -> Rank {
 
 /// A moment in the life of a payment. Of those that a node has stored, it only tells at its start.
 fn time_of(ui: &UiState, payment: &Payment, at: Duration) -> String {
-    let is_stored = payment.sent_by.is_none() && ui.snapshot.node(payment.node).is_some_and(|node| node.started_at == at);
+    let is_stored = payment.sent_by.is_none()
+        && ui.snapshot.node(payment.node).is_some_and(|node| node.started_at == at);
     if is_stored { "earlier".to_owned() } else { ui.moment(at) }
 }
 
@@ -170,7 +224,11 @@ fn nonce(payment: &Payment) -> (AccountId, u64) {
 pub(crate) fn state(snapshot: &Snapshot, payment: &Payment) -> String {
     match payment.status {
         PaymentStatus::Confirmed { .. } => {
-            return format::plural(snapshot.confirmations(payment), "confirmation", "confirmations");
+            return format::plural(
+                snapshot.confirmations(payment),
+                "confirmation",
+                "confirmations",
+            );
         }
         PaymentStatus::Pending => "pending",
         PaymentStatus::Queued => "queued",
@@ -195,7 +253,8 @@ pub(crate) fn status_style(ctx: &RenderContext<'_>, status: &PaymentStatus) -> S
     }
 }
 
-/// Draws each status that the versions of a payment have had. If they do not all fit, the latest ones are shown.
+/// Draws each status that the versions of a payment have had. If they do not all fit, the latest
+/// ones are shown.
 pub(crate) fn draw_life(ctx: &mut RenderContext<'_>, area: Rect, payment: Option<&Payment>) {
     let (theme, snapshot) = (ctx.theme, ctx.snapshot);
     let Some(payment) = payment else {
@@ -206,7 +265,12 @@ pub(crate) fn draw_life(ctx: &mut RenderContext<'_>, area: Rect, payment: Option
     let versions = snapshot.versions(payment);
     let transfer = &original(snapshot, payment).transfer;
     let (payer, payee) = (name(&transfer.from), name(&transfer.to));
-    let note = format!("{} from {} to {}", format::coins(transfer.amount), ctx.name(&payer).0, ctx.name(&payee).0);
+    let note = format!(
+        "{} from {} to {}",
+        format::coins(transfer.amount),
+        ctx.name(&payer).0,
+        ctx.name(&payee).0
+    );
     let inside = ctx.frame(area, &format!("Life of {}", payment.id.short()), &note);
     let mut steps = Vec::new();
     for version in &versions {
@@ -214,13 +278,25 @@ pub(crate) fn draw_life(ctx: &mut RenderContext<'_>, area: Rect, payment: Option
         let mut add = |at, text: String, style| steps.push((at, format!("{subject}{text}"), style));
         if let Some(node) = version.sent_by {
             let what = if version.transfer.is_cancellation() { " as a cancellation" } else { "" };
-            add(Some(version.at), format!("sent by {}{what}", ctx.name(&snapshot.node_name(node)).0), theme.text);
+            add(
+                Some(version.at),
+                format!("sent by {}{what}", ctx.name(&snapshot.node_name(node)).0),
+                theme.text,
+            );
         }
         for step in &version.steps {
-            add(Some(step.at), describe_status(&version.transfer, &step.status, &name), status_style(ctx, &step.status));
+            add(
+                Some(step.at),
+                describe_status(&version.transfer, &step.status, &name),
+                status_style(ctx, &step.status),
+            );
         }
         if let confirmations @ 1.. = snapshot.confirmations(version) {
-            add(None, format!("has {}", format::plural(confirmations, "confirmation", "confirmations")), theme.text);
+            add(
+                None,
+                format!("has {}", format::plural(confirmations, "confirmation", "confirmations")),
+                theme.text,
+            );
         }
     }
     steps.shared_sort_by_key(|(at, ..)| (at.is_none(), *at));
@@ -228,16 +304,26 @@ pub(crate) fn draw_life(ctx: &mut RenderContext<'_>, area: Rect, payment: Option
     let lines: Vec<_> = steps
         .iter()
         .flat_map(|(at, text, style)| {
-            wrap(text, columns).into_iter().enumerate().map(move |(row, line)| (at.filter(|_| row == 0), line, *style))
+            wrap(text, columns)
+                .into_iter()
+                .enumerate()
+                .map(move |(row, line)| (at.filter(|_| row == 0), line, *style))
         })
         .collect();
-    for (row, (at, line, style)) in lines[lines.len().saturating_sub(inside.height.into())..].iter().enumerate() {
+    for (row, (at, line, style)) in
+        lines[lines.len().saturating_sub(inside.height.into())..].iter().enumerate()
+    {
         let time = at.map(|at| time_of(ctx.ui, payment, at)).unwrap_or_default();
-        ctx.line(layout::row(inside, row)).skip(1).right(TIME, &time, theme.label).skip(2).put(line, *style);
+        ctx.line(layout::row(inside, row))
+            .skip(1)
+            .right(TIME, &time, theme.label)
+            .skip(2)
+            .put(line, *style);
     }
 }
 
-/// The balances of the observed nodes, and those of the peers of a single one. The selected node is the one that pays.
+/// The balances of the observed nodes, and those of the peers of a single one. The selected node is
+/// the one that pays.
 #[derive(Clone, Default)]
 pub(crate) struct Balances(Scroll);
 
@@ -260,12 +346,15 @@ impl Balances {
         for (at, position) in layout::rows(inside, visible) {
             let node = &snapshot.nodes[position];
             let (name, color) = ctx.name(&node.name);
-            let (balance, style) = ctx.known(node.lasting(format::coins(node.balance)), theme.title);
+            let (balance, style) =
+                ctx.known(node.lasting(format::coins(node.balance)), theme.title);
             ctx.line(at).skip(2).left(names, name, color).right(BALANCE, &balance, style);
             ctx.finish_row(at, ctx.active && position == selected, Hit::Node(node.index));
         }
         let peers = ctx.ui.single_node().into_iter().flat_map(|node| &node.peers);
-        for (row, (name, balance)) in peers.filter_map(|peer| Some((&peer.name, peer.balance?))).enumerate() {
+        for (row, (name, balance)) in
+            peers.filter_map(|peer| Some((&peer.name, peer.balance?))).enumerate()
+        {
             let color = ctx.name_style(name);
             ctx.line(layout::row(inside, row + 1)).skip(2).left(names, name, color).right(
                 BALANCE,

@@ -48,13 +48,19 @@ const SPARE_REMARK: usize = 12;
 /// How long the reason of a penalty stands beside a peer whose reputation is still good.
 const RECENT_PENALTY: Duration = Duration::from_secs(30);
 
-/// Columns of the names of a node's peers, with their symbols. Most names fit, so that a new peer does not move the others.
+/// Columns of the names of a node's peers, with their symbols. Most names fit, so that a new peer
+/// does not move the others.
 pub(super) fn name_columns(node: &Node) -> usize {
-    let absent = node.absent_peers.iter().map(|peer| &peer.name).chain(node.bans.iter().map(|ban| &ban.name));
+    let absent = node
+        .absent_peers
+        .iter()
+        .map(|peer| &peer.name)
+        .chain(node.bans.iter().map(|ban| &ban.name));
     let names = node.peers.iter().map(|peer| &peer.name).chain(absent);
     let longest = names.map(|name| width(name)).max().unwrap_or(0).clamp(8, MAX_NAME);
 
-    let tagged = node.peers.iter().filter_map(|peer| Some(width(&peer.name) + 1 + tag(node, peer)?.len()));
+    let tagged =
+        node.peers.iter().filter_map(|peer| Some(width(&peer.name) + 1 + tag(node, peer)?.len()));
     tagged.fold(longest, usize::max) + 3
 }
 
@@ -69,15 +75,23 @@ pub(super) fn incompatibility(peer: &Peer) -> Option<String> {
         (Some(Obstacle::FinalBlock { .. }), _) => Some("lacks the final block".to_owned()),
         (_, Some(offset)) => {
             let side = if offset > 0 { "ahead" } else { "behind" };
-            Some(format!("clock {} {side}", format::duration(Duration::from_secs(offset.unsigned_abs()))))
+            Some(format!(
+                "clock {} {side}",
+                format::duration(Duration::from_secs(offset.unsigned_abs()))
+            ))
         }
         (Some(_), None) => Some("blocks from the future".to_owned()),
         (None, None) => None,
     }
 }
 
-/// What is unusual about a peer: a handshake, trouble, a recent penalty, or how the node has reached it.
-fn remark<'a>(ctx: &RenderContext<'_>, node: &Node, peer: &'a Peer) -> Option<(Cow<'a, str>, Style)> {
+/// What is unusual about a peer: a handshake, trouble, a recent penalty, or how the node has
+/// reached it.
+fn remark<'a>(
+    ctx: &RenderContext<'_>,
+    node: &Node,
+    peer: &'a Peer,
+) -> Option<(Cow<'a, str>, Style)> {
     let theme = ctx.theme;
     if !peer.is_ready {
         return Some(("handshake".into(), theme.busy));
@@ -85,19 +99,31 @@ fn remark<'a>(ctx: &RenderContext<'_>, node: &Node, peer: &'a Peer) -> Option<(C
     if let Some(trouble) = ctx.snapshot.peer_trouble(node, peer) {
         let text = match trouble {
             PeerTrouble::Silent(time) => format!("silent for {}", format::duration(time)),
-            PeerTrouble::Penalized => peer.worst_penalty().map_or("poor reputation", format::offense).to_owned(),
+            PeerTrouble::Penalized => {
+                peer.worst_penalty().map_or("poor reputation", format::offense).to_owned()
+            }
             PeerTrouble::Flooding(rate) => format!("flood: {} messages/s", format::count(rate)),
             PeerTrouble::Incompatible => incompatibility(peer)?,
-            PeerTrouble::Behind(blocks) => format!("{} behind", format::plural(blocks, "block", "blocks")),
+            PeerTrouble::Behind(blocks) => {
+                format!("{} behind", format::plural(blocks, "block", "blocks"))
+            }
         };
         return Some((text.into(), theme.warn));
     }
 
-    let is_current = |at: Duration| peer.reputation <= -1.0 || ctx.snapshot.clock.elapsed.saturating_sub(at) < RECENT_PENALTY;
-    if let Some(penalty) = peer.reputation_history.iter().find(|change| change.delta < 0.0 && is_current(change.at)) {
+    let is_current = |at: Duration| {
+        peer.reputation <= -1.0 || ctx.snapshot.clock.elapsed.saturating_sub(at) < RECENT_PENALTY
+    };
+    if let Some(penalty) =
+        peer.reputation_history.iter().find(|change| change.delta < 0.0 && is_current(change.at))
+    {
         return Some((format::offense(&penalty.reason).into(), theme.warn));
     }
-    match peer.node.and_then(|index| ctx.snapshot.node(index)).and_then(|node| node.adversary.as_deref()) {
+    match peer
+        .node
+        .and_then(|index| ctx.snapshot.node(index))
+        .and_then(|node| node.adversary.as_deref())
+    {
         Some(behavior) => Some((format!("attacker: {behavior}").into(), theme.bad)),
         None => peer.is_punched.then(|| ("hole punching".into(), theme.label)),
     }
@@ -106,22 +132,46 @@ fn remark<'a>(ctx: &RenderContext<'_>, node: &Node, peer: &'a Peer) -> Option<(C
 /// How many peers a node has, and how many have each kind of trouble.
 fn counts(ctx: &RenderContext<'_>, node: &Node) -> Vec<(String, Style)> {
     let theme = ctx.theme;
-    let standings: Vec<Standing> = PeerRow::all(node).into_iter().map(|row| row.standing(ctx.snapshot, node)).collect();
-    let count = |is_it: fn(&Standing) -> bool| standings.iter().filter(|standing| is_it(standing)).count() as u64;
+    let standings: Vec<Standing> =
+        PeerRow::all(node).into_iter().map(|row| row.standing(ctx.snapshot, node)).collect();
+    let count = |is_it: fn(&Standing) -> bool| {
+        standings.iter().filter(|standing| is_it(standing)).count() as u64
+    };
 
     let connected = node.peers.iter().filter(|peer| peer.is_ready).count();
-    let limit = if connected > 0 && connected >= node.max_peers as usize { ", the limit" } else { "" };
+    let limit =
+        if connected > 0 && connected >= node.max_peers as usize { ", the limit" } else { "" };
     let mut parts = vec![(format!("{connected} connected{limit}"), theme.label)];
 
     let adversaries = ctx.snapshot.adversary_peers(node) as u64;
     // The node has forgotten any that left before.
     let is_cut = node.absent_peers.iter().filter(|peer| peer.id.is_some()).count() >= FORMER_PEERS;
     let kinds = [
-        (count(|standing| matches!(standing, Standing::Troubled(PeerTrouble::Silent(_)))), " silent", theme.warn),
-        (count(|standing| matches!(standing, Standing::Troubled(PeerTrouble::Behind(_)))), " behind", theme.warn),
-        (count(|standing| *standing == Standing::Troubled(PeerTrouble::Penalized)), " penalized", theme.warn),
-        (count(|standing| matches!(standing, Standing::Troubled(PeerTrouble::Flooding(_)))), " flooding", theme.warn),
-        (count(|standing| *standing == Standing::Troubled(PeerTrouble::Incompatible)), " incompatible", theme.warn),
+        (
+            count(|standing| matches!(standing, Standing::Troubled(PeerTrouble::Silent(_)))),
+            " silent",
+            theme.warn,
+        ),
+        (
+            count(|standing| matches!(standing, Standing::Troubled(PeerTrouble::Behind(_)))),
+            " behind",
+            theme.warn,
+        ),
+        (
+            count(|standing| *standing == Standing::Troubled(PeerTrouble::Penalized)),
+            " penalized",
+            theme.warn,
+        ),
+        (
+            count(|standing| matches!(standing, Standing::Troubled(PeerTrouble::Flooding(_)))),
+            " flooding",
+            theme.warn,
+        ),
+        (
+            count(|standing| *standing == Standing::Troubled(PeerTrouble::Incompatible)),
+            " incompatible",
+            theme.warn,
+        ),
         (adversaries, if adversaries == 1 { " attacker" } else { " attackers" }, theme.bad),
         (node.ban_count(), " banned", theme.bad),
         (
@@ -131,14 +181,21 @@ fn counts(ctx: &RenderContext<'_>, node: &Node) -> Vec<(String, Style)> {
         ),
     ];
     let present = kinds.into_iter().filter(|(count, ..)| *count > 0);
-    parts.extend(present.map(|(count, word, style)| (format!("{}{word}", format::exact(count)), style)));
+    parts.extend(
+        present.map(|(count, word, style)| (format!("{}{word}", format::exact(count)), style)),
+    );
     parts
 }
 
-/// Returns a function for the cells of a peer. Their columns have room for those of all peers. Its last argument is the columns that
-/// are shown. `is_short` leaves out the details.
-fn cells<'a>(node: &'a Node, is_short: bool) -> impl Fn(&RenderContext<'_>, &'a Peer, &[Column]) -> [Cell<'a>; 12] {
-    let longest = |text: fn(&Peer) -> &str| node.peers.iter().map(|peer| width(text(peer))).max().unwrap_or(0);
+/// Returns a function for the cells of a peer. Their columns have room for those of all peers. Its
+/// last argument is the columns that are shown. `is_short` leaves out the details.
+fn cells<'a>(
+    node: &'a Node,
+    is_short: bool,
+) -> impl Fn(&RenderContext<'_>, &'a Peer, &[Column]) -> [Cell<'a>; 12] {
+    let longest = |text: fn(&Peer) -> &str| {
+        node.peers.iter().map(|peer| width(text(peer))).max().unwrap_or(0)
+    };
     let addresses = if longest(|peer| &peer.address) <= "127.0.0.1:65535".len() { 18 } else { 24 };
     let heights = peer_details::height_columns(node);
     let peak = node.peers.iter().flat_map(|peer| &peer.rate_history).copied().max().unwrap_or(0);
@@ -156,13 +213,19 @@ fn cells<'a>(node: &'a Node, is_short: bool) -> impl Fn(&RenderContext<'_>, &'a 
         let (ping, ping_style) = peer_details::ping(theme, peer);
         let direction = if peer.direction == Direction::Inbound { "in" } else { "out" };
         let age = format::duration(ctx.snapshot.clock.elapsed.saturating_sub(peer.connected_at));
-        let (remark, remark_style) =
-            remark(ctx, node, peer).map_or_else(Default::default, |(text, style)| (format!("  {text}"), style));
+        let (remark, remark_style) = remark(ctx, node, peer)
+            .map_or_else(Default::default, |(text, style)| (format!("  {text}"), style));
         let last_minute = Column::text(2, "  last minute", table::SPARKLINE + 3);
         // A remark matters more than the traffic.
-        let is_displaced = !remark.is_empty() && shown.get(REMARK).is_some_and(|column| column.width == 0);
+        let is_displaced =
+            !remark.is_empty() && shown.get(REMARK).is_some_and(|column| column.width == 0);
         [
-            Column::text(0, "  peer", names).tagged(symbol, &peer.name, color.bold(), tag(node, peer)),
+            Column::text(0, "  peer", names).tagged(
+                symbol,
+                &peer.name,
+                color.bold(),
+                tag(node, peer),
+            ),
             Column::text(3, "connected", 12).cell(format!("{direction:<4}{age:>7}"), theme.text),
             Column::number(0, "height", heights)
                 .cell(peer_details::height(ctx, peer), peer_details::height_style(theme, trouble)),
@@ -176,9 +239,12 @@ fn cells<'a>(node: &'a Node, is_short: bool) -> impl Fn(&RenderContext<'_>, &'a 
             } else {
                 last_minute.sparkline(peer.rate_history.clone(), peak, color)
             },
-            Column::text(5, "  address", detail(addresses)).cell(format!("  {}", peer.address), theme.label),
-            Column::text(5, " id", detail(10)).cell(format!(" {}", id_prefix(&peer.id)), theme.label),
-            Column::text(5, " version", detail(17)).cell(format!(" {}", peer_details::agent(ctx, peer)), theme.label),
+            Column::text(5, "  address", detail(addresses))
+                .cell(format!("  {}", peer.address), theme.label),
+            Column::text(5, " id", detail(10))
+                .cell(format!(" {}", id_prefix(&peer.id)), theme.label),
+            Column::text(5, " version", detail(17))
+                .cell(format!(" {}", peer_details::agent(ctx, peer)), theme.label),
             Column::text(4, "  remark", REMARK_COLUMNS).untitled().cell(remark, remark_style),
         ]
     }
@@ -188,7 +254,8 @@ fn cells<'a>(node: &'a Node, is_short: bool) -> impl Fn(&RenderContext<'_>, &'a 
 fn stretch(columns: &mut [Column; 12], free: usize) {
     let remarks = [REMARK, LAST_MINUTE].into_iter().find(|column| columns[*column].width > 0);
     let wanted = if remarks.is_some() { free.saturating_sub(SPARE_REMARK) } else { free };
-    let bar = if columns[REPUTATION].width > 0 { wanted.min(MAX_REPUTATION - MIN_REPUTATION) } else { 0 };
+    let bar =
+        if columns[REPUTATION].width > 0 { wanted.min(MAX_REPUTATION - MIN_REPUTATION) } else { 0 };
     columns[REPUTATION].width += bar;
     if let Some(column) = remarks {
         columns[column].width += free - bar;
@@ -196,8 +263,19 @@ fn stretch(columns: &mut [Column; 12], free: usize) {
 }
 
 /// The titles of the columns that can be hidden.
-const TITLES: &[&str] =
-    &["connected", "height", "ping", "reputation", "in/s", "out/s", "last minute", "address", "id", "version", "remark"];
+const TITLES: &[&str] = &[
+    "connected",
+    "height",
+    "ping",
+    "reputation",
+    "in/s",
+    "out/s",
+    "last minute",
+    "address",
+    "id",
+    "version",
+    "remark",
+];
 
 #[derive(Clone)]
 pub(crate) struct Peers {
@@ -225,12 +303,15 @@ impl Peers {
         Self { table: Table::new(name, titles, sort_keys), sort_keys, is_listed }
     }
 
-    /// The rows that the filter shows. The user can sort the connected ones, which stay above the others.
+    /// The rows that the filter shows. The user can sort the connected ones, which stay above the
+    /// others.
     fn rows<'a>(&self, node: &'a Node) -> Vec<PeerRow<'a>> {
         let mut rows = PeerRow::all(node);
         rows.retain(|row| (self.is_listed)(node, *row) && self.matches(*row));
         let connected = rows.iter().take_while(|row| row.connected().is_some()).count();
-        self.table.sort(self.sort_keys, &mut rows[..connected], |value, row| row.connected().map_or(0.0, value));
+        self.table.sort(self.sort_keys, &mut rows[..connected], |value, row| {
+            row.connected().map_or(0.0, value)
+        });
         rows
     }
 
@@ -240,7 +321,8 @@ impl Peers {
         texts.any(|text| contains(text, &self.table.filter))
     }
 
-    /// The selected peer, or the first one if the filter hides that. Keys must not apply to a hidden peer.
+    /// The selected peer, or the first one if the filter hides that. Keys must not apply to a
+    /// hidden peer.
     pub(crate) fn selected<'a>(&self, ui: &'a UiState) -> Option<PeerRow<'a>> {
         let rows = self.rows(ui.selected_node()?);
         rows.get(selected_row(ui, &rows)).copied()
@@ -263,8 +345,15 @@ impl Peers {
     }
 
     /// Draws the table of a node. `is_short` leaves out the details.
-    pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect, node: &Node, is_short: bool) {
-        let mut notes: Vec<_> = self.choices(ctx).into_iter().flatten().map(|note| (note, ctx.theme.title)).collect();
+    pub(crate) fn draw(
+        &mut self,
+        ctx: &mut RenderContext<'_>,
+        area: Rect,
+        node: &Node,
+        is_short: bool,
+    ) {
+        let mut notes: Vec<_> =
+            self.choices(ctx).into_iter().flatten().map(|note| (note, ctx.theme.title)).collect();
         notes.extend(counts(ctx, node));
         let list = ctx.frame_with_counts(area, &ctx.title_of("Peers", node), notes);
         self.draw_rows(ctx, list, node, cells(node, is_short), stretch);
@@ -275,7 +364,8 @@ impl Peers {
         [filter_note(&self.table.filter), self.table.order(ctx.glyphs.set)]
     }
 
-    /// Draws the table inside a frame. `cells` returns those of a peer, and `stretch` makes columns wider if there is a free width.
+    /// Draws the table inside a frame. `cells` returns those of a peer, and `stretch` makes columns
+    /// wider if there is a free width.
     pub(crate) fn draw_rows<'a, const N: usize>(
         &mut self,
         ctx: &mut RenderContext<'_>,
@@ -300,14 +390,18 @@ impl Peers {
             let room = usize::from(list.width).saturating_sub(SIGN + 1);
             let (mut fitting, free) = table::fit(&cells(ctx, first, &[]), &self.table.hidden, room);
             stretch(&mut fitting, free);
-            let (header, below) = layout::top(list, u16::from(list.height > 1 && Size::of(ctx.buf.area) != Size::Tiny));
+            let (header, below) = layout::top(
+                list,
+                u16::from(list.height > 1 && Size::of(ctx.buf.area) != Size::Tiny),
+            );
             table::header(ctx, header, SIGN, &fitting, self.table.sorted_column());
             columns = Some(fitting);
             list = below;
         }
 
         let selected = selected_row(ctx.ui, &rows);
-        let is_trouble: Vec<bool> = rows.iter().map(|row| row.standing(ctx.snapshot, node).is_trouble()).collect();
+        let is_trouble: Vec<bool> =
+            rows.iter().map(|row| row.standing(ctx.snapshot, node).is_trouble()).collect();
         let folded = self.table.scroll.fold(selected, list.height.into(), &is_trouble);
         ctx.mark_hidden(folded.hidden);
         for (at, position) in layout::rows(list, folded.shown) {

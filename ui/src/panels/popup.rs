@@ -23,7 +23,13 @@ const MIN_VALUE: usize = 12;
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, popup: &PopUp) {
     let theme = ctx.theme;
     let warnings = popup.warnings.len();
-    let longest = popup.warnings.iter().chain([&popup.title]).map(|text| width(text)).fold(width(popup.help), usize::max) + 6;
+    let longest = popup
+        .warnings
+        .iter()
+        .chain([&popup.title])
+        .map(|text| width(text))
+        .fold(width(popup.help), usize::max)
+        + 6;
     let columns = u16::try_from(longest).unwrap_or(u16::MAX).max(MIN_WIDTH).min(area.width);
     let names = popup.fields.iter().map(|field| width(&field.name)).max().unwrap_or(0).max(7) + 1;
     let rows = field_rows(popup, usize::from(columns).saturating_sub(INDENT + names + 3));
@@ -34,7 +40,12 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, popup: &PopUp) {
         return draw_in_one_line(ctx, layout::bottom(area, 1).1, popup);
     }
 
-    let area = Rect { x: area.x + (area.width - columns) / 2, y: area.y + (area.height - height) / 3, width: columns, height };
+    let area = Rect {
+        x: area.x + (area.width - columns) / 2,
+        y: area.y + (area.height - height) / 3,
+        width: columns,
+        height,
+    };
     let inside = ctx.floating_frame(area, &popup.title, "", true);
     for (position, warning) in popup.warnings.iter().enumerate() {
         ctx.line(layout::row(inside, 1 + position)).skip(2).put(warning, theme.warn);
@@ -42,7 +53,8 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, popup: &PopUp) {
     ctx.line(layout::row(inside, 1 + warnings)).skip(2).put(popup.help, theme.label);
 
     let selected = rows.iter().rposition(|(position, _)| *position == popup.selected).unwrap_or(0);
-    let visible = Scroll::default().visible_with(selected, usize::from(height - around), rows.len());
+    let visible =
+        Scroll::default().visible_with(selected, usize::from(height - around), rows.len());
     ctx.mark_cut(&visible, rows.len());
     for (at, row) in layout::rows(layout::top(inside, 3 + warnings as u16).1, visible) {
         match rows[row] {
@@ -55,14 +67,17 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, popup: &PopUp) {
 
     let mut writer = ctx.line(layout::bottom(inside, 1).1);
     let verb = if popup.fields.is_empty() { " confirms" } else { " applies" };
-    let confirm = writer.skip(2).area_of(|writer| writer.put("Enter", theme.title).put(verb, theme.label));
+    let confirm =
+        writer.skip(2).area_of(|writer| writer.put("Enter", theme.title).put(verb, theme.label));
     // To cancel is what such a pop-up may confirm.
-    let verb = if matches!(popup.command(), Some(HostCommand::Node(_, NodeRequest::Replace { .. }))) {
+    let verb = if matches!(popup.command(), Some(HostCommand::Node(_, NodeRequest::Replace { .. })))
+    {
         " goes back"
     } else {
         " cancels"
     };
-    let cancel = writer.skip(3).area_of(|writer| writer.put("Esc", theme.title).put(verb, theme.label));
+    let cancel =
+        writer.skip(3).area_of(|writer| writer.put("Esc", theme.title).put(verb, theme.label));
     ctx.hit(confirm, Hit::Action(Action::Confirm));
     ctx.hit(cancel, Hit::Action(Action::Cancel));
 }
@@ -107,7 +122,13 @@ fn field_rows(popup: &PopUp, columns: usize) -> Vec<(usize, Option<&str>)> {
 }
 
 /// `names` is the width of the column for its name.
-fn draw_field(ctx: &mut RenderContext<'_>, row: Rect, popup: &PopUp, position: usize, names: usize) {
+fn draw_field(
+    ctx: &mut RenderContext<'_>,
+    row: Rect,
+    popup: &PopUp,
+    position: usize,
+    names: usize,
+) {
     let theme = ctx.theme;
     let [decrease, increase] = ctx.glyphs.set.choose(["◂", "▸"], ["<", ">"]);
     let field = &popup.fields[position];
@@ -116,7 +137,11 @@ fn draw_field(ctx: &mut RenderContext<'_>, row: Rect, popup: &PopUp, position: u
     ctx.hit(row, Hit::Field(position));
 
     let mut writer = ctx.line(row);
-    writer.left(INDENT, if selected { " >" } else { "" }, theme.title).left(names, &field.name, theme.label);
+    writer.left(INDENT, if selected { " >" } else { "" }, theme.title).left(
+        names,
+        &field.name,
+        theme.label,
+    );
     if field.is_text() {
         if selected {
             let value = layout::left(row, row.width.saturating_sub(writer.room() as u16)).1;
@@ -133,7 +158,9 @@ fn draw_field(ctx: &mut RenderContext<'_>, row: Rect, popup: &PopUp, position: u
     let columns = width(&text).max(MIN_VALUE);
     // Centered, so that the arrows do not move.
     writer.skip((columns - width(&text)) / 2).put(&text, theme.title);
-    let more = writer.column(usize::from(x - row.x) + columns).area_of(|writer| writer.skip(1).put(increase, arrows));
+    let more = writer
+        .column(usize::from(x - row.x) + columns)
+        .area_of(|writer| writer.skip(1).put(increase, arrows));
     ctx.hit(less, Hit::Action(Action::Decrease));
     ctx.hit(more, Hit::Action(Action::Increase));
     if selected {

@@ -54,7 +54,8 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, recording: &Recordin
         let marks: SmallSet<usize> = recording.marks.iter().map(|(at, _)| column_of(*at)).collect();
         let next = recording.marks.iter().find(|(at, _)| *at > now).map(|(at, _)| column_of(*at));
         // Each mark is a tick. The one that the text is about stands out.
-        let [before, after, position, next_mark] = glyphs.set.choose(["━", "─", "●", "┃"], ["=", "-", "O", "!"]);
+        let [before, after, position, next_mark] =
+            glyphs.set.choose(["━", "─", "●", "┃"], ["=", "-", "O", "!"]);
         let [mark_before, mark_after] = glyphs.set.choose(["┿", "┼"], ["+", "+"]);
         for column in 0..columns {
             let is_mark = marks.contains(&column);
@@ -70,5 +71,8 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, recording: &Recordin
         writer.skip(2);
     }
     writer.put(&times, theme.title).skip(2);
-    writer.put(&text, if recording.truncated || recording.unknown_events > 0 { theme.warn } else { theme.label });
+    writer.put(
+        &text,
+        if recording.truncated || recording.unknown_events > 0 { theme.warn } else { theme.label },
+    );
 }

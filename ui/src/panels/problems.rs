@@ -1,4 +1,5 @@
-//! The problems of a run: the worst one in the line that is reserved for it, and all of them in a box over the page.
+//! The problems of a run: the worst one in the line that is reserved for it, and all of them in a
+//! box over the page.
 
 use crate::canvas::layout;
 use crate::canvas::line_writer::{width, wrap};
@@ -31,7 +32,11 @@ struct Key {
 }
 
 fn key(row: &Row<'_>) -> Key {
-    Key { kind: row.problem.kind.clone(), subject: row.problem.subject, is_part: row.group.is_none() }
+    Key {
+        kind: row.problem.kind.clone(),
+        subject: row.problem.subject,
+        is_part: row.group.is_none(),
+    }
 }
 
 impl Row<'_> {
@@ -55,9 +60,12 @@ impl Row<'_> {
     }
 }
 
-/// The sentence about the key that helps, if the user has one. A program's own problems bring theirs.
+/// The sentence about the key that helps, if the user has one. A program's own problems bring
+/// theirs.
 fn keys(ctx: &RenderContext<'_>, group: &ProblemGroup) -> Option<String> {
-    let Some(remedy) = group.remedy else { return Some(group.problem.keys.clone()).filter(|keys| !keys.is_empty()) };
+    let Some(remedy) = group.remedy else {
+        return Some(group.problem.keys.clone()).filter(|keys| !keys.is_empty());
+    };
     let action = match remedy {
         Remedy::Restart => Action::Restart,
         Remedy::Connect => Action::Connect,
@@ -77,9 +85,15 @@ pub(crate) fn node_of(problem: &Problem) -> Option<u32> {
     }
 }
 
-/// Draws the headline of a problem into a line, with its advice if that fits, and its keys if they also have that effect here. The key
-/// that opens all problems is at the right, unless the line says all there is.
-pub(crate) fn draw_line(ctx: &mut RenderContext<'_>, area: Rect, group: &ProblemGroup, view: ViewId) {
+/// Draws the headline of a problem into a line, with its advice if that fits, and its keys if they
+/// also have that effect here. The key that opens all problems is at the right, unless the line
+/// says all there is.
+pub(crate) fn draw_line(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    group: &ProblemGroup,
+    view: ViewId,
+) {
     /// Columns of the symbol with its gap, and of the key of a hint with its gaps.
     const SYMBOL: usize = 2;
     const HINT_KEY: usize = 4;
@@ -87,9 +101,11 @@ pub(crate) fn draw_line(ctx: &mut RenderContext<'_>, area: Rect, group: &Problem
     let area = layout::inset(area);
     let room = usize::from(area.width).saturating_sub(SYMBOL + width(headline));
 
-    let has_keys = matches!(view, ViewId::Cluster | ViewId::Node) && node_of(problem).is_none_or(|node| node == ctx.ui.node);
+    let has_keys = matches!(view, ViewId::Cluster | ViewId::Node)
+        && node_of(problem).is_none_or(|node| node == ctx.ui.node);
     let keys = if has_keys { keys(ctx, group).unwrap_or_default() } else { String::new() };
-    let sentences = [advice, &keys].map(|text| if text.is_empty() { String::new() } else { format!(". {text}") });
+    let sentences = [advice, &keys]
+        .map(|text| if text.is_empty() { String::new() } else { format!(". {text}") });
 
     let has_details = !parts.is_empty() || problem.text.len() > headline.len() + sentences[0].len();
     let shows_all = width(&sentences.concat()) < room && (has_keys || problem.keys.is_empty());
@@ -99,7 +115,8 @@ pub(crate) fn draw_line(ctx: &mut RenderContext<'_>, area: Rect, group: &Problem
         count => Some(format!("{count} problems")),
     };
     // The headline matters more than the words of the hint.
-    let hint = hint.map(|hint| if HINT_KEY + hint.len() <= room { hint } else { "more".to_owned() });
+    let hint =
+        hint.map(|hint| if HINT_KEY + hint.len() <= room { hint } else { "more".to_owned() });
     let area = hint.map_or(area, |hint| draw_hint(ctx, area, &hint));
 
     let (symbol, style) = ctx.severity(problem.severity);
@@ -117,7 +134,10 @@ pub(crate) fn draw_line(ctx: &mut RenderContext<'_>, area: Rect, group: &Problem
 pub(crate) fn draw_hint(ctx: &mut RenderContext<'_>, area: Rect, hint: &str) -> Rect {
     let (theme, Some(key)) = (ctx.theme, ctx.key_label(Action::Problems)) else { return area };
     let columns = width(&key) + 1 + hint.len();
-    let button = ctx.line(area).end_at(columns).area_of(|writer| writer.put(&key, theme.title).skip(1).put(hint, theme.label));
+    let button = ctx
+        .line(area)
+        .end_at(columns)
+        .area_of(|writer| writer.put(&key, theme.title).skip(1).put(hint, theme.label));
     ctx.hit(button, Hit::Action(Action::Problems));
     layout::left(area, area.width.saturating_sub(columns as u16 + 2)).0
 }
@@ -158,7 +178,8 @@ impl Problems {
     }
 
     pub(crate) fn step(&mut self, by: isize, ui: &UiState) {
-        // Unlike `Cursor::step`, keeps a problem in the first row selected when a worse one appears.
+        // Unlike `Cursor::step`, keeps a problem in the first row selected when a worse one
+        // appears.
         self.select(self.cursor.position(&self.rows(ui), key).saturating_add_signed(by), ui);
     }
 
@@ -170,18 +191,30 @@ impl Problems {
         true
     }
 
-    /// Draws the box at the lower edge of the page. The selected problem is always complete, and the others as far as there is room.
+    /// Draws the box at the lower edge of the page. The selected problem is always complete, and
+    /// the others as far as there is room.
     pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, page: Rect) {
         let theme = ctx.theme;
         let problems = self.rows(ctx.ui);
         let columns = usize::from(page.width).saturating_sub(MARGINS + 2);
-        let needed = problems.iter().take(page.height.into()).map(|row| row.height(ctx, columns)).sum::<usize>().max(1);
+        let needed = problems
+            .iter()
+            .take(page.height.into())
+            .map(|row| row.height(ctx, columns))
+            .sum::<usize>()
+            .max(1);
         let area = layout::bottom(page, list::rows(needed, 2)).1;
 
         let selected = self.cursor.position(&problems, key);
-        let has_parts = problems.get(selected).is_some_and(|row| row.has_parts() && self.opened != Some(key(row)));
-        let parts = ctx.key_label(Action::Enter).filter(|_| has_parts).map(|key| format!("{key} shows details"));
-        let position = (problems.len() > 1).then(|| format!("{} of {}", selected + 1, problems.len()));
+        let has_parts = problems
+            .get(selected)
+            .is_some_and(|row| row.has_parts() && self.opened != Some(key(row)));
+        let parts = ctx
+            .key_label(Action::Enter)
+            .filter(|_| has_parts)
+            .map(|key| format!("{key} shows details"));
+        let position =
+            (problems.len() > 1).then(|| format!("{} of {}", selected + 1, problems.len()));
         let note = ctx.join([parts, position, Some("Esc closes".to_owned())]);
         let mut rest = ctx.floating_frame(area, "Problems", &note, true);
         ctx.hit(ctx.last_frame.note, Hit::Action(Action::Back));

@@ -27,7 +27,17 @@ const SORT_KEYS: [SortKey<SortValue>; 8] = [
 ];
 
 /// The titles of the columns that can be hidden.
-const TITLES: &[&str] = &["state", "phase", "height", "target", "blocks/s", "ETA", "headers from", "recent lag", "last catch-up"];
+const TITLES: &[&str] = &[
+    "state",
+    "phase",
+    "height",
+    "target",
+    "blocks/s",
+    "ETA",
+    "headers from",
+    "recent lag",
+    "last catch-up",
+];
 
 /// Columns for the sign of the selected node.
 const SIGN: usize = 1;
@@ -38,7 +48,9 @@ const LAST_CATCH_UP: usize = 38;
 /// Whether a node searches, downloads or validates blocks of a longer chain.
 pub(crate) fn is_syncing(node: &Node) -> bool {
     let is_stuck = node.sync_status() == SyncStatus::CannotFollow;
-    node.is_running() && !is_stuck && !matches!(node.sync.phase, SyncPhase::Idle | SyncPhase::Synced | SyncPhase::Paused)
+    node.is_running()
+        && !is_stuck
+        && !matches!(node.sync.phase, SyncPhase::Idle | SyncPhase::Synced | SyncPhase::Paused)
 }
 
 /// Whether a node lacks more than a block that is on its way.
@@ -46,21 +58,24 @@ pub(crate) fn is_behind(node: &Node) -> bool {
     node.is_running() && node.missing_blocks() >= LAG_BLOCKS
 }
 
-/// Returns a function for the cells of a node. Their columns have room for those of all nodes, and those that would be empty have none.
+/// Returns a function for the cells of a node. Their columns have room for those of all nodes, and
+/// those that would be empty have none.
 fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, &'a Node) -> [Cell<'a>; 12] {
     let [name, state] = nodes::name_and_state(nodes, 2);
     let highest = nodes.iter().map(|node| node.sync.target.max(node.height)).max().unwrap_or(0);
     let heights = format::exact(highest).len().max(6) + nodes::PARENTHESES;
 
     let has_progress = |node: &Node| is_catching_up(node) || is_behind(node);
-    let (any_progress, any_download) = (nodes.iter().any(has_progress), nodes.iter().any(is_catching_up));
+    let (any_progress, any_download) =
+        (nodes.iter().any(has_progress), nodes.iter().any(is_catching_up));
     let of_progress = move |columns| if any_progress { columns } else { 0 };
     let of_download = move |columns| if any_download { columns } else { 0 };
 
     move |ctx, node| {
         let (theme, sync) = (ctx.theme, &node.sync);
         let (_, word, state_style) = ctx.node_state(node);
-        let (height, height_style) = ctx.known(node.lasting(format::exact(node.height)), theme.text);
+        let (height, height_style) =
+            ctx.known(node.lasting(format::exact(node.height)), theme.text);
         let when_syncing = |text: String| if is_catching_up(node) { text } else { String::new() };
 
         let percent = node.synced_percent().filter(|_| has_progress(node));
@@ -70,21 +85,29 @@ fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, &'a Node) -> [Cel
         [
             name.marked(ctx.node_symbol(node), &node.name, ctx.name_style(&node.name)),
             state.cell(word, state_style),
-            Column::text(6, "phase", of_download(11)).cell(when_syncing(format::phase(sync.phase).to_owned()), theme.text),
+            Column::text(6, "phase", of_download(11))
+                .cell(when_syncing(format::phase(sync.phase).to_owned()), theme.text),
             Column::number(3, "height", heights).cell(height, height_style),
             Column::number(3, "target", of_download(heights))
                 .cell(when_syncing(format::exact(sync.target.max(node.height))), theme.text),
             Column::number(0, "sync", of_progress(6))
                 .cell(percent.map(|percent| format!("{percent}%")).unwrap_or_default(), theme.text),
-            percent.map_or_else(|| bar.cell("", theme.text), |percent| bar.bar(percent as f64, 100.0, theme.busy)),
-            Column::number(5, "blocks/s", of_download(9))
-                .cell(when_syncing(sync.speed().map(format::decimal).unwrap_or_default()), theme.text),
+            percent.map_or_else(
+                || bar.cell("", theme.text),
+                |percent| bar.bar(percent as f64, 100.0, theme.busy),
+            ),
+            Column::number(5, "blocks/s", of_download(9)).cell(
+                when_syncing(sync.speed().map(format::decimal).unwrap_or_default()),
+                theme.text,
+            ),
             Column::number(4, "ETA", of_download(format::DURATION_WIDTH + 1))
                 .cell(sync.eta.map(format::duration).unwrap_or_default(), theme.text),
             Column::text(7, "  headers from", of_download(15))
                 .cell(format!("  {}", sync.from.as_deref().unwrap_or_default()), theme.text),
-            Column::text(8, "  recent lag", table::SPARKLINE + 4).sparkline(lags, scale, theme.busy),
-            Column::text(9, "last catch-up", LAST_CATCH_UP).cell(last_catch_up(ctx, node), theme.text),
+            Column::text(8, "  recent lag", table::SPARKLINE + 4)
+                .sparkline(lags, scale, theme.busy),
+            Column::text(9, "last catch-up", LAST_CATCH_UP)
+                .cell(last_catch_up(ctx, node), theme.text),
         ]
     }
 }
@@ -109,9 +132,13 @@ impl Default for Progress {
 impl Progress {
     fn rows<'a>(&self, ui: &'a UiState) -> Vec<&'a Node> {
         let filter = &self.0.filter;
-        let matches = |node: &&Node| nodes::matches(node, ui, filter) || contains(format::phase(node.sync.phase), filter);
+        let matches = |node: &&Node| {
+            nodes::matches(node, ui, filter) || contains(format::phase(node.sync.phase), filter)
+        };
         let mut rows: Vec<&Node> = ui.snapshot.nodes.iter().filter(matches).collect();
-        rows.shared_sort_by_key(|node| (!is_syncing(node), ui.summary.assessment.condition(node) != Condition::Behind));
+        rows.shared_sort_by_key(|node| {
+            (!is_syncing(node), ui.summary.assessment.condition(node) != Condition::Behind)
+        });
         self.0.sort(&SORT_KEYS, &mut rows, |value, node| value(node));
         rows
     }
@@ -124,7 +151,11 @@ impl Progress {
 
     pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
         let note = ctx.join([filter_note(&self.0.filter), self.0.order(ctx.glyphs.set)]);
-        let inside = if Size::of(ctx.buf.area) == Size::Tiny { area } else { ctx.frame(area, "Synchronization", &note) };
+        let inside = if Size::of(ctx.buf.area) == Size::Tiny {
+            area
+        } else {
+            ctx.frame(area, "Synchronization", &note)
+        };
         let Some(first) = ctx.snapshot.nodes.first() else { return };
         let cells = cells(&ctx.snapshot.nodes);
         let room = usize::from(inside.width).saturating_sub(SIGN);
@@ -139,7 +170,8 @@ impl Progress {
             return ctx.placeholder(list, "no match; Esc clears the filter");
         }
         let selected = rows.iter().position(|node| node.index == ctx.ui.node).unwrap_or(0);
-        let is_trouble: Vec<bool> = rows.iter().map(|node| ctx.condition(node).is_trouble()).collect();
+        let is_trouble: Vec<bool> =
+            rows.iter().map(|node| ctx.condition(node).is_trouble()).collect();
         let folded = self.0.scroll.fold(selected, list.height.into(), &is_trouble);
         ctx.mark_hidden(folded.hidden);
         for (at, position) in layout::rows(list, folded.shown) {

@@ -35,7 +35,8 @@ fn cells<'a>(ctx: &RenderContext<'a>, standing: &Standing) -> [Cell<'a>; 5] {
 impl Ranking {
     /// Selects the member `by` places further down.
     pub(crate) fn step(&self, ui: &mut UiState, by: isize) {
-        let members: Vec<u32> = ui.snapshot.ranking.iter().flatten().map(|standing| standing.node).collect();
+        let members: Vec<u32> =
+            ui.snapshot.ranking.iter().flatten().map(|standing| standing.node).collect();
         ui.step_node(&members, by);
     }
 

@@ -22,23 +22,31 @@ const PINNED: Duration = Duration::from_secs(60);
 /// How long a rumor stays at the top of a cluster's list. Its reader may be looking elsewhere.
 const RUMOR_PINNED: Duration = Duration::from_secs(120);
 
-/// Whether a text contains another, ignoring the case of ASCII letters. It does not allocate, since it runs for each row and
-/// frame.
+/// Whether a text contains another, ignoring the case of ASCII letters. It does not allocate, since
+/// it runs for each row and frame.
 pub(crate) fn contains(text: &str, part: &str) -> bool {
-    part.is_empty() || text.as_bytes().windows(part.len()).any(|window| window.eq_ignore_ascii_case(part.as_bytes()))
+    part.is_empty()
+        || text
+            .as_bytes()
+            .windows(part.len())
+            .any(|window| window.eq_ignore_ascii_case(part.as_bytes()))
 }
 
 fn matches(relay: &Relay, filter: &str) -> bool {
     filter.is_empty()
-        || [relay.kind.into_str(), &relay.id, &relay.note].into_iter().any(|text| contains(text, filter))
+        || [relay.kind.into_str(), &relay.id, &relay.note]
+            .into_iter()
+            .any(|text| contains(text, filter))
         || relay.path.iter().any(|name| contains(name, filter))
         || relay.height.is_some_and(|height| contains(&height.to_string(), filter))
 }
 
-/// Whether a short list has a row for a payment. Those of users, of a timeline and of attackers have one. Generated traffic would
-/// displace all else in a cluster; a single node shows it until it is in a block.
+/// Whether a short list has a row for a payment. Those of users, of a timeline and of attackers
+/// have one. Generated traffic would displace all else in a cluster; a single node shows it until
+/// it is in a block.
 fn is_notable(ui: &UiState, payment: &Payment) -> bool {
-    let is_attacker = payment.sent_by.and_then(|node| ui.snapshot.node(node)).is_some_and(Node::hides_blocks);
+    let is_attacker =
+        payment.sent_by.and_then(|node| ui.snapshot.node(node)).is_some_and(Node::hides_blocks);
     let is_for_user = payment.is_received && payment.transfer.amount > MAX_SAMPLE_PAYMENT;
     payment.is_kept || is_attacker || ui.is_single() && (is_for_user || payment.status.is_open())
 }
@@ -54,7 +62,8 @@ fn with_yours(ui: &UiState) -> Vec<&Relay> {
     relays
 }
 
-/// If one of several nodes is shown, a message has the path by which it got there, and the time that this took.
+/// If one of several nodes is shown, a message has the path by which it got there, and the time
+/// that this took.
 fn as_seen<'a>(ui: &UiState, relay: &'a Relay) -> Cow<'a, Relay> {
     let hop_of = |node: u32| relay.hops.iter().find(|hop| hop.node == node);
     let Some(arrival) = ui.shown_node().and_then(hop_of) else { return Cow::Borrowed(relay) };
@@ -64,10 +73,15 @@ fn as_seen<'a>(ui: &UiState, relay: &'a Relay) -> Cow<'a, Relay> {
 
     // Hops can refer to each other in a circle.
     let hops = successors(Some(arrival), |hop| hop_of(hop.from?)).take(relay.hops.len());
-    let start = relay.hops.iter().find(|hop| hop.from.is_none()).map_or(Duration::ZERO, |origin| origin.after);
+    let start = relay
+        .hops
+        .iter()
+        .find(|hop| hop.from.is_none())
+        .map_or(Duration::ZERO, |origin| origin.after);
     let took = arrival.after.saturating_sub(start);
 
-    let mut path: Vec<String> = hops.map(|hop| ui.snapshot.node_name(hop.node).into_owned()).collect();
+    let mut path: Vec<String> =
+        hops.map(|hop| ui.snapshot.node_name(hop.node).into_owned()).collect();
     if let Some(origin) = relay.path.first().filter(|origin| !path.contains(origin)) {
         path.extend([Relay::GAP.to_owned(), origin.clone()]);
     }
@@ -89,8 +103,8 @@ pub(crate) fn copied_text(relay: &Relay) -> String {
 #[derive(Clone, Default)]
 pub(crate) struct Relays {
     pub filter: String,
-    /// Show only messages of this kind. Without it and a filter, addresses of peers and the connections of a cluster are omitted,
-    /// because they would displace blocks.
+    /// Show only messages of this kind. Without it and a filter, addresses of peers and the
+    /// connections of a cluster are omitted, because they would displace blocks.
     pub kind: Option<RelayKind>,
     /// Without a filter, also omit most payments, and what the list of events beside it has.
     is_short: bool,
@@ -107,7 +121,8 @@ impl Relays {
         Self { is_short: true, ..Self::default() }
     }
 
-    /// Whether the rumors are in a chat above the other messages, and runs of blocks are folded. A filter finds each one instead.
+    /// Whether the rumors are in a chat above the other messages, and runs of blocks are folded. A
+    /// filter finds each one instead.
     fn has_chat(&self, ui: &UiState) -> bool {
         self.is_short && ui.is_single() && self.filter.is_empty()
     }
@@ -119,12 +134,17 @@ impl Relays {
             let Some((node, name)) = &node else { return true };
             match ui.snapshot.reorg_of(relay) {
                 Some(reorg) => reorg.nodes.contains(node),
-                None => relay.path.iter().any(|step| step == name) || relay.hops.iter().any(|hop| hop.node == *node),
+                None => {
+                    relay.path.iter().any(|step| step == name)
+                        || relay.hops.iter().any(|hop| hop.node == *node)
+                }
             }
         };
         let is_omitted = |relay: &Relay| match relay.kind {
             // The user's older rumors would come back without their text.
-            RelayKind::Message if self.has_chat(ui) => !ui.snapshot.relays.iter().any(|listed| listed.key == relay.key),
+            RelayKind::Message if self.has_chat(ui) => {
+                !ui.snapshot.relays.iter().any(|listed| listed.key == relay.key)
+            }
             _ if ui.play.deeds.is_yours(relay) => false,
             RelayKind::Peers => true,
             RelayKind::Transaction if self.is_short => {
@@ -133,9 +153,14 @@ impl Relays {
             RelayKind::Connect | RelayKind::Disconnect if !ui.is_single() => true,
             kind => self.is_short && !feed::is_traced(kind),
         };
-        let is_kind =
-            |relay: &Relay| self.kind.map_or_else(|| !self.filter.is_empty() || !is_omitted(relay), |kind| kind == relay.kind);
-        let matches = |relay: &&Relay| is_kind(relay) && passed_node(relay) && matches(relay, &self.filter);
+        let is_kind = |relay: &Relay| {
+            self.kind.map_or_else(
+                || !self.filter.is_empty() || !is_omitted(relay),
+                |kind| kind == relay.kind,
+            )
+        };
+        let matches =
+            |relay: &&Relay| is_kind(relay) && passed_node(relay) && matches(relay, &self.filter);
         let mut matching: Vec<&Relay> = with_yours(ui).into_iter().filter(matches).collect();
         if self.is_short && self.filter.is_empty() && !self.has_chat(ui) {
             rumors::thin_out(ui, &mut matching, self.rows);
@@ -143,7 +168,9 @@ impl Relays {
         if ui.is_single() {
             // The payments that a user waits for, or was warned of, come first.
             let now = ui.snapshot.clock.elapsed;
-            matching.shared_sort_by_key(|relay| !feed::payment_of(ui, relay).is_some_and(|payment| payment.needs_attention(now)));
+            matching.shared_sort_by_key(|relay| {
+                !feed::payment_of(ui, relay).is_some_and(|payment| payment.needs_attention(now))
+            });
         }
         if let Some(latest) = ui.play.deeds.yours(ui.snapshot.clock.elapsed).next_back()
             && ui.snapshot.clock.elapsed < latest.at + PINNED
@@ -153,7 +180,9 @@ impl Relays {
         }
         if self.is_short && !self.has_chat(ui) {
             let now = ui.snapshot.clock.elapsed;
-            matching.shared_sort_by_key(|relay| ui.rumor_sender(relay).is_none() || now.saturating_sub(relay.at) >= RUMOR_PINNED);
+            matching.shared_sort_by_key(|relay| {
+                ui.rumor_sender(relay).is_none() || now.saturating_sub(relay.at) >= RUMOR_PINNED
+            });
         }
         matching
     }
@@ -165,8 +194,12 @@ impl Relays {
             return matching.into_iter().map(Row::new).collect();
         }
 
-        let (rumors, others): (Vec<_>, Vec<_>) = matching.into_iter().partition(|relay| ui.rumor_sender(relay).is_some());
-        let shown = self.in_chat.iter().filter_map(|key| rumors.iter().copied().find(|relay| relay.key == *key));
+        let (rumors, others): (Vec<_>, Vec<_>) =
+            matching.into_iter().partition(|relay| ui.rumor_sender(relay).is_some());
+        let shown = self
+            .in_chat
+            .iter()
+            .filter_map(|key| rumors.iter().copied().find(|relay| relay.key == *key));
         shown.map(Row::new).chain(block_runs::fold(ui, &others)).collect()
     }
 
@@ -211,7 +244,8 @@ impl Relays {
 
         let list = self.list(ctx.ui);
         let fixed = self.in_chat.len();
-        let (selected, visible) = self.cursor.visible_below(fixed, below.height.into(), &list, Row::key);
+        let (selected, visible) =
+            self.cursor.visible_below(fixed, below.height.into(), &list, Row::key);
         // While the user types, the keys don't apply to the selection.
         ctx.active &= ctx.rumor_line.is_none();
         chat.draw(ctx, above, selected);
@@ -251,7 +285,8 @@ impl Relays {
             return "no match; Esc clears the filter";
         }
 
-        let is_syncing = ui.here().one_node && ui.selected_node().is_some_and(|node| node.state == NodeState::Syncing);
+        let is_syncing = ui.here().one_node
+            && ui.selected_node().is_some_and(|node| node.state == NodeState::Syncing);
         if is_syncing { "none yet: the blocks of a download are not listed" } else { "none yet" }
     }
 
@@ -264,9 +299,11 @@ impl Relays {
         visible: Range<usize>,
         selected: usize,
     ) -> Range<usize> {
-        // Further lines of rumors must neither crowd out the blocks nor push the selection out of sight.
+        // Further lines of rumors must neither crowd out the blocks nor push the selection out of
+        // sight.
         let rows = usize::from(area.height);
-        let mut spare_rows = (rows / 3).min((visible.start + rows).saturating_sub(selected + 1)) as u16;
+        let mut spare_rows =
+            (rows / 3).min((visible.start + rows).saturating_sub(selected + 1)) as u16;
         let mut rest = area;
         let mut index = visible.start;
         while index < visible.end && !rest.is_empty() {

@@ -11,7 +11,8 @@ use ratatui::style::Style;
 use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::state::describe_payment;
 use rumormill_scenario::state::model::{
-    AccountId, Branch, ChainBlock, PaymentStatus, Reorg, Snapshot, Transfer, total_blocks, total_work,
+    AccountId, Branch, ChainBlock, PaymentStatus, Reorg, Snapshot, Transfer, total_blocks,
+    total_work,
 };
 use rumormill_scenario::values::format;
 use std::sync::Arc;
@@ -25,7 +26,8 @@ const TIME: usize = 10;
 /// Reversed payments that are named.
 const REVERSED: usize = 3;
 
-/// Identifies a reorg from snapshot to snapshot: its time, and the branch that the nodes follow since then.
+/// Identifies a reorg from snapshot to snapshot: its time, and the branch that the nodes follow
+/// since then.
 pub(crate) type Key = (Duration, String);
 
 fn key(reorg: &Reorg) -> Key {
@@ -41,7 +43,8 @@ pub(crate) struct Reorgs {
 
 impl Reorgs {
     fn matching(ui: &UiState) -> Vec<&Arc<Reorg>> {
-        let is_shown = |reorg: &&Arc<Reorg>| ui.shown_node().is_none_or(|node| reorg.nodes.contains(&node));
+        let is_shown =
+            |reorg: &&Arc<Reorg>| ui.shown_node().is_none_or(|node| reorg.nodes.contains(&node));
         ui.snapshot.reorgs.iter().filter(is_shown).collect()
     }
 
@@ -55,7 +58,9 @@ impl Reorgs {
 
     pub(crate) fn selected(&self, ui: &UiState) -> Option<Arc<Reorg>> {
         let matching = Self::matching(ui);
-        matching.get(self.cursor.position(&matching, |reorg| key(reorg))).map(|reorg| Arc::clone(reorg))
+        matching
+            .get(self.cursor.position(&matching, |reorg| key(reorg)))
+            .map(|reorg| Arc::clone(reorg))
     }
 
     pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
@@ -68,11 +73,19 @@ impl Reorgs {
         if reorgs.is_empty() {
             return ctx.placeholder(inside, "none lately");
         }
-        let inside = ctx.column_titles(inside, reorgs.len(), &format!("{:>9} nodes, depth and branches", "time"), "");
+        let inside = ctx.column_titles(
+            inside,
+            reorgs.len(),
+            &format!("{:>9} nodes, depth and branches", "time"),
+            "",
+        );
         // All rows have the same form.
-        let fits = |reorg: &&Arc<Reorg>| TIME + width(&who(snapshot, reorg)) + 1 + width(&reorg.change()) <= inside.width.into();
+        let fits = |reorg: &&Arc<Reorg>| {
+            TIME + width(&who(snapshot, reorg)) + 1 + width(&reorg.change()) <= inside.width.into()
+        };
         let is_wide = reorgs.iter().all(fits);
-        let (selected, visible) = self.cursor.visible(inside.height.into(), &reorgs, |reorg| key(reorg));
+        let (selected, visible) =
+            self.cursor.visible(inside.height.into(), &reorgs, |reorg| key(reorg));
         ctx.mark_cut(&visible, reorgs.len());
         for (at, position) in layout::rows(inside, visible) {
             let reorg = reorgs[position];
@@ -81,15 +94,24 @@ impl Reorgs {
             let time = ctx.ui.moment(reorg.at.0);
             let mut writer = ctx.line(at);
             writer.skip(1).right(8, &time, theme.label).skip(1).put(who, color.bold());
-            let change =
-                if is_wide { format!(" {}", reorg.change()) } else { format!(", {}", short_change(reorg, writer.glyphs)) };
+            let change = if is_wide {
+                format!(" {}", reorg.change())
+            } else {
+                format!(", {}", short_change(reorg, writer.glyphs))
+            };
             writer.put(&change, theme.text);
             ctx.finish_row(at, ctx.active && position == selected, Hit::Row(position));
         }
     }
 
-    /// A reorg in detail: what was dropped, what took its place, and what became of the transactions.
-    pub(crate) fn draw_one(ctx: &mut RenderContext<'_>, area: Rect, reorg: &Reorg, scroll: &mut Scroll) {
+    /// A reorg in detail: what was dropped, what took its place, and what became of the
+    /// transactions.
+    pub(crate) fn draw_one(
+        ctx: &mut RenderContext<'_>,
+        area: Rect,
+        reorg: &Reorg,
+        scroll: &mut Scroll,
+    ) {
         let (theme, snapshot) = (ctx.theme, ctx.snapshot);
         let inside = ctx.frame(area, &format!("Reorg above block {}", reorg.fork), "Esc goes back");
         let columns = usize::from(inside.width).saturating_sub(LABEL + 2);
@@ -106,14 +128,19 @@ impl Reorgs {
         let reversed = reversed.iter().take(REVERSED).flat_map(|sentence| wrap(sentence, columns));
         rows.extend(reversed.map(|line| ("", line.to_owned(), theme.bad)));
         for (row, (label, value, style)) in rows.iter().enumerate() {
-            ctx.line(layout::row(inside, row)).skip(1).left(LABEL, label, theme.label).put(value, *style);
+            ctx.line(layout::row(inside, row))
+                .skip(1)
+                .left(LABEL, label, theme.label)
+                .put(value, *style);
         }
         let lists = layout::top(inside, rows.len() as u16 + 1).1;
         let (dropped, adopted) = layout::left(lists, lists.width / 2);
         let count = reorg.old.blocks.len().max(reorg.new.blocks.len());
         let visible = scroll.visible(usize::from(lists.height.saturating_sub(1)), count);
         ctx.mark_cut(&visible, count);
-        for (area, word, branch, name) in [(dropped, "dropped", &reorg.old, old), (adopted, "adopted", &reorg.new, new)] {
+        for (area, word, branch, name) in
+            [(dropped, "dropped", &reorg.old, old), (adopted, "adopted", &reorg.new, new)]
+        {
             let style = branch.number.map_or(theme.text, |number| theme.branch(number).1);
             draw_branch(ctx, area, branch, (word, name, style), visible.start);
         }
@@ -134,7 +161,13 @@ fn short_change(reorg: &Reorg, glyphs: &Glyphs) -> String {
 }
 
 /// Draws the blocks of a branch, the lowest first.
-fn draw_branch(ctx: &mut RenderContext<'_>, area: Rect, branch: &Branch, (word, name, style): (&str, &str, Style), first: usize) {
+fn draw_branch(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    branch: &Branch,
+    (word, name, style): (&str, &str, Style),
+    first: usize,
+) {
     let theme = ctx.theme;
     let (title, list) = layout::top(area, 1);
     let mut writer = ctx.line(title);
@@ -145,31 +178,45 @@ fn draw_branch(ctx: &mut RenderContext<'_>, area: Rect, branch: &Branch, (word, 
     let blocks = format::plural(total_blocks(&branch.blocks), "block", "blocks");
     writer.put(&format!(", {blocks}, work {}", work(total_work(&branch.blocks))), theme.label);
     let heights = branch.blocks.last().map_or(0, |block| block.height.to_string().len());
-    let miners = branch.blocks.iter().map(|block| width(&block.miner)).max().unwrap_or(0).clamp(3, 9) + 2;
+    let miners =
+        branch.blocks.iter().map(|block| width(&block.miner)).max().unwrap_or(0).clamp(3, 9) + 2;
     for (row, block) in branch.blocks.iter().skip(first).take(list.height.into()).enumerate() {
         let (miner, color) = ctx.name(&block.miner);
         let mut writer = ctx.line(layout::row(list, row));
-        writer.skip(1).right(heights, &block.height.to_string(), theme.title).skip(1).left(9, &block.id, style);
+        writer
+            .skip(1)
+            .right(heights, &block.height.to_string(), theme.title)
+            .skip(1)
+            .left(9, &block.id, style);
         writer.left(miners, miner, color);
         if block.size > 0 {
-            writer.put(&format::plural(block.transactions.into(), "payment", "payments"), theme.label);
+            writer.put(
+                &format::plural(block.transactions.into(), "payment", "payments"),
+                theme.label,
+            );
         }
     }
 }
 
-/// What became of the transactions in the dropped blocks: a summary, and a sentence for each one that was reversed.
+/// What became of the transactions in the dropped blocks: a summary, and a sentence for each one
+/// that was reversed.
 fn transactions(snapshot: &Snapshot, reorg: &Reorg) -> (String, Vec<String>) {
     let listed: u64 = reorg.old.blocks.iter().map(|block| u64::from(block.transactions)).sum();
     let earlier = reorg.old.blocks.first().and_then(|lowest| lowest.earlier);
     let Some(earlier) = earlier.map_or(Some(0), |earlier| earlier.transactions) else {
-        return (format!("at least {} dropped; the oldest blocks are unknown", format::exact(listed)), Vec::new());
+        return (
+            format!("at least {} dropped; the oldest blocks are unknown", format::exact(listed)),
+            Vec::new(),
+        );
     };
     let count = listed.saturating_add(earlier);
     let dropped = transfers(reorg.old.blocks.iter());
     let unknown = match count {
         _ if reorg.old.blocks.is_empty() => Some("unknown, like the dropped blocks".to_owned()),
         0 => Some("the dropped blocks had none".to_owned()),
-        _ if dropped.len() as u64 != count => Some(format!("{} dropped; what became of them is unknown", format::exact(count))),
+        _ if dropped.len() as u64 != count => {
+            Some(format!("{} dropped; what became of them is unknown", format::exact(count)))
+        }
         _ => None,
     };
     if let Some(summary) = unknown {
@@ -177,21 +224,36 @@ fn transactions(snapshot: &Snapshot, reorg: &Reorg) -> (String, Vec<String>) {
     }
     let adopted = transfers(reorg.new.blocks.iter());
     // Of the nodes that switched, all have the same chain unless there is another fork.
-    let chain =
-        reorg.nodes.iter().find_map(|node| snapshot.node(*node)).map(|node| main_chain(snapshot, node)).unwrap_or_default();
-    let later = transfers(snapshot.chain.iter().zip(chain).filter(|(_, is_main)| *is_main).map(|(block, _)| block));
+    let chain = reorg
+        .nodes
+        .iter()
+        .find_map(|node| snapshot.node(*node))
+        .map(|node| main_chain(snapshot, node))
+        .unwrap_or_default();
+    let later = transfers(
+        snapshot.chain.iter().zip(chain).filter(|(_, is_main)| *is_main).map(|(block, _)| block),
+    );
     let name = |account: &AccountId| snapshot.account_name(account).into_owned();
-    // A payment that is in none of the known blocks is only sure to wait if no block since the fork is missing.
+    // A payment that is in none of the known blocks is only sure to wait if no block since the fork
+    // is missing.
     let adopted_until = reorg.fork.saturating_add(reorg.new.blocks.len() as u64);
-    let has_gap = snapshot.chain.first().is_some_and(|lowest| lowest.height.saturating_sub(1) > adopted_until)
+    let has_gap = snapshot
+        .chain
+        .first()
+        .is_some_and(|lowest| lowest.height.saturating_sub(1) > adopted_until)
         || reorg.new.blocks.iter().any(|block| block.earlier.is_some());
     let not_found = if has_gap { "no longer tracked" } else { "pending again" };
-    let mut parts = ["in the adopted blocks too", "in later blocks", not_found, "replaced", "reversed"].map(|text| (0, text));
+    let mut parts =
+        ["in the adopted blocks too", "in later blocks", not_found, "replaced", "reversed"]
+            .map(|text| (0, text));
     let mut reversed = Vec::new();
     for (slot, transfer) in &dropped {
         let payment = snapshot.payments.iter().find(|payment| payment.transfer == **transfer);
-        let reversal = payment.filter(|payment| matches!(payment.status, PaymentStatus::Reversed { .. }));
-        reversed.extend(reversal.map(|payment| describe_payment(&payment.id, transfer, &payment.status, &name)));
+        let reversal =
+            payment.filter(|payment| matches!(payment.status, PaymentStatus::Reversed { .. }));
+        reversed.extend(
+            reversal.map(|payment| describe_payment(&payment.id, transfer, &payment.status, &name)),
+        );
         let part = match adopted.get(slot).or(later.get(slot)) {
             Some(mined) if mined == transfer => usize::from(!adopted.contains_key(slot)),
             None if reversal.is_none() => 2,
@@ -200,12 +262,20 @@ fn transactions(snapshot: &Snapshot, reorg: &Reorg) -> (String, Vec<String>) {
         };
         parts[part].0 += 1;
     }
-    let parts = parts.iter().filter(|(count, _)| *count > 0).map(|(count, text)| format!("{} {text}", format::exact(*count)));
-    (format!("{} dropped: {}", format::exact(count), parts.collect::<Vec<_>>().join(", ")), reversed)
+    let parts = parts
+        .iter()
+        .filter(|(count, _)| *count > 0)
+        .map(|(count, text)| format!("{} {text}", format::exact(*count)));
+    (
+        format!("{} dropped: {}", format::exact(count), parts.collect::<Vec<_>>().join(", ")),
+        reversed,
+    )
 }
 
 /// The transfers in blocks by payer and nonce, of which a chain has only one.
-fn transfers<'a>(blocks: impl Iterator<Item = &'a ChainBlock>) -> SmallMap<(AccountId, u64), &'a Transfer> {
+fn transfers<'a>(
+    blocks: impl Iterator<Item = &'a ChainBlock>,
+) -> SmallMap<(AccountId, u64), &'a Transfer> {
     let transfers = blocks.flat_map(|block| block.transfers.as_deref().unwrap_or_default());
     transfers.map(|transfer| ((transfer.from, transfer.nonce), transfer)).collect()
 }

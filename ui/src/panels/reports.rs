@@ -13,7 +13,12 @@ fn key(report: &&SequenceRow) -> u64 {
 
 /// Newest first.
 fn all(ui: &UiState) -> Vec<&SequenceRow> {
-    ui.snapshot.sequence.iter().flat_map(|sequence| sequence.reports.iter().rev()).map(|report| &**report).collect()
+    ui.snapshot
+        .sequence
+        .iter()
+        .flat_map(|sequence| sequence.reports.iter().rev())
+        .map(|report| &**report)
+        .collect()
 }
 
 #[derive(Clone, Default)]
@@ -40,12 +45,19 @@ impl Reports {
         }
         let (selected, visible) = self.0.visible(inside.height.into(), &reports, key);
         ctx.mark_cut(&visible, reports.len());
-        let (time, names) = (ctx.time_columns(), ctx.snapshot.nodes.iter().map(|node| width(&node.name)).max().unwrap_or(0));
+        let (time, names) = (
+            ctx.time_columns(),
+            ctx.snapshot.nodes.iter().map(|node| width(&node.name)).max().unwrap_or(0),
+        );
         for (at, position) in layout::rows(inside, visible) {
             let (when, entry) = (ctx.ui.time(reports[position].at), &reports[position].entry);
             let (name, style) = ctx.name(entry.nodes().next().map_or("", String::as_str));
             let mut writer = ctx.line(layout::inset(at));
-            writer.right(time, &when, theme.label).skip(2).left(names + 1, name, style).put(&entry.label().0, theme.text);
+            writer
+                .right(time, &when, theme.label)
+                .skip(2)
+                .left(names + 1, name, style)
+                .put(&entry.label().0, theme.text);
             ctx.finish_row(at, ctx.active && position == selected, Hit::Row(position));
         }
     }

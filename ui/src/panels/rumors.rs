@@ -1,4 +1,5 @@
-//! The rumors among the relayed messages: their rows, and which of them a cluster's short list has room for.
+//! The rumors among the relayed messages: their rows, and which of them a cluster's short list has
+//! room for.
 
 use super::feed::{self, Words};
 use crate::canvas::layout;
@@ -15,7 +16,8 @@ const MAX_SHOWN: usize = 4;
 /// Columns between a text and its route, and in a chat between the sender and the text.
 const GAP: usize = 2;
 
-/// Leaves as many rumors as fill less than half of `rows`. Each sender's latest goes first, so that a flood doesn't hide the others.
+/// Leaves as many rumors as fill less than half of `rows`. Each sender's latest goes first, so that
+/// a flood doesn't hide the others.
 pub(super) fn thin_out(ui: &UiState, newest_first: &mut Vec<&Relay>, rows: usize) {
     let mut senders = Vec::new();
     let mut ranked = Vec::new();
@@ -27,7 +29,9 @@ pub(super) fn thin_out(ui: &UiState, newest_first: &mut Vec<&Relay>, rows: usize
 
     ranked.shared_sort_by_key(|(is_superseded, _)| *is_superseded);
     ranked.truncate((rows.saturating_sub(1) / 2).clamp(1, MAX_SHOWN));
-    newest_first.retain(|relay| ui.rumor_sender(relay).is_none() || ranked.iter().any(|(_, key)| *key == relay.key));
+    newest_first.retain(|relay| {
+        ui.rumor_sender(relay).is_none() || ranked.iter().any(|(_, key)| *key == relay.key)
+    });
 }
 
 pub(super) fn quoted(relay: &Relay) -> String {
@@ -43,7 +47,8 @@ pub(super) struct RumorRow {
     indent: usize,
     /// Columns of the text in all lines but the last.
     columns: usize,
-    /// The column of the route, counted from the start of the text. A longer text pushes it to the right.
+    /// The column of the route, counted from the start of the text. A longer text pushes it to the
+    /// right.
     route_column: usize,
 }
 
@@ -53,10 +58,18 @@ impl RumorRow {
         let sender = sender(ctx, relay);
         let indent = width(&sender.0) + 1;
         let columns = usize::from(room).saturating_sub(indent);
-        Self { sender, text: quoted(relay), route: route(ctx, relay, columns / 2), indent, columns, route_column: columns }
+        Self {
+            sender,
+            text: quoted(relay),
+            route: route(ctx, relay, columns / 2),
+            indent,
+            columns,
+            route_column: columns,
+        }
     }
 
-    /// A row of a chat, whose senders are padded to `names` columns. Its route lines up with those of the other messages.
+    /// A row of a chat, whose senders are padded to `names` columns. Its route lines up with those
+    /// of the other messages.
     pub(super) fn in_chat(ctx: &RenderContext<'_>, relay: &Relay, room: u16, names: usize) -> Self {
         let sender = sender(ctx, relay);
         let indent = width(&sender.0).max(names) + GAP;
@@ -81,7 +94,11 @@ impl RumorRow {
 
     /// Columns of the text in the last line.
     fn beside_route(&self) -> usize {
-        if self.route.is_empty() { self.columns } else { self.columns.saturating_sub(feed::columns(&self.route) + GAP) }
+        if self.route.is_empty() {
+            self.columns
+        } else {
+            self.columns.saturating_sub(feed::columns(&self.route) + GAP)
+        }
     }
 
     /// Draws as much of the text as the area has rows for. Returns the rows that it has taken.
@@ -99,7 +116,8 @@ impl RumorRow {
             rest = rest[line.len()..].trim_start();
         }
 
-        let text_columns = width(rest).max(self.route_column.saturating_sub(GAP)).min(self.beside_route());
+        let text_columns =
+            width(rest).max(self.route_column.saturating_sub(GAP)).min(self.beside_route());
         let (left, right) = layout::left(layout::row(area, last_row), text_columns as u16);
         ctx.line(left).put(rest, style);
         feed::put(ctx, layout::left(right, GAP as u16).1, &self.route);
@@ -112,14 +130,17 @@ pub(super) fn sender(ctx: &RenderContext<'_>, relay: &Relay) -> (String, Style) 
     feed::named(ctx, ctx.ui.rumor_sender(relay).unwrap_or_default())
 }
 
-/// A single node only knows the peer that a rumor has come through, or the peers that it has sent its own to.
+/// A single node only knows the peer that a rumor has come through, or the peers that it has sent
+/// its own to.
 fn route(ctx: &RenderContext<'_>, relay: &Relay, room: usize) -> Words {
     match &relay.path[..] {
         [peer, own] if ctx.ui.is_single() => {
             let arrow = (format!(" {} ", ctx.glyphs.arrow), ctx.theme.label);
             vec![feed::named(ctx, peer), arrow, feed::named(ctx, own)]
         }
-        [_] if ctx.ui.is_single() && !relay.has_unknown_start && relay.sent_to.is_empty() => vec![unsent_mark(ctx, relay)],
+        [_] if ctx.ui.is_single() && !relay.has_unknown_start && relay.sent_to.is_empty() => {
+            vec![unsent_mark(ctx, relay)]
+        }
         _ => feed::path_of(ctx, relay, room),
     }
 }

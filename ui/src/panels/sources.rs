@@ -23,7 +23,8 @@ const SORT_KEYS: [SortKey<SortValue>; 7] = [
 ];
 
 /// The titles of the columns that can be hidden.
-const TITLES: &[&str] = &["blocks", "in/s", "window", "blocks/s", "height", "ping", "last request", "last received"];
+const TITLES: &[&str] =
+    &["blocks", "in/s", "window", "blocks/s", "height", "ping", "last request", "last received"];
 
 /// The position of the bar for the blocks of a peer, and its largest width.
 const BAR: usize = 2;
@@ -36,7 +37,8 @@ pub(crate) fn table() -> Peers {
 }
 
 fn is_source(node: &Node, row: PeerRow<'_>) -> bool {
-    let is_asked = |peer: &Peer| peer.requested_blocks.0 > 0 || node.sync.from.as_ref() == Some(&peer.name);
+    let is_asked =
+        |peer: &Peer| peer.requested_blocks.0 > 0 || node.sync.from.as_ref() == Some(&peer.name);
     row.connected().is_some_and(|peer| peer.received_blocks > 0 || is_asked(peer))
 }
 
@@ -58,7 +60,13 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, table: 
     let has_room = others > 0 && usize::from(inside.height) > sources + 1;
     let (list, last_row) = layout::bottom(inside, u16::from(has_room));
     table.draw_rows(ctx, list, node, cells(node), stretch);
-    ctx.placeholder(last_row, &format!("{} sent no block", format::plural(others as u64, "other peer has", "other peers have")));
+    ctx.placeholder(
+        last_row,
+        &format!(
+            "{} sent no block",
+            format::plural(others as u64, "other peer has", "other peers have")
+        ),
+    );
 }
 
 /// What holds up the download, or else what the peer is asked for besides blocks.
@@ -84,7 +92,11 @@ fn cells<'a>(node: &'a Node) -> impl Fn(&RenderContext<'_>, &'a Peer, &[Column])
     move |ctx, peer, _| {
         let (theme, color) = (ctx.theme, ctx.name_style(&peer.name));
         let trouble = ctx.snapshot.peer_trouble(node, peer);
-        let symbol = if trouble.is_some() { (ctx.glyphs.lagging, theme.warn) } else { (ctx.glyphs.ok, color) };
+        let symbol = if trouble.is_some() {
+            (ctx.glyphs.lagging, theme.warn)
+        } else {
+            (ctx.glyphs.ok, color)
+        };
         let (remark, is_warning) = remark(ctx, node, peer);
         let (requested, window) = peer.requested_blocks;
         let (ping, ping_style) = peer_details::ping(theme, peer);
@@ -98,13 +110,15 @@ fn cells<'a>(node: &'a Node) -> impl Fn(&RenderContext<'_>, &'a Peer, &[Column])
             Column::text(2, "  remark", when_downloading(10))
                 .untitled()
                 .cell(remark, if is_warning { theme.warn } else { theme.label }),
-            Column::number(8, "window", when_downloading(8)).cell(format!("{requested}/{window}"), theme.text),
+            Column::number(8, "window", when_downloading(8))
+                .cell(format!("{requested}/{window}"), theme.text),
             Column::number(8, "blocks/s", when_downloading(10))
                 .cell(peer.speed().map(format::decimal).unwrap_or_default(), theme.text),
             Column::number(4, "height", heights + 1)
                 .cell(peer_details::height(ctx, peer), peer_details::height_style(theme, trouble)),
             Column::number(5, "ping", format::MILLIS_WIDTH + 2).cell(ping, ping_style),
-            Column::text(9, "  last request", when_downloading(23)).cell(item(&peer.last_request), theme.text),
+            Column::text(9, "  last request", when_downloading(23))
+                .cell(item(&peer.last_request), theme.text),
             Column::text(8, "  last received", 25).cell(item(&peer.last_received), theme.text),
         ]
     }

@@ -18,15 +18,27 @@ const USUAL_NOTE: u16 = 200;
 const TIME: usize = 8;
 
 /// Draws the last note at the lower edge of an area, and returns the rest.
-pub(crate) fn note(ctx: &mut RenderContext<'_>, area: Rect, current: ViewId, is_past: bool) -> Rect {
+pub(crate) fn note(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    current: ViewId,
+    is_past: bool,
+) -> Rect {
     let (theme, glyphs, snapshot) = (ctx.theme, ctx.glyphs, ctx.snapshot);
     // The panels keep still while the notes change.
-    let reserved = if snapshot.story.is_empty() { 0 } else { USUAL_NOTE.div_ceil(area.width.max(1)).min(area.height / 6) };
+    let reserved = if snapshot.story.is_empty() {
+        0
+    } else {
+        USUAL_NOTE.div_ceil(area.width.max(1)).min(area.height / 6)
+    };
     let Some((at, note)) = snapshot.note() else { return layout::bottom(area, reserved).0 };
     let is_waiting = !is_past && snapshot.waits_for_reader();
     // The user has chosen another view.
-    let view =
-        snapshot.story.last().and_then(|moment| ViewId::find(moment.scene.view.as_deref()?)).filter(|view| *view != current);
+    let view = snapshot
+        .story
+        .last()
+        .and_then(|moment| ViewId::find(moment.scene.view.as_deref()?))
+        .filter(|view| *view != current);
     let (hint, action) = match view {
         _ if is_waiting => (" press P to continue ".to_owned(), Some(Action::Pause)),
         Some(view) => (format!("press {}", view.digit()), Some(Action::Show(view))),
@@ -35,7 +47,8 @@ pub(crate) fn note(ctx: &mut RenderContext<'_>, area: Rect, current: ViewId, is_
     // A note tells of its moment, and stays while the run goes on.
     let time = format::minutes(at);
     let columns = usize::from(area.width).saturating_sub(time.len() + 5);
-    let mut lines = wrap(note, columns.saturating_sub(if hint.is_empty() { 0 } else { width(&hint) + 2 }));
+    let mut lines =
+        wrap(note, columns.saturating_sub(if hint.is_empty() { 0 } else { width(&hint) + 2 }));
     lines.truncate(NOTE_LINES.min(usize::from(area.height / 4)));
     let (rest, area) = layout::bottom(area, reserved.max(lines.len() as u16));
     let area = layout::bottom(area, lines.len() as u16).1;
@@ -65,13 +78,16 @@ pub(crate) fn headline(ctx: &mut RenderContext<'_>, area: Rect) -> Rect {
     rest
 }
 
-/// Draws the description of the run at the lower edge of the page, and its notes so far if the user asked for them.
+/// Draws the description of the run at the lower edge of the page, and its notes so far if the user
+/// asked for them.
 pub(crate) fn description(ctx: &mut RenderContext<'_>, area: Rect, has_notes: bool) {
     let (theme, snapshot) = (ctx.theme, ctx.snapshot);
     let columns = usize::from(area.width).saturating_sub(4);
     let about = Some(&snapshot.about).filter(|about| !about.is_empty());
-    let about =
-        about.into_iter().flat_map(|about| about.lines()).filter(|line| !is_code(line) || ctx.glyphs.set != GlyphSet::Ascii);
+    let about = about
+        .into_iter()
+        .flat_map(|about| about.lines())
+        .filter(|line| !is_code(line) || ctx.glyphs.set != GlyphSet::Ascii);
     let about = about.flat_map(|line| wrap(line, columns));
     let mut lines: Vec<_> = about.map(|line| (String::new(), line)).collect();
     for moment in snapshot.story.iter().filter(|_| has_notes) {
@@ -94,7 +110,10 @@ pub(crate) fn description(ctx: &mut RenderContext<'_>, area: Rect, has_notes: bo
             writer.right(TIME, &time, theme.label).skip(1);
         }
         // Cameras need the colors of a QR code, whatever the theme is.
-        writer.put(line, if is_code(line) { Style::new().fg(Color::White).bg(Color::Black) } else { theme.text });
+        writer.put(
+            line,
+            if is_code(line) { Style::new().fg(Color::White).bg(Color::Black) } else { theme.text },
+        );
     }
 }
 

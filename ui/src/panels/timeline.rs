@@ -17,15 +17,22 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, offset: &mut isize) 
     let entries = |line: &TimelineLine| line.more.saturating_add(1);
     let done = lines.iter().filter(|line| line.done).map(entries).fold(0, usize::saturating_add);
     let all = lines.iter().map(entries).fold(0, usize::saturating_add);
-    let note = if lines.is_empty() { String::new() } else { format!("{done} of {all} have occurred") };
+    let note =
+        if lines.is_empty() { String::new() } else { format!("{done} of {all} have occurred") };
     let inside = ctx.frame(area, "Timeline", &note);
     if lines.is_empty() {
         return ctx.placeholder(inside, "no planned faults");
     }
-    // The row of the current time comes before the first entry that is not done, even if that entry is overdue.
+    // The row of the current time comes before the first entry that is not done, even if that entry
+    // is overdue.
     let now_row = lines.iter().position(|line| !line.done).unwrap_or(lines.len());
     let count = lines.len() + 1;
-    let inside = ctx.column_titles(inside, count, "       time fault", if done < all { "starts" } else { "" });
+    let inside = ctx.column_titles(
+        inside,
+        count,
+        "       time fault",
+        if done < all { "starts" } else { "" },
+    );
     let visible = usize::from(inside.height);
     let last_first = count.saturating_sub(visible);
     let centered = now_row.saturating_sub(visible / 2).min(last_first);
@@ -46,7 +53,11 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, offset: &mut isize) 
 fn draw_now(ctx: &mut RenderContext<'_>, area: Rect) {
     let (theme, glyphs, now) = (ctx.theme, ctx.glyphs, ctx.snapshot.clock.elapsed);
     let mut writer = ctx.line(area);
-    writer.skip(1).put(glyphs.play, theme.accent).right(TIME, &format::minutes(now), theme.title).put(" now ", theme.title);
+    writer
+        .skip(1)
+        .put(glyphs.play, theme.accent)
+        .right(TIME, &format::minutes(now), theme.title)
+        .put(" now ", theme.title);
     let columns = writer.room().saturating_sub(1);
     writer.put(&glyphs.border.horizontal_top.repeat(columns), theme.accent);
 }
@@ -64,8 +75,14 @@ fn draw_entry(ctx: &mut RenderContext<'_>, area: Rect, line: &TimelineLine, next
         None => "due".to_owned(),
     };
     let mut writer = ctx.line(area);
-    writer.skip(1).left(1, symbol, style).right(TIME, &format::minutes(line.at), theme.label).skip(1);
+    writer
+        .skip(1)
+        .left(1, symbol, style)
+        .right(TIME, &format::minutes(line.at), theme.label)
+        .skip(1);
     let room = writer.room().saturating_sub(width(&countdown) + 3);
     writer.left(room, &line.text, text);
-    writer.end_at(width(&countdown) + 1).put(&countdown, if next { theme.warn } else { theme.label });
+    writer
+        .end_at(width(&countdown) + 1)
+        .put(&countdown, if next { theme.warn } else { theme.label });
 }

@@ -29,17 +29,19 @@ const SLOWEST: &str = " slowest";
 struct Branch {
     hop: Hop,
     depth: usize,
-    /// For each level down to this one, whether the branch is the last child there. The lowest bit is the first level.
+    /// For each level down to this one, whether the branch is the last child there. The lowest bit
+    /// is the first level.
     last: u64,
 }
 
-/// Arranges hops as a tree: parents before their children, children in the order of arrival. Each hop appears once, even if hops
-/// refer to unknown nodes or to each other.
+/// Arranges hops as a tree: parents before their children, children in the order of arrival. Each
+/// hop appears once, even if hops refer to unknown nodes or to each other.
 fn tree(hops: &[Hop]) -> Vec<Branch> {
     let mut order: Vec<usize> = (0..hops.len()).collect();
     order.shared_sort_by_key(|&position| (hops[position].after, hops[position].node));
     let known: BTreeSet<u32> = hops.iter().map(|hop| hop.node).collect();
-    let is_root = |hop: &Hop| hop.from.is_none_or(|from| from == hop.node || !known.contains(&from));
+    let is_root =
+        |hop: &Hop| hop.from.is_none_or(|from| from == hop.node || !known.contains(&from));
     let mut visited = vec![false; hops.len()];
     let mut tree = Vec::with_capacity(hops.len());
     // After the roots come the hops of cycles, which no root reaches.
@@ -52,7 +54,8 @@ fn tree(hops: &[Hop]) -> Vec<Branch> {
             }
             let hop = hops[position];
             tree.push(Branch { hop, depth, last });
-            let is_child = |child: &&usize| !visited[**child] && hops[**child].from == Some(hop.node);
+            let is_child =
+                |child: &&usize| !visited[**child] && hops[**child].from == Some(hop.node);
             let children: Vec<usize> = order.iter().filter(is_child).copied().collect();
             let level = (depth + 1).min(MAX_DEPTH);
             for (index, &child) in children.iter().enumerate().rev() {
@@ -69,15 +72,25 @@ fn missing(snapshot: &Snapshot, relay: &Relay) -> String {
     let is_missing = |index: u32| relay.hops.iter().all(|hop| hop.node != index);
     let nodes = snapshot.nodes.iter().filter(|node| node.is_running() && is_missing(node.index));
     let names: Vec<&str> = nodes.map(|node| node.name.as_str()).collect();
-    let more = if names.len() > MAX_NAMES { format!(" and {} more", names.len() - MAX_NAMES) } else { String::new() };
+    let more = if names.len() > MAX_NAMES {
+        format!(" and {} more", names.len() - MAX_NAMES)
+    } else {
+        String::new()
+    };
     names[..names.len().min(MAX_NAMES)].join(", ") + &more
 }
 
-/// The rows that the details of a message fill, with their frame. There is room for all nodes, so that it doesn't grow.
+/// The rows that the details of a message fill, with their frame. There is room for all nodes, so
+/// that it doesn't grow.
 pub(crate) fn height(ctx: &RenderContext<'_>, relay: &Relay) -> u16 {
-    /// The summary, the titles, a gap and a note; and all that is known about a message at a single node.
+    /// The summary, the titles, a gap and a note; and all that is known about a message at a single
+    /// node.
     const OTHER_ROWS: usize = 6;
-    let hops = if ctx.ui.is_single() || relay.hops.is_empty() { 0 } else { ctx.snapshot.nodes.len().max(relay.hops.len()) };
+    let hops = if ctx.ui.is_single() || relay.hops.is_empty() {
+        0
+    } else {
+        ctx.snapshot.nodes.len().max(relay.hops.len())
+    };
     list::rows(hops + OTHER_ROWS, Size::of(ctx.buf.area).border_rows())
 }
 
@@ -92,22 +105,34 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay, scrol
     let (head, rest) = layout::top(inside, if inside.height > 4 { 2 } else { 1 });
     draw_summary(ctx, head, relay);
     if !relay.drops.is_empty() {
-        ctx.line(layout::row(head, 1)).skip(1).put("dropped: ", theme.label).put(&drops(&relay.drops), theme.text);
+        ctx.line(layout::row(head, 1))
+            .skip(1)
+            .put("dropped: ", theme.label)
+            .put(&drops(&relay.drops), theme.text);
     }
     if relay.hops.is_empty() {
         let path = relay.path.join(" to ");
-        ctx.line(rest).skip(1).put("from ", theme.label).put(&path, theme.text).skip(2).put(&relay.note, theme.text);
+        ctx.line(rest)
+            .skip(1)
+            .put("from ", theme.label)
+            .put(&path, theme.text)
+            .skip(2)
+            .put(&relay.note, theme.text);
         ctx.line(layout::row(rest, 1))
             .skip(1)
             .put("only blocks, payments and published messages are traced hop by hop", theme.label);
         return;
     }
-    let (left, right) =
-        if rest.width >= TWO_PANELS { layout::left(rest, layout::share(rest.width, 56)) } else { (rest, Rect::ZERO) };
+    let (left, right) = if rest.width >= TWO_PANELS {
+        layout::left(rest, layout::share(rest.width, 56))
+    } else {
+        (rest, Rect::ZERO)
+    };
     let branches = tree(&relay.hops);
     let missing = missing(ctx.snapshot, relay);
     // In large networks, only the first hops are recorded.
-    let (label, label_style, nodes) = match (relay.seen.0 as usize).saturating_sub(relay.hops.len()) {
+    let (label, label_style, nodes) = match (relay.seen.0 as usize).saturating_sub(relay.hops.len())
+    {
         0 => ("has not reached ", theme.warn, missing),
         count => ("the first hops; ", theme.label, format!("{count} more nodes got it later")),
     };
@@ -131,7 +156,8 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay, scrol
 /// Draws when the message was first seen, how many nodes have it, and how long that took.
 pub(crate) fn draw_summary(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay) {
     let (theme, time) = (ctx.theme, ctx.ui.moment(relay.at));
-    let first = relay.hops.iter().min_by_key(|hop| hop.after).map(|hop| ctx.snapshot.node_name(hop.node));
+    let first =
+        relay.hops.iter().min_by_key(|hop| hop.after).map(|hop| ctx.snapshot.node_name(hop.node));
     let mut writer = ctx.line(area);
     writer.skip(1).put("first seen ", theme.label).put(&time, theme.text);
     if let Some(origin) = first.as_deref().or(relay.path.first().map(String::as_str)) {
@@ -154,7 +180,10 @@ pub(crate) fn draw_spread(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay
     let (theme, (seen, running)) = (ctx.theme, relay.seen);
     let style = if seen >= running { theme.ok } else { theme.warn };
     let mut writer = ctx.line(area);
-    writer.skip(1).left(label, "reached", theme.label).put(&format!("{seen} of {running} nodes"), style);
+    writer
+        .skip(1)
+        .left(label, "reached", theme.label)
+        .put(&format!("{seen} of {running} nodes"), style);
     if relay.is_timed() {
         let (half, last) = (format::millis(relay.p50), format::millis(relay.took));
         let both = format!(", half after {half}, the last after {last}");
@@ -173,15 +202,27 @@ fn measured(time: Duration) -> String {
 }
 
 /// Without `has_all_hops`, the slowest one may not be listed.
-fn draw_tree(ctx: &mut RenderContext<'_>, area: Rect, branches: &[Branch], first: usize, has_all_hops: bool) {
+fn draw_tree(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    branches: &[Branch],
+    first: usize,
+    has_all_hops: bool,
+) {
     let (theme, snapshot) = (ctx.theme, ctx.snapshot);
     let [branch_line, last_line, continued, blank] =
         ctx.glyphs.set.choose(["├─ ", "└─ ", "│  ", "   "], ["|- ", "`- ", "|  ", "   "]);
     let name = |branch: &Branch| snapshot.node_name(branch.hop.node);
-    let longest = branches.iter().map(|branch| branch.depth * 3 + width(&name(branch))).max().unwrap_or(4);
-    let columns = (longest + 2).clamp(12, usize::from(area.width).saturating_sub(2 * TIME + 2).max(12));
+    let longest =
+        branches.iter().map(|branch| branch.depth * 3 + width(&name(branch))).max().unwrap_or(4);
+    let columns =
+        (longest + 2).clamp(12, usize::from(area.width).saturating_sub(2 * TIME + 2).max(12));
     let mut writer = ctx.line(area);
-    writer.skip(1).left(columns, "path", theme.label).right(TIME, "after", theme.label).right(TIME, "this hop", theme.label);
+    writer.skip(1).left(columns, "path", theme.label).right(TIME, "after", theme.label).right(
+        TIME,
+        "this hop",
+        theme.label,
+    );
     let latest = branches.iter().map(|branch| branch.hop.after).max().unwrap_or_default();
     let hop_time = |branch: &Branch| {
         let sender = branches.iter().find(|other| Some(other.hop.node) == branch.hop.from)?;
@@ -206,7 +247,11 @@ fn draw_tree(ctx: &mut RenderContext<'_>, area: Rect, branches: &[Branch], first
         };
         let color = ctx.name_style(&name(branch));
         let mut writer = ctx.line(layout::row(list, row));
-        writer.skip(1).left(line_columns, &lines, theme.link).left(columns - line_columns, &name(branch), color.bold());
+        writer.skip(1).left(line_columns, &lines, theme.link).left(
+            columns - line_columns,
+            &name(branch),
+            color.bold(),
+        );
         writer.right(TIME, &text, style);
         let time = hop_time(branch);
         let is_slowest = has_all_hops && time.is_some() && time == slowest;
@@ -227,13 +272,17 @@ fn draw_arrivals(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay, first: 
     let (theme, snapshot) = (ctx.theme, ctx.snapshot);
     let mut hops = relay.hops.clone();
     hops.shared_sort_by_key(|hop| (hop.after, hop.node));
-    let names = hops.iter().map(|hop| width(&snapshot.node_name(hop.node))).max().unwrap_or(2).clamp(4, 12) + 2;
+    let names =
+        hops.iter().map(|hop| width(&snapshot.node_name(hop.node))).max().unwrap_or(2).clamp(4, 12)
+            + 2;
     let mut writer = ctx.line(area);
     writer.skip(2).left(names, "node", theme.label).right(TIME + 4, "first seen", theme.label);
     writer.skip(2).put("have it", theme.label);
     let list = layout::top(area, 1).1;
     let running = (relay.seen.1 as usize).max(hops.len());
-    for (row, (position, hop)) in hops.iter().enumerate().skip(first).take(usize::from(list.height)).enumerate() {
+    for (row, (position, hop)) in
+        hops.iter().enumerate().skip(first).take(usize::from(list.height)).enumerate()
+    {
         let at = relay.at.saturating_add(hop.after);
         let seconds = match snapshot.clock.origin {
             Some(origin) => format!("{}.{:03}", ctx.ui.time(at), (origin + at).as_millis() % 1_000),
@@ -266,19 +315,27 @@ mod tests {
 
     #[test]
     fn children_follow_their_parent_in_order_of_arrival() {
-        let hops = [hop(0, None, 0), hop(1, Some(0), 9), hop(2, Some(0), 4), hop(3, Some(2), 12), hop(4, Some(1), 30)];
+        let hops = [
+            hop(0, None, 0),
+            hop(1, Some(0), 9),
+            hop(2, Some(0), 4),
+            hop(3, Some(2), 12),
+            hop(4, Some(1), 30),
+        ];
         assert_eq!(shape(&hops), [(0, 0, 0), (2, 1, 0), (3, 2, 0b10), (1, 1, 0b1), (4, 2, 0b11)]);
     }
 
     #[test]
     fn inconsistent_hops_appear_once() {
         // Two that refer to each other, one to an unknown node, one to itself.
-        let hops = [hop(1, Some(2), 5), hop(2, Some(1), 7), hop(3, Some(77), 1), hop(4, Some(4), 2)];
+        let hops =
+            [hop(1, Some(2), 5), hop(2, Some(1), 7), hop(3, Some(77), 1), hop(4, Some(4), 2)];
         let mut nodes: Vec<_> = tree(&hops).iter().map(|branch| branch.hop.node).collect();
         nodes.sort_unstable();
         assert_eq!(nodes, [1, 2, 3, 4]);
         assert_eq!(shape(&[]), []);
-        let chain: Vec<_> = (0..100).map(|node| hop(node, node.checked_sub(1), u64::from(node))).collect();
+        let chain: Vec<_> =
+            (0..100).map(|node| hop(node, node.checked_sub(1), u64::from(node))).collect();
         assert_eq!(tree(&chain).len(), 100);
         assert!(tree(&chain).iter().all(|branch| branch.depth <= MAX_DEPTH));
     }

@@ -1,4 +1,5 @@
-//! The last half hour of a watched node, as a strip whose height and color show the worst that happened.
+//! The last half hour of a watched node, as a strip whose height and color show the worst that
+//! happened.
 
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
@@ -20,14 +21,20 @@ enum Period {
     Known(Option<Severity>),
 }
 
-/// The oldest first. All but the last end at fixed times, so that a trouble keeps its width while it moves to the left.
+/// The oldest first. All but the last end at fixed times, so that a trouble keeps its width while
+/// it moves to the left.
 fn periods(record: &TrackRecord, now: Duration, columns: u32) -> impl Iterator<Item = Period> {
     let step = TrackRecord::LENGTH.as_secs().div_ceil(columns.max(1).into());
     (0..u64::from(columns)).rev().map(move |back| {
         let first = (now.as_secs() / step).saturating_sub(back) * step;
         let [from, until] = [first, first.saturating_add(step)].map(Duration::from_secs);
-        let troubles = record.troubles.iter().filter(|trouble| trouble.from < until && trouble.until >= from);
-        let worst = troubles.clone().filter(|trouble| !trouble.is_planned).map(|trouble| trouble.severity).max();
+        let troubles =
+            record.troubles.iter().filter(|trouble| trouble.from < until && trouble.until >= from);
+        let worst = troubles
+            .clone()
+            .filter(|trouble| !trouble.is_planned)
+            .map(|trouble| trouble.severity)
+            .max();
         if worst.is_none() && troubles.count() > 0 {
             Period::Stopped
         } else if worst.is_none() && until <= record.since {
@@ -40,7 +47,8 @@ fn periods(record: &TrackRecord, now: Duration, columns: u32) -> impl Iterator<I
 
 fn symbol(ctx: &RenderContext<'_>, period: Period) -> (&'static str, Style) {
     let theme = ctx.theme;
-    let [unknown, well, notice, warning, critical] = ctx.glyphs.set.choose(["·", "▁", "▃", "▅", "▇"], [".", "_", "-", "!", "#"]);
+    let [unknown, well, notice, warning, critical] =
+        ctx.glyphs.set.choose(["·", "▁", "▃", "▅", "▇"], [".", "_", "-", "!", "#"]);
     match period {
         Period::Unknown => (unknown, theme.border),
         Period::Stopped => (unknown, theme.label),
@@ -53,8 +61,15 @@ fn symbol(ctx: &RenderContext<'_>, period: Period) -> (&'static str, Style) {
 
 /// The title, and as much of the legend as fits.
 pub(super) fn header(ctx: &mut RenderContext<'_>, row: Rect) {
-    let words = [(Severity::Critical, "down"), (Severity::Warning, "trouble"), (Severity::Notice, "download")];
-    let (legend, label) = (words.map(|(severity, word)| (symbol(ctx, Period::Known(Some(severity))), word)), ctx.theme.label);
+    let words = [
+        (Severity::Critical, "down"),
+        (Severity::Warning, "trouble"),
+        (Severity::Notice, "download"),
+    ];
+    let (legend, label) = (
+        words.map(|(severity, word)| (symbol(ctx, Period::Known(Some(severity))), word)),
+        ctx.theme.label,
+    );
     let mut writer = ctx.line(row);
     writer.put(TITLE, label);
     for ((symbol, style), word) in legend {
@@ -65,8 +80,9 @@ pub(super) fn header(ctx: &mut RenderContext<'_>, row: Rect) {
 }
 
 pub(super) fn draw(ctx: &mut RenderContext<'_>, row: Rect, record: &TrackRecord) {
-    let symbols: Vec<_> =
-        periods(record, ctx.snapshot.clock.elapsed, row.width.into()).map(|period| symbol(ctx, period)).collect();
+    let symbols: Vec<_> = periods(record, ctx.snapshot.clock.elapsed, row.width.into())
+        .map(|period| symbol(ctx, period))
+        .collect();
     let mut writer = ctx.line(row);
     for (symbol, style) in symbols {
         writer.put(symbol, style);
@@ -81,11 +97,22 @@ mod tests {
     #[test]
     fn column_shows_the_worst_of_its_time() {
         let minutes = |count: u64| Duration::from_secs(count * 60);
-        let trouble = |from, until, severity| Trouble { from: minutes(from), until: minutes(until), severity, is_planned: false };
-        let troubles = vec![trouble(16, 21, Severity::Warning), trouble(22, 22, Severity::Critical)];
+        let trouble = |from, until, severity| Trouble {
+            from: minutes(from),
+            until: minutes(until),
+            severity,
+            is_planned: false,
+        };
+        let troubles =
+            vec![trouble(16, 21, Severity::Warning), trouble(22, 22, Severity::Critical)];
         let record = TrackRecord { since: minutes(12), troubles, ..TrackRecord::default() };
-        let (unknown, [well, warning, critical]) =
-            (Period::Unknown, [None, Some(Severity::Warning), Some(Severity::Critical)].map(Period::Known));
-        assert_eq!(periods(&record, minutes(29), 6).collect::<Vec<_>>(), [unknown, unknown, well, warning, critical, well]);
+        let (unknown, [well, warning, critical]) = (
+            Period::Unknown,
+            [None, Some(Severity::Warning), Some(Severity::Critical)].map(Period::Known),
+        );
+        assert_eq!(
+            periods(&record, minutes(29), 6).collect::<Vec<_>>(),
+            [unknown, unknown, well, warning, critical, well]
+        );
     }
 }

@@ -14,9 +14,15 @@ use rumormill_scenario::state::model::{Node, ProtocolValue, Snapshot};
 /// Most columns of a value in a table.
 const MAX_WIDTH: usize = 14;
 
-/// The names of all values, in the order in which they were first set. Those that a watched node had before come last.
+/// The names of all values, in the order in which they were first set. Those that a watched node
+/// had before come last.
 pub(crate) fn names(snapshot: &Snapshot) -> Vec<&str> {
-    let mut names: Vec<_> = snapshot.sequence.iter().flat_map(|sequence| &sequence.value_names).map(String::as_str).collect();
+    let mut names: Vec<_> = snapshot
+        .sequence
+        .iter()
+        .flat_map(|sequence| &sequence.value_names)
+        .map(String::as_str)
+        .collect();
     let present = snapshot.nodes.iter().flat_map(|node| node.values.keys().map(String::as_str));
     let others: SmallSet<_> = present.filter(|name| !names.contains(name)).collect();
     names.extend(others);
@@ -29,7 +35,11 @@ pub(crate) struct Columns<'a>(Vec<(&'a str, usize)>);
 impl<'a> Columns<'a> {
     pub(crate) fn new(snapshot: &'a Snapshot, mut room: usize) -> Self {
         let column = |name: &'a str| {
-            let values = snapshot.nodes.iter().filter_map(|node| node.values.get(name)).map(|value| width(&value.to_string()));
+            let values = snapshot
+                .nodes
+                .iter()
+                .filter_map(|node| node.values.get(name))
+                .map(|value| width(&value.to_string()));
             let columns = values.fold(name.len(), usize::max).min(MAX_WIDTH) + 2;
             room = room.checked_sub(columns)?;
             Some((name, columns))
@@ -49,14 +59,17 @@ impl<'a> Columns<'a> {
 
     pub(crate) fn row(&self, writer: &mut LineWriter<'_>, theme: &Theme, node: &Node) {
         for (name, columns) in &self.0 {
-            let (text, style) =
-                node.values.get(*name).map_or(("-".to_owned(), theme.label), |value| (value.to_string(), theme.text));
+            let (text, style) = node
+                .values
+                .get(*name)
+                .map_or(("-".to_owned(), theme.label), |value| (value.to_string(), theme.text));
             writer.skip(2).right(columns - 2, &text, style);
         }
     }
 }
 
-/// A color for each node, by one value. With many different values, a color stands for several neighboring ones.
+/// A color for each node, by one value. With many different values, a color stands for several
+/// neighboring ones.
 pub(crate) struct Colors<'a> {
     pub name: &'a str,
     /// The lowest and the highest value of each color, and its number of nodes.
@@ -66,25 +79,37 @@ pub(crate) struct Colors<'a> {
 impl<'a> Colors<'a> {
     pub(crate) fn new(nodes: &'a [Node], name: &'a str) -> Self {
         let mut counts: SmallMap<&ProtocolValue, usize> = SmallMap::new();
-        nodes.iter().filter_map(|node| node.values.get(name)).for_each(|value| *counts.get_or_default(value) += 1);
+        nodes
+            .iter()
+            .filter_map(|node| node.values.get(name))
+            .for_each(|value| *counts.get_or_default(value) += 1);
         let mut counts: Vec<_> = counts.into_iter().collect();
         counts.shared_sort_by_key(|(value, _)| order(value));
-        let class =
-            |some: &[(&'a ProtocolValue, usize)]| (some[0].0, some[some.len() - 1].0, some.iter().map(|(_, nodes)| nodes).sum());
-        Self { name, classes: counts.chunks(counts.len().div_ceil(STEPS).max(1)).map(class).collect() }
+        let class = |some: &[(&'a ProtocolValue, usize)]| {
+            (some[0].0, some[some.len() - 1].0, some.iter().map(|(_, nodes)| nodes).sum())
+        };
+        Self {
+            name,
+            classes: counts.chunks(counts.len().div_ceil(STEPS).max(1)).map(class).collect(),
+        }
     }
 
     /// The style of a node that runs.
     pub(crate) fn style(&self, theme: &Theme, node: &Node) -> Style {
-        let class =
-            node.values.get(self.name).map(|value| self.classes.partition_point(|(_, highest, _)| order(highest) < order(value)));
+        let class = node.values.get(self.name).map(|value| {
+            self.classes.partition_point(|(_, highest, _)| order(highest) < order(value))
+        });
         class.map_or(theme.label, |class| self.class_style(theme, class))
     }
 
     /// Numbers get colors that follow their order. Texts only need to be told apart.
     fn class_style(&self, theme: &Theme, class: usize) -> Style {
         let has_numbers = self.classes.iter().all(|(_, highest, _)| highest.number().is_some());
-        if has_numbers { theme.step(class, self.classes.len()) } else { theme.branch(class as u8).1 }
+        if has_numbers {
+            theme.step(class, self.classes.len())
+        } else {
+            theme.branch(class as u8).1
+        }
     }
 
     /// `leader  ● n3 (5)  ● n7 (3)`
@@ -94,7 +119,11 @@ impl<'a> Colors<'a> {
             if lowest == highest { format!(" {lowest}") } else { format!(" {lowest}..{highest}") }
         };
         // The frame has the name too, and the picture the numbers.
-        let needed = self.classes.iter().map(|class| width(&text(class)) + class.2.to_string().len() + 6).sum::<usize>();
+        let needed = self
+            .classes
+            .iter()
+            .map(|class| width(&text(class)) + class.2.to_string().len() + 6)
+            .sum::<usize>();
         let has_room = self.name.len() + needed < area.width.into();
         let mut writer = ctx.line(area);
         if has_room {
@@ -102,7 +131,11 @@ impl<'a> Colors<'a> {
         }
         for (number, class) in self.classes.iter().enumerate() {
             let nodes = if has_room { format!(" ({}) ", class.2) } else { String::new() };
-            writer.skip(1).put(symbol, self.class_style(theme, number)).put(&text(class), theme.text).put(&nodes, theme.label);
+            writer
+                .skip(1)
+                .put(symbol, self.class_style(theme, number))
+                .put(&text(class), theme.text)
+                .put(&nodes, theme.label);
         }
     }
 }
@@ -110,7 +143,9 @@ impl<'a> Colors<'a> {
 /// Sorts numbers before texts, and `n2` before `n10`.
 fn order(value: &ProtocolValue) -> (Option<(&str, usize)>, &ProtocolValue) {
     let text = match value {
-        ProtocolValue::Text(text) => Some((text.trim_end_matches(|letter: char| letter.is_ascii_digit()), text.len())),
+        ProtocolValue::Text(text) => {
+            Some((text.trim_end_matches(|letter: char| letter.is_ascii_digit()), text.len()))
+        }
         ProtocolValue::Number(_) => None,
     };
     (text, value)
@@ -121,14 +156,22 @@ mod tests {
     use super::*;
 
     fn nodes(values: impl IntoIterator<Item = u64>) -> Vec<Node> {
-        values.into_iter().map(|value| Node { values: [("round".to_owned(), value.into())].into(), ..Node::default() }).collect()
+        values
+            .into_iter()
+            .map(|value| Node {
+                values: [("round".to_owned(), value.into())].into(),
+                ..Node::default()
+            })
+            .collect()
     }
 
     #[test]
     fn many_values_share_colors_and_few_do_not() {
         let classes = |nodes: &[Node]| {
             let classes = Colors::new(nodes, "round").classes.into_iter();
-            classes.map(|(lowest, highest, nodes)| format!("{lowest}-{highest}:{nodes}")).collect::<Vec<_>>()
+            classes
+                .map(|(lowest, highest, nodes)| format!("{lowest}-{highest}:{nodes}"))
+                .collect::<Vec<_>>()
         };
         assert_eq!(classes(&nodes([7, 6, 7])), ["6-6:1", "7-7:2"]);
         assert_eq!(classes(&nodes(1..=9)), ["1-2:2", "3-4:2", "5-6:2", "7-8:2", "9-9:1"]);
@@ -143,8 +186,10 @@ mod tests {
         let styles: Vec<_> = rounds.iter().map(|node| colors.style(&theme, node)).collect();
         assert_eq!(styles, [2, 0, 4].map(|step| theme.step(step, STEPS)));
 
-        let leaders =
-            ["n10", "n2", "nobody"].map(|name| Node { values: [("leader".to_owned(), name.into())].into(), ..Node::default() });
+        let leaders = ["n10", "n2", "nobody"].map(|name| Node {
+            values: [("leader".to_owned(), name.into())].into(),
+            ..Node::default()
+        });
         let colors = Colors::new(&leaders, "leader");
         let legend: Vec<_> = colors.classes.iter().map(|(lowest, ..)| lowest.to_string()).collect();
         assert_eq!(legend, ["n2", "n10", "nobody"]);

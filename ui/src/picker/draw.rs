@@ -16,8 +16,10 @@ const LIST_COLUMNS: (u16, u16) = (28, 40);
 /// A narrower screen has only the list.
 const ROOM_FOR_PREVIEW: u16 = 60;
 
-const OVER_RUN: Offer =
-    Offer { actions: Some(&[Up, Down, Enter, Filter, Back, Quit]), names: &[(Enter, "start"), (Filter, "search")] };
+const OVER_RUN: Offer = Offer {
+    actions: Some(&[Up, Down, Enter, Filter, Back, Quit]),
+    names: &[(Enter, "start"), (Filter, "search")],
+};
 const WITHOUT_RUN: Offer = Offer { actions: Some(&[Up, Down, Enter, Filter, Quit]), ..OVER_RUN };
 
 enum Row {
@@ -33,17 +35,22 @@ impl Picker {
         let (title, rest) = layout::top(area, 1);
         let (rest, keys) = layout::bottom(rest, 1);
         let (body, own_node) = layout::bottom(rest, 1);
-        ctx.line(layout::inset(title)).put("Rumormill", theme.title).put("  What would you like to see?", theme.label);
+        ctx.line(layout::inset(title))
+            .put("Rumormill", theme.title)
+            .put("  What would you like to see?", theme.label);
 
         let (least, most) = LIST_COLUMNS;
         let columns = layout::share(area.width, LIST_SHARE).clamp(least, most);
-        let (list, preview) = layout::left(body, if area.width < ROOM_FOR_PREVIEW { area.width } else { columns });
+        let (list, preview) =
+            layout::left(body, if area.width < ROOM_FOR_PREVIEW { area.width } else { columns });
         self.draw_list(ctx, list);
         self.draw_preview(ctx, preview);
         self.draw_keys(ctx, keys);
 
         let command = format!("{} node 8080", shell::program());
-        ctx.line(layout::inset(own_node)).put("Or quit, and run a node of your own: ", theme.label).put(&command, theme.accent);
+        ctx.line(layout::inset(own_node))
+            .put("Or quit, and run a node of your own: ", theme.label)
+            .put(&command, theme.accent);
     }
 
     fn rows(&self) -> Vec<Row> {
@@ -54,17 +61,29 @@ impl Picker {
                 rows.push(Row::Gap);
             }
             rows.push(Row::Heading(group.title));
-            rows.extend(group.choices.iter().zip(&mut positions).map(|(choice, position)| Row::Entry(position, *choice)));
+            rows.extend(
+                group
+                    .choices
+                    .iter()
+                    .zip(&mut positions)
+                    .map(|(choice, position)| Row::Entry(position, *choice)),
+            );
         }
         rows
     }
 
     fn draw_list(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
         let theme = ctx.theme;
-        let note = if self.search.text().is_empty() { String::new() } else { format!("/{}", self.search.text()) };
+        let note = if self.search.text().is_empty() {
+            String::new()
+        } else {
+            format!("/{}", self.search.text())
+        };
         let list = ctx.floating_frame(area, "Presets", &note, false);
         let rows = self.rows();
-        let selected = rows.iter().position(|row| matches!(row, Row::Entry(_, choice) if Some(*choice) == self.selected));
+        let selected = rows
+            .iter()
+            .position(|row| matches!(row, Row::Entry(_, choice) if Some(*choice) == self.selected));
         let Some(selected) = selected else { return ctx.placeholder(list, "nothing matches") };
 
         // The row above the selection may be its heading, which no key could scroll to otherwise.
@@ -78,7 +97,11 @@ impl Picker {
                 Row::Heading(title) => _ = ctx.line(line).skip(1).put(title, theme.label),
                 Row::Entry(position, choice) => {
                     let style = if index == selected { theme.title } else { theme.text };
-                    ctx.line(line).skip(2).left(usize::from(line.width).saturating_sub(2), &label(choice), style);
+                    ctx.line(line).skip(2).left(
+                        usize::from(line.width).saturating_sub(2),
+                        &label(choice),
+                        style,
+                    );
                     ctx.finish_row(line, index == selected, Hit::Row(position));
                 }
             }
@@ -107,7 +130,8 @@ impl Picker {
         } else if self.is_searching {
             footer::input(ctx, line, "/", &self.search, self.mode());
         } else {
-            let offer = if ctx.ui.switching == Switching::BeforeFirstRun { WITHOUT_RUN } else { OVER_RUN };
+            let offer =
+                if ctx.ui.switching == Switching::BeforeFirstRun { WITHOUT_RUN } else { OVER_RUN };
             footer::offered_keys(ctx, line, self.mode(), None, offer);
         }
     }

@@ -1,6 +1,8 @@
-//! The picker: the built-in presets and the lessons in their groups, from which the user chooses what to run next.
+//! The picker: the built-in presets and the lessons in their groups, from which the user chooses
+//! what to run next.
 //!
-//! This file has its state and its keys. `draw` fills the screen with it, and `preview` describes the selected entry.
+//! This file has its state and its keys. `draw` fills the screen with it, and `preview` describes
+//! the selected entry.
 
 mod draw;
 mod preview;
@@ -66,7 +68,9 @@ impl Picker {
 
         match action {
             Action::Quit => return Outcome::Send(HostCommand::Playback(PlaybackRequest::Quit)),
-            Action::Back | Action::Presets if self.search.text().is_empty() => return Outcome::Back,
+            Action::Back | Action::Presets if self.search.text().is_empty() => {
+                return Outcome::Back;
+            }
             Action::Back | Action::Presets | Action::CancelInput => {
                 self.search = InputLine::default();
                 self.is_searching = false;
@@ -110,7 +114,8 @@ impl Picker {
         }
         self.groups.retain(|group| !group.choices.is_empty());
 
-        // Whoever types a whole name means that entry, even if the summary of another one has the word.
+        // Whoever types a whole name means that entry, even if the summary of another one has the
+        // word.
         let named = self.choices().find(|choice| self.is_searching && choice.name() == words);
         let kept = self.choices().find(|choice| Some(*choice) == self.selected);
         self.selected = named.or(kept).or_else(|| self.choices().next());
@@ -120,6 +125,8 @@ impl Picker {
 /// `words` is in lower case.
 fn is_match(choice: Choice, group: &str, words: &str) -> bool {
     let title = choice.title().unwrap_or_default();
-    let text = format!("{group} {} {title} {}", choice.name(), choice.summary().unwrap_or_default()).to_lowercase();
+    let text =
+        format!("{group} {} {title} {}", choice.name(), choice.summary().unwrap_or_default())
+            .to_lowercase();
     words.split_whitespace().all(|word| text.contains(word))
 }

@@ -1,4 +1,5 @@
-//! What the picker says about its selection: a picture of the network, a description, and the command that starts it.
+//! What the picker says about its selection: a picture of the network, a description, and the
+//! command that starts it.
 
 use crate::canvas::layout;
 use crate::canvas::line_writer::wrap;
@@ -62,15 +63,26 @@ impl Preview {
 
         let mut nodes = Vec::new();
         for (node, point) in (0..).zip(points(preset)) {
-            let is_adversary = preset.adversaries.iter().any(|adversary| adversary.nodes.contains(node));
-            nodes.push((point, if is_adversary { Tint::Adversary } else { Tint::Numbered(node as usize) }));
+            let is_adversary =
+                preset.adversaries.iter().any(|adversary| adversary.nodes.contains(node));
+            nodes.push((
+                point,
+                if is_adversary { Tint::Adversary } else { Tint::Numbered(node as usize) },
+            ));
         }
 
         let mut links = preset.edges();
         if preset.nodes.count > MAX_RING {
             links.retain(|(from, to)| *from == 0 || *to == 0);
         }
-        Self { choice, title: preset.title.clone(), description: preset.about.clone(), facts, nodes, links }
+        Self {
+            choice,
+            title: preset.title.clone(),
+            description: preset.about.clone(),
+            facts,
+            nodes,
+            links,
+        }
     }
 
     pub(super) fn draw(&self, ctx: &mut RenderContext<'_>, area: Rect) {
@@ -109,20 +121,26 @@ impl Preview {
         for (from, to) in &self.links {
             let from = places[*from as usize];
             let to = places[*to as usize];
-            dots.line(from, to, 1, |x, y| (x - from.0).abs().max((y - from.1).abs()) % spacing == 0);
+            dots.line(from, to, 1, |x, y| {
+                (x - from.0).abs().max((y - from.1).abs()) % spacing == 0
+            });
         }
         for place in &places {
             dots.line(*place, *place, 0, |_, _| true);
         }
 
         let theme = ctx.theme;
-        dots.paint(ctx.buf, ctx.glyphs.set, |rank| if rank == 1 && !has_symbols { theme.title } else { theme.link });
+        dots.paint(ctx.buf, ctx.glyphs.set, |rank| {
+            if rank == 1 && !has_symbols { theme.title } else { theme.link }
+        });
         if !has_symbols {
             return;
         }
         for ((x, y), (_, tint)) in places.into_iter().zip(&self.nodes) {
-            let symbol = if *tint == Tint::Adversary { ctx.glyphs.adversary } else { ctx.glyphs.ok };
-            ctx.line(Rect::new(area.x + x as u16 / 2, area.y + y as u16 / 4, 1, 1)).put(symbol, theme.tint(*tint));
+            let symbol =
+                if *tint == Tint::Adversary { ctx.glyphs.adversary } else { ctx.glyphs.ok };
+            ctx.line(Rect::new(area.x + x as u16 / 2, area.y + y as u16 / 4, 1, 1))
+                .put(symbol, theme.tint(*tint));
         }
     }
 }
@@ -140,14 +158,21 @@ fn points(preset: &Preset) -> Vec<Point> {
     let places = preset.layout().places;
     if !places.is_empty() {
         let size = f64::from(Layout::SIZE);
-        return places.into_iter().map(|(column, row)| (f64::from(column) / size, f64::from(row) / size)).collect();
+        return places
+            .into_iter()
+            .map(|(column, row)| (f64::from(column) / size, f64::from(row) / size))
+            .collect();
     }
 
     let count = preset.nodes.count;
     let mut points = Vec::new();
     for node in 0..count {
         let share = (f64::from(node) + 0.5) / f64::from(count);
-        points.push(if count > MAX_RING { polar(share.sqrt(), f64::from(node) * GOLDEN_RATIO) } else { polar(1.0, share) });
+        points.push(if count > MAX_RING {
+            polar(share.sqrt(), f64::from(node) * GOLDEN_RATIO)
+        } else {
+            polar(1.0, share)
+        });
     }
     points
 }

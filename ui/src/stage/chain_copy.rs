@@ -1,4 +1,5 @@
-//! A copy of real blocks that the user can change and mine again. It is hashed and checked with the node's own code.
+//! A copy of real blocks that the user can change and mine again. It is hashed and checked with the
+//! node's own code.
 
 use super::search::Search;
 use crate::state::input_line::InputLine;
@@ -48,7 +49,13 @@ impl ChainCopy {
     /// The block in the middle is selected, so that one sees what happens on both sides of it.
     pub(crate) fn new(original: &[CopiedBlock]) -> Self {
         let blocks = original.iter().map(CopiedBlock::to_block).collect();
-        Self { original: original.to_vec(), blocks, selected: original.len() / 2, input: None, search: None }
+        Self {
+            original: original.to_vec(),
+            blocks,
+            selected: original.len() / 2,
+            input: None,
+            search: None,
+        }
     }
 
     pub(crate) fn is_of(&self, original: &[CopiedBlock]) -> bool {
@@ -84,13 +91,18 @@ impl ChainCopy {
     /// Changes that amount, and the Merkle root with it. Only the payer could make a new signature.
     fn set_amount(&mut self, amount: u64) {
         let block = &mut self.blocks[self.selected];
-        let Some(payment) = block.transactions.first_mut().filter(|payment| payment.transfer.amount != amount) else { return };
+        let Some(payment) =
+            block.transactions.first_mut().filter(|payment| payment.transfer.amount != amount)
+        else {
+            return;
+        };
         payment.transfer.amount = amount;
         block.header.tx_root = transaction_root(&block.transaction_ids());
         self.search = None;
     }
 
-    /// Puts the selected block on top of the one before it, and begins to search for its nonce. Returns false if it needs no new one.
+    /// Puts the selected block on top of the one before it, and begins to search for its nonce.
+    /// Returns false if it needs no new one.
     pub(crate) fn mine(&mut self) -> bool {
         let position = self.selected;
         if self.has_work(position) && self.has_parent(position) {
@@ -130,7 +142,10 @@ impl ChainCopy {
 
     /// Only the first payment can be changed.
     pub(crate) fn has_signature(&self, position: usize) -> bool {
-        self.blocks[position].transactions.first().is_none_or(|payment| payment.verify(payment.transfer.chain).is_ok())
+        self.blocks[position]
+            .transactions
+            .first()
+            .is_none_or(|payment| payment.verify(payment.transfer.chain).is_ok())
     }
 
     /// The first thing that a node would find wrong with a block.

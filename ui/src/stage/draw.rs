@@ -41,8 +41,10 @@ const COPY_KEYS: Offer = Offer {
 };
 
 /// While letters go into a text to hash.
-const HASHING_KEYS: Offer =
-    Offer { actions: Some(&[PreviousStep, NextStep, EmptyInput, CancelInput]), names: &[(CancelInput, "stop typing")] };
+const HASHING_KEYS: Offer = Offer {
+    actions: Some(&[PreviousStep, NextStep, EmptyInput, CancelInput]),
+    names: &[(CancelInput, "stop typing")],
+};
 
 impl StageState {
     /// `None` while a view is drawn instead.
@@ -78,7 +80,11 @@ pub(crate) struct ShownStage<'a> {
 impl<'a> ShownStage<'a> {
     /// A note's values are those of its moment, so the picture has them only while it stands still.
     pub(crate) fn spotlight(self) -> Spotlight<'a> {
-        if self.pacing.is_waiting { Spotlight::new(&self.stage.mentions) } else { Spotlight::default() }
+        if self.pacing.is_waiting {
+            Spotlight::new(&self.stage.mentions)
+        } else {
+            Spotlight::default()
+        }
     }
 
     pub(crate) fn poster(self) -> Poster<'a> {
@@ -98,8 +104,14 @@ impl<'a> ShownStage<'a> {
         panels::draw(ctx, page, self.stage, self.state);
     }
 
-    /// Draws what the note names and no panel has shown, or else what comes next. Returns false if there is neither.
-    pub(crate) fn draw_remark(self, ctx: &mut RenderContext<'_>, line: Rect, draws_notes: bool) -> bool {
+    /// Draws what the note names and no panel has shown, or else what comes next. Returns false if
+    /// there is neither.
+    pub(crate) fn draw_remark(
+        self,
+        ctx: &mut RenderContext<'_>,
+        line: Rect,
+        draws_notes: bool,
+    ) -> bool {
         if !ctx.ui.location.shows(Overlay::Help) && !ctx.spotlight.missing().is_empty() {
             leftovers::draw(ctx, line);
             return true;

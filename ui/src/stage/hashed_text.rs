@@ -88,7 +88,9 @@ fn task_of(stage: &Stage) -> Option<Task> {
     }
     stage.panels.iter().find_map(|panel| match panel {
         StagePanel::Hash { zeros: None } => Some(Task::Hash),
-        StagePanel::Hash { zeros: Some(zeros) } => Some(Task::Search { zeros: MAX_ZEROS.min(*zeros) }),
+        StagePanel::Hash { zeros: Some(zeros) } => {
+            Some(Task::Search { zeros: MAX_ZEROS.min(*zeros) })
+        }
         _ => None,
     })
 }

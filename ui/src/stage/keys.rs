@@ -1,4 +1,5 @@
-//! What keys do on the stage. Those that it has no use for go on to the playback and to the Cluster view.
+//! What keys do on the stage. Those that it has no use for go on to the playback and to the Cluster
+//! view.
 
 use super::StageState;
 use super::chain_copy::{AmountInput, ChainCopy};
@@ -15,7 +16,8 @@ pub(crate) fn enter_or_leave(action: Action, mode: InputMode, ui: &mut UiState) 
     match action {
         Stage => Some(Outcome::LeaveAll),
         // These change only the view behind the stage, so they open it first.
-        Topology | Ranking | Metric | Sort | Reverse | Columns | Filter | NextPanel | PreviousPanel | Enlarge
+        Topology | Ranking | Metric | Sort | Reverse | Columns | Filter | NextPanel
+        | PreviousPanel | Enlarge
             if mode == InputMode::Stage =>
         {
             ui.location.open(Screen::View(ViewId::Cluster));
@@ -31,7 +33,8 @@ impl StageState {
         matches!(mode, InputMode::Stage | InputMode::Amount | InputMode::HashedText)
     }
 
-    /// The mode while letters go into a text on the stage. One that nobody sees must not take the keys.
+    /// The mode while letters go into a text on the stage. One that nobody sees must not take the
+    /// keys.
     pub(crate) fn text_mode(&self, ui: &UiState) -> Option<InputMode> {
         if self.is_asking() {
             return Some(InputMode::Amount);
@@ -39,20 +42,33 @@ impl StageState {
         (self.hashed.is_typing && self.shows_text(ui)).then_some(InputMode::HashedText)
     }
 
-    /// Performs an action on the copy of blocks or on the text to hash. `None` if it is for neither.
-    pub(crate) fn experiment(&mut self, action: Action, mode: InputMode, ui: &UiState) -> Option<Outcome> {
+    /// Performs an action on the copy of blocks or on the text to hash. `None` if it is for
+    /// neither.
+    pub(crate) fn experiment(
+        &mut self,
+        action: Action,
+        mode: InputMode,
+        ui: &UiState,
+    ) -> Option<Outcome> {
         match mode {
             InputMode::Amount => return Some(edit_amount(action, self.copy.as_mut()?)),
-            InputMode::Stage if let Some(copy) = self.shown_copy_mut(ui) => return tamper(action, copy),
-            InputMode::Stage if action == Action::Enter && self.hashed.is_on_stage() => self.hashed.is_typing = true,
+            InputMode::Stage if let Some(copy) = self.shown_copy_mut(ui) => {
+                return tamper(action, copy);
+            }
+            InputMode::Stage if action == Action::Enter && self.hashed.is_on_stage() => {
+                self.hashed.is_typing = true
+            }
             InputMode::HashedText if action == Action::CancelInput => self.stop_typing(),
-            InputMode::HashedText if InputLine::is_edited_by(action) => self.hashed.edit(&mut |line| line.edit(action)),
+            InputMode::HashedText if InputLine::is_edited_by(action) => {
+                self.hashed.edit(&mut |line| line.edit(action))
+            }
             _ => return None,
         }
         Some(Outcome::Nothing)
     }
 
-    /// Inserts all of a text, or says why it inserts nothing. `None` if the user types somewhere else.
+    /// Inserts all of a text, or says why it inserts nothing. `None` if the user types somewhere
+    /// else.
     pub(crate) fn insert(&mut self, text: &str, mode: InputMode) -> Option<Outcome> {
         let mut fits = true;
         match mode {
@@ -107,11 +123,15 @@ fn tamper(action: Action, copy: &mut ChainCopy) -> Option<Outcome> {
         Action::Down => copy.select(copy.selected + 1),
         Action::Back => copy.start_over(),
         Action::EditPayment | Action::Enter => {
-            let Some(previous) = copy.amount() else { return Some(Outcome::rejected("this block has no payment")) };
+            let Some(previous) = copy.amount() else {
+                return Some(Outcome::rejected("this block has no payment"));
+            };
             copy.input = Some(AmountInput { line: InputLine::default(), previous });
         }
         Action::Remine if copy.mine() => {}
-        Action::Remine => return Some(Outcome::rejected("this block's hash is already below the target")),
+        Action::Remine => {
+            return Some(Outcome::rejected("this block's hash is already below the target"));
+        }
         _ => return None,
     }
     Some(Outcome::Nothing)

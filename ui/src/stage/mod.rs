@@ -1,7 +1,8 @@
 //! The stage: what a demo or a lesson shows in place of the views. Only `app` uses this folder.
 //!
-//! This file has its state, and puts it on the stack of screens. `keys` has what its keys do, `draw` its parts of a frame, and `panels`
-//! its pictures. The audience can experiment with a `chain_copy` and a `hashed_text`, both of which `search` for a nonce.
+//! This file has its state, and puts it on the stack of screens. `keys` has what its keys do,
+//! `draw` its parts of a frame, and `panels` its pictures. The audience can experiment with a
+//! `chain_copy` and a `hashed_text`, both of which `search` for a nonce.
 
 mod chain_copy;
 mod draw;
@@ -24,7 +25,8 @@ use std::time::Duration;
 
 #[derive(Default)]
 pub(crate) struct StageState {
-    /// The blocks that were last offered to change. They outlast their step, so that the presenter can return to them.
+    /// The blocks that were last offered to change. They outlast their step, so that the presenter
+    /// can return to them.
     copy: Option<ChainCopy>,
     hashed: HashedText,
     /// The last frame was too small for a stage.
@@ -73,7 +75,8 @@ impl StageState {
     }
 
     fn shows_text(&self, ui: &UiState) -> bool {
-        let is_in_sight = ui.stage().is_some() && !ui.location.shows(Overlay::Help) && !self.lacks_room;
+        let is_in_sight =
+            ui.stage().is_some() && !ui.location.shows(Overlay::Help) && !self.lacks_room;
         is_in_sight && self.hashed.is_on_stage()
     }
 
@@ -90,8 +93,8 @@ impl StageState {
     }
 }
 
-/// Makes the stage the first screen. It is shown at once, unless the user has chosen another view, or runs a protocol, which only the
-/// views show.
+/// Makes the stage the first screen. It is shown at once, unless the user has chosen another view,
+/// or runs a protocol, which only the views show.
 fn take_place(next: &Snapshot, ui: &mut UiState) {
     if !matches!(ui.location.first(), Screen::Stage) {
         ui.location.insert_first(Screen::Stage);

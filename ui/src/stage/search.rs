@@ -26,7 +26,13 @@ pub(crate) struct Search {
 
 impl Search {
     pub(crate) const fn new(difficulty: u64) -> Self {
-        Self { difficulty, tries: 0, latest: VecDeque::new(), is_running: true, elapsed: Duration::ZERO }
+        Self {
+            difficulty,
+            tries: 0,
+            latest: VecDeque::new(),
+            is_running: true,
+            elapsed: Duration::ZERO,
+        }
     }
 
     pub(crate) fn is_low_enough(&self, hash: &BlockId) -> bool {
@@ -34,7 +40,11 @@ impl Search {
     }
 
     /// Lets time pass on the screen. Returns whether anything has changed.
-    pub(crate) fn advance(&mut self, by: Duration, hash_with: &mut dyn FnMut(u64) -> BlockId) -> bool {
+    pub(crate) fn advance(
+        &mut self,
+        by: Duration,
+        hash_with: &mut dyn FnMut(u64) -> BlockId,
+    ) -> bool {
         self.elapsed += by;
         let before = self.tries;
         let due = self.due_tries().min(before + MAX_TRIES_AT_ONCE);
@@ -53,7 +63,8 @@ impl Search {
 
     fn due_tries(&self) -> u64 {
         let slow = self.elapsed.div_duration_f64(SLOW_TRY);
-        let fast = self.elapsed.saturating_sub(SLOW_TRY * SLOW_TRIES).div_duration_f64(SEARCH_TIME) * self.difficulty as f64;
+        let fast = self.elapsed.saturating_sub(SLOW_TRY * SLOW_TRIES).div_duration_f64(SEARCH_TIME)
+            * self.difficulty as f64;
         (1.0 + slow + fast) as u64
     }
 }

@@ -5,7 +5,8 @@ use ratatui::style::Style;
 use rumormill_scenario::state::diagnosis::Condition;
 use rumormill_scenario::state::model::{Known, Node, Snapshot};
 
-/// A run without a chain has nothing to be in sync with, and an adversary is called by how it misbehaves.
+/// A run without a chain has nothing to be in sync with, and an adversary is called by how it
+/// misbehaves.
 pub(crate) fn word<'a>(condition: Condition, node: &'a Node, snapshot: &Snapshot) -> &'a str {
     match (condition, &node.adversary) {
         (Condition::InSync, _) if snapshot.is_chainless => "running",
@@ -51,13 +52,18 @@ impl RenderContext<'_> {
         (symbol, word(condition, node, self.snapshot), style)
     }
 
-    /// The symbol of a node, which has its color while all is well, and also shows who is behind a router.
+    /// The symbol of a node, which has its color while all is well, and also shows who is behind a
+    /// router.
     pub(crate) fn node_symbol(&self, node: &Node) -> (&'static str, Style) {
         let condition = self.condition(node);
         let (symbol, style) = self.look(condition);
-        let has_color = condition == Condition::InSync && self.name_style(&node.name) != self.theme.text;
+        let has_color =
+            condition == Condition::InSync && self.name_style(&node.name) != self.theme.text;
         let is_behind_router = symbol == self.glyphs.ok && node.reachability.is_behind_router();
-        (if is_behind_router { self.glyphs.router } else { symbol }, if has_color { self.name_style(&node.name) } else { style })
+        (
+            if is_behind_router { self.glyphs.router } else { symbol },
+            if has_color { self.name_style(&node.name) } else { style },
+        )
     }
 
     /// The name and the condition of a node, and the word that explains it in the glossary.

@@ -1,14 +1,16 @@
 //! Whether a network has too many links to tell them apart as lines.
 //!
-//! The answer changes the picture, so it must not change with each link that comes or goes. A network is dense as soon as it has too
-//! many. It is sparse again only after it has had far fewer for a while.
+//! The answer changes the picture, so it must not change with each link that comes or goes. A
+//! network is dense as soon as it has too many. It is sparse again only after it has had far fewer
+//! for a while.
 
 use rumormill_scenario::state::model::{HostKind, LinkEnd, Snapshot};
 use std::time::Duration;
 
 /// This many lines can be followed in any network.
 const FEW_LINKS: usize = 20;
-/// Beyond those, a sparse network has about this many links for each node, as one has in which each node has four peers.
+/// Beyond those, a sparse network has about this many links for each node, as one has in which each
+/// node has four peers.
 const LINKS_PER_NODE: usize = 2;
 const SPARE_LINKS: usize = 2;
 const SPARSE_AFTER: Duration = Duration::from_secs(30);
@@ -23,7 +25,8 @@ impl Density {
     pub(crate) fn update(&mut self, snapshot: &Snapshot, host: HostKind) {
         // All members of a class report to its dashboard, n0. Those links aren't drawn.
         let has_reports = host == HostKind::Class;
-        let between_nodes = snapshot.links.iter().filter(|link| matches!(link.to, LinkEnd::Node(_)));
+        let between_nodes =
+            snapshot.links.iter().filter(|link| matches!(link.to, LinkEnd::Node(_)));
         let links = between_nodes.filter(|link| !has_reports || link.from != 0).count();
         self.count(snapshot.nodes.len(), links, snapshot.clock.elapsed);
     }
@@ -33,7 +36,9 @@ impl Density {
         match self.dense_at {
             None if links <= most => {}
             // A replay can also jump backwards.
-            Some(at) if links <= most * 2 / 3 => self.dense_at = (now.abs_diff(at) < SPARSE_AFTER).then_some(at),
+            Some(at) if links <= most * 2 / 3 => {
+                self.dense_at = (now.abs_diff(at) < SPARSE_AFTER).then_some(at)
+            }
             _ => self.dense_at = Some(now),
         }
     }
@@ -50,7 +55,14 @@ mod tests {
     #[test]
     fn twelve_nodes_stay_dense_until_they_have_had_far_fewer_links_for_a_while() {
         let mut density = Density::default();
-        let changes = [(26, 0, false), (27, 1, true), (18, 100, true), (17, 129, true), (17, 130, false), (26, 131, false)];
+        let changes = [
+            (26, 0, false),
+            (27, 1, true),
+            (18, 100, true),
+            (17, 129, true),
+            (17, 130, false),
+            (26, 131, false),
+        ];
         for (links, second, expected) in changes {
             density.count(12, links, Duration::from_secs(second));
             assert_eq!(density.is_dense(), expected, "{links} links after {second} s");

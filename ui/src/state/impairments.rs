@@ -9,15 +9,18 @@ const MAX_LINKS: usize = 1_000;
 
 #[derive(Default)]
 pub(crate) struct Impairments {
-    /// The conditions of each link in both directions, as of the last snapshot in which no fault changed any.
+    /// The conditions of each link in both directions, as of the last snapshot in which no fault
+    /// changed any.
     usual: SmallMap<(u32, LinkEnd), (LinkConditions, LinkConditions)>,
     is_active: bool,
 }
 
 impl Impairments {
     pub(super) fn update(&mut self, snapshot: &Snapshot) {
-        let changes_links = |kind| matches!(kind, FaultKind::Latency | FaultKind::Loss | FaultKind::Bandwidth);
-        self.is_active = snapshot.links.len() <= MAX_LINKS && snapshot.faults.iter().any(|fault| changes_links(fault.kind));
+        let changes_links =
+            |kind| matches!(kind, FaultKind::Latency | FaultKind::Loss | FaultKind::Bandwidth);
+        self.is_active = snapshot.links.len() <= MAX_LINKS
+            && snapshot.faults.iter().any(|fault| changes_links(fault.kind));
         if self.is_active || snapshot.links.len() > MAX_LINKS {
             return;
         }
@@ -33,7 +36,8 @@ impl Impairments {
             return None;
         }
         let now = worse_direction(link.configured?);
-        let usual = worse_direction(self.usual.get(&(link.from, link.to)).copied().unwrap_or_default());
+        let usual =
+            worse_direction(self.usual.get(&(link.from, link.to)).copied().unwrap_or_default());
 
         let mut parts = Vec::new();
         if now.latency > usual.latency {
@@ -42,7 +46,9 @@ impl Impairments {
         if now.loss > usual.loss {
             parts.push(format!("{} loss", format::share(now.loss)));
         }
-        if let Some(limit) = now.bandwidth.filter(|limit| usual.bandwidth.is_none_or(|usual| *limit < usual)) {
+        if let Some(limit) =
+            now.bandwidth.filter(|limit| usual.bandwidth.is_none_or(|usual| *limit < usual))
+        {
             parts.push(format::rate(limit));
         }
         (!parts.is_empty()).then(|| parts.join(", "))

@@ -31,9 +31,11 @@ impl InputLine {
         self.0.value()
     }
 
-    /// Inserts a text at the cursor, with spaces for its tabs and line breaks. Returns false and inserts nothing if it doesn't fit.
+    /// Inserts a text at the cursor, with spaces for its tabs and line breaks. Returns false and
+    /// inserts nothing if it doesn't fit.
     pub(crate) fn insert(&mut self, text: &str) -> bool {
-        let characters = text.chars().map(|character| if character.is_whitespace() { ' ' } else { character });
+        let characters =
+            text.chars().map(|character| if character.is_whitespace() { ' ' } else { character });
         let characters = characters.filter(|character| !character.is_control());
         if self.text().chars().count() + characters.clone().count() > MAX_TEXT {
             return false;
@@ -71,7 +73,8 @@ impl InputLine {
         self.text().chars().nth(self.0.cursor())
     }
 
-    /// Draws the text in up to `columns`, and returns the cell of the cursor. A longer text is scrolled so that this is visible.
+    /// Draws the text in up to `columns`, and returns the cell of the cursor. A longer text is
+    /// scrolled so that this is visible.
     pub(crate) fn draw(&self, writer: &mut LineWriter<'_>, columns: usize, theme: &Theme) -> Rect {
         let text = self.text();
         let cursor = text.char_indices().nth(self.0.cursor()).map_or(text.len(), |(byte, _)| byte);

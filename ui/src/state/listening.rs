@@ -28,7 +28,8 @@ impl Listening {
             LinkEnd::Node(other) => Self::between(snapshot, link.from, other),
             LinkEnd::ExternalPeer(position) => {
                 let name = &snapshot.external_peers.get(position as usize)?.name;
-                let peer = snapshot.node(link.from)?.peers.iter().find(|peer| peer.name == *name)?;
+                let peer =
+                    snapshot.node(link.from)?.peers.iter().find(|peer| peer.name == *name)?;
                 Some(Self::to_peer(link.from, PeerRow::Connected(peer)))
             }
         }

@@ -1,7 +1,7 @@
 //! Where the user is: a stack of screens. Opening something pushes one, and going back pops it.
 //!
-//! A screen carries what it was opened with, and its [`Visit`] adds the focus and the marks. So going back finds them as they were
-//! left, and they end with their screen.
+//! A screen carries what it was opened with, and its [`Visit`] adds the focus and the marks. So
+//! going back finds them as they were left, and they end with their screen.
 
 use super::listening::Listening;
 use super::relay_key;
@@ -17,7 +17,8 @@ const MAX_WAY_BACK: usize = 16;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Screen {
-    /// Always at the bottom. The Cluster view is behind it: it lends its keys, and stands in at moments that have no stage.
+    /// Always at the bottom. The Cluster view is behind it: it lends its keys, and stands in at
+    /// moments that have no stage.
     Stage,
     /// A view as its digit opens it.
     View(ViewId),
@@ -49,7 +50,9 @@ impl Screen {
         match self {
             Self::Stage => ViewId::Cluster,
             Self::View(view) => *view,
-            Self::Relays | Self::DiagramAt(_) | Self::Trace(_) | Self::Conversation(_) => ViewId::Messages,
+            Self::Relays | Self::DiagramAt(_) | Self::Trace(_) | Self::Conversation(_) => {
+                ViewId::Messages
+            }
             Self::ChainAt(_) | Self::Block(_) | Self::Reorg(_) => ViewId::Chain,
             Self::LogAt { .. } => ViewId::Logs,
             Self::Downloads => ViewId::Sync,
@@ -58,7 +61,14 @@ impl Screen {
 
     /// Whether it shows one item of a list.
     pub(crate) const fn is_detail(&self) -> bool {
-        matches!(self, Self::Trace(_) | Self::Conversation(_) | Self::Block(_) | Self::Reorg(_) | Self::Downloads)
+        matches!(
+            self,
+            Self::Trace(_)
+                | Self::Conversation(_)
+                | Self::Block(_)
+                | Self::Reorg(_)
+                | Self::Downloads
+        )
     }
 }
 
@@ -73,7 +83,8 @@ pub(crate) enum Overlay {
 /// A screen, and what the user has chosen on it.
 #[derive(Clone, Debug)]
 pub(crate) struct Visit {
-    /// Tells two visits of one view apart. A detail has the number of the view that it was opened in.
+    /// Tells two visits of one view apart. A detail has the number of the view that it was opened
+    /// in.
     pub number: u64,
     pub screen: Screen,
     /// The panel that the keys apply to.
@@ -92,7 +103,15 @@ impl Visit {
     const fn new(number: u64, screen: Screen) -> Self {
         // The other views show all nodes until the user asks for one.
         let one_node = matches!(screen.view(), ViewId::Node | ViewId::Peers);
-        Self { number, screen, focus: 0, enlarged: false, one_node, link_to: None, marked: BTreeSet::new() }
+        Self {
+            number,
+            screen,
+            focus: 0,
+            enlarged: false,
+            one_node,
+            link_to: None,
+            marked: BTreeSet::new(),
+        }
     }
 
     fn follow(&mut self, snapshot: &Snapshot) {
@@ -107,7 +126,8 @@ impl Visit {
                 }
             }
             Screen::Reorg(reorg) => {
-                if let Some(newer) = snapshot.reorgs.iter().find(|newer| newer.key() == reorg.key()) {
+                if let Some(newer) = snapshot.reorgs.iter().find(|newer| newer.key() == reorg.key())
+                {
                     *reorg = Arc::clone(newer);
                 }
             }
@@ -128,7 +148,12 @@ pub(crate) struct Location {
 
 impl Default for Location {
     fn default() -> Self {
-        Self { below: Vec::new(), here: Visit::new(0, Screen::View(ViewId::Cluster)), overlay: None, latest: 0 }
+        Self {
+            below: Vec::new(),
+            here: Visit::new(0, Screen::View(ViewId::Cluster)),
+            overlay: None,
+            latest: 0,
+        }
     }
 }
 
@@ -148,10 +173,12 @@ impl Location {
     /// Whether the open screen is a detail, and was opened in its own view.
     pub(crate) fn is_within_view(&self) -> bool {
         let screen = &self.here.screen;
-        screen.is_detail() && self.below.last().is_some_and(|previous| previous.screen.view() == screen.view())
+        screen.is_detail()
+            && self.below.last().is_some_and(|previous| previous.screen.view() == screen.view())
     }
 
-    /// Pushes a screen, but never stacks a view on itself. Returns false if the user is there already.
+    /// Pushes a screen, but never stacks a view on itself. Returns false if the user is there
+    /// already.
     pub(crate) fn open(&mut self, screen: Screen) -> bool {
         if screen.view() != self.here.screen.view() {
             let visit = self.begin_visit(screen);
@@ -185,7 +212,8 @@ impl Location {
     fn push(&mut self, visit: Visit) {
         self.below.push(mem::replace(&mut self.here, visit));
 
-        // A page has one scroll position for each kind of detail, so a detail replaces an earlier one of its kind.
+        // A page has one scroll position for each kind of detail, so a detail replaces an earlier
+        // one of its kind.
         if self.here.screen.is_detail() {
             let kind = mem::discriminant(&self.here.screen);
             self.below.retain(|earlier| mem::discriminant(&earlier.screen) != kind);
@@ -195,7 +223,8 @@ impl Location {
         }
     }
 
-    /// Replaces the open view, together with the detail that was opened in it. A stage is only covered.
+    /// Replaces the open view, together with the detail that was opened in it. A stage is only
+    /// covered.
     pub(crate) fn switch(&mut self, screen: Screen) {
         let visit = self.begin_visit(screen);
         if matches!(self.here.screen, Screen::Stage) {
@@ -305,7 +334,10 @@ mod tests {
 
     #[test]
     fn neither_a_view_nor_a_detail_is_stacked_on_itself() {
-        assert_eq!(stack(after([CHAIN, CHAIN, block("a"), block("b")])), [CLUSTER, CHAIN, block("b")]);
+        assert_eq!(
+            stack(after([CHAIN, CHAIN, block("a"), block("b")])),
+            [CLUSTER, CHAIN, block("b")]
+        );
     }
 
     #[test]

@@ -1,4 +1,5 @@
-//! State shared by all views (the snapshot, the location and the selection), and what panels need to draw.
+//! State shared by all views (the snapshot, the location and the selection), and what panels need
+//! to draw.
 
 mod condition;
 pub(crate) mod deeds;
@@ -46,8 +47,9 @@ use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::preset::Stage;
 use rumormill_scenario::state::diagnosis::Assessment;
 use rumormill_scenario::state::model::{
-    Answer, ChainBlock, FaultKind, FaultRequest, Host, HostCommand, HostKind, HostStatus, MessageCount, Node, NodeRequest, Past,
-    Payment, Relay, RelayKind, RunKind, Sequence, Severity, Snapshot, SyncDetails, Totals, UndoTarget, Undoable,
+    Answer, ChainBlock, FaultKind, FaultRequest, Host, HostCommand, HostKind, HostStatus,
+    MessageCount, Node, NodeRequest, Past, Payment, Relay, RelayKind, RunKind, Sequence, Severity,
+    Snapshot, SyncDetails, Totals, UndoTarget, Undoable,
 };
 use rumormill_scenario::values::format;
 use spotlight::Spotlight;
@@ -83,7 +85,8 @@ pub(crate) struct UiState {
     pub spread: Spread,
     pub play: Play,
     pub tints: Tints,
-    /// The number of nodes that the run began with. The network and the colors depend on it, so that a node that is added moves nothing.
+    /// The number of nodes that the run began with. The network and the colors depend on it, so
+    /// that a node that is added moves nothing.
     pub planned: usize,
     pub density: Density,
     pub node_room: Room,
@@ -130,7 +133,11 @@ pub(crate) type RelayKey = (Duration, RelayKind, String, Vec<String>, String);
 
 pub(crate) fn relay_key(relay: &Relay) -> RelayKey {
     // The path of a message with an id grows.
-    let (path, note) = if relay.id.is_empty() { (relay.path.clone(), relay.note.clone()) } else { Default::default() };
+    let (path, note) = if relay.id.is_empty() {
+        (relay.path.clone(), relay.note.clone())
+    } else {
+        Default::default()
+    };
     (relay.at, relay.kind, relay.id.clone(), path, note)
 }
 
@@ -151,7 +158,8 @@ pub(crate) struct Summary {
 /// A program that gives only snapshots leaves it to the dashboard to judge them.
 fn assessment(network: &Snapshot, pasts: &[Past]) -> Arc<Assessment> {
     let past = pasts.iter().find(|past| past.network == network.network);
-    past.and_then(|past| past.assessment.clone()).unwrap_or_else(|| Arc::new(Assessment::new(network)))
+    past.and_then(|past| past.assessment.clone())
+        .unwrap_or_else(|| Arc::new(Assessment::new(network)))
 }
 
 impl Summary {
@@ -167,13 +175,21 @@ impl Summary {
         for (node, sum) in snapshot.nodes.iter().zip(&mut sums) {
             if snapshot.active_fault(FaultKind::Other, node.index).is_some() {
                 let views = snapshot.nodes.iter().filter_map(|judge| latest_view(judge, node));
-                *sum = views.fold((0.0, 0), |(sum, count), peer| (sum + peer.reputation, count + 1));
+                *sum =
+                    views.fold((0.0, 0), |(sum, count), peer| (sum + peer.reputation, count + 1));
             }
         }
         Self {
-            reputation: sums.into_iter().map(|(sum, count)| (count > 0).then(|| sum / f64::from(count))).collect(),
+            reputation: sums
+                .into_iter()
+                .map(|(sum, count)| (count > 0).then(|| sum / f64::from(count)))
+                .collect(),
             assessment: assessment(snapshot, pasts),
-            payments: snapshot.payments.iter().map(|payment| (payment.key(), Arc::clone(payment))).collect(),
+            payments: snapshot
+                .payments
+                .iter()
+                .map(|payment| (payment.key(), Arc::clone(payment)))
+                .collect(),
             has_fork: snapshot.fork().is_some(),
             sides: snapshot.nodes_of_parts(),
         }
@@ -217,7 +233,8 @@ impl UiState {
                     kind.sent = kind.sent.saturating_sub(before.sent);
                     kind.duplicates = kind.duplicates.saturating_sub(before.duplicates);
                     for (reason, count) in &mut kind.dropped {
-                        *count = count.saturating_sub(before.dropped.get(reason).copied().unwrap_or(0));
+                        *count =
+                            count.saturating_sub(before.dropped.get(reason).copied().unwrap_or(0));
                     }
                     kind.dropped.retain(|_, count| *count > 0);
                 }
@@ -276,7 +293,8 @@ impl UiState {
             self.play.awaits_answer = true;
             let gets_peer = matches!(
                 command,
-                HostCommand::Node(_, NodeRequest::Connect { .. }) | HostCommand::Fault(FaultRequest::Add { .. })
+                HostCommand::Node(_, NodeRequest::Connect { .. })
+                    | HostCommand::Fault(FaultRequest::Add { .. })
             );
             self.play.has_acted |= !gets_peer;
         }
@@ -289,10 +307,14 @@ impl UiState {
 
     /// What the screen offers to undo.
     pub(crate) fn next_undo(&self) -> Option<Undoable> {
-        self.host_status.next_undo.clone().or_else(|| self.snapshot.faults.last().map(Undoable::from))
+        self.host_status
+            .next_undo
+            .clone()
+            .or_else(|| self.snapshot.faults.last().map(Undoable::from))
     }
 
-    /// The command that undoes it. Somebody who is faster than the screen means their latest action instead.
+    /// The command that undoes it. Somebody who is faster than the screen means their latest action
+    /// instead.
     pub(crate) fn undo_command(&self) -> HostCommand {
         if self.play.awaits_answer {
             return HostCommand::undo(UndoTarget::Latest(None));
@@ -320,15 +342,22 @@ impl UiState {
         true
     }
 
-    /// A peer stays selected as long as it has a row. Otherwise the first one in trouble is, or else the first that is connected.
+    /// A peer stays selected as long as it has a row. Otherwise the first one in trouble is, or
+    /// else the first that is connected.
     fn keep_a_peer_selected(&mut self) {
         let Some(node) = self.snapshot.node(self.node) else { return };
         let rows = PeerRow::all(node);
-        let is_selected =
-            |row: &&PeerRow<'_>| self.peer.as_deref().is_some_and(|key| row.key() == key || row.address() == Some(key));
+        let is_selected = |row: &&PeerRow<'_>| {
+            self.peer.as_deref().is_some_and(|key| row.key() == key || row.address() == Some(key))
+        };
         let in_trouble = || rows.iter().find(|row| row.standing(&self.snapshot, node).is_trouble());
         let connected = || rows.iter().find(|row| row.connected().is_some());
-        self.peer = rows.iter().find(is_selected).or_else(in_trouble).or_else(connected).map(|row| row.key().to_owned());
+        self.peer = rows
+            .iter()
+            .find(is_selected)
+            .or_else(in_trouble)
+            .or_else(connected)
+            .map(|row| row.key().to_owned());
     }
 
     /// Selects the peer on a connection of the selected node.
@@ -396,7 +425,8 @@ impl UiState {
 
     /// Whether the open screen is that diagram.
     pub(crate) fn shows_diagram(&self) -> bool {
-        self.snapshot.sequence.is_some() && matches!(self.screen(), Screen::View(ViewId::Messages) | Screen::DiagramAt(_))
+        self.snapshot.sequence.is_some()
+            && matches!(self.screen(), Screen::View(ViewId::Messages) | Screen::DiagramAt(_))
     }
 
     pub(crate) fn selected_node(&self) -> Option<&Node> {
@@ -419,7 +449,8 @@ impl UiState {
 
     /// Shows all nodes, only the selected one, or the one before or after it.
     pub(crate) fn choose_node(&mut self, action: Action) {
-        let shows_one_node = std::mem::replace(&mut self.here_mut().one_node, action != Action::AllNodes);
+        let shows_one_node =
+            std::mem::replace(&mut self.here_mut().one_node, action != Action::AllNodes);
         if shows_one_node && self.here().one_node {
             let nodes: Vec<u32> = self.snapshot.nodes.iter().map(|node| node.index).collect();
             self.step_node(&nodes, if action == Action::Left { -1 } else { 1 });
@@ -429,7 +460,9 @@ impl UiState {
     /// Selects the node `by` positions away in a list.
     pub(crate) fn step_node(&mut self, nodes: &[u32], by: isize) {
         let position = nodes.iter().position(|node| *node == self.node).unwrap_or(0);
-        if let Some(node) = nodes.get(position.saturating_add_signed(by).min(nodes.len().saturating_sub(1))) {
+        if let Some(node) =
+            nodes.get(position.saturating_add_signed(by).min(nodes.len().saturating_sub(1)))
+        {
             self.select_node(*node);
         }
     }
@@ -451,7 +484,8 @@ impl UiState {
     }
 }
 
-/// The rows that a node's table should have room for. Addresses that it dials come and go too often to count.
+/// The rows that a node's table should have room for. Addresses that it dials come and go too often
+/// to count.
 fn listed_peers(node: &Node) -> usize {
     let former = node.absent_peers.iter().filter(|peer| peer.id.is_some()).count();
     node.peers.len() + former.max(node.bans.len()).min(ROOM_FOR_FORMER_PEERS)
@@ -512,7 +546,8 @@ pub(crate) struct RenderContext<'a> {
     pub page_rows: u16,
     /// The selected row, without its mark.
     pub selection: Option<Rect>,
-    /// The cell of the cursor in the text field that was drawn last, which is the topmost one. Empty without a field.
+    /// The cell of the cursor in the text field that was drawn last, which is the topmost one.
+    /// Empty without a field.
     pub cursor: Rect,
     /// The rumor that the user of a single node is typing.
     pub rumor_line: Option<&'a InputLine>,
@@ -562,13 +597,18 @@ impl RenderContext<'_> {
         self.keys.label(action, self.ui.key_context(), self.glyphs.set)
     }
 
-    /// The number of nodes that tables leave room for. A cluster has room for one more than it began with, and then grows in steps.
+    /// The number of nodes that tables leave room for. A cluster has room for one more than it
+    /// began with, and then grows in steps.
     pub(crate) fn expected_nodes(&self) -> usize {
         let snapshot = self.snapshot;
         let room = self.ui.node_room.rows();
         let is_open = self.ui.host.abilities.joining || self.ui.host.kind == HostKind::Class;
         let planned = if is_open { self.ui.planned.max(7) + 1 } else { self.ui.planned + 1 };
-        if snapshot.kind == RunKind::Watch || snapshot.nodes.len() > planned { room.max(snapshot.nodes.len()) } else { planned }
+        if snapshot.kind == RunKind::Watch || snapshot.nodes.len() > planned {
+            room.max(snapshot.nodes.len())
+        } else {
+            planned
+        }
     }
 
     /// Columns of the times of this run in whole seconds.
@@ -622,7 +662,11 @@ impl RenderContext<'_> {
             1 => String::new(),
             count => {
                 let position = self.snapshot.position(node.index).unwrap_or(0) + 1;
-                format!("node {} of {}", format::exact(position as u64), format::exact(count as u64))
+                format!(
+                    "node {} of {}",
+                    format::exact(position as u64),
+                    format::exact(count as u64)
+                )
             }
         }
     }

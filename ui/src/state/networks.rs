@@ -22,13 +22,18 @@ fn name(network: &Snapshot) -> String {
 impl Networks {
     /// Returns the network to show: the chosen one, or else the largest.
     pub(super) fn update(&mut self, snapshot: &Arc<Snapshot>, pasts: &[Past]) -> Arc<Snapshot> {
-        let mut networks: Vec<&Arc<Snapshot>> = snapshot.other_networks.iter().chain([snapshot]).collect();
+        let mut networks: Vec<&Arc<Snapshot>> =
+            snapshot.other_networks.iter().chain([snapshot]).collect();
         networks.retain(|network| !network.nodes.is_empty());
         networks.shared_sort_by_key(|network| &network.network);
 
         self.list.clear();
         if networks.len() > 1 {
-            self.list.extend(networks.iter().map(|network| (name(network), assessment(network, pasts).status().clone())));
+            self.list.extend(
+                networks
+                    .iter()
+                    .map(|network| (name(network), assessment(network, pasts).status().clone())),
+            );
         }
 
         let chosen = networks.iter().find(|network| self.chosen == Some(name(network)));
@@ -38,7 +43,9 @@ impl Networks {
 
     /// Chooses the network after the one that is shown. Returns false if there is no other.
     pub(super) fn choose_next(&mut self, shown: &Snapshot) -> bool {
-        let Some(position) = self.list.iter().position(|(known, _)| *known == name(shown)) else { return false };
+        let Some(position) = self.list.iter().position(|(known, _)| *known == name(shown)) else {
+            return false;
+        };
         self.chosen = Some(self.list[(position + 1) % self.list.len()].0.clone());
         true
     }

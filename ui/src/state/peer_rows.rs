@@ -1,7 +1,10 @@
-//! The rows of a node's table of peers: those that are connected, those that are missing, and its other bans.
+//! The rows of a node's table of peers: those that are connected, those that are missing, and its
+//! other bans.
 
 use rumormill_node::shared_sort::SharedSort;
-use rumormill_scenario::state::model::{Absence, AbsentPeer, Ban, Node, Peer, PeerTrouble, Snapshot};
+use rumormill_scenario::state::model::{
+    Absence, AbsentPeer, Ban, Node, Peer, PeerTrouble, Snapshot,
+};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -36,7 +39,8 @@ impl Standing {
 }
 
 impl<'a> PeerRow<'a> {
-    /// All rows of a node. Nodes of the cluster are sorted by number, and other peers by the age of their connections.
+    /// All rows of a node. Nodes of the cluster are sorted by number, and other peers by the age of
+    /// their connections.
     pub(crate) fn all(node: &'a Node) -> Vec<Self> {
         let mut peers: Vec<&Peer> = node.peers.iter().collect();
         peers.shared_sort_by_key(|peer| (peer.node.unwrap_or(u32::MAX), peer.connection));
@@ -98,7 +102,9 @@ impl<'a> PeerRow<'a> {
 
     pub(crate) fn standing(self, snapshot: &Snapshot, node: &'a Node) -> Standing {
         match self {
-            Self::Connected(peer) => snapshot.peer_trouble(node, peer).map_or(Standing::Fine, Standing::Troubled),
+            Self::Connected(peer) => {
+                snapshot.peer_trouble(node, peer).map_or(Standing::Fine, Standing::Troubled)
+            }
             Self::Absent(peer) if self.ban(node).is_none() => {
                 let is_recent = snapshot.clock.elapsed.saturating_sub(peer.since) < RECENTLY_LOST;
                 match peer.absence {

@@ -3,9 +3,11 @@
 use rumormill_scenario::state::model::{Node, Snapshot};
 use std::time::Duration;
 
-/// Blocks come this many times as fast or as slowly as before. The difficulty wanders by less than that on its own, most of the time.
+/// Blocks come this many times as fast or as slowly as before. The difficulty wanders by less than
+/// that on its own, most of the time.
 const NOTABLE: f64 = 1.4;
-/// How long after a change it can be the cause. A halt shows in the difficulty only with the next blocks.
+/// How long after a change it can be the cause. A halt shows in the difficulty only with the next
+/// blocks.
 const AFTERMATH: Duration = Duration::from_secs(20);
 /// Blocks of one difficulty that show it to be constant.
 const CONSTANT_BLOCKS: usize = 3;
@@ -38,9 +40,16 @@ impl Retarget {
             self.changed_at = Some(now);
         }
 
-        let is_cause = self.factor.is_some() || self.changed_at.is_some_and(|at| (at..at + AFTERMATH).contains(&now));
+        let is_cause = self.factor.is_some()
+            || self.changed_at.is_some_and(|at| (at..at + AFTERMATH).contains(&now));
         self.factor = match pace(snapshot) {
-            Some(pace) if is_cause && !is_constant(snapshot) && (pace / usual).max(usual / pace) >= NOTABLE => Some(pace / usual),
+            Some(pace)
+                if is_cause
+                    && !is_constant(snapshot)
+                    && (pace / usual).max(usual / pace) >= NOTABLE =>
+            {
+                Some(pace / usual)
+            }
             _ => None,
         };
     }
@@ -55,11 +64,17 @@ impl Retarget {
 
 /// An attacker's hashes go into a branch of its own.
 fn miners(snapshot: &Snapshot) -> impl Iterator<Item = &Node> {
-    snapshot.nodes.iter().filter(|node| node.is_running() && node.mining.is_some() && !node.hides_blocks())
+    snapshot
+        .nodes
+        .iter()
+        .filter(|node| node.is_running() && node.mining.is_some() && !node.hides_blocks())
 }
 
 fn hash_rate(snapshot: &Snapshot) -> u64 {
-    miners(snapshot).filter_map(|node| node.mining).map(|mining| mining.tries_per_second).fold(0, u64::saturating_add)
+    miners(snapshot)
+        .filter_map(|node| node.mining)
+        .map(|mining| mining.tries_per_second)
+        .fold(0, u64::saturating_add)
 }
 
 /// The expected blocks per second; `None` if nobody mines.
@@ -71,5 +86,6 @@ fn pace(snapshot: &Snapshot) -> Option<f64> {
 
 fn is_constant(snapshot: &Snapshot) -> bool {
     let blocks = &snapshot.chain;
-    blocks.len() >= CONSTANT_BLOCKS && blocks.windows(2).all(|pair| pair[0].difficulty == pair[1].difficulty)
+    blocks.len() >= CONSTANT_BLOCKS
+        && blocks.windows(2).all(|pair| pair[0].difficulty == pair[1].difficulty)
 }

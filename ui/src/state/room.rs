@@ -1,9 +1,11 @@
-//! The number of rows that a table leaves room for. It changes rarely, because each change moves the panels below the table.
+//! The number of rows that a table leaves room for. It changes rarely, because each change moves
+//! the panels below the table.
 
 use std::time::Duration;
 
 const STEPS: [usize; 7] = [4, 8, 14, 20, 30, 44, 64];
-/// How long a table must have had too much room before it gives that up. A peer that restarts is back sooner.
+/// How long a table must have had too much room before it gives that up. A peer that restarts is
+/// back sooner.
 const SHRINK_AFTER: Duration = Duration::from_secs(60);
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -34,7 +36,15 @@ mod tests {
     #[test]
     fn room_grows_at_once_in_steps_and_shrinks_after_a_minute() {
         let mut room = Room::default();
-        let changes = [(0, 0, 4), (4, 1, 4), (5, 2, 8), (12, 3, 14), (1, 62, 14), (1, 63, 4), (1_000, 64, 64)];
+        let changes = [
+            (0, 0, 4),
+            (4, 1, 4),
+            (5, 2, 8),
+            (12, 3, 14),
+            (1, 62, 14),
+            (1, 63, 4),
+            (1_000, 64, 64),
+        ];
         for (rows, second, expected) in changes {
             room.update(rows, Duration::from_secs(second));
             assert_eq!(room.rows(), expected, "{rows} rows after {second} s");

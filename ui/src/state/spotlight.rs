@@ -1,7 +1,8 @@
 //! Connects a note with its picture.
 //!
-//! A panel that draws a node, a block or a number asks [`RenderContext::spot`] for its style. If the note names it, it stands out, and
-//! counts as shown. The stage then adds whatever no panel has shown.
+//! A panel that draws a node, a block or a number asks [`RenderContext::spot`] for its style. If
+//! the note names it, it stands out, and counts as shown. The stage then adds whatever no panel has
+//! shown.
 
 use super::RenderContext;
 use crate::canvas::line_writer::width;
@@ -10,7 +11,8 @@ use ratatui::style::Style;
 use rumormill_scenario::preset::{Mention, Subject};
 use std::cell::Cell;
 
-/// What the note on the screen names. It is empty outside of a stage, and once the run has moved on from the note.
+/// What the note on the screen names. It is empty outside of a stage, and once the run has moved on
+/// from the note.
 #[derive(Default)]
 pub(crate) struct Spotlight<'a> {
     mentions: &'a [Mention],
@@ -43,7 +45,8 @@ impl<'a> Spotlight<'a> {
 }
 
 impl RenderContext<'_> {
-    /// The style for a subject that is about to be drawn in full: the usual one, unless the note names it.
+    /// The style for a subject that is about to be drawn in full: the usual one, unless the note
+    /// names it.
     pub(crate) fn spot(&self, subject: &Subject, usual: Style) -> Style {
         let mut style = usual;
         for (named, is_shown) in self.spotlight.subjects().zip(&self.spotlight.is_shown) {

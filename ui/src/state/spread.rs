@@ -1,5 +1,5 @@
-//! The spread of an item over the network, in slow motion: a block, a published message, a rumor, or what the user has sent.
-//! Everything in it follows from the arrivals that the nodes reported.
+//! The spread of an item over the network, in slow motion: a block, a published message, a rumor,
+//! or what the user has sent. Everything in it follows from the arrivals that the nodes reported.
 
 use super::deeds::is_same;
 use rumormill_scenario::state::limits::BLOCK_HOPS;
@@ -35,7 +35,8 @@ pub(crate) struct Spread {
 }
 
 impl Spread {
-    /// Lets time pass on the screen. Shows the newest item next, and skips those that are older. Returns whether the picture changes.
+    /// Lets time pass on the screen. Shows the newest item next, and skips those that are older.
+    /// Returns whether the picture changes.
     pub(crate) fn advance(&mut self, snapshot: &Snapshot, by: Duration) -> bool {
         self.catch_up_with_note(snapshot);
 
@@ -44,7 +45,11 @@ impl Spread {
         if let Some(item) = &mut self.moving {
             self.shown += by;
             // It may still be spreading.
-            if let Some(newer) = snapshot.relays.iter().find(|relay| relay.key == item.key && relay.kind == item.kind) {
+            if let Some(newer) = snapshot
+                .relays
+                .iter()
+                .find(|relay| relay.key == item.key && relay.kind == item.kind)
+            {
                 item.clone_from(newer);
             }
             self.arrivals = arrivals(item);
@@ -69,7 +74,8 @@ impl Spread {
             return true;
         }
 
-        // A rumor can take longer to spread than to show, and over links without latency there is nothing to animate.
+        // A rumor can take longer to spread than to show, and over links without latency there is
+        // nothing to animate.
         let has_changed = is_new || self.arrivals.len() + self.untraced() != newest.seen.0 as usize;
         if has_changed {
             self.rest_on(newest);
@@ -84,9 +90,12 @@ impl Spread {
         self.arrivals = arrivals(item);
     }
 
-    /// Interrupts any item for the latest thing that the user has sent, once that has left its node.
+    /// Interrupts any item for the latest thing that the user has sent, once that has left its
+    /// node.
     pub(super) fn prefer(&mut self, yours: Option<&Arc<Relay>>) {
-        let Some(relay) = yours.filter(|relay| has_paths(relay) && relay.is_timed()) else { return };
+        let Some(relay) = yours.filter(|relay| has_paths(relay) && relay.is_timed()) else {
+            return;
+        };
         if self.yours.as_ref().is_some_and(|known| is_same(known, relay) || known.at > relay.at) {
             return;
         }
@@ -99,7 +108,10 @@ impl Spread {
 
     /// Whether it shows what the user has sent.
     pub(crate) fn is_yours(&self) -> bool {
-        self.moving.as_ref().zip(self.yours.as_ref()).is_some_and(|(shown, yours)| is_same(shown, yours))
+        self.moving
+            .as_ref()
+            .zip(self.yours.as_ref())
+            .is_some_and(|(shown, yours)| is_same(shown, yours))
     }
 
     fn length(&self) -> Duration {
@@ -117,7 +129,8 @@ impl Spread {
         }
     }
 
-    /// A note is about its own moment, which the replay of an earlier item would contradict, so that jumps to its last picture.
+    /// A note is about its own moment, which the replay of an earlier item would contradict, so
+    /// that jumps to its last picture.
     pub(crate) fn catch_up_with_note(&mut self, snapshot: &Snapshot) {
         let Some((told, _)) = snapshot.note() else { return };
         // The run stops a little after the note.
@@ -125,7 +138,8 @@ impl Spread {
         self.moving.take_if(|item| item.at <= told);
 
         let Some(newest) = snapshot.relays.iter().find(has_spread) else { return };
-        let is_known = self.last.as_ref().is_some_and(|last| Arc::ptr_eq(last, newest)) && !self.arrivals.is_empty();
+        let is_known = self.last.as_ref().is_some_and(|last| Arc::ptr_eq(last, newest))
+            && !self.arrivals.is_empty();
         if newest.at <= told && !is_known {
             self.rest_on(newest);
         }
@@ -144,7 +158,8 @@ impl Spread {
         self.moving.as_deref().or(self.last.as_deref()).filter(|_| !self.arrivals.is_empty())
     }
 
-    /// The number of nodes that got that item after its trace was full. Which nodes they are is unknown.
+    /// The number of nodes that got that item after its trace was full. Which nodes they are is
+    /// unknown.
     pub(crate) fn untraced(&self) -> usize {
         self.latest().map_or(0, |item| (item.seen.0 as usize).saturating_sub(item.hops.len()))
     }
@@ -158,7 +173,8 @@ impl Spread {
         item.took.mul_f64((self.shown.as_secs_f64() / self.length().as_secs_f64()).min(1.0))
     }
 
-    /// Whether a node has the item already; `None` if no spread is shown, or it does not get the item, as in another partition.
+    /// Whether a node has the item already; `None` if no spread is shown, or it does not get the
+    /// item, as in another partition.
     pub(crate) fn has_arrived(&self, node: u32) -> Option<bool> {
         let item = self.moving.as_ref()?;
         self.arrivals.get(&node).map(|(after, _)| *after <= self.now(item))
@@ -170,18 +186,26 @@ impl Spread {
             return false;
         }
 
-        let may_lack = self.moving.as_ref().is_some_and(|item| item.height.is_none_or(|height| node.height < height));
+        let may_lack = self
+            .moving
+            .as_ref()
+            .is_some_and(|item| item.height.is_none_or(|height| node.height < height));
         (may_lack || self.is_yours()) && !self.arrivals.contains_key(&node.index)
     }
 
-    /// The most hops to any node, including those that the picture hasn't reached yet. The colors of all hops depend on it.
+    /// The most hops to any node, including those that the picture hasn't reached yet. The colors
+    /// of all hops depend on it.
     pub(crate) fn depth(&self) -> u8 {
         self.arrivals.values().map(|(_, hops)| *hops).max().unwrap_or(0)
     }
 
-    /// The hops from the origin to a node that has the item already. They stay until the next one spreads.
+    /// The hops from the origin to a node that has the item already. They stay until the next one
+    /// spreads.
     pub(crate) fn hops(&self, node: u32) -> Option<u8> {
-        self.arrivals.get(&node).filter(|_| self.has_arrived(node) != Some(false)).map(|(_, hops)| *hops)
+        self.arrivals
+            .get(&node)
+            .filter(|_| self.has_arrived(node) != Some(false))
+            .map(|(_, hops)| *hops)
     }
 
     /// The copies on their way: sender, receiver, and the share of the way.
@@ -193,7 +217,8 @@ impl Spread {
             // A node relays an item as soon as it has it.
             let (sent, _) = *self.arrivals.get(&from)?;
             let way = hop.after.saturating_sub(sent).as_secs_f64();
-            (sent <= now && now < hop.after).then(|| (from, hop.node, (now - sent).as_secs_f64() / way))
+            (sent <= now && now < hop.after)
+                .then(|| (from, hop.node, (now - sent).as_secs_f64() / way))
         };
         item.hops.iter().filter_map(copy).collect()
     }
@@ -223,7 +248,8 @@ fn has_spread(relay: &&Arc<Relay>) -> bool {
 }
 
 fn has_paths(relay: &Relay) -> bool {
-    // In very large networks, only the first arrivals are traced. Those of a payment are too few for a picture.
+    // In very large networks, only the first arrivals are traced. Those of a payment are too few
+    // for a picture.
     let has_enough = relay.hops.len() == BLOCK_HOPS.min(relay.seen.0 as usize);
     relay.hops.len() > 1 && !relay.has_unknown_start && has_enough
 }
@@ -232,7 +258,10 @@ fn arrivals(item: &Relay) -> BTreeMap<u32, (Duration, u8)> {
     let mut arrivals: BTreeMap<u32, (Duration, u8)> = BTreeMap::new();
     // A sender has the item before its receivers.
     for hop in &item.hops {
-        let hops = hop.from.and_then(|from| arrivals.get(&from)).map_or(0, |(_, hops)| hops.saturating_add(1));
+        let hops = hop
+            .from
+            .and_then(|from| arrivals.get(&from))
+            .map_or(0, |(_, hops)| hops.saturating_add(1));
         arrivals.insert(hop.node, (hop.after, hops));
     }
     arrivals
@@ -250,7 +279,8 @@ mod tests {
 
     /// A block travels from n0 over n1 to n2, and directly to n3.
     fn snapshot(id: &str) -> Snapshot {
-        let hops = vec![hop(0, None, 0), hop(1, Some(0), 10), hop(3, Some(0), 20), hop(2, Some(1), 30)];
+        let hops =
+            vec![hop(0, None, 0), hop(1, Some(0), 10), hop(3, Some(0), 20), hop(2, Some(1), 30)];
         let took = Duration::from_millis(30);
         let block = Relay {
             id: id.to_owned(),
@@ -275,17 +305,29 @@ mod tests {
         snapshot
     }
 
-    /// The nodes that have the block, and the copies on their way with their share of it in percent.
+    /// The nodes that have the block, and the copies on their way with their share of it in
+    /// percent.
     fn picture(spread: &Spread) -> (Vec<u32>, Vec<(u32, u32, u32)>) {
         let arrived = (0..4).filter(|node| spread.has_arrived(*node) == Some(true)).collect();
-        (arrived, spread.in_transit().into_iter().map(|(from, to, share)| (from, to, (share * 100.0).round() as u32)).collect())
+        (
+            arrived,
+            spread
+                .in_transit()
+                .into_iter()
+                .map(|(from, to, share)| (from, to, (share * 100.0).round() as u32))
+                .collect(),
+        )
     }
 
     #[test]
     fn each_dot_and_color_comes_from_an_arrival() {
         let (snapshot, mut spread) = (snapshot("a"), Spread::default());
         assert!(spread.advance(&snapshot, LENGTH));
-        assert_eq!(picture(&spread), (vec![0], vec![(0, 1, 0), (0, 3, 0)]), "it begins at its miner");
+        assert_eq!(
+            picture(&spread),
+            (vec![0], vec![(0, 1, 0), (0, 3, 0)]),
+            "it begins at its miner"
+        );
         let mut pictures = Vec::new();
         for _ in 0..6 {
             spread.advance(&snapshot, LENGTH / 6);
@@ -301,14 +343,19 @@ mod tests {
         ];
         assert_eq!(pictures, expected);
         spread.advance(&snapshot, PAUSE);
-        assert_eq!((spread.has_arrived(0), spread.advance(&snapshot, LENGTH)), (None, false), "each block is shown once");
+        assert_eq!(
+            (spread.has_arrived(0), spread.advance(&snapshot, LENGTH)),
+            (None, false),
+            "each block is shown once"
+        );
     }
 
     #[test]
     fn node_without_an_arrival_is_unreached_only_if_it_is_below_the_block() {
         let mut spread = Spread::default();
         spread.advance(&snapshot("a"), Duration::ZERO);
-        let is_unreached = |(index, height)| spread.is_unreached(&Node { index, height, ..Node::default() });
+        let is_unreached =
+            |(index, height)| spread.is_unreached(&Node { index, height, ..Node::default() });
         assert_eq!([(4, 6), (4, 7), (1, 6)].map(is_unreached), [true, false, false]);
     }
 
@@ -343,7 +390,12 @@ mod tests {
     fn rumor() -> Snapshot {
         let mut snapshot = snapshot("a");
         let relay = Arc::make_mut(&mut snapshot.relays[1]);
-        *relay = Relay { kind: RelayKind::Message, height: None, note: "push 7".to_owned(), ..relay.clone() };
+        *relay = Relay {
+            kind: RelayKind::Message,
+            height: None,
+            note: "push 7".to_owned(),
+            ..relay.clone()
+        };
         snapshot
     }
 
@@ -352,7 +404,10 @@ mod tests {
         let mut snapshot = rumor();
         let mut spread = Spread::default();
         spread.advance(&snapshot, Duration::ZERO);
-        assert_eq!(spread.title(&Clock { speed_percent: 100, ..Clock::default() }).unwrap(), "push 7 in slow motion");
+        assert_eq!(
+            spread.title(&Clock { speed_percent: 100, ..Clock::default() }).unwrap(),
+            "push 7 in slow motion"
+        );
         assert!(spread.is_unreached(&Node { index: 4, ..Node::default() }));
         spread.advance(&snapshot, LENGTH + PAUSE);
 
@@ -396,8 +451,13 @@ mod tests {
     fn newer_block_follows_the_current_one() {
         let mut spread = Spread::default();
         spread.advance(&snapshot("a"), Duration::ZERO);
-        assert!(spread.advance(&snapshot("b"), LENGTH) && spread.moving.as_ref().unwrap().id == "a");
+        assert!(
+            spread.advance(&snapshot("b"), LENGTH) && spread.moving.as_ref().unwrap().id == "a"
+        );
         spread.advance(&snapshot("b"), PAUSE);
-        assert!(spread.advance(&snapshot("b"), Duration::ZERO) && spread.moving.as_ref().unwrap().id == "b");
+        assert!(
+            spread.advance(&snapshot("b"), Duration::ZERO)
+                && spread.moving.as_ref().unwrap().id == "b"
+        );
     }
 }

@@ -1,4 +1,5 @@
-//! Times as the dashboard shows them: the time of day for real nodes, and run times in an experiment.
+//! Times as the dashboard shows them: the time of day for real nodes, and run times in an
+//! experiment.
 
 use super::UiState;
 use rumormill_scenario::state::model::{LogLine, RecentEvent, Time};
@@ -28,7 +29,10 @@ impl TimeZone {
 
 impl UiState {
     fn time_of_day(&self, at: Duration) -> Option<String> {
-        self.snapshot.clock.origin.map(|origin| format::time_of_day(self.time_zone.local(origin + at)))
+        self.snapshot
+            .clock
+            .origin
+            .map(|origin| format::time_of_day(self.time_zone.local(origin + at)))
     }
 
     /// A moment in whole seconds.
@@ -45,29 +49,36 @@ impl UiState {
     pub(crate) fn exact_time(&self, at: Duration) -> String {
         let millis = |origin: Time| (origin + at).as_millis() % 1_000;
         let of_day = self.time_of_day(at).zip(self.snapshot.clock.origin);
-        of_day.map_or_else(|| format::seconds(at), |(time, origin)| format!("{time}.{:03}", millis(origin)))
+        of_day.map_or_else(
+            || format::seconds(at),
+            |(time, origin)| format!("{time}.{:03}", millis(origin)),
+        )
     }
 
     /// A moment that can be days ago.
     pub(crate) fn date_and_time(&self, at: Duration) -> String {
         let clock = self.snapshot.clock;
-        clock
-            .origin
-            .map_or_else(|| format::minutes(at), |origin| self.time_zone.date_and_time(origin + at, origin + clock.elapsed))
+        clock.origin.map_or_else(
+            || format::minutes(at),
+            |origin| self.time_zone.date_and_time(origin + at, origin + clock.elapsed),
+        )
     }
 
     /// A line of the log can be from the previous run.
     pub(crate) fn log_time(&self, line: &LogLine) -> String {
-        let Some((before, origin)) = line.before_start.zip(self.snapshot.clock.origin) else { return self.moment(line.at) };
+        let Some((before, origin)) = line.before_start.zip(self.snapshot.clock.origin) else {
+            return self.moment(line.at);
+        };
         format::time_of_day(self.time_zone.local(Time(0) + origin.since(Time(0) + before)))
     }
 
     /// Events can be days old.
     pub(crate) fn event_time(&self, event: &RecentEvent) -> String {
         let clock = self.snapshot.clock;
-        clock
-            .origin
-            .map_or_else(|| format::minutes(event.at), |origin| self.time_zone.date_and_time(event.time, origin + clock.elapsed))
+        clock.origin.map_or_else(
+            || format::minutes(event.at),
+            |origin| self.time_zone.date_and_time(event.time, origin + clock.elapsed),
+        )
     }
 }
 

@@ -40,7 +40,8 @@ impl Tints {
         self.by_name.get(name).copied().unwrap_or_default()
     }
 
-    /// `planned` is the number of nodes that the run began with. Nodes that are added do not change the colors of the others.
+    /// `planned` is the number of nodes that the run began with. Nodes that are added do not change
+    /// the colors of the others.
     pub(crate) fn update(&mut self, snapshot: &Snapshot, host: Host, planned: usize) {
         let is_single = host.is_single(snapshot.nodes.len());
         if !is_single && host.kind != HostKind::Watch {
@@ -93,7 +94,8 @@ impl Tints {
 
     fn forget_oldest(&mut self, all: &[Seen<'_>]) {
         while self.known.len() > REMEMBERED_PEERS + all.len()
-            && let Some(oldest) = self.known.iter().position(|known| all.iter().all(|seen| seen.name != known.name))
+            && let Some(oldest) =
+                self.known.iter().position(|known| all.iter().all(|seen| seen.name != known.name))
         {
             self.by_name.remove(&self.known.remove(oldest).name);
         }
@@ -101,8 +103,9 @@ impl Tints {
 }
 
 impl Seen<'_> {
-    /// It depends only on that node, so that dashboards agree wherever it is free. On this machine it comes from the port, which keeps
-    /// neighbors apart. Elsewhere all nodes may have the same port.
+    /// It depends only on that node, so that dashboards agree wherever it is free. On this machine
+    /// it comes from the port, which keeps neighbors apart. Elsewhere all nodes may have the same
+    /// port.
     fn favorite_color(&self) -> Option<usize> {
         let AccountId([.., last_byte]) = self.id.parse().ok()?;
         let number = match self.address.parse::<SocketAddr>() {
@@ -113,7 +116,8 @@ impl Seen<'_> {
     }
 }
 
-/// Peers come first, so that a node that listens on all interfaces has the color that its peers give it.
+/// Peers come first, so that a node that listens on all interfaces has the color that its peers
+/// give it.
 fn real_nodes(snapshot: &Snapshot, is_single: bool) -> Vec<Seen<'_>> {
     let mut all = Vec::new();
     for peer in snapshot.nodes.iter().flat_map(|node| &node.peers).filter(|peer| peer.is_ready) {
@@ -122,12 +126,22 @@ fn real_nodes(snapshot: &Snapshot, is_single: bool) -> Vec<Seen<'_>> {
 
     if !is_single {
         for node in &snapshot.nodes {
-            all.push(Seen { name: &node.name, id: &node.id, address: &node.address, has_left: false });
+            all.push(Seen {
+                name: &node.name,
+                id: &node.id,
+                address: &node.address,
+                has_left: false,
+            });
         }
     }
 
     for peer in snapshot.nodes.iter().flat_map(|node| &node.absent_peers) {
-        all.push(Seen { name: &peer.name, id: peer.id.as_deref().unwrap_or_default(), address: &peer.address, has_left: true });
+        all.push(Seen {
+            name: &peer.name,
+            id: peer.id.as_deref().unwrap_or_default(),
+            address: &peer.address,
+            has_left: true,
+        });
     }
     all
 }
@@ -138,7 +152,9 @@ fn of_cluster(nodes: &[Node], planned: usize) -> SmallMap<String, Tint> {
     let has_groups = planned > NODE_COLORS && groups.len() > 1;
     let tint = |node: &Node| match node.group.as_deref() {
         _ if node.adversary.is_some() => Some(Tint::Adversary),
-        group if has_groups => groups.iter().position(|known| Some(*known) == group).map(Tint::Numbered),
+        group if has_groups => {
+            groups.iter().position(|known| Some(*known) == group).map(Tint::Numbered)
+        }
         _ => (planned <= MAX_COLORED_NODES).then_some(Tint::Numbered(node.index as usize)),
     };
     nodes.iter().filter_map(|node| tint(node).map(|tint| (node.name.clone(), tint))).collect()
@@ -155,7 +171,11 @@ mod tests {
     #[test]
     fn peer_has_one_color_on_every_dashboard_whoever_comes_and_goes() {
         let colors = |kind, order: &[u32]| {
-            let mut run = Run::of_kind(kind, if kind == RunKind::Node { &["ann"] } else { &["ann", "ben"] }, 1_700_000_000);
+            let mut run = Run::of_kind(
+                kind,
+                if kind == RunKind::Node { &["ann"] } else { &["ann", "ben"] },
+                1_700_000_000,
+            );
             run.started(0, 0, 0);
             run.event(0, 0, Event::Listening { address: ([127, 0, 0, 1], 8_000).into() });
             let mut tints = Tints::default();
@@ -176,12 +196,18 @@ mod tests {
     #[test]
     fn colors_of_a_large_cluster_go_to_its_groups() {
         let tints = |snapshot: Snapshot| {
-            let tints = Tints { by_name: of_cluster(&snapshot.nodes, snapshot.nodes.len()), ..Tints::default() };
+            let tints = Tints {
+                by_name: of_cluster(&snapshot.nodes, snapshot.nodes.len()),
+                ..Tints::default()
+            };
             ["n0", "n1", "n5", "n99"].map(|name| tints.get(name))
         };
         assert_eq!(tints(snapshots::cluster(100, snapshots::TICK)), [Tint::Plain; 4]);
         let (europe, america) = (Tint::Numbered(1), Tint::Numbered(2));
-        assert_eq!(tints(snapshots::regions(snapshots::TICK)), [europe, europe, Tint::Adversary, america]);
+        assert_eq!(
+            tints(snapshots::regions(snapshots::TICK)),
+            [europe, europe, Tint::Adversary, america]
+        );
     }
 
     /// A single node with peers on other machines, whose ids all end with the same byte.
@@ -206,7 +232,8 @@ mod tests {
         let mut tints = Tints::default();
         tints.update(&with_peers(0..=NODE_COLORS), Host::single_node(), 1);
 
-        let colors: Vec<Tint> = (0..NODE_COLORS).map(|number| tints.get(&format!("p{number}"))).collect();
+        let colors: Vec<Tint> =
+            (0..NODE_COLORS).map(|number| tints.get(&format!("p{number}"))).collect();
         for color in 0..NODE_COLORS {
             assert!(colors.contains(&Tint::Numbered(color)), "{colors:?}");
         }

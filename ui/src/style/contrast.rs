@@ -1,4 +1,5 @@
-//! Measures how well a color stands out from a background, and finds the nearest one that does well enough.
+//! Measures how well a color stands out from a background, and finds the nearest one that does well
+//! enough.
 
 use super::palette::ColorDepth;
 use ratatui::style::Color;
@@ -27,9 +28,13 @@ impl Rgb {
     pub(super) fn of(color: Color) -> Option<Self> {
         match color {
             Color::Rgb(red, green, blue) => Some(Self([red, green, blue])),
-            Color::Indexed(index @ FIRST_GRAY_INDEX..) => Some(Self([8 + 10 * (index - FIRST_GRAY_INDEX); 3])),
+            Color::Indexed(index @ FIRST_GRAY_INDEX..) => {
+                Some(Self([8 + 10 * (index - FIRST_GRAY_INDEX); 3]))
+            }
             Color::Indexed(index @ FIRST_FIXED_INDEX..) => {
-                let level = |step: u8| [0, 95, 135, 175, 215, 255][usize::from((index - FIRST_FIXED_INDEX) / step % 6)];
+                let level = |step: u8| {
+                    [0, 95, 135, 175, 215, 255][usize::from((index - FIRST_FIXED_INDEX) / step % 6)]
+                };
                 Some(Self([36, 6, 1].map(level)))
             }
             _ => None,
@@ -45,7 +50,8 @@ impl Rgb {
         0.2126 * red + 0.7152 * green + 0.0722 * blue
     }
 
-    /// The ratio by which the Web Content Accessibility Guidelines judge whether a text is legible: from 1 to 21.
+    /// The ratio by which the Web Content Accessibility Guidelines judge whether a text is legible:
+    /// from 1 to 21.
     pub(super) fn contrast(self, other: Self) -> f64 {
         let [one, other] = [self, other].map(|color| color.luminance() + 0.05);
         one.max(other) / one.min(other)
@@ -55,28 +61,39 @@ impl Rgb {
         self.contrast(Self::WHITE) >= self.contrast(Self::BLACK)
     }
 
-    /// This color, made lighter on a dark background or darker on a light one until it has a contrast.
+    /// This color, made lighter on a dark background or darker on a light one until it has a
+    /// contrast.
     pub(super) fn with_contrast(self, background: Self, contrast: f64, depth: ColorDepth) -> Color {
         let limit = if background.is_dark() { Self::WHITE } else { Self::BLACK };
-        let mut mixtures = (0..=STEPS).map(|step| self.mix(limit, f64::from(step) / f64::from(STEPS)));
+        let mut mixtures =
+            (0..=STEPS).map(|step| self.mix(limit, f64::from(step) / f64::from(STEPS)));
         let wanted = mixtures.find(|color| color.contrast(background) >= contrast).unwrap_or(limit);
         if depth == ColorDepth::Rgb {
             let [red, green, blue] = wanted.0;
             return Color::Rgb(red, green, blue);
         }
 
-        let indexed = (FIRST_FIXED_INDEX..=u8::MAX).map(Color::Indexed).filter_map(|color| Some((color, Self::of(color)?)));
-        let best = indexed.min_by_key(|(_, color)| (color.contrast(background) < contrast, color.distance(wanted)));
+        let indexed = (FIRST_FIXED_INDEX..=u8::MAX)
+            .map(Color::Indexed)
+            .filter_map(|color| Some((color, Self::of(color)?)));
+        let best = indexed.min_by_key(|(_, color)| {
+            (color.contrast(background) < contrast, color.distance(wanted))
+        });
         best.map_or(Color::Reset, |(color, _)| color)
     }
 
     fn mix(self, other: Self, share: f64) -> Self {
         Self(std::array::from_fn(|part| {
-            (f64::from(self.0[part]) * (1.0 - share) + f64::from(other.0[part]) * share).round() as u8
+            (f64::from(self.0[part]) * (1.0 - share) + f64::from(other.0[part]) * share).round()
+                as u8
         }))
     }
 
     fn distance(self, other: Self) -> u32 {
-        self.0.into_iter().zip(other.0).map(|(one, other)| u32::from(one.abs_diff(other)).pow(2)).sum()
+        self.0
+            .into_iter()
+            .zip(other.0)
+            .map(|(one, other)| u32::from(one.abs_diff(other)).pow(2))
+            .sum()
     }
 }

@@ -1,4 +1,5 @@
-//! The colors for terminals that have more than sixteen: one set for dark backgrounds, and one for light ones.
+//! The colors for terminals that have more than sixteen: one set for dark backgrounds, and one for
+//! light ones.
 
 use super::contrast::Rgb;
 use ratatui::style::Color;
@@ -24,13 +25,18 @@ pub enum ColorDepth {
     Rgb,
 }
 
-/// A color as red, green and blue, and its number among the 256 colors. The nearest number would make some colors equal.
+/// A color as red, green and blue, and its number among the 256 colors. The nearest number would
+/// make some colors equal.
 #[derive(Clone, Copy)]
 pub(super) struct Shade(u32, u8);
 
 impl Shade {
     pub(super) const fn color(self, depth: ColorDepth) -> Color {
-        if matches!(depth, ColorDepth::Rgb) { Color::from_u32(self.0) } else { Color::Indexed(self.1) }
+        if matches!(depth, ColorDepth::Rgb) {
+            Color::from_u32(self.0)
+        } else {
+            Color::Indexed(self.1)
+        }
     }
 
     /// The color, adjusted if it has too little contrast with a background.
@@ -42,10 +48,13 @@ impl Shade {
         Rgb::new(self.0).with_contrast(background, contrast, depth)
     }
 
-    /// The same for the background of the selected row, which is then a shade of the terminal's own.
+    /// The same for the background of the selected row, which is then a shade of the terminal's
+    /// own.
     pub(super) fn as_selection(self, background: Rgb, depth: ColorDepth) -> Color {
         let color = self.color(depth);
-        if Rgb::of(color).is_some_and(|color| SELECTION_CONTRAST.contains(&color.contrast(background))) {
+        if Rgb::of(color)
+            .is_some_and(|color| SELECTION_CONTRAST.contains(&color.contrast(background)))
+        {
             return color;
         }
         background.with_contrast(background, SELECTION_CONTRAST.start() + 0.1, depth)
@@ -58,7 +67,8 @@ pub(crate) const NODE_COLORS: usize = 8;
 /// The number of colors for values that have an order.
 pub(crate) const STEPS: usize = 5;
 
-/// No color has two meanings. Ordinary text keeps the color of the terminal, and so does the background.
+/// No color has two meanings. Ordinary text keeps the color of the terminal, and so does the
+/// background.
 pub(super) struct Palette {
     /// What the terminal's background is taken to be if it doesn't tell.
     pub background: Rgb,
@@ -109,7 +119,13 @@ pub(super) const DARK: Palette = Palette {
         Shade(0xc4947a, 137),
     ],
     branches: [Shade(0x22c7ee, 45), Shade(0xe068f0, 171)],
-    steps: [Shade(0x7b8cff, 105), Shade(0xb57bff, 135), Shade(0xf078d2, 212), Shade(0xffa58f, 210), Shade(0xffeccc, 230)],
+    steps: [
+        Shade(0x7b8cff, 105),
+        Shade(0xb57bff, 135),
+        Shade(0xf078d2, 212),
+        Shade(0xffa58f, 210),
+        Shade(0xffeccc, 230),
+    ],
 };
 
 pub(super) const LIGHT: Palette = Palette {
@@ -135,7 +151,13 @@ pub(super) const LIGHT: Palette = Palette {
         Shade(0x8a4b3a, 95),
     ],
     branches: [Shade(0x007f9e, 25), Shade(0xa21caf, 127)],
-    steps: [Shade(0x101c7a, 18), Shade(0x5a1fb0, 56), Shade(0x9c1f9c, 90), Shade(0xc22a62, 125), Shade(0xc24a00, 124)],
+    steps: [
+        Shade(0x101c7a, 18),
+        Shade(0x5a1fb0, 56),
+        Shade(0x9c1f9c, 90),
+        Shade(0xc22a62, 125),
+        Shade(0xc24a00, 124),
+    ],
 };
 
 #[cfg(test)]
@@ -152,10 +174,19 @@ mod tests {
     fn no_color_has_two_meanings() {
         for palette in [DARK, LIGHT] {
             let mut shades = texts(&palette);
-            shades.extend([palette.border, palette.line, palette.selection, palette.inbound, palette.outbound]);
+            shades.extend([
+                palette.border,
+                palette.line,
+                palette.selection,
+                palette.inbound,
+                palette.outbound,
+            ]);
             shades.extend(palette.steps);
             for depth in [ColorDepth::Indexed, ColorDepth::Rgb] {
-                assert_eq!(shades.iter().map(|shade| shade.color(depth)).collect::<HashSet<_>>().len(), shades.len());
+                assert_eq!(
+                    shades.iter().map(|shade| shade.color(depth)).collect::<HashSet<_>>().len(),
+                    shades.len()
+                );
             }
         }
     }
@@ -166,8 +197,14 @@ mod tests {
             for depth in [ColorDepth::Indexed, ColorDepth::Rgb] {
                 let seen = |shade: Shade| Rgb::of(shade.color(depth)).unwrap();
                 for color in texts(&palette).into_iter().map(seen) {
-                    assert!(color.contrast(Rgb::new(background)) >= TEXT_CONTRAST, "{color:?} on {background:06x}");
-                    assert!(color.contrast(seen(palette.selection)) >= 3.4, "{color:?} in the selected row");
+                    assert!(
+                        color.contrast(Rgb::new(background)) >= TEXT_CONTRAST,
+                        "{color:?} on {background:06x}"
+                    );
+                    assert!(
+                        color.contrast(seen(palette.selection)) >= 3.4,
+                        "{color:?} in the selected row"
+                    );
                 }
             }
         }
@@ -176,14 +213,22 @@ mod tests {
     #[test]
     fn texts_and_the_selection_stand_out_from_any_background() {
         let grays = (0..=255).step_by(15).map(|level| Rgb([level; 3]));
-        for background in grays.chain([0x2e3440, 0x002b36, 0xfdf6e3, 0x300a24, 0x012456, 0xe6ebf7].map(Rgb::new)) {
+        for background in
+            grays.chain([0x2e3440, 0x002b36, 0xfdf6e3, 0x300a24, 0x012456, 0xe6ebf7].map(Rgb::new))
+        {
             let palette = if background.is_dark() { DARK } else { LIGHT };
             for depth in [ColorDepth::Indexed, ColorDepth::Rgb] {
                 let contrast = |color| Rgb::of(color).unwrap().contrast(background);
                 let selection = contrast(palette.selection.as_selection(background, depth));
-                assert!(SELECTION_CONTRAST.contains(&selection), "{selection} on {background:?} with {depth:?}");
+                assert!(
+                    SELECTION_CONTRAST.contains(&selection),
+                    "{selection} on {background:?} with {depth:?}"
+                );
                 for shade in texts(&palette) {
-                    assert!(contrast(shade.on(background, TEXT_CONTRAST, depth)) >= TEXT_CONTRAST, "{background:?}");
+                    assert!(
+                        contrast(shade.on(background, TEXT_CONTRAST, depth)) >= TEXT_CONTRAST,
+                        "{background:?}"
+                    );
                 }
             }
         }

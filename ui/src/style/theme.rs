@@ -1,11 +1,13 @@
 //! Styles, named by their meaning.
 //!
-//! The themes `dark` and `light` use a [palette](super::palette) where the terminal has the colors for it. Otherwise themes use its
-//! sixteen colors. Of these, white, black, yellow and bright black are not used for text, because they are illegible on some common
-//! backgrounds.
+//! The themes `dark` and `light` use a [palette](super::palette) where the terminal has the colors
+//! for it. Otherwise themes use its sixteen colors. Of these, white, black, yellow and bright black
+//! are not used for text, because they are illegible on some common backgrounds.
 
 use super::contrast::Rgb;
-use super::palette::{self, BORDER_CONTRAST, ColorDepth, LINE_CONTRAST, NODE_COLORS, Palette, STEPS, TEXT_CONTRAST};
+use super::palette::{
+    self, BORDER_CONTRAST, ColorDepth, LINE_CONTRAST, NODE_COLORS, Palette, STEPS, TEXT_CONTRAST,
+};
 use ratatui::style::{Color, Modifier, Style};
 use rumormill_scenario::state::model::branch_letter;
 use std::str::FromStr;
@@ -14,8 +16,8 @@ use strum::VariantArray;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, strum::Display, VariantArray)]
 #[strum(serialize_all = "kebab-case")]
 pub enum ThemeName {
-    /// On a terminal that tells its background, [`Dark`](Self::Dark) or [`Light`](Self::Light). Otherwise sixteen colors that are
-    /// legible on both.
+    /// On a terminal that tells its background, [`Dark`](Self::Dark) or [`Light`](Self::Light).
+    /// Otherwise sixteen colors that are legible on both.
     #[default]
     Default,
     /// For light backgrounds.
@@ -82,7 +84,8 @@ pub(crate) struct Theme {
     branches: [Style; 5],
     steps: [Style; STEPS],
     nodes: [Style; NODE_COLORS],
-    /// Applied over a selected row. With sixteen colors it removes them, so that the row looks the same in every terminal.
+    /// Applied over a selected row. With sixteen colors it removes them, so that the row looks the
+    /// same in every terminal.
     pub selection: Style,
     /// Applied over something small that is selected, such as a node in the topology.
     pub cursor: Style,
@@ -93,21 +96,31 @@ impl Theme {
         match name {
             _ if depth == ColorDepth::Sixteen => Self::with_sixteen_colors(name),
             ThemeName::Dark => Self::with_palette(&palette::DARK, palette::DARK.background, depth),
-            ThemeName::Light => Self::with_palette(&palette::LIGHT, palette::LIGHT.background, depth),
+            ThemeName::Light => {
+                Self::with_palette(&palette::LIGHT, palette::LIGHT.background, depth)
+            }
             _ => Self::with_sixteen_colors(name),
         }
     }
 
-    /// The palette that suits a terminal with more than sixteen colors, once that has told its background.
+    /// The palette that suits a terminal with more than sixteen colors, once that has told its
+    /// background.
     #[cfg(any(feature = "terminal", test))]
     pub(crate) fn on_background(background: Rgb, depth: ColorDepth) -> Self {
-        Self::with_palette(if background.is_dark() { &palette::DARK } else { &palette::LIGHT }, background, depth)
+        Self::with_palette(
+            if background.is_dark() { &palette::DARK } else { &palette::LIGHT },
+            background,
+            depth,
+        )
     }
 
     fn with_palette(palette: &Palette, background: Rgb, depth: ColorDepth) -> Self {
-        let adjusted = |shade: palette::Shade, contrast| Style::new().fg(shade.on(background, contrast, depth));
+        let adjusted = |shade: palette::Shade, contrast| {
+            Style::new().fg(shade.on(background, contrast, depth))
+        };
         let style = |shade| adjusted(shade, TEXT_CONTRAST);
-        let (bold, [first, second]) = (Style::new().bold(), palette.branches.map(|shade| style(shade).bold()));
+        let (bold, [first, second]) =
+            (Style::new().bold(), palette.branches.map(|shade| style(shade).bold()));
         Self {
             has_palette: true,
             text: Style::new(),
@@ -169,7 +182,13 @@ impl Theme {
                 bold.fg(Color::Blue).add_modifier(Modifier::UNDERLINED),
                 bold.fg(Color::Green).add_modifier(Modifier::UNDERLINED),
             ],
-            steps: [plain.fg(Color::Blue), plain.fg(Color::Cyan), plain.fg(Color::Green), plain, bold],
+            steps: [
+                plain.fg(Color::Blue),
+                plain.fg(Color::Cyan),
+                plain.fg(Color::Green),
+                plain,
+                bold,
+            ],
             // All colors that are legible have a meaning already.
             nodes: [plain; NODE_COLORS],
             selection,
@@ -185,7 +204,13 @@ impl Theme {
                 ok: bold.fg(Color::Green),
                 busy: bold.fg(Color::Blue),
                 hot: bold.fg(Color::Blue),
-                steps: [plain.fg(Color::Blue), bold.fg(Color::Blue), bold.fg(Color::Green), plain, bold],
+                steps: [
+                    plain.fg(Color::Blue),
+                    bold.fg(Color::Blue),
+                    bold.fg(Color::Green),
+                    plain,
+                    bold,
+                ],
                 branches: [
                     bold.fg(Color::Blue),
                     bold.fg(Color::Green),
@@ -228,7 +253,13 @@ impl Theme {
                 link: plain,
                 hot: bold,
                 steps: [dim, dim.underlined(), plain, bold, bold.underlined()],
-                branches: [plain, bold, plain.add_modifier(Modifier::UNDERLINED), dim, bold.add_modifier(Modifier::UNDERLINED)],
+                branches: [
+                    plain,
+                    bold,
+                    plain.add_modifier(Modifier::UNDERLINED),
+                    dim,
+                    bold.add_modifier(Modifier::UNDERLINED),
+                ],
                 ..base
             },
         }
@@ -243,9 +274,14 @@ impl Theme {
         }
     }
 
-    /// The style of a rank among `count` values in order. The first and the last are as far apart as the colors allow.
+    /// The style of a rank among `count` values in order. The first and the last are as far apart
+    /// as the colors allow.
     pub(crate) fn step(&self, rank: usize, count: usize) -> Style {
-        let step = if count > STEPS { rank * STEPS / count } else { rank * (STEPS - 1) / count.saturating_sub(1).max(1) };
+        let step = if count > STEPS {
+            rank * STEPS / count
+        } else {
+            rank * (STEPS - 1) / count.saturating_sub(1).max(1)
+        };
         self.steps[step.min(STEPS - 1)]
     }
 

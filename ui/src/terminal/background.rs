@@ -1,7 +1,8 @@
 //! Asks the terminal for the color of its background, and picks the answer out of the keys.
 //!
-//! The answer is `ESC ] 11;rgb:1e1e/1e1e/2e2e`, and then a bell or `ESC \`. It shares the input with the user, and can arrive late or
-//! in pieces. So it is read from the same stream of events as the keys: none of its characters acts as a key, and no key is lost.
+//! The answer is `ESC ] 11;rgb:1e1e/1e1e/2e2e`, and then a bell or `ESC \`. It shares the input
+//! with the user, and can arrive late or in pieces. So it is read from the same stream of events as
+//! the keys: none of its characters acts as a key, and no key is lost.
 
 use super::keyboard::event::Event;
 use crate::app::options::Options;
@@ -20,11 +21,14 @@ const MAX_PAUSE: Duration = Duration::from_secs(3);
 /// How long an answer is expected. Some terminals never give one.
 const MAX_DELAY: Duration = Duration::from_secs(6);
 
-/// Asks, unless the user has chosen a theme or the answer would be of no use. Returns whether it has.
+/// Asks, unless the user has chosen a theme or the answer would be of no use. Returns whether it
+/// has.
 pub(super) fn ask(options: &Options) -> io::Result<bool> {
     // GNU screen passes the question on to all of its terminals, and Eterm prints it.
-    let cannot_answer = std::env::var("TERM").is_ok_and(|term| term.starts_with("screen.") || term.starts_with("Eterm"));
-    if options.theme != ThemeName::Default || options.colors == ColorDepth::Sixteen || cannot_answer {
+    let cannot_answer = std::env::var("TERM")
+        .is_ok_and(|term| term.starts_with("screen.") || term.starts_with("Eterm"));
+    if options.theme != ThemeName::Default || options.colors == ColorDepth::Sixteen || cannot_answer
+    {
         return Ok(false);
     }
 
@@ -69,10 +73,13 @@ impl Answers {
             self.last_event = Some(now);
             return None;
         };
-        let (Gesture::Input(Input::Key(key)) | Gesture::Alt(key)) = gesture else { return Some(gesture) };
+        let (Gesture::Input(Input::Key(key)) | Gesture::Alt(key)) = gesture else {
+            return Some(gesture);
+        };
         let has_alt = matches!(gesture, Gesture::Alt(_));
 
-        let is_late = self.last_event.replace(now).is_some_and(|last| now.duration_since(last) > MAX_PAUSE);
+        let is_late =
+            self.last_event.replace(now).is_some_and(|last| now.duration_since(last) > MAX_PAUSE);
         if is_late {
             self.state = State::Keys;
         }
@@ -84,8 +91,12 @@ impl Answers {
         let is_bell = code == KeyCode::Char('g') && control;
         let (state, is_consumed) = match (std::mem::take(&mut self.state), code) {
             // Unless an answer is expected, Esc and `]` are the user's keys.
-            (_, KeyCode::Char(']')) if has_alt && self.asked.is_some() => (State::Answer(String::new()), true),
-            (State::AfterEscape, KeyCode::Char(']')) if self.asked.is_some() => (State::Answer(String::new()), true),
+            (_, KeyCode::Char(']')) if has_alt && self.asked.is_some() => {
+                (State::Answer(String::new()), true)
+            }
+            (State::AfterEscape, KeyCode::Char(']')) if self.asked.is_some() => {
+                (State::Answer(String::new()), true)
+            }
             (State::AfterAnswer, KeyCode::Char('\\')) => (State::Keys, true),
 
             (State::Answer(text), _) if is_bell || has_alt && code == KeyCode::Char('\\') => {
@@ -96,7 +107,9 @@ impl Answers {
                 self.read(&text);
                 (State::AfterAnswer, true)
             }
-            (State::Answer(mut text), KeyCode::Char(character)) if !control && can_follow(&text, character) => {
+            (State::Answer(mut text), KeyCode::Char(character))
+                if !control && can_follow(&text, character) =>
+            {
                 text.push(character);
                 (State::Answer(text), true)
             }
@@ -118,10 +131,12 @@ impl Answers {
     }
 }
 
-/// Whether a character continues an answer about a color: `11;rgb:` or `11;rgba:`, and groups of hex digits with slashes between them.
+/// Whether a character continues an answer about a color: `11;rgb:` or `11;rgba:`, and groups of
+/// hex digits with slashes between them.
 fn can_follow(text: &str, character: char) -> bool {
     if let Some((_, color)) = text.split_once(':') {
-        return color.len() < "0000/0000/0000/0000".len() && (character.is_ascii_hexdigit() || character == '/');
+        return color.len() < "0000/0000/0000/0000".len()
+            && (character.is_ascii_hexdigit() || character == '/');
     }
     let longer = format!("{text}{character}");
     ["10;rgb:", "10;rgba:", "11;rgb:", "11;rgba:"].iter().any(|start| start.starts_with(&longer))
@@ -147,8 +162,8 @@ mod tests {
         Event::Gesture(Input::Key(key.parse().unwrap()).into())
     }
 
-    /// Feeds a text in which `<` and `>` stand for `ESC ]` and `ESC \` in one piece, `~` for Esc, and `|` for a pause that is too long.
-    /// Returns the keys that are left, and the background.
+    /// Feeds a text in which `<` and `>` stand for `ESC ]` and `ESC \` in one piece, `~` for Esc,
+    /// and `|` for a pause that is too long. Returns the keys that are left, and the background.
     fn filtered(text: &str) -> (String, Option<Rgb>) {
         let mut answers = Answers::default();
         let mut now = Instant::now();
@@ -175,7 +190,9 @@ mod tests {
 
     #[test]
     fn answer_is_no_key_and_loses_none() {
-        for answer in ["<11;rgb:2e2e/3434/4040>", "<11;rgb:2E/34/40\x07", "<11;rgba:2e2e/3434/4040/ffff~\\"] {
+        for answer in
+            ["<11;rgb:2e2e/3434/4040>", "<11;rgb:2E/34/40\x07", "<11;rgba:2e2e/3434/4040/ffff~\\"]
+        {
             assert_eq!(filtered(&format!("3j{answer}q")), ("3jq".to_owned(), NORD), "{answer:?}");
         }
     }
@@ -187,7 +204,10 @@ mod tests {
 
     #[test]
     fn only_the_background_counts() {
-        assert_eq!(filtered("<11;rgb:2e2e/3434/4040><10;rgb:ffff/ffff/ffff>"), (String::new(), NORD));
+        assert_eq!(
+            filtered("<11;rgb:2e2e/3434/4040><10;rgb:ffff/ffff/ffff>"),
+            (String::new(), NORD)
+        );
         assert_eq!(filtered("<11;rgb:2e2e2/34/40>"), (String::new(), None));
     }
 

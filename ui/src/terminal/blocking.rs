@@ -1,5 +1,5 @@
-//! Waits for a pipe or a terminal that another process, such as Node.js, has made nonblocking. Changing the mode back would affect that
-//! process too.
+//! Waits for a pipe or a terminal that another process, such as Node.js, has made nonblocking.
+//! Changing the mode back would affect that process too.
 
 use std::io::{self, BufRead, ErrorKind, Read, Write};
 use std::thread;

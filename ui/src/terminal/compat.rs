@@ -5,23 +5,27 @@ use crate::app::compat::to_run_command;
 use crate::app::options::Options;
 use crate::state::Switching;
 use rumormill_scenario::preset::gallery::Choice;
-use rumormill_scenario::state::model::{CommandSet, HostCommand, RunCommand, RunSnapshot, Snapshot, UserCommand};
+use rumormill_scenario::state::model::{
+    CommandSet, HostCommand, RunCommand, RunSnapshot, Snapshot, UserCommand,
+};
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
-/// Runs the dashboard on the calling thread until the user quits, `should_stop` is set, or another thread calls
-/// [`restore_terminal`](super::restore_terminal).
+/// Runs the dashboard on the calling thread until the user quits, `should_stop` is set, or another
+/// thread calls [`restore_terminal`](super::restore_terminal).
 ///
-/// `latest` returns a new snapshot, if there is one, without blocking. `on_command` receives the commands of the user,
-/// [`UserCommand::Quit`] last. `on_suspend` is called when the user presses Ctrl-Z, with the terminal restored. It has to raise
-/// SIGTSTP and returns when the process continues. If that is in the background, the dashboard waits until it is in the foreground.
+/// `latest` returns a new snapshot, if there is one, without blocking. `on_command` receives the
+/// commands of the user, [`UserCommand::Quit`] last. `on_suspend` is called when the user presses
+/// Ctrl-Z, with the terminal restored. It has to raise SIGTSTP and returns when the process
+/// continues. If that is in the background, the dashboard waits until it is in the foreground.
 ///
-/// Returns what the user has picked in place of this run, if `switching` allows that. The terminal is then left as it is, for the next
-/// call, so that the shell doesn't flash by.
+/// Returns what the user has picked in place of this run, if `switching` allows that. The terminal
+/// is then left as it is, for the next call, so that the shell doesn't flash by.
 ///
 /// # Errors
-/// If standard input or output is not a terminal, or if the terminal fails. [`io::ErrorKind::BrokenPipe`] means that it was closed.
+/// If standard input or output is not a terminal, or if the terminal fails.
+/// [`io::ErrorKind::BrokenPipe`] means that it was closed.
 pub fn show(
     options: Options,
     switching: Switching,
@@ -44,7 +48,8 @@ pub fn show(
     open(options, switching, program)
 }
 
-/// [`show`] for a program that can only carry out a [`UserCommand`]. The user isn't offered the other actions.
+/// [`show`] for a program that can only carry out a [`UserCommand`]. The user isn't offered the
+/// other actions.
 ///
 /// # Errors
 /// Those of [`show`].

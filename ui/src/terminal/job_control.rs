@@ -1,4 +1,5 @@
-//! Lets a job run in the background. The terminal stops one that reads keys or changes its mode there.
+//! Lets a job run in the background. The terminal stops one that reads keys or changes its mode
+//! there.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
@@ -10,7 +11,9 @@ const POLL: Duration = Duration::from_millis(100);
 /// Whether this job has the terminal; `None` if that is closed or has no job control.
 fn is_in_foreground() -> Option<bool> {
     #[cfg(unix)]
-    return rustix::termios::tcgetpgrp(std::io::stdout()).ok().map(|group| group == rustix::process::getpgrp());
+    return rustix::termios::tcgetpgrp(std::io::stdout())
+        .ok()
+        .map(|group| group == rustix::process::getpgrp());
     #[cfg(not(unix))]
     None
 }
@@ -19,7 +22,8 @@ pub(super) fn is_in_background() -> bool {
     is_in_foreground() == Some(false)
 }
 
-/// Returns false if `should_stop` is set first. A job in the background outlives its terminal, as one that was started there does.
+/// Returns false if `should_stop` is set first. A job in the background outlives its terminal, as
+/// one that was started there does.
 pub(super) fn wait_for_foreground(should_stop: &AtomicBool) -> bool {
     if !is_in_background() {
         return true;

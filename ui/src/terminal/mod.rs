@@ -18,13 +18,17 @@ use crate::style::palette::ColorDepth;
 use crate::style::theme::ThemeName;
 use keyboard::Keyboard;
 use ratatui::backend::CrosstermBackend;
-use ratatui::crossterm::event::{DisableBracketedPaste, DisableMouseCapture, EnableBracketedPaste, EnableMouseCapture};
+use ratatui::crossterm::event::{
+    DisableBracketedPaste, DisableMouseCapture, EnableBracketedPaste, EnableMouseCapture,
+};
 use ratatui::crossterm::style::force_color_output;
 use ratatui::crossterm::{cursor, execute, queue, terminal};
 use ratatui::layout::Rect;
 use ratatui::{Terminal, TerminalOptions, Viewport};
 use rumormill_scenario::preset::gallery::Choice;
-use rumormill_scenario::state::model::{CommandSet, HostCommand, PlaybackRequest, RunSnapshot, Snapshot};
+use rumormill_scenario::state::model::{
+    CommandSet, HostCommand, PlaybackRequest, RunSnapshot, Snapshot,
+};
 use std::env;
 use std::io::{self, IsTerminal as _, Write};
 use std::ops::ControlFlow;
@@ -41,7 +45,8 @@ const IDLE_POLL: Duration = Duration::from_millis(250);
 const IDLE_AFTER: Duration = Duration::from_secs(3);
 /// Time between pictures of something that moves.
 const ANIMATION_FRAME: Duration = Duration::from_millis(80);
-/// If a poll takes this much longer than requested, the process was stopped, and another program may have changed the terminal.
+/// If a poll takes this much longer than requested, the process was stopped, and another program
+/// may have changed the terminal.
 const SUSPENDED: Duration = Duration::from_secs(2);
 
 /// For a pseudo-terminal whose size was never set, as under `script` in CI.
@@ -61,15 +66,17 @@ fn output() -> impl Write {
     Blocking(io::stdout())
 }
 
-/// Restores the terminal if the dashboard has changed it. Can be called from any thread and several times. The program's panic hook
-/// has to call it before it prints, since the dashboard would hide the message.
+/// Restores the terminal if the dashboard has changed it. Can be called from any thread and several
+/// times. The program's panic hook has to call it before it prints, since the dashboard would hide
+/// the message.
 pub fn restore_terminal() {
     // In the background, the terminal is the shell's, and changing it would stop this process.
     if !ACTIVE.swap(false, Ordering::SeqCst) || job_control::is_in_background() {
         return;
     }
     let mut out = output();
-    // If one step fails, the others are still needed. The first one writes nothing, so it works on a frozen terminal too.
+    // If one step fails, the others are still needed. The first one writes nothing, so it works on
+    // a frozen terminal too.
     let _ = terminal::disable_raw_mode();
     let _ = execute!(out, terminal::EndSynchronizedUpdate);
     let _ = execute!(out, DisableBracketedPaste);
@@ -90,8 +97,8 @@ fn size() -> io::Result<(u16, u16)> {
     Ok((columns, rows))
 }
 
-/// Makes a running dashboard set up the terminal again. Call it after SIGCONT. Without it, the dashboard notices only if it was
-/// stopped for a few seconds.
+/// Makes a running dashboard set up the terminal again. Call it after SIGCONT. Without it, the
+/// dashboard notices only if it was stopped for a few seconds.
 pub fn resume() {
     RESUMED.store(true, Ordering::SeqCst);
 }
@@ -100,7 +107,8 @@ fn closed() -> io::Error {
     io::Error::new(io::ErrorKind::BrokenPipe, "the terminal was closed")
 }
 
-/// Operations on a closed terminal fail with various errors. On Linux, EIO comes a moment before it stops being a terminal.
+/// Operations on a closed terminal fail with various errors. On Linux, EIO comes a moment before it
+/// stops being a terminal.
 fn explain(error: io::Error) -> io::Error {
     #[cfg(unix)]
     if rustix::io::Errno::from_io_error(&error) == Some(rustix::io::Errno::IO) {
@@ -135,19 +143,29 @@ pub fn serve(
     mut on_suspend: impl FnMut(),
 ) -> io::Result<Option<Choice>> {
     let on_command = &mut |command, _: &Snapshot| on_command(command);
-    let program =
-        Program { commands: CommandSet::All, latest: &mut latest, should_stop, on_command, on_suspend: &mut on_suspend };
+    let program = Program {
+        commands: CommandSet::All,
+        latest: &mut latest,
+        should_stop,
+        on_command,
+        on_suspend: &mut on_suspend,
+    };
     open(options, switching, program)
 }
 
-fn open(options: Options, switching: Switching, program: Program<'_>) -> io::Result<Option<Choice>> {
+fn open(
+    options: Options,
+    switching: Switching,
+    program: Program<'_>,
+) -> io::Result<Option<Choice>> {
     if !io::stdout().is_terminal() || !io::stdin().is_terminal() {
         return Err(io::Error::new(
             io::ErrorKind::Unsupported,
             "the dashboard needs a terminal, but standard input or output is not one",
         ));
     }
-    // With NO_COLOR, the default theme has no colors. A chosen theme keeps them, which crossterm would drop.
+    // With NO_COLOR, the default theme has no colors. A chosen theme keeps them, which crossterm
+    // would drop.
     if options.theme != ThemeName::Mono {
         force_color_output(true);
     }
@@ -189,8 +207,8 @@ struct Dashboard<'a> {
 }
 
 impl Drop for Dashboard<'_> {
-    /// A [`Terminal`] that is dropped shows the cursor, which is up to `restore_terminal`. If that fails it prints an error, which
-    /// panics when standard error is the closed terminal.
+    /// A [`Terminal`] that is dropped shows the cursor, which is up to `restore_terminal`. If that
+    /// fails it prints an error, which panics when standard error is the closed terminal.
     fn drop(&mut self) {
         *self.screen.backend_mut() = CrosstermBackend::new(Box::new(io::sink()));
     }
@@ -202,15 +220,20 @@ impl<'a> Dashboard<'a> {
             enter(options.mouse)?;
         }
         let mut keyboard = Keyboard::new();
-        let inputs = if background::ask(&options)? { keyboard.await_background()? } else { Vec::new() };
-        let adapts_theme = options.theme == ThemeName::Default && options.colors != ColorDepth::Sixteen;
+        let inputs =
+            if background::ask(&options)? { keyboard.await_background()? } else { Vec::new() };
+        let adapts_theme =
+            options.theme == ThemeName::Default && options.colors != ColorDepth::Sixteen;
         let out: Box<dyn Write> = Box::new(output());
         // Otherwise ratatui would ask for the size itself, and take 0x0 literally.
         let viewport = Viewport::Fixed(Rect::ZERO);
 
         let mut dashboard = Self {
             program,
-            screen: Terminal::with_options(CrosstermBackend::new(out), TerminalOptions { viewport })?,
+            screen: Terminal::with_options(
+                CrosstermBackend::new(out),
+                TerminalOptions { viewport },
+            )?,
             size: CLEAR,
             has_mouse: options.mouse,
             adaptive_colors: adapts_theme.then_some(options.colors),
@@ -254,7 +277,8 @@ impl<'a> Dashboard<'a> {
         Ok(None)
     }
 
-    /// It follows each wait, so that the app knows when a key was pressed, and a snapshot isn't charged with the time before it.
+    /// It follows each wait, so that the app knows when a key was pressed, and a snapshot isn't
+    /// charged with the time before it.
     fn pass_time(&mut self) {
         if self.last_animation.elapsed() >= ANIMATION_FRAME {
             self.needs_redraw |= self.app.animate(self.last_animation.elapsed());
@@ -279,7 +303,8 @@ impl<'a> Dashboard<'a> {
         }
     }
 
-    /// Sets the terminal up again after the process was stopped. Breaks if the run ends while it is in the background.
+    /// Sets the terminal up again after the process was stopped. Breaks if the run ends while it is
+    /// in the background.
     fn return_to_terminal(&mut self) -> io::Result<ControlFlow<()>> {
         if !job_control::wait_for_foreground(self.program.should_stop) {
             return Ok(ControlFlow::Break(()));
@@ -309,7 +334,8 @@ impl<'a> Dashboard<'a> {
     }
 
     fn draw(&mut self) -> io::Result<()> {
-        // The terminal shows the frame only when it is complete. One that can't do that must not show the cursor on its way.
+        // The terminal shows the frame only when it is complete. One that can't do that must not
+        // show the cursor on its way.
         queue!(output(), terminal::BeginSynchronizedUpdate, cursor::Hide)?;
         self.screen.draw(|frame| {
             if let Some(position) = self.app.draw_without_cursor(frame.area(), frame.buffer_mut()) {
@@ -323,7 +349,8 @@ impl<'a> Dashboard<'a> {
     }
 
     fn until_next_frame(&self) -> Duration {
-        self.last_frame.map_or(Duration::ZERO, |last| self.frame_time.saturating_sub(last.elapsed()))
+        self.last_frame
+            .map_or(Duration::ZERO, |last| self.frame_time.saturating_sub(last.elapsed()))
     }
 
     /// Waits for the user until something else is due.
@@ -346,7 +373,8 @@ impl<'a> Dashboard<'a> {
         Ok(())
     }
 
-    /// Passes an input to the app, and its results to the host and the clipboard. Breaks if the dashboard has to end.
+    /// Passes an input to the app, and its results to the host and the clipboard. Breaks if the
+    /// dashboard has to end.
     fn handle(&mut self, gesture: &Gesture) -> io::Result<ControlFlow<()>> {
         self.last_input = Instant::now();
         self.needs_redraw = true;
@@ -378,8 +406,8 @@ impl<'a> Dashboard<'a> {
 /// GNU screen passes on at most 768 bytes at a time.
 const SCREEN_BYTES: usize = 700;
 
-/// Copies through the terminal (OSC 52), which also works over SSH, and through a clipboard program, since not all terminals
-/// support that.
+/// Copies through the terminal (OSC 52), which also works over SSH, and through a clipboard
+/// program, since not all terminals support that.
 fn copy_to_clipboard(text: String) -> io::Result<()> {
     let sequence = crossterm::clipboard::CopyToClipboard::to_clipboard_from(&text);
     if env::var_os("STY").is_some() {
@@ -396,18 +424,20 @@ fn copy_to_clipboard(text: String) -> io::Result<()> {
         // tmux ignores the sequence by default.
         if env::var_os("TMUX").is_some() {
             // Before version 3.2, it cannot pass the text on to the terminal.
-            let _ =
-                pipe_to(&["tmux", "load-buffer", "-w", "-"], &text).or_else(|_| pipe_to(&["tmux", "load-buffer", "-"], &text));
+            let _ = pipe_to(&["tmux", "load-buffer", "-w", "-"], &text)
+                .or_else(|_| pipe_to(&["tmux", "load-buffer", "-"], &text));
         }
         programs().iter().any(|program| pipe_to(program, &text).is_ok());
     })?;
     Ok(())
 }
 
-/// Wraps an escape sequence, so that GNU screen passes it on to the terminal. The end of the wrapping must not be in the sequence, which
-/// can also end with a bell.
+/// Wraps an escape sequence, so that GNU screen passes it on to the terminal. The end of the
+/// wrapping must not be in the sequence, which can also end with a bell.
 fn through_screen(sequence: &[u8]) -> Vec<u8> {
-    let sequence = sequence.strip_suffix(b"\x1b\\").map_or_else(|| sequence.to_vec(), |start| [start, b"\x07"].concat());
+    let sequence = sequence
+        .strip_suffix(b"\x1b\\")
+        .map_or_else(|| sequence.to_vec(), |start| [start, b"\x07"].concat());
     sequence.chunks(SCREEN_BYTES).flat_map(|part| [b"\x1bP", part, b"\x1b\\"].concat()).collect()
 }
 
@@ -429,7 +459,12 @@ fn programs() -> &'static [&'static [&'static str]] {
 fn pipe_to(program: &[&str], text: &str) -> io::Result<()> {
     // Its messages must not appear on the dashboard.
     let mut command = Command::new(program[0]);
-    let mut child = command.args(&program[1..]).stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null()).spawn()?;
+    let mut child = command
+        .args(&program[1..])
+        .stdin(Stdio::piped())
+        .stdout(Stdio::null())
+        .stderr(Stdio::null())
+        .spawn()?;
     if let Some(mut input) = child.stdin.take() {
         input.write_all(text.as_bytes())?;
     }

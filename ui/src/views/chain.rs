@@ -19,7 +19,8 @@ const TIPS: Panel = 1;
 const REORGS: Panel = 2;
 /// The selected block beside the list. It never has the focus.
 const PREVIEW: Panel = 3;
-/// The width that the list of blocks needs, and what it needs in addition for the nodes at each tip.
+/// The width that the list of blocks needs, and what it needs in addition for the nodes at each
+/// tip.
 const LIST_COLUMNS: u16 = 63;
 const TIP_OF_COLUMNS: u16 = 15;
 /// The panels beside it have room for a whole hash at this width.
@@ -70,7 +71,8 @@ impl Chain {
                 self.selected_block(ui).map_or(Outcome::Nothing, Outcome::Open)
             }
             Action::Enter => {
-                let relay = self.blocks.selected(ui).and_then(|block| chain::relay(&ui.snapshot, block));
+                let relay =
+                    self.blocks.selected(ui).and_then(|block| chain::relay(&ui.snapshot, block));
                 Outcome::open_relay(relay.filter(|relay| !relay.hops.is_empty()), &ui.snapshot)
             }
             _ => Outcome::Nothing,
@@ -157,7 +159,9 @@ impl View for Chain {
         };
         Some(match block.place {
             BlockPlace::Shared => ("block".to_owned(), "block"),
-            BlockPlace::Branch(number) => (format!("branch {}", ctx.theme.branch(number).0), "branch"),
+            BlockPlace::Branch(number) => {
+                (format!("branch {}", ctx.theme.branch(number).0), "branch")
+            }
             BlockPlace::Stale => {
                 let word = ctx.ui.stale_or_invalid(block);
                 (word.to_owned(), word)
@@ -171,17 +175,23 @@ impl View for Chain {
         }
 
         let size = Size::of(ctx.buf.area);
-        let height = |panel, count| if self.has_panel(ctx.ui, panel) { rows(count, size.border_rows() + 1) } else { 0 };
+        let height = |panel, count| {
+            if self.has_panel(ctx.ui, panel) { rows(count, size.border_rows() + 1) } else { 0 }
+        };
         if size == Size::Full {
-            let list = if ctx.ui.is_single() { LIST_COLUMNS } else { LIST_COLUMNS + TIP_OF_COLUMNS };
-            let side = area.width.saturating_sub(list).max(layout::share(area.width, 40)).min(MAX_SIDE);
+            let list =
+                if ctx.ui.is_single() { LIST_COLUMNS } else { LIST_COLUMNS + TIP_OF_COLUMNS };
+            let side =
+                area.width.saturating_sub(list).max(layout::share(area.width, 40)).min(MAX_SIDE);
             let (blocks, side) = layout::left(area, area.width - side);
             let (tips, rest) = layout::top(side, height(TIPS, TIP_ROWS));
-            let (preview, reorgs) = layout::bottom(rest, height(REORGS, REORG_ROWS.max(usize::from(rest.height) / 4)));
+            let (preview, reorgs) =
+                layout::bottom(rest, height(REORGS, REORG_ROWS.max(usize::from(rest.height) / 4)));
             return vec![(BLOCKS, blocks), (TIPS, tips), (PREVIEW, preview), (REORGS, reorgs)];
         }
 
-        let (rest, reorgs) = layout::bottom(area, if area.height < 15 { 0 } else { height(REORGS, 2) });
+        let (rest, reorgs) =
+            layout::bottom(area, if area.height < 15 { 0 } else { height(REORGS, 2) });
         let (blocks, tips) = layout::bottom(rest, height(TIPS, TIP_ROWS).min(rest.height / 4));
         vec![(BLOCKS, blocks), (TIPS, tips), (REORGS, reorgs)]
     }

@@ -46,7 +46,8 @@ const LOW_CARDS: u16 = 6;
 
 /// Rows of a topology that is about as high as wide, in percent of its columns.
 const TOPOLOGY_ROWS: u16 = 40;
-/// Columns that the table of nodes needs on a small screen, and the least that the topology needs beside it.
+/// Columns that the table of nodes needs on a small screen, and the least that the topology needs
+/// beside it.
 const TABLE_COLUMNS: u16 = 44;
 const MIN_TOPOLOGY: u16 = 30;
 /// Columns that the table keeps as long as the cells of a matrix can be narrower.
@@ -73,25 +74,47 @@ pub(crate) struct Cluster {
 impl Default for Cluster {
     fn default() -> Self {
         let (nodes, events, topology, ranking, diagram, reports) = Default::default();
-        Self { nodes, events, relays: Relays::short(), topology, shared_rows: None, ranking, diagram, reports }
+        Self {
+            nodes,
+            events,
+            relays: Relays::short(),
+            topology,
+            shared_rows: None,
+            ranking,
+            diagram,
+            reports,
+        }
     }
 }
 
-/// The topology above the messages on the left; nodes, events and bandwidth on the right; and the chain below them.
-/// The sizes depend only on the screen and on the room for the nodes.
+/// The topology above the messages on the left; nodes, events and bandwidth on the right; and the
+/// chain below them. The sizes depend only on the screen and on the room for the nodes.
 fn full_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
     let (upper, chain) = layout::bottom(area, cards::height(ctx, area));
     let topology_rows = upper.height - (upper.height * 3 / 10).clamp(5, 12).min(upper.height);
     let (left, right) = layout::left(upper, layout::share(area.width, 46));
     let (topology, relays) = layout::top(left, topology_rows);
     let most = layout::share(right.height, 60).min(right.height.saturating_sub(9));
-    let (nodes, rest) = layout::top(right, Nodes::height(ctx.expected_nodes(), Size::Full).min(most));
-    let lower = if ctx.ui.host.kind == HostKind::Class { layout::share(rest.height, 60) } else { (rest.height / 2).clamp(4, 12) };
+    let (nodes, rest) =
+        layout::top(right, Nodes::height(ctx.expected_nodes(), Size::Full).min(most));
+    let lower = if ctx.ui.host.kind == HostKind::Class {
+        layout::share(rest.height, 60)
+    } else {
+        (rest.height / 2).clamp(4, 12)
+    };
     let (events, bandwidth) = layout::bottom(rest, lower.min(rest.height.saturating_sub(MIN_LIST)));
-    vec![(TOPOLOGY, topology), (NODES, nodes), (RELAYS, relays), (EVENTS, events), (BANDWIDTH, bandwidth), (CHAIN, chain)]
+    vec![
+        (TOPOLOGY, topology),
+        (NODES, nodes),
+        (RELAYS, relays),
+        (EVENTS, events),
+        (BANDWIDTH, bandwidth),
+        (CHAIN, chain),
+    ]
 }
 
-/// One list below the other. The topology is beside the nodes or above them, if there is room for it.
+/// One list below the other. The topology is beside the nodes or above them, if there is room for
+/// it.
 fn compact_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
     // The table gets what the other panels can spare, if that is enough for all nodes.
     let table = Nodes::height(ctx.expected_nodes(), Size::Compact);
@@ -102,7 +125,14 @@ fn compact_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
         columns @ MIN_TOPOLOGY.. if top.height >= 7 => beside(top, columns),
         _ => layout::top(top, if top.height >= 14 { top.height * 3 / 5 } else { 0 }),
     };
-    vec![(TOPOLOGY, topology), (NODES, nodes), (RELAYS, relays), (EVENTS, events), (BANDWIDTH, bandwidth), (CHAIN, chain)]
+    vec![
+        (TOPOLOGY, topology),
+        (NODES, nodes),
+        (RELAYS, relays),
+        (EVENTS, events),
+        (BANDWIDTH, bandwidth),
+        (CHAIN, chain),
+    ]
 }
 
 /// The columns of the matrix of links, if the page has one.
@@ -121,10 +151,15 @@ fn matrix_columns(ctx: &RenderContext<'_>) -> Option<u16> {
     Topology::is_matrix(ctx, columns).then_some(columns)
 }
 
-/// The table of nodes and the matrix on its right. The table comes first, because the matrix needs to know its rows.
+/// The table of nodes and the matrix on its right. The table comes first, because the matrix needs
+/// to know its rows.
 fn table_and_matrix(ctx: &RenderContext<'_>, area: Rect, columns: u16) -> [(Panel, Rect); 2] {
     let table = area.width.saturating_sub(columns);
-    let (nodes, matrix) = if Size::of(ctx.buf.area) == Size::Full { layout::left(area, table) } else { beside(area, table - 1) };
+    let (nodes, matrix) = if Size::of(ctx.buf.area) == Size::Full {
+        layout::left(area, table)
+    } else {
+        beside(area, table - 1)
+    };
     [(NODES, nodes), (TOPOLOGY, matrix)]
 }
 
@@ -151,7 +186,8 @@ fn is_of_protocol(ui: &UiState) -> bool {
     ui.snapshot.is_chainless && ui.snapshot.sequence.is_some()
 }
 
-/// The values and the reports of a protocol above its messages. The network is beside them, if there is room for it.
+/// The values and the reports of a protocol above its messages. The network is beside them, if
+/// there is room for it.
 fn protocol_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
     let size = Size::of(ctx.buf.area);
     let table = Nodes::height(ctx.expected_nodes(), size).min(layout::share(area.height, 36));
@@ -165,15 +201,23 @@ fn protocol_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
     let (topology, right) = layout::left(upper, layout::share(area.width, 28));
     let (nodes, lists) = layout::top(right, table);
     let (reports, events) = layout::left(lists, layout::share(lists.width, 42));
-    vec![(TOPOLOGY, topology), (NODES, nodes), (CHAIN, reports), (EVENTS, events), (RELAYS, diagram)]
+    vec![
+        (TOPOLOGY, topology),
+        (NODES, nodes),
+        (CHAIN, reports),
+        (EVENTS, events),
+        (RELAYS, diagram),
+    ]
 }
 
-/// Watched nodes are above all else, and their events have the most room: an operator asks what has happened.
+/// Watched nodes are above all else, and their events have the most room: an operator asks what has
+/// happened.
 fn watch_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
     let size = Size::of(ctx.buf.area);
     let min_events = if size == Size::Full { MIN_WATCHED_EVENTS.1 } else { MIN_WATCHED_EVENTS.0 };
     let matrix = matrix_columns(ctx);
-    let table = Nodes::height(ctx.expected_nodes(), size) + matrix.map_or(0, |_| matrix::LEGEND_ROWS);
+    let table =
+        Nodes::height(ctx.expected_nodes(), size) + matrix.map_or(0, |_| matrix::LEGEND_ROWS);
     let (nodes, rest) = layout::top(area, table.min(area.height.saturating_sub(min_events)));
 
     // The other panels appear as far as the events have rows to spare.
@@ -183,9 +227,14 @@ fn watch_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
     let (rest, chain) = layout::bottom(rest, if_room(rest, cards));
     let (upper, lower) = layout::bottom(rest, if_room(rest, (rest.height / 3).clamp(4, 12)));
 
-    let side_by_side = |area, columns| if size == Size::Full { layout::left(area, columns) } else { beside(area, columns) };
+    let side_by_side = |area, columns| {
+        if size == Size::Full { layout::left(area, columns) } else { beside(area, columns) }
+    };
     let columns = layout::share(area.width, 46);
-    let (relays, mut bandwidth) = side_by_side(lower, if area.width >= 100 { columns } else { layout::share(area.width, 62) });
+    let (relays, mut bandwidth) = side_by_side(
+        lower,
+        if area.width >= 100 { columns } else { layout::share(area.width, 62) },
+    );
 
     let (network, events) = match matrix {
         // Many nodes leave no rows for the bandwidth, so it takes some columns of the events.
@@ -196,11 +245,18 @@ fn watch_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
         }
         Some(columns) => (table_and_matrix(ctx, nodes, columns), upper),
         None => {
-            let (topology, events) = if area.width >= 100 { side_by_side(upper, columns) } else { layout::left(upper, 0) };
+            let (topology, events) = if area.width >= 100 {
+                side_by_side(upper, columns)
+            } else {
+                layout::left(upper, 0)
+            };
             ([(NODES, nodes), (TOPOLOGY, topology)], events)
         }
     };
-    network.into_iter().chain([(EVENTS, events), (RELAYS, relays), (BANDWIDTH, bandwidth), (CHAIN, chain)]).collect()
+    network
+        .into_iter()
+        .chain([(EVENTS, events), (RELAYS, relays), (BANDWIDTH, bandwidth), (CHAIN, chain)])
+        .collect()
 }
 
 impl View for Cluster {
@@ -245,7 +301,10 @@ impl View for Cluster {
     fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
         match action {
             Action::Enter if is_of_protocol(ui) && matches!(ui.focus(), RELAYS | CHAIN) => {
-                let message = self.diagram.selected(ui.sequence()).map(|(sequence, position)| &*sequence.rows[position]);
+                let message = self
+                    .diagram
+                    .selected(ui.sequence())
+                    .map(|(sequence, position)| &*sequence.rows[position]);
                 let row = if ui.focus() == RELAYS { message } else { self.reports.selected(ui) };
                 return match row {
                     Some(row) => Outcome::Open(Screen::DiagramAt(Box::new(row.clone()))),
@@ -262,10 +321,18 @@ impl View for Cluster {
             {
                 return conversation::open(Listening::between(&ui.snapshot, ui.node, other));
             }
-            Action::Enter if ui.focus() != CHAIN && ui.selected_node().is_some_and(is_watched_and_down) => {
+            Action::Enter
+                if ui.focus() != CHAIN && ui.selected_node().is_some_and(is_watched_and_down) =>
+            {
                 return open_last_lines(ui);
             }
-            Action::Enter => return Outcome::open_view(if ui.focus() == CHAIN { ViewId::Chain } else { ViewId::Node }),
+            Action::Enter => {
+                return Outcome::open_view(if ui.focus() == CHAIN {
+                    ViewId::Chain
+                } else {
+                    ViewId::Node
+                });
+            }
             Action::Topology | Action::Ranking => {
                 let panel = if action == Action::Topology { TOPOLOGY } else { BANDWIDTH };
                 ui.here_mut().enlarged = !(ui.here().enlarged && ui.focus() == panel);
@@ -282,12 +349,21 @@ impl View for Cluster {
             Action::Back if ui.here().link_to.is_some() => ui.here_mut().link_to = None,
             Action::Back if !ui.here().marked.is_empty() => ui.location.clear_marks(),
             Action::Back => return Outcome::Back,
-            Action::NextLink if ui.here().link_to.is_none() && ui.snapshot.linked_nodes(ui.node).is_empty() => {
-                return Outcome::Rejected(format!("{} has no links", ui.snapshot.node_name(ui.node)));
+            Action::NextLink
+                if ui.here().link_to.is_none() && ui.snapshot.linked_nodes(ui.node).is_empty() =>
+            {
+                return Outcome::Rejected(format!(
+                    "{} has no links",
+                    ui.snapshot.node_name(ui.node)
+                ));
             }
             Action::NextLink => ui.next_link(),
             Action::Mark => ui.toggle_mark(),
-            Action::AddNode | Action::RemoveNode | Action::ToggleLink | Action::HashPower | Action::DoubleSpend => {
+            Action::AddNode
+            | Action::RemoveNode
+            | Action::ToggleLink
+            | Action::HashPower
+            | Action::DoubleSpend => {
                 return edit_keys::outcome(action, ui);
             }
             _ => return fault_keys::outcome(action, ui, Ok(ui.here().link_to)),
@@ -320,7 +396,9 @@ impl View for Cluster {
         match ui.focus() {
             EVENTS => self.events.selected(ui).map(|event| event.text.clone()),
             RELAYS if is_of_protocol(ui) => self.diagram.selection_text(ui),
-            CHAIN if is_of_protocol(ui) => self.reports.selected(ui).map(|report| report.entry.label().0),
+            CHAIN if is_of_protocol(ui) => {
+                self.reports.selected(ui).map(|report| report.entry.label().0)
+            }
             RELAYS => self.relays.selection_text(ui),
             _ => ui.selected_node().map(|node| node.address_or_name().to_owned()),
         }
@@ -337,7 +415,9 @@ impl View for Cluster {
 
     fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
         match Size::of(ctx.buf.area) {
-            Size::Full | Size::Compact if ctx.snapshot.kind == RunKind::Watch => watch_areas(ctx, area),
+            Size::Full | Size::Compact if ctx.snapshot.kind == RunKind::Watch => {
+                watch_areas(ctx, area)
+            }
             _ if is_of_protocol(ctx.ui) => protocol_areas(ctx, area),
             _ if let Some(columns) = matrix_columns(ctx) => matrix_areas(ctx, area, columns),
             Size::Full => full_areas(ctx, area),
@@ -345,10 +425,14 @@ impl View for Cluster {
         }
     }
 
-    /// On an upright screen, such as a phone, the topology keeps its shape, and the chain and the messages get the rest.
+    /// On an upright screen, such as a phone, the topology keeps its shape, and the chain and the
+    /// messages get the rest.
     fn enlarged_areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
         let (topology, rest) = layout::top(area, layout::share(area.width, TOPOLOGY_ROWS));
-        if ctx.ui.focus() != TOPOLOGY || Size::of(ctx.buf.area) != Size::Compact || rest.height < 2 * MIN_LIST {
+        if ctx.ui.focus() != TOPOLOGY
+            || Size::of(ctx.buf.area) != Size::Compact
+            || rest.height < 2 * MIN_LIST
+        {
             return vec![(ctx.ui.focus(), area)];
         }
         let (chain, relays) = layout::top(rest, cards::height(ctx, area).min(rest.height / 2));
@@ -363,7 +447,9 @@ impl View for Cluster {
 
         match panel {
             NODES if Size::of(ctx.buf.area) == Size::Tiny => _ = self.nodes.draw_rows(ctx, area),
-            NODES if has_matrix => self.shared_rows = Some(self.nodes.draw_beside_matrix(ctx, area)),
+            NODES if has_matrix => {
+                self.shared_rows = Some(self.nodes.draw_beside_matrix(ctx, area))
+            }
             NODES => self.nodes.draw(ctx, area),
             EVENTS => self.events.draw(ctx, area),
             RELAYS if is_of_protocol(ctx.ui) => self.diagram.draw(ctx, area),

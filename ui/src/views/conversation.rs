@@ -1,4 +1,5 @@
-//! The Messages view while it shows one link: its diagram, and the fields and bytes of the selected message.
+//! The Messages view while it shows one link: its diagram, and the fields and bytes of the selected
+//! message.
 
 use super::View;
 use super::stack::beside;
@@ -6,7 +7,9 @@ use crate::canvas::layout::{self, Size};
 use crate::input::outcome::Outcome;
 use crate::input::popup::PopUp;
 use crate::keys::Action;
-use crate::panels::sequence::conversation::{ConversationDiagram, PURPOSE_ROWS, ROOM_FOR_SIDE, SIDE};
+use crate::panels::sequence::conversation::{
+    ConversationDiagram, PURPOSE_ROWS, ROOM_FOR_SIDE, SIDE,
+};
 use crate::panels::sequence::frame::Part;
 use crate::state::listening::Listening;
 use crate::state::location::Screen;
@@ -135,8 +138,12 @@ impl View for ConversationPage {
         // An enlarged panel is drawn without the diagram.
         self.rows.update(ctx.snapshot, link);
         match panel {
-            FIELDS => self.rows.draw_row(ctx, area, self.rows.selected(), Part::Fields(&mut self.fields)),
-            BYTES => self.rows.draw_row(ctx, area, self.rows.selected(), Part::Bytes(&mut self.bytes)),
+            FIELDS => {
+                self.rows.draw_row(ctx, area, self.rows.selected(), Part::Fields(&mut self.fields))
+            }
+            BYTES => {
+                self.rows.draw_row(ctx, area, self.rows.selected(), Part::Bytes(&mut self.bytes))
+            }
             _ => self.rows.draw(ctx, area, link),
         }
     }

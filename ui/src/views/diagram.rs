@@ -1,4 +1,5 @@
-//! The Messages view of a run with custom protocols: their sequence diagram, the selected row in full, and the values at its moment.
+//! The Messages view of a run with custom protocols: their sequence diagram, the selected row in
+//! full, and the values at its moment.
 
 use super::View;
 use super::stack::beside;
@@ -52,7 +53,9 @@ impl View for DiagramPage {
 
     fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
         match action {
-            Action::Left | Action::Right => self.diagram.choice.shift(if action == Action::Left { -1 } else { 1 }),
+            Action::Left | Action::Right => {
+                self.diagram.choice.shift(if action == Action::Left { -1 } else { 1 })
+            }
             Action::AllNodes => self.diagram.choice.show_all_nodes(),
             Action::NextCause => {
                 self.details = Scroll::default();
@@ -93,21 +96,31 @@ impl View for DiagramPage {
     /// An open message has the whole width, and most of the rows.
     fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
         let size = Size::of(ctx.buf.area);
-        let table = list::rows(ctx.ui.planned, 1).max(MIN_DETAILS).saturating_add(size.border_rows()).min(area.height / 3);
+        let table = list::rows(ctx.ui.planned, 1)
+            .max(MIN_DETAILS)
+            .saturating_add(size.border_rows())
+            .min(area.height / 3);
         let (upper, lower) = layout::bottom(area, table);
         if ctx.ui.focus() == DETAILS {
             let (diagram, details) = layout::top(upper, upper.height / 3);
             return vec![(DIAGRAM, diagram), (DETAILS, details), (VALUES, lower)];
         }
         let needed = ctx.snapshot.sequence.as_ref().map_or(0, details::values_width);
-        let rest = lower.width - needed.clamp(lower.width / 2, layout::share(lower.width, 66).max(lower.width / 2));
-        let (details, values) = if size == Size::Full { layout::left(lower, rest) } else { beside(lower, rest) };
+        let rest = lower.width
+            - needed.clamp(lower.width / 2, layout::share(lower.width, 66).max(lower.width / 2));
+        let (details, values) =
+            if size == Size::Full { layout::left(lower, rest) } else { beside(lower, rest) };
         vec![(DIAGRAM, upper), (DETAILS, details), (VALUES, values)]
     }
 
     fn draw_panel(&mut self, ctx: &mut RenderContext<'_>, area: Rect, panel: Panel) {
         match panel {
-            DETAILS => details::draw(ctx, area, self.diagram.selected(ctx.ui.sequence()), &mut self.details),
+            DETAILS => details::draw(
+                ctx,
+                area,
+                self.diagram.selected(ctx.ui.sequence()),
+                &mut self.details,
+            ),
             VALUES => details::draw_values(
                 ctx,
                 area,

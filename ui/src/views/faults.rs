@@ -67,14 +67,19 @@ impl View for Faults {
     fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
         match action {
             Action::Enter if ui.focus() == LINKS => {
-                let link = self.links.selected(ui).and_then(|link| Listening::on_link(&ui.snapshot, link));
+                let link =
+                    self.links.selected(ui).and_then(|link| Listening::on_link(&ui.snapshot, link));
                 return conversation::open(link);
             }
-            Action::Enter if ui.host.can(Capability::Faults) => return self.perform(Action::UndoSelected, ui),
+            Action::Enter if ui.host.can(Capability::Faults) => {
+                return self.perform(Action::UndoSelected, ui);
+            }
             // The user must see which fault is selected.
             Action::UndoSelected if ui.focus() != FAULTS => {
                 ui.set_focus(FAULTS);
-                return Outcome::Rejected("select a fault first: its list has the focus now".to_owned());
+                return Outcome::Rejected(
+                    "select a fault first: its list has the focus now".to_owned(),
+                );
             }
             Action::UndoSelected if let Some(fault) = self.selected(ui) => {
                 return Outcome::Send(HostCommand::undo(UndoTarget::Fault(Some(fault.number))));
@@ -119,10 +124,14 @@ impl View for Faults {
         let [faults, timeline, expectations, links] = if size == Size::Full {
             // The lines for presets need the whole width.
             let (faults, rest) = layout::top(area, (area.height / 4).max(5));
-            let (timeline, right) = layout::left(rest, if_present(TIMELINE, layout::share(rest.width, 46)));
+            let (timeline, right) =
+                layout::left(rest, if_present(TIMELINE, layout::share(rest.width, 46)));
             // An expectation and its measured value take a row each.
             let room = right.height.saturating_sub(MIN_LINKS).max(right.height / 2);
-            let (expectations, links) = layout::top(right, if_present(EXPECTATIONS, rows(expectations * 2 + 1, 2).min(room)));
+            let (expectations, links) = layout::top(
+                right,
+                if_present(EXPECTATIONS, rows(expectations * 2 + 1, 2).min(room)),
+            );
             [faults, timeline, expectations, links]
         } else {
             let (faults, rest) = layout::top(area, (area.height / 5).max(2));
@@ -130,7 +139,8 @@ impl View for Faults {
             let with_values = Some(rows(expectations * 2, 1)).filter(|rows| *rows <= half);
             let needed = with_values.unwrap_or(rows(expectations, 1)).min(half).max(2);
             let (expectations, rest) = layout::top(rest, if_present(EXPECTATIONS, needed));
-            let (timeline, links) = layout::top(rest, if_present(TIMELINE, rest.height.div_ceil(2)));
+            let (timeline, links) =
+                layout::top(rest, if_present(TIMELINE, rest.height.div_ceil(2)));
             [faults, timeline, expectations, links]
         };
         vec![(FAULTS, faults), (TIMELINE, timeline), (EXPECTATIONS, expectations), (LINKS, links)]

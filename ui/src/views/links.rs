@@ -1,4 +1,5 @@
-//! The links between watched nodes. It takes the place of the Faults view, because nobody configures them.
+//! The links between watched nodes. It takes the place of the Faults view, because nobody
+//! configures them.
 
 use super::{View, conversation};
 use crate::input::fault_keys;
@@ -33,9 +34,10 @@ impl View for Links {
 
     fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
         match action {
-            Action::Enter => {
-                conversation::open(link_matrix::other_end(ui).and_then(|other| Listening::between(&ui.snapshot, ui.node, other)))
-            }
+            Action::Enter => conversation::open(
+                link_matrix::other_end(ui)
+                    .and_then(|other| Listening::between(&ui.snapshot, ui.node, other)),
+            ),
             Action::Back => Outcome::Leave,
             _ => fault_keys::outcome(action, ui, Ok(None)),
         }

@@ -18,7 +18,8 @@ use std::cmp::Reverse;
 use std::sync::Arc;
 use std::time::Duration;
 
-const LEVELS: [LogLevel; 5] = [LogLevel::Error, LogLevel::Warn, LogLevel::Info, LogLevel::Debug, LogLevel::Trace];
+const LEVELS: [LogLevel; 5] =
+    [LogLevel::Error, LogLevel::Warn, LogLevel::Info, LogLevel::Debug, LogLevel::Trace];
 
 /// Columns before the name of the node.
 const TIME_AND_LEVEL: usize = 16;
@@ -28,9 +29,11 @@ const TARGET: usize = 10;
 const NEAR: Duration = Duration::from_secs(3);
 /// Columns of the number of repeats.
 const TIMES: usize = 6;
-/// A line is counted in the row of an equal one that is at most this much older, however many nodes write in between.
+/// A line is counted in the row of an equal one that is at most this much older, however many nodes
+/// write in between.
 const REPEAT_GAP: Duration = Duration::from_secs(60);
-/// After a longer gap, that row must be among this many last ones, so that the news is on the screen.
+/// After a longer gap, that row must be among this many last ones, so that the news is on the
+/// screen.
 const REPEAT_ROWS: usize = 8;
 
 /// Equal lines of one node. The row stays where the first one is.
@@ -57,7 +60,8 @@ pub(crate) struct Logs {
     anchor: Option<(u64, usize)>,
     /// The moment at which it was opened. The line that is nearest to it is marked.
     moment: Option<Duration>,
-    /// That line is kept in view until the user scrolls. Lines of nodes that attach later can be inserted anywhere.
+    /// That line is kept in view until the user scrolls. Lines of nodes that attach later can be
+    /// inserted anywhere.
     seeks_moment: bool,
 }
 
@@ -92,7 +96,10 @@ impl Default for Logs {
 impl Logs {
     /// What led up to an event can be a block.
     fn is_brief(&self) -> bool {
-        self.hides_routine && self.level == LogLevel::Info && self.filter.is_empty() && self.moment.is_none()
+        self.hides_routine
+            && self.level == LogLevel::Info
+            && self.filter.is_empty()
+            && self.moment.is_none()
     }
 
     /// The level info comes twice: first without the routine lines, and then with them.
@@ -101,7 +108,8 @@ impl Logs {
             self.hides_routine = false;
             return;
         }
-        self.level = LEVELS.into_iter().find(|level| *level > self.level).unwrap_or(LogLevel::Error);
+        self.level =
+            LEVELS.into_iter().find(|level| *level > self.level).unwrap_or(LogLevel::Error);
         self.hides_routine = true;
     }
 
@@ -134,13 +142,17 @@ impl Logs {
         rows
     }
 
-    /// Counts start over with the run, and at the event for which the log was opened, whose line needs a row to be marked.
+    /// Counts start over with the run, and at the event for which the log was opened, whose line
+    /// needs a row to be marked.
     fn is_same_period(&self, earlier: &LogLine, later: &LogLine) -> bool {
-        let spans_moment = self.moment.is_some_and(|moment| earlier.at < moment && moment <= later.at.saturating_add(NEAR));
+        let spans_moment = self
+            .moment
+            .is_some_and(|moment| earlier.at < moment && moment <= later.at.saturating_add(NEAR));
         !spans_moment && earlier.before_start.is_some() == later.before_start.is_some()
     }
 
-    /// The position of the line for the moment at which the log was opened. Of those at the same time, a warning says most.
+    /// The position of the line for the moment at which the log was opened. Of those at the same
+    /// time, a warning says most.
     fn marked_line(&self, matching: &[Row<'_>]) -> Option<usize> {
         let moment = self.moment?;
         (0..matching.len()).min_by_key(|position| {
@@ -155,8 +167,10 @@ impl Logs {
             && let Some((number, were_below)) = self.anchor.take()
         {
             // Old lines are dropped, so the total does not show how many are new.
-            let are_below = matching.iter().rev().take_while(|row| row.first.number > number).count();
-            self.lines_below = self.lines_below.saturating_add(are_below).saturating_sub(were_below);
+            let are_below =
+                matching.iter().rev().take_while(|row| row.first.number > number).count();
+            self.lines_below =
+                self.lines_below.saturating_add(are_below).saturating_sub(were_below);
         }
     }
 }
@@ -164,7 +178,13 @@ impl Logs {
 impl View for Logs {
     fn opened(&mut self, ui: &mut UiState) {
         let Self { level, hides_routine, rows, .. } = *self;
-        *self = Self { level, hides_routine, rows, filter: std::mem::take(&mut self.filter), ..Self::default() };
+        *self = Self {
+            level,
+            hides_routine,
+            rows,
+            filter: std::mem::take(&mut self.filter),
+            ..Self::default()
+        };
         let Screen::LogAt { node, at } = *ui.screen() else { return };
 
         self.following = false;
@@ -217,7 +237,11 @@ impl View for Logs {
     /// The visible lines.
     fn selection_text(&self, ui: &UiState) -> Option<String> {
         let matching = self.matching(&ui.snapshot.logs, ui).into_iter().rev();
-        let mut lines: Vec<String> = matching.skip(self.lines_below).take(self.rows).map(|row| copied_text(&row, ui)).collect();
+        let mut lines: Vec<String> = matching
+            .skip(self.lines_below)
+            .take(self.rows)
+            .map(|row| copied_text(&row, ui))
+            .collect();
         lines.reverse();
         Some(lines.join("\n"))
     }
@@ -230,11 +254,19 @@ impl View for Logs {
         let (theme, glyphs, snapshot) = (ctx.theme, ctx.glyphs, ctx.snapshot);
         let matching = self.matching(&snapshot.logs, ctx.ui);
         let marked = self.marked_line(&matching);
-        let is_too_early = |moment: &Duration| matching.first().is_none_or(|row| moment.saturating_add(NEAR) < row.first.at);
+        let is_too_early = |moment: &Duration| {
+            matching.first().is_none_or(|row| moment.saturating_add(NEAR) < row.first.at)
+        };
         let note = ctx.join([
-            self.moment.filter(is_too_early).map(|moment| format!("no lines from {} are kept", ctx.ui.date_and_time(moment))),
-            (!ctx.ui.is_single())
-                .then(|| ctx.ui.shown_node().map_or("all nodes".into(), |node| snapshot.node_name(node)).into_owned()),
+            self.moment
+                .filter(is_too_early)
+                .map(|moment| format!("no lines from {} are kept", ctx.ui.date_and_time(moment))),
+            (!ctx.ui.is_single()).then(|| {
+                ctx.ui
+                    .shown_node()
+                    .map_or("all nodes".into(), |node| snapshot.node_name(node))
+                    .into_owned()
+            }),
             Some(match ctx.key_label(Action::NextLevel) {
                 Some(key) if self.is_brief() => format!("{key} adds blocks and payments"),
                 _ => format!("{} and above", self.level.into_str()),
@@ -248,15 +280,24 @@ impl View for Logs {
             && self.seeks_moment
         {
             // Most of the screen is for what led up to it.
-            self.lines_below = (matching.len() - 1 - marked).saturating_sub(usize::from(inside.height) / 4);
+            self.lines_below =
+                (matching.len() - 1 - marked).saturating_sub(usize::from(inside.height) / 4);
         }
         if matching.is_empty() {
-            let filtered = "no match: press v for the next level, a for all nodes, Esc to clear the filter";
-            return ctx.placeholder(inside, if snapshot.logs.is_empty() { "no log lines yet" } else { filtered });
+            let filtered =
+                "no match: press v for the next level, a for all nodes, Esc to clear the filter";
+            return ctx.placeholder(
+                inside,
+                if snapshot.logs.is_empty() { "no log lines yet" } else { filtered },
+            );
         }
         let longest = snapshot.nodes.iter().map(|node| width(&node.name)).max().unwrap_or(0);
         let names = if ctx.ui.is_single() { 0 } else { longest.clamp(4, 12) + 1 };
-        let titles = format!("     time level {:<names$}{:<TARGET$}times text", if names > 0 { "node" } else { "" }, "topic");
+        let titles = format!(
+            "     time level {:<names$}{:<TARGET$}times text",
+            if names > 0 { "node" } else { "" },
+            "topic"
+        );
         let inside = ctx.column_titles(inside, matching.len(), &titles, "");
         let (mut list, scrollbar) = layout::left(inside, inside.width.saturating_sub(1));
         let (height, columns) = (usize::from(list.height), usize::from(list.width));
@@ -284,7 +325,8 @@ impl View for Logs {
             list = below;
         }
         if hidden > 0 {
-            let mut state = ScrollbarState::new(hidden + 1).position(first).viewport_content_length(self.rows);
+            let mut state =
+                ScrollbarState::new(hidden + 1).position(first).viewport_content_length(self.rows);
             Scrollbar::new(ScrollbarOrientation::VerticalRight)
                 .begin_symbol(None)
                 .end_symbol(None)
@@ -303,10 +345,17 @@ fn copied_text(row: &Row<'_>, ui: &UiState) -> String {
         count => format!(" ({count} times, until {})", ui.log_time(row.last)),
     };
     let node = line.node.map_or("-".into(), |index| ui.snapshot.node_name(index));
-    format!("{} {} {node} {} {}{repeats}", ui.log_time(line), line.level.into_str().to_uppercase(), line.target, line.text)
+    format!(
+        "{} {} {node} {} {}{repeats}",
+        ui.log_time(line),
+        line.level.into_str().to_uppercase(),
+        line.target,
+        line.text
+    )
 }
 
-/// Draws a line whose text is wrapped into `texts`. `names` is the width of the column for the node.
+/// Draws a line whose text is wrapped into `texts`. `names` is the width of the column for the
+/// node.
 fn draw_line(ctx: &mut RenderContext<'_>, area: Rect, row: &Row<'_>, texts: &[&str], names: usize) {
     let line = row.first;
     let (theme, snapshot) = (ctx.theme, ctx.snapshot);
@@ -320,7 +369,11 @@ fn draw_line(ctx: &mut RenderContext<'_>, area: Rect, row: &Row<'_>, texts: &[&s
     let (color, time) = (ctx.name_style(&node), ctx.ui.log_time(line));
     let times = ctx.glyphs.set.choose("×", "x");
     let mut writer = ctx.line(area);
-    writer.skip(1).right(8, &time, theme.label).skip(1).left(6, &line.level.into_str().to_uppercase(), level);
+    writer.skip(1).right(8, &time, theme.label).skip(1).left(
+        6,
+        &line.level.into_str().to_uppercase(),
+        level,
+    );
     if names > 0 {
         writer.left(names - 1, &node, color.bold()).skip(1);
     }
@@ -330,12 +383,20 @@ fn draw_line(ctx: &mut RenderContext<'_>, area: Rect, row: &Row<'_>, texts: &[&s
 
         // Wrapping it would move the rows below.
         let until = format!("  until {}", ctx.ui.log_time(row.last));
-        let end = TIME_AND_LEVEL + names + TARGET + TIMES + texts.last().map_or(0, |text| width(text));
+        let end =
+            TIME_AND_LEVEL + names + TARGET + TIMES + texts.last().map_or(0, |text| width(text));
         if row.last.at > line.at && end + width(&until) <= usize::from(area.width) {
-            ctx.line(layout::row(area, texts.len().saturating_sub(1))).skip(end).put(&until, theme.label);
+            ctx.line(layout::row(area, texts.len().saturating_sub(1)))
+                .skip(end)
+                .put(&until, theme.label);
         }
     }
     for (row, part) in texts.iter().enumerate() {
-        ctx.put_with_names(layout::left(layout::row(area, row), (TIME_AND_LEVEL + names + TARGET + TIMES) as u16).1, part, text);
+        ctx.put_with_names(
+            layout::left(layout::row(area, row), (TIME_AND_LEVEL + names + TARGET + TIMES) as u16)
+                .1,
+            part,
+            text,
+        );
     }
 }

@@ -1,4 +1,5 @@
-//! Relayed messages, filtered by kind, node and text; statistics by kind; and the path of one message.
+//! Relayed messages, filtered by kind, node and text; statistics by kind; and the path of one
+//! message.
 
 use super::View;
 use crate::canvas::layout::{self, Size};
@@ -75,11 +76,17 @@ impl View for Messages {
         match action {
             Action::Left | Action::Right | Action::AllNodes => ui.choose_node(action),
             Action::NextKind => {
-                self.relays.kind = RelayKind::VARIANTS.get(self.relays.kind.map_or(0, |kind| kind as usize + 1)).copied();
+                self.relays.kind = RelayKind::VARIANTS
+                    .get(self.relays.kind.map_or(0, |kind| kind as usize + 1))
+                    .copied();
             }
-            Action::Enter if traced(ui).is_none() => return Outcome::open_relay(self.relays.selected(ui), &ui.snapshot),
+            Action::Enter if traced(ui).is_none() => {
+                return Outcome::open_relay(self.relays.selected(ui), &ui.snapshot);
+            }
             Action::Back if ui.focus() != LIST => ui.set_focus(LIST),
-            Action::Back if self.relays.filter.is_empty() && self.relays.kind.is_some() => self.relays.kind = None,
+            Action::Back if self.relays.filter.is_empty() && self.relays.kind.is_some() => {
+                self.relays.kind = None
+            }
             Action::Back => return Outcome::Back,
             _ => {}
         }
@@ -99,7 +106,11 @@ impl View for Messages {
     }
 
     fn explained(&self, ctx: &RenderContext<'_>) -> Option<(String, &'static str)> {
-        if traced(ctx.ui).is_some() { Some(("hops".to_owned(), "hops")) } else { self.relays.explained(ctx.ui) }
+        if traced(ctx.ui).is_some() {
+            Some(("hops".to_owned(), "hops"))
+        } else {
+            self.relays.explained(ctx.ui)
+        }
     }
 
     fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
@@ -112,11 +123,16 @@ impl View for Messages {
             };
         }
         if Size::of(ctx.buf.area) != Size::Full || area.width < ROOM_FOR_SIDE {
-            let (list, kinds) = layout::bottom(area, if area.height < 14 { 3 } else { area.height * 2 / 5 });
+            let (list, kinds) =
+                layout::bottom(area, if area.height < 14 { 3 } else { area.height * 2 / 5 });
             return vec![(LIST, list), (KINDS, kinds)];
         }
-        let (list, side) = layout::left(area, layout::share(area.width, 62).min(area.width.saturating_sub(46)));
-        let (kinds, chart) = layout::top(side, if side.height >= KIND_ROWS + MIN_CHART { KIND_ROWS } else { side.height });
+        let (list, side) =
+            layout::left(area, layout::share(area.width, 62).min(area.width.saturating_sub(46)));
+        let (kinds, chart) = layout::top(
+            side,
+            if side.height >= KIND_ROWS + MIN_CHART { KIND_ROWS } else { side.height },
+        );
         vec![(LIST, list), (KINDS, kinds), (TRAFFIC, chart)]
     }
 
@@ -126,7 +142,11 @@ impl View for Messages {
             _ if let Some(relay) = traced(ctx.ui) => trace::draw(ctx, area, relay, &mut self.trace),
             LIST => self.relays.draw(ctx, area),
             KINDS => kinds::draw(ctx, area),
-            _ => bandwidth::draw(ctx, area, ctx.ui.selected_node().filter(|_| ctx.ui.here().one_node)),
+            _ => bandwidth::draw(
+                ctx,
+                area,
+                ctx.ui.selected_node().filter(|_| ctx.ui.here().one_node),
+            ),
         }
     }
 }

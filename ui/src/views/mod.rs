@@ -1,5 +1,5 @@
-//! The pages of the dashboard. Each [`View`] arranges panels for the size of the screen, keeps their scroll positions and sort orders,
-//! and performs the actions of the keys that work in it.
+//! The pages of the dashboard. Each [`View`] arranges panels for the size of the screen, keeps
+//! their scroll positions and sort orders, and performs the actions of the keys that work in it.
 
 pub(crate) mod chain;
 pub(crate) mod cluster;
@@ -30,10 +30,11 @@ use page::CopyView;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::{RunKind, Snapshot};
 
-/// A page of panels. It keeps their scroll positions and sort orders; the screen's arguments and its focus are in the location.
+/// A page of panels. It keeps their scroll positions and sort orders; the screen's arguments and
+/// its focus are in the location.
 pub(crate) trait View: CopyView {
-    /// Called when one of its screens is opened, to drop the selections and scroll positions of an earlier visit. What the user has
-    /// set up, such as filters and columns, stays.
+    /// Called when one of its screens is opened, to drop the selections and scroll positions of an
+    /// earlier visit. What the user has set up, such as filters and columns, stays.
     fn opened(&mut self, ui: &mut UiState);
     /// Called when the user has gone back to one of its screens.
     fn resumed(&mut self, _ui: &UiState) {}
@@ -41,7 +42,8 @@ pub(crate) trait View: CopyView {
     fn show_failure(&mut self, _ui: &mut UiState) {}
     /// Called after the focus moved to another panel, or a filter was accepted.
     fn focused(&mut self, _ui: &mut UiState) {}
-    /// Called before a panel without the focus is drawn. Its list follows new rows again, unless the user is reading about its selection.
+    /// Called before a panel without the focus is drawn. Its list follows new rows again, unless
+    /// the user is reading about its selection.
     fn unfocused(&mut self, _ui: &UiState, _panel: Panel) {}
     /// Whether a panel has anything to show in this run. The others get neither room nor the focus.
     fn has_panel(&self, _ui: &UiState, _panel: Panel) -> bool {
@@ -53,7 +55,8 @@ pub(crate) trait View: CopyView {
     }
     /// Moves the selection by some rows in the panel with the focus.
     fn step(&mut self, ui: &mut UiState, by: isize);
-    /// Moves it by some columns, if the view has columns in place of several panels. Returns whether it has.
+    /// Moves it by some columns, if the view has columns in place of several panels. Returns
+    /// whether it has.
     fn step_sideways(&mut self, _ui: &mut UiState, _by: isize) -> bool {
         false
     }
@@ -67,7 +70,12 @@ pub(crate) trait View: CopyView {
     /// Applies a pop-up that chooses what is shown. An error is a message for the user.
     fn choose(&mut self, popup: &PopUp, ui: &UiState) -> Result<(), String> {
         if let Some(table) = self.table(ui) {
-            table.hidden = table.titles.iter().copied().filter(|title| popup.hidden().any(|hidden| hidden == *title)).collect();
+            table.hidden = table
+                .titles
+                .iter()
+                .copied()
+                .filter(|title| popup.hidden().any(|hidden| hidden == *title))
+                .collect();
         }
         Ok(())
     }
@@ -98,8 +106,11 @@ pub(crate) trait View: CopyView {
     fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
         let area = self.draw_head(ctx, area);
         let focus = ctx.ui.focus();
-        let mut areas =
-            if ctx.ui.here().enlarged || Size::of(ctx.buf.area) == Size::Tiny { Vec::new() } else { self.areas(ctx, area) };
+        let mut areas = if ctx.ui.here().enlarged || Size::of(ctx.buf.area) == Size::Tiny {
+            Vec::new()
+        } else {
+            self.areas(ctx, area)
+        };
         // Keys must not apply to a panel that is not shown.
         if areas.iter().all(|(panel, area)| *panel != focus || area.is_empty()) {
             areas = self.enlarged_areas(ctx, area);
@@ -140,7 +151,8 @@ impl ViewId {
         }
     }
 
-    /// What its tab says. Nobody can inject faults into watched nodes, which leaves only their links.
+    /// What its tab says. Nobody can inject faults into watched nodes, which leaves only their
+    /// links.
     pub(crate) fn title(self, snapshot: &Snapshot) -> &'static str {
         if self.is_links(snapshot) { "Links" } else { self.name() }
     }

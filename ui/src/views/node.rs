@@ -35,7 +35,8 @@ const DOWNLOAD: Panel = 6;
 
 /// Rows that the peers leave for the messages, and for the bandwidth and the events beside them.
 const MIN_MIDDLE: u16 = 9;
-/// Rows of the bandwidth and the events together, from which there is room for the mining below them.
+/// Rows of the bandwidth and the events together, from which there is room for the mining below
+/// them.
 const ROOM_FOR_MINING: u16 = 22;
 
 #[derive(Clone)]
@@ -53,7 +54,8 @@ impl Default for NodePage {
 
 /// Whether a node downloads so many blocks that they are not listed among the messages.
 fn has_long_download(node: &Node) -> bool {
-    node.state == NodeState::Syncing && node.sync.target.saturating_sub(node.sync.start) > HISTORY_BLOCKS
+    node.state == NodeState::Syncing
+        && node.sync.target.saturating_sub(node.sync.start) > HISTORY_BLOCKS
 }
 
 fn draw_download(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
@@ -97,7 +99,9 @@ impl View for NodePage {
             }
             Action::Enter if ui.focus() == EVENTS => return self.events.open(ui),
             Action::Enter if ui.focus() == CHAIN => return Outcome::open_view(ViewId::Chain),
-            Action::Enter if ui.selected_node().is_some_and(is_watched_and_down) => return open_last_lines(ui),
+            Action::Enter if ui.selected_node().is_some_and(is_watched_and_down) => {
+                return open_last_lines(ui);
+            }
             Action::Enter if let Some(peer) = self.selected_peer(ui) => {
                 return conversation::open(Some(Listening::to_peer(ui.node, peer)));
             }
@@ -132,18 +136,26 @@ impl View for NodePage {
     fn has_panel(&self, ui: &UiState, panel: Panel) -> bool {
         match panel {
             CHAIN => !ui.snapshot.is_chainless,
-            MINING => ui.selected_node().is_some_and(|node| node.mining.is_some() || node.blocks_mined > 0),
+            MINING => ui
+                .selected_node()
+                .is_some_and(|node| node.mining.is_some() || node.blocks_mined > 0),
             _ => true,
         }
     }
 
     fn filter(&mut self, ui: &UiState) -> Option<&mut String> {
-        Some(if ui.focus() == RELAYS { &mut self.relays.filter } else { &mut self.peers.table.filter })
+        Some(if ui.focus() == RELAYS {
+            &mut self.relays.filter
+        } else {
+            &mut self.peers.table.filter
+        })
     }
 
     fn selection_text(&self, ui: &UiState) -> Option<String> {
         match ui.focus() {
-            PEERS => self.peers.selected(ui).map(|row| row.address().unwrap_or(row.key()).to_owned()),
+            PEERS => {
+                self.peers.selected(ui).map(|row| row.address().unwrap_or(row.key()).to_owned())
+            }
             RELAYS => self.relays.selection_text(ui),
             EVENTS => self.events.selected(ui).map(|event| event.text.clone()),
             _ => ui.selected_node().map(|node| node.address_or_name().to_owned()),
@@ -158,7 +170,8 @@ impl View for NodePage {
         }
     }
 
-    /// In a cluster, the header is about all nodes, so the node gets a line of its own. So do the values of its protocols.
+    /// In a cluster, the header is about all nodes, so the node gets a line of its own. So do the
+    /// values of its protocols.
     fn draw_head(&mut self, ctx: &mut RenderContext<'_>, area: Rect) -> Rect {
         let (theme, Some(node)) = (ctx.theme, ctx.ui.selected_node()) else { return area };
         let (line, rest) = layout::top(area, u16::from(!ctx.ui.is_single()));
@@ -170,8 +183,15 @@ impl View for NodePage {
         let (line, rest) = layout::top(rest, u16::from(!node.values.is_empty()));
         let names = values::names(ctx.snapshot);
         let mut writer = ctx.line(line);
-        for (name, value) in names.into_iter().filter_map(|name| Some((name, node.values.get(name)?))) {
-            writer.skip(1).put(name, theme.label).skip(1).put(&value.to_string(), theme.title).skip(2);
+        for (name, value) in
+            names.into_iter().filter_map(|name| Some((name, node.values.get(name)?)))
+        {
+            writer
+                .skip(1)
+                .put(name, theme.label)
+                .skip(1)
+                .put(&value.to_string(), theme.title)
+                .skip(2);
         }
         rest
     }
@@ -180,12 +200,15 @@ impl View for NodePage {
         Some(&mut self.peers.table)
     }
 
-    /// During a download, its map takes the place of the messages, of which there are few. These take that of the cards.
-    /// Somebody who types rumors needs the room for them more than the map, and on a small screen more than the cards.
+    /// During a download, its map takes the place of the messages, of which there are few. These
+    /// take that of the cards. Somebody who types rumors needs the room for them more than the map,
+    /// and on a small screen more than the cards.
     fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
         let is_chatting = ctx.rumor_line.is_some();
         let is_downloading = !is_chatting
-            && ctx.ui.selected_node().is_some_and(|node| has_long_download(node) && downloads::Map::of(ctx, node).is_some());
+            && ctx.ui.selected_node().is_some_and(|node| {
+                has_long_download(node) && downloads::Map::of(ctx, node).is_some()
+            });
         let [large, low] = if is_downloading { [DOWNLOAD, RELAYS] } else { [RELAYS, CHAIN] };
         let size = Size::of(ctx.buf.area);
         let mut table = rows(ctx.ui.peer_room.rows(), size.border_rows() + 1);
@@ -199,18 +222,36 @@ impl View for NodePage {
                 stack.give_chain_to_relays();
             }
             let Stack { top, relays, events, bandwidth, chain } = stack;
-            return vec![(PEERS, top), (large, relays), (EVENTS, events), (BANDWIDTH, bandwidth), (low, chain)];
+            return vec![
+                (PEERS, top),
+                (large, relays),
+                (EVENTS, events),
+                (BANDWIDTH, bandwidth),
+                (low, chain),
+            ];
         }
         let (rest, chain) = layout::bottom(area, cards::height(ctx, area));
         let (peers, middle) = layout::top(rest, table.min(rest.height.saturating_sub(MIN_MIDDLE)));
-        let (relays, side) = layout::left(middle, middle.width - layout::share(middle.width, 40).min(80));
+        let (relays, side) =
+            layout::left(middle, middle.width - layout::share(middle.width, 40).min(80));
         let (side, mining) = layout::bottom(
             side,
-            if side.height >= ROOM_FOR_MINING + mining::ROWS && self.has_panel(ctx.ui, MINING) { mining::ROWS } else { 0 },
+            if side.height >= ROOM_FOR_MINING + mining::ROWS && self.has_panel(ctx.ui, MINING) {
+                mining::ROWS
+            } else {
+                0
+            },
         );
         // With an even number of rows, both directions have the same room.
         let (bandwidth, events) = layout::top(side, (side.height + 2) / 4 * 2);
-        vec![(PEERS, peers), (large, relays), (EVENTS, events), (BANDWIDTH, bandwidth), (low, chain), (MINING, mining)]
+        vec![
+            (PEERS, peers),
+            (large, relays),
+            (EVENTS, events),
+            (BANDWIDTH, bandwidth),
+            (low, chain),
+            (MINING, mining),
+        ]
     }
 
     fn draw_panel(&mut self, ctx: &mut RenderContext<'_>, area: Rect, panel: Panel) {

@@ -1,7 +1,7 @@
 //! Gives each visit of a view its own selections and scroll positions.
 //!
-//! A view can be on the stack of screens more than once. A new visit starts from the user's filters and columns, so it takes the view
-//! over, and a copy waits for the return to the earlier visit.
+//! A view can be on the stack of screens more than once. A new visit starts from the user's filters
+//! and columns, so it takes the view over, and a copy waits for the return to the earlier visit.
 
 use super::View;
 use crate::state::UiState;

@@ -48,9 +48,14 @@ impl View for PaymentsPage {
             Action::Back => return Outcome::Back,
             _ => return Outcome::Nothing,
         };
-        let selected =
-            self.payments.selected(ui).filter(|_| ui.focus() != BALANCES).ok_or_else(|| "select a payment first".to_owned());
-        selected.and_then(|payment| replace(&ui.snapshot, payment)).unwrap_or_else(Outcome::Rejected)
+        let selected = self
+            .payments
+            .selected(ui)
+            .filter(|_| ui.focus() != BALANCES)
+            .ok_or_else(|| "select a payment first".to_owned());
+        selected
+            .and_then(|payment| replace(&ui.snapshot, payment))
+            .unwrap_or_else(Outcome::Rejected)
     }
 
     fn select(&mut self, ui: &mut UiState, row: usize) {
@@ -70,8 +75,10 @@ impl View for PaymentsPage {
 
     fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
         let size = Size::of(ctx.buf.area);
-        let (payments, lower) = layout::bottom(area, (LOWER_ROWS + size.border_rows()).min(area.height / 2));
-        let (life, balances) = layout::left(lower, lower.width - (lower.width / 3).min(BALANCES_WIDTH));
+        let (payments, lower) =
+            layout::bottom(area, (LOWER_ROWS + size.border_rows()).min(area.height / 2));
+        let (life, balances) =
+            layout::left(lower, lower.width - (lower.width / 3).min(BALANCES_WIDTH));
         vec![(PAYMENTS, payments), (LIFE, life), (BALANCES, balances)]
     }
 

@@ -1,4 +1,5 @@
-//! The keys that connect a node to a peer, disconnect, ban or unban the selected peer, or forget an address.
+//! The keys that connect a node to a peer, disconnect, ban or unban the selected peer, or forget an
+//! address.
 
 use crate::input::outcome::Outcome;
 use crate::input::popup::PopUp;
@@ -12,7 +13,8 @@ pub(super) fn outcome(action: Action, ui: &UiState, selected: Option<PeerRow<'_>
     let Some(node) = ui.selected_node() else { return Outcome::Nothing };
     match action {
         Action::Connect => {
-            let command = HostCommand::Node(node.index, NodeRequest::Connect { address: String::new() });
+            let command =
+                HostCommand::Node(node.index, NodeRequest::Connect { address: String::new() });
             Outcome::Prompt(PopUp::new(format!("Connect {} to a peer", node.name), command))
         }
         Action::Forget => forget(node, selected),
@@ -46,15 +48,26 @@ fn ban(ui: &UiState, node: &Node, row: PeerRow<'_>) -> Outcome {
         return Outcome::Rejected(format!("{} is already banned", row.name()));
     }
     if row.address() == Some(row.key()) {
-        return Outcome::Rejected(format!("{} has never answered, so its id is unknown", row.name()));
+        return Outcome::Rejected(format!(
+            "{} has never answered, so its id is unknown",
+            row.name()
+        ));
     }
-    let command =
-        HostCommand::Node(node.index, NodeRequest::Ban { id: row.key().to_owned(), name: row.name().to_owned(), duration: None });
-    let title = if ui.is_single() { format!("Ban {}", row.name()) } else { format!("Have {} ban {}", node.name, row.name()) };
+    let command = HostCommand::Node(
+        node.index,
+        NodeRequest::Ban { id: row.key().to_owned(), name: row.name().to_owned(), duration: None },
+    );
+    let title = if ui.is_single() {
+        format!("Ban {}", row.name())
+    } else {
+        format!("Have {} ban {}", node.name, row.name())
+    };
 
     let mut popup = PopUp::new(title, command);
     popup.help = match ui.host.kind {
-        HostKind::Node if ui.host.is_public => "An automatic ban lasts 10 min at first, then 1 day, then 7 days",
+        HostKind::Node if ui.host.is_public => {
+            "An automatic ban lasts 10 min at first, then 1 day, then 7 days"
+        }
         HostKind::Node => "An automatic ban lasts 10 s at first, then 1 min, then 10 min",
         // Only a node's own dashboard knows its profile.
         _ => "An automatic ban is short at first, and gets longer each time",
@@ -65,9 +78,10 @@ fn ban(ui: &UiState, node: &Node, row: PeerRow<'_>) -> Outcome {
 fn unban(node: &Node, selected: Option<PeerRow<'_>>) -> Outcome {
     let only = if let [only] = &node.bans[..] { Some(only) } else { None };
     match selected.and_then(|row| row.ban(node)).or(only) {
-        Some(ban) => {
-            Outcome::Send(HostCommand::Node(node.index, NodeRequest::Unban { id: ban.id.clone(), name: ban.name.clone() }))
-        }
+        Some(ban) => Outcome::Send(HostCommand::Node(
+            node.index,
+            NodeRequest::Unban { id: ban.id.clone(), name: ban.name.clone() },
+        )),
         None => Outcome::Rejected("select a ban first: bans are listed below the peers".to_owned()),
     }
 }

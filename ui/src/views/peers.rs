@@ -41,7 +41,10 @@ impl Peers {
         let index = row.connected().and_then(|peer| peer.node).or(node.map(|node| node.index));
         match index.filter(|index| ui.snapshot.node(*index).is_some()) {
             Some(index) => Ok(Some(index)),
-            None => Err(format!("{} is not a node of this run: its link cannot be changed separately", row.name())),
+            None => Err(format!(
+                "{} is not a node of this run: its link cannot be changed separately",
+                row.name()
+            )),
         }
     }
 }
@@ -56,9 +59,10 @@ impl View for Peers {
         match panel {
             DETAILS => self.table.selected(ui).is_some(),
             // The nodes of a cluster don't list their addresses.
-            ADDRESS_BOOK => ui
-                .selected_node()
-                .is_some_and(|node| node.is_running() && (node.address_book.is_some() || ui.host.kind != HostKind::Cluster)),
+            ADDRESS_BOOK => ui.selected_node().is_some_and(|node| {
+                node.is_running()
+                    && (node.address_book.is_some() || ui.host.kind != HostKind::Cluster)
+            }),
             _ => true,
         }
     }
@@ -82,7 +86,9 @@ impl View for Peers {
                 self.opened(ui);
             }
             Action::Enter if ui.focus() == TABLE => {
-                return conversation::open(self.table.selected(ui).map(|peer| Listening::to_peer(ui.node, peer)));
+                return conversation::open(
+                    self.table.selected(ui).map(|peer| Listening::to_peer(ui.node, peer)),
+                );
             }
             Action::Enter => {
                 if let Ok(Some(index)) = self.selected_link(ui) {
@@ -126,10 +132,14 @@ impl View for Peers {
         let border = Size::of(ctx.buf.area).border_rows();
         let min_details = rows(MIN_DETAILS, border).min(area.height / 2);
         let max_book = rows(address_book_rows(ctx.ui), border);
-        let (table, rest) = layout::top(area, rows(ctx.ui.peer_room.rows(), border + 1).min(area.height - min_details));
+        let (table, rest) = layout::top(
+            area,
+            rows(ctx.ui.peer_room.rows(), border + 1).min(area.height - min_details),
+        );
         if !self.has_panel(ctx.ui, DETAILS) {
             let has_book = self.has_panel(ctx.ui, ADDRESS_BOOK);
-            let (table, address_book) = layout::bottom(area, if has_book { max_book.min(rest.height) } else { 0 });
+            let (table, address_book) =
+                layout::bottom(area, if has_book { max_book.min(rest.height) } else { 0 });
             return vec![(TABLE, table), (ADDRESS_BOOK, address_book)];
         }
 
@@ -137,24 +147,30 @@ impl View for Peers {
         let spare = rest.height.checked_sub(min_details + rows(MIN_ADDRESS_BOOK, border));
         let max_details = rows(PeerDetails::most_rows(area.width), border);
         let details = match spare {
-            Some(spare) if self.has_panel(ctx.ui, ADDRESS_BOOK) => (min_details + spare * 2 / 3).min(max_details),
+            Some(spare) if self.has_panel(ctx.ui, ADDRESS_BOOK) => {
+                (min_details + spare * 2 / 3).min(max_details)
+            }
             _ => rest.height,
         };
-        let (details, address_book) = layout::top(rest, details.max(rest.height.saturating_sub(max_book)));
+        let (details, address_book) =
+            layout::top(rest, details.max(rest.height.saturating_sub(max_book)));
         vec![(TABLE, table), (DETAILS, details), (ADDRESS_BOOK, address_book)]
     }
 
     fn draw_panel(&mut self, ctx: &mut RenderContext<'_>, area: Rect, panel: Panel) {
         let Some(node) = ctx.ui.selected_node() else { return };
         match panel {
-            DETAILS if let Some(row) = self.table.selected(ctx.ui) => self.details.draw(ctx, area, node, row),
+            DETAILS if let Some(row) = self.table.selected(ctx.ui) => {
+                self.details.draw(ctx, area, node, row)
+            }
             ADDRESS_BOOK => address_book::draw(ctx, area, node, &mut self.address_book),
             _ => self.table.draw(ctx, area, node, false),
         }
     }
 }
 
-/// The rows that the selected node's address book can fill, with its titles. They double, so that the panels rarely move.
+/// The rows that the selected node's address book can fill, with its titles. They double, so that
+/// the panels rarely move.
 fn address_book_rows(ui: &UiState) -> usize {
     let book = ui.selected_node().and_then(|node| node.address_book.as_ref());
     let entries = book.map_or(0, |book| book.entries.len());

@@ -18,13 +18,19 @@ pub(super) struct Stack {
 }
 
 impl Stack {
-    /// The top gets up to `top_rows`. The chain gives way to it, but the lists and the chart keep their least sizes.
+    /// The top gets up to `top_rows`. The chain gives way to it, but the lists and the chart keep
+    /// their least sizes.
     pub(super) fn new(ctx: &RenderContext<'_>, page: Rect, top_rows: u16) -> Self {
         let top_rows = top_rows.min(page.height.saturating_sub(2 * MIN_PANEL)).max(MIN_PANEL + 1);
         let (top, rest) = layout::top(page, top_rows);
         let cards = cards::height(ctx, page);
-        let (rest, chain) = layout::bottom(rest, if rest.height >= cards + 2 * MIN_PANEL { cards } else { 0 });
-        let lower = if rest.height >= 2 * MIN_PANEL { (rest.height / 2).min(MIN_PANEL + page.height / 8) } else { 0 };
+        let (rest, chain) =
+            layout::bottom(rest, if rest.height >= cards + 2 * MIN_PANEL { cards } else { 0 });
+        let lower = if rest.height >= 2 * MIN_PANEL {
+            (rest.height / 2).min(MIN_PANEL + page.height / 8)
+        } else {
+            0
+        };
         let (relays, lower) = layout::bottom(rest, lower);
         let (events, bandwidth) = beside(lower, layout::share(lower.width, 56));
         Self { top, relays, events, bandwidth, chain }

@@ -48,7 +48,8 @@ impl Default for SyncPage {
 impl View for SyncPage {
     fn opened(&mut self, ui: &mut UiState) {
         self.blocks = Blocks::default();
-        ui.here_mut().one_node = matches!(ui.screen(), Screen::Downloads) || ui.snapshot.nodes.len() == 1;
+        ui.here_mut().one_node =
+            matches!(ui.screen(), Screen::Downloads) || ui.snapshot.nodes.len() == 1;
 
         if !ui.here().one_node
             && let Some(node) = furthest_behind(&ui.snapshot)
@@ -84,7 +85,9 @@ impl View for SyncPage {
                 ui.choose_node(action);
                 ui.set_focus(LIST);
             }
-            Action::Left | Action::Right | Action::Enter if !ui.here().one_node => return Outcome::Open(Screen::Downloads),
+            Action::Left | Action::Right | Action::Enter if !ui.here().one_node => {
+                return Outcome::Open(Screen::Downloads);
+            }
             Action::Left | Action::Right => ui.choose_node(action),
             Action::Enter
                 if ui.focus() == LIST
@@ -152,7 +155,8 @@ impl View for SyncPage {
             }
 
             let has_blocks = rest.height >= MIN_BLOCKS + MAX_CHART;
-            let (blocks, lag) = layout::bottom(rest, if has_blocks { MAX_CHART } else { rest.height });
+            let (blocks, lag) =
+                layout::bottom(rest, if has_blocks { MAX_CHART } else { rest.height });
             return vec![(LIST, nodes), (BLOCKS, blocks), (LAG, lag)];
         }
 
@@ -173,8 +177,17 @@ impl View for SyncPage {
             LIST => sources::draw(ctx, area, node, &mut self.peers),
             BLOCKS if let Some(map) = Map::of(ctx, node) => {
                 let title = if catch_up::is_catching_up(node) { "Blocks" } else { "Last catch-up" };
-                let title = if ctx.ui.here().one_node { title.to_owned() } else { ctx.title_of(title, node) };
-                map.draw(ctx, area, &title, if ctx.theme.has_palette { "colored by who sent them" } else { "" });
+                let title = if ctx.ui.here().one_node {
+                    title.to_owned()
+                } else {
+                    ctx.title_of(title, node)
+                };
+                map.draw(
+                    ctx,
+                    area,
+                    &title,
+                    if ctx.theme.has_palette { "colored by who sent them" } else { "" },
+                );
             }
             BLOCKS => self.blocks.draw(ctx, area, node),
             _ => lag::draw(ctx, area, node),
@@ -196,15 +209,22 @@ fn draw_summary(ctx: &mut RenderContext<'_>, area: Rect) {
         let branches: SmallSet<u8> = nodes.iter().filter_map(|node| node.branch).collect();
         let (symbol, style, text, more) = match ctx.snapshot.fork() {
             Some(fork) => {
-                let heaviest =
-                    chain::heaviest_branch(ctx.snapshot).map(|branch| format!(": {} has the most work", theme.branch(branch).0));
-                let text =
-                    format!("fork of {} branches since block {}{}", fork.branches, fork.since, heaviest.unwrap_or_default());
+                let heaviest = chain::heaviest_branch(ctx.snapshot)
+                    .map(|branch| format!(": {} has the most work", theme.branch(branch).0));
+                let text = format!(
+                    "fork of {} branches since block {}{}",
+                    fork.branches,
+                    fork.since,
+                    heaviest.unwrap_or_default()
+                );
                 (glyphs.lagging, theme.warn, text, ". Each node has all blocks of its own branch")
             }
-            None if branches.len() > 1 => {
-                (glyphs.ok, theme.ok, "two blocks at once: each node has one of them".to_owned(), ", and the next block decides")
-            }
+            None if branches.len() > 1 => (
+                glyphs.ok,
+                theme.ok,
+                "two blocks at once: each node has one of them".to_owned(),
+                ", and the next block decides",
+            ),
             None => (glyphs.ok, theme.ok, "all nodes are in sync".to_owned(), ""),
         };
         let mut writer = ctx.line(area);
@@ -229,11 +249,21 @@ fn draw_summary(ctx: &mut RenderContext<'_>, area: Rect) {
 fn draw_state(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
     let theme = ctx.theme;
     let (symbol, word, style) = ctx.node_state(node);
-    let text = if Size::of(ctx.buf.area) == Size::Tiny { describe_sync(ctx.snapshot, node) } else { word.to_owned() };
+    let text = if Size::of(ctx.buf.area) == Size::Tiny {
+        describe_sync(ctx.snapshot, node)
+    } else {
+        word.to_owned()
+    };
     let position = ctx.node_position(node);
 
     let mut writer = ctx.line(area);
-    writer.skip(1).put(&node.name, theme.title).skip(1).put(symbol, style).skip(1).put(&text, theme.text);
+    writer
+        .skip(1)
+        .put(&node.name, theme.title)
+        .skip(1)
+        .put(symbol, style)
+        .skip(1)
+        .put(&text, theme.text);
     if writer.room() > position.len() + 2 {
         writer.end_at(position.len() + 1).put(&position, theme.label);
     }

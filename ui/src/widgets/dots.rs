@@ -1,5 +1,5 @@
-//! Lines with a higher resolution than cells: two by four dots each, drawn as braille characters. In ASCII, a character shows the
-//! slope.
+//! Lines with a higher resolution than cells: two by four dots each, drawn as braille characters.
+//! In ASCII, a character shows the slope.
 
 use crate::style::glyphs::GlyphSet;
 use ratatui::buffer::Buffer;
@@ -25,7 +25,10 @@ pub(crate) struct Dots {
 
 impl Dots {
     pub(crate) fn new(area: Rect) -> Self {
-        Self { area, cells: vec![Cell::default(); usize::from(area.width) * usize::from(area.height)] }
+        Self {
+            area,
+            cells: vec![Cell::default(); usize::from(area.width) * usize::from(area.height)],
+        }
     }
 
     /// Width and height in dots.
@@ -47,7 +50,13 @@ impl Dots {
     }
 
     /// Draws a straight line between two dots. `keep` selects its dots by their coordinates.
-    pub(crate) fn line(&mut self, from: (i32, i32), to: (i32, i32), rank: u8, keep: impl Fn(i32, i32) -> bool) {
+    pub(crate) fn line(
+        &mut self,
+        from: (i32, i32),
+        to: (i32, i32),
+        rank: u8,
+        keep: impl Fn(i32, i32) -> bool,
+    ) {
         let (width, height) = (to.0 - from.0, to.1 - from.1);
         let steps = width.abs().max(height.abs());
         let slope = if width.abs() > height.abs() * 2 {
@@ -62,7 +71,11 @@ impl Dots {
         for step in 0..=steps {
             // Rounds to the nearest dot.
             let at = |start: i32, length: i32| {
-                if steps == 0 { start } else { start + (length * step * 2 + steps * length.signum()) / (steps * 2) }
+                if steps == 0 {
+                    start
+                } else {
+                    start + (length * step * 2 + steps * length.signum()) / (steps * 2)
+                }
             };
             let (x, y) = (at(from.0, width), at(from.1, height));
             if keep(x, y) {
@@ -73,10 +86,14 @@ impl Dots {
 
     /// Writes the dots into a buffer. `style` returns the style of a rank.
     pub(crate) fn paint(&self, buf: &mut Buffer, set: GlyphSet, style: impl Fn(u8) -> Style) {
-        for (cell, position) in self.cells.iter().zip(self.area.positions()).filter(|(cell, _)| cell.bits != 0) {
+        for (cell, position) in
+            self.cells.iter().zip(self.area.positions()).filter(|(cell, _)| cell.bits != 0)
+        {
             if let Some(target) = buf.cell_mut(position) {
                 target.set_char(match set {
-                    GlyphSet::Unicode => char::from_u32(0x2800 + u32::from(cell.bits)).unwrap_or(' '),
+                    GlyphSet::Unicode => {
+                        char::from_u32(0x2800 + u32::from(cell.bits)).unwrap_or(' ')
+                    }
                     GlyphSet::Ascii => char::from(cell.slope),
                 });
                 target.set_style(style(cell.rank));

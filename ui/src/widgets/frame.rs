@@ -21,8 +21,9 @@ const MIN_ROWS: usize = 6;
 const CUT_MARK: usize = 14;
 
 impl RenderContext<'_> {
-    /// Draws a frame with a title on the left and a note on the right, and returns the area inside. The frame of the panel with
-    /// the focus has another color. Small screens have only a line above the panel.
+    /// Draws a frame with a title on the left and a note on the right, and returns the area inside.
+    /// The frame of the panel with the focus has another color. Small screens have only a line
+    /// above the panel.
     pub(crate) fn frame(&mut self, area: Rect, title: &str, note: &str) -> Rect {
         let active = self.active;
         let inside = self.draw_frame(area, self.borders(), title, note, active);
@@ -41,18 +42,31 @@ impl RenderContext<'_> {
         if Size::of(self.buf.area) == Size::Full { Borders::ALL } else { Borders::TOP }
     }
 
-    /// Draws a frame with a note whose parts have their own styles. If there is no room for all, the gray ones go first, and then the last.
-    pub(crate) fn frame_with_counts(&mut self, area: Rect, title: &str, mut parts: Vec<(String, Style)>) -> Rect {
+    /// Draws a frame with a note whose parts have their own styles. If there is no room for all,
+    /// the gray ones go first, and then the last.
+    pub(crate) fn frame_with_counts(
+        &mut self,
+        area: Rect,
+        title: &str,
+        mut parts: Vec<(String, Style)>,
+    ) -> Rect {
         let inside = self.frame(area, title, "");
         let DrawnFrame { area, title, has_bottom, .. } = self.last_frame;
         let label = self.theme.label;
         let separator = format!(" {} ", self.glyphs.separator);
-        let columns = |parts: &[(String, Style)]| parts.iter().map(|(text, _)| width(text) + width(&separator)).sum::<usize>();
+        let columns = |parts: &[(String, Style)]| {
+            parts.iter().map(|(text, _)| width(text) + width(&separator)).sum::<usize>()
+        };
 
-        let free = Rect { x: title.right(), width: area.right().saturating_sub(title.right() + 2), ..title };
+        let free = Rect {
+            x: title.right(),
+            width: area.right().saturating_sub(title.right() + 2),
+            ..title
+        };
         let room = usize::from(free.width).saturating_sub(if has_bottom { 0 } else { CUT_MARK });
         while columns(&parts) > room {
-            let least = parts.iter().rposition(|(_, style)| *style == label).unwrap_or(parts.len() - 1);
+            let least =
+                parts.iter().rposition(|(_, style)| *style == label).unwrap_or(parts.len() - 1);
             parts.remove(least);
         }
         if parts.is_empty() {
@@ -76,22 +90,30 @@ impl RenderContext<'_> {
 
     pub(crate) fn mark_hidden(&mut self, hidden: Hidden) {
         let [up, down] = self.glyphs.set.choose(["↑", "↓"], ["^", "v"]);
-        let counts = [(up, hidden.above), (down, hidden.below)].into_iter().filter(|(_, count)| *count > 0);
-        let counts: Vec<String> = counts.map(|(arrow, count)| format!("{arrow} {}", format::exact(count as u64))).collect();
+        let counts =
+            [(up, hidden.above), (down, hidden.below)].into_iter().filter(|(_, count)| *count > 0);
+        let counts: Vec<String> = counts
+            .map(|(arrow, count)| format!("{arrow} {}", format::exact(count as u64)))
+            .collect();
         if counts.is_empty() {
             return;
         }
         let (text, style) = match hidden.in_trouble {
             0 => (format!(" {} more ", counts.join(" ")), self.theme.label),
-            count => (format!(" {} more, {} in trouble ", counts.join(" "), format::exact(count as u64)), self.theme.warn),
+            count => (
+                format!(" {} more, {} in trouble ", counts.join(" "), format::exact(count as u64)),
+                self.theme.warn,
+            ),
         };
         self.mark(&text, style);
     }
 
-    /// Says in the last frame how many links its picture leaves out. `kind` is empty, or an adjective with a space after it.
+    /// Says in the last frame how many links its picture leaves out. `kind` is empty, or an
+    /// adjective with a space after it.
     pub(crate) fn mark_undrawn_links(&mut self, count: usize, kind: &str) {
         if count > 0 {
-            let links = format::plural(count as u64, &format!("{kind}link"), &format!("{kind}links"));
+            let links =
+                format::plural(count as u64, &format!("{kind}link"), &format!("{kind}links"));
             self.mark(&format!(" {links} not drawn "), self.theme.label);
         }
     }
@@ -109,22 +131,43 @@ impl RenderContext<'_> {
             let border = self.theme.border;
             self.line(note).put(&line, border);
         }
-        self.line(Rect { x: title.right(), width: area.right().saturating_sub(title.right()), ..title })
-            .put(text.trim_start(), style);
+        self.line(Rect {
+            x: title.right(),
+            width: area.right().saturating_sub(title.right()),
+            ..title
+        })
+        .put(text.trim_start(), style);
     }
 
     /// Joins notes for the frame of a panel.
     pub(crate) fn join(&self, notes: impl IntoIterator<Item = Option<String>>) -> String {
-        notes.into_iter().flatten().collect::<Vec<_>>().join(&format!(" {} ", self.glyphs.separator))
+        notes
+            .into_iter()
+            .flatten()
+            .collect::<Vec<_>>()
+            .join(&format!(" {} ", self.glyphs.separator))
     }
 
     /// Clears an area and draws a frame on all sides, for a box over the page.
-    pub(crate) fn floating_frame(&mut self, area: Rect, title: &str, note: &str, active: bool) -> Rect {
+    pub(crate) fn floating_frame(
+        &mut self,
+        area: Rect,
+        title: &str,
+        note: &str,
+        active: bool,
+    ) -> Rect {
         self.clear(area);
         self.draw_frame(area, Borders::ALL, title, note, active)
     }
 
-    fn draw_frame(&mut self, area: Rect, borders: Borders, title: &str, note: &str, active: bool) -> Rect {
+    fn draw_frame(
+        &mut self,
+        area: Rect,
+        borders: Borders,
+        title: &str,
+        note: &str,
+        active: bool,
+    ) -> Rect {
         let area = area.intersection(self.buf.area);
         self.last_frame = DrawnFrame::default();
         if area.is_empty() {
@@ -132,15 +175,25 @@ impl RenderContext<'_> {
         }
         let theme = self.theme;
         let style = if active { theme.focus } else { theme.border };
-        let title_style = if active && theme.has_palette { theme.accent.bold() } else { theme.title };
-        let block = Block::new().borders(borders).border_set(self.glyphs.border).border_style(style);
+        let title_style =
+            if active && theme.has_palette { theme.accent.bold() } else { theme.title };
+        let block =
+            Block::new().borders(borders).border_set(self.glyphs.border).border_style(style);
         let inside = block.inner(area);
         block.render(area, self.buf);
-        let mut writer = self.line(Rect { x: area.x.saturating_add(2), width: area.width.saturating_sub(4), height: 1, ..area });
-        let title = writer.area_of(|writer| writer.put(" ", style).put(title, title_style).put(" ", style));
+        let mut writer = self.line(Rect {
+            x: area.x.saturating_add(2),
+            width: area.width.saturating_sub(4),
+            height: 1,
+            ..area
+        });
+        let title =
+            writer.area_of(|writer| writer.put(" ", style).put(title, title_style).put(" ", style));
         let note_columns = width(note) + 2;
         let note = if !note.is_empty() && writer.room() > note_columns {
-            writer.end_at(note_columns).area_of(|writer| writer.put(" ", style).put(note, theme.label).put(" ", style))
+            writer
+                .end_at(note_columns)
+                .area_of(|writer| writer.put(" ", style).put(note, theme.label).put(" ", style))
         } else {
             Rect::ZERO
         };
@@ -152,8 +205,15 @@ impl RenderContext<'_> {
         Clear.render(area.intersection(self.buf.area), self.buf);
     }
 
-    /// Draws the titles of a list's columns if `rows` rows fit below them, or at least `MIN_ROWS`. Returns the area below.
-    pub(crate) fn column_titles(&mut self, area: Rect, rows: usize, left: &str, right: &str) -> Rect {
+    /// Draws the titles of a list's columns if `rows` rows fit below them, or at least `MIN_ROWS`.
+    /// Returns the area below.
+    pub(crate) fn column_titles(
+        &mut self,
+        area: Rect,
+        rows: usize,
+        left: &str,
+        right: &str,
+    ) -> Rect {
         if usize::from(area.height) <= rows.min(MIN_ROWS) {
             return area;
         }

@@ -40,8 +40,8 @@ pub(crate) struct GraphRow {
     pub cells: Vec<(Connector, usize)>,
 }
 
-/// Arranges items with the position of their parents, which come before them. The first row is that of the last item. `lane`
-/// returns the preferred lane of an item.
+/// Arranges items with the position of their parents, which come before them. The first row is that
+/// of the last item. `lane` returns the preferred lane of an item.
 pub(crate) fn graph(parents: &[Option<usize>], lane: impl Fn(usize) -> usize) -> Vec<GraphRow> {
     // In each lane, the end of the line and its start, which is a child of the end.
     let mut lanes: Vec<Option<(usize, usize)>> = Vec::new();
@@ -64,11 +64,20 @@ pub(crate) fn graph(parents: &[Option<usize>], lane: impl Fn(usize) -> usize) ->
             let is_between = own < lane && lane < last;
             cells.push(match line {
                 _ if lane == own => (Connector::None, item),
-                Some((end, child)) if *end == item => (if lane == last { Connector::Corner } else { Connector::Joint }, *child),
-                Some((_, child)) => (if is_between { Connector::Crossing } else { Connector::Vertical }, *child),
-                None => (if is_between { Connector::Horizontal } else { Connector::None }, last_child),
+                Some((end, child)) if *end == item => {
+                    (if lane == last { Connector::Corner } else { Connector::Joint }, *child)
+                }
+                Some((_, child)) => {
+                    (if is_between { Connector::Crossing } else { Connector::Vertical }, *child)
+                }
+                None => {
+                    (if is_between { Connector::Horizontal } else { Connector::None }, last_child)
+                }
             });
-            cells.push((if own <= lane && lane < last { Connector::Horizontal } else { Connector::None }, last_child));
+            cells.push((
+                if own <= lane && lane < last { Connector::Horizontal } else { Connector::None },
+                last_child,
+            ));
         }
         lanes.iter_mut().filter(|line| is_joined(line)).for_each(|line| *line = None);
         lanes[own] = parents[item].filter(|parent| *parent < item).map(|parent| (parent, item));
@@ -86,8 +95,13 @@ mod tests {
         let symbol = |row: &GraphRow, column: usize| {
             if column == row.column { "*" } else { row.cells[column].0.symbol(GlyphSet::Unicode) }
         };
-        let text =
-            |row: GraphRow| (0..row.cells.len()).map(|column| symbol(&row, column)).collect::<String>().trim_end().to_owned();
+        let text = |row: GraphRow| {
+            (0..row.cells.len())
+                .map(|column| symbol(&row, column))
+                .collect::<String>()
+                .trim_end()
+                .to_owned()
+        };
         graph(parents, lane).into_iter().map(text).collect()
     }
 
@@ -96,21 +110,33 @@ mod tests {
         // Two branches from item 1, and a single block on item 3.
         let parents = [None, Some(0), Some(1), Some(1), Some(2), Some(3), Some(3), Some(4)];
         let lanes = [0, 0, 0, 1, 0, 1, 2, 0];
-        assert_eq!(drawn(&parents, |item| lanes[item]), ["*", "│   *", "│ * │", "* │ │", "│ *─┘", "* │", "*─┘", "*"]);
+        assert_eq!(
+            drawn(&parents, |item| lanes[item]),
+            ["*", "│   *", "│ * │", "* │ │", "│ *─┘", "* │", "*─┘", "*"]
+        );
     }
 
     #[test]
     fn lines_cross_other_lines() {
         let parents = [None, None, Some(1), Some(0), Some(1)];
-        assert_eq!(drawn(&parents, |item| [0, 0, 0, 1, 2][item]), ["    *", "  * │", "* │ │", "*─┼─┘", "*─┘"]);
+        assert_eq!(
+            drawn(&parents, |item| [0, 0, 0, 1, 2][item]),
+            ["    *", "  * │", "* │ │", "*─┼─┘", "*─┘"]
+        );
     }
 
     #[test]
     fn number_of_lines_is_limited() {
         let parents: Vec<_> = (0..100).map(|item: usize| item.checked_sub(1).map(|_| 0)).collect();
         let rows = graph(&parents, |item| item.min(1));
-        assert!(rows.iter().all(|row| row.cells.len() <= 2 * MAX_LANES && row.column < 2 * MAX_LANES));
+        assert!(
+            rows.iter().all(|row| row.cells.len() <= 2 * MAX_LANES && row.column < 2 * MAX_LANES)
+        );
         assert_eq!(rows.last().map(|row| row.column), Some(0));
-        assert_eq!(graph(&[Some(7), Some(1)], |_| usize::MAX).len(), 2, "parents must come before their children");
+        assert_eq!(
+            graph(&[Some(7), Some(1)], |_| usize::MAX).len(),
+            2,
+            "parents must come before their children"
+        );
     }
 }

@@ -3,7 +3,8 @@
 use crate::keys::Action;
 use std::ops::Range;
 
-/// The number of rows that an action moves by, negative for up; `None` for other actions. `page` is the height of the list.
+/// The number of rows that an action moves by, negative for up; `None` for other actions. `page` is
+/// the height of the list.
 pub(crate) fn row_step(action: Action, page: u16) -> Option<isize> {
     let rows = |rows: u16| isize::from(rows.max(1).cast_signed());
     Some(match action {
@@ -41,7 +42,12 @@ impl Scroll {
     }
 
     /// The same, scrolled as little as possible to include the selected row.
-    pub(crate) fn visible_with(&mut self, selected: usize, visible: usize, count: usize) -> Range<usize> {
+    pub(crate) fn visible_with(
+        &mut self,
+        selected: usize,
+        visible: usize,
+        count: usize,
+    ) -> Range<usize> {
         let selected = selected.min(count.saturating_sub(1));
         let first = self.0.min(count.saturating_sub(visible));
         self.0 = match visible {
@@ -78,13 +84,18 @@ impl Hidden {
 }
 
 impl Scroll {
-    /// Chooses up to `room` rows of a table: the selected one, those in trouble, and a window of the others in the rest.
+    /// Chooses up to `room` rows of a table: the selected one, those in trouble, and a window of
+    /// the others in the rest.
     pub(crate) fn fold(&mut self, selected: usize, room: usize, is_trouble: &[bool]) -> Folded {
-        let (troubled, healthy): (Vec<usize>, Vec<usize>) = (0..is_trouble.len()).partition(|row| is_trouble[*row]);
+        let (troubled, healthy): (Vec<usize>, Vec<usize>) =
+            (0..is_trouble.len()).partition(|row| is_trouble[*row]);
         let (mut shown, scrolling) = if troubled.len() < room {
             (troubled, healthy)
         } else {
-            (Vec::new(), (0..is_trouble.len()).filter(|row| is_trouble[*row] || *row == selected).collect())
+            (
+                Vec::new(),
+                (0..is_trouble.len()).filter(|row| is_trouble[*row] || *row == selected).collect(),
+            )
         };
 
         let room = room - shown.len();
@@ -105,7 +116,8 @@ impl Scroll {
     }
 }
 
-/// The selected row of a list with the newest items first. It keeps its item while others appear and disappear.
+/// The selected row of a list with the newest items first. It keeps its item while others appear
+/// and disappear.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Cursor<K> {
     /// `None`: always the newest item.
@@ -131,7 +143,8 @@ impl<K: PartialEq> Cursor<K> {
         self.selected = items.get(self.position).map(key);
     }
 
-    /// Moves by some rows. A further step up in the first row, or one to the first row of all, selects the newest item from then on.
+    /// Moves by some rows. A further step up in the first row, or one to the first row of all,
+    /// selects the newest item from then on.
     pub(crate) fn step<T>(&mut self, by: isize, items: &[T], key: impl Fn(&T) -> K) {
         let before = self.position(items, &key);
         self.select(before.saturating_add_signed(by), items, key);
@@ -141,11 +154,17 @@ impl<K: PartialEq> Cursor<K> {
     }
 
     /// The position of the selected item, and the visible ones in a list of `rows` rows.
-    pub(crate) fn visible<T>(&mut self, rows: usize, items: &[T], key: impl Fn(&T) -> K) -> (usize, Range<usize>) {
+    pub(crate) fn visible<T>(
+        &mut self,
+        rows: usize,
+        items: &[T],
+        key: impl Fn(&T) -> K,
+    ) -> (usize, Range<usize>) {
         self.visible_below(0, rows, items, key)
     }
 
-    /// Like [`visible`](Self::visible), for a list whose first `fixed` items don't scroll. They are neither in `rows` nor in the range.
+    /// Like [`visible`](Self::visible), for a list whose first `fixed` items don't scroll. They are
+    /// neither in `rows` nor in the range.
     pub(crate) fn visible_below<T>(
         &mut self,
         fixed: usize,
@@ -161,7 +180,11 @@ impl<K: PartialEq> Cursor<K> {
             self.selected = items.get(position).map(key);
         }
         self.position = position;
-        let visible = self.scroll.visible_with(position.saturating_sub(fixed), rows, items.len().saturating_sub(fixed));
+        let visible = self.scroll.visible_with(
+            position.saturating_sub(fixed),
+            rows,
+            items.len().saturating_sub(fixed),
+        );
         (position, fixed + visible.start..fixed + visible.end)
     }
 }
@@ -172,7 +195,8 @@ mod tests {
 
     #[test]
     fn selected_row_is_visible() {
-        let visible_with = |first, selected, visible, count| Scroll(first).visible_with(selected, visible, count);
+        let visible_with =
+            |first, selected, visible, count| Scroll(first).visible_with(selected, visible, count);
         assert_eq!(visible_with(0, 5, 10, 100), 0..10);
         assert_eq!(visible_with(0, 10, 10, 100), 1..11);
         assert_eq!(visible_with(50, 10, 10, 100), 10..20);
@@ -189,8 +213,20 @@ mod tests {
 
     #[test]
     fn healthy_rows_are_folded_away_first() {
-        assert_eq!(folded(0, &[7, 9]), Folded { shown: vec![0, 1, 7, 9], hidden: Hidden { above: 0, below: 6, in_trouble: 0 } });
-        assert_eq!(folded(5, &[0, 9]), Folded { shown: vec![0, 4, 5, 9], hidden: Hidden { above: 3, below: 3, in_trouble: 0 } });
+        assert_eq!(
+            folded(0, &[7, 9]),
+            Folded {
+                shown: vec![0, 1, 7, 9],
+                hidden: Hidden { above: 0, below: 6, in_trouble: 0 }
+            }
+        );
+        assert_eq!(
+            folded(5, &[0, 9]),
+            Folded {
+                shown: vec![0, 4, 5, 9],
+                hidden: Hidden { above: 3, below: 3, in_trouble: 0 }
+            }
+        );
         assert_eq!(folded(9, &[9]).shown, [0, 1, 2, 9]);
     }
 
@@ -199,7 +235,10 @@ mod tests {
         assert_eq!(folded(0, &[6, 7, 8]).hidden.in_trouble, 0);
         assert_eq!(
             folded(0, &[6, 7, 8, 9]),
-            Folded { shown: vec![0, 6, 7, 8], hidden: Hidden { above: 0, below: 6, in_trouble: 1 } }
+            Folded {
+                shown: vec![0, 6, 7, 8],
+                hidden: Hidden { above: 0, below: 6, in_trouble: 1 }
+            }
         );
         assert_eq!(Scroll::default().fold(0, 0, &[true]).hidden.in_trouble, 1);
     }
@@ -207,7 +246,14 @@ mod tests {
     #[test]
     fn scrolling_stops_at_the_ends() {
         let mut scroll = Scroll::default();
-        let steps = [(isize::MAX, 90..100), (isize::MAX, 90..100), (-1, 89..99), (isize::MIN, 0..10), (-1, 0..10), (3, 3..13)];
+        let steps = [
+            (isize::MAX, 90..100),
+            (isize::MAX, 90..100),
+            (-1, 89..99),
+            (isize::MIN, 0..10),
+            (-1, 0..10),
+            (3, 3..13),
+        ];
         for (by, visible) in steps {
             scroll.step(by);
             assert_eq!(scroll.visible(10, 100), visible);
@@ -222,7 +268,8 @@ mod tests {
     #[test]
     fn selected_item_stays_selected_when_newer_ones_arrive() {
         let mut cursor = Cursor::default();
-        let selected = |cursor: &Cursor<u32>, items: &[u32]| items[cursor.position(items, |item| *item)];
+        let selected =
+            |cursor: &Cursor<u32>, items: &[u32]| items[cursor.position(items, |item| *item)];
         assert_eq!(selected(&cursor, &[3, 2, 1]), 3);
         cursor.step(1, &[3, 2, 1], |item| *item);
         cursor.step(-1, &[3, 2, 1], |item| *item);

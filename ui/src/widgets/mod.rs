@@ -1,5 +1,6 @@
-//! Elements of panels: frames, tables that drop columns on narrow screens, scrolling lists, bars, charts, lines of braille dots,
-//! and the lanes of a tree. They know numbers and areas, but no nodes.
+//! Elements of panels: frames, tables that drop columns on narrow screens, scrolling lists, bars,
+//! charts, lines of braille dots, and the lanes of a tree. They know numbers and areas, but no
+//! nodes.
 
 pub(crate) mod area_chart;
 pub(crate) mod dots;

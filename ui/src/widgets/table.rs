@@ -12,7 +12,8 @@ use rumormill_node::shared_sort::SharedSort;
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-/// Titles of earlier releases, which configurations may contain, with the columns that now have their content.
+/// Titles of earlier releases, which configurations may contain, with the columns that now have
+/// their content.
 const FORMER_TITLES: [(&str, &str); 12] = [
     ("block", "block id"),
     ("tip", "height"),
@@ -36,8 +37,12 @@ pub(crate) const SPARKLINE: usize = 12;
 
 /// Which of the titles of a table a configuration means.
 pub(crate) fn current_title(titles: &[&'static str], name: &str) -> Option<&'static str> {
-    let current = FORMER_TITLES.iter().find(|(former, _)| *former == name).map(|(_, current)| *current);
-    [Some(name), current].into_iter().flatten().find_map(|name| titles.iter().copied().find(|title| *title == name))
+    let current =
+        FORMER_TITLES.iter().find(|(former, _)| *former == name).map(|(_, current)| *current);
+    [Some(name), current]
+        .into_iter()
+        .flatten()
+        .find_map(|name| titles.iter().copied().find(|title| *title == name))
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -77,7 +82,12 @@ impl Column {
     }
 
     /// A text after a symbol.
-    pub(crate) fn marked<'a>(self, symbol: (&'static str, Style), text: impl Into<Cow<'a, str>>, style: Style) -> Cell<'a> {
+    pub(crate) fn marked<'a>(
+        self,
+        symbol: (&'static str, Style),
+        text: impl Into<Cow<'a, str>>,
+        style: Style,
+    ) -> Cell<'a> {
         self.tagged(symbol, text, style, None)
     }
 
@@ -123,9 +133,14 @@ enum Content<'a> {
     Sparkline(Vec<u64>, u64, Style),
 }
 
-/// Returns the columns of a row, and the width that is left of `room`. Hides the columns that the user has hidden, and then others
-/// until the rest fits. Columns of the same priority are shown or hidden together.
-pub(crate) fn fit<const N: usize>(row: &[Cell<'_>; N], hidden: &BTreeSet<&str>, room: usize) -> ([Column; N], usize) {
+/// Returns the columns of a row, and the width that is left of `room`. Hides the columns that the
+/// user has hidden, and then others until the rest fits. Columns of the same priority are shown or
+/// hidden together.
+pub(crate) fn fit<const N: usize>(
+    row: &[Cell<'_>; N],
+    hidden: &BTreeSet<&str>,
+    room: usize,
+) -> ([Column; N], usize) {
     let mut columns = row.each_ref().map(|cell| cell.column);
     let mut free = room;
     for column in columns.iter_mut().filter(|column| hidden.contains(column.title.trim())) {
@@ -137,48 +152,78 @@ pub(crate) fn fit<const N: usize>(row: &[Cell<'_>; N], hidden: &BTreeSet<&str>, 
         if priority == 0 || needed <= free {
             free = free.saturating_sub(needed);
         } else {
-            columns.iter_mut().filter(|column| column.priority == priority).for_each(|column| column.width = 0);
+            columns
+                .iter_mut()
+                .filter(|column| column.priority == priority)
+                .for_each(|column| column.width = 0);
         }
     }
     (columns, free)
 }
 
-/// Writes the titles after `indent` columns, with the one at the position `sorted` underlined. A click on a title sorts the table.
-pub(crate) fn header(ctx: &mut RenderContext<'_>, area: Rect, indent: usize, columns: &[Column], sorted: Option<usize>) {
+/// Writes the titles after `indent` columns, with the one at the position `sorted` underlined. A
+/// click on a title sorts the table.
+pub(crate) fn header(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    indent: usize,
+    columns: &[Column],
+    sorted: Option<usize>,
+) {
     let theme = ctx.theme;
     let mut x = area.x.saturating_add(indent as u16);
     let mut titled = 0;
     for (position, column) in columns.iter().enumerate().filter(|(_, column)| column.width > 0) {
         // A bar without a title belongs to the column before.
         titled = if column.title.is_empty() { titled } else { position };
-        let title = Rect { x, width: column.width as u16, height: area.height.min(1), ..area }.intersection(area);
+        let title = Rect { x, width: column.width as u16, height: area.height.min(1), ..area }
+            .intersection(area);
         ctx.hit(title, Hit::Column(titled));
         x = x.saturating_add(column.width as u16);
         let mut writer = ctx.line(title);
         let underlined = sorted == Some(position);
-        let style = if underlined { theme.label.add_modifier(Modifier::UNDERLINED) } else { theme.label };
+        let style =
+            if underlined { theme.label.add_modifier(Modifier::UNDERLINED) } else { theme.label };
         let text = if column.has_title { column.title.trim_start() } else { "" };
         // The padding is not underlined.
         writer
-            .skip(if column.is_number { column.width } else { column.title.len() }.saturating_sub(width(text)))
+            .skip(
+                if column.is_number { column.width } else { column.title.len() }
+                    .saturating_sub(width(text)),
+            )
             .put(text, style);
     }
 }
 
-pub(crate) fn row<const N: usize>(writer: &mut LineWriter<'_>, theme: &Theme, columns: &[Column; N], cells: [Cell<'_>; N]) {
+pub(crate) fn row<const N: usize>(
+    writer: &mut LineWriter<'_>,
+    theme: &Theme,
+    columns: &[Column; N],
+    cells: [Cell<'_>; N],
+) {
     // A text ends with a gap, so the number after it can fill its column.
     let mut is_after_text = false;
     for (column, cell) in columns.iter().zip(cells).filter(|(column, _)| column.width > 0) {
         let room = column.width - 1;
         match cell.content {
-            Content::Text(text, style) if column.is_number && is_after_text => writer.right(column.width, &text, style),
-            Content::Text(text, style) if column.is_number => writer.skip(1).right(room, &text, style),
+            Content::Text(text, style) if column.is_number && is_after_text => {
+                writer.right(column.width, &text, style)
+            }
+            Content::Text(text, style) if column.is_number => {
+                writer.skip(1).right(room, &text, style)
+            }
             Content::Text(text, style) => writer.left(room, &text, style).skip(1),
-            Content::Bar(value, max, style) => writer.skip(1).bar(room, value, max, style, theme.border),
+            Content::Bar(value, max, style) => {
+                writer.skip(1).bar(room, value, max, style, theme.border)
+            }
             Content::Marked { symbol: (symbol, symbol_style), text, style, tag } => {
                 let tag = tag.unwrap_or_default();
                 let text_room = room.saturating_sub(2 + tag.len());
-                writer.left(2, symbol, symbol_style).left(text_room, &text, style).put(tag, theme.label).skip(1)
+                writer
+                    .left(2, symbol, symbol_style)
+                    .left(text_room, &text, style)
+                    .put(tag, theme.label)
+                    .skip(1)
             }
             Content::Centered(value, style) => {
                 // With an odd width, zero has a column of its own.
@@ -186,21 +231,34 @@ pub(crate) fn row<const N: usize>(writer: &mut LineWriter<'_>, theme: &Theme, co
                 let rounded = value.round();
                 let number = if rounded == 0.0 { "0".to_owned() } else { format!("{rounded:+}") };
                 if bar >= MIN_CENTERED_BAR {
-                    writer.skip(column.width - CENTERED_NUMBER - bar).centered_bar(bar, rounded / 100.0, style, theme.border);
+                    writer.skip(column.width - CENTERED_NUMBER - bar).centered_bar(
+                        bar,
+                        rounded / 100.0,
+                        style,
+                        theme.border,
+                    );
                 }
-                writer.right(if bar >= MIN_CENTERED_BAR { CENTERED_NUMBER } else { column.width }, &number, style)
+                writer.right(
+                    if bar >= MIN_CENTERED_BAR { CENTERED_NUMBER } else { column.width },
+                    &number,
+                    style,
+                )
             }
             Content::Sparkline(values, max, style) => {
-                let (indent, columns) = (column.title.len() - column.title.trim_start().len(), SPARKLINE.min(room));
-                writer.skip(indent).sparkline(columns, &values, max, style).skip(column.width.saturating_sub(indent + columns))
+                let (indent, columns) =
+                    (column.title.len() - column.title.trim_start().len(), SPARKLINE.min(room));
+                writer
+                    .skip(indent)
+                    .sparkline(columns, &values, max, style)
+                    .skip(column.width.saturating_sub(indent + columns))
             }
         };
         is_after_text = !column.is_number;
     }
 }
 
-/// A way to sort a table: the position of the column, its title, and a function for the value of a row. The highest value comes
-/// first.
+/// A way to sort a table: the position of the column, its title, and a function for the value of a
+/// row. The highest value comes first.
 pub(crate) type SortKey<F> = (usize, &'static str, F);
 
 /// What the user has chosen about a table: the order of its rows, a filter, and the columns.
@@ -213,7 +271,8 @@ pub(crate) struct Table {
     pub hidden: BTreeSet<&'static str>,
     pub filter: String,
     pub scroll: Scroll,
-    /// Positions and titles of the columns that it can be sorted by. The first one keeps the order of the rows.
+    /// Positions and titles of the columns that it can be sorted by. The first one keeps the order
+    /// of the rows.
     sort_columns: Vec<(usize, &'static str)>,
     /// The selected one.
     sort_key: usize,
@@ -221,7 +280,11 @@ pub(crate) struct Table {
 }
 
 impl Table {
-    pub(crate) fn new<F>(name: &'static str, titles: &'static [&'static str], sort_keys: &[SortKey<F>]) -> Self {
+    pub(crate) fn new<F>(
+        name: &'static str,
+        titles: &'static [&'static str],
+        sort_keys: &[SortKey<F>],
+    ) -> Self {
         let sort_columns = sort_keys.iter().map(|(column, title, _)| (*column, *title)).collect();
         let (hidden, filter, scroll) = Default::default();
         Self { name, titles, hidden, filter, scroll, sort_columns, sort_key: 0, reversed: false }
@@ -237,7 +300,8 @@ impl Table {
     }
 
     pub(crate) fn show_only(&mut self, shown: &[String]) {
-        let shown: BTreeSet<&str> = shown.iter().filter_map(|name| current_title(self.titles, name)).collect();
+        let shown: BTreeSet<&str> =
+            shown.iter().filter_map(|name| current_title(self.titles, name)).collect();
         self.hidden = self.titles.iter().copied().filter(|title| !shown.contains(title)).collect();
     }
 
@@ -246,7 +310,8 @@ impl Table {
         self.sort_key = (self.sort_key + 1) % self.sort_columns.len();
     }
 
-    /// Sorts by the column at a position, or reverses the order if the table is sorted by it. Some columns cannot be sorted.
+    /// Sorts by the column at a position, or reverses the order if the table is sorted by it. Some
+    /// columns cannot be sorted.
     pub(crate) fn sort_by(&mut self, column: usize) {
         match self.sort_columns.iter().rposition(|(known, _)| *known == column) {
             Some(key) if key == self.sort_key => self.reversed = !self.reversed,
@@ -273,7 +338,12 @@ impl Table {
     }
 
     /// Equal rows keep their order, even if the table is reversed.
-    pub(crate) fn sort<F, R: Copy>(&self, keys: &[SortKey<F>], rows: &mut [R], value: impl Fn(&F, R) -> f64) {
+    pub(crate) fn sort<F, R: Copy>(
+        &self,
+        keys: &[SortKey<F>],
+        rows: &mut [R],
+        value: impl Fn(&F, R) -> f64,
+    ) {
         if self.sort_key == 0 {
             if self.reversed {
                 rows.reverse();
@@ -281,7 +351,13 @@ impl Table {
             return;
         }
         let value = |row: &R| value(&keys[self.sort_key].2, *row);
-        rows.shared_sort_by(|a, b| if self.reversed { value(a).total_cmp(&value(b)) } else { value(b).total_cmp(&value(a)) });
+        rows.shared_sort_by(|a, b| {
+            if self.reversed {
+                value(a).total_cmp(&value(b))
+            } else {
+                value(b).total_cmp(&value(a))
+            }
+        });
     }
 }
 

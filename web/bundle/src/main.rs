@@ -1,4 +1,5 @@
-//! `bundle INPUT.wasm DIRECTORY`: writes the module for a page, as `rumormill.js` and `rumormill_bg.wasm`.
+//! `bundle INPUT.wasm DIRECTORY`: writes the module for a page, as `rumormill.js` and
+//! `rumormill_bg.wasm`.
 
 #![forbid(unsafe_code)]
 
@@ -9,7 +10,12 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     };
     let mut bindgen = wasm_bindgen_cli_support::Bindgen::new();
     // The names of functions are a third of the file.
-    bindgen.input_path(input).web(true)?.typescript(false).remove_name_section(true).remove_producers_section(true);
+    bindgen
+        .input_path(input)
+        .web(true)?
+        .typescript(false)
+        .remove_name_section(true)
+        .remove_producers_section(true);
     bindgen.out_name("rumormill").generate(directory)?;
     Ok(())
 }

@@ -26,7 +26,8 @@ struct Body {
 struct Usage {
     blocks: usize,
     bytes: usize,
-    /// No eviction before this many insertions, so that a full memory is not searched for candidates on each.
+    /// No eviction before this many insertions, so that a full memory is not searched for
+    /// candidates on each.
     next_eviction: u64,
 }
 
@@ -47,7 +48,13 @@ pub(super) struct Bodies {
 
 impl Bodies {
     pub(super) fn new(max_blocks: usize, max_bytes: usize) -> Self {
-        Self { bodies: SmallMap::new(), inserted: 0, usage: Default::default(), max_blocks, max_bytes }
+        Self {
+            bodies: SmallMap::new(),
+            inserted: 0,
+            usage: Default::default(),
+            max_blocks,
+            max_bytes,
+        }
     }
 
     pub(super) fn get(&self, index: Index) -> Option<&Arc<Block>> {
@@ -77,7 +84,11 @@ impl Bodies {
 
     /// The store has the block now.
     pub(super) fn stored(&mut self, index: Index) {
-        let Some(body) = self.bodies.get_mut(&index).filter(|body| body.status == BodyStatus::Unstored) else { return };
+        let Some(body) =
+            self.bodies.get_mut(&index).filter(|body| body.status == BodyStatus::Unstored)
+        else {
+            return;
+        };
         body.status = BodyStatus::Stored;
         self.inserted += 1;
         let size = body.block.size();
@@ -103,15 +114,16 @@ impl Bodies {
 
     fn should_evict(&self, status: BodyStatus) -> bool {
         let usage = &self.usage[status as usize];
-        (usage.blocks > self.max_blocks || usage.bytes > self.byte_limit(status)) && self.inserted >= usage.next_eviction
+        (usage.blocks > self.max_blocks || usage.bytes > self.byte_limit(status))
+            && self.inserted >= usage.next_eviction
     }
 
     fn byte_limit(&self, status: BodyStatus) -> usize {
         if status == BodyStatus::Stored { self.max_bytes / 2 } else { self.max_bytes }
     }
 
-    /// Removes bodies until an eighth of each limit is free, and returns their blocks. `eviction` gets the block and the number of later
-    /// insertions.
+    /// Removes bodies until an eighth of each limit is free, and returns their blocks. `eviction`
+    /// gets the block and the number of later insertions.
     pub(super) fn evict(&mut self, eviction: impl Fn(Index, u64) -> Eviction) -> Vec<Index> {
         let mut evicted = Vec::new();
         let inserted = self.inserted;
@@ -124,8 +136,9 @@ impl Bodies {
             let usage = &mut self.usage[status as usize];
             usage.next_eviction = inserted + self.bodies.len() as u64 / 16;
             let bodies = self.bodies.iter().filter(|(_, body)| body.status == status);
-            let candidates =
-                bodies.filter_map(|(index, body)| Some((eviction(*index, inserted - body.number)?, *index, body.block.size())));
+            let candidates = bodies.filter_map(|(index, body)| {
+                Some((eviction(*index, inserted - body.number)?, *index, body.block.size()))
+            });
             let mut candidates: Vec<_> = candidates.collect();
             candidates.shared_sort();
             for (_, index, size) in candidates.into_iter().rev() {

@@ -1,6 +1,7 @@
 //! Branches: unvalidated blocks that may lead to a better tip.
 //!
-//! The ledger downloads and validates all branches at the same time, so a branch whose bodies never arrive does not delay others.
+//! The ledger downloads and validates all branches at the same time, so a branch whose bodies never
+//! arrive does not delay others.
 
 use super::Ledger;
 use super::fork_choice::{Threshold, download_order, may_be_chosen};
@@ -47,7 +48,9 @@ impl Path {
     }
 
     fn is_worth_keeping(&self, tree: &Tree, threshold: &Threshold) -> bool {
-        self.growing || threshold.is_passed_by(tree, self.last()) || self.has_wanted(tree, threshold)
+        self.growing
+            || threshold.is_passed_by(tree, self.last())
+            || self.has_wanted(tree, threshold)
     }
 }
 
@@ -59,7 +62,8 @@ impl Paths {
         self.0.iter()
     }
 
-    /// Adds a header to the path that ends with its parent. If there is none, starts a path if the header passes the threshold.
+    /// Adds a header to the path that ends with its parent. If there is none, starts a path if the
+    /// header passes the threshold.
     pub(super) fn add(&mut self, tree: &Tree, index: Index, threshold: &Threshold) {
         let entry = tree.get(index);
         if !may_be_chosen(tree, index) {
@@ -75,12 +79,15 @@ impl Paths {
     fn begin(&mut self, tree: &Tree, last: Index) {
         // Copying the shared blocks from another path is much faster than looking up each of them.
         let parent = tree.get(last).parent;
-        if let Some((path, position)) = self.0.iter().find_map(|path| Some((path, path.position(tree, parent)?))) {
+        if let Some((path, position)) =
+            self.0.iter().find_map(|path| Some((path, path.position(tree, parent)?)))
+        {
             let blocks = path.blocks.range(..=position).copied().chain([last]).collect();
             return self.0.push(Path { blocks, growing: false });
         }
 
-        let mut blocks: VecDeque<Index> = tree.back_from(last).take_while(|index| !tree.get(*index).validated).collect();
+        let mut blocks: VecDeque<Index> =
+            tree.back_from(last).take_while(|index| !tree.get(*index).validated).collect();
         blocks.make_contiguous().reverse();
         if !blocks.is_empty() {
             self.0.push(Path { blocks, growing: false });
@@ -119,12 +126,21 @@ impl Paths {
         self.0.retain(|path| path.is_worth_keeping(tree, threshold));
     }
 
-    /// Truncates each path before its first block that does not pass. If a block passes, its unvalidated ancestors must pass too.
-    pub(super) fn truncate(&mut self, tree: &Tree, threshold: &Threshold, passes: impl Fn(Index) -> bool) {
+    /// Truncates each path before its first block that does not pass. If a block passes, its
+    /// unvalidated ancestors must pass too.
+    pub(super) fn truncate(
+        &mut self,
+        tree: &Tree,
+        threshold: &Threshold,
+        passes: impl Fn(Index) -> bool,
+    ) {
         for mut path in std::mem::take(&mut self.0) {
             let length = path.blocks.partition_point(|index| passes(*index));
             path.blocks.truncate(length);
-            if length > 0 && path.is_worth_keeping(tree, threshold) && self.0.iter().all(|other| other.last() != path.last()) {
+            if length > 0
+                && path.is_worth_keeping(tree, threshold)
+                && self.0.iter().all(|other| other.last() != path.last())
+            {
                 self.0.push(path);
             }
         }
@@ -160,7 +176,8 @@ impl Branch<'_> {
         self.path.blocks.len().saturating_sub(usize::try_from(above).unwrap_or(usize::MAX))
     }
 
-    /// Whether it has a block that a protocol has named. Any peer may have that one without announcing it.
+    /// Whether it has a block that a protocol has named. Any peer may have that one without
+    /// announcing it.
     pub(crate) fn is_wanted(&self) -> bool {
         self.path.has_wanted(&self.ledger.tree, &self.ledger.threshold())
     }
@@ -190,19 +207,29 @@ impl Branch<'_> {
         self.without_body(window, false)
     }
 
-    fn without_body(&self, window: usize, requested: bool) -> impl Iterator<Item = (BlockId, u64)> + '_ {
+    fn without_body(
+        &self,
+        window: usize,
+        requested: bool,
+    ) -> impl Iterator<Item = (BlockId, u64)> + '_ {
         let window = if self.ledger.bodies.is_half_full() { 1 } else { window };
         let Self { ledger: Ledger { tree, replay, .. }, path } = self;
         // Bodies that are missing in the store are needed first.
-        let replayed = replay.blocks.iter().copied().filter(|_| tree.get(path.first()).parent == replay.last);
+        let replayed =
+            replay.blocks.iter().copied().filter(|_| tree.get(path.first()).parent == replay.last);
         let is_missing = move |index: &Index| {
             let entry = tree.get(*index);
             if requested { !entry.has_body() } else { entry.is_wanted() }
         };
         let replayed = replayed.take(window).filter(is_missing);
         let last = path.blocks[window.clamp(1, path.blocks.len()) - 1];
-        let missing = tree.without_body(path.first()..=last, requested).filter(|index| path.position(tree, *index).is_some());
-        replayed.chain(missing).map(|index| tree.get(index)).map(|entry| (entry.id, entry.header.height))
+        let missing = tree
+            .without_body(path.first()..=last, requested)
+            .filter(|index| path.position(tree, *index).is_some());
+        replayed
+            .chain(missing)
+            .map(|index| tree.get(index))
+            .map(|entry| (entry.id, entry.header.height))
     }
 }
 
@@ -219,9 +246,12 @@ impl Ledger {
         Some(Branch { ledger: self, path })
     }
 
-    /// Whether a branch has a body among its next `window` blocks that is neither known nor requested.
+    /// Whether a branch has a body among its next `window` blocks that is neither known nor
+    /// requested.
     pub(crate) fn wants_bodies(&self, window: usize) -> bool {
-        self.paths.iter().any(|path| Branch { ledger: self, path }.wanted_bodies(window).next().is_some())
+        self.paths
+            .iter()
+            .any(|path| Branch { ledger: self, path }.wanted_bodies(window).next().is_some())
     }
 
     /// Number of known blocks left to validate on the chain of this block.
@@ -235,8 +265,8 @@ impl Ledger {
         same_chain.map(|path| path.blocks.len()).max().unwrap_or(0)
     }
 
-    /// Sets whether more headers are expected after this one. Until then its branch is downloaded even if it has less work than
-    /// the tip.
+    /// Sets whether more headers are expected after this one. Until then its branch is downloaded
+    /// even if it has less work than the tip.
     pub fn expect_more_headers(&mut self, last: &BlockId, more: bool) {
         if let Some(last) = self.tree.find(last).filter(|last| may_be_chosen(&self.tree, *last)) {
             self.paths.set_growing(&self.tree, last, more);
@@ -261,22 +291,27 @@ impl Ledger {
         self.tree.unvalidated_len()
     }
 
-    /// Whether unvalidated headers or branches exceed `1 / divisor` of their limit, so that the caller should
-    /// [`prune`](Ledger::prune).
+    /// Whether unvalidated headers or branches exceed `1 / divisor` of their limit, so that the
+    /// caller should [`prune`](Ledger::prune).
     pub fn exceeds_limit(&self, divisor: usize) -> bool {
         self.tree.unvalidated_len() > self.header_limit / divisor + self.exempt_headers()
             || self.paths.0.len() > BRANCHES / divisor
     }
 
-    /// Removes unvalidated blocks, except the ancestors of `offered` and of wanted blocks, and those that can be validated immediately.
+    /// Removes unvalidated blocks, except the ancestors of `offered` and of wanted blocks, and
+    /// those that can be validated immediately.
     pub fn prune(&mut self, offered: impl IntoIterator<Item = BlockId>) {
         if self.tree.unvalidated_len() == 0 {
             return;
         }
 
-        // This runs every second, and during the download of a long chain there is usually nothing to remove.
-        let offered: Vec<Index> =
-            offered.into_iter().chain(self.choice.wanted.iter().copied()).filter_map(|id| self.tree.find(&id)).collect();
+        // This runs every second, and during the download of a long chain there is usually nothing
+        // to remove.
+        let offered: Vec<Index> = offered
+            .into_iter()
+            .chain(self.choice.wanted.iter().copied())
+            .filter_map(|id| self.tree.find(&id))
+            .collect();
         if let [path] = &self.paths.0[..]
             && path.blocks.len() == self.tree.unvalidated_len()
             && offered.contains(&path.last())
@@ -291,7 +326,9 @@ impl Ledger {
             keep.extend(path.blocks().take_while(|index| self.tree.get(*index).has_body()));
         }
         for last in offered {
-            for index in self.tree.back_from(last).take_while(|index| !self.tree.get(*index).validated) {
+            for index in
+                self.tree.back_from(last).take_while(|index| !self.tree.get(*index).validated)
+            {
                 if !keep.insert(index) {
                     break;
                 }
@@ -321,7 +358,8 @@ mod tests {
         let sibling = builder.fork_at(LENGTH - 1).mine(Vec::new(), 2);
 
         let mut ledger = Ledger::new(easy_spec());
-        let headers: Vec<Header> = builder.blocks[1..].iter().chain([&sibling]).map(|block| block.header).collect();
+        let headers: Vec<Header> =
+            builder.blocks[1..].iter().chain([&sibling]).map(|block| block.header).collect();
         for header in &headers {
             ledger.insert_header(header, 1 << 50).unwrap();
         }
@@ -333,7 +371,8 @@ mod tests {
         let ledger = forked_ledger();
         assert_eq!(ledger.paths.iter().count(), 2);
         for path in ledger.paths.iter() {
-            let mut ancestors: Vec<Index> = ledger.tree.back_from(path.last()).take(LENGTH).collect();
+            let mut ancestors: Vec<Index> =
+                ledger.tree.back_from(path.last()).take(LENGTH).collect();
             ancestors.reverse();
             assert_eq!(path.blocks, ancestors);
         }

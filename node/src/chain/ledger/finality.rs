@@ -1,5 +1,5 @@
-//! Blocks that a custom protocol names: the ledger validates them whatever their work, and makes them final. `fork_choice` says what
-//! follows from that.
+//! Blocks that a custom protocol names: the ledger validates them whatever their work, and makes
+//! them final. `fork_choice` says what follows from that.
 
 use super::branches::Paths;
 use super::fork_choice::may_be_chosen;
@@ -8,7 +8,9 @@ use super::{Connected, Ledger, Tip};
 use crate::chain::BlockId;
 
 /// Why a node does not make a block final, does not build on it, or does not fetch it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error, serde::Serialize, serde::Deserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, thiserror::Error, serde::Serialize, serde::Deserialize,
+)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum RefusalReason {
@@ -28,7 +30,8 @@ pub enum RefusalReason {
 pub(crate) enum Readiness {
     /// The block is validated, and the state after it is kept.
     Ready,
-    /// It can once this block is downloaded and validated, or its state is computed again; see [`Ledger::set_wanted`].
+    /// It can once this block is downloaded and validated, or its state is computed again; see
+    /// [`Ledger::set_wanted`].
     Needs(BlockId),
     Refused(RefusalReason),
 }
@@ -46,11 +49,18 @@ impl Ledger {
 
     /// Whether a block can be the parent of a new one.
     pub(crate) fn can_extend(&self, id: &BlockId) -> Readiness {
-        let is_below_final = self.header(id).is_some_and(|header| header.height < self.tree.height(self.choice.finalized));
-        if is_below_final { Readiness::Refused(RefusalReason::Rival) } else { self.readiness(id, |index| index) }
+        let is_below_final = self
+            .header(id)
+            .is_some_and(|header| header.height < self.tree.height(self.choice.finalized));
+        if is_below_final {
+            Readiness::Refused(RefusalReason::Rival)
+        } else {
+            self.readiness(id, |index| index)
+        }
     }
 
-    /// Whether a block is validated, and may become a part of the main chain. Its state does not matter.
+    /// Whether a block is validated, and may become a part of the main chain. Its state does not
+    /// matter.
     pub(crate) fn has_validated(&self, id: &BlockId) -> Readiness {
         self.readiness(id, |_| self.main.last())
     }
@@ -86,18 +96,23 @@ impl Ledger {
     /// The wanted blocks that are validated, but whose states are not kept.
     pub(super) fn wanted_states(&self) -> Vec<Index> {
         let known = self.choice.wanted.iter().filter_map(|id| self.tree.find(id));
-        known.filter(|index| self.tree.get(*index).validated && self.states.get(*index).is_none()).collect()
+        known
+            .filter(|index| self.tree.get(*index).validated && self.states.get(*index).is_none())
+            .collect()
     }
 
     /// Validated blocks that the store lacks, and without which such a state cannot be computed.
     pub(crate) fn lost_bodies(&self) -> impl Iterator<Item = BlockId> + '_ {
-        let next = |last| self.tree.back_from(last).take_while(|index| self.states.get(*index).is_none()).last();
-        let entries = self.wanted_states().into_iter().filter_map(next).map(|index| self.tree.get(index));
+        let next = |last| {
+            self.tree.back_from(last).take_while(|index| self.states.get(*index).is_none()).last()
+        };
+        let entries =
+            self.wanted_states().into_iter().filter_map(next).map(|index| self.tree.get(index));
         entries.filter(|entry| !entry.has_body()).map(|entry| entry.id)
     }
 
-    /// Makes a block final, if it [can](Ledger::can_finalize) be and is above the last final one. Returns the new tip, if the main
-    /// chain did not contain the block.
+    /// Makes a block final, if it [can](Ledger::can_finalize) be and is above the last final one.
+    /// Returns the new tip, if the main chain did not contain the block.
     pub(crate) fn finalize(&mut self, id: &BlockId) -> Option<Connected> {
         let index = self.tree.find(id).filter(|_| self.can_finalize(id) == Readiness::Ready)?;
         if self.tree.height(index) <= self.tree.height(self.choice.finalized) {
@@ -112,7 +127,8 @@ impl Ledger {
             self.first_block = self.first_block.min(self.main.height() + 1);
             // Branches that were lighter than the old tip may be better than the new one.
             self.paths = Paths::default();
-            let unvalidated = self.tree.after(index).into_iter().filter(|index| !self.tree.get(*index).validated);
+            let unvalidated =
+                self.tree.after(index).into_iter().filter(|index| !self.tree.get(*index).validated);
             unvalidated.for_each(|index| self.paths.add(&self.tree, index, &threshold));
         } else {
             self.paths.truncate(&self.tree, &threshold, |index| may_be_chosen(&self.tree, index));
@@ -120,7 +136,8 @@ impl Ledger {
         moved
     }
 
-    /// Restores the final block of a store. An earlier release does not know it, and may have left its branch. Then it is wanted.
+    /// Restores the final block of a store. An earlier release does not know it, and may have left
+    /// its branch. Then it is wanted.
     pub(super) fn restore_final(&mut self, id: BlockId) {
         match self.tree.find(&id).filter(|index| self.main.contains(&self.tree, *index)) {
             Some(index) => self.exclude_rivals(index),
@@ -128,11 +145,14 @@ impl Ledger {
         }
     }
 
-    /// Whether a start from the snapshot after this block would leave out the validation of a wanted block, or leave its branch.
+    /// Whether a start from the snapshot after this block would leave out the validation of a
+    /// wanted block, or leave its branch.
     pub(super) fn skips_wanted(&self, snapshot: Index) -> bool {
         let height = self.tree.height(snapshot);
         let is_above = |index: Index| {
-            index != snapshot && self.tree.back_from(index).find(|below| self.tree.height(*below) <= height) == Some(snapshot)
+            index != snapshot
+                && self.tree.back_from(index).find(|below| self.tree.height(*below) <= height)
+                    == Some(snapshot)
         };
         !self.threshold().wanted.into_iter().all(is_above)
     }

@@ -1,13 +1,14 @@
 //! Fork choice: which branches may be chosen, and what makes one better than another.
 //!
-//! A branch may be chosen if it is valid and contains the final block, if there is one. The other valid branches are *rivals*. Of two
-//! branches that may be chosen, the better one is
+//! A branch may be chosen if it is valid and contains the final block, if there is one. The other
+//! valid branches are *rivals*. Of two branches that may be chosen, the better one is
 //!
 //! 1. the one with more work, which is the sum of its difficulties (Nakamoto consensus);
 //! 2. with equal work, the one that ends with a block of a preferred miner;
 //! 3. otherwise the one that was validated first.
 //!
-//! The ledger and the synchronization ask this file wherever they weigh a branch against the main chain.
+//! The ledger and the synchronization ask this file wherever they weigh a branch against the main
+//! chain.
 
 use super::Ledger;
 use super::tree::{GENESIS, Index, Tree};
@@ -21,7 +22,8 @@ pub(super) struct ForkChoice {
     preferred: Arc<[AccountId]>,
     /// The last final block, which is on the main chain; genesis if there is none.
     pub(super) finalized: Index,
-    /// Blocks that are validated whatever their work, because they may become final, or the parent of a requested block.
+    /// Blocks that are validated whatever their work, because they may become final, or the parent
+    /// of a requested block.
     pub(super) wanted: Vec<BlockId>,
 }
 
@@ -50,7 +52,8 @@ pub(super) fn download_order(tree: &Tree, last: Index) -> impl Ord + use<> {
 }
 
 impl Ledger {
-    /// Sets whose blocks win when two branches have equal work, sorted by account. By default, the first block wins.
+    /// Sets whose blocks win when two branches have equal work, sorted by account. By default, the
+    /// first block wins.
     pub fn prefer_miners(&mut self, miners: Arc<[AccountId]>) {
         self.choice.preferred = miners;
     }
@@ -59,14 +62,17 @@ impl Ledger {
         self.choice.preferred.binary_search(&self.tree.get(index).header.miner).is_ok()
     }
 
-    /// Whether the branch that ends with a validated block may be chosen, and is better than one that was validated before it.
+    /// Whether the branch that ends with a validated block may be chosen, and is better than one
+    /// that was validated before it.
     pub(super) fn is_better(&self, index: Index, earlier: Index) -> bool {
         let (work, other) = (self.tree.get(index).work, self.tree.get(earlier).work);
         may_be_chosen(&self.tree, index)
-            && (work > other || work == other && self.is_preferred(index) && !self.is_preferred(earlier))
+            && (work > other
+                || work == other && self.is_preferred(index) && !self.is_preferred(earlier))
     }
 
-    /// Whether a branch with this work is better than the main chain, provided that it may be chosen.
+    /// Whether a branch with this work is better than the main chain, provided that it may be
+    /// chosen.
     pub(crate) fn is_outweighed_by(&self, work: u128) -> bool {
         work > self.tip().work
     }
@@ -78,20 +84,24 @@ impl Ledger {
     }
 
     pub(super) fn threshold(&self) -> Threshold {
-        let may_lose_tie = !self.choice.preferred.is_empty() && !self.is_preferred(self.main.last());
+        let may_lose_tie =
+            !self.choice.preferred.is_empty() && !self.is_preferred(self.main.last());
         let wanted = self.choice.wanted.iter().filter_map(|id| self.tree.find(id)).collect();
         Threshold { work: self.tip().work - u128::from(may_lose_tie), wanted }
     }
 
-    /// Whether a header is known to be on a branch without the final block. It need not be in the ledger.
+    /// Whether a header is known to be on a branch without the final block. It need not be in the
+    /// ledger.
     pub(crate) fn is_rival(&self, id: &BlockId, header: &Header) -> bool {
         if self.choice.finalized == GENESIS {
             return false;
         }
         let is_marked = |id| self.tree.find(id).map(|index| self.tree.get(index).is_rival);
-        // The main chain is known, so an unknown block that is not above the final one is beside it.
+        // The main chain is known, so an unknown block that is not above the final one is beside
+        // it.
         is_marked(id).unwrap_or_else(|| {
-            header.height <= self.tree.height(self.choice.finalized) || is_marked(&header.parent) == Some(true)
+            header.height <= self.tree.height(self.choice.finalized)
+                || is_marked(&header.parent) == Some(true)
         })
     }
 
@@ -102,7 +112,8 @@ impl Ledger {
 
     /// Makes a block of the main chain the final one, and marks its rivals.
     pub(super) fn exclude_rivals(&mut self, finalized: Index) {
-        let (earlier, height) = (std::mem::replace(&mut self.choice.finalized, finalized), self.tree.height(finalized));
+        let (earlier, height) =
+            (std::mem::replace(&mut self.choice.finalized, finalized), self.tree.height(finalized));
         // A new rival descends from the earlier final block, so it has arrived after it.
         for index in self.tree.after(earlier) {
             let entry = self.tree.get(index);
@@ -118,8 +129,13 @@ impl Ledger {
         if self.main.contains(&self.tree, index) {
             return self.main.last();
         }
-        // This walks all later headers, but a side block waits to become final only until the state of this tip is computed.
-        let validated = self.tree.with_descendants(index).into_iter().filter(|index| self.tree.get(*index).validated);
+        // This walks all later headers, but a side block waits to become final only until the state
+        // of this tip is computed.
+        let validated = self
+            .tree
+            .with_descendants(index)
+            .into_iter()
+            .filter(|index| self.tree.get(*index).validated);
         validated.fold(index, |best, other| if self.is_better(other, best) { other } else { best })
     }
 }

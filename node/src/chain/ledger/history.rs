@@ -5,15 +5,29 @@ use crate::chain::block::transaction_root;
 use crate::chain::{AccountId, BlockId};
 
 impl Ledger {
-    /// Height and id of each block below a height that the node has and that may change an account, the highest first. Those are the
-    /// blocks that have transactions or that the account has mined, since the last kept state in which it didn't exist.
-    pub fn blocks_concerning(&self, account: AccountId, below: u64) -> impl Iterator<Item = (u64, BlockId)> + '_ {
-        let unused_until = self.heights_with_state().filter(|height| self.is_unused_at(*height, &account)).max().unwrap_or(0);
+    /// Height and id of each block below a height that the node has and that may change an account,
+    /// the highest first. Those are the blocks that have transactions or that the account has
+    /// mined, since the last kept state in which it didn't exist.
+    pub fn blocks_concerning(
+        &self,
+        account: AccountId,
+        below: u64,
+    ) -> impl Iterator<Item = (u64, BlockId)> + '_ {
+        let unused_until = self
+            .heights_with_state()
+            .filter(|height| self.is_unused_at(*height, &account))
+            .max()
+            .unwrap_or(0);
         let heights = self.first_block.max(unused_until + 1)..below.min(self.height() + 1);
 
         let no_transactions = transaction_root(&[]);
-        let entries = heights.rev().filter_map(|height| self.main.at(height)).map(|index| self.tree.get(index));
-        let concerning = entries.filter(move |entry| entry.header.tx_root != no_transactions || entry.header.miner == account);
+        let entries = heights
+            .rev()
+            .filter_map(|height| self.main.at(height))
+            .map(|index| self.tree.get(index));
+        let concerning = entries.filter(move |entry| {
+            entry.header.tx_root != no_transactions || entry.header.miner == account
+        });
         concerning.map(|entry| (entry.header.height, entry.id))
     }
 

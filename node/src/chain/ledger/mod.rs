@@ -1,7 +1,7 @@
 //! The block tree: headers, fork choice, and the order of validation.
 //!
-//! The main chain is the best validated one. Headers are added first, and their bodies follow and are validated in order. When another
-//! branch becomes better, the ledger reorganizes to it.
+//! The main chain is the best validated one. Headers are added first, and their bodies follow and
+//! are validated in order. When another branch becomes better, the ledger reorganizes to it.
 //!
 //! | File | Topic |
 //! |---|---|
@@ -30,11 +30,12 @@ mod tree;
 mod validation;
 
 use super::limits::{
-    DEFAULT_TRIES_PER_SECOND, LOCATOR_DENSE, MAX_BODIES, MAX_BODY_BYTES, MAX_LOCATOR, REQUESTED_FUTURE_MS, UNVALIDATED_HEADERS,
+    DEFAULT_TRIES_PER_SECOND, LOCATOR_DENSE, MAX_BODIES, MAX_BODY_BYTES, MAX_LOCATOR,
+    REQUESTED_FUTURE_MS, UNVALIDATED_HEADERS,
 };
 use super::{
-    AccountId, Block, BlockError, BlockId, ChainSpec, Header, HeaderError, MiningJob, SealKind, State, StoredPayments,
-    ValidationJob,
+    AccountId, Block, BlockError, BlockId, ChainSpec, Header, HeaderError, MiningJob, SealKind,
+    State, StoredPayments, ValidationJob,
 };
 use crate::shared_sort::SharedSort;
 pub use branches::Branch;
@@ -102,7 +103,16 @@ impl Stored {
     /// A chain without gaps.
     pub fn new(headers: Vec<Header>, tip: BlockId, state: State) -> Self {
         let (payments, protocols) = Default::default();
-        Self { headers, tip, state, first_block: 1, snapshot: None, payments, finalized: None, protocols }
+        Self {
+            headers,
+            tip,
+            state,
+            first_block: 1,
+            snapshot: None,
+            payments,
+            finalized: None,
+            protocols,
+        }
     }
 
     /// Removes and returns what the ledger does not use.
@@ -115,8 +125,8 @@ impl Stored {
 pub enum Need {
     /// None: all available bodies are validated, or a step is in progress.
     Nothing,
-    /// Load these bodies from the store and pass them to [`Ledger::insert_body`], or to [`Ledger::forget_body`] if they are
-    /// missing.
+    /// Load these bodies from the store and pass them to [`Ledger::insert_body`], or to
+    /// [`Ledger::forget_body`] if they are missing.
     Load(Vec<BlockId>),
     /// Run this job and pass the verdict to [`Ledger::connect`].
     Validate(ValidationJob),
@@ -143,17 +153,19 @@ pub struct Reorg {
 pub enum Connected {
     /// The tip changed.
     Tip {
-        /// Added blocks, lowest first. After a very deep reorg some may be missing, because their bodies are not in memory.
+        /// Added blocks, lowest first. After a very deep reorg some may be missing, because their
+        /// bodies are not in memory.
         connected: Vec<Arc<Block>>,
         /// Set if the main chain lost blocks.
         reorg: Option<Reorg>,
     },
-    /// The block is valid, but its branch is not better than the main chain. Or it was validated before, and the store has lost it.
+    /// The block is valid, but its branch is not better than the main chain. Or it was validated
+    /// before, and the store has lost it.
     Side(Arc<Block>),
     /// The block was validated before. Its state was needed again.
     Replayed,
-    /// The block and its descendants are invalid. For [`BlockError::BodyMismatch`] and [`BlockError::Unchecked`], only the body
-    /// was dropped.
+    /// The block and its descendants are invalid. For [`BlockError::BodyMismatch`] and
+    /// [`BlockError::Unchecked`], only the body was dropped.
     Invalid(BlockError),
     /// The verdict is not for the current job.
     Stale,
@@ -161,9 +173,10 @@ pub enum Connected {
 
 /// The block tree.
 ///
-/// Contains every valid header whose ancestors are known, except new ones that contradict a final block. The *tip* is the end of the
-/// best validated branch. Headers only determine what to download: each *branch* of unvalidated blocks that may become better is
-/// validated as its bodies arrive, the heaviest first. A branch without bodies never delays another one.
+/// Contains every valid header whose ancestors are known, except new ones that contradict a final
+/// block. The *tip* is the end of the best validated branch. Headers only determine what to
+/// download: each *branch* of unvalidated blocks that may become better is validated as its bodies
+/// arrive, the heaviest first. A branch without bodies never delays another one.
 pub struct Ledger {
     spec: Arc<ChainSpec>,
     tree: Tree,
@@ -177,15 +190,18 @@ pub struct Ledger {
     /// The last block that couldn't be undone.
     irreversible: Option<Index>,
     bodies: Bodies,
-    /// Bodies requested from the store for a validation. Those that have arrived stay in memory until then.
+    /// Bodies requested from the store for a validation. Those that have arrived stay in memory
+    /// until then.
     loads: BTreeSet<Index>,
     /// The block that is being validated.
     job: Option<Index>,
     /// The blocks that an earlier job has offered for validation in advance.
     offered: Range<Index>,
-    /// All blocks of the main chain from this height on are in memory or in the store, except for `lost` ones.
+    /// All blocks of the main chain from this height on are in memory or in the store, except for
+    /// `lost` ones.
     first_block: u64,
-    /// What `first_block` was before a jump to a snapshot, for as long as the store keeps the blocks from there on.
+    /// What `first_block` was before a jump to a snapshot, for as long as the store keeps the
+    /// blocks from there on.
     first_block_before_jump: Option<u64>,
     /// Validated blocks that the store should have, but doesn't.
     lost: BTreeSet<Index>,
@@ -211,7 +227,8 @@ impl Ledger {
         Self::with_genesis(spec, genesis, state)
     }
 
-    /// [`Ledger::new`] with the result of [`ChainSpec::genesis`], so that the ledgers of a process can share it.
+    /// [`Ledger::new`] with the result of [`ChainSpec::genesis`], so that the ledgers of a process
+    /// can share it.
     pub fn with_genesis(spec: Arc<ChainSpec>, genesis: Block, state: State) -> Self {
         let mut ledger = Self {
             tree: Tree::new(genesis.header, !spec.more_streams.is_empty()),
@@ -269,12 +286,16 @@ impl Ledger {
 
     /// The id of a header. Looking for it at its height is much faster than hashing it.
     pub(crate) fn id_of(&self, header: &Header) -> BlockId {
-        let index = self.main.at(header.height).or_else(|| self.paths.iter().next()?.at_height(&self.tree, header.height));
+        let index = self
+            .main
+            .at(header.height)
+            .or_else(|| self.paths.iter().next()?.at_height(&self.tree, header.height));
         let known = index.map(|index| self.tree.get(index)).filter(|entry| entry.header == *header);
         known.map_or_else(|| header.id(), |entry| entry.id)
     }
 
-    /// The blocks on any branch whose [short id](BlockId::short) is this number, in the order of their arrival.
+    /// The blocks on any branch whose [short id](BlockId::short) is this number, in the order of
+    /// their arrival.
     pub fn with_short_id(&self, short: u32) -> Vec<BlockId> {
         self.tree.with_short_id(short).into_iter().map(|index| self.tree.get(index).id).collect()
     }
@@ -311,7 +332,8 @@ impl Ledger {
 
     /// The last blocks of all known branches, the main chain included, the heaviest first.
     pub fn branch_tips(&self) -> Vec<Tip> {
-        let mut tips: Vec<Tip> = self.tree.leaves(&self.main).map(|index| self.tree.tip(index)).collect();
+        let mut tips: Vec<Tip> =
+            self.tree.leaves(&self.main).map(|index| self.tree.tip(index)).collect();
         tips.shared_sort_by_key(|tip| (Reverse(tip.work), tip.id));
         tips
     }
@@ -326,16 +348,20 @@ impl Ledger {
         self.tree.len()
     }
 
-    /// A locator as in Bitcoin: ids from `last` backwards, increasingly far apart, ending with genesis. Starts at the tip if
-    /// `last` is unknown.
+    /// A locator as in Bitcoin: ids from `last` backwards, increasingly far apart, ending with
+    /// genesis. Starts at the tip if `last` is unknown.
     pub fn locator(&self, last: &BlockId) -> Vec<BlockId> {
         let last = self.tree.find(last).unwrap_or(self.main.last());
 
-        // A path may have the headers of a whole chain, and finds them by height. Only the blocks below it are walked.
+        // A path may have the headers of a whole chain, and finds them by height. Only the blocks
+        // below it are walked.
         let path = self.paths.iter().find(|path| path.position(&self.tree, last).is_some());
         let below_path = path.map_or(last, |path| self.tree.get(path.first()).parent);
-        let side: Vec<Index> =
-            self.tree.back_from(below_path).take_while(|index| !self.main.contains(&self.tree, *index)).collect();
+        let side: Vec<Index> = self
+            .tree
+            .back_from(below_path)
+            .take_while(|index| !self.main.contains(&self.tree, *index))
+            .collect();
         let at = |height: u64| match self.tree.height(below_path).checked_sub(height) {
             Some(depth) => side.get(depth as usize).copied().or_else(|| self.main.at(height)),
             None => path?.at_height(&self.tree, height),
@@ -355,22 +381,31 @@ impl Ledger {
         ids
     }
 
-    /// Up to `count` headers of the main chain after the first id of `locator` that is on it, or after genesis.
+    /// Up to `count` headers of the main chain after the first id of `locator` that is on it, or
+    /// after genesis.
     pub fn headers_after(&self, locator: &[BlockId], count: usize) -> Vec<Header> {
         let known = locator.iter().filter_map(|id| self.tree.find(id));
-        let after = known.into_iter().find(|index| self.main.contains(&self.tree, *index)).unwrap_or(GENESIS);
+        let after = known
+            .into_iter()
+            .find(|index| self.main.contains(&self.tree, *index))
+            .unwrap_or(GENESIS);
         let from = self.tree.height(after) + 1;
         self.main.from(from).iter().take(count).map(|index| self.tree.get(*index).header).collect()
     }
 
-    /// Checks a header and adds it to the tree, unless it is known. A known one may be invalid: see [`Ledger::is_invalid`]. `now`
-    /// is Unix milliseconds.
+    /// Checks a header and adds it to the tree, unless it is known. A known one may be invalid: see
+    /// [`Ledger::is_invalid`]. `now` is Unix milliseconds.
     pub fn insert_header(&mut self, header: &Header, now: u64) -> Result<(), HeaderError> {
         self.insert_header_with_id(header.id(), header, now)
     }
 
     /// The same for a header whose id is known, because hashing takes most of the time.
-    pub(crate) fn insert_header_with_id(&mut self, id: BlockId, header: &Header, now: u64) -> Result<(), HeaderError> {
+    pub(crate) fn insert_header_with_id(
+        &mut self,
+        id: BlockId,
+        header: &Header,
+        now: u64,
+    ) -> Result<(), HeaderError> {
         if self.is_rival(&id, header) {
             return Err(HeaderError::Rival);
         }
@@ -383,43 +418,69 @@ impl Ledger {
         Ok(())
     }
 
-    /// Whether a header follows a known one and breaks no rule, whatever its time and the final block are.
+    /// Whether a header follows a known one and breaks no rule, whatever its time and the final
+    /// block are.
     pub(crate) fn is_sound(&self, id: &BlockId, header: &Header) -> bool {
         validation::check(&self.tree, &self.spec, id, header, u64::MAX).is_ok()
     }
 
-    /// A ledger that ends at this height of the main chain; `None` if the state there is not kept any more.
+    /// A ledger that ends at this height of the main chain; `None` if the state there is not kept
+    /// any more.
     pub fn truncated(&self, height: u64) -> Option<Self> {
         let last = self.main.at(height)?;
-        let entries = self.main.from(1).iter().take(height as usize).map(|index| self.tree.get(*index));
-        let stored = Stored::new(Vec::new(), self.tree.get(last).id, self.states.get(last)?.clone());
+        let entries =
+            self.main.from(1).iter().take(height as usize).map(|index| self.tree.get(*index));
+        let stored =
+            Stored::new(Vec::new(), self.tree.get(last).id, self.states.get(last)?.clone());
         let genesis = Block::clone(self.bodies.get(GENESIS)?);
-        let ledger = Self::with_genesis(Arc::clone(&self.spec), genesis, self.states.get(GENESIS)?.clone());
+        let ledger =
+            Self::with_genesis(Arc::clone(&self.spec), genesis, self.states.get(GENESIS)?.clone());
         ledger.with_headers(entries.map(|entry| (entry.id, entry.header)), &stored).ok()
     }
 
-    /// The input for building the next block of the first stream at once, without transactions. The block's time is chosen so that the
-    /// difficulty stays near `usual`, however many follow each other. `now` is Unix milliseconds.
+    /// The input for building the next block of the first stream at once, without transactions. The
+    /// block's time is chosen so that the difficulty stays near `usual`, however many follow each
+    /// other. `now` is Unix milliseconds.
     pub fn requested_mining_job(&self, miner: AccountId, usual: u64, now: u64) -> MiningJob {
         Self::job_at(self.mining_job(miner), self.requests().next_time(usual, now), now)
     }
 
-    /// The same on any block whose state is kept, near the initial difficulty. Without proof of work, the miner waits for its turn.
-    pub(crate) fn requested_mining_job_on(&self, parent: &BlockId, miner: AccountId, now: u64) -> Option<MiningJob> {
+    /// The same on any block whose state is kept, near the initial difficulty. Without proof of
+    /// work, the miner waits for its turn.
+    pub(crate) fn requested_mining_job_on(
+        &self,
+        parent: &BlockId,
+        miner: AccountId,
+        now: u64,
+    ) -> Option<MiningJob> {
         let parent = self.tree.find(parent)?;
         let job = self.job_on(parent, self.states.get(parent)?, miner);
-        let time = Requests::new(&self.tree, &self.spec, parent).next_time(self.spec.initial_difficulty, now);
+        let time = Requests::new(&self.tree, &self.spec, parent)
+            .next_time(self.spec.initial_difficulty, now);
         Some(if self.spec.seal == SealKind::Work { Self::job_at(job, time, now) } else { job })
     }
 
-    /// How many such blocks, up to `count`, can follow each other at once before the difficulty exceeds `highest`.
-    pub fn requests_without_exceeding(&self, highest: u64, usual: u64, now: u64, count: u32) -> u32 {
+    /// How many such blocks, up to `count`, can follow each other at once before the difficulty
+    /// exceeds `highest`.
+    pub fn requests_without_exceeding(
+        &self,
+        highest: u64,
+        usual: u64,
+        now: u64,
+        count: u32,
+    ) -> u32 {
         self.requests().without_exceeding(highest, usual, now, count)
     }
 
     /// The difficulty of the next block of the first stream.
     pub fn difficulty(&self) -> u64 {
-        validation::next_difficulty(&self.tree, &self.spec, self.main.last(), 0, &self.spec.first_stream())
+        validation::next_difficulty(
+            &self.tree,
+            &self.spec,
+            self.main.last(),
+            0,
+            &self.spec.first_stream(),
+        )
     }
 
     /// The earliest valid time of the next block, in Unix milliseconds.
@@ -431,10 +492,16 @@ impl Ledger {
         Requests::new(&self.tree, &self.spec, self.main.last())
     }
 
-    /// The same with a time that lowers the difficulty: `block_times` after the last block, which may be dated ahead.
+    /// The same with a time that lowers the difficulty: `block_times` after the last block, which
+    /// may be dated ahead.
     pub fn lowering_mining_job(&self, miner: AccountId, now: u64, block_times: u64) -> MiningJob {
-        let time = self.tip().time.saturating_add(self.spec.block_time_ms.saturating_mul(block_times));
-        Self::job_at(self.mining_job(miner), time.clamp(now, now.saturating_add(REQUESTED_FUTURE_MS)), now)
+        let time =
+            self.tip().time.saturating_add(self.spec.block_time_ms.saturating_mul(block_times));
+        Self::job_at(
+            self.mining_job(miner),
+            time.clamp(now, now.saturating_add(REQUESTED_FUTURE_MS)),
+            now,
+        )
     }
 
     /// Limits a job to the first stream, and gives its block this time.
@@ -459,7 +526,9 @@ impl Ledger {
             difficulties: self
                 .spec
                 .streams()
-                .map(|(number, stream)| validation::next_difficulty(&self.tree, &self.spec, tip, number, &stream))
+                .map(|(number, stream)| {
+                    validation::next_difficulty(&self.tree, &self.spec, tip, number, &stream)
+                })
                 .collect(),
             earliest_time: self.tree.median_time(tip).saturating_add(1),
             miner,

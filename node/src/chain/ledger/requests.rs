@@ -2,11 +2,14 @@
 
 use super::tree::{GENESIS, Index, Tree, median};
 use super::validation::next_difficulty;
-use crate::chain::limits::{MAX_SOLVE_BLOCK_TIMES, MEDIAN_SPAN, REQUESTED_FUTURE_MS, REQUESTED_STEP_PERCENT};
+use crate::chain::limits::{
+    MAX_SOLVE_BLOCK_TIMES, MEDIAN_SPAN, REQUESTED_FUTURE_MS, REQUESTED_STEP_PERCENT,
+};
 use crate::chain::{ChainSpec, SealKind, seal};
 use std::collections::VecDeque;
 
-/// At most this many of the last [`MEDIAN_SPAN`] blocks may be dated ahead, or the median follows them.
+/// At most this many of the last [`MEDIAN_SPAN`] blocks may be dated ahead, or the median follows
+/// them.
 const RUN: usize = MEDIAN_SPAN / 2;
 /// Longest distance between them, in milliseconds.
 const LONGEST_STEP: u64 = REQUESTED_FUTURE_MS / RUN as u64;
@@ -29,52 +32,71 @@ impl<'a> Requests<'a> {
         Self {
             spec,
             height: tree.height(tip),
-            times: tree.back_from(tip).take(MEDIAN_SPAN).map(|index| tree.get(index).header.time).collect(),
+            times: tree
+                .back_from(tip)
+                .take(MEDIAN_SPAN)
+                .map(|index| tree.get(index).header.time)
+                .collect(),
             last: (last != GENESIS).then(|| tree.get(last).header.time),
             difficulty: next_difficulty(tree, spec, tip, 0, &spec.first_stream()),
         }
     }
 
-    /// How many blocks in a row, up to `count`, leave the difficulty at or below `highest` once a regular block follows. `usual` and
-    /// `now` are as in [`Self::next_time`].
-    pub(super) fn without_exceeding(mut self, highest: u64, usual: u64, now: u64, count: u32) -> u32 {
+    /// How many blocks in a row, up to `count`, leave the difficulty at or below `highest` once a
+    /// regular block follows. `usual` and `now` are as in [`Self::next_time`].
+    pub(super) fn without_exceeding(
+        mut self,
+        highest: u64,
+        usual: u64,
+        now: u64,
+        count: u32,
+    ) -> u32 {
         if !self.can_choose_times() || self.step() <= LONGEST_STEP {
             return count;
         }
         let fits = |_: &u32| {
-            let time = self.next_time(usual, now).max(median(self.times.iter().copied()).saturating_add(1));
+            let time = self
+                .next_time(usual, now)
+                .max(median(self.times.iter().copied()).saturating_add(1));
             if let Some(last) = self.last.replace(time) {
-                self.difficulty = seal::next_difficulty(self.difficulty, time, last, self.spec.block_time_ms);
+                self.difficulty =
+                    seal::next_difficulty(self.difficulty, time, last, self.spec.block_time_ms);
             }
             self.height = self.height.saturating_add(1);
             self.times.push_front(time);
             self.times.truncate(MEDIAN_SPAN);
             // The regular block is not dated ahead.
             let regular = now.saturating_add(self.spec.block_time_ms);
-            seal::next_difficulty(self.difficulty, regular, time, self.spec.block_time_ms) <= highest
+            seal::next_difficulty(self.difficulty, regular, time, self.spec.block_time_ms)
+                <= highest
         };
         (0..count).take_while(fits).count() as u32
     }
 
-    /// Distance between blocks that are dated ahead, so that the difficulty remains. If it is too long, each block on request raises it.
+    /// Distance between blocks that are dated ahead, so that the difficulty remains. If it is too
+    /// long, each block on request raises it.
     fn step(&self) -> u64 {
         self.spec.block_time_ms.saturating_mul(REQUESTED_STEP_PERCENT) / 100
     }
 
-    /// Whether the times of blocks change the difficulty, and their miner can choose them. Miners that wait for their turn do so after
-    /// the time of the last block.
+    /// Whether the times of blocks change the difficulty, and their miner can choose them. Miners
+    /// that wait for their turn do so after the time of the last block.
     fn can_choose_times(&self) -> bool {
-        !self.spec.constant_difficulty && self.spec.streams().all(|(_, stream)| stream.seal == SealKind::Work)
+        !self.spec.constant_difficulty
+            && self.spec.streams().all(|(_, stream)| stream.seal == SealKind::Work)
     }
 
-    /// The time of the next block, so that the difficulty stays near `usual`. `now` is Unix milliseconds, as the result.
+    /// The time of the next block, so that the difficulty stays near `usual`. `now` is Unix
+    /// milliseconds, as the result.
     ///
-    /// The difficulty follows the intervals between blocks, so many blocks at once would raise it. But it counts a step back of any
-    /// length as [`MAX_SOLVE_BLOCK_TIMES`]. So some blocks are dated further and further ahead, and then others now until the difficulty
-    /// is back. Most are dated now, which leaves the median where it is. With block times over 5 s, the limit for future times leaves no
-    /// room for that.
+    /// The difficulty follows the intervals between blocks, so many blocks at once would raise it.
+    /// But it counts a step back of any length as [`MAX_SOLVE_BLOCK_TIMES`]. So some blocks are
+    /// dated further and further ahead, and then others now until the difficulty is back. Most are
+    /// dated now, which leaves the median where it is. With block times over 5 s, the limit for
+    /// future times leaves no room for that.
     ///
-    /// After the chain has stalled, because its difficulty is too high, the steps are longer and lower it.
+    /// After the chain has stalled, because its difficulty is too high, the steps are longer and
+    /// lower it.
     pub(super) fn next_time(&self, usual: u64, now: u64) -> u64 {
         // In a shorter chain, blocks that are dated ahead would move the median.
         if !self.can_choose_times() || self.height < MEDIAN_SPAN as u64 / 2 {
@@ -82,8 +104,9 @@ impl<'a> Requests<'a> {
         }
         let after = |block_times: u64| self.spec.block_time_ms.saturating_mul(block_times);
         let times = || self.times.iter().take(MEDIAN_SPAN - 1);
-        let has_gap =
-            times().zip(times().skip(1)).any(|(time, before)| *time >= before.saturating_add(after(MAX_SOLVE_BLOCK_TIMES - 1)));
+        let has_gap = times()
+            .zip(times().skip(1))
+            .any(|(time, before)| *time >= before.saturating_add(after(MAX_SOLVE_BLOCK_TIMES - 1)));
         let last = self.last.unwrap_or(self.spec.genesis_time);
         let next = last.saturating_add(after(MAX_SOLVE_BLOCK_TIMES));
         let is_too_high = self.difficulty > self.spec.initial_difficulty;
@@ -91,10 +114,14 @@ impl<'a> Requests<'a> {
             return next;
         }
         let is_ahead = |time: u64| time > now.saturating_add(after(1));
-        // A run of blocks ahead begins only if it fits as a whole: each step back raises the difficulty.
+        // A run of blocks ahead begins only if it fits as a whole: each step back raises the
+        // difficulty.
         let ahead_in = |span| times().take(span).filter(|time| is_ahead(**time)).count();
-        let fits = |length| (0..length).all(|position| ahead_in(MEDIAN_SPAN - 1 - position) + position < RUN);
-        if !fits(if is_ahead(last) { 1 } else { RUN }) || !is_ahead(last) && self.difficulty < usual {
+        let fits = |length| {
+            (0..length).all(|position| ahead_in(MEDIAN_SPAN - 1 - position) + position < RUN)
+        };
+        if !fits(if is_ahead(last) { 1 } else { RUN }) || !is_ahead(last) && self.difficulty < usual
+        {
             return now;
         }
         let was_stalled = is_too_high && has_gap;
@@ -103,6 +130,8 @@ impl<'a> Requests<'a> {
         }
         let lowers = was_stalled || self.difficulty > usual.saturating_add(usual / 8);
         let step = if lowers { after(MAX_SOLVE_BLOCK_TIMES) } else { self.step() };
-        last.max(now).saturating_add(step.min(LONGEST_STEP)).min(now.saturating_add(REQUESTED_FUTURE_MS))
+        last.max(now)
+            .saturating_add(step.min(LONGEST_STEP))
+            .min(now.saturating_add(REQUESTED_FUTURE_MS))
     }
 }

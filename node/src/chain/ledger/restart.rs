@@ -1,7 +1,8 @@
 //! Continues from what a store holds.
 //!
-//! A ledger that was restored has the stored headers, and the states of genesis, tip and snapshot. It takes only the main chain for
-//! validated. A simulation gets the same ledger by reopening the one that it had, which saves reading and hashing all headers.
+//! A ledger that was restored has the stored headers, and the states of genesis, tip and snapshot.
+//! It takes only the main chain for validated. A simulation gets the same ledger by reopening the
+//! one that it had, which saves reading and hashing all headers.
 
 use super::branches::Paths;
 use super::fork_choice::ForkChoice;
@@ -13,10 +14,12 @@ use crate::chain::{Block, BlockId, ChainSpec, Header, RestoreError};
 use std::sync::Arc;
 
 impl Ledger {
-    /// Restores a ledger from a store. The ancestors of the tip were validated, or a snapshot made that unnecessary.
+    /// Restores a ledger from a store. The ancestors of the tip were validated, or a snapshot made
+    /// that unnecessary.
     ///
-    /// Checks that the headers form a tree and the states belong to their blocks, but not the rules for headers. Only the states of
-    /// genesis, tip and snapshot are available, so a deeper reorg shortly afterwards begins by undoing blocks.
+    /// Checks that the headers form a tree and the states belong to their blocks, but not the rules
+    /// for headers. Only the states of genesis, tip and snapshot are available, so a deeper reorg
+    /// shortly afterwards begins by undoing blocks.
     pub fn restore(spec: Arc<ChainSpec>, stored: Stored) -> Result<Self, RestoreError> {
         Self::new(spec).with_stored(stored)
     }
@@ -67,7 +70,8 @@ impl Ledger {
             ledger.tree.update(*index, |entry| entry.validated = true);
         }
 
-        // A side branch that has lost its first blocks to pruning is forgotten as a whole, because no header may outlast its parent.
+        // A side branch that has lost its first blocks to pruning is forgotten as a whole, because
+        // no header may outlast its parent.
         for index in ledger.tree.beside(&ledger.main) {
             let parent = ledger.tree.get(ledger.tree.get(index).parent);
             if !parent.validated && !parent.stored {
@@ -77,9 +81,11 @@ impl Ledger {
         Ok(ledger.resume(stored))
     }
 
-    /// Forgets all that the store does not have, with the same result as [`Ledger::restore`]. It does not read `stored.headers`.
+    /// Forgets all that the store does not have, with the same result as [`Ledger::restore`]. It
+    /// does not read `stored.headers`.
     ///
-    /// All validated blocks must be in the store. Returns `None` if the store has another tip, or lacks old blocks.
+    /// All validated blocks must be in the store. Returns `None` if the store has another tip, or
+    /// lacks old blocks.
     pub(crate) fn reopen(mut self, stored: &Stored) -> Option<Self> {
         if stored.tip != self.tip().id || stored.first_block > 1 || self.first_block() > 1 {
             return None;
@@ -93,7 +99,9 @@ impl Ledger {
             return None;
         }
         for index in self.tree.beside(&self.main) {
-            self.tree.update(index, |entry| (entry.validated, entry.invalid, entry.is_rival) = (false, false, false));
+            self.tree.update(index, |entry| {
+                (entry.validated, entry.invalid, entry.is_rival) = (false, false, false)
+            });
         }
         self.states = States::new(self.states.get(GENESIS)?.clone());
         Some(self.resume(stored))
@@ -114,20 +122,25 @@ impl Ledger {
         stored.finalized.into_iter().for_each(|id| self.restore_final(id));
         // Stored blocks of other branches may still become part of a better chain.
         let threshold = self.threshold();
-        for index in self.tree.beside(&self.main).into_iter().filter(|index| self.tree.get(*index).stored) {
+        for index in
+            self.tree.beside(&self.main).into_iter().filter(|index| self.tree.get(*index).stored)
+        {
             self.paths.add(&self.tree, index, &threshold);
         }
         self
     }
 
-    /// Takes the last blocks of the main chain into memory, as far as `read` finds them intact in the store.
+    /// Takes the last blocks of the main chain into memory, as far as `read` finds them intact in
+    /// the store.
     pub(crate) fn read_last_bodies(&mut self, read: impl Fn(&BlockId) -> Option<Arc<Block>>) {
         let tip = self.tip().height;
         for height in tip.saturating_sub(BODIES_AT_START) + 1..=tip {
             let Some(index) = self.main.at(height) else { continue };
             let entry = self.tree.get(index);
             let block = (entry.stored && !entry.in_memory).then(|| read(&entry.id)).flatten();
-            if let Some(block) = block.filter(|block| block.header == entry.header && block.body_matches()) {
+            if let Some(block) =
+                block.filter(|block| block.header == entry.header && block.body_matches())
+            {
                 self.keep_body(index, block);
             }
         }
@@ -135,7 +148,8 @@ impl Ledger {
     }
 }
 
-/// Yields headers in their order and frees their memory on the way, so that a long chain is never in memory twice.
+/// Yields headers in their order and frees their memory on the way, so that a long chain is never
+/// in memory twice.
 fn drain_and_shrink(mut headers: Vec<Header>) -> impl Iterator<Item = Header> {
     headers.reverse();
     let step = headers.len() / 32;

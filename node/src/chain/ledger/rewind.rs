@@ -1,8 +1,9 @@
 //! Finds the state at a fork by undoing blocks of the main chain.
 //!
-//! A reorg needs the state at its fork, and usually replays a few blocks from a checkpoint below it. After a restart, the only checkpoint
-//! may be genesis, and a pruned node lacks the blocks above that. So the ledger goes back from a later state instead, whenever that is
-//! shorter or the only way.
+//! A reorg needs the state at its fork, and usually replays a few blocks from a checkpoint below
+//! it. After a restart, the only checkpoint may be genesis, and a pruned node lacks the blocks
+//! above that. So the ledger goes back from a later state instead, whenever that is shorter or the
+//! only way.
 
 use super::tree::Index;
 use super::{Ledger, Need};
@@ -10,8 +11,8 @@ use crate::chain::limits::LOAD_BATCH;
 use crate::chain::undo::state_before;
 
 impl Ledger {
-    /// Undoes blocks down to the place where the branch of `last` leaves the main chain. Returns the step that this waits for, or `None`
-    /// if the rest is a replay.
+    /// Undoes blocks down to the place where the branch of `last` leaves the main chain. Returns
+    /// the step that this waits for, or `None` if the rest is a replay.
     pub(super) fn rewind_for(&mut self, last: Index) -> Option<Need> {
         let fork = self.fork_without_state(last)?;
         let mut height = self.start_of_rewind(fork)?;
@@ -31,10 +32,14 @@ impl Ledger {
         None
     }
 
-    /// The height of the last block of the main chain up to `last`, unless a state is kept from there on.
+    /// The height of the last block of the main chain up to `last`, unless a state is kept from
+    /// there on.
     fn fork_without_state(&self, last: Index) -> Option<u64> {
-        let mut without_state = self.tree.back_from(last).take_while(|index| self.states.get(*index).is_none());
-        without_state.find(|index| self.main.contains(&self.tree, *index)).map(|index| self.tree.height(index))
+        let mut without_state =
+            self.tree.back_from(last).take_while(|index| self.states.get(*index).is_none());
+        without_state
+            .find(|index| self.main.contains(&self.tree, *index))
+            .map(|index| self.tree.height(index))
     }
 
     /// The height of the nearest state above a fork, unless a replay from below is the better way.
@@ -49,15 +54,25 @@ impl Ledger {
 
     /// The heights of the main chain whose states are kept, in no order.
     pub(super) fn heights_with_state(&self) -> impl Iterator<Item = u64> {
-        self.states.indexes().filter(|index| self.main.contains(&self.tree, *index)).map(|index| self.tree.height(index))
+        self.states
+            .indexes()
+            .filter(|index| self.main.contains(&self.tree, *index))
+            .map(|index| self.tree.height(index))
     }
 
-    /// Adds the state before a block whose body is in memory, and whose own state is kept. Returns whether that was possible.
+    /// Adds the state before a block whose body is in memory, and whose own state is kept. Returns
+    /// whether that was possible.
     fn undo(&mut self, index: Index) -> bool {
         self.loads.remove(&index);
-        let (Some(block), Some(after)) = (self.bodies.get(index), self.states.get(index)) else { return false };
+        let (Some(block), Some(after)) = (self.bodies.get(index), self.states.get(index)) else {
+            return false;
+        };
         let parent = self.tree.get(index).parent;
-        let Some(state) = state_before(&self.spec, block, after, self.tree.get(parent).header.state_root) else { return false };
+        let Some(state) =
+            state_before(&self.spec, block, after, self.tree.get(parent).header.state_root)
+        else {
+            return false;
+        };
 
         self.states.insert(parent, state, block.transactions.len());
         self.states.prune(&self.tree, &self.main);

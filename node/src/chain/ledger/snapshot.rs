@@ -1,10 +1,11 @@
-//! Offers states of recent blocks to peers, starts from a downloaded one, and tracks older blocks that are missing.
+//! Offers states of recent blocks to peers, starts from a downloaded one, and tracks older blocks
+//! that are missing.
 
 use super::tree::{Chain, GENESIS, Index, Tree};
 use super::{Ledger, Reorg, Replay, Tip};
 use crate::chain::limits::{
-    CHECKPOINTS_PER_OCTAVE, RECENT_STATES, RECENT_TRANSACTIONS, SNAPSHOT_DEPTH, SNAPSHOT_HEADERS, SNAPSHOT_INTERVAL, SNAPSHOTS,
-    UNVALIDATED_HEADERS,
+    CHECKPOINTS_PER_OCTAVE, RECENT_STATES, RECENT_TRANSACTIONS, SNAPSHOT_DEPTH, SNAPSHOT_HEADERS,
+    SNAPSHOT_INTERVAL, SNAPSHOTS, UNVALIDATED_HEADERS,
 };
 use crate::chain::{BlockId, Header, State};
 use crate::small_map::SmallMap;
@@ -34,27 +35,36 @@ impl Ledger {
         Some((self.tree.tip(index), self.states.get(index)?))
     }
 
-    /// The block whose snapshot a node should start from: the newest on the best branch, unless that would skip a block that is
-    /// to become final.
+    /// The block whose snapshot a node should start from: the newest on the best branch, unless
+    /// that would skip a block that is to become final.
     pub fn snapshot_to_download(&self) -> Option<Tip> {
         let best = self.best_header();
         let height = snapshot_height(best.height)?;
-        let index = self.tree.back_from(self.tree.find(&best.id)?).find(|index| self.tree.height(*index) == height)?;
+        let index = self
+            .tree
+            .back_from(self.tree.find(&best.id)?)
+            .find(|index| self.tree.height(*index) == height)?;
         self.may_start_from(index).then(|| self.tree.tip(index))
     }
 
-    /// The block may have less work than the tip if it leads to a better one. Otherwise a node that can't undo its own branch would have
-    /// to wait for the next snapshot.
+    /// The block may have less work than the tip if it leads to a better one. Otherwise a node that
+    /// can't undo its own branch would have to wait for the next snapshot.
     fn may_start_from(&self, index: Index) -> bool {
         let is_better = |index| self.is_better(index, self.main.last());
-        let leads_to_better = self.paths.iter().any(|path| path.position(&self.tree, index).is_some() && is_better(path.last()));
+        let leads_to_better = self
+            .paths
+            .iter()
+            .any(|path| path.position(&self.tree, index).is_some() && is_better(path.last()));
         (is_better(index) || leads_to_better) && !self.skips_wanted(index)
     }
 
-    /// Raises the limit of headers while the node looks for a snapshot, which needs the headers of the whole chain.
+    /// Raises the limit of headers while the node looks for a snapshot, which needs the headers of
+    /// the whole chain.
     pub fn set_snapshot_search(&mut self, active: bool) {
-        // If no snapshot was found, the headers that have arrived stay, and their blocks are downloaded.
-        self.exempt_height = if active { u64::MAX } else { self.exempt_height.min(self.best_header().height) };
+        // If no snapshot was found, the headers that have arrived stay, and their blocks are
+        // downloaded.
+        self.exempt_height =
+            if active { u64::MAX } else { self.exempt_height.min(self.best_header().height) };
         self.header_limit = if active { SNAPSHOT_HEADERS } else { UNVALIDATED_HEADERS };
     }
 
@@ -63,23 +73,27 @@ impl Ledger {
         self.header_limit + self.exempt_headers()
     }
 
-    /// The best branch may have any length while the node looks for a snapshot. That gives an attacker nothing new: whoever can make up
-    /// the heaviest chain of headers can make empty blocks for them, and a node that validates those keeps their headers too.
+    /// The best branch may have any length while the node looks for a snapshot. That gives an
+    /// attacker nothing new: whoever can make up the heaviest chain of headers can make empty
+    /// blocks for them, and a node that validates those keeps their headers too.
     pub(super) fn exempt_headers(&self) -> usize {
         self.best_branch().map_or(0, |branch| branch.len_up_to(self.exempt_height))
     }
 
-    /// Continues from a downloaded state. Its block becomes the tip without a validation of the blocks before it, which can be
-    /// [downloaded later](Ledger::missing_history): the store removes those that it has. Returns false if the state does not belong
-    /// to the block, if the block's branch is not better than the main chain, or if that would skip a block that is to become final.
+    /// Continues from a downloaded state. Its block becomes the tip without a validation of the
+    /// blocks before it, which can be [downloaded later](Ledger::missing_history): the store
+    /// removes those that it has. Returns false if the state does not belong to the block, if the
+    /// block's branch is not better than the main chain, or if that would skip a block that is to
+    /// become final.
     pub fn start_from(&mut self, id: &BlockId, state: State) -> bool {
         let has_jumped = self.jump_to(id, state).is_some();
         self.finish_jump();
         has_jumped
     }
 
-    /// [`Ledger::start_from`], except that the store keeps its blocks until [`Ledger::finish_jump`], so that those of a dropped branch
-    /// can still be read. If the node stops before that, it treats the skipped blocks as lost, and fetches them.
+    /// [`Ledger::start_from`], except that the store keeps its blocks until
+    /// [`Ledger::finish_jump`], so that those of a dropped branch can still be read. If the node
+    /// stops before that, it treats the skipped blocks as lost, and fetches them.
     pub(crate) fn jump_to(&mut self, id: &BlockId, state: State) -> Option<Jump> {
         let index = self.tree.find(id)?;
         let entry = self.tree.get(index);
@@ -89,7 +103,13 @@ impl Ledger {
 
         let height = entry.header.height;
         let (fork, removed) = self.main.set_last(&self.tree, index);
-        let skipped: Vec<Index> = self.main.from(1).iter().copied().filter(|index| !self.tree.get(*index).validated).collect();
+        let skipped: Vec<Index> = self
+            .main
+            .from(1)
+            .iter()
+            .copied()
+            .filter(|index| !self.tree.get(*index).validated)
+            .collect();
         for index in skipped {
             self.tree.update(index, |entry| entry.validated = true);
             self.paths.validated(index);
@@ -108,7 +128,8 @@ impl Ledger {
     /// Lets the store remove the blocks from before a [jump](Ledger::jump_to), if there was one.
     pub(crate) fn finish_jump(&mut self) {
         if self.first_block_before_jump.take().is_some() {
-            // The store also removes the old blocks that have arrived since the jump, unless they have lowered the first one.
+            // The store also removes the old blocks that have arrived since the jump, unless they
+            // have lowered the first one.
             self.forget_blocks(1..self.first_block);
         }
     }
@@ -123,28 +144,36 @@ impl Ledger {
         self.holes().next().map_or(self.first_block, |height| height + 1)
     }
 
-    /// The height from which the store keeps the main chain. Unlike [`Ledger::first_block`], it doesn't rise when a block is lost.
+    /// The height from which the store keeps the main chain. Unlike [`Ledger::first_block`], it
+    /// doesn't rise when a block is lost.
     pub(crate) fn first_kept_block(&self) -> u64 {
         self.first_block
     }
 
     /// The heights of the main chain's blocks that the store has lost, the highest first.
     fn holes(&self) -> impl Iterator<Item = u64> + '_ {
-        let on_main = self.lost.iter().rev().filter(|index| self.main.contains(&self.tree, **index));
-        on_main.map(|index| self.tree.height(*index)).take_while(|height| *height >= self.first_block)
+        let on_main =
+            self.lost.iter().rev().filter(|index| self.main.contains(&self.tree, **index));
+        on_main
+            .map(|index| self.tree.height(*index))
+            .take_while(|height| *height >= self.first_block)
     }
 
-    /// Id and height of up to `count` blocks before the [first one](Ledger::first_block), the highest first, whose bodies are
-    /// missing.
+    /// Id and height of up to `count` blocks before the [first one](Ledger::first_block), the
+    /// highest first, whose bodies are missing.
     pub fn missing_history(&self, count: usize) -> impl Iterator<Item = (BlockId, u64)> + '_ {
         let heights = self.holes().chain((1..self.first_block).rev()).take(count);
-        let entries = heights.filter_map(|height| self.main.at(height)).map(|index| self.tree.get(index));
+        let entries =
+            heights.filter_map(|height| self.main.at(height)).map(|index| self.tree.get(index));
         entries.filter(|entry| !entry.has_body()).map(|entry| (entry.id, entry.header.height))
     }
 
     /// The headers of blocks before the [first one](Ledger::first_block), lowest first.
     pub fn headers_before_first(&self) -> Vec<Header> {
-        (1..self.first_block).filter_map(|height| self.main.at(height)).map(|index| self.tree.get(index).header).collect()
+        (1..self.first_block)
+            .filter_map(|height| self.main.at(height))
+            .map(|index| self.tree.get(index).header)
+            .collect()
     }
 
     /// Lowers [`Ledger::first_block`] after blocks were stored.
@@ -156,17 +185,19 @@ impl Ledger {
         }
     }
 
-    /// Forgets the bodies of all but the last `keep` blocks of the main chain. The store removes them too.
+    /// Forgets the bodies of all but the last `keep` blocks of the main chain. The store removes
+    /// them too.
     ///
-    /// The blocks after the last two snapshots remain, because a peer that starts from one needs them: the newest may have appeared
-    /// during its download. Before the first snapshot a peer needs all blocks, so they remain too, unless `keep` is less than the
-    /// depth of a snapshot.
+    /// The blocks after the last two snapshots remain, because a peer that starts from one needs
+    /// them: the newest may have appeared during its download. Before the first snapshot a peer
+    /// needs all blocks, so they remain too, unless `keep` is less than the depth of a snapshot.
     pub fn prune_history(&mut self, keep: u64) {
         let newest_snapshot = snapshot_height(self.main.height()).unwrap_or(0);
         if newest_snapshot == 0 && keep >= SNAPSHOT_DEPTH {
             return;
         }
-        let older_snapshot = newest_snapshot.saturating_sub(SNAPSHOT_INTERVAL).max(SNAPSHOT_INTERVAL);
+        let older_snapshot =
+            newest_snapshot.saturating_sub(SNAPSHOT_INTERVAL).max(SNAPSHOT_INTERVAL);
         let first = (self.main.height() + 1).saturating_sub(keep).clamp(1, older_snapshot + 1);
         self.forget_blocks(self.first_block..first);
         self.first_block = self.first_block.max(first);
@@ -183,9 +214,11 @@ impl Ledger {
     }
 }
 
-/// States that are kept: those of recent blocks, checkpoints of the main chain with increasing distances, and snapshots for peers.
+/// States that are kept: those of recent blocks, checkpoints of the main chain with increasing
+/// distances, and snapshots for peers.
 ///
-/// A reorg replays blocks from the nearest state below the fork. States share unchanged accounts, so each takes memory for its changes only.
+/// A reorg replays blocks from the nearest state below the fork. States share unchanged accounts,
+/// so each takes memory for its changes only.
 pub(super) struct States {
     entries: SmallMap<Index, CachedState>,
     inserted: u64,
@@ -227,7 +260,10 @@ impl States {
     pub(super) fn insert(&mut self, index: Index, state: State, transactions: usize) {
         self.inserted += 1;
         self.transactions += transactions as u64;
-        self.entries.insert(index, CachedState { state, number: self.inserted, transactions: self.transactions });
+        self.entries.insert(
+            index,
+            CachedState { state, number: self.inserted, transactions: self.transactions },
+        );
     }
 
     /// Drops states that are not recent, checkpoints or snapshots.
@@ -239,14 +275,20 @@ impl States {
             return;
         }
         (self.pruned, self.pruned_transactions) = (self.inserted, self.transactions);
-        let (inserted, transactions, height_of_tip) = (self.inserted, self.transactions, main.height());
+        let (inserted, transactions, height_of_tip) =
+            (self.inserted, self.transactions, main.height());
         self.entries.retain(|index, entry| {
             let few_transactions_since = transactions - entry.transactions < RECENT_TRANSACTIONS;
             if few_transactions_since && inserted - entry.number < RECENT_STATES {
                 return true;
             }
-            let (height, per_octave) = (tree.height(*index), if few_transactions_since { CHECKPOINTS_PER_OCTAVE } else { 1 });
-            let is_kept = |distance| is_checkpoint(height, distance, per_octave) || is_snapshot(height, distance);
+            let (height, per_octave) = (
+                tree.height(*index),
+                if few_transactions_since { CHECKPOINTS_PER_OCTAVE } else { 1 },
+            );
+            let is_kept = |distance| {
+                is_checkpoint(height, distance, per_octave) || is_snapshot(height, distance)
+            };
             main.contains(tree, *index) && is_kept(height_of_tip - height)
         });
     }
@@ -259,13 +301,14 @@ impl States {
 
 /// Whether the state at this height is or will be a snapshot when the tip is `distance` above it.
 fn is_snapshot(height: u64, distance: u64) -> bool {
-    height.is_multiple_of(SNAPSHOT_INTERVAL) && distance < SNAPSHOT_DEPTH + SNAPSHOTS * SNAPSHOT_INTERVAL
+    height.is_multiple_of(SNAPSHOT_INTERVAL)
+        && distance < SNAPSHOT_DEPTH + SNAPSHOTS * SNAPSHOT_INTERVAL
 }
 
 /// Whether the state at this height is a checkpoint when the tip is `distance` above it.
 ///
-/// The spacing doubles with the distance, so a height that is no checkpoint any more never becomes one again. Genesis and the tip
-/// always are.
+/// The spacing doubles with the distance, so a height that is no checkpoint any more never becomes
+/// one again. Genesis and the tip always are.
 fn is_checkpoint(height: u64, distance: u64, per_octave: u64) -> bool {
     // The largest power of two up to the distance.
     let octave = 1u64 << distance.max(1).ilog2();

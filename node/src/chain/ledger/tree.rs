@@ -1,7 +1,8 @@
 //! The tree of headers, and the main chain by height.
 //!
-//! A node keeps every header for as long as it runs, so each byte here is memory that grows with the chain. The headers lie side by
-//! side in one vector, and whatever is quick to compute from them isn't stored.
+//! A node keeps every header for as long as it runs, so each byte here is memory that grows with
+//! the chain. The headers lie side by side in one vector, and whatever is quick to compute from
+//! them isn't stored.
 
 use crate::chain::ids::significant_number;
 use crate::chain::limits::{MAX_STREAMS, MEDIAN_SPAN};
@@ -11,12 +12,14 @@ use hashbrown::HashTable;
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
-/// Identifies a header in the tree. Indexes ascend in the order of arrival, parents first, and are never reused.
+/// Identifies a header in the tree. Indexes ascend in the order of arrival, parents first, and are
+/// never reused.
 pub(super) type Index = usize;
 
 pub(super) const GENESIS: Index = 0;
 
-/// Number of recent headers that a lookup compares before it searches the table of all ids. Most lookups are for one of them.
+/// Number of recent headers that a lookup compares before it searches the table of all ids. Most
+/// lookups are for one of them.
 const NEWEST: usize = 3;
 
 /// A header and the state of its block.
@@ -56,18 +59,20 @@ impl TreeNode {
 /// All known headers.
 #[derive(Default)]
 pub(super) struct Tree {
-    /// Sorted by index. The position of a header is its index, less the number of pruned headers before it.
+    /// Sorted by index. The position of a header is its index, less the number of pruned headers
+    /// before it.
     entries: Vec<TreeNode>,
     /// The index of each entry.
     indexes: Vec<Index>,
-    /// For each entry, the last block of each stream up to and including it; genesis if there is none. A chain with a single stream
-    /// doesn't need it.
+    /// For each entry, the last block of each stream up to and including it; genesis if there is
+    /// none. A chain with a single stream doesn't need it.
     last_of_streams: Option<Vec<[Index; MAX_STREAMS]>>,
-    /// Finds an index by the [short form](BlockId::short) of its id, which is what users type. Nothing depends on its order.
+    /// Finds an index by the [short form](BlockId::short) of its id, which is what users type.
+    /// Nothing depends on its order.
     by_id: HashTable<Index>,
     next: Index,
-    /// Blocks that are neither validated nor stored. Their number is limited by [`Tree::prune`], since peers can add any number
-    /// of them.
+    /// Blocks that are neither validated nor stored. Their number is limited by [`Tree::prune`],
+    /// since peers can add any number of them.
     unvalidated: BTreeSet<Index>,
     /// Blocks whose bodies are neither in memory nor in the store.
     without_body: BTreeSet<Index>,
@@ -84,7 +89,8 @@ fn set_member(set: &mut BTreeSet<Index>, index: Index, was_in: bool, is_in: bool
     }
 }
 
-/// The median of up to [`MEDIAN_SPAN`] times. If their number is even, the later of the two in the middle, as in Bitcoin.
+/// The median of up to [`MEDIAN_SPAN`] times. If their number is even, the later of the two in the
+/// middle, as in Bitcoin.
 pub(super) fn median(times: impl Iterator<Item = u64>) -> u64 {
     let mut sorted = [0; MEDIAN_SPAN];
     let count = sorted.iter_mut().zip(times).map(|(place, time)| *place = time).count();
@@ -101,7 +107,8 @@ fn position(indexes: &[Index], index: Index) -> Result<usize, usize> {
 }
 
 fn position_of_kept(indexes: &[Index], index: Index) -> usize {
-    position(indexes, index).unwrap_or_else(|_| unreachable!("the ledger keeps no index of a pruned header"))
+    position(indexes, index)
+        .unwrap_or_else(|_| unreachable!("the ledger keeps no index of a pruned header"))
 }
 
 /// The hash under which [`Tree::by_id`] files an index.
@@ -118,7 +125,8 @@ fn hash_of_short_id(short: u32) -> u64 {
     u64::from(short) << 32 | u64::from(short)
 }
 
-/// Removes the items at these positions, which are sorted. The items before the first one aren't touched.
+/// Removes the items at these positions, which are sorted. The items before the first one aren't
+/// touched.
 fn remove_positions<T>(items: &mut Vec<T>, positions: &[usize]) {
     let Some(&first) = positions.first() else { return };
     let mut kept = first;
@@ -148,7 +156,8 @@ impl Tree {
         tree
     }
 
-    /// Makes room for more headers, as much as adding them one by one would. Growing in steps would copy them, and hold both copies.
+    /// Makes room for more headers, as much as adding them one by one would. Growing in steps would
+    /// copy them, and hold both copies.
     pub(super) fn reserve(&mut self, count: usize) {
         let more = (self.len() + count).next_power_of_two() - self.len();
         self.entries.reserve_exact(more);
@@ -168,7 +177,9 @@ impl Tree {
             id,
             header,
             parent,
-            work: parent_entry.map_or(0, |parent| parent.work).saturating_add(u128::from(header.difficulty)),
+            work: parent_entry
+                .map_or(0, |parent| parent.work)
+                .saturating_add(u128::from(header.difficulty)),
             validated: false,
             invalid: parent_entry.is_some_and(|parent| parent.invalid),
             is_rival: false,
@@ -185,7 +196,9 @@ impl Tree {
             all.push(own);
         }
 
-        self.by_id.insert_unique(hash_of_id(&id), index, |index| hash_of(&self.entries, &self.indexes, *index));
+        self.by_id.insert_unique(hash_of_id(&id), index, |index| {
+            hash_of(&self.entries, &self.indexes, *index)
+        });
         self.unvalidated.insert(index);
         self.without_body.insert(index);
         self.wanted.insert(index);
@@ -211,7 +224,9 @@ impl Tree {
     /// In the order of arrival.
     pub(super) fn with_short_id(&self, short: u32) -> Vec<Index> {
         let candidates = self.by_id.iter_hash(hash_of_short_id(short)).copied();
-        let mut found: Vec<Index> = candidates.filter(|index| significant_number(&self.get(*index).id.0) == short).collect();
+        let mut found: Vec<Index> = candidates
+            .filter(|index| significant_number(&self.get(*index).id.0) == short)
+            .collect();
         found.shared_sort();
         found
     }
@@ -245,15 +260,20 @@ impl Tree {
         }
     }
 
-    /// Removes and returns the unvalidated headers that are not in `keep`, which must contain the ancestors of its members.
+    /// Removes and returns the unvalidated headers that are not in `keep`, which must contain the
+    /// ancestors of its members.
     pub(super) fn prune(&mut self, keep: &BTreeSet<Index>) -> Vec<Index> {
         let removed: Vec<Index> = self.unvalidated.difference(keep).copied().collect();
-        let positions: Vec<usize> = removed.iter().map(|index| position_of_kept(&self.indexes, *index)).collect();
+        let positions: Vec<usize> =
+            removed.iter().map(|index| position_of_kept(&self.indexes, *index)).collect();
         for (index, position) in removed.iter().zip(&positions) {
             self.unvalidated.remove(index);
             self.without_body.remove(index);
             self.wanted.remove(index);
-            if let Ok(slot) = self.by_id.find_entry(hash_of_id(&self.entries[*position].id), |other| other == index) {
+            if let Ok(slot) = self
+                .by_id
+                .find_entry(hash_of_id(&self.entries[*position].id), |other| other == index)
+            {
                 slot.remove();
             }
         }
@@ -264,14 +284,20 @@ impl Tree {
             remove_positions(all, &positions);
         }
         if is_mostly_empty(self.by_id.len(), self.by_id.capacity()) {
-            self.by_id.shrink_to(2 * self.by_id.len(), |index| hash_of(&self.entries, &self.indexes, *index));
+            self.by_id.shrink_to(2 * self.by_id.len(), |index| {
+                hash_of(&self.entries, &self.indexes, *index)
+            });
         }
         removed
     }
 
-    /// Blocks in this range whose bodies are neither in memory nor in the store, parents first; those that are requested only if
-    /// `requested`.
-    pub(super) fn without_body(&self, range: RangeInclusive<Index>, requested: bool) -> impl Iterator<Item = Index> + '_ {
+    /// Blocks in this range whose bodies are neither in memory nor in the store, parents first;
+    /// those that are requested only if `requested`.
+    pub(super) fn without_body(
+        &self,
+        range: RangeInclusive<Index>,
+        requested: bool,
+    ) -> impl Iterator<Item = Index> + '_ {
         let blocks = if requested { &self.without_body } else { &self.wanted };
         blocks.range(range).copied()
     }
@@ -279,7 +305,10 @@ impl Tree {
     /// The last block of a stream up to and including this block; genesis if there is none.
     pub(super) fn last_of_stream(&self, index: Index, stream: u8) -> Index {
         match &self.last_of_streams {
-            Some(all) => all[position_of_kept(&self.indexes, index)].get(usize::from(stream)).copied().unwrap_or(GENESIS),
+            Some(all) => all[position_of_kept(&self.indexes, index)]
+                .get(usize::from(stream))
+                .copied()
+                .unwrap_or(GENESIS),
             None if stream == 0 => index,
             None => GENESIS,
         }
@@ -301,7 +330,9 @@ impl Tree {
 
     /// The block and its ancestors, down to genesis.
     pub(super) fn back_from(&self, index: Index) -> impl Iterator<Item = Index> + '_ {
-        std::iter::successors(Some(index), |index| (*index != GENESIS).then(|| self.get(*index).parent))
+        std::iter::successors(Some(index), |index| {
+            (*index != GENESIS).then(|| self.get(*index).parent)
+        })
     }
 
     /// The block and its descendants, parents first.
@@ -364,14 +395,20 @@ impl Chain {
 
     /// Blocks from this height to the end.
     pub(super) fn from(&self, height: u64) -> &[Index] {
-        usize::try_from(height).ok().and_then(|height| self.blocks.get(height..)).unwrap_or_default()
+        usize::try_from(height)
+            .ok()
+            .and_then(|height| self.blocks.get(height..))
+            .unwrap_or_default()
     }
 
-    /// Makes `index` the last block. Returns the height of the last common block, and the removed blocks, lowest first.
+    /// Makes `index` the last block. Returns the height of the last common block, and the removed
+    /// blocks, lowest first.
     ///
-    /// Takes time proportional to the number of added and removed blocks (as Bitcoin's `CChain::SetTip`).
+    /// Takes time proportional to the number of added and removed blocks (as Bitcoin's
+    /// `CChain::SetTip`).
     pub(super) fn set_last(&mut self, tree: &Tree, index: Index) -> (u64, Vec<Index>) {
-        let added: Vec<Index> = tree.back_from(index).take_while(|index| !self.contains(tree, *index)).collect();
+        let added: Vec<Index> =
+            tree.back_from(index).take_while(|index| !self.contains(tree, *index)).collect();
         let common = tree.height(index) as usize + 1 - added.len();
         let removed = self.blocks.split_off(common);
         self.blocks.extend(added.iter().rev());
@@ -386,7 +423,8 @@ mod tests {
     use proptest::prelude::*;
     use std::collections::BTreeMap;
 
-    /// The growth of a node in docs/reference/performance.md, and the limits of exported pods, depend on it.
+    /// The growth of a node in docs/reference/performance.md, and the limits of exported pods,
+    /// depend on it.
     #[test]
     fn entry_holds_little_besides_its_header_and_id() {
         assert!(size_of::<TreeNode>() <= size_of::<Header>() + size_of::<BlockId>() + 32);

@@ -5,14 +5,15 @@ use super::tree::{GENESIS, Index, Tree};
 use super::{Connected, Ledger, Need, Reorg, Replay};
 use crate::chain::limits::{FOLLOWING_TRANSACTIONS, HEADER_VERSION, LOAD_BATCH, VALIDATION_BATCH};
 use crate::chain::{
-    Block, BlockError, BlockId, ChainSpec, Header, HeaderError, HeaderRule, State, Stream, ValidationJob, Verdict, seal,
+    Block, BlockError, BlockId, ChainSpec, Header, HeaderError, HeaderRule, State, Stream,
+    ValidationJob, Verdict, seal,
 };
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
 impl Ledger {
-    /// Adds a body from a peer or the store. Returns false if the header is unknown, the block is invalid, the body is not
-    /// needed, or there is no room for it.
+    /// Adds a body from a peer or the store. Returns false if the header is unknown, the block is
+    /// invalid, the body is not needed, or there is no room for it.
     ///
     /// The validation checks whether the transactions match the header.
     pub fn insert_body(&mut self, id: BlockId, block: Arc<Block>) -> bool {
@@ -36,7 +37,8 @@ impl Ledger {
         self.tree.get(index).in_memory
     }
 
-    /// Drops a body that does not match its header or is missing in the store. It is requested from peers again.
+    /// Drops a body that does not match its header or is missing in the store. It is requested from
+    /// peers again.
     pub fn forget_body(&mut self, id: &BlockId) {
         let Some(index) = self.tree.find(id).filter(|index| *index != GENESIS) else {
             return;
@@ -47,7 +49,8 @@ impl Ledger {
             return self.tree.update(index, |entry| entry.stored = false);
         }
         if !self.tree.get(index).stored {
-            // A peer can send thousands of wrong bodies, and the search below visits every later header.
+            // A peer can send thousands of wrong bodies, and the search below visits every later
+            // header.
             return;
         }
 
@@ -57,7 +60,8 @@ impl Ledger {
         }
     }
 
-    /// The store couldn't return a block. If it should have it, the block is requested from peers again.
+    /// The store couldn't return a block. If it should have it, the block is requested from peers
+    /// again.
     pub(crate) fn note_unreadable(&mut self, id: &BlockId) {
         let entry = self.tree.find(id).map(|index| self.tree.get(index));
         if entry.is_some_and(|entry| entry.stored && !entry.in_memory) {
@@ -74,7 +78,8 @@ impl Ledger {
         }
     }
 
-    /// The store has answered. Any body that is still missing has to be asked for again when it's next needed.
+    /// The store has answered. Any body that is still missing has to be asked for again when it's
+    /// next needed.
     pub(crate) fn end_loads(&mut self) {
         self.loads.retain(|index| self.tree.get(*index).in_memory);
     }
@@ -99,12 +104,14 @@ impl Ledger {
         self.job.is_some()
     }
 
-    /// The next step of the validation. There is one job at a time, and none while too many blocks wait for the store.
+    /// The next step of the validation. There is one job at a time, and none while too many blocks
+    /// wait for the store.
     pub fn next_need(&mut self) -> Need {
         if self.job.is_some() || self.bodies.waits_for_store() {
             return Need::Nothing;
         }
-        if let Some(need) = self.wanted_states().into_iter().find_map(|index| self.replay_to(index)) {
+        if let Some(need) = self.wanted_states().into_iter().find_map(|index| self.replay_to(index))
+        {
             return need;
         }
         for position in self.paths.heaviest_first(&self.tree) {
@@ -130,14 +137,16 @@ impl Ledger {
         Need::Nothing
     }
 
-    /// The next step toward the state after `last`, starting from the nearest state that is kept. `None` if a body is missing.
+    /// The next step toward the state after `last`, starting from the nearest state that is kept.
+    /// `None` if a body is missing.
     fn replay_to(&mut self, last: Index) -> Option<Need> {
         if self.replay.last != last || self.replay.blocks.is_empty() {
             if let Some(need) = self.rewind_for(last) {
                 return Some(need);
             }
 
-            let blocks = self.tree.back_from(last).take_while(|index| self.states.get(*index).is_none());
+            let blocks =
+                self.tree.back_from(last).take_while(|index| self.states.get(*index).is_none());
             let mut blocks: VecDeque<Index> = blocks.collect();
             blocks.make_contiguous().reverse();
             self.replay = Replay { last, blocks };
@@ -147,8 +156,8 @@ impl Ledger {
         self.validate_or_load(self.replay.blocks.iter().copied().take(LOAD_BATCH).collect())
     }
 
-    /// Validates the first of these blocks, or loads their bodies. `None` if the first one's body is neither in memory nor in the
-    /// store.
+    /// Validates the first of these blocks, or loads their bodies. `None` if the first one's body
+    /// is neither in memory nor in the store.
     fn validate_or_load(&mut self, blocks: Vec<Index>) -> Option<Need> {
         let first = *blocks.first()?;
         let entry = self.tree.get(first);
@@ -163,7 +172,14 @@ impl Ledger {
             if !following.is_empty() {
                 self.offered = blocks[1]..blocks[following.len()] + 1;
             }
-            return Some(Need::Validate(ValidationJob { spec, block, id, parent_state, check_signatures, following }));
+            return Some(Need::Validate(ValidationJob {
+                spec,
+                block,
+                id,
+                parent_state,
+                check_signatures,
+                following,
+            }));
         }
         self.load(blocks)
     }
@@ -190,7 +206,8 @@ impl Ledger {
         let following = blocks.iter().map_while(|index| {
             let (entry, block) = (self.tree.get(*index), self.bodies.get(*index)?);
             transactions += block.transactions.len();
-            (!entry.validated && transactions <= FOLLOWING_TRANSACTIONS).then(|| (entry.id, Arc::clone(block)))
+            (!entry.validated && transactions <= FOLLOWING_TRANSACTIONS)
+                .then(|| (entry.id, Arc::clone(block)))
         });
         following.collect()
     }
@@ -218,13 +235,21 @@ impl Ledger {
                 self.replay.blocks.pop_front();
             }
             // If the store has lost the block, the caller stores it again.
-            if self.tree.get(index).stored { Connected::Replayed } else { Connected::Side(Arc::clone(block)) }
+            if self.tree.get(index).stored {
+                Connected::Replayed
+            } else {
+                Connected::Side(Arc::clone(block))
+            }
         } else {
             self.tree.update(index, |entry| entry.validated = true);
             self.paths.validated(index);
             // The block is not stored yet, so its body must stay in memory.
             self.keep_body(index, Arc::clone(block));
-            if self.is_better(index, self.main.last()) { self.move_tip(index, state) } else { Connected::Side(Arc::clone(block)) }
+            if self.is_better(index, self.main.last()) {
+                self.move_tip(index, state)
+            } else {
+                Connected::Side(Arc::clone(block))
+            }
         };
         self.states.prune(&self.tree, &self.main);
         self.shrink_bodies();
@@ -235,10 +260,14 @@ impl Ledger {
         self.state = state;
         let (fork, removed) = self.main.set_last(&self.tree, index);
         self.paths.drop_hopeless(&self.tree, &self.threshold());
-        Connected::Tip { connected: self.bodies_of(self.main.from(fork + 1)), reorg: self.describe_reorg(fork, &removed) }
+        Connected::Tip {
+            connected: self.bodies_of(self.main.from(fork + 1)),
+            reorg: self.describe_reorg(fork, &removed),
+        }
     }
 
-    /// The reorg in which the main chain has lost the blocks `removed`, above the height `fork`. `None` if it has lost none.
+    /// The reorg in which the main chain has lost the blocks `removed`, above the height `fork`.
+    /// `None` if it has lost none.
     pub(super) fn describe_reorg(&self, fork: u64, removed: &[Index]) -> Option<Reorg> {
         let old_tip = self.tree.get(*removed.last()?).id;
         let entries = removed.iter().map(|index| self.tree.get(*index));
@@ -292,10 +321,16 @@ impl Ledger {
             return;
         }
         let Self { bodies, tree, main, paths, loads, .. } = self;
-        // Validated blocks of a branch that may become the main chain. They are announced then. No more of them can stay than are in
-        // memory, and going through all would make a long reorg take quadratic time.
-        let validated = |parent| tree.back_from(parent).take_while(|index| !main.contains(tree, *index)).take(bodies.len());
-        let upcoming: BTreeSet<Index> = paths.iter().flat_map(|path| validated(tree.get(path.first()).parent)).collect();
+        // Validated blocks of a branch that may become the main chain. They are announced then. No
+        // more of them can stay than are in memory, and going through all would make a long reorg
+        // take quadratic time.
+        let validated = |parent| {
+            tree.back_from(parent)
+                .take_while(|index| !main.contains(tree, *index))
+                .take(bodies.len())
+        };
+        let upcoming: BTreeSet<Index> =
+            paths.iter().flat_map(|path| validated(tree.get(path.first()).parent)).collect();
         let eviction = |index: Index, age: u64| -> Eviction {
             let entry = tree.get(index);
             if index == GENESIS || loads.contains(&index) {
@@ -319,8 +354,15 @@ impl Ledger {
 
 /// Checks a header and returns the index of its parent. `now` is Unix milliseconds.
 ///
-/// Rules that depend on the local clock come last, so that an invalid header is never reported as valid later.
-pub(super) fn check(tree: &Tree, spec: &ChainSpec, id: &BlockId, header: &Header, now: u64) -> Result<Index, HeaderError> {
+/// Rules that depend on the local clock come last, so that an invalid header is never reported as
+/// valid later.
+pub(super) fn check(
+    tree: &Tree,
+    spec: &ChainSpec,
+    id: &BlockId,
+    header: &Header,
+    now: u64,
+) -> Result<Index, HeaderError> {
     let require = |rule, holds| if holds { Ok(()) } else { Err(HeaderError::Invalid(rule)) };
     require(HeaderRule::Version, header.version == HEADER_VERSION)?;
     let stream = spec.stream(header.stream).ok_or(HeaderError::Invalid(HeaderRule::Stream))?;
@@ -329,7 +371,10 @@ pub(super) fn check(tree: &Tree, spec: &ChainSpec, id: &BlockId, header: &Header
         return Err(HeaderError::InvalidParent);
     }
     require(HeaderRule::Height, tree.height(parent).checked_add(1) == Some(header.height))?;
-    require(HeaderRule::Difficulty, header.difficulty == next_difficulty(tree, spec, parent, header.stream, &stream))?;
+    require(
+        HeaderRule::Difficulty,
+        header.difficulty == next_difficulty(tree, spec, parent, header.stream, &stream),
+    )?;
     require(HeaderRule::Seal, seal::is_valid(spec, &tree.get(parent).header, id, header))?;
     require(HeaderRule::MedianTime, header.time > tree.median_time(parent))?;
     let allowed = stream.max_future_ms();
@@ -341,8 +386,15 @@ pub(super) fn check(tree: &Tree, spec: &ChainSpec, id: &BlockId, header: &Header
 
 /// The difficulty of the next block of a stream after this block.
 ///
-/// Ignores the solve time of the stream's first block, because it includes the time until the network started.
-pub(super) fn next_difficulty(tree: &Tree, spec: &ChainSpec, index: Index, number: u8, stream: &Stream) -> u64 {
+/// Ignores the solve time of the stream's first block, because it includes the time until the
+/// network started.
+pub(super) fn next_difficulty(
+    tree: &Tree,
+    spec: &ChainSpec,
+    index: Index,
+    number: u8,
+    stream: &Stream,
+) -> u64 {
     let last = tree.last_of_stream(index, number);
     let previous = tree.last_of_stream(tree.get(last).parent, number);
     if previous == GENESIS || spec.constant_difficulty {

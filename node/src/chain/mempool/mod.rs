@@ -1,11 +1,14 @@
 //! Pending transactions, ordered by fee.
 //!
-//! Each account has a queue, sorted by nonce. Two indexes over the queues find the next transaction to mine and the next one to
-//! evict. Operations take time logarithmic in the size of the pool, except [`Mempool::expire`].
+//! Each account has a queue, sorted by nonce. Two indexes over the queues find the next transaction
+//! to mine and the next one to evict. Operations take time logarithmic in the size of the pool,
+//! except [`Mempool::expire`].
 
 mod queue;
 
-use super::limits::{POOL_ACCOUNT_CHAIN, POOL_BYTES, POOL_EXPIRY_MS, POOL_TRANSACTIONS, REPLACEMENT_FEE_DIVISOR};
+use super::limits::{
+    POOL_ACCOUNT_CHAIN, POOL_BYTES, POOL_EXPIRY_MS, POOL_TRANSACTIONS, REPLACEMENT_FEE_DIVISOR,
+};
 use super::shared::{Identified, share};
 use super::{Account, AccountId, PoolError, State, Transaction, Transfer, TxId};
 use crate::util::RecentIds;
@@ -53,14 +56,20 @@ impl Mempool {
 
     /// Adds a transaction whose signature was verified. `now` is Unix milliseconds.
     ///
-    /// If the pool is full, it evicts the last transaction of an account: first of accounts with a missing nonce, then of the
-    /// account with the lowest fee, since all later transactions of an account depend on the cheapest one.
+    /// If the pool is full, it evicts the last transaction of an account: first of accounts with a
+    /// missing nonce, then of the account with the lowest fee, since all later transactions of an
+    /// account depend on the cheapest one.
     pub fn insert(&mut self, transaction: Transaction, now: u64) -> Result<(), PoolError> {
         self.insert_known(transaction.id(), transaction, now)
     }
 
     /// [`Mempool::insert`] with a computed id.
-    pub(crate) fn insert_known(&mut self, id: TxId, transaction: Transaction, now: u64) -> Result<(), PoolError> {
+    pub(crate) fn insert_known(
+        &mut self,
+        id: TxId,
+        transaction: Transaction,
+        now: u64,
+    ) -> Result<(), PoolError> {
         let transfer = transaction.transfer;
         if self.by_id.contains_key(&id) {
             return Err(PoolError::Known);
@@ -86,7 +95,8 @@ impl Mempool {
             return Err(PoolError::Unaffordable);
         }
         while replaced.is_none() && self.len() >= self.capacity {
-            let value = queue::value_with(self.queues.get(&transfer.from), account.nonce, &transfer);
+            let value =
+                queue::value_with(self.queues.get(&transfer.from), account.nonce, &transfer);
             match self.indexes.next_to_evict(&self.queues).first().copied() {
                 Some((lowest, _, id)) if lowest < value => self.drop_last(id),
                 _ => return Err(PoolError::Full),
@@ -108,7 +118,10 @@ impl Mempool {
 
     /// The transaction of an account with this nonce, and its id.
     pub fn with_nonce(&self, from: &AccountId, nonce: u64) -> Option<(TxId, &Transaction)> {
-        self.queues.get(from)?.get(nonce).map(|pending| (pending.shared.id, &pending.shared.transaction))
+        self.queues
+            .get(from)?
+            .get(nonce)
+            .map(|pending| (pending.shared.id, &pending.shared.transaction))
     }
 
     /// The lowest fee that replaces a pending transaction with this fee.
@@ -131,7 +144,8 @@ impl Mempool {
         self.expired.contains(&id.0)
     }
 
-    /// The transactions that have left since the last call although nothing else has taken their nonces.
+    /// The transactions that have left since the last call although nothing else has taken their
+    /// nonces.
     pub(crate) fn take_evicted(&mut self) -> Vec<TxId> {
         std::mem::take(&mut self.evicted)
     }
@@ -143,10 +157,14 @@ impl Mempool {
 
     /// The same with their ids.
     pub fn entries(&self) -> impl Iterator<Item = (TxId, &Transaction)> {
-        self.queues.values().flat_map(|queue| &queue.transactions).map(|pending| (pending.shared.id, &pending.shared.transaction))
+        self.queues
+            .values()
+            .flat_map(|queue| &queue.transactions)
+            .map(|pending| (pending.shared.id, &pending.shared.transaction))
     }
 
-    /// The first `count` transactions of each account. The next block of this size can contain no others, because nonces are used in order.
+    /// The first `count` transactions of each account. The next block of this size can contain no
+    /// others, because nonces are used in order.
     pub(crate) fn first_of_each_account(&self, count: usize) -> impl Iterator<Item = &Transaction> {
         self.queues
             .values()
@@ -175,7 +193,8 @@ impl Mempool {
         self.queues.get(from).map_or(nonce, |queue| queue.next_nonce(nonce))
     }
 
-    /// Up to `count` transactions for the next block: highest fee first, those of an account in the order of their nonces.
+    /// Up to `count` transactions for the next block: highest fee first, those of an account in the
+    /// order of their nonces.
     ///
     /// Leaves out transactions after a missing nonce.
     pub fn best(&mut self, count: usize) -> Vec<Transaction> {
@@ -197,9 +216,11 @@ impl Mempool {
             return Vec::new();
         }
         let mut best = Vec::with_capacity(count.min(self.len()));
-        // The next transaction of each account, with its position in the queue. The best `count` are of at most as many accounts.
+        // The next transaction of each account, with its position in the queue. The best `count`
+        // are of at most as many accounts.
         let first = self.indexes.next_to_mine(&self.queues).iter().take(count);
-        let mut next: BinaryHeap<_> = first.map(|(Reverse(fee), arrival, id)| (*fee, Reverse(*arrival), *id, 0)).collect();
+        let mut next: BinaryHeap<_> =
+            first.map(|(Reverse(fee), arrival, id)| (*fee, Reverse(*arrival), *id, 0)).collect();
         while best.len() < count
             && let Some((_, _, id, position)) = next.pop()
         {
@@ -214,12 +235,13 @@ impl Mempool {
         best
     }
 
-    /// Updates the pool for a new tip: removes transactions that were mined or cannot be executed any more, and adds those that a
-    /// reorg removed from the chain (`returned`, oldest first).
+    /// Updates the pool for a new tip: removes transactions that were mined or cannot be executed
+    /// any more, and adds those that a reorg removed from the chain (`returned`, oldest first).
     ///
     /// If an account cannot pay for all, returned transactions replace its last ones.
     pub fn tip_changed(&mut self, returned: &[Transaction], state: &State, now: u64) {
-        let changed = if self.queues.is_empty() { Vec::new() } else { state.changes_since(&self.state) };
+        let changed =
+            if self.queues.is_empty() { Vec::new() } else { state.changes_since(&self.state) };
         for (id, account) in changed {
             self.edit(id, |queue| queue.set_account(account.unwrap_or_default()));
         }
@@ -230,9 +252,15 @@ impl Mempool {
         }
     }
 
-    /// Adds a transaction that was in a block or in the pool before. The later transactions of its account depend on it, so they
-    /// make room if the balance does not cover all. If it's rejected, they stay.
-    pub(crate) fn restore(&mut self, id: TxId, transaction: Transaction, now: u64) -> Result<(), PoolError> {
+    /// Adds a transaction that was in a block or in the pool before. The later transactions of its
+    /// account depend on it, so they make room if the balance does not cover all. If it's rejected,
+    /// they stay.
+    pub(crate) fn restore(
+        &mut self,
+        id: TxId,
+        transaction: Transaction,
+        now: u64,
+    ) -> Result<(), PoolError> {
         let result = self.insert_known(id, transaction, now);
         if result != Err(PoolError::Unaffordable) {
             return result;
@@ -240,12 +268,15 @@ impl Mempool {
 
         let transfer = &transaction.transfer;
         let queue = self.queues.get(&transfer.from);
-        let len = queue.and_then(|queue| queue.len_with_room_for(transfer)).ok_or(PoolError::Unaffordable)?;
+        let len = queue
+            .and_then(|queue| queue.len_with_room_for(transfer))
+            .ok_or(PoolError::Unaffordable)?;
         self.edit(transfer.from, |queue| queue.truncate(len));
         self.insert_known(id, transaction, now)
     }
 
-    /// Removes transactions that are older than an hour. Checks all transactions, since an index by age would cost more.
+    /// Removes transactions that are older than an hour. Checks all transactions, since an index by
+    /// age would cost more.
     pub fn expire(&mut self, now: u64) {
         let pending = self.queues.values().flat_map(|queue| &queue.transactions);
         let old = pending.filter(|pending| now.saturating_sub(pending.added) > POOL_EXPIRY_MS);
@@ -261,7 +292,11 @@ impl Mempool {
     }
 
     /// Changes a queue and updates the indexes. `change` returns the removed transactions.
-    fn edit<R: IntoIterator<Item = Pending>>(&mut self, id: AccountId, change: impl FnOnce(&mut Queue) -> R) {
+    fn edit<R: IntoIterator<Item = Pending>>(
+        &mut self,
+        id: AccountId,
+        change: impl FnOnce(&mut Queue) -> R,
+    ) {
         let Some(queue) = self.queues.get_mut(&id) else { return };
         self.indexes.remove(&id, queue);
         self.minable -= queue.minable();
@@ -270,7 +305,8 @@ impl Mempool {
         self.indexes.insert(&id, queue);
         for pending in removed {
             self.by_id.remove(&pending.shared.id);
-            let is_nonce_free = pending.nonce() >= queue.account.nonce && queue.get(pending.nonce()).is_none();
+            let is_nonce_free =
+                pending.nonce() >= queue.account.nonce && queue.get(pending.nonce()).is_none();
             if is_nonce_free && self.evicted.len() < self.capacity {
                 self.evicted.push(pending.shared.id);
             }

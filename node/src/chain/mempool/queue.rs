@@ -16,7 +16,8 @@ pub(super) struct Pending {
     pub(super) arrival: u64,
 }
 
-/// The balance covers all transactions, and the nonces are less than [`POOL_ACCOUNT_CHAIN`] ahead of the account.
+/// The balance covers all transactions, and the nonces are less than [`POOL_ACCOUNT_CHAIN`] ahead
+/// of the account.
 pub(super) struct Queue {
     pub(super) account: Account,
     /// Sorted by nonce. Most accounts have one or two, so a list takes far less memory than a tree.
@@ -26,7 +27,8 @@ pub(super) struct Queue {
     lowest: LowestFee,
 }
 
-/// The lowest fee in a queue, and how many transactions have it. So the queue is searched only when the last of them leaves.
+/// The lowest fee in a queue, and how many transactions have it. So the queue is searched only when
+/// the last of them leaves.
 #[derive(Clone, Copy, Default)]
 struct LowestFee {
     fee: u64,
@@ -56,7 +58,8 @@ pub(super) fn value_with(queue: Option<&Queue>, account_nonce: u64, transfer: &T
     value(queue.lowest.with(transfer.fee).fee, last - account_nonce, queue.transactions.len() + 1)
 }
 
-/// The lowest fee of `count` transactions, or 0 if a nonce is missing. The last one is `ahead` of its account.
+/// The lowest fee of `count` transactions, or 0 if a nonce is missing. The last one is `ahead` of
+/// its account.
 fn value(lowest_fee: u64, ahead: u64, count: usize) -> u64 {
     if ahead < count as u64 { lowest_fee } else { 0 }
 }
@@ -102,7 +105,8 @@ impl Queue {
             return nonce.saturating_add(later.len() as u64);
         }
 
-        // Bisects for the first gap. Before it, a transaction's position is its distance from `nonce`.
+        // Bisects for the first gap. Before it, a transaction's position is its distance from
+        // `nonce`.
         let mut candidates = 0..later.len();
         while !candidates.is_empty() {
             let middle = candidates.start.midpoint(candidates.end);
@@ -125,11 +129,14 @@ impl Queue {
         self.get(self.account.nonce).map(|first| (first.transfer().fee, first.arrival))
     }
 
-    /// Value and arrival of the last transaction. The value is the lowest fee in the queue, since the last transaction can only
-    /// be mined after all others, or 0 if a nonce is missing.
+    /// Value and arrival of the last transaction. The value is the lowest fee in the queue, since
+    /// the last transaction can only be mined after all others, or 0 if a nonce is missing.
     pub(super) fn last(&self) -> Option<(u64, u64)> {
         let last = self.transactions.last()?;
-        Some((value(self.lowest.fee, last.nonce() - self.account.nonce, self.transactions.len()), last.arrival))
+        Some((
+            value(self.lowest.fee, last.nonce() - self.account.nonce, self.transactions.len()),
+            last.arrival,
+        ))
     }
 
     /// Adds a transaction, and returns the one that it replaces.
@@ -167,38 +174,45 @@ impl Queue {
             self.lowest.count -= usize::from(transfer.fee == self.lowest.fee);
         }
         if self.lowest.count == 0 {
-            self.lowest = self.transactions.iter().map(|pending| pending.transfer().fee).fold(self.lowest, LowestFee::with);
+            self.lowest = self
+                .transactions
+                .iter()
+                .map(|pending| pending.transfer().fee)
+                .fold(self.lowest, LowestFee::with);
         }
     }
 
-    /// Updates the account. Returns the transactions that are not valid any more: those with used nonces, and from the end those
-    /// that are too far ahead or too expensive.
+    /// Updates the account. Returns the transactions that are not valid any more: those with used
+    /// nonces, and from the end those that are too far ahead or too expensive.
     pub(super) fn set_account(&mut self, account: Account) -> Vec<Pending> {
         self.account = account;
         let used = self.transactions.partition_point(|pending| pending.nonce() < account.nonce);
         let mut removed: Vec<_> = self.transactions.drain(..used).collect();
         self.subtract(&removed);
 
-        let in_reach = self.transactions.partition_point(|pending| pending.nonce() - account.nonce < POOL_ACCOUNT_CHAIN);
+        let in_reach = self
+            .transactions
+            .partition_point(|pending| pending.nonce() - account.nonce < POOL_ACCOUNT_CHAIN);
         let affordable = self.affordable_len(self.cost, 0).unwrap_or(0);
         removed.extend(self.truncate(in_reach.min(affordable)));
         removed
     }
 
-    /// How many transactions can stay if `transfer` is added, and only later ones make room for it. `None` if it's unaffordable even
-    /// without them.
+    /// How many transactions can stay if `transfer` is added, and only later ones make room for it.
+    /// `None` if it's unaffordable even without them.
     pub(super) fn len_with_room_for(&self, transfer: &Transfer) -> Option<usize> {
         if cost(transfer) > u128::from(self.account.balance) {
             return None;
         }
 
         let replaced = self.get(transfer.nonce).map_or(0, |pending| cost(pending.transfer()));
-        let first_later = self.transactions.partition_point(|pending| pending.nonce() <= transfer.nonce);
+        let first_later =
+            self.transactions.partition_point(|pending| pending.nonce() <= transfer.nonce);
         self.affordable_len(self.cost - replaced + cost(transfer), first_later)
     }
 
-    /// The length at which the balance covers `total`, less the cost of the transactions beyond that length. `None` if it's below
-    /// `min_len`.
+    /// The length at which the balance covers `total`, less the cost of the transactions beyond
+    /// that length. `None` if it's below `min_len`.
     fn affordable_len(&self, mut total: u128, min_len: usize) -> Option<usize> {
         let mut len = self.transactions.len();
         while total > u128::from(self.account.balance) {
@@ -211,8 +225,8 @@ impl Queue {
         Some(len)
     }
 
-    /// Removes and returns the transactions after the first `len`, the last one first. They leave in one step, because each removal can
-    /// take a search for the lowest fee.
+    /// Removes and returns the transactions after the first `len`, the last one first. They leave
+    /// in one step, because each removal can take a search for the lowest fee.
     pub(super) fn truncate(&mut self, len: usize) -> Vec<Pending> {
         let removed: Vec<_> = self.transactions.drain(len..).rev().collect();
         self.subtract(&removed);
@@ -233,8 +247,8 @@ fn last(id: &AccountId, queue: &Queue) -> Option<Last> {
     queue.last().map(|(value, arrival)| (value, Reverse(arrival), *id))
 }
 
-/// Indexes over the queues. Each is built when it is first needed: nodes that do not mine never need the first one, and pools
-/// that are never full do not need the second one.
+/// Indexes over the queues. Each is built when it is first needed: nodes that do not mine never
+/// need the first one, and pools that are never full do not need the second one.
 #[derive(Default)]
 pub(super) struct Indexes {
     first: Option<BTreeSet<First>>,
@@ -244,12 +258,16 @@ pub(super) struct Indexes {
 impl Indexes {
     /// The first transactions of all accounts that can be mined now.
     pub(super) fn next_to_mine(&mut self, queues: &BTreeMap<AccountId, Queue>) -> &BTreeSet<First> {
-        self.first.get_or_insert_with(|| queues.iter().filter_map(|(id, queue)| first(id, queue)).collect())
+        self.first.get_or_insert_with(|| {
+            queues.iter().filter_map(|(id, queue)| first(id, queue)).collect()
+        })
     }
 
     /// The last transactions of all accounts.
     pub(super) fn next_to_evict(&mut self, queues: &BTreeMap<AccountId, Queue>) -> &BTreeSet<Last> {
-        self.last.get_or_insert_with(|| queues.iter().filter_map(|(id, queue)| last(id, queue)).collect())
+        self.last.get_or_insert_with(|| {
+            queues.iter().filter_map(|(id, queue)| last(id, queue)).collect()
+        })
     }
 
     /// Removes a queue. Must be called before the queue changes.

@@ -6,9 +6,9 @@ use proptest::prelude::*;
 const HOUR: u64 = POOL_EXPIRY_MS;
 
 fn state(accounts: &[(u8, u64, u64)]) -> State {
-    State::from_accounts(
-        accounts.iter().map(|(n, balance, nonce)| (keys(*n).account_id(), Account { balance: *balance, nonce: *nonce })),
-    )
+    State::from_accounts(accounts.iter().map(|(n, balance, nonce)| {
+        (keys(*n).account_id(), Account { balance: *balance, nonce: *nonce })
+    }))
 }
 
 fn pool(capacity: usize, state: &State, transactions: &[Transaction]) -> Mempool {
@@ -28,8 +28,14 @@ fn insert_checks_nonce_balance_and_fee() {
     assert_eq!(pool.insert(first, 0), Err(PoolError::Known));
     assert_eq!(pool.insert(pay(0, 4, 1, 1), 0), Err(PoolError::Stale { nonce: 4, account: 5 }));
     let last = 5 + POOL_ACCOUNT_CHAIN - 1;
-    assert_eq!(pool.insert(pay(0, last + 1, 1, 1), 0), Err(PoolError::TooFarAhead { nonce: last + 1, account: 5 }));
-    assert_eq!(pool.insert(pay(0, u64::MAX, 1, 1), 0), Err(PoolError::TooFarAhead { nonce: u64::MAX, account: 5 }));
+    assert_eq!(
+        pool.insert(pay(0, last + 1, 1, 1), 0),
+        Err(PoolError::TooFarAhead { nonce: last + 1, account: 5 })
+    );
+    assert_eq!(
+        pool.insert(pay(0, u64::MAX, 1, 1), 0),
+        Err(PoolError::TooFarAhead { nonce: u64::MAX, account: 5 })
+    );
     assert!(pool.insert(pay(0, last, 1, 1), 0).is_ok());
     assert_eq!(pool.insert(pay(0, 6, 870, 9), 0), Err(PoolError::Unaffordable));
     assert_eq!(pool.insert(pay(0, 6, u64::MAX, u64::MAX), 0), Err(PoolError::Unaffordable));
@@ -95,9 +101,20 @@ fn best_are_ordered_by_fee_and_nonce() {
     let mut pool = pool(
         100,
         &state,
-        &[pay(0, 0, 1, 5), pay(0, 1, 1, 50), pay(1, 0, 1, 20), pay(1, 1, 1, 4), pay(2, 0, 1, 5), pay(3, 1, 1, 99)],
+        &[
+            pay(0, 0, 1, 5),
+            pay(0, 1, 1, 50),
+            pay(1, 0, 1, 20),
+            pay(1, 1, 1, 4),
+            pay(2, 0, 1, 5),
+            pay(3, 1, 1, 99),
+        ],
     );
-    let fees: Vec<_> = pool.best(10).iter().map(|transaction| (transaction.transfer.from, transaction.transfer.fee)).collect();
+    let fees: Vec<_> = pool
+        .best(10)
+        .iter()
+        .map(|transaction| (transaction.transfer.from, transaction.transfer.fee))
+        .collect();
     let [a, b, c] = [0, 1, 2].map(|n| keys(n).account_id());
     assert_eq!(fees, [(b, 20), (a, 5), (a, 50), (c, 5), (b, 4)]);
     assert_eq!(pool.best(2).len(), 2);
@@ -112,9 +129,15 @@ fn full_pool_evicts_the_lowest_value() {
     assert_eq!(pool.insert(pay(2, 0, 1, 2), 0), Err(PoolError::Full));
     // The one with fee 90 can only be mined after the one with fee 2.
     assert_eq!(pool.insert(pay(2, 0, 1, 3), 0), Ok(()));
-    assert_eq!(chain.map(|transaction| pool.contains(&transaction.id())), [true, false, true, true]);
+    assert_eq!(
+        chain.map(|transaction| pool.contains(&transaction.id())),
+        [true, false, true, true]
+    );
     assert_eq!(pool.insert(pay(2, 1, 1, 8), 0), Ok(()));
-    assert_eq!(chain.map(|transaction| pool.contains(&transaction.id())), [false, false, true, true]);
+    assert_eq!(
+        chain.map(|transaction| pool.contains(&transaction.id())),
+        [false, false, true, true]
+    );
     // A replacement evicts nothing.
     assert_eq!((pool.insert(pay(2, 0, 1, 4), 0), pool.len()), (Ok(()), 4));
     // A transaction after a missing nonce has no value.
@@ -136,7 +159,11 @@ fn transactions_expire_after_an_hour() {
         pool.len()
     });
     assert_eq!(left, [2, 2, 1, 0]);
-    assert!(pool.is_empty() && pool.queues.is_empty() && pool.indexes.next_to_mine(&pool.queues).is_empty());
+    assert!(
+        pool.is_empty()
+            && pool.queues.is_empty()
+            && pool.indexes.next_to_mine(&pool.queues).is_empty()
+    );
 }
 
 #[test]
@@ -178,7 +205,8 @@ struct Model {
 
 impl Model {
     fn of(&self, from: AccountId) -> Vec<(Transaction, u64, u64)> {
-        let mut own: Vec<_> = self.pending.iter().filter(|(t, _, _)| t.transfer.from == from).copied().collect();
+        let mut own: Vec<_> =
+            self.pending.iter().filter(|(t, _, _)| t.transfer.from == from).copied().collect();
         own.sort_by_key(|(t, _, _)| t.transfer.nonce);
         own
     }
@@ -188,7 +216,8 @@ impl Model {
     }
 
     fn value(own: &[(Transaction, u64, u64)], nonce: u64) -> u64 {
-        let row = own.iter().enumerate().all(|(at, (t, _, _))| t.transfer.nonce == nonce + at as u64);
+        let row =
+            own.iter().enumerate().all(|(at, (t, _, _))| t.transfer.nonce == nonce + at as u64);
         own.iter().map(|(t, _, _)| t.transfer.fee).min().filter(|_| row).unwrap_or(0)
     }
 
@@ -196,7 +225,13 @@ impl Model {
         self.pending.retain(|(t, _, _)| t.id() != id);
     }
 
-    fn insert(&mut self, transaction: Transaction, state: &State, now: u64, capacity: usize) -> bool {
+    fn insert(
+        &mut self,
+        transaction: Transaction,
+        state: &State,
+        now: u64,
+        capacity: usize,
+    ) -> bool {
         let t = transaction.transfer;
         let account = state.get(&t.from).unwrap_or_default();
         let own = self.of(t.from);
@@ -207,12 +242,18 @@ impl Model {
             return false;
         }
         let old = own.iter().find(|(other, _, _)| other.transfer.nonce == t.nonce).copied();
-        if old.is_some_and(|(old, _, _)| t.fee * 10 < old.transfer.fee * 11 || t.fee == old.transfer.fee) {
+        if old.is_some_and(|(old, _, _)| {
+            t.fee * 10 < old.transfer.fee * 11 || t.fee == old.transfer.fee
+        }) {
             return false;
         }
         self.arrivals += 1;
         let new = (transaction, now, self.arrivals);
-        let mut with: Vec<_> = own.into_iter().filter(|(other, _, _)| other.transfer.nonce != t.nonce).chain([new]).collect();
+        let mut with: Vec<_> = own
+            .into_iter()
+            .filter(|(other, _, _)| other.transfer.nonce != t.nonce)
+            .chain([new])
+            .collect();
         with.sort_by_key(|(t, _, _)| t.transfer.nonce);
         if Self::cost(&with) > u128::from(account.balance) {
             return false;
@@ -220,11 +261,16 @@ impl Model {
         if let Some((old, _, _)) = old {
             self.remove(old.id());
         } else if self.pending.len() >= capacity {
-            let senders: std::collections::BTreeSet<AccountId> = self.pending.iter().map(|(t, _, _)| t.transfer.from).collect();
+            let senders: std::collections::BTreeSet<AccountId> =
+                self.pending.iter().map(|(t, _, _)| t.transfer.from).collect();
             let tails = senders.iter().map(|from| {
                 let own = self.of(*from);
                 let tail = own[own.len() - 1];
-                (Self::value(&own, state.get(from).unwrap_or_default().nonce), Reverse(tail.2), tail.0.id())
+                (
+                    Self::value(&own, state.get(from).unwrap_or_default().nonce),
+                    Reverse(tail.2),
+                    tail.0.id(),
+                )
             });
             let least = tails.min().unwrap();
             if least.0 >= Self::value(&with, account.nonce) {
@@ -241,9 +287,13 @@ impl Model {
         let mut nonces: BTreeMap<AccountId, u64> = BTreeMap::new();
         let mut best = Vec::new();
         loop {
-            let nonce = |from: &AccountId| nonces.get(from).copied().unwrap_or(state.get(from).unwrap_or_default().nonce);
+            let nonce = |from: &AccountId| {
+                nonces.get(from).copied().unwrap_or(state.get(from).unwrap_or_default().nonce)
+            };
             let heads = left.iter().filter(|(t, _, _)| t.transfer.nonce == nonce(&t.transfer.from));
-            let Some((t, _, _)) = heads.max_by_key(|(t, _, arrival)| (t.transfer.fee, Reverse(*arrival))).copied() else {
+            let Some((t, _, _)) =
+                heads.max_by_key(|(t, _, arrival)| (t.transfer.fee, Reverse(*arrival))).copied()
+            else {
                 return best;
             };
             nonces.insert(t.transfer.from, t.transfer.nonce + 1);
@@ -280,7 +330,14 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
 
 fn unsigned(from: u8, nonce: u64, amount: u64, fee: u64) -> Transaction {
     let from = AccountId([from; 32]);
-    let transfer = Transfer { chain: crate::chain::ChainId(1), from, to: AccountId([9; 32]), amount, fee, nonce };
+    let transfer = Transfer {
+        chain: crate::chain::ChainId(1),
+        from,
+        to: AccountId([9; 32]),
+        amount,
+        fee,
+        nonce,
+    };
     Transaction { transfer, signature: Signature([0; 64]) }
 }
 
@@ -335,7 +392,8 @@ proptest! {
             let best = pool.best(usize::MAX);
             prop_assert_eq!(&best, &model.best(&state));
             prop_assert_eq!(pool.best_len(usize::MAX), best.len());
-            // All of them can be executed in this order, and the balances cover all pending transactions.
+            // All of them can be executed in this order, and the balances cover all pending
+            // transactions.
             let mut execution = crate::chain::validate::Execution::new(&state);
             for transaction in &best {
                 prop_assert_eq!(execution.apply(&transaction.transfer), Ok(()));

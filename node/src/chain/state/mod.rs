@@ -1,8 +1,9 @@
 //! The state: all accounts, in a persistent Merkle tree.
 //!
-//! Branches have 16 children, one for each digit of an account's key. The key is a hash of the account id, so that users cannot
-//! choose ids that make the tree deep. A subtree with at most [`BUCKET_ACCOUNTS`](super::limits::BUCKET_ACCOUNTS) accounts is a
-//! bucket, so the shape and the root hash depend only on the set of accounts. Versions share unchanged subtrees (path copying:
+//! Branches have 16 children, one for each digit of an account's key. The key is a hash of the
+//! account id, so that users cannot choose ids that make the tree deep. A subtree with at most
+//! [`BUCKET_ACCOUNTS`](super::limits::BUCKET_ACCOUNTS) accounts is a bucket, so the shape and the
+//! root hash depend only on the set of accounts. Versions share unchanged subtrees (path copying:
 //! Driscoll et al., "Making data structures persistent", 1989).
 
 mod node;
@@ -15,7 +16,18 @@ pub use partial::{PartialState, Prefix, StatePart};
 use std::fmt;
 
 /// An account.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize, bincode::Encode, bincode::Decode)]
+#[derive(
+    Clone,
+    Copy,
+    Debug,
+    Default,
+    PartialEq,
+    Eq,
+    serde::Serialize,
+    serde::Deserialize,
+    bincode::Encode,
+    bincode::Decode,
+)]
 pub struct Account {
     /// Balance in the smallest unit.
     pub balance: u64,
@@ -71,7 +83,8 @@ impl State {
         self.root.accounts().into_iter()
     }
 
-    /// The differences to an older state, sorted by id; `None` stands for a removed account. Skips shared subtrees.
+    /// The differences to an older state, sorted by id; `None` stands for a removed account. Skips
+    /// shared subtrees.
     pub fn changes_since(&self, old: &State) -> Vec<(AccountId, Option<Account>)> {
         let mut changes = Vec::new();
         node::diff(&self.root, &old.root, &mut changes);
@@ -82,7 +95,8 @@ impl State {
 
 /// Adds keys and sorts by them.
 fn keyed(accounts: &[(AccountId, Account)]) -> Vec<Keyed> {
-    let mut keyed: Vec<_> = accounts.iter().map(|(id, account)| (node::key(id), *id, *account)).collect();
+    let mut keyed: Vec<_> =
+        accounts.iter().map(|(id, account)| (node::key(id), *id, *account)).collect();
     keyed.sort_unstable_by_key(|(key, _, _)| *key);
     keyed
 }

@@ -66,7 +66,8 @@ fn sort_by_id(accounts: &mut [(AccountId, Account)]) {
 /// Builds a subtree. The accounts are sorted by key, and their first `depth` digits are equal.
 pub(super) fn build(depth: usize, accounts: &[Keyed]) -> Node {
     if accounts.len() <= BUCKET_ACCOUNTS || depth == DIGITS {
-        let mut accounts: Vec<_> = accounts.iter().map(|(_, id, account)| (*id, *account)).collect();
+        let mut accounts: Vec<_> =
+            accounts.iter().map(|(_, id, account)| (*id, *account)).collect();
         sort_by_id(&mut accounts);
         return bucket(accounts);
     }
@@ -90,7 +91,11 @@ fn bucket(accounts: Vec<(AccountId, Account)>) -> Node {
         hasher.update(bytes);
     }
     let transfers = accounts.iter().map(|(_, account)| account.nonce).fold(0, u64::saturating_add);
-    Node::Bucket(Arc::new(Bucket { hash: hasher.finalize().into(), transfers, accounts: accounts.into() }))
+    Node::Bucket(Arc::new(Bucket {
+        hash: hasher.finalize().into(),
+        transfers,
+        accounts: accounts.into(),
+    }))
 }
 
 /// Hashes a branch from the hashes of its children; zeros for missing ones.
@@ -101,7 +106,8 @@ pub(super) fn branch_hash<'a>(children: impl Iterator<Item = &'a [u8; 32]>) -> [
 }
 
 pub(super) fn branch(children: [Option<Node>; FANOUT]) -> Node {
-    let hash = branch_hash(children.iter().map(|child| child.as_ref().map_or(&[0; 32], Node::hash)));
+    let hash =
+        branch_hash(children.iter().map(|child| child.as_ref().map_or(&[0; 32], Node::hash)));
     let count = children.iter().flatten().map(Node::len).sum();
     let transfers = children.iter().flatten().map(Node::transfers).fold(0, u64::saturating_add);
     Node::Branch(Arc::new(Branch { hash, count, transfers, children }))
@@ -159,7 +165,8 @@ impl Node {
         self.hash() == other.hash()
     }
 
-    /// The subtree of the accounts whose keys start with the first `digits` of `key`; `None` if it does not exist.
+    /// The subtree of the accounts whose keys start with the first `digits` of `key`; `None` if it
+    /// does not exist.
     pub(super) fn subtree(&self, key: &Key, digits: usize) -> Option<&Self> {
         let mut node = self;
         for depth in 0..digits.min(DIGITS) {
@@ -194,7 +201,9 @@ impl Node {
     fn collect(&self, accounts: &mut Vec<(AccountId, Account)>) {
         match self {
             Self::Bucket(bucket) => accounts.extend_from_slice(&bucket.accounts),
-            Self::Branch(branch) => branch.children.iter().flatten().for_each(|child| child.collect(accounts)),
+            Self::Branch(branch) => {
+                branch.children.iter().flatten().for_each(|child| child.collect(accounts))
+            }
         }
     }
 
@@ -247,7 +256,8 @@ impl Bucket {
     }
 }
 
-/// Appends the differences between two subtrees; `None` stands for a removed account. Skips shared subtrees.
+/// Appends the differences between two subtrees; `None` stands for a removed account. Skips shared
+/// subtrees.
 pub(super) fn diff(new: &Node, old: &Node, changes: &mut Vec<(AccountId, Option<Account>)>) {
     if new.is_same(old) {
         return;
@@ -258,7 +268,9 @@ pub(super) fn diff(new: &Node, old: &Node, changes: &mut Vec<(AccountId, Option<
                 match pair {
                     (Some(new), Some(old)) => diff(new, old, changes),
                     (new, old) => {
-                        let accounts = |node: &Option<Node>| node.as_ref().map(Node::accounts).unwrap_or_default();
+                        let accounts = |node: &Option<Node>| {
+                            node.as_ref().map(Node::accounts).unwrap_or_default()
+                        };
                         compare(&accounts(new), &accounts(old), changes);
                     }
                 }
@@ -270,7 +282,11 @@ pub(super) fn diff(new: &Node, old: &Node, changes: &mut Vec<(AccountId, Option<
 }
 
 /// Appends the differences between two lists that are sorted by id.
-fn compare(new: &[(AccountId, Account)], old: &[(AccountId, Account)], changes: &mut Vec<(AccountId, Option<Account>)>) {
+fn compare(
+    new: &[(AccountId, Account)],
+    old: &[(AccountId, Account)],
+    changes: &mut Vec<(AccountId, Option<Account>)>,
+) {
     let mut old = old.iter().peekable();
     for (id, account) in new {
         while let Some((removed, _)) = old.next_if(|(other, _)| other < id) {

@@ -1,4 +1,5 @@
-//! Transfers a state in parts. Each part is verified against the hash of its subtree, which the parts above it contain.
+//! Transfers a state in parts. Each part is verified against the hash of its subtree, which the
+//! parts above it contain.
 
 use super::node::{self, Node};
 use super::{Account, State, keyed};
@@ -7,7 +8,9 @@ use crate::chain::{AccountId, Hash256};
 use std::collections::BTreeMap;
 
 /// Identifies a subtree of the state: the accounts whose keys start with these digits.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, bincode::Encode, bincode::Decode)]
+#[derive(
+    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, bincode::Encode, bincode::Decode,
+)]
 pub struct Prefix {
     /// Number of hexadecimal digits.
     pub digits: u8,
@@ -19,7 +22,8 @@ impl Prefix {
     /// The prefix with another digit.
     fn child(&self, digit: u8) -> Self {
         let mut key = self.key;
-        key.0[usize::from(self.digits) / 2] |= if self.digits.is_multiple_of(2) { digit << 4 } else { digit };
+        key.0[usize::from(self.digits) / 2] |=
+            if self.digits.is_multiple_of(2) { digit << 4 } else { digit };
         Self { digits: self.digits + 1, key }
     }
 }
@@ -39,7 +43,9 @@ impl State {
         let subtree = self.root.subtree(&prefix.key.0, usize::from(prefix.digits))?;
         Some(match subtree {
             Node::Branch(branch) if subtree.len() > PART_ACCOUNTS => {
-                let hash = |child: &Option<Node>| Hash256(child.as_ref().map_or([0; 32], |child| *child.hash()));
+                let hash = |child: &Option<Node>| {
+                    Hash256(child.as_ref().map_or([0; 32], |child| *child.hash()))
+                };
                 StatePart::Children(branch.children.iter().map(hash).collect())
             }
             _ => StatePart::Accounts(subtree.accounts()),
@@ -78,7 +84,8 @@ impl PartialState {
         1_000_000u32.saturating_sub(self.missing.keys().map(share).sum::<u64>() as u32)
     }
 
-    /// Adds a downloaded part. Returns false if its hash is wrong. Ignores parts that are not missing.
+    /// Adds a downloaded part. Returns false if its hash is wrong. Ignores parts that are not
+    /// missing.
     pub fn add(&mut self, prefix: &Prefix, part: &StatePart) -> bool {
         let Some(expected) = self.missing.get(prefix) else { return true };
         match part {
@@ -90,8 +97,11 @@ impl PartialState {
                 self.subtrees.insert(*prefix, subtree);
             }
             StatePart::Children(hashes) => {
-                let is_complete = hashes.len() == node::FANOUT && usize::from(prefix.digits) < node::DIGITS;
-                if !is_complete || node::branch_hash(hashes.iter().map(|hash| &hash.0)) != expected.0 {
+                let is_complete =
+                    hashes.len() == node::FANOUT && usize::from(prefix.digits) < node::DIGITS;
+                if !is_complete
+                    || node::branch_hash(hashes.iter().map(|hash| &hash.0)) != expected.0
+                {
                     return false;
                 }
                 self.branches.push(*prefix);
@@ -109,7 +119,8 @@ impl PartialState {
             return None;
         }
         while let Some(prefix) = self.branches.pop() {
-            let children = std::array::from_fn(|digit| self.subtrees.remove(&prefix.child(digit as u8)));
+            let children =
+                std::array::from_fn(|digit| self.subtrees.remove(&prefix.child(digit as u8)));
             self.subtrees.insert(prefix, node::branch(children));
         }
         self.subtrees.remove(&Prefix::default()).map(|root| State { root })
@@ -160,7 +171,9 @@ mod tests {
     fn wrong_parts_are_rejected() {
         let (original, root) = (state(5_000), Prefix::default());
         let mut partial = PartialState::new(original.root());
-        let Some(StatePart::Children(mut hashes)) = original.part(&root) else { panic!("a state of one part") };
+        let Some(StatePart::Children(mut hashes)) = original.part(&root) else {
+            panic!("a state of one part")
+        };
         assert!(!partial.add(&root, &StatePart::Accounts(Vec::new())));
         assert!(!partial.add(&root, &StatePart::Children(Vec::new())));
         hashes.swap(0, 1);
@@ -171,7 +184,9 @@ mod tests {
         assert!(partial.add(&root, &StatePart::Children(hashes)));
 
         let first = *partial.missing().next().unwrap();
-        let Some(StatePart::Accounts(mut accounts)) = original.part(&first) else { panic!("too many accounts for one part") };
+        let Some(StatePart::Accounts(mut accounts)) = original.part(&first) else {
+            panic!("too many accounts for one part")
+        };
         accounts[3].1.balance += 1;
         assert!(!partial.add(&first, &StatePart::Accounts(accounts.clone())));
         accounts[3].1.balance -= 1;

@@ -28,8 +28,9 @@ fn apply(accounts: &mut Accounts, changes: &[(AccountId, Option<Account>)]) {
 }
 
 fn some_accounts() -> impl Strategy<Value = Accounts> {
-    prop::collection::btree_map(0u32..600, (0u64..3, 0u64..2), 0..400)
-        .prop_map(|map| map.into_iter().map(|(n, (balance, nonce))| (id(n), Account { balance, nonce })).collect())
+    prop::collection::btree_map(0u32..600, (0u64..3, 0u64..2), 0..400).prop_map(|map| {
+        map.into_iter().map(|(n, (balance, nonce))| (id(n), Account { balance, nonce })).collect()
+    })
 }
 
 proptest! {
@@ -81,11 +82,20 @@ fn accounts_missing_in_the_new_state_are_removed() {
 fn versions_share_unchanged_subtrees() {
     let old = state(&accounts(0..20_000));
     let same = old.with(&accounts(0..500).into_iter().collect::<Vec<_>>());
-    assert!(matches!((&old.root, &same.root), (Node::Branch(a), Node::Branch(b)) if std::sync::Arc::ptr_eq(a, b)));
+    assert!(
+        matches!((&old.root, &same.root), (Node::Branch(a), Node::Branch(b)) if std::sync::Arc::ptr_eq(a, b))
+    );
     let new = old.with(&[(id(7), Account::default())]);
     assert_eq!(new.changes_since(&old), [(id(7), Some(Account::default()))]);
-    let (Node::Branch(a), Node::Branch(b)) = (&old.root, &new.root) else { panic!("20,000 accounts take a branch") };
-    let shared = a.children.iter().zip(&b.children).filter(|(a, b)| a.as_ref().unwrap().is_same(b.as_ref().unwrap())).count();
+    let (Node::Branch(a), Node::Branch(b)) = (&old.root, &new.root) else {
+        panic!("20,000 accounts take a branch")
+    };
+    let shared = a
+        .children
+        .iter()
+        .zip(&b.children)
+        .filter(|(a, b)| a.as_ref().unwrap().is_same(b.as_ref().unwrap()))
+        .count();
     assert_eq!(shared, 15);
 }
 
@@ -98,7 +108,10 @@ fn bucket_with_more_than_16_accounts_is_split() {
 
 #[test]
 fn last_entry_of_an_account_counts() {
-    let twice = State::from_accounts([(id(1), Account { balance: 1, nonce: 0 }), (id(1), Account { balance: 2, nonce: 0 })]);
+    let twice = State::from_accounts([
+        (id(1), Account { balance: 1, nonce: 0 }),
+        (id(1), Account { balance: 2, nonce: 0 }),
+    ]);
     assert_eq!(twice.get(&id(1)), Some(Account { balance: 2, nonce: 0 }));
     assert_eq!(twice.len(), 1);
 }

@@ -3,11 +3,13 @@
 use super::StartError;
 use crate::chain::{ChainSpec, KeyPair, Ledger, ProtocolData, StoredPayments};
 use crate::net::store_thread::Storage;
-use crate::store::{AddressFile, DataDirectory, DiskStore, MemoryStore, SavedAddresses, Store, identity};
+use crate::store::{
+    AddressFile, DataDirectory, DiskStore, MemoryStore, SavedAddresses, Store, identity,
+};
 use std::sync::Arc;
 
-/// Where a node's keys, chain and address book come from. Each is what was given, or else in the data directory, or else new and only
-/// in memory.
+/// Where a node's keys, chain and address book come from. Each is what was given, or else in the
+/// data directory, or else new and only in memory.
 #[derive(Default)]
 pub(super) struct StorageOptions {
     pub(super) keys: Option<KeyPair>,
@@ -36,7 +38,9 @@ impl StorageOptions {
     /// Loads on a thread that may block.
     pub(super) async fn load(self, spec: Arc<ChainSpec>) -> Result<Loaded, StartError> {
         let loading = tokio::task::spawn_blocking(move || self.load_blocking(spec));
-        loading.await.map_err(|error| StartError::System(format!("thread to load the chain: {error}")))?
+        loading
+            .await
+            .map_err(|error| StartError::System(format!("thread to load the chain: {error}")))?
     }
 
     fn load_blocking(self, spec: Arc<ChainSpec>) -> Result<Loaded, StartError> {
@@ -68,8 +72,9 @@ impl StorageOptions {
         // A block that cannot be read is reported when the node needs it.
         ledger.read_last_bodies(|id| store.block(id).ok().flatten());
 
-        let address_file =
-            address_file.or_else(|| directory.as_ref().map(|directory| AddressFile::in_directory(directory.path())));
+        let address_file = address_file.or_else(|| {
+            directory.as_ref().map(|directory| AddressFile::in_directory(directory.path()))
+        });
         let (addresses, warning) = address_file.as_ref().map(AddressFile::load).unwrap_or_default();
         warnings.extend(warning);
 

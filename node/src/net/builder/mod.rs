@@ -1,5 +1,5 @@
-//! Configures and starts a node. This file has the options, `start` the steps from them to a running node, and `load` reads what the
-//! node has stored.
+//! Configures and starts a node. This file has the options, `start` the steps from them to a
+//! running node, and `load` reads what the node has stored.
 
 mod load;
 mod start;
@@ -24,7 +24,8 @@ use std::sync::Arc;
 
 /// Configures a node. Created by [`Node::builder`].
 ///
-/// By default, a node has a new random key, keeps its chain in memory, does not listen, and does not mine.
+/// By default, a node has a new random key, keeps its chain in memory, does not listen, and does
+/// not mine.
 #[must_use = "a node starts with `spawn`"]
 pub struct NodeBuilder {
     spec: Arc<ChainSpec>,
@@ -75,10 +76,12 @@ pub enum StartError {
 
 fn listen_advice(error: &io::Error) -> String {
     match error.kind() {
-        io::ErrorKind::AddrInUse => "another program listens there; choose another port, or port 0 for any free one".to_owned(),
-        io::ErrorKind::AddrNotAvailable => {
-            "this machine does not have that address; listen on 127.0.0.1 for this machine only, or on 0.0.0.0 for all".to_owned()
-        }
+        io::ErrorKind::AddrInUse => "another program listens there; choose another port, or port \
+                                     0 for any free one"
+            .to_owned(),
+        io::ErrorKind::AddrNotAvailable => "this machine does not have that address; listen on \
+                                            127.0.0.1 for this machine only, or on 0.0.0.0 for all"
+            .to_owned(),
         io::ErrorKind::PermissionDenied => {
             "permission denied; ports below 1024 are often reserved, choose a higher one".to_owned()
         }
@@ -108,7 +111,8 @@ impl NodeBuilder {
         }
     }
 
-    /// Sets the configuration. What [`Self::bootstrap`] and [`Self::mine`] set applies in addition, whatever the order of the calls.
+    /// Sets the configuration. What [`Self::bootstrap`] and [`Self::mine`] set applies in addition,
+    /// whatever the order of the calls.
     pub fn config(mut self, config: Config) -> Self {
         let earlier = std::mem::replace(&mut self.config, config);
         self.config.bootstrap.extend(earlier.bootstrap);
@@ -133,14 +137,15 @@ impl NodeBuilder {
         self
     }
 
-    /// Searches for proofs of work on this many threads, which share the tries per second. One by default.
+    /// Searches for proofs of work on this many threads, which share the tries per second. One by
+    /// default.
     pub fn miner_threads(mut self, threads: NonZeroUsize) -> Self {
         self.mining.threads = threads;
         self
     }
 
-    /// Mines with this plot on a chain with proofs of space. By default, the plot is in memory and has an entry for each try per
-    /// second.
+    /// Mines with this plot on a chain with proofs of space. By default, the plot is in memory and
+    /// has an entry for each try per second.
     pub fn plot(mut self, plot: Arc<dyn PlotSource>) -> Self {
         self.mining.plot = Some(plot);
         self
@@ -151,8 +156,8 @@ impl NodeBuilder {
         Self { transport, ..self }
     }
 
-    /// Lets pages from these origins, such as `https://class.example.org`, connect over a WebSocket. Without them, only a page from the IP
-    /// address that it connects to may.
+    /// Lets pages from these origins, such as `https://class.example.org`, connect over a
+    /// WebSocket. Without them, only a page from the IP address that it connects to may.
     pub fn trusted_origins(self, origins: Vec<String>) -> Self {
         Self { origins, ..self }
     }
@@ -163,7 +168,8 @@ impl NodeBuilder {
         self
     }
 
-    /// Keeps keys, chain and address book in this directory, which stays locked until the node has stopped.
+    /// Keeps keys, chain and address book in this directory, which stays locked until the node has
+    /// stopped.
     pub fn data_directory(mut self, directory: DataDirectory) -> Self {
         self.storage.data_directory = Some(directory);
         self
@@ -181,21 +187,23 @@ impl NodeBuilder {
         self
     }
 
-    /// Seeds the node's random decisions and the losses on its links. Keys and encryption do not depend on it.
+    /// Seeds the node's random decisions and the losses on its links. Keys and encryption do not
+    /// depend on it.
     pub fn seed(self, seed: u64) -> Self {
         Self { seed: Some(seed), ..self }
     }
 
-    /// Passes every event to `sink`, beginning with the start. Events contain the number `node`, so that several nodes can share
-    /// a sink.
+    /// Passes every event to `sink`, beginning with the start. Events contain the number `node`, so
+    /// that several nodes can share a sink.
     ///
-    /// The node's task calls it, so it must be fast. [`NodeClient::events`](super::NodeClient::events) returns a stream instead.
+    /// The node's task calls it, so it must be fast.
+    /// [`NodeClient::events`](super::NodeClient::events) returns a stream instead.
     pub fn event_sink(self, node: u32, sink: EventSink) -> Self {
         Self { event_sink: Some((node, sink)), ..self }
     }
 
-    /// Validates blocks on this pool, which several nodes can share. By default, the node has its own with one thread per
-    /// processor.
+    /// Validates blocks on this pool, which several nodes can share. By default, the node has its
+    /// own with one thread per processor.
     pub fn workers(self, workers: Workers) -> Self {
         Self { workers: Some(workers), ..self }
     }
@@ -237,8 +245,10 @@ impl NodeBuilder {
     /// # Errors
     /// Nothing keeps running after an error.
     pub fn spawn(self) -> impl Future<Output = Result<Node, StartError>> + Send {
-        // Without this type, each program that uses the crate would compile the whole driver again, with its own settings.
-        let start: Pin<Box<dyn Future<Output = Result<Node, StartError>> + Send>> = Box::pin(self.start());
+        // Without this type, each program that uses the crate would compile the whole driver again,
+        // with its own settings.
+        let start: Pin<Box<dyn Future<Output = Result<Node, StartError>> + Send>> =
+            Box::pin(self.start());
         start
     }
 }

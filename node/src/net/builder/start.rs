@@ -1,5 +1,6 @@
-//! The steps from a builder to a running node. Each takes the options that it needs out of the builder. All that can fail come before
-//! the node's task is spawned, so nothing keeps running after an error.
+//! The steps from a builder to a running node. Each takes the options that it needs out of the
+//! builder. All that can fail come before the node's task is spawned, so nothing keeps running
+//! after an error.
 
 use super::load::{Loaded, SavedState};
 use super::{NodeBuilder, StartError};
@@ -34,7 +35,8 @@ impl NodeBuilder {
         let mapping = self.upnp.map(|upnp| upnp.check(address)).transpose()?;
         note_address(&mut self.config, address);
 
-        let Loaded { keys, saved, storage, warnings } = mem::take(&mut self.storage).load(Arc::clone(&self.spec)).await?;
+        let Loaded { keys, saved, storage, warnings } =
+            mem::take(&mut self.storage).load(Arc::clone(&self.spec)).await?;
         // Bounded by the work that the driver starts.
         let (result_sender, results) = unbounded_channel();
         let store = start_store(storage, result_sender.clone())?;
@@ -50,21 +52,36 @@ impl NodeBuilder {
 
         let (request_sender, requests) = unbounded_channel();
         let driver = Driver::new(behavior, Arc::clone(&shared), store, events);
-        let task = tokio::spawn(driver.run(Sources { requests, results, inbox, listener, mapping }, warnings));
+        let task = tokio::spawn(
+            driver.run(Sources { requests, results, inbox, listener, mapping }, warnings),
+        );
         Ok(node_handle(id, address, &shared, request_sender, task))
     }
 
-    /// Binds the port, if the node listens. How it is bound depends on how the node traverses routers, so this settles that too.
+    /// Binds the port, if the node listens. How it is bound depends on how the node traverses
+    /// routers, so this settles that too.
     fn take_port(&mut self) -> Result<Option<Listener>, StartError> {
-        self.config.traversal = possible_traversal(self.config.traversal, self.transport, self.listen);
-        self.listen.map(|address| Listener::bind(address, self.transport, self.config.traversal)).transpose()
+        self.config.traversal =
+            possible_traversal(self.config.traversal, self.transport, self.listen);
+        self.listen
+            .map(|address| Listener::bind(address, self.transport, self.config.traversal))
+            .transpose()
     }
 
     /// Prepares the handshakes with the node's keys, for dials and for the connections to its port.
-    fn secure_transport(&mut self, keys: &KeyPair, port: Option<Listener>) -> Result<(Carrier, Option<Acceptor>), StartError> {
+    fn secure_transport(
+        &mut self,
+        keys: &KeyPair,
+        port: Option<Listener>,
+    ) -> Result<(Carrier, Option<Acceptor>), StartError> {
         let credentials = Credentials::new(self.transport, keys)?;
         let address = port.as_ref().map(|port| port.address);
-        let carrier = Carrier::new(credentials, address, mem::take(&mut self.origins), self.config.timing.pong)?;
+        let carrier = Carrier::new(
+            credentials,
+            address,
+            mem::take(&mut self.origins),
+            self.config.timing.pong,
+        )?;
         let acceptor = port.map(|port| carrier.listen(port, keys)).transpose()?;
         Ok((carrier, acceptor))
     }
@@ -88,7 +105,10 @@ impl NodeBuilder {
         let clock = self.clock.take().unwrap_or_else(Clock::of_process);
         let pause = Arc::new(PauseControl::default());
         let links = Arc::new(LinkTable::new(seed, id, Arc::clone(&pause), self.config.bandwidth));
-        let capture = self.capture.take().map(|scope| SharedCapture::new(scope, self.transport.name(), clock.clone()));
+        let capture = self
+            .capture
+            .take()
+            .map(|scope| SharedCapture::new(scope, self.transport.name(), clock.clone()));
         Arc::new(Shared {
             carrier,
             chain: self.spec.chain,
@@ -109,8 +129,15 @@ impl NodeBuilder {
         })
     }
 
-    /// Creates the state machine where the last run has left it, with its protocols and its wrapper.
-    fn into_state_machine(self, keys: KeyPair, saved: SavedState, seed: u64, clock: &Clock) -> Box<dyn NodeBehavior> {
+    /// Creates the state machine where the last run has left it, with its protocols and its
+    /// wrapper.
+    fn into_state_machine(
+        self,
+        keys: KeyPair,
+        saved: SavedState,
+        seed: u64,
+        clock: &Clock,
+    ) -> Box<dyn NodeBehavior> {
         let mut state = State::new(self.config, keys, saved.ledger, seed, clock.now());
         state.restore_payments(saved.payments);
         state.restore_protocol_data(saved.protocol_data);
@@ -128,15 +155,20 @@ impl NodeBuilder {
     }
 }
 
-/// Punching needs a TCP port that dials share, and that other machines reach. Windows allows the sharing only if any other program may
-/// take the port too.
-fn possible_traversal(wanted: NatTraversal, transport: Transport, listen: Option<SocketAddr>) -> NatTraversal {
+/// Punching needs a TCP port that dials share, and that other machines reach. Windows allows the
+/// sharing only if any other program may take the port too.
+fn possible_traversal(
+    wanted: NatTraversal,
+    transport: Transport,
+    listen: Option<SocketAddr>,
+) -> NatTraversal {
     let is_hidden = listen.is_some_and(|address| address.ip().is_loopback());
     let can_punch = transport != Transport::Quic && !is_hidden && !cfg!(windows);
     if wanted == NatTraversal::Punching && !can_punch { NatTraversal::Checks } else { wanted }
 }
 
-/// Completes the configuration with the address on which the node listens. A port or an address that the user has set stays.
+/// Completes the configuration with the address on which the node listens. A port or an address
+/// that the user has set stays.
 fn note_address(config: &mut Config, listening: Option<SocketAddr>) {
     config.listen = listening.map(|address| address.ip());
     let Some(address) = listening else { return };
@@ -149,7 +181,10 @@ fn note_address(config: &mut Config, listening: Option<SocketAddr>) {
     }
 }
 
-fn start_store(storage: Storage, results: UnboundedSender<Input>) -> Result<StoreThread, StartError> {
+fn start_store(
+    storage: Storage,
+    results: UnboundedSender<Input>,
+) -> Result<StoreThread, StartError> {
     // The driver may have ended.
     let store = StoreThread::start(storage, move |input| drop(results.send(input)));
     store.map_err(|error| StartError::System(format!("thread for the store: {error}")))
@@ -185,9 +220,15 @@ mod tests {
     fn node_that_cannot_punch_still_checks_its_address() {
         use NatTraversal::{Checks, Off, Punching};
         let with_shared_port = if cfg!(windows) { Checks } else { Punching };
-        assert_eq!(possible_traversal(Punching, Transport::Noise, address("0.0.0.0:8080")), with_shared_port);
+        assert_eq!(
+            possible_traversal(Punching, Transport::Noise, address("0.0.0.0:8080")),
+            with_shared_port
+        );
         assert_eq!(possible_traversal(Punching, Transport::Quic, address("0.0.0.0:8080")), Checks);
-        assert_eq!(possible_traversal(Punching, Transport::Noise, address("127.0.0.1:8080")), Checks);
+        assert_eq!(
+            possible_traversal(Punching, Transport::Noise, address("127.0.0.1:8080")),
+            Checks
+        );
         assert_eq!(possible_traversal(Off, Transport::Quic, address("127.0.0.1:8080")), Off);
     }
 

@@ -56,10 +56,14 @@ impl FrameTimer {
         }
     }
 
-    /// The earliest deadline. Each frame gets `timeout`, plus the time that its bytes take on the slowest accepted link.
+    /// The earliest deadline. Each frame gets `timeout`, plus the time that its bytes take on the
+    /// slowest accepted link.
     pub(super) fn deadline(&self, decoder: &Decoder, timeout: Duration) -> Option<Instant> {
-        let partial = self.partial_since.map(|since| since + slowest_transfer(decoder.partial().unwrap_or(MAX_RECORD) as u64));
-        let chunked = Priority::ALL.into_iter().filter_map(|priority| self.end_of_chunked(decoder, priority));
+        let partial = self
+            .partial_since
+            .map(|since| since + slowest_transfer(decoder.partial().unwrap_or(MAX_RECORD) as u64));
+        let chunked =
+            Priority::ALL.into_iter().filter_map(|priority| self.end_of_chunked(decoder, priority));
         Some(chunked.chain(partial).min()? + timeout)
     }
 

@@ -1,8 +1,10 @@
-//! One connection, from the end of the transport's handshake until it closes: one task for both directions.
+//! One connection, from the end of the transport's handshake until it closes: one task for both
+//! directions.
 //!
-//! The task reads, opens records, cuts frames, decodes messages and passes them to the node task. It also takes frames from the
-//! outbox, seals them and writes. Each round polls both directions, so neither waits for the other: a peer that does not read is
-//! still read from, and a node that accepts no input still sends.
+//! The task reads, opens records, cuts frames, decodes messages and passes them to the node task.
+//! It also takes frames from the outbox, seals them and writes. Each round polls both directions,
+//! so neither waits for the other: a peer that does not read is still read from, and a node that
+//! accepts no input still sends.
 
 mod frame_timer;
 mod receiving;
@@ -10,11 +12,16 @@ mod sending;
 
 use super::connection_handle::ConnectionHandle;
 use super::inbox::{Inbox, Item, Permit, PermitFuture};
-use super::limits::{FLUSH_TIMEOUT, MALFORMED_TIMEOUT, MAX_TIMER, MAX_UNSENT, MIN_RATE, MIN_READ, SLOW_WRITE_INTERVAL};
+use super::limits::{
+    FLUSH_TIMEOUT, MALFORMED_TIMEOUT, MAX_TIMER, MAX_UNSENT, MIN_RATE, MIN_READ,
+    SLOW_WRITE_INTERVAL,
+};
 use super::links::DelayQueue;
 use super::pending_inbound::PendingSlot;
 use super::secure::{Channel, SecureError};
-use crate::proto::{CloseReason, ConnectionId, Direction, DisconnectReason, Input, Misbehavior, Timing};
+use crate::proto::{
+    CloseReason, ConnectionId, Direction, DisconnectReason, Input, Misbehavior, Timing,
+};
 use crate::wire::Decoder;
 use bytes::{Buf, Bytes, BytesMut};
 use frame_timer::FrameTimer;
@@ -44,7 +51,8 @@ pub struct Connection<S> {
     pub largest_block: usize,
 }
 
-/// A connection's stream. Once it is dropped, the system still delivers what is in the send buffer, up to 4 MiB.
+/// A connection's stream. Once it is dropped, the system still delivers what is in the send buffer,
+/// up to 4 MiB.
 pub trait Socket: AsyncRead + AsyncWrite + Unpin {
     /// Makes dropping the socket reset the connection, which frees the send buffer.
     fn reset_on_drop(&self) {}
@@ -52,11 +60,12 @@ pub trait Socket: AsyncRead + AsyncWrite + Unpin {
     /// Limits the bytes that the system buffers before it sends them.
     fn limit_buffer(&self, _: u32) {}
 
-    /// Makes the system reset the connection once the peer has accepted no data for this long. Otherwise it tries for some
-    /// minutes.
+    /// Makes the system reset the connection once the peer has accepted no data for this long.
+    /// Otherwise it tries for some minutes.
     fn set_send_timeout(&self, _: Duration) {}
 
-    /// Ends the connection as a changed record does, if the stream is encrypted below the records. Returns whether it did.
+    /// Ends the connection as a changed record does, if the stream is encrypted below the records.
+    /// Returns whether it did.
     fn corrupt(&self) -> bool {
         false
     }
@@ -91,7 +100,8 @@ impl Drop for DisconnectGuard {
     fn drop(&mut self) {
         let reason = std::mem::replace(&mut self.reason, DisconnectReason::Aborted);
         // The node task may have ended.
-        let _ = self.inbox.send(Item::Input(Input::Disconnected { connection: self.id, reason }), None);
+        let _ =
+            self.inbox.send(Item::Input(Input::Disconnected { connection: self.id, reason }), None);
     }
 }
 
@@ -104,10 +114,12 @@ impl From<SecureError> for DisconnectReason {
 impl From<io::Error> for DisconnectReason {
     fn from(error: io::Error) -> Self {
         match error.kind() {
-            io::ErrorKind::ConnectionReset | io::ErrorKind::BrokenPipe | io::ErrorKind::ConnectionAborted => {
-                Self::ConnectionReset
-            }
-            io::ErrorKind::InvalidData if error.get_ref().is_some_and(|inner| inner.is::<SecureError>()) => {
+            io::ErrorKind::ConnectionReset
+            | io::ErrorKind::BrokenPipe
+            | io::ErrorKind::ConnectionAborted => Self::ConnectionReset,
+            io::ErrorKind::InvalidData
+                if error.get_ref().is_some_and(|inner| inner.is::<SecureError>()) =>
+            {
                 Self::Encryption(error.to_string())
             }
             _ => Self::Network(error.to_string()),
@@ -116,12 +128,18 @@ impl From<io::Error> for DisconnectReason {
 }
 
 impl<S: Socket> Connection<S> {
-    /// Runs until the connection ends, and reports that to the inbox. The caller has sent [`Item::Connected`].
+    /// Runs until the connection ends, and reports that to the inbox. The caller has sent
+    /// [`Item::Connected`].
     pub async fn run(self) {
-        let mut guard = DisconnectGuard { id: self.id, inbox: self.inbox.clone(), reason: DisconnectReason::Aborted };
+        let mut guard = DisconnectGuard {
+            id: self.id,
+            inbox: self.inbox.clone(),
+            reason: DisconnectReason::Aborted,
+        };
         let mut task = Task::new(self);
         let reason = task.run().await;
-        task.is_unread = matches!(reason, DisconnectReason::NotReading | DisconnectReason::ReadsTooSlowly);
+        task.is_unread =
+            matches!(reason, DisconnectReason::NotReading | DisconnectReason::ReadsTooSlowly);
         // Closes the socket before the node learns of it.
         drop(task);
         guard.reason = reason;
@@ -132,8 +150,9 @@ impl<S: Socket> Connection<S> {
 struct Closing {
     reason: DisconnectReason,
     deadline: Instant,
-    /// Everything is sent, and the peer has until the deadline to close as well. Closing with unread data would reset the
-    /// connection and discard what the peer has not read yet (RFC 1122, section 4.2.2.13).
+    /// Everything is sent, and the peer has until the deadline to close as well. Closing with
+    /// unread data would reset the connection and discard what the peer has not read yet (RFC 1122,
+    /// section 4.2.2.13).
     flushed: bool,
 }
 
@@ -176,7 +195,8 @@ struct Task<S: Socket> {
     stalled_since: Instant,
     /// `None` until link conditions are set for the first time.
     transit: Option<Box<DelayQueue>>,
-    /// When link conditions or limited bandwidth last delayed frames. The peer is not responsible for that time.
+    /// When link conditions or limited bandwidth last delayed frames. The peer is not responsible
+    /// for that time.
     delayed: Instant,
     /// When a node with slow writes may write its next byte.
     next_byte: Instant,
@@ -279,10 +299,21 @@ impl<S: Socket> Task<S> {
         Ok(())
     }
 
-    /// Polls both directions until one makes progress, the timer elapses or the handle wakes the task.
+    /// Polls both directions until one makes progress, the timer elapses or the handle wakes the
+    /// task.
     async fn poll(&mut self, now: Instant) -> Round {
         let write_limit = self.write_limit(now);
-        let Self { conn, closing, timer, incoming, read_size, blocked, outgoing, malformed_since, .. } = self;
+        let Self {
+            conn,
+            closing,
+            timer,
+            incoming,
+            read_size,
+            blocked,
+            outgoing,
+            malformed_since,
+            ..
+        } = self;
         let reads = closing.is_some() || (blocked.is_none() && malformed_since.is_none());
         let mut notified = pin!(conn.handle.notified());
         let mut round = Round::default();
@@ -320,7 +351,9 @@ impl<S: Socket> Task<S> {
     }
 
     fn closed_by_peer(&self) -> DisconnectReason {
-        self.closing.as_ref().map_or(DisconnectReason::ClosedByPeer, |closing| closing.reason.clone())
+        self.closing
+            .as_ref()
+            .map_or(DisconnectReason::ClosedByPeer, |closing| closing.reason.clone())
     }
 
     /// Continues to close the connection, if the node has requested that.
@@ -330,7 +363,8 @@ impl<S: Socket> Task<S> {
             Some(CloseReason::Abrupt(reason)) => return Err(reason),
             Some(CloseReason::Graceful(reason)) => {
                 if self.closing.is_none() {
-                    self.closing = Some(Closing { reason, deadline: now + FLUSH_TIMEOUT, flushed: false });
+                    self.closing =
+                        Some(Closing { reason, deadline: now + FLUSH_TIMEOUT, flushed: false });
                     self.incoming.clear();
                     self.blocked = None;
                 }
@@ -369,7 +403,10 @@ impl<S: Socket> Task<S> {
                     check(slot.deadline.due(), DisconnectReason::HandshakeTimeout)?;
                 }
                 if let Some(since) = self.malformed_since {
-                    check(since + MALFORMED_TIMEOUT, DisconnectReason::Misbehavior(Misbehavior::MalformedFrame))?;
+                    check(
+                        since + MALFORMED_TIMEOUT,
+                        DisconnectReason::Misbehavior(Misbehavior::MalformedFrame),
+                    )?;
                 } else if self.blocked.is_none()
                     && let Some(due) = self.frame_timer.deadline(&self.decoder, timing.frame)
                 {
@@ -383,8 +420,10 @@ impl<S: Socket> Task<S> {
                         && !self.has_slow_writes()
                         && let Some((since, written)) = self.conn.handle.oldest_urgent()
                     {
-                        // A large frame before them may take a slow link long, which is fine as long as the peer reads it.
-                        let due = since.max(self.delayed) + timing.stalled + slowest_transfer(written);
+                        // A large frame before them may take a slow link long, which is fine as
+                        // long as the peer reads it.
+                        let due =
+                            since.max(self.delayed) + timing.stalled + slowest_transfer(written);
                         check(due, DisconnectReason::ReadsTooSlowly)?;
                     }
                 }
@@ -392,7 +431,8 @@ impl<S: Socket> Task<S> {
         }
         let bandwidth = self.conn.handle.next_send(now);
         let arrival = self.transit.as_ref().and_then(|transit| transit.next_deadline(now));
-        let byte = Some(self.next_byte).filter(|at| self.has_slow_writes() && !self.outgoing.is_empty() && *at > now);
+        let byte = Some(self.next_byte)
+            .filter(|at| self.has_slow_writes() && !self.outgoing.is_empty() && *at > now);
         Ok([arrival, byte, bandwidth].into_iter().flatten().fold(next, Instant::min))
     }
 }

@@ -4,7 +4,8 @@
 //! socket → incoming → Channel::open → plain → Decoder → the node's inbox
 //! ```
 //!
-//! When the inbox is full, one input waits in `blocked` and the task stops reading, so that the transport slows the peer down.
+//! When the inbox is full, one input waits in `blocked` and the task stops reading, so that the
+//! transport slows the peer down.
 
 use super::{Socket, Task};
 use crate::net::limits::{MAX_READ, MIN_READ, REPORTED_PART};
@@ -60,7 +61,8 @@ impl<S: Socket> Task<S> {
             }
         }
 
-        let is_partial = self.decoder.partial().is_some() || !self.incoming.is_empty() || !self.plain.is_empty();
+        let is_partial =
+            self.decoder.partial().is_some() || !self.incoming.is_empty() || !self.plain.is_empty();
         self.report_part(is_partial)?;
 
         self.frame_timer.set_partial(is_partial, now);
@@ -72,8 +74,8 @@ impl<S: Socket> Task<S> {
         Ok(())
     }
 
-    /// Tells the node that a long message is arriving. Over a slow connection, even one record of it can take more time than a silent
-    /// peer is given.
+    /// Tells the node that a long message is arriving. Over a slow connection, even one record of
+    /// it can take more time than a silent peer is given.
     fn report_part(&mut self, is_partial: bool) -> Result<(), DisconnectReason> {
         let has_news = self.received_chunk || is_partial && self.unreported >= REPORTED_PART;
         if !has_news || self.blocked.is_some() {
@@ -93,7 +95,8 @@ impl<S: Socket> Task<S> {
         Ok(true)
     }
 
-    /// Takes the next frame from the opened record, within the limits that apply to the peer by now.
+    /// Takes the next frame from the opened record, within the limits that apply to the peer by
+    /// now.
     fn decode(&mut self, now: Instant) -> Result<Decoded, WireError> {
         let handle = &self.conn.handle;
         if handle.limits.is_established() {
@@ -103,9 +106,9 @@ impl<S: Socket> Task<S> {
 
         let mut rest = &self.plain[..];
         let decoded = match handle.tap.get() {
-            Some(tap) => {
-                self.decoder.decode_and_inspect(&mut rest, &mut |frame, is_chunked| tap.on_arrived(frame, is_chunked))?
-            }
+            Some(tap) => self.decoder.decode_and_inspect(&mut rest, &mut |frame, is_chunked| {
+                tap.on_arrived(frame, is_chunked)
+            })?,
             None => self.decoder.decode(&mut rest)?,
         };
         let taken = self.plain.len() - rest.len();
@@ -125,10 +128,14 @@ impl<S: Socket> Task<S> {
 
         let size = encoded_len(&message);
         let bytes = self.end_message(size);
-        self.deliver(Input::Received { connection: self.conn.id, message: Arc::new(message), bytes }, size)
+        self.deliver(
+            Input::Received { connection: self.conn.id, message: Arc::new(message), bytes },
+            size,
+        )
     }
 
-    /// A message of this size is complete. Returns the bytes that the link has carried for it, which are fewer if it was compressed.
+    /// A message of this size is complete. Returns the bytes that the link has carried for it,
+    /// which are fewer if it was compressed.
     fn end_message(&mut self, size: usize) -> usize {
         let bytes = size.min(self.undelivered);
         self.undelivered -= bytes;

@@ -1,4 +1,5 @@
-//! Sending: takes frames from the outbox, delays them by the link conditions, and seals them into records.
+//! Sending: takes frames from the outbox, delays them by the link conditions, and seals them into
+//! records.
 
 use super::{Socket, Task};
 use crate::link::LinkConditions;
@@ -34,7 +35,10 @@ impl<S: Socket> Task<S> {
         let was_cut = self.is_cut();
         match &mut self.transit {
             Some(transit) => transit.shaper.conditions = conditions,
-            None => self.transit = Some(Box::new(DelayQueue::new(conditions, self.conn.handle.seed, now))),
+            None => {
+                self.transit =
+                    Some(Box::new(DelayQueue::new(conditions, self.conn.handle.seed, now)))
+            }
         }
         if was_cut {
             // The peer could not receive anything until now.
@@ -44,7 +48,9 @@ impl<S: Socket> Task<S> {
 
     /// Moves frames from the outbox into transit, while the link has conditions.
     fn fill_transit(&mut self, now: Instant) {
-        let Some(transit) = self.transit.as_mut().filter(|transit| !transit.is_idle()) else { return };
+        let Some(transit) = self.transit.as_mut().filter(|transit| !transit.is_idle()) else {
+            return;
+        };
         self.delayed = now;
         let counted = transit.shaper.packets();
         let mut next = VecDeque::new();
@@ -53,7 +59,9 @@ impl<S: Socket> Task<S> {
             let frame = match next.pop_front() {
                 Some(frame) if next.is_empty() => frame,
                 // A chunk and its header are sent together.
-                header => header.into_iter().chain(next.drain(..)).collect::<Vec<_>>().concat().into(),
+                header => {
+                    header.into_iter().chain(next.drain(..)).collect::<Vec<_>>().concat().into()
+                }
             };
             transit.push(frame, now);
         }
@@ -63,7 +71,8 @@ impl<S: Socket> Task<S> {
         }
     }
 
-    /// Moves the next frames to `batch`. Returns whether the link corrupts them; then there is only one.
+    /// Moves the next frames to `batch`. Returns whether the link corrupts them; then there is only
+    /// one.
     fn fill_batch(&mut self, now: Instant) -> bool {
         match self.transit.as_mut().filter(|transit| !transit.is_idle()) {
             None => {
@@ -83,7 +92,8 @@ impl<S: Socket> Task<S> {
             self.delayed = now;
         }
         self.fill_transit(now);
-        if !self.outgoing.is_empty() || self.closing.as_ref().is_some_and(|closing| closing.flushed) {
+        if !self.outgoing.is_empty() || self.closing.as_ref().is_some_and(|closing| closing.flushed)
+        {
             return Ok(());
         }
         self.stalled_since = now;
@@ -111,7 +121,8 @@ impl<S: Socket> Task<S> {
             }
             self.staging.clear();
             while self.staging.len() < MAX_RECORD_PLAIN
-                && let Some(front) = self.batch.front_mut().filter(|front| front.len() <= SEALED_ALONE)
+                && let Some(front) =
+                    self.batch.front_mut().filter(|front| front.len() <= SEALED_ALONE)
             {
                 let count = front.len().min(MAX_RECORD_PLAIN - self.staging.len());
                 self.staging.extend_from_slice(&front.split_to(count));

@@ -1,7 +1,8 @@
 //! The node's task: passes inputs to the state machine and executes its outputs.
 //!
-//! It is the only owner of the state machine, so that needs no lock. `tasks` has the tasks that it spawns, and `shutdown` ends them.
-//! `replies` answers the requests that wait for the miner or the store.
+//! It is the only owner of the state machine, so that needs no lock. `tasks` has the tasks that it
+//! spawns, and `shutdown` ends them. `replies` answers the requests that wait for the miner or the
+//! store.
 
 mod replies;
 mod shutdown;
@@ -13,7 +14,9 @@ use super::clock::Clock;
 use super::connection_handle::ConnectionHandle;
 use super::dns::DnsResolver;
 use super::inbox::{Inbox, InboxReceiver, Item, QueuedItem};
-use super::limits::{CLOCK_CHECK, CLOCK_TOLERANCE, INPUT_BATCH, PENDING_CHECKS, PENDING_INBOUND, STATE_SHUTDOWN};
+use super::limits::{
+    CLOCK_CHECK, CLOCK_TOLERANCE, INPUT_BATCH, PENDING_CHECKS, PENDING_INBOUND, STATE_SHUTDOWN,
+};
 use super::links::LinkTable;
 use super::listener::{ConnectionFilter, accept_connections};
 use super::miner::{self, Miner, MinerOptions};
@@ -29,8 +32,9 @@ use crate::capture::{Entry, Query};
 use crate::chain::{Block, BlockId, ChainId, Hash256, TxId};
 use crate::link::Packets;
 use crate::proto::{
-    CloseReason, Command, ConnectionId, Delivery, DeliveryResult, Direction, DisconnectReason, Event, Failure, Input,
-    NatTraversal, NodeBehavior, Order, OutboxStats, Output, Priority, State, SubmitError, Time, Timing, shortened,
+    CloseReason, Command, ConnectionId, Delivery, DeliveryResult, Direction, DisconnectReason,
+    Event, Failure, Input, NatTraversal, NodeBehavior, Order, OutboxStats, Output, Priority, State,
+    SubmitError, Time, Timing, shortened,
 };
 use crate::shared_sort::SharedSort;
 use crate::util::LogThrottle;
@@ -59,7 +63,8 @@ pub(super) enum Request {
     MineBlock(MiningReply),
     ConfirmStored(oneshot::Sender<bool>),
     Block(BlockId, oneshot::Sender<Option<Arc<Block>>>),
-    /// Holds [`Command::Submit`] with the transaction's id, or a command with which the node signs one.
+    /// Holds [`Command::Submit`] with the transaction's id, or a command with which the node signs
+    /// one.
     Submit(Command, Option<TxId>, SubmitReply),
     Captured(Query, oneshot::Sender<Option<Vec<Entry>>>),
     Deliver(Box<Delivery>, oneshot::Sender<DeliveryResult>),
@@ -130,7 +135,8 @@ struct Pending {
     validations: usize,
     /// Transactions in signature checks.
     checks: usize,
-    /// The transactions that each request has added to `checks`. Its results can be fewer, because they leave out a check that panics.
+    /// The transactions that each request has added to `checks`. Its results can be fewer, because
+    /// they leave out a check that panics.
     check_sizes: HashMap<u64, usize>,
 }
 
@@ -144,7 +150,8 @@ pub(super) struct Driver {
     filter: Arc<ConnectionFilter>,
     tasks: JoinSet<()>,
     pending: Pending,
-    /// Transactions from the handle whose checks are pending. The id is `None` until the node has signed the transaction.
+    /// Transactions from the handle whose checks are pending. The id is `None` until the node has
+    /// signed the transaction.
     submissions: Vec<(Option<TxId>, SubmitReply)>,
     /// Those that the current input has accepted. They are answered when they are stored.
     accepted: Vec<(TxId, SubmitReply)>,
@@ -160,7 +167,8 @@ pub(super) struct Driver {
     timer: Pin<Box<Sleep>>,
     /// Read once for each batch of inputs.
     now: Time,
-    /// How far the user has shifted the node's clock, and how far it leads because the system clock was set back.
+    /// How far the user has shifted the node's clock, and how far it leads because the system clock
+    /// was set back.
     skew: (i64, Duration),
     /// When the system clock was last compared.
     lead_checked: Time,
@@ -171,7 +179,12 @@ pub(super) struct Driver {
 }
 
 impl Driver {
-    pub(super) fn new(behavior: Box<dyn NodeBehavior>, shared: Arc<Shared>, store: StoreThread, events: EventPublisher) -> Self {
+    pub(super) fn new(
+        behavior: Box<dyn NodeBehavior>,
+        shared: Arc<Shared>,
+        store: StoreThread,
+        events: EventPublisher,
+    ) -> Self {
         Self {
             behavior,
             now: shared.clock.now(),
@@ -199,22 +212,41 @@ impl Driver {
     }
 
     /// Runs until the node is shut down or killed, or its handle is dropped.
-    pub(super) async fn run(mut self, sources: Sources, warnings: Vec<String>) -> Result<(), StopError> {
+    pub(super) async fn run(
+        mut self,
+        sources: Sources,
+        warnings: Vec<String>,
+    ) -> Result<(), StopError> {
         let Sources { mut requests, mut results, mut inbox, listener, mapping } = sources;
         self.start(listener.as_ref().map(|listener| listener.address), warnings);
         // After the start, because the state machine then determines which connections to accept.
         let (accepted_sender, mut accepted) = mpsc::channel(PENDING_INBOUND);
         let mut listening = JoinSet::new();
         if let Some(listener) = listener {
-            let (filter, pause, shared) = (Arc::clone(&self.filter), Arc::clone(&self.shared.pause), Arc::clone(&self.shared));
+            let (filter, pause, shared) = (
+                Arc::clone(&self.filter),
+                Arc::clone(&self.shared.pause),
+                Arc::clone(&self.shared),
+            );
             let report = move |error| {
-                shared.send_result(Input::Command(Command::Report { part: Failure::LISTENER.into(), error }));
+                shared.send_result(Input::Command(Command::Report {
+                    part: Failure::LISTENER.into(),
+                    error,
+                }));
             };
             let shared = Arc::clone(&self.shared);
             // Fails only if the node shuts down.
             let warn = move |text| drop(shared.inbox.send(Item::Warning(text), None));
             let handshake = self.shared.timing.handshake;
-            listening.spawn(accept_connections(listener, filter, pause, accepted_sender, handshake, report, warn));
+            listening.spawn(accept_connections(
+                listener,
+                filter,
+                pause,
+                accepted_sender,
+                handshake,
+                report,
+                warn,
+            ));
         }
         self.spawn_mapping(mapping);
 
@@ -267,13 +299,19 @@ impl Driver {
     fn start(&mut self, address: Option<SocketAddr>, warnings: Vec<String>) {
         self.behavior.start(self.now, &mut self.outputs);
         // The driver's own events follow `Started`, which introduces the node.
-        let started = self.outputs.iter().position(|output| matches!(output, Output::Event(Event::Started { .. })));
+        let started = self
+            .outputs
+            .iter()
+            .position(|output| matches!(output, Output::Event(Event::Started { .. })));
         let position = started.map_or(0, |at| at + 1);
         let listening = address.map(|address| Event::Listening { address });
-        let plain = (self.shared.carrier.credentials.transport() == Transport::Plain)
-            .then(|| "connections are not secured (--transport plain): others can read and change them".to_owned());
+        let plain = (self.shared.carrier.credentials.transport() == Transport::Plain).then(|| {
+            "connections are not secured (--transport plain): others can read and change them"
+                .to_owned()
+        });
         let warnings = warnings.into_iter().chain(plain).map(|text| Event::Warning { text });
-        self.outputs.splice(position..position, listening.into_iter().chain(warnings).map(Output::Event));
+        self.outputs
+            .splice(position..position, listening.into_iter().chain(warnings).map(Output::Event));
         self.execute();
     }
 
@@ -298,12 +336,14 @@ impl Driver {
         if self.behavior.next_deadline() <= self.now {
             self.handle(Input::Deadline);
         }
-        // At least one tick of the timer away, so that a deadline that does not move cannot cause a busy loop.
+        // At least one tick of the timer away, so that a deadline that does not move cannot cause a
+        // busy loop.
         let due = self.shared.clock.instant(self.behavior.next_deadline());
         self.timer.as_mut().reset(due.max(Instant::now() + Duration::from_millis(1)));
     }
 
-    /// Also corrects the times of blocks if the system clock was set back, which it checks once a second.
+    /// Also corrects the times of blocks if the system clock was set back, which it checks once a
+    /// second.
     fn read_clock(&mut self) {
         self.now = self.shared.clock.now();
         if self.now.since(self.lead_checked) < CLOCK_CHECK {
@@ -353,14 +393,17 @@ impl Driver {
             })),
             Request::Query(query) => query(self.behavior.state()),
             // The caller may have given up.
-            Request::Captured(query, reply) => drop(reply.send(self.shared.capture.as_ref().map(|capture| capture.read(query)))),
+            Request::Captured(query, reply) => {
+                drop(reply.send(self.shared.capture.as_ref().map(|capture| capture.read(query))))
+            }
             Request::Subscribe(subscriber) => self.events.subscribers.push(subscriber),
             Request::Block(id, reply) => match self.behavior.state().ledger().body(&id) {
                 // The caller may have given up.
                 Some(block) => drop(reply.send(Some(block))),
                 None => self.store.request(StoreRequest::Read(id, reply)),
             },
-            // Answered by an event: immediately if the state machine signs the transaction, else after the signature check.
+            // Answered by an event: immediately if the state machine signs the transaction, else
+            // after the signature check.
             Request::Submit(command, id, reply) => {
                 self.submissions.push((id, reply));
                 self.handle(Input::Command(command));
@@ -379,8 +422,12 @@ impl Driver {
                         handle.close(CloseReason::Abrupt(DisconnectReason::ShuttingDown));
                         continue;
                     }
-                    let entry =
-                        OpenConnection { handle, closing: false, outbox: OutboxStats::default(), packets: Packets::default() };
+                    let entry = OpenConnection {
+                        handle,
+                        closing: false,
+                        outbox: OutboxStats::default(),
+                        packets: Packets::default(),
+                    };
                     self.connections.insert(connection, entry);
                     self.handle(Input::Connected { connection, address, direction, peer });
                     if direction == Direction::Outbound
@@ -390,7 +437,9 @@ impl Driver {
                         self.handle(Input::LocalAddress { connection, ip });
                     }
                 }
-                Item::TransportMismatch { address, theirs } => self.warn_of_mismatch(address, theirs),
+                Item::TransportMismatch { address, theirs } => {
+                    self.warn_of_mismatch(address, theirs)
+                }
                 Item::Warning(text) => self.publish(Event::Warning { text }),
                 Item::Backlog(connection) => self.on_backlog(connection),
                 Item::Input(input) => self.on_connection_input(input),
@@ -412,16 +461,20 @@ impl Driver {
             Input::Received { connection, .. }
             | Input::ReceivedChunk { connection }
             | Input::Malformed { connection, .. }
-            | Input::Unknown { connection, .. } => self.connections.get(connection).is_some_and(|connection| !connection.closing),
+            | Input::Unknown { connection, .. } => {
+                self.connections.get(connection).is_some_and(|connection| !connection.closing)
+            }
             _ => true,
         };
         if !is_open {
             return;
         }
 
-        if let Input::Received { connection, .. } | Input::Malformed { connection, .. } | Input::Unknown { connection, .. } =
-            &input
-            && let Some(tap) = self.connections.get(connection).and_then(|connection| connection.handle.tap.get())
+        if let Input::Received { connection, .. }
+        | Input::Malformed { connection, .. }
+        | Input::Unknown { connection, .. } = &input
+            && let Some(tap) =
+                self.connections.get(connection).and_then(|connection| connection.handle.tap.get())
         {
             tap.on_handled(self.now);
         }
@@ -435,7 +488,8 @@ impl Driver {
         let Some(OpenConnection { handle, .. }) = self.connections.get(&connection) else { return };
         self.behavior.count_arriving(self.now, connection, handle.take_arriving());
 
-        // The peers share the node's line, so each may get less of it than a connection needs otherwise.
+        // The peers share the node's line, so each may get less of it than a connection needs
+        // otherwise.
         if self.behavior.state().is_catching_up() {
             handle.excuse_delay();
         }
@@ -446,10 +500,14 @@ impl Driver {
         for input in batch.drain(..) {
             let pending = &mut self.pending;
             match &input {
-                Input::TransactionsChecked { request, .. } => pending.checks -= pending.check_sizes.remove(request).unwrap_or(0),
+                Input::TransactionsChecked { request, .. } => {
+                    pending.checks -= pending.check_sizes.remove(request).unwrap_or(0)
+                }
                 Input::Validated(_) => pending.validations = pending.validations.saturating_sub(1),
                 Input::Resolved { .. } => pending.lookups = pending.lookups.saturating_sub(1),
-                Input::Mined(_) if self.miner.as_mut().is_some_and(|miner| !miner.receive()) => continue,
+                Input::Mined(_) if self.miner.as_mut().is_some_and(|miner| !miner.receive()) => {
+                    continue;
+                }
                 _ => {}
             }
             self.handle(input);
@@ -461,7 +519,9 @@ impl Driver {
         for output in outputs.drain(..) {
             match output {
                 Output::Dial(address) if !self.stopping => self.dial(address, None),
-                Output::DialFromPort { address, direction } if !self.stopping => self.dial(address, Some(direction)),
+                Output::DialFromPort { address, direction } if !self.stopping => {
+                    self.dial(address, Some(direction))
+                }
                 Output::Resolve(name) if !self.stopping => self.resolve(name),
                 Output::Dial(_) | Output::DialFromPort { .. } | Output::Resolve(_) => {}
                 Output::Admit(admission) => self.filter.set_admission(admission),
@@ -470,7 +530,9 @@ impl Driver {
                         self.send(&to, &message, priority);
                     }
                 }
-                Output::SendDatagram { to, message, traced } => self.send_datagram(to, &message, traced),
+                Output::SendDatagram { to, message, traced } => {
+                    self.send_datagram(to, &message, traced)
+                }
                 Output::Close { connection, reason } => {
                     if let Some(connection) = self.connections.get_mut(&connection) {
                         connection.closing = true;
@@ -480,7 +542,9 @@ impl Driver {
                 Output::Validate(job) => {
                     self.pending.validations += 1;
                     let shared = Arc::clone(&self.shared);
-                    self.shared.workers.validate(job, move |verdict| shared.send_result(Input::Validated(verdict)));
+                    self.shared.workers.validate(job, move |verdict| {
+                        shared.send_result(Input::Validated(verdict))
+                    });
                 }
                 Output::CheckTransactions { request, transactions } => {
                     self.pending.checks += transactions.len();
@@ -502,8 +566,12 @@ impl Driver {
                     };
                     self.store.request(StoreRequest::Confirm(Box::new(answer)));
                 }
-                Output::Load { request, ids } => self.store.request(StoreRequest::Load(request, ids)),
-                Output::SaveAddresses(addresses) => self.store.request(StoreRequest::SaveAddresses(addresses)),
+                Output::Load { request, ids } => {
+                    self.store.request(StoreRequest::Load(request, ids))
+                }
+                Output::SaveAddresses(addresses) => {
+                    self.store.request(StoreRequest::SaveAddresses(addresses))
+                }
                 Output::Event(event) => {
                     let is_stats = matches!(event, Event::TrafficStats { .. });
                     self.publish(event);
@@ -518,7 +586,9 @@ impl Driver {
         // The outputs have ended with the batch that contains them.
         for (id, reply) in std::mem::take(&mut self.accepted) {
             // The caller may have given up.
-            let answer = move |is_stored| drop(reply.send(if is_stored { Ok(id) } else { Err(RequestError::Unstored(id)) }));
+            let answer = move |is_stored| {
+                drop(reply.send(if is_stored { Ok(id) } else { Err(RequestError::Unstored(id)) }))
+            };
             self.confirm_stored(Box::new(answer));
         }
         self.answer_block_caller();
@@ -533,12 +603,18 @@ impl Driver {
         let now = Instant::now();
         let mut dropped = Vec::new();
         for connection in to {
-            let Some(OpenConnection { handle, closing, .. }) = self.connections.get_mut(connection) else { continue };
+            let Some(OpenConnection { handle, closing, .. }) = self.connections.get_mut(connection)
+            else {
+                continue;
+            };
             handle.limits.on_sent(message.kind());
             let short_frame = short_frame.as_ref().filter(|_| handle.is_backed_up());
             let compressed = if handle.compresses() { compressed.as_ref() } else { None };
             if short_frame.is_some() {
-                self.shared.send_result(Input::Shortened { connection: *connection, message: Arc::clone(message) });
+                self.shared.send_result(Input::Shortened {
+                    connection: *connection,
+                    message: Arc::clone(message),
+                });
             }
             let frame = short_frame.or(compressed).unwrap_or(&frame);
             if handle.push_and_report(frame, message, priority, now, &mut dropped).is_err() {
@@ -551,7 +627,8 @@ impl Driver {
                 self.behavior.on_dropped(self.now, *connection, &message);
             }
 
-            // The connection's task reports only once it has run. Until then, the node would take its uplink for idle.
+            // The connection's task reports only once it has run. Until then, the node would take
+            // its uplink for idle.
             if handle.shares_limited_uplink()
                 && let Some(backlog) = handle.take_backlog()
             {
@@ -564,9 +641,13 @@ impl Driver {
         if self.miner.is_none() && job.is_some() && !self.stopping {
             let shared = Arc::clone(&self.shared);
             let results = move |input| shared.send_result(input);
-            let miner = Miner::start(&self.shared.mining, &self.shared.clock, &self.shared.pause, results);
+            let miner =
+                Miner::start(&self.shared.mining, &self.shared.clock, &self.shared.pause, results);
             let error = miner.as_ref().err().map(|error| format!("cannot mine: {error}"));
-            self.shared.send_result(Input::Command(Command::Report { part: Failure::MINING.into(), error }));
+            self.shared.send_result(Input::Command(Command::Report {
+                part: Failure::MINING.into(),
+                error,
+            }));
             self.miner = miner.ok();
         }
         if let Some(miner) = &mut self.miner {
@@ -581,8 +662,10 @@ impl Driver {
         self.stopped = matches!(event, Event::Stopped);
         if !self.submissions.is_empty()
             && let Some((id, result)) = event.submission()
-            && let Some(index) =
-                self.submissions.iter().position(|(submitted, _)| submitted.is_none_or(|submitted| submitted == id))
+            && let Some(index) = self
+                .submissions
+                .iter()
+                .position(|(submitted, _)| submitted.is_none_or(|submitted| submitted == id))
         {
             let (_, reply) = self.submissions.remove(index);
             match result {
@@ -600,7 +683,8 @@ impl Driver {
         self.events.publish(self.now, event);
     }
 
-    /// Publishes what has changed since the last time: queued messages and lost packets of each connection.
+    /// Publishes what has changed since the last time: queued messages and lost packets of each
+    /// connection.
     fn publish_link_stats(&mut self) {
         let mut events = Vec::new();
         for (&connection, entry) in &mut self.connections {
@@ -610,7 +694,10 @@ impl Driver {
             }
             let packets = entry.handle.packets();
             if std::mem::replace(&mut entry.packets, packets) != packets {
-                events.push((connection, Event::Loss { connection, sent: packets.sent, lost: packets.lost }));
+                events.push((
+                    connection,
+                    Event::Loss { connection, sent: packets.sent, lost: packets.lost },
+                ));
             }
         }
         // The map has no fixed order.

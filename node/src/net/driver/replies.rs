@@ -26,7 +26,8 @@ pub(super) struct DeliveryCallers {
 }
 
 impl DeliveryCallers {
-    /// Returns the number for the caller's request. These count down, away from those that a program picks for its own commands.
+    /// Returns the number for the caller's request. These count down, away from those that a
+    /// program picks for its own commands.
     pub(super) fn add(&mut self, reply: oneshot::Sender<DeliveryResult>) -> u64 {
         let request = u64::MAX - self.count;
         self.count += 1;
@@ -81,7 +82,8 @@ impl Driver {
 
         let Some(BlockCaller { reply, .. }) = self.block_callers.pop_front() else { return };
         self.confirm_stored(Box::new(move |is_stored| {
-            let result = if is_stored { Ok(served.block) } else { Err(MiningError::Unstored(served.block)) };
+            let result =
+                if is_stored { Ok(served.block) } else { Err(MiningError::Unstored(served.block)) };
             // The caller may have given up.
             let _ = reply.send(result);
         }));
@@ -93,7 +95,8 @@ impl Driver {
         self.pass_on_confirmations();
     }
 
-    /// The store thread doesn't know of the changes that the state machine holds back, and may have committed all others.
+    /// The store thread doesn't know of the changes that the state machine holds back, and may have
+    /// committed all others.
     pub(super) fn pass_on_confirmations(&mut self) {
         let state = self.behavior.state();
         if state.is_collecting_blocks() {

@@ -10,7 +10,8 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout, timeout_at};
 
 impl Driver {
-    /// Ends the node like `kill -9`: sends and stores nothing more. Returns when all tasks have ended and the store is closed.
+    /// Ends the node like `kill -9`: sends and stores nothing more. Returns when all tasks have
+    /// ended and the store is closed.
     pub(super) async fn kill(mut self, mut listening: JoinSet<()>) -> Result<(), StopError> {
         self.miner = None;
         listening.shutdown().await;
@@ -28,9 +29,12 @@ impl Driver {
         self.shared.carrier.close().await;
     }
 
-    /// Handles pending results before the state machine shuts down, so that blocks in validation, perhaps this node's own, are
-    /// still stored.
-    pub(super) async fn finish_validations(&mut self, results: &mut mpsc::UnboundedReceiver<Input>) {
+    /// Handles pending results before the state machine shuts down, so that blocks in validation,
+    /// perhaps this node's own, are still stored.
+    pub(super) async fn finish_validations(
+        &mut self,
+        results: &mut mpsc::UnboundedReceiver<Input>,
+    ) {
         let deadline = Instant::now() + VALIDATION_SHUTDOWN;
         let mut batch = Vec::new();
         while let Ok(input) = results.try_recv() {
@@ -51,7 +55,8 @@ impl Driver {
         }
     }
 
-    /// Sends queued messages, closes connections and commits the store. Each step has its own limit.
+    /// Sends queued messages, closes connections and commits the store. Each step has its own
+    /// limit.
     pub(super) async fn shut_down(
         mut self,
         inbox: &mut InboxReceiver,

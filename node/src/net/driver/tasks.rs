@@ -1,4 +1,5 @@
-//! Tasks that the driver spawns: dials, handshakes and connections, delayed datagrams, DNS lookups, port mapping.
+//! Tasks that the driver spawns: dials, handshakes and connections, delayed datagrams, DNS lookups,
+//! port mapping.
 
 use super::{Driver, Shared};
 use crate::net::carrier::Incoming;
@@ -51,21 +52,30 @@ impl Driver {
                     if let Some(handle) = shared.links.connect(secured.peer)
                         && pending_slot.set_handle(&handle)
                     {
-                        shared.run_connection((stream, secured, handle), address, Direction::Inbound, Some(pending_slot)).await;
+                        shared
+                            .run_connection(
+                                (stream, secured, handle),
+                                address,
+                                Direction::Inbound,
+                                Some(pending_slot),
+                            )
+                            .await;
                     }
                 }
                 Some(Err(error)) => {
                     tracing::debug!(%address, %error, "cannot secure an inbound connection");
                     if let SecureError::Incompatible { theirs, .. } = error {
                         // The driver may have ended.
-                        let _ = shared.inbox.send(Item::TransportMismatch { address, theirs }, None);
+                        let _ =
+                            shared.inbox.send(Item::TransportMismatch { address, theirs }, None);
                     }
                 }
             }
         });
     }
 
-    /// Dials an address, secures the connection and runs it. `from_port` is the role in a dial from the listening port.
+    /// Dials an address, secures the connection and runs it. `from_port` is the role in a dial from
+    /// the listening port.
     pub(super) fn dial(&mut self, address: SocketAddr, from_port: Option<Direction>) {
         let (shared, dials) = (Arc::clone(&self.shared), Arc::clone(&self.pending.dials));
         let has_room = dials.fetch_add(1, Ordering::Relaxed) < PENDING_DIALS;
@@ -78,15 +88,27 @@ impl Driver {
             dials.fetch_sub(1, Ordering::Relaxed);
             match dialed {
                 Some(Ok(stream)) => shared.run_connection(stream, address, direction, None).await,
-                Some(Err(error)) if direction == Direction::Outbound => shared.send_result(Input::DialFailed { address, error }),
+                Some(Err(error)) if direction == Direction::Outbound => {
+                    shared.send_result(Input::DialFailed { address, error })
+                }
                 Some(Err(_)) | None => {}
             }
         });
     }
 
-    /// Queues the copies of a datagram that its link does not lose. From there on they are messages of the connection.
-    pub(super) fn send_datagram(&mut self, to: ConnectionId, message: &Arc<Message>, traced: Option<u64>) {
-        let Some(handle) = self.connections.get(&to).map(|connection| Arc::clone(&connection.handle)) else { return };
+    /// Queues the copies of a datagram that its link does not lose. From there on they are messages
+    /// of the connection.
+    pub(super) fn send_datagram(
+        &mut self,
+        to: ConnectionId,
+        message: &Arc<Message>,
+        traced: Option<u64>,
+    ) {
+        let Some(handle) =
+            self.connections.get(&to).map(|connection| Arc::clone(&connection.handle))
+        else {
+            return;
+        };
         let priority = message.kind().priority();
         let (copies, is_cut) = handle.datagram_copies();
         MessageStep::of_datagram(traced, copies.iter().flatten().count(), is_cut)
@@ -97,7 +119,8 @@ impl Driver {
                 self.send(&[to], message, priority);
                 continue;
             }
-            let (shared, handle, frame) = (Arc::clone(&self.shared), Arc::clone(&handle), encode(message));
+            let (shared, handle, frame) =
+                (Arc::clone(&self.shared), Arc::clone(&handle), encode(message));
             self.tasks.spawn(async move {
                 if shared.until_stopped(tokio::time::sleep(delay)).await.is_some() {
                     handle.push_delayed_datagram(&frame, priority, Instant::now());
@@ -110,7 +133,10 @@ impl Driver {
     pub(super) fn warn_of_mismatch(&mut self, address: SocketAddr, theirs: Transport) {
         let Some(suppressed) = self.mismatch_warnings.check(self.now) else { return };
         let ours = self.shared.carrier.credentials.transport();
-        let text = format!("{address} uses {theirs}, this node uses {ours}: start both with the same --transport{suppressed}");
+        let text = format!(
+            "{address} uses {theirs}, this node uses {ours}: start both with the same \
+             --transport{suppressed}"
+        );
         self.publish(Event::Warning { text });
     }
 
@@ -130,13 +156,18 @@ impl Driver {
     }
 
     /// Keeps the node's port mapped until it shuts down.
-    #[cfg_attr(not(feature = "upnp"), allow(unused_variables, clippy::unused_self, reason = "there are no requests"))]
+    #[cfg_attr(
+        not(feature = "upnp"),
+        allow(unused_variables, clippy::unused_self, reason = "there are no requests")
+    )]
     pub(super) fn spawn_mapping(&mut self, request: Option<MappingRequest>) {
         #[cfg(feature = "upnp")]
         if let Some(request) = request {
             let shared = Arc::clone(&self.shared);
             self.tasks.spawn(async move {
-                request.run(|input| shared.send_result(input), &shared.pause, shared.stopped()).await;
+                request
+                    .run(|input| shared.send_result(input), &shared.pause, shared.stopped())
+                    .await;
             });
         }
     }
@@ -152,34 +183,53 @@ impl Shared {
         }
     }
 
-    async fn dial(&self, address: SocketAddr, from_port: Option<Direction>) -> Result<SecuredStream, DialError> {
+    async fn dial(
+        &self,
+        address: SocketAddr,
+        from_port: Option<Direction>,
+    ) -> Result<SecuredStream, DialError> {
         #[cfg(feature = "quic")]
         if let Some(endpoints) = &self.carrier.quic {
             // Boxed, so that the connection's task does not keep the memory of its handshake.
-            return Box::pin(self.dial_quic(endpoints, address)).await.map_err(|error| match error {
-                DialError::Full | DialError::Incompatible(_) => error,
-                other => DialError::OverQuic(Box::new(other)),
-            });
+            return Box::pin(self.dial_quic(endpoints, address)).await.map_err(
+                |error| match error {
+                    DialError::Full | DialError::Incompatible(_) => error,
+                    other => DialError::OverQuic(Box::new(other)),
+                },
+            );
         }
         let began = Instant::now();
         let (stream, secured) = self.dial_tcp(address, from_port).await?;
         self.apply_link(stream, secured, address, began).await
     }
 
-    async fn dial_tcp(&self, address: SocketAddr, from_port: Option<Direction>) -> Result<(Stream, Secured), DialError> {
+    async fn dial_tcp(
+        &self,
+        address: SocketAddr,
+        from_port: Option<Direction>,
+    ) -> Result<(Stream, Secured), DialError> {
         let deadline = self.pause.deadline(connect_timeout(&self.timing, address));
         let mut stream = tokio::select! {
             biased;
             connected = self.carrier.connect(address, from_port) => connected.map_err(|error| dial_error(&error))?,
             () = deadline.passed() => return Err(DialError::TimedOut),
         };
-        let (deadline, direction) = (self.pause.deadline(self.transport_timeout()), from_port.unwrap_or(Direction::Outbound));
-        let secured = secure_until(&mut stream, &self.carrier.credentials, direction, deadline.passed()).await;
+        let (deadline, direction) = (
+            self.pause.deadline(self.transport_timeout()),
+            from_port.unwrap_or(Direction::Outbound),
+        );
+        let secured =
+            secure_until(&mut stream, &self.carrier.credentials, direction, deadline.passed())
+                .await;
         Ok((Stream::Tcp(stream), secured.map_err(handshake_error)?))
     }
 
     #[cfg(feature = "quic")]
-    async fn dial_quic(&self, endpoints: &crate::net::quic::Endpoints, address: SocketAddr) -> Result<SecuredStream, DialError> {
+    async fn dial_quic(
+        &self,
+        endpoints: &crate::net::quic::Endpoints,
+        address: SocketAddr,
+    ) -> Result<SecuredStream, DialError> {
         let began = Instant::now();
         let deadline = self.pause.deadline(self.transport_timeout());
         // UDP does not say why nothing answers, so the node asks over TCP when an answer is late.
@@ -208,7 +258,8 @@ impl Shared {
         began: Instant,
     ) -> Result<SecuredStream, DialError> {
         let Some(handle) = self.links.connect(secured.peer) else {
-            // The link is cut, which is known only now that the peer is. Without an answer, the dial would have timed out.
+            // The link is cut, which is known only now that the peer is. Without an answer, the
+            // dial would have timed out.
             drop(stream);
             tokio::time::sleep_until(began + connect_timeout(&self.timing, address)).await;
             return Err(DialError::TimedOut);
@@ -216,32 +267,59 @@ impl Shared {
         Ok((stream, secured, handle))
     }
 
-    /// Timeout of the transport's handshake. A user who allows more time for the whole handshake allows it for this part too.
+    /// Timeout of the transport's handshake. A user who allows more time for the whole handshake
+    /// allows it for this part too.
     fn transport_timeout(&self) -> Duration {
         self.timing.handshake.max(HANDSHAKE_TIMEOUT)
     }
 
     /// Runs a secured connection until it ends.
-    async fn run_connection(&self, stream: SecuredStream, address: SocketAddr, direction: Direction, slot: Option<PendingSlot>) {
+    async fn run_connection(
+        &self,
+        stream: SecuredStream,
+        address: SocketAddr,
+        direction: Direction,
+        slot: Option<PendingSlot>,
+    ) {
         let (socket, Secured { peer, channel }, handle) = stream;
         let id = ConnectionId(self.next_connection.fetch_add(1, Ordering::Relaxed));
         if let Some(capture) = &self.capture {
             handle.tap.get_or_init(|| capture.tap(id));
         }
         let inbox = self.inbox.for_connection();
-        let connected = Item::Connected { connection: id, address, direction, peer, handle: Arc::clone(&handle) };
+        let connected = Item::Connected {
+            connection: id,
+            address,
+            direction,
+            peer,
+            handle: Arc::clone(&handle),
+        };
         if inbox.send(connected, None).is_err() {
             return;
         }
         let (timing, largest_block) = (self.timing, self.largest_block);
-        let connection = Connection { id, direction, channel, socket, handle, inbox, pending_slot: slot, timing, largest_block };
+        let connection = Connection {
+            id,
+            direction,
+            channel,
+            socket,
+            handle,
+            inbox,
+            pending_slot: slot,
+            timing,
+            largest_block,
+        };
         connection.run().await;
     }
 }
 
 fn connect_timeout(timing: &Timing, address: SocketAddr) -> Duration {
     let is_default = timing.connect == Timing::LAB.connect;
-    if is_default && address.ip().to_canonical().is_loopback() { LOOPBACK_CONNECT } else { timing.connect }
+    if is_default && address.ip().to_canonical().is_loopback() {
+        LOOPBACK_CONNECT
+    } else {
+        timing.connect
+    }
 }
 
 fn handshake_error(error: SecureError) -> DialError {
@@ -249,7 +327,9 @@ fn handshake_error(error: SecureError) -> DialError {
         SecureError::TimedOut => DialError::TimedOut,
         SecureError::Full => DialError::Full,
         SecureError::Incompatible { .. } => DialError::Incompatible(error.to_string()),
-        SecureError::Io(error) if error.kind() == io::ErrorKind::ConnectionReset => DialError::ConnectionReset,
+        SecureError::Io(error) if error.kind() == io::ErrorKind::ConnectionReset => {
+            DialError::ConnectionReset
+        }
         other => DialError::Failed(other.to_string()),
     }
 }
@@ -270,9 +350,15 @@ mod tests {
     #[test]
     fn only_the_default_timeout_is_shorter_on_loopback() {
         let chosen = Timing { connect: Duration::from_secs(2), ..Timing::LAB };
-        for (address, seconds) in [("127.0.0.1:1", 1), ("[::1]:1", 1), ("[::ffff:127.0.0.1]:1", 1), ("192.0.2.1:1", 3)] {
+        for (address, seconds) in
+            [("127.0.0.1:1", 1), ("[::1]:1", 1), ("[::ffff:127.0.0.1]:1", 1), ("192.0.2.1:1", 3)]
+        {
             let address = address.parse().unwrap();
-            assert_eq!(connect_timeout(&Timing::LAB, address), Duration::from_secs(seconds), "{address}");
+            assert_eq!(
+                connect_timeout(&Timing::LAB, address),
+                Duration::from_secs(seconds),
+                "{address}"
+            );
             assert_eq!(connect_timeout(&chosen, address), chosen.connect, "{address}");
         }
     }

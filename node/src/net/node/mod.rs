@@ -1,6 +1,7 @@
 //! The handle to a running node.
 //!
-//! A [`Node`] sends commands and requests to the node's task, and stops it. [`Events`] receives what happens in the node.
+//! A [`Node`] sends commands and requests to the node's task, and stops it. [`Events`] receives
+//! what happens in the node.
 
 mod publish_pace;
 mod simulated;
@@ -15,9 +16,13 @@ use super::links::LinkTable;
 use super::pause_control::{PauseControl, RunMode};
 use super::tap::SharedCapture;
 use crate::capture::{Entry, Query};
-use crate::chain::{Account, AccountId, Block, BlockId, ChainSpec, Hash256, NodeId, Tip, Transaction, TxId};
+use crate::chain::{
+    Account, AccountId, Block, BlockId, ChainSpec, Hash256, NodeId, Tip, Transaction, TxId,
+};
 use crate::link::LinkConditions;
-use crate::proto::{Command, Delivery, DeliveryResult, Event, EventSink, NodeEvent, Order, State, SubmitError, Time};
+use crate::proto::{
+    Command, Delivery, DeliveryResult, Event, EventSink, NodeEvent, Order, State, SubmitError, Time,
+};
 use publish_pace::PublishPace;
 use std::net::SocketAddr;
 use std::ops::Deref;
@@ -33,10 +38,11 @@ const STOP_TIMEOUT: Duration = SNAPSHOT_SHUTDOWN.saturating_add(Duration::from_s
 
 /// A running node.
 ///
-/// Create one with [`Node::builder`]. Commands and queries run in the node's task, in the order of their calls.
+/// Create one with [`Node::builder`]. Commands and queries run in the node's task, in the order of
+/// their calls.
 ///
-/// Dropping the handle shuts the node down in the background, as long as the runtime lives. Use [`Node::stop`] to wait until
-/// everything is stored.
+/// Dropping the handle shuts the node down in the background, as long as the runtime lives. Use
+/// [`Node::stop`] to wait until everything is stored.
 ///
 /// ```
 /// # #[tokio::main(flavor = "current_thread")]
@@ -71,7 +77,8 @@ pub struct Node {
     pub(super) task: JoinHandle<Result<(), StopError>>,
 }
 
-/// Sends commands and queries to a [`Node`], which does not keep it running. A node provides all methods of its client.
+/// Sends commands and queries to a [`Node`], which does not keep it running. A node provides all
+/// methods of its client.
 #[derive(Clone, Debug)]
 pub struct NodeClient {
     id: NodeId,
@@ -106,8 +113,8 @@ pub enum RequestError {
     Rejected(#[from] SubmitError),
     /// The node has accepted and relayed the transaction, but its store has just failed.
     #[error(
-        "the node has sent the transaction {0}, but cannot store it, and would lose it in a crash. Do not pay again: see the problems \
-         in its status"
+        "the node has sent the transaction {0}, but cannot store it, and would lose it in a \
+         crash. Do not pay again: see the problems in its status"
     )]
     Unstored(TxId),
 }
@@ -127,12 +134,14 @@ pub enum MiningError {
     ClockBehind,
     /// The node has mined and relayed the block, but its store fails.
     #[error(
-        "the node has mined the block {0}, but cannot store it, and would lose it in a crash: see the problems in its status"
+        "the node has mined the block {0}, but cannot store it, and would lose it in a crash: see \
+         the problems in its status"
     )]
     Unstored(BlockId),
 }
 
-/// The last blocks could not be stored when the node stopped. Everything that was stored before is intact.
+/// The last blocks could not be stored when the node stopped. Everything that was stored before is
+/// intact.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the last blocks are not stored: {0}. Everything that was stored before is intact")]
 pub struct StopError(String);
@@ -165,11 +174,12 @@ impl Node {
         self.task.is_finished()
     }
 
-    /// Sets the conditions of what this node sends to `peer`, over current and future connections. The peer's side is set at the
-    /// peer.
+    /// Sets the conditions of what this node sends to `peer`, over current and future connections.
+    /// The peer's side is set at the peer.
     ///
-    /// A cut link delivers nothing: messages wait in the outbox until the connection times out, and new connections fail. The
-    /// transport's handshake is not delayed, because the peer is not known before it.
+    /// A cut link delivers nothing: messages wait in the outbox until the connection times out, and
+    /// new connections fail. The transport's handshake is not delayed, because the peer is not
+    /// known before it.
     pub fn set_link(&self, peer: NodeId, conditions: LinkConditions) {
         self.links.set(peer, conditions);
     }
@@ -180,8 +190,9 @@ impl Node {
         self.links.set_general(conditions);
     }
 
-    /// Pauses or resumes the node. A paused node behaves like a stopped process: its connections stay open, but it neither reads,
-    /// writes nor mines, and requests wait. Peers are not penalized for the time.
+    /// Pauses or resumes the node. A paused node behaves like a stopped process: its connections
+    /// stay open, but it neither reads, writes nor mines, and requests wait. Peers are not
+    /// penalized for the time.
     pub fn set_paused(&self, paused: bool) {
         self.pause.set(if paused { RunMode::Paused } else { RunMode::Running });
     }
@@ -191,8 +202,9 @@ impl Node {
         self.pause.set_slow_writes(on);
     }
 
-    /// Shuts the node down: disconnects from all peers, stores everything, and frees the port. Takes at most 5 s, or 55 s if
-    /// it is still storing the snapshot that it has started from. A paused node resumes first.
+    /// Shuts the node down: disconnects from all peers, stores everything, and frees the port.
+    /// Takes at most 5 s, or 55 s if it is still storing the snapshot that it has started from. A
+    /// paused node resumes first.
     ///
     /// # Errors
     /// Fails if the last blocks could not be stored.
@@ -202,8 +214,8 @@ impl Node {
         self.finished().await
     }
 
-    /// Ends the node like `kill -9`: connections are reset, and what is not stored is lost. Returns when the port is free and the
-    /// store closed, which takes at most 5 s.
+    /// Ends the node like `kill -9`: connections are reset, and what is not stored is lost. Returns
+    /// when the port is free and the store closed, which takes at most 5 s.
     pub async fn kill(mut self) {
         self.pause.set(RunMode::Killed);
         // Lost blocks are intended.
@@ -238,7 +250,8 @@ impl NodeClient {
         self.id
     }
 
-    /// Returns a stream of all events from now on. [`NodeBuilder::event_sink`] also receives those of the start.
+    /// Returns a stream of all events from now on. [`NodeBuilder::event_sink`] also receives those
+    /// of the start.
     pub fn events(&self) -> Events {
         let (subscriber, events) = subscription();
         self.send(Request::Subscribe(subscriber));
@@ -270,9 +283,11 @@ impl NodeClient {
         self.send(Request::AddBlock(block));
     }
 
-    /// Mines a block as fast as possible, whether the node mines or not. Returns its id once it is on the main chain and in the store.
+    /// Mines a block as fast as possible, whether the node mines or not. Returns its id once it is
+    /// on the main chain and in the store.
     ///
-    /// Each call gets a block of its own, whose transactions are selected after the call. See also [`Command::MineBlock`].
+    /// Each call gets a block of its own, whose transactions are selected after the call. See also
+    /// [`Command::MineBlock`].
     ///
     /// # Errors
     /// [`MiningError`] lists the reasons.
@@ -295,39 +310,58 @@ impl NodeClient {
         self.query(|state| state.mempool().transactions().copied().collect()).await
     }
 
-    /// Submits a signed transaction, and waits until it is in the mempool and in the store. The node keeps it until it is deep in
-    /// the chain, and reports its status with [`Event::Payment`].
+    /// Submits a signed transaction, and waits until it is in the mempool and in the store. The
+    /// node keeps it until it is deep in the chain, and reports its status with [`Event::Payment`].
     ///
     /// # Errors
     /// [`RequestError::Rejected`] contains the reason why the node did not accept it.
     pub async fn submit(&self, transaction: Transaction) -> Result<TxId, RequestError> {
         let id = transaction.id();
-        self.request(|reply| Request::Submit(Command::Submit(Box::new(transaction)), Some(id), reply)).await?
+        self.request(|reply| {
+            Request::Submit(Command::Submit(Box::new(transaction)), Some(id), reply)
+        })
+        .await?
     }
 
     /// Pays `amount` from the node's own account. `fee` goes to the miner.
     ///
     /// # Errors
     /// [`RequestError::Rejected`] contains the reason why the node did not accept the transaction.
-    pub async fn transfer(&self, to: AccountId, amount: u64, fee: u64) -> Result<TxId, RequestError> {
-        self.request(|reply| Request::Submit(Command::Transfer { to, amount, fee }, None, reply)).await?
+    pub async fn transfer(
+        &self,
+        to: AccountId,
+        amount: u64,
+        fee: u64,
+    ) -> Result<TxId, RequestError> {
+        self.request(|reply| Request::Submit(Command::Transfer { to, amount, fee }, None, reply))
+            .await?
     }
 
     /// Replaces the waiting transfer of the node's own account that has this nonce.
     ///
     /// # Errors
     /// [`RequestError::Rejected`] contains the reason why the node did not accept the transaction.
-    pub async fn replace_transfer(&self, to: AccountId, amount: u64, fee: u64, nonce: u64) -> Result<TxId, RequestError> {
-        self.request(|reply| Request::Submit(Command::ReplaceTransfer { to, amount, fee, nonce }, None, reply)).await?
+    pub async fn replace_transfer(
+        &self,
+        to: AccountId,
+        amount: u64,
+        fee: u64,
+        nonce: u64,
+    ) -> Result<TxId, RequestError> {
+        self.request(|reply| {
+            Request::Submit(Command::ReplaceTransfer { to, amount, fee, nonce }, None, reply)
+        })
+        .await?
     }
 
-    /// Connects to a node, and reconnects when the connection is lost. [`Event::NewPeer`](crate::proto::Event::NewPeer) reports
-    /// success.
+    /// Connects to a node, and reconnects when the connection is lost.
+    /// [`Event::NewPeer`](crate::proto::Event::NewPeer) reports success.
     pub async fn connect(&self, address: SocketAddr) -> Result<(), RequestError> {
         self.execute(Command::Connect(address)).await
     }
 
-    /// Disconnects a peer and rejects its connections. Without a duration, the ban lasts as long as an automatic one.
+    /// Disconnects a peer and rejects its connections. Without a duration, the ban lasts as long as
+    /// an automatic one.
     pub async fn ban(&self, peer: NodeId, duration: Option<Duration>) -> Result<(), RequestError> {
         self.execute(Command::Ban { peer, time: duration }).await
     }
@@ -349,10 +383,20 @@ impl NodeClient {
         self.query(|_| ()).await
     }
 
-    /// Publishes a message to all nodes that run the protocol `topic`. `kind` is its name within the protocol. The data can have
-    /// [`MAX_DATA`](crate::wire::limits::MAX_DATA) bytes; longer messages are not sent, and the node warns.
-    pub fn publish(&self, topic: impl Into<String>, kind: impl Into<String>, data: impl Into<Vec<u8>>) {
-        self.command(Command::Publish { topic: topic.into(), kind: kind.into(), data: data.into() });
+    /// Publishes a message to all nodes that run the protocol `topic`. `kind` is its name within
+    /// the protocol. The data can have [`MAX_DATA`](crate::wire::limits::MAX_DATA) bytes; longer
+    /// messages are not sent, and the node warns.
+    pub fn publish(
+        &self,
+        topic: impl Into<String>,
+        kind: impl Into<String>,
+        data: impl Into<Vec<u8>>,
+    ) {
+        self.command(Command::Publish {
+            topic: topic.into(),
+            kind: kind.into(),
+            data: data.into(),
+        });
     }
 
     /// Sends a message to a peer, and waits until the peer confirms it or the time is up.
@@ -371,20 +415,25 @@ impl NodeClient {
         self.send(Request::Order(order));
     }
 
-    /// Runs a command, and returns the id of the payment or message that it has created, if any. Doesn't wait for the store.
+    /// Runs a command, and returns the id of the payment or message that it has created, if any.
+    /// Doesn't wait for the store.
     #[doc(hidden)]
     pub async fn originate(&self, command: Command) -> Result<Option<Hash256>, RequestError> {
         Ok(self.request(|reply| Request::Originate(command, reply)).await??)
     }
 
-    /// Waits until peers would accept another published message with this many bytes of data. All clones of a client share that rate.
+    /// Waits until peers would accept another published message with this many bytes of data. All
+    /// clones of a client share that rate.
     #[doc(hidden)]
     pub async fn pace_publishing(&self, bytes: usize) {
         self.publish_pace.wait(bytes).await;
     }
 
     /// Runs a function on the node's state. The node waits for it, so it should be fast.
-    pub async fn query<T: Send + 'static>(&self, query: impl FnOnce(&State) -> T + Send + 'static) -> Result<T, RequestError> {
+    pub async fn query<T: Send + 'static>(
+        &self,
+        query: impl FnOnce(&State) -> T + Send + 'static,
+    ) -> Result<T, RequestError> {
         self.request(|reply| {
             Request::Query(Box::new(move |state| {
                 // The caller may have given up.
@@ -394,7 +443,10 @@ impl NodeClient {
         .await
     }
 
-    async fn request<T>(&self, request: impl FnOnce(oneshot::Sender<T>) -> Request) -> Result<T, RequestError> {
+    async fn request<T>(
+        &self,
+        request: impl FnOnce(oneshot::Sender<T>) -> Request,
+    ) -> Result<T, RequestError> {
         let (reply, replied) = oneshot::channel();
         self.send(request(reply));
         // A node that has stopped drops its requests.
@@ -423,8 +475,8 @@ impl Drop for Node {
 
 /// The events of a node, from the call of [`NodeClient::events`](super::NodeClient::events) on.
 ///
-/// The node does not wait for slow readers. A stream buffers [`EVENT_BUFFER`] events; while its buffer is full, new events are
-/// dropped and [`Events::missed`] counts them.
+/// The node does not wait for slow readers. A stream buffers [`EVENT_BUFFER`] events; while its
+/// buffer is full, new events are dropped and [`Events::missed`] counts them.
 #[derive(Debug)]
 pub struct Events {
     buffer: mpsc::Receiver<Event>,
@@ -434,7 +486,8 @@ pub struct Events {
 impl Events {
     /// Waits for the next event. Returns `None` after the node has stopped.
     ///
-    /// This method is cancel safe: no event is lost if another branch of a `select!` completes first.
+    /// This method is cancel safe: no event is lost if another branch of a `select!` completes
+    /// first.
     pub async fn next(&mut self) -> Option<Event> {
         self.buffer.recv().await
     }
@@ -454,7 +507,10 @@ pub(super) struct Subscriber {
 fn subscription() -> (Subscriber, Events) {
     let (sender, receiver) = mpsc::channel(EVENT_BUFFER);
     let missed = Arc::<AtomicU64>::default();
-    (Subscriber { buffer: sender, missed: Arc::clone(&missed) }, Events { buffer: receiver, missed })
+    (
+        Subscriber { buffer: sender, missed: Arc::clone(&missed) },
+        Events { buffer: receiver, missed },
+    )
 }
 
 /// Passes events to the event sink and the subscribers.

@@ -8,10 +8,13 @@ use std::time::Duration;
 use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep};
 
-/// A larger burst would fill the outboxes, and leave no room for the messages that the node passes on for others.
-const RATE: Rate = Rate { burst: PUBLISH_BURST / 2, count: PUBLISH_RATE, per: Duration::from_secs(1) };
+/// A larger burst would fill the outboxes, and leave no room for the messages that the node passes
+/// on for others.
+const RATE: Rate =
+    Rate { burst: PUBLISH_BURST / 2, count: PUBLISH_RATE, per: Duration::from_secs(1) };
 
-/// The pace depends only on the protocol's rate limit, so neither a stalled peer nor the lack of peers can slow it down.
+/// The pace depends only on the protocol's rate limit, so neither a stalled peer nor the lack of
+/// peers can slow it down.
 #[derive(Debug)]
 pub(super) struct PublishPace {
     started: Instant,
@@ -19,7 +22,8 @@ pub(super) struct PublishPace {
     budget: Mutex<TokenBucket>,
 }
 
-// Programs may rely on `Node` being unwind safe. That holds, because a panic can't leave the bucket in an invalid state.
+// Programs may rely on `Node` being unwind safe. That holds, because a panic can't leave the bucket
+// in an invalid state.
 impl RefUnwindSafe for PublishPace {}
 
 impl Default for PublishPace {

@@ -6,9 +6,11 @@ use crate::net::driver::Request;
 use crate::sim::{Simulation, Submission};
 use tokio::sync::mpsc;
 
-/// Gives other threads [`NodeClient`]s for the nodes of a simulation. The thread that runs it answers them between its steps.
+/// Gives other threads [`NodeClient`]s for the nodes of a simulation. The thread that runs it
+/// answers them between its steps.
 ///
-/// Such clients have no events, add no blocks, and wait for no miner, store or receipt. Their queries have no effect on the run.
+/// Such clients have no events, add no blocks, and wait for no miner, store or receipt. Their
+/// queries have no effect on the run.
 pub struct SimulatedClients {
     sender: mpsc::UnboundedSender<(usize, Request)>,
     requests: mpsc::UnboundedReceiver<(usize, Request)>,
@@ -24,10 +26,15 @@ impl Default for SimulatedClients {
 impl SimulatedClients {
     /// Creates a client for the node with this index and id.
     pub fn client(&self, index: usize, id: NodeId) -> NodeClient {
-        NodeClient { id, target: Target::Simulation(index, self.sender.clone()), publish_pace: Default::default() }
+        NodeClient {
+            id,
+            target: Target::Simulation(index, self.sender.clone()),
+            publish_pace: Default::default(),
+        }
     }
 
-    /// Answers the requests that have arrived. Those for a node that does not run fail with [`RequestError::Stopped`].
+    /// Answers the requests that have arrived. Those for a node that does not run fail with
+    /// [`RequestError::Stopped`].
     pub fn serve(&mut self, simulation: &mut Simulation) {
         // Not those that follow, so that busy clients cannot stop the run.
         for _ in 0..self.requests.len() {
@@ -39,16 +46,24 @@ impl SimulatedClients {
                 Request::Block(id, reply) => drop(reply.send(simulation.block(index, &id))),
                 Request::Command(command) => simulation.command(index, command),
                 Request::Order(order) => simulation.order(index, order),
-                Request::Originate(command, reply) => drop(reply.send(simulation.originate(index, command))),
-                Request::Submit(command, _, reply) => drop(reply.send(match simulation.submit(index, command) {
-                    Some(Submission { result: Err(error), .. }) => Err(error.into()),
-                    Some(Submission { id, is_stored: true, .. }) => Ok(id),
-                    Some(Submission { id, .. }) => Err(RequestError::Unstored(id)),
-                    None => Err(RequestError::Stopped),
-                })),
+                Request::Originate(command, reply) => {
+                    drop(reply.send(simulation.originate(index, command)))
+                }
+                Request::Submit(command, _, reply) => {
+                    drop(reply.send(match simulation.submit(index, command) {
+                        Some(Submission { result: Err(error), .. }) => Err(error.into()),
+                        Some(Submission { id, is_stored: true, .. }) => Ok(id),
+                        Some(Submission { id, .. }) => Err(RequestError::Unstored(id)),
+                        None => Err(RequestError::Stopped),
+                    }))
+                }
                 Request::Captured(query, reply) => {
                     let now = simulation.now();
-                    drop(reply.send(simulation.capture(index).map(|capture| capture.read(now, query))));
+                    drop(
+                        reply.send(
+                            simulation.capture(index).map(|capture| capture.read(now, query)),
+                        ),
+                    );
                 }
                 Request::Subscribe(_)
                 | Request::AddBlock(_)
@@ -69,7 +84,11 @@ mod tests {
     use std::sync::Arc;
 
     /// Serves the clients until a request has its answer.
-    async fn answer<T>(clients: &mut SimulatedClients, simulation: &mut Simulation, request: impl Future<Output = T>) -> T {
+    async fn answer<T>(
+        clients: &mut SimulatedClients,
+        simulation: &mut Simulation,
+        request: impl Future<Output = T>,
+    ) -> T {
         let mut request = std::pin::pin!(request);
         loop {
             tokio::select! {
@@ -89,16 +108,32 @@ mod tests {
         simulation.add(Config::default(), keys, Box::new(MemoryStore::new())).unwrap();
 
         let faucet = ChainSpec::lab_faucet();
-        let transfer =
-            Transfer { chain: spec.chain, from: faucet.account_id(), to: AccountId([7; 32]), amount: 5, fee: 1, nonce: 0 };
+        let transfer = Transfer {
+            chain: spec.chain,
+            from: faucet.account_id(),
+            to: AccountId([7; 32]),
+            amount: 5,
+            fee: 1,
+            nonce: 0,
+        };
         let payment = transfer.sign(&faucet);
-        assert_eq!(answer(&mut clients, &mut simulation, client.submit(payment)).await, Ok(payment.id()));
-        assert_eq!(answer(&mut clients, &mut simulation, client.mempool()).await, Ok(vec![payment]));
+        assert_eq!(
+            answer(&mut clients, &mut simulation, client.submit(payment)).await,
+            Ok(payment.id())
+        );
+        assert_eq!(
+            answer(&mut clients, &mut simulation, client.mempool()).await,
+            Ok(vec![payment])
+        );
 
-        let without_coins = answer(&mut clients, &mut simulation, client.transfer(transfer.to, 5, 1)).await;
+        let without_coins =
+            answer(&mut clients, &mut simulation, client.transfer(transfer.to, 5, 1)).await;
         assert!(matches!(without_coins, Err(RequestError::Rejected(_))), "{without_coins:?}");
 
         simulation.kill(0);
-        assert_eq!(answer(&mut clients, &mut simulation, client.peers()).await, Err(RequestError::Stopped));
+        assert_eq!(
+            answer(&mut clients, &mut simulation, client.peers()).await,
+            Err(RequestError::Stopped)
+        );
     }
 }

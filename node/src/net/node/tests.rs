@@ -3,7 +3,8 @@ use super::*;
 use crate::chain::{KeyPair, Transfer, ValidationJob};
 use crate::proto::limits::OUTBOX_MESSAGES;
 use crate::proto::{
-    Backlog, Bandwidth, BehaviorWrapper, Config, ConnectionId, Event, Input, Mining, NodeBehavior, Output, Priority, Time,
+    Backlog, Bandwidth, BehaviorWrapper, Config, ConnectionId, Event, Input, Mining, NodeBehavior,
+    Output, Priority, Time,
 };
 use crate::store::fixture::{Chain, spec};
 use crate::store::{Batch, DiskSwitch, MemoryStore, SharedStore, Store};
@@ -17,7 +18,12 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tokio::time::timeout;
 
 async fn start() -> Node {
-    Node::builder(ChainSpec::lab()).keys(ChainSpec::lab_faucet()).listen(([127, 0, 0, 1], 0)).spawn().await.unwrap()
+    Node::builder(ChainSpec::lab())
+        .keys(ChainSpec::lab_faucet())
+        .listen(([127, 0, 0, 1], 0))
+        .spawn()
+        .await
+        .unwrap()
 }
 
 #[tokio::test]
@@ -30,7 +36,10 @@ async fn queries_answer_from_the_state() {
     assert_eq!(node.peers().await, Ok(Vec::new()));
     let (account, balance) = ChainSpec::lab().allocation[0];
     assert_eq!(node.account(account).await, Ok(Account { balance, nonce: 0 }));
-    assert_eq!(node.account(KeyPair::from_seed([9; 32]).account_id()).await, Ok(Account::default()));
+    assert_eq!(
+        node.account(KeyPair::from_seed([9; 32]).account_id()).await,
+        Ok(Account::default())
+    );
     node.stop().await.unwrap();
 }
 
@@ -45,7 +54,11 @@ async fn builder_calls_have_no_order() {
         (Node::builder(ChainSpec::lab()).config(config("b")).bootstrap(first.address()), "b"),
     ] {
         let node = builder.spawn().await.unwrap();
-        let met = async { while !matches!(events.next().await.unwrap(), Event::NewPeer { agent, .. } if agent == expected) {} };
+        let met = async {
+            while !matches!(events.next().await.unwrap(), Event::NewPeer { agent, .. } if agent == expected)
+            {
+            }
+        };
         timeout(TIMEOUT, met).await.expect("the node does not connect");
         node.stop().await.unwrap();
     }
@@ -72,7 +85,9 @@ async fn requests_fail_after_the_node_has_stopped() {
     let node = start().await;
     let mut events = node.events();
     node.command(Command::Shutdown);
-    timeout(TIMEOUT, async { while events.next().await.is_some() {} }).await.expect("the node does not stop");
+    timeout(TIMEOUT, async { while events.next().await.is_some() {} })
+        .await
+        .expect("the node does not stop");
     assert_eq!(node.tip().await, Err(RequestError::Stopped));
     assert_eq!(node.transfer(node.id().account(), 1, 1).await, Err(RequestError::Stopped));
     assert_eq!(node.connect(([127, 0, 0, 1], 1).into()).await, Err(RequestError::Stopped));
@@ -112,12 +127,17 @@ impl NodeBehavior for Recorder {
     }
 }
 
-/// Starts a node with one more output, and stops it immediately. Returns the result and the recorded inputs.
-async fn stop_after(output: Output, store: Box<dyn Store>) -> (Result<(), StopError>, Vec<&'static str>) {
+/// Starts a node with one more output, and stops it immediately. Returns the result and the
+/// recorded inputs.
+async fn stop_after(
+    output: Output,
+    store: Box<dyn Store>,
+) -> (Result<(), StopError>, Vec<&'static str>) {
     let (output, inputs) = (Arc::new(Mutex::new(Some(output))), Arc::<Mutex<Vec<_>>>::default());
     let recorded = Arc::clone(&inputs);
     let wrapper: BehaviorWrapper = Arc::new(move |state| {
-        Box::new(Recorder { state, output: Arc::clone(&output), inputs: Arc::clone(&recorded) }) as Box<dyn NodeBehavior>
+        Box::new(Recorder { state, output: Arc::clone(&output), inputs: Arc::clone(&recorded) })
+            as Box<dyn NodeBehavior>
     });
     let node = Node::builder(spec()).store(store).behavior(wrapper).spawn().await.unwrap();
     let result = node.stop().await;
@@ -125,7 +145,8 @@ async fn stop_after(output: Output, store: Box<dyn Store>) -> (Result<(), StopEr
     (result, inputs)
 }
 
-/// Overfills the outbox of each connection, and passes on what was dropped at the deadline that the report has set.
+/// Overfills the outbox of each connection, and passes on what was dropped at the deadline that the
+/// report has set.
 struct Overfiller {
     state: State,
     dropped: Vec<Message>,
@@ -144,10 +165,19 @@ impl NodeBehavior for Overfiller {
     fn handle(&mut self, now: Time, input: Input, out: &mut Vec<Output>) {
         match input {
             Input::Connected { connection, .. } => {
-                // The first message makes room for others, as does the second. The last one finds none.
-                let priorities = [vec![Priority::Low], vec![Priority::Normal; OUTBOX_MESSAGES + 1], vec![Priority::Low]];
+                // The first message makes room for others, as does the second. The last one finds
+                // none.
+                let priorities = [
+                    vec![Priority::Low],
+                    vec![Priority::Normal; OUTBOX_MESSAGES + 1],
+                    vec![Priority::Low],
+                ];
                 for (index, priority) in priorities.concat().into_iter().enumerate() {
-                    out.push(Output::Send { to: vec![connection], message: Arc::new(numbered(index)), priority });
+                    out.push(Output::Send {
+                        to: vec![connection],
+                        message: Arc::new(numbered(index)),
+                        priority,
+                    });
                 }
             }
             Input::Deadline => self.reports.send(std::mem::take(&mut self.dropped)).unwrap(),
@@ -171,9 +201,15 @@ impl NodeBehavior for Overfiller {
 #[tokio::test]
 async fn dropped_messages_of_low_priority_are_reported() {
     let (reports, mut reported) = tokio::sync::mpsc::unbounded_channel();
-    let wrapper: BehaviorWrapper =
-        Arc::new(move |state| Box::new(Overfiller { state, dropped: Vec::new(), reports: reports.clone() }));
-    let node = Node::builder(ChainSpec::lab()).listen(([127, 0, 0, 1], 0)).behavior(wrapper).spawn().await.unwrap();
+    let wrapper: BehaviorWrapper = Arc::new(move |state| {
+        Box::new(Overfiller { state, dropped: Vec::new(), reports: reports.clone() })
+    });
+    let node = Node::builder(ChainSpec::lab())
+        .listen(([127, 0, 0, 1], 0))
+        .behavior(wrapper)
+        .spawn()
+        .await
+        .unwrap();
     let _peer = Node::builder(ChainSpec::lab()).bootstrap(node.address()).spawn().await.unwrap();
 
     // The test has one thread, so the connection sends nothing until all messages are queued.
@@ -197,7 +233,8 @@ impl NodeBehavior for BacklogWatcher {
 
         let is_new_peer = |output: &Output| matches!(output, Output::Event(Event::NewPeer { .. }));
         if out.iter().any(is_new_peer) {
-            let command = Command::Publish { topic: String::new(), kind: String::new(), data: noise(16_000) };
+            let command =
+                Command::Publish { topic: String::new(), kind: String::new(), data: noise(16_000) };
             self.state.handle(now, Input::Command(command), out);
         }
     }
@@ -220,15 +257,23 @@ impl NodeBehavior for BacklogWatcher {
 #[tokio::test]
 async fn backlog_is_reported_with_its_cause_until_it_ends() {
     let limit = Some(32_000);
-    for bandwidth in [Bandwidth { total: limit, peer: None }, Bandwidth { total: None, peer: limit }] {
+    for bandwidth in
+        [Bandwidth { total: limit, peer: None }, Bandwidth { total: None, peer: limit }]
+    {
         let (reports, mut reported) = tokio::sync::mpsc::unbounded_channel();
-        let wrapper: BehaviorWrapper = Arc::new(move |state| Box::new(BacklogWatcher { state, reports: reports.clone() }));
-        let builder = Node::builder(ChainSpec::lab()).config(Config { bandwidth, ..Config::default() });
+        let wrapper: BehaviorWrapper =
+            Arc::new(move |state| Box::new(BacklogWatcher { state, reports: reports.clone() }));
+        let builder =
+            Node::builder(ChainSpec::lab()).config(Config { bandwidth, ..Config::default() });
         let node = builder.listen(([127, 0, 0, 1], 0)).behavior(wrapper).spawn().await.unwrap();
-        let _peer = Node::builder(ChainSpec::lab()).bootstrap(node.address()).spawn().await.unwrap();
+        let _peer =
+            Node::builder(ChainSpec::lab()).bootstrap(node.address()).spawn().await.unwrap();
 
-        let mut next = async || timeout(TIMEOUT, reported.recv()).await.expect("nothing is reported").unwrap();
-        let has_expected_cause = |backlog: Backlog| backlog.bytes > 1_000 && backlog.is_link_full == bandwidth.peer.is_some();
+        let mut next =
+            async || timeout(TIMEOUT, reported.recv()).await.expect("nothing is reported").unwrap();
+        let has_expected_cause = |backlog: Backlog| {
+            backlog.bytes > 1_000 && backlog.is_link_full == bandwidth.peer.is_some()
+        };
         while !has_expected_cause(next().await) {}
         while next().await != Backlog::default() {}
     }
@@ -239,7 +284,14 @@ async fn stop_waits_for_blocks_in_validation() {
     let spec = Arc::new(spec());
     let (_, parent_state) = spec.genesis();
     let block = Chain::new().block();
-    let job = ValidationJob { id: block.id(), spec, block, parent_state, check_signatures: true, following: Vec::new() };
+    let job = ValidationJob {
+        id: block.id(),
+        spec,
+        block,
+        parent_state,
+        check_signatures: true,
+        following: Vec::new(),
+    };
     let (result, inputs) = stop_after(Output::Validate(job), Box::new(MemoryStore::new())).await;
     assert_eq!(result, Ok(()));
     assert_eq!(inputs, ["validated", "shutdown"]);
@@ -248,7 +300,12 @@ async fn stop_waits_for_blocks_in_validation() {
 #[tokio::test]
 async fn stop_reports_a_failed_commit() {
     let disk = DiskSwitch::default();
-    let store = || Box::new(SharedStore::new(Box::new(MemoryStore::new())).with_disk(disk.clone(), PathBuf::from("there")));
+    let store = || {
+        Box::new(
+            SharedStore::new(Box::new(MemoryStore::new()))
+                .with_disk(disk.clone(), PathBuf::from("there")),
+        )
+    };
     let batch: Batch = Chain::new().batch();
     let (result, _) = stop_after(Output::Store(batch.clone()), store()).await;
     assert_eq!(result, Ok(()));
@@ -279,10 +336,17 @@ async fn blocks_have_the_system_time_after_it_was_set_back() {
     let back = Arc::<AtomicU64>::default();
     let system = {
         let back = Arc::clone(&back);
-        move || SystemTime::now().duration_since(UNIX_EPOCH).unwrap() - Duration::from_secs(back.load(Ordering::Relaxed))
+        move || {
+            SystemTime::now().duration_since(UNIX_EPOCH).unwrap()
+                - Duration::from_secs(back.load(Ordering::Relaxed))
+        }
     };
     let spec = ChainSpec { initial_difficulty: 10, ..ChainSpec::lab() };
-    let node = Node::builder(spec).clock(Clock::with_system(Arc::new(system.clone()))).spawn().await.unwrap();
+    let node = Node::builder(spec)
+        .clock(Clock::with_system(Arc::new(system.clone())))
+        .spawn()
+        .await
+        .unwrap();
     back.store(HOUR.as_secs(), Ordering::Relaxed);
     let mut events = node.events();
     node.command(Command::MineBlock);

@@ -1,4 +1,5 @@
-//! Asks the gateway by UPnP to forward a port to the node. The node does not depend on it: failures are reported and retried.
+//! Asks the gateway by UPnP to forward a port to the node. The node does not depend on it: failures
+//! are reported and retried.
 //!
 //! `task` keeps the mapping alive with any gateway; `gateway` speaks UPnP.
 
@@ -12,7 +13,8 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 /// Where gateways listen for searches (UPnP Device Architecture 1.1, section 1.1).
 const SEARCH: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::new(239, 255, 255, 250)), 1_900);
 
-/// Asks the gateway of the local network by UPnP to forward the node's port. See [`NodeBuilder::upnp`](super::NodeBuilder::upnp).
+/// Asks the gateway of the local network by UPnP to forward the node's port. See
+/// [`NodeBuilder::upnp`](super::NodeBuilder::upnp).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Upnp {
     search: SocketAddr,
@@ -28,7 +30,9 @@ pub enum UpnpError {
     #[error("the node does not listen")]
     NotListening,
     /// The node listens on a loopback address.
-    #[error("only this machine reaches {0}; listen on 0.0.0.0, or on its address in the local network")]
+    #[error(
+        "only this machine reaches {0}; listen on 0.0.0.0, or on its address in the local network"
+    )]
     Loopback(IpAddr),
     /// The node listens on an IPv6 address, which needs no mapping.
     #[error("{0} needs none, only an open port in the firewall; for IPv4 listen on 0.0.0.0")]
@@ -69,13 +73,17 @@ impl Upnp {
         if address.is_ipv6() && !address.is_unspecified() {
             return Err(UpnpError::Ipv6(address));
         }
-        Ok(MappingRequest { search: self.search, listener: SocketAddr::new(address, listener.port()) })
+        Ok(MappingRequest {
+            search: self.search,
+            listener: SocketAddr::new(address, listener.port()),
+        })
     }
 }
 
 #[cfg(feature = "upnp")]
 impl MappingRequest {
-    /// Keeps the port mapped until `stopped` is ready, then removes the mapping within a second. Pauses with the node.
+    /// Keeps the port mapped until `stopped` is ready, then removes the mapping within a second.
+    /// Pauses with the node.
     pub(super) async fn run(
         self,
         report: impl Fn(crate::proto::Input) + Send,

@@ -1,13 +1,17 @@
-//! QUIC (RFC 9000), with quinn. A connection has the certificates of the transport TLS, and one stream for the frames.
+//! QUIC (RFC 9000), with quinn. A connection has the certificates of the transport TLS, and one
+//! stream for the frames.
 //!
-//! `stream` gives that stream the behavior of a TCP connection, and `tasks` ends quinn's tasks together with the node.
+//! `stream` gives that stream the behavior of a TCP connection, and `tasks` ends quinn's tasks
+//! together with the node.
 
 mod stream;
 mod tasks;
 
 pub(crate) use stream::QuicStream;
 
-use super::limits::{QUIC_ADDRESS_PROOF, QUIC_CLOSE, QUIC_CONNECTION_ID, QUIC_KEEP_ALIVE, QUIC_WINDOW};
+use super::limits::{
+    QUIC_ADDRESS_PROOF, QUIC_CLOSE, QUIC_CONNECTION_ID, QUIC_KEEP_ALIVE, QUIC_WINDOW,
+};
 use super::secure::{Channel, SecureError, Secured, TlsIdentity};
 use super::source::{any_source, own_source};
 use super::stream::Stream;
@@ -17,7 +21,10 @@ use crate::proto::limits::LONGEST_PONG;
 use crate::small_map::SmallMap;
 use crate::util::lock;
 use quinn::crypto::rustls::{QuicClientConfig, QuicServerConfig};
-use quinn::{ClientConfig, Connection, ConnectionError, Endpoint, EndpointConfig, ServerConfig, TransportConfig};
+use quinn::{
+    ClientConfig, Connection, ConnectionError, Endpoint, EndpointConfig, ServerConfig,
+    TransportConfig,
+};
 use quinn_proto::RandomConnectionIdGenerator;
 use ring::hmac;
 use rustls::pki_types::CertificateDer;
@@ -34,14 +41,15 @@ const OPENING: u8 = b'q';
 pub(crate) struct Endpoints {
     client: ClientConfig,
     server: ServerConfig,
-    /// Those that dial, by their local IP address, and under `None` the one that listens. They are separate, because a node that listens
-    /// on loopback or on IPv4 can dial other addresses too.
+    /// Those that dial, by their local IP address, and under `None` the one that listens. They are
+    /// separate, because a node that listens on loopback or on IPv4 can dial other addresses too.
     open: Mutex<SmallMap<Option<IpAddr>, Endpoint>>,
     tasks: Arc<Tasks>,
 }
 
-/// The node's pings decide whether a peer is dead, so this outlasts the longest wait for a pong. It still ends what the node has
-/// forgotten. Both ends use the shorter of their two timeouts, so it is never less than that of the public profile.
+/// The node's pings decide whether a peer is dead, so this outlasts the longest wait for a pong. It
+/// still ends what the node has forgotten. Both ends use the shorter of their two timeouts, so it
+/// is never less than that of the public profile.
 fn idle_timeout(pong: Duration) -> Duration {
     pong.max(Timing::PUBLIC.pong).saturating_add(LONGEST_PONG + QUIC_KEEP_ALIVE)
 }
@@ -49,17 +57,26 @@ fn idle_timeout(pong: Duration) -> Duration {
 /// `streams` is the number of streams that the peer may open.
 fn transport(streams: u8, pong: Duration) -> Arc<TransportConfig> {
     let mut config = TransportConfig::default();
-    config.max_concurrent_bidi_streams(streams.into()).max_concurrent_uni_streams(0u8.into()).datagram_receive_buffer_size(None);
+    config
+        .max_concurrent_bidi_streams(streams.into())
+        .max_concurrent_uni_streams(0u8.into())
+        .datagram_receive_buffer_size(None);
     config.stream_receive_window(QUIC_WINDOW.into()).send_window(QUIC_WINDOW.into());
-    config.max_idle_timeout(idle_timeout(pong).try_into().ok()).keep_alive_interval(Some(QUIC_KEEP_ALIVE));
+    config
+        .max_idle_timeout(idle_timeout(pong).try_into().ok())
+        .keep_alive_interval(Some(QUIC_KEEP_ALIVE));
     Arc::new(config)
 }
 
-/// The key with which a listener resets the connections of its last run (RFC 9000, 10.3.2). Endpoints that share one could be made to
-/// reset each other's connections (21.11), so it depends on the address, and those that dial have a random one.
+/// The key with which a listener resets the connections of its last run (RFC 9000, 10.3.2).
+/// Endpoints that share one could be made to reset each other's connections (21.11), so it depends
+/// on the address, and those that dial have a random one.
 fn reset_key(keys: &KeyPair, address: SocketAddr) -> hmac::Key {
     let secret = hmac::Key::new(hmac::HMAC_SHA256, &*keys.seed());
-    hmac::Key::new(hmac::HMAC_SHA256, hmac::sign(&secret, format!("rumormill quic reset {address}").as_bytes()).as_ref())
+    hmac::Key::new(
+        hmac::HMAC_SHA256,
+        hmac::sign(&secret, format!("rumormill quic reset {address}").as_bytes()).as_ref(),
+    )
 }
 
 impl Endpoints {
@@ -68,17 +85,29 @@ impl Endpoints {
     /// # Errors
     /// If the identity lacks the cipher that QUIC begins with.
     pub(crate) fn new(identity: &TlsIdentity, pong: Duration) -> Result<Self, SecureError> {
-        let client = QuicClientConfig::try_from(Arc::clone(&identity.client)).map_err(io::Error::other)?;
-        let server = QuicServerConfig::try_from(Arc::clone(&identity.server)).map_err(io::Error::other)?;
-        let (mut client, mut server) = (ClientConfig::new(Arc::new(client)), ServerConfig::with_crypto(Arc::new(server)));
+        let client =
+            QuicClientConfig::try_from(Arc::clone(&identity.client)).map_err(io::Error::other)?;
+        let server =
+            QuicServerConfig::try_from(Arc::clone(&identity.server)).map_err(io::Error::other)?;
+        let (mut client, mut server) =
+            (ClientConfig::new(Arc::new(client)), ServerConfig::with_crypto(Arc::new(server)));
         client.transport_config(transport(0, pong));
         // Bans and limits apply to the address that a peer came from.
-        server.transport_config(transport(1, pong)).migration(false).retry_token_lifetime(QUIC_ADDRESS_PROOF);
+        server
+            .transport_config(transport(1, pong))
+            .migration(false)
+            .retry_token_lifetime(QUIC_ADDRESS_PROOF);
         Ok(Self { client, server, open: Mutex::default(), tasks: Arc::default() })
     }
 
-    fn endpoint(&self, socket: UdpSocket, mut config: EndpointConfig, server: Option<ServerConfig>) -> io::Result<Endpoint> {
-        // The default ids have only 24 random bits, and a checksum for which a restarted listener would drop packets without a reset.
+    fn endpoint(
+        &self,
+        socket: UdpSocket,
+        mut config: EndpointConfig,
+        server: Option<ServerConfig>,
+    ) -> io::Result<Endpoint> {
+        // The default ids have only 24 random bits, and a checksum for which a restarted listener
+        // would drop packets without a reset.
         config.cid_generator(|| Box::new(RandomConnectionIdGenerator::new(QUIC_CONNECTION_ID)));
         Endpoint::new(config, server, socket, Arc::clone(&self.tasks) as _)
     }
@@ -94,10 +123,16 @@ impl Endpoints {
     ///
     /// # Errors
     /// [`SecureError::Full`] if the listener refuses it.
-    pub(crate) async fn connect(&self, address: SocketAddr) -> Result<(Stream, Secured), SecureError> {
+    pub(crate) async fn connect(
+        &self,
+        address: SocketAddr,
+    ) -> Result<(Stream, Secured), SecureError> {
         let listening = lock(&self.open).get(&None).and_then(|endpoint| endpoint.local_addr().ok());
-        let endpoint = self.dialing_endpoint(own_source(listening, address).unwrap_or_else(|| any_source(address)))?;
-        let connecting = endpoint.connect_with(self.client.clone(), address, TlsIdentity::SERVER_NAME);
+        let endpoint = self.dialing_endpoint(
+            own_source(listening, address).unwrap_or_else(|| any_source(address)),
+        )?;
+        let connecting =
+            endpoint.connect_with(self.client.clone(), address, TlsIdentity::SERVER_NAME);
         let connection = connecting.map_err(io::Error::other)?.await?;
         let (mut send, receive) = connection.open_bi().await?;
         send.write_all(&[OPENING]).await.map_err(io::Error::from)?;
@@ -110,12 +145,14 @@ impl Endpoints {
         if let Some(endpoint) = open.get(&Some(source)) {
             return Ok(endpoint.clone());
         }
-        let endpoint = self.endpoint(UdpSocket::bind((source, 0))?, EndpointConfig::default(), None)?;
+        let endpoint =
+            self.endpoint(UdpSocket::bind((source, 0))?, EndpointConfig::default(), None)?;
         open.insert(Some(source), endpoint.clone());
         Ok(endpoint)
     }
 
-    /// Tells the remaining peers that their connections are gone, and closes the sockets, so that the port is free.
+    /// Tells the remaining peers that their connections are gone, and closes the sockets, so that
+    /// the port is free.
     pub(super) async fn close(&self) {
         let endpoints = std::mem::take(&mut *lock(&self.open));
         endpoints.values().for_each(|endpoint| endpoint.close(stream::RESET, &[]));
@@ -124,7 +161,8 @@ impl Endpoints {
                 endpoint.wait_idle().await;
             }
         };
-        // The last packets are sent at once. The rest of the time, quinn only waits in case they are lost.
+        // The last packets are sent at once. The rest of the time, quinn only waits in case they
+        // are lost.
         let _ = tokio::time::timeout(QUIC_CLOSE, idle).await;
         self.tasks.end().await;
     }
@@ -159,14 +197,18 @@ fn secured(stream: QuicStream) -> Result<(Stream, Secured), SecureError> {
 }
 
 fn peer_id(connection: &Connection) -> Result<crate::chain::NodeId, SecureError> {
-    let certificates = connection.peer_identity().and_then(|identity| identity.downcast::<Vec<CertificateDer<'static>>>().ok());
+    let certificates = connection
+        .peer_identity()
+        .and_then(|identity| identity.downcast::<Vec<CertificateDer<'static>>>().ok());
     TlsIdentity::owner(certificates.as_ref().and_then(|certificates| certificates.first()))
 }
 
 impl From<ConnectionError> for SecureError {
     fn from(error: ConnectionError) -> Self {
         match error {
-            ConnectionError::ConnectionClosed(close) if close.error_code == quinn::TransportErrorCode::CONNECTION_REFUSED => {
+            ConnectionError::ConnectionClosed(close)
+                if close.error_code == quinn::TransportErrorCode::CONNECTION_REFUSED =>
+            {
                 Self::Full
             }
             other => Self::Io(other.into()),
@@ -181,7 +223,9 @@ mod tests {
     use tokio::io::AsyncWriteExt;
 
     fn endpoints(keys: &KeyPair) -> Endpoints {
-        let Ok(Credentials::Quic(identity)) = Credentials::new(Transport::Quic, keys) else { panic!("no certificate") };
+        let Ok(Credentials::Quic(identity)) = Credentials::new(Transport::Quic, keys) else {
+            panic!("no certificate")
+        };
         Endpoints::new(&identity, Timing::PUBLIC.pong).unwrap()
     }
 
@@ -191,7 +235,8 @@ mod tests {
         let (first, dialer) = (endpoints(&keys), endpoints(&KeyPair::from_seed([2; 32])));
         let listening = first.listen(socket.try_clone().unwrap(), &keys).unwrap();
         let accepting = async { accept(next_incoming(&listening).await.unwrap()).await.unwrap() };
-        let (dialed, _accepted) = tokio::join!(dialer.connect(socket.local_addr().unwrap()), accepting);
+        let (dialed, _accepted) =
+            tokio::join!(dialer.connect(socket.local_addr().unwrap()), accepting);
         let (mut stream, _) = dialed.unwrap();
         // As after a kill, it sends nothing any more.
         first.tasks.end().await;
@@ -201,13 +246,21 @@ mod tests {
         // This fails if an acknowledgement has caused the reset already.
         let _ = stream.write_all(b"are you there?").await;
         let Stream::Quic(stream) = stream else { panic!("another transport") };
-        assert_eq!(tokio::time::timeout(Duration::from_secs(60), stream.connection.closed()).await, Ok(ConnectionError::Reset));
+        assert_eq!(
+            tokio::time::timeout(Duration::from_secs(60), stream.connection.closed()).await,
+            Ok(ConnectionError::Reset)
+        );
     }
 
     #[test]
     fn reset_key_depends_on_the_node_and_its_address() {
         let token = |seed, port| {
-            hmac::sign(&reset_key(&KeyPair::from_seed([seed; 32]), ([127, 0, 0, 1], port).into()), b"id").as_ref().to_vec()
+            hmac::sign(
+                &reset_key(&KeyPair::from_seed([seed; 32]), ([127, 0, 0, 1], port).into()),
+                b"id",
+            )
+            .as_ref()
+            .to_vec()
         };
         assert!(token(1, 80) != token(2, 80) && token(1, 80) != token(1, 81));
     }

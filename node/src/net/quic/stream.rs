@@ -1,4 +1,5 @@
-//! The stream of a QUIC connection. The codes with which it closes give the peer the reasons that it would have over TCP.
+//! The stream of a QUIC connection. The codes with which it closes give the peer the reasons that
+//! it would have over TCP.
 
 use crate::net::connection::Socket;
 use crate::net::secure::SecureError;
@@ -22,16 +23,21 @@ pub struct QuicStream {
 }
 
 impl QuicStream {
-    /// Replaces an error by the one that TCP would have. An orderly close is none: the result is then `closed`.
+    /// Replaces an error by the one that TCP would have. An orderly close is none: the result is
+    /// then `closed`.
     fn translate<T>(&self, error: io::Error, closed: T) -> io::Result<T> {
         match self.connection.close_reason() {
-            Some(ConnectionError::ApplicationClosed(close)) if close.error_code == CLOSED => Ok(closed),
+            Some(ConnectionError::ApplicationClosed(close)) if close.error_code == CLOSED => {
+                Ok(closed)
+            }
             Some(ConnectionError::ApplicationClosed(close)) if close.error_code == CORRUPTED => {
                 Err(io::Error::new(ErrorKind::InvalidData, SecureError::Changed))
             }
-            Some(ConnectionError::ApplicationClosed(_) | ConnectionError::LocallyClosed | ConnectionError::Reset) => {
-                Err(ErrorKind::ConnectionReset.into())
-            }
+            Some(
+                ConnectionError::ApplicationClosed(_)
+                | ConnectionError::LocallyClosed
+                | ConnectionError::Reset,
+            ) => Err(ErrorKind::ConnectionReset.into()),
             _ => Err(error),
         }
     }
@@ -49,13 +55,22 @@ impl Socket for QuicStream {
 }
 
 impl AsyncRead for QuicStream {
-    fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
-        AsyncRead::poll_read(Pin::new(&mut self.receive), cx, buf).map(|read| read.or_else(|error| self.translate(error, ())))
+    fn poll_read(
+        mut self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        buf: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        AsyncRead::poll_read(Pin::new(&mut self.receive), cx, buf)
+            .map(|read| read.or_else(|error| self.translate(error, ())))
     }
 }
 
 impl AsyncWrite for QuicStream {
-    fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
+    fn poll_write(
+        mut self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        buf: &[u8],
+    ) -> Poll<io::Result<usize>> {
         // After the peer has closed, its last messages are still to be read.
         let written = AsyncWrite::poll_write(Pin::new(&mut self.send), cx, buf);
         written.map(|written| written.or_else(|error| self.translate(error, buf.len())))

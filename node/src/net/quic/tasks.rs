@@ -1,4 +1,5 @@
-//! Runs quinn's tasks so that the node can end them. Otherwise they keep its port for seconds after it has stopped.
+//! Runs quinn's tasks so that the node can end them. Otherwise they keep its port for seconds after
+//! it has stopped.
 
 use crate::util::lock;
 use quinn::{AsyncTimer, AsyncUdpSocket, Runtime, TokioRuntime};

@@ -1,12 +1,13 @@
 //! The certificate that binds a TLS key to a node id, and the verifier that both sides use.
 //!
-//! Each start creates a new key for the certificate, which signs nothing but TLS handshakes. The node id signs that key, as it
-//! signs a Noise static key. It never signs a TLS transcript, which a peer can influence. The proof is a URI among the
-//! certificate's alternative names, which every TLS library can write and read. libp2p does the same with an extension
+//! Each start creates a new key for the certificate, which signs nothing but TLS handshakes. The
+//! node id signs that key, as it signs a Noise static key. It never signs a TLS transcript, which a
+//! peer can influence. The proof is a URI among the certificate's alternative names, which every
+//! TLS library can write and read. libp2p does the same with an extension
 //! (<https://github.com/libp2p/specs/blob/master/tls/tls.md>).
 //!
-//! Name, dates, issuer and the certificate's own signature are not checked: the proof names the node, and the handshake's
-//! signature shows that the peer holds the key.
+//! Name, dates, issuer and the certificate's own signature are not checked: the proof names the
+//! node, and the handshake's signature shows that the peer holds the key.
 
 use super::{PROOF, SecureError, prove, verify_proof};
 use crate::chain::{KeyPair, NodeId};
@@ -16,7 +17,10 @@ use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, Server
 use rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls13_signature};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, PrivatePkcs8KeyDer, ServerName, UnixTime};
 use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
-use rustls::{CertificateError, DigitallySignedStruct, DistinguishedName, Error, PeerIncompatible, SignatureScheme};
+use rustls::{
+    CertificateError, DigitallySignedStruct, DistinguishedName, Error, PeerIncompatible,
+    SignatureScheme,
+};
 
 /// Prefix of what the node id signs.
 pub(super) const DOMAIN: &[u8] = b"rumormill/tls-key/1";
@@ -24,20 +28,28 @@ pub(super) const DOMAIN: &[u8] = b"rumormill/tls-key/1";
 const SCHEME: &str = "rumormill:";
 
 /// The signatures that certificates and handshakes may have.
-pub(super) const SIGNATURES: WebPkiSupportedAlgorithms =
-    WebPkiSupportedAlgorithms { all: &[webpki::ring::ED25519], mapping: &[(SignatureScheme::ED25519, &[webpki::ring::ED25519])] };
+pub(super) const SIGNATURES: WebPkiSupportedAlgorithms = WebPkiSupportedAlgorithms {
+    all: &[webpki::ring::ED25519],
+    mapping: &[(SignatureScheme::ED25519, &[webpki::ring::ED25519])],
+};
 
 /// Creates a key and its certificate.
-pub(super) fn generate(keys: &KeyPair) -> Result<(CertificateDer<'static>, PrivateKeyDer<'static>), SecureError> {
+pub(super) fn generate(
+    keys: &KeyPair,
+) -> Result<(CertificateDer<'static>, PrivateKeyDer<'static>), SecureError> {
     let key = rcgen::KeyPair::generate_for(&rcgen::PKCS_ED25519)?;
     let certificate = issue(&key, &prove(keys, DOMAIN, &key.subject_public_key_info()))?;
     Ok((certificate, PrivatePkcs8KeyDer::from(key.serialize_der()).into()))
 }
 
 /// Creates a certificate for `key` with this proof.
-pub(super) fn issue(key: &rcgen::KeyPair, proof: &[u8; PROOF]) -> Result<CertificateDer<'static>, rcgen::Error> {
+pub(super) fn issue(
+    key: &rcgen::KeyPair,
+    proof: &[u8; PROOF],
+) -> Result<CertificateDer<'static>, rcgen::Error> {
     let mut params = CertificateParams::default();
-    params.subject_alt_names = vec![SanType::URI(format!("{SCHEME}{}", hex::encode(proof)).try_into()?)];
+    params.subject_alt_names =
+        vec![SanType::URI(format!("{SCHEME}{}", hex::encode(proof)).try_into()?)];
     Ok(params.self_signed(key)?.into())
 }
 
@@ -46,10 +58,13 @@ pub(super) fn verify(certificate: &CertificateDer<'_>) -> Result<NodeId, Error> 
     if certificate.len() > MAX_CERTIFICATE {
         return Err(CertificateError::BadEncoding.into());
     }
-    let parsed = webpki::EndEntityCert::try_from(certificate).map_err(|_| CertificateError::BadEncoding)?;
+    let parsed =
+        webpki::EndEntityCert::try_from(certificate).map_err(|_| CertificateError::BadEncoding)?;
     let mut proof = [0; PROOF];
     let digits = parsed.valid_uri_names().find_map(|uri| uri.strip_prefix(SCHEME));
-    digits.and_then(|digits| hex::decode_to_slice(digits, &mut proof).ok()).ok_or(CertificateError::NotValidForName)?;
+    digits
+        .and_then(|digits| hex::decode_to_slice(digits, &mut proof).ok())
+        .ok_or(CertificateError::NotValidForName)?;
     let node = verify_proof(&proof, DOMAIN, &parsed.subject_public_key_info());
     Ok(node.ok_or(CertificateError::ApplicationVerificationFailure)?)
 }
@@ -62,7 +77,11 @@ pub(super) struct Verifier;
 
 impl Verifier {
     fn check(intermediates: &[CertificateDer<'_>], cert: &CertificateDer<'_>) -> Result<(), Error> {
-        if intermediates.is_empty() { verify(cert).map(|_| ()) } else { Err(CertificateError::UnknownIssuer.into()) }
+        if intermediates.is_empty() {
+            verify(cert).map(|_| ())
+        } else {
+            Err(CertificateError::UnknownIssuer.into())
+        }
     }
 }
 
@@ -78,11 +97,21 @@ impl ServerCertVerifier for Verifier {
         Self::check(intermediates, cert).map(|()| ServerCertVerified::assertion())
     }
 
-    fn verify_tls12_signature(&self, _: &[u8], _: &CertificateDer<'_>, _: &DigitallySignedStruct) -> SignatureResult {
+    fn verify_tls12_signature(
+        &self,
+        _: &[u8],
+        _: &CertificateDer<'_>,
+        _: &DigitallySignedStruct,
+    ) -> SignatureResult {
         Err(PeerIncompatible::Tls12NotOffered.into())
     }
 
-    fn verify_tls13_signature(&self, message: &[u8], cert: &CertificateDer<'_>, dss: &DigitallySignedStruct) -> SignatureResult {
+    fn verify_tls13_signature(
+        &self,
+        message: &[u8],
+        cert: &CertificateDer<'_>,
+        dss: &DigitallySignedStruct,
+    ) -> SignatureResult {
         verify_tls13_signature(message, cert, dss, &SIGNATURES)
     }
 
@@ -105,11 +134,21 @@ impl ClientCertVerifier for Verifier {
         Self::check(intermediates, cert).map(|()| ClientCertVerified::assertion())
     }
 
-    fn verify_tls12_signature(&self, _: &[u8], _: &CertificateDer<'_>, _: &DigitallySignedStruct) -> SignatureResult {
+    fn verify_tls12_signature(
+        &self,
+        _: &[u8],
+        _: &CertificateDer<'_>,
+        _: &DigitallySignedStruct,
+    ) -> SignatureResult {
         Err(PeerIncompatible::Tls12NotOffered.into())
     }
 
-    fn verify_tls13_signature(&self, message: &[u8], cert: &CertificateDer<'_>, dss: &DigitallySignedStruct) -> SignatureResult {
+    fn verify_tls13_signature(
+        &self,
+        message: &[u8],
+        cert: &CertificateDer<'_>,
+        dss: &DigitallySignedStruct,
+    ) -> SignatureResult {
         verify_tls13_signature(message, cert, dss, &SIGNATURES)
     }
 

@@ -1,4 +1,5 @@
-//! Records: frames on one side, bytes for the network on the other; and the handshake for plain ones.
+//! Records: frames on one side, bytes for the network on the other; and the handshake for plain
+//! ones.
 
 use super::tls::Session;
 use super::{ByteStream, SecureError, Secured, Transport, negotiation};
@@ -9,7 +10,8 @@ use bytes::{BufMut, BytesMut};
 use snow::TransportState;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
 
-/// Turns frames into records and back. After an error the two sides are out of step, and the connection must end.
+/// Turns frames into records and back. After an error the two sides are out of step, and the
+/// connection must end.
 pub enum Channel {
     /// Encrypted and authenticated by Noise.
     Noise(Box<TransportState>),
@@ -28,7 +30,8 @@ impl Channel {
         }
     }
 
-    /// Seals at most [`MAX_RECORD_PLAIN`](crate::net::limits::MAX_RECORD_PLAIN) bytes, and appends the record to `out`.
+    /// Seals at most [`MAX_RECORD_PLAIN`](crate::net::limits::MAX_RECORD_PLAIN) bytes, and appends
+    /// the record to `out`.
     ///
     /// # Errors
     /// Fails if the keys are used up.
@@ -54,7 +57,9 @@ impl Channel {
     pub fn next(&self, sealed: &[u8]) -> Result<Option<usize>, SecureError> {
         match self {
             Self::Noise(_) => {
-                let Some(length) = sealed.first_chunk().map(|length| usize::from(u16::from_be_bytes(*length))) else {
+                let Some(length) =
+                    sealed.first_chunk().map(|length| usize::from(u16::from_be_bytes(*length)))
+                else {
                     return Ok(None);
                 };
                 if length <= RECORD_TAG {
@@ -62,12 +67,15 @@ impl Channel {
                 }
                 Ok((sealed.len() >= RECORD_HEADER + length).then_some(RECORD_HEADER + length))
             }
-            Self::Tls(_) => Ok(Session::record_len(sealed)?.filter(|length| *length <= sealed.len())),
+            Self::Tls(_) => {
+                Ok(Session::record_len(sealed)?.filter(|length| *length <= sealed.len()))
+            }
             Self::Plain => Ok((!sealed.is_empty()).then_some(sealed.len().min(MAX_RECORD))),
         }
     }
 
-    /// Opens a record of the length that [`Self::next`] returned. Its content replaces that of `plain`.
+    /// Opens a record of the length that [`Self::next`] returned. Its content replaces that of
+    /// `plain`.
     ///
     /// # Errors
     /// Fails if a single bit was changed.
@@ -76,7 +84,8 @@ impl Channel {
         match self {
             Self::Noise(state) => {
                 plain.resize(record.len(), 0);
-                let length = state.read_message(record.get(RECORD_HEADER..).unwrap_or_default(), plain)?;
+                let length =
+                    state.read_message(record.get(RECORD_HEADER..).unwrap_or_default(), plain)?;
                 plain.truncate(length);
             }
             Self::Tls(session) => session.open(record, plain)?,
@@ -92,8 +101,9 @@ const GREETING: usize = MAGIC.len() + 32;
 
 /// The handshake without security: each side names its node id, and nothing proves it.
 ///
-/// A greeting is `rumormill/plain/1` and the node id, 49 bytes, first from the dialer and then from the listener. The frames follow
-/// unencrypted. Anyone on the network can read and change them, and claim any node id, so bans and reputations have no effect on attackers.
+/// A greeting is `rumormill/plain/1` and the node id, 49 bytes, first from the dialer and then from
+/// the listener. The frames follow unencrypted. Anyone on the network can read and change them, and
+/// claim any node id, so bans and reputations have no effect on attackers.
 pub(super) async fn plain_handshake(
     stream: &mut impl ByteStream,
     node: NodeId,
@@ -118,7 +128,10 @@ pub(super) async fn plain_handshake(
 }
 
 /// Reads the rest of a greeting after its first two bytes.
-async fn read_greeting<S: AsyncRead + Unpin>(stream: &mut S, first: [u8; 2]) -> Result<NodeId, SecureError> {
+async fn read_greeting<S: AsyncRead + Unpin>(
+    stream: &mut S,
+    first: [u8; 2],
+) -> Result<NodeId, SecureError> {
     let unknown = SecureError::UnknownProtocol(first[0], first[1]);
     if !MAGIC.starts_with(&first) {
         return Err(unknown);
@@ -150,7 +163,8 @@ mod tests {
         let greeting = |id: u8| [&MAGIC[..], &[id; 32]].concat();
         let (mut near, mut far) = duplex(1_000);
         far.write_all(&greeting(1)).await.unwrap();
-        let secured = plain_handshake(&mut near, NodeId([2; 32]), Direction::Inbound).await.unwrap();
+        let secured =
+            plain_handshake(&mut near, NodeId([2; 32]), Direction::Inbound).await.unwrap();
         assert_eq!(secured.peer, NodeId([1; 32]));
         let mut answer = [0; GREETING];
         far.read_exact(&mut answer).await.unwrap();
@@ -164,7 +178,10 @@ mod tests {
         for at in 2..MAGIC.len() {
             let mut wrong = whole.clone();
             wrong[at] ^= 1;
-            assert!(matches!(receive(&wrong).await, Err(SecureError::UnknownProtocol(b'r', b'u'))), "{at}");
+            assert!(
+                matches!(receive(&wrong).await, Err(SecureError::UnknownProtocol(b'r', b'u'))),
+                "{at}"
+            );
         }
         for length in 0..whole.len() {
             assert!(matches!(receive(&whole[..length]).await, Err(SecureError::Io(_))), "{length}");

@@ -47,11 +47,13 @@ pub enum Transport {
     /// Noise XX. The node id signs the Noise key.
     #[default]
     Noise,
-    /// TLS 1.3 with a certificate on both sides. The node id signs the certificate's key. Needs the cargo feature `tls`.
+    /// TLS 1.3 with a certificate on both sides. The node id signs the certificate's key. Needs the
+    /// cargo feature `tls`.
     Tls,
     /// No encryption, and node ids are not proven. For experiments that inspect the traffic.
     Plain,
-    /// QUIC on the UDP port of the same number, with the certificates of TLS. Needs the cargo feature `quic`.
+    /// QUIC on the UDP port of the same number, with the certificates of TLS. Needs the cargo
+    /// feature `quic`.
     Quic,
 }
 
@@ -104,8 +106,8 @@ pub enum SecureError {
     /// The peer closed the connection, or the network failed.
     #[error("the connection failed during the transport's handshake: {0}")]
     Io(#[from] io::Error),
-    /// The peer's first bytes or its refusal show another transport. An attacker on the network can forge them, so this only
-    /// decides when to dial again.
+    /// The peer's first bytes or its refusal show another transport. An attacker on the network can
+    /// forge them, so this only decides when to dial again.
     #[error("it uses {theirs}, this node uses {ours}: start both with the same --transport")]
     Incompatible {
         /// The peer's transport.
@@ -135,7 +137,10 @@ pub enum SecureError {
     Certificate(#[from] rcgen::Error),
     /// The crate was compiled without TLS.
     #[cfg(not(feature = "tls"))]
-    #[error("this program was built without TLS: enable the cargo feature `tls`, or use another transport")]
+    #[error(
+        "this program was built without TLS: enable the cargo feature `tls`, or use another \
+         transport"
+    )]
     WithoutTls,
     /// The peer did not prove the node id that it claims.
     #[error("the peer does not prove the node id that it claims")]
@@ -147,7 +152,10 @@ pub enum SecureError {
     #[error("the operating system provides no randomness: {0}")]
     Randomness(#[from] getrandom::Error),
     /// The crate was compiled without QUIC.
-    #[error("this program was built without QUIC: enable the cargo feature `quic`, or use another transport")]
+    #[error(
+        "this program was built without QUIC: enable the cargo feature `quic`, or use another \
+         transport"
+    )]
     WithoutQuic,
     /// Both nodes use QUIC, so that nothing follows on their TCP connection.
     #[error("it uses QUIC too, but answers only over TCP: check that firewalls let UDP through")]
@@ -201,8 +209,8 @@ impl Credentials {
 /// Bytes of a proof.
 const PROOF: usize = 32 + 64;
 
-/// Proves that a transport's key belongs to a node: the node id, and its signature over the key after a `domain`, which separates
-/// it from the node's other signatures.
+/// Proves that a transport's key belongs to a node: the node id, and its signature over the key
+/// after a `domain`, which separates it from the node's other signatures.
 fn prove(keys: &KeyPair, domain: &[u8], key: &[u8]) -> [u8; PROOF] {
     let mut proof = [0; PROOF];
     let (node, signature) = proof.split_at_mut(32);
@@ -251,8 +259,12 @@ pub async fn secure_until(
             match credentials {
                 Credentials::Noise(identity) => noise::handshake(stream, identity, direction).await,
                 Credentials::Tls(identity) => tls::handshake(stream, identity, direction).await,
-                Credentials::Plain(node) => channel::plain_handshake(stream, *node, direction).await,
-                Credentials::Quic(_) => Err(negotiation::compare_with_quic(stream, direction).await),
+                Credentials::Plain(node) => {
+                    channel::plain_handshake(stream, *node, direction).await
+                }
+                Credentials::Quic(_) => {
+                    Err(negotiation::compare_with_quic(stream, direction).await)
+                }
             }
         };
         tokio::select! {

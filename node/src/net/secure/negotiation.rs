@@ -1,8 +1,9 @@
-//! The first bytes of a connection, by which transports recognize each other. A listener refuses a dialer with another transport,
-//! and reports its own.
+//! The first bytes of a connection, by which transports recognize each other. A listener refuses a
+//! dialer with another transport, and reports its own.
 //!
-//! A refusal is 10 bytes of ASCII: `refused:`, one letter, and a line feed. An attacker on the network can forge one, so it is
-//! only a hint: it ends a dial that would fail anyway, and decides when to dial again.
+//! A refusal is 10 bytes of ASCII: `refused:`, one letter, and a line feed. An attacker on the
+//! network can forge one, so it is only a hint: it ends a dial that would fail anyway, and decides
+//! when to dial again.
 
 use super::{ByteStream, SecureError, Transport};
 use crate::net::limits::{REFUSAL_DRAIN_BYTES, REFUSAL_DRAIN_TIMEOUT};
@@ -65,10 +66,14 @@ const fn first_bytes(transport: Transport) -> [u8; 2] {
 }
 
 /// Reads the first two bytes of a dialer, and refuses it if they belong to another transport.
-pub(super) async fn read_dialer(stream: &mut impl ByteStream, ours: Transport) -> Result<[u8; 2], SecureError> {
+pub(super) async fn read_dialer(
+    stream: &mut impl ByteStream,
+    ours: Transport,
+) -> Result<[u8; 2], SecureError> {
     let mut first = [0; 2];
     stream.read_exact(&mut first).await?;
-    let theirs = Transport::VARIANTS.iter().copied().find(|transport| first_bytes(*transport) == first);
+    let theirs =
+        Transport::VARIANTS.iter().copied().find(|transport| first_bytes(*transport) == first);
     match theirs {
         Some(theirs) if theirs == ours => Ok(first),
         Some(theirs) => {
@@ -80,7 +85,10 @@ pub(super) async fn read_dialer(stream: &mut impl ByteStream, ours: Transport) -
 }
 
 /// Reads the first two bytes of a listener's answer. Fails with its refusal, if it is one.
-pub(super) async fn read_listener(stream: &mut (impl AsyncRead + Unpin), ours: Transport) -> Result<[u8; 2], SecureError> {
+pub(super) async fn read_listener(
+    stream: &mut (impl AsyncRead + Unpin),
+    ours: Transport,
+) -> Result<[u8; 2], SecureError> {
     let mut first = [0; 2];
     stream.read_exact(&mut first).await?;
     if first == *b"HT" {
@@ -91,11 +99,17 @@ pub(super) async fn read_listener(stream: &mut (impl AsyncRead + Unpin), ours: T
     }
     let mut bytes = [0; REFUSAL];
     (&first[..]).chain(stream).read_exact(&mut bytes).await?;
-    Err(Refusal::parse(&bytes).map_or(SecureError::UnknownProtocol(first[0], first[1]), |refusal| refusal.error(ours)))
+    Err(Refusal::parse(&bytes)
+        .map_or(SecureError::UnknownProtocol(first[0], first[1]), |refusal| refusal.error(ours)))
 }
 
-/// Writes a dialer's first message. If that fails because the listener has refused and closed, returns its refusal.
-pub(super) async fn write_first(stream: &mut impl ByteStream, ours: Transport, message: &[u8]) -> Result<(), SecureError> {
+/// Writes a dialer's first message. If that fails because the listener has refused and closed,
+/// returns its refusal.
+pub(super) async fn write_first(
+    stream: &mut impl ByteStream,
+    ours: Transport,
+    message: &[u8],
+) -> Result<(), SecureError> {
     let written = async {
         stream.write_all(message).await?;
         stream.flush().await
@@ -109,8 +123,12 @@ pub(super) async fn write_first(stream: &mut impl ByteStream, ours: Transport, m
     }
 }
 
-/// All that a node with QUIC does on a TCP connection: it finds out which transport the other end has, and names its own.
-pub(super) async fn compare_with_quic(stream: &mut impl ByteStream, direction: Direction) -> SecureError {
+/// All that a node with QUIC does on a TCP connection: it finds out which transport the other end
+/// has, and names its own.
+pub(super) async fn compare_with_quic(
+    stream: &mut impl ByteStream,
+    direction: Direction,
+) -> SecureError {
     let ours = Transport::Quic;
     let exchange = async {
         if direction == Direction::Inbound {
@@ -119,7 +137,9 @@ pub(super) async fn compare_with_quic(stream: &mut impl ByteStream, direction: D
             return Ok(SecureError::OnlyTcp);
         }
         write_first(stream, ours, &first_bytes(ours)).await?;
-        read_listener(stream, ours).await.map(|[first, second]| SecureError::UnknownProtocol(first, second))
+        read_listener(stream, ours)
+            .await
+            .map(|[first, second]| SecureError::UnknownProtocol(first, second))
     };
     match exchange.await {
         Err(SecureError::Incompatible { theirs: Transport::Quic, .. }) => SecureError::OnlyTcp,
@@ -127,8 +147,8 @@ pub(super) async fn compare_with_quic(stream: &mut impl ByteStream, direction: D
     }
 }
 
-/// Sends a refusal and reads what is still on its way: closing with unread data would reset the connection and discard the
-/// refusal (RFC 1122, section 4.2.2.13).
+/// Sends a refusal and reads what is still on its way: closing with unread data would reset the
+/// connection and discard the refusal (RFC 1122, section 4.2.2.13).
 async fn refuse(stream: &mut impl ByteStream, refusal: Refusal) {
     let send_and_drain = async {
         stream.write_all(&refusal.bytes()).await?;
@@ -155,7 +175,10 @@ mod tests {
     #[test]
     fn refusals_are_as_documented() {
         let bytes: Vec<_> = Refusal::all().map(|refusal| refusal.bytes()).collect();
-        assert_eq!(bytes, [*b"refused:n\n", *b"refused:t\n", *b"refused:p\n", *b"refused:q\n", *b"refused:f\n"]);
+        assert_eq!(
+            bytes,
+            [*b"refused:n\n", *b"refused:t\n", *b"refused:p\n", *b"refused:q\n", *b"refused:f\n"]
+        );
         let document = include_str!("../../../../docs/internals/protocol.md");
         for refusal in Refusal::all() {
             assert_eq!(Refusal::parse(&refusal.bytes()), Some(refusal));
@@ -176,7 +199,10 @@ mod tests {
         }
         assert!(matches!(read(b"refused:f\n", Transport::Tls).await, Err(SecureError::Full)));
         for similar in [b"refused:x\n", b"refused:\x1b\n", b"refused:ff", b"reference\n"] {
-            assert!(matches!(read(similar, Transport::Tls).await, Err(SecureError::UnknownProtocol(b'r', b'e'))));
+            assert!(matches!(
+                read(similar, Transport::Tls).await,
+                Err(SecureError::UnknownProtocol(b'r', b'e'))
+            ));
         }
         assert!(matches!(read(b"refused:", Transport::Tls).await, Err(SecureError::Io(_))));
         assert_eq!(read(&[0, 192, 7], Transport::Noise).await.unwrap(), [0, 192]);
@@ -212,7 +238,10 @@ mod tests {
         }
         let (mut near, mut far) = duplex(100);
         far.write_all(b"SSH-2.0").await.unwrap();
-        assert!(matches!(read_dialer(&mut near, Transport::Noise).await, Err(SecureError::UnknownProtocol(b'S', b'S'))));
+        assert!(matches!(
+            read_dialer(&mut near, Transport::Noise).await,
+            Err(SecureError::UnknownProtocol(b'S', b'S'))
+        ));
         drop(near);
         let mut received = Vec::new();
         far.read_to_end(&mut received).await.unwrap();

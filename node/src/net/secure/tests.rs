@@ -14,16 +14,23 @@ fn credentials(transport: Transport, number: u8) -> Credentials {
 }
 
 /// Returns two ends of a connection over Noise, through a pipe of this capacity.
-pub(in crate::net) async fn noise_connection(capacity: usize) -> ((DuplexStream, Secured), (DuplexStream, Secured)) {
+pub(in crate::net) async fn noise_connection(
+    capacity: usize,
+) -> ((DuplexStream, Secured), (DuplexStream, Secured)) {
     let (mut left, mut right) = duplex(capacity);
     let (alice, bob) = (credentials(Transport::Noise, 1), credentials(Transport::Noise, 2));
-    let (dialer, listener) =
-        tokio::join!(secure(&mut left, &alice, Direction::Outbound), secure(&mut right, &bob, Direction::Inbound));
+    let (dialer, listener) = tokio::join!(
+        secure(&mut left, &alice, Direction::Outbound),
+        secure(&mut right, &bob, Direction::Inbound)
+    );
     ((left, dialer.unwrap()), (right, listener.unwrap()))
 }
 
 /// Runs both sides of a handshake. Each closes its stream at the end.
-async fn connect(dialer: Transport, listener: Transport) -> (Result<Secured, SecureError>, Result<Secured, SecureError>) {
+async fn connect(
+    dialer: Transport,
+    listener: Transport,
+) -> (Result<Secured, SecureError>, Result<Secured, SecureError>) {
     let (mut left, mut right) = duplex(10_000);
     let (alice, bob) = (credentials(dialer, 1), credentials(listener, 2));
     let dial = async {
@@ -45,7 +52,11 @@ fn transport_names_are_parsed_and_unknown_ones_rejected_with_a_list() {
         assert_eq!(transport.to_string().parse(), Ok(transport));
     }
     let error = "ssl".parse::<Transport>().unwrap_err().to_string();
-    assert!(error.contains("\"ssl\"") && Transport::OVER_TCP.iter().all(|transport| error.contains(transport.name())), "{error}");
+    assert!(
+        error.contains("\"ssl\"")
+            && Transport::OVER_TCP.iter().all(|transport| error.contains(transport.name())),
+        "{error}"
+    );
 }
 
 #[tokio::test(start_paused = true)]
@@ -56,11 +67,17 @@ async fn different_transports_are_reported_to_both_sides() {
             let (dialer, listener) = connect(dials, listens).await;
             assert!(began.elapsed() < Duration::from_secs(1));
             if dials == listens {
-                assert_eq!((dialer.unwrap().peer, listener.unwrap().peer), (keys(2).node_id(), keys(1).node_id()));
+                assert_eq!(
+                    (dialer.unwrap().peer, listener.unwrap().peer),
+                    (keys(2).node_id(), keys(1).node_id())
+                );
                 continue;
             }
             let is_reported = |error, theirs, ours| matches!(error, Some(SecureError::Incompatible { theirs: a, ours: b }) if (a, b) == (theirs, ours));
-            assert!(is_reported(dialer.err(), listens, dials) && is_reported(listener.err(), dials, listens));
+            assert!(
+                is_reported(dialer.err(), listens, dials)
+                    && is_reported(listener.err(), dials, listens)
+            );
         }
     }
 }
@@ -105,7 +122,10 @@ async fn slow_handshake_times_out() {
                     secured = secure(&mut victim, &credentials, direction) => secured,
                     () = attack => unreachable!(),
                 };
-                assert!(matches!(secured, Err(SecureError::TimedOut)), "{transport}, {direction:?}, {sends}");
+                assert!(
+                    matches!(secured, Err(SecureError::TimedOut)),
+                    "{transport}, {direction:?}, {sends}"
+                );
                 assert_eq!(began.elapsed(), HANDSHAKE_TIMEOUT);
             }
         }
@@ -127,9 +147,13 @@ async fn incomplete_handshake_authenticates_no_node() {
                 forward.shutdown().await.unwrap();
                 sleep(HANDSHAKE_TIMEOUT).await;
             };
-            let (_, listener, ()) =
-                tokio::join!(secure(&mut left, &alice, Direction::Outbound), secure(&mut right, &bob, Direction::Inbound), cut);
-            // Noise's first message is complete after 34 bytes, and the rest is not a valid third message.
+            let (_, listener, ()) = tokio::join!(
+                secure(&mut left, &alice, Direction::Outbound),
+                secure(&mut right, &bob, Direction::Inbound),
+                cut
+            );
+            // Noise's first message is complete after 34 bytes, and the rest is not a valid third
+            // message.
             let incomplete = matches!(listener, Err(SecureError::Io(_) | SecureError::Length(_)));
             assert!(incomplete, "{transport}, {length}");
         }
@@ -149,8 +173,10 @@ async fn pause_does_not_end_a_handshake() {
                 sleep(HANDSHAKE_TIMEOUT * 10).await;
                 control.set(RunMode::Running);
             };
-            let other = if paused == Direction::Inbound { Direction::Outbound } else { Direction::Inbound };
-            let paused_side = control.while_running(secure_until(&mut left, &alice, paused, deadline.passed()));
+            let other =
+                if paused == Direction::Inbound { Direction::Outbound } else { Direction::Inbound };
+            let paused_side =
+                control.while_running(secure_until(&mut left, &alice, paused, deadline.passed()));
             // The running side would time out.
             let other_side = secure_until(&mut right, &bob, other, std::future::pending());
             let (one, two, ()) = tokio::join!(paused_side, other_side, pause);

@@ -1,7 +1,8 @@
 //! TLS 1.3 (RFC 8446), with certificates that prove both node ids.
 //!
-//! There are no resumed sessions, early data or tickets. The server name is the same for all nodes, and the protocol (ALPN) is
-//! `rumormill/1`. The handshake reads one record at a time, so that it consumes nothing of what follows.
+//! There are no resumed sessions, early data or tickets. The server name is the same for all nodes,
+//! and the protocol (ALPN) is `rumormill/1`. The handshake reads one record at a time, so that it
+//! consumes nothing of what follows.
 
 use super::certificate::{self, Verifier};
 use super::{ByteStream, Channel, SecureError, Secured, Transport, negotiation};
@@ -14,7 +15,9 @@ use rustls::crypto::CryptoProvider;
 use rustls::crypto::ring::{self as ring_provider, kx_group};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use rustls::server::NoServerSessionStorage;
-use rustls::{ClientConfig, ClientConnection, Connection, ServerConfig, ServerConnection, version::TLS13};
+use rustls::{
+    ClientConfig, ClientConnection, Connection, ServerConfig, ServerConnection, version::TLS13,
+};
 use std::io::{Read, Write};
 use std::sync::Arc;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
@@ -46,7 +49,10 @@ impl Identity {
         Self::with_certificate(certificate, key)
     }
 
-    fn with_certificate(certificate: CertificateDer<'static>, key: PrivateKeyDer<'static>) -> Result<Self, SecureError> {
+    fn with_certificate(
+        certificate: CertificateDer<'static>,
+        key: PrivateKeyDer<'static>,
+    ) -> Result<Self, SecureError> {
         let provider = Arc::new(provider());
         let verifier = Arc::new(Verifier);
         let mut client = ClientConfig::builder_with_provider(Arc::clone(&provider))
@@ -68,7 +74,10 @@ impl Identity {
 }
 
 /// X25519 and Ed25519 only: no node uses other algorithms.
-#[allow(deprecated, reason = "ring lacks post-quantum key exchange, which protocol version 1 does not use")]
+#[allow(
+    deprecated,
+    reason = "ring lacks post-quantum key exchange, which protocol version 1 does not use"
+)]
 fn provider() -> CryptoProvider {
     CryptoProvider {
         kx_groups: vec![kx_group::X25519],
@@ -85,7 +94,8 @@ pub(super) async fn handshake(
     let mut first = Vec::new();
     let mut connection = match direction {
         Direction::Outbound => {
-            let name = ServerName::try_from(Identity::SERVER_NAME).map_err(std::io::Error::other)?;
+            let name =
+                ServerName::try_from(Identity::SERVER_NAME).map_err(std::io::Error::other)?;
             Connection::from(ClientConnection::new(Arc::clone(&identity.client), name)?)
         }
         Direction::Inbound => {
@@ -119,8 +129,13 @@ fn peer_id(connection: &Connection) -> Result<NodeId, SecureError> {
     Identity::owner(connection.peer_certificates().and_then(|certificates| certificates.first()))
 }
 
-/// Reads one record. Its first two bytes may have been read already; `left` is what remains of [`MAX_TLS_HANDSHAKE`].
-async fn read_record(stream: &mut (impl AsyncRead + Unpin), first: &[u8], left: &mut usize) -> Result<Vec<u8>, SecureError> {
+/// Reads one record. Its first two bytes may have been read already; `left` is what remains of
+/// [`MAX_TLS_HANDSHAKE`].
+async fn read_record(
+    stream: &mut (impl AsyncRead + Unpin),
+    first: &[u8],
+    left: &mut usize,
+) -> Result<Vec<u8>, SecureError> {
     let mut header = [0; Session::HEADER];
     AsyncReadExt::chain(first, &mut *stream).read_exact(&mut header).await?;
     let length = Session::record_len(&header)?.unwrap_or_default();
@@ -131,7 +146,10 @@ async fn read_record(stream: &mut (impl AsyncRead + Unpin), first: &[u8], left: 
     Ok(record)
 }
 
-async fn flush<S: AsyncWrite + Unpin>(stream: &mut S, connection: &mut Connection) -> Result<(), SecureError> {
+async fn flush<S: AsyncWrite + Unpin>(
+    stream: &mut S,
+    connection: &mut Connection,
+) -> Result<(), SecureError> {
     let mut bytes = Vec::new();
     while connection.wants_write() {
         connection.write_tls(&mut bytes)?;
@@ -163,7 +181,9 @@ impl Session {
 
     /// Returns the length of the record that begins `bytes`, or `None` if its header is incomplete.
     pub(super) fn record_len(bytes: &[u8]) -> Result<Option<usize>, SecureError> {
-        let Some([kind, version, _, high, low]) = bytes.first_chunk::<{ Self::HEADER }>() else { return Ok(None) };
+        let Some([kind, version, _, high, low]) = bytes.first_chunk::<{ Self::HEADER }>() else {
+            return Ok(None);
+        };
         // Change cipher spec, alert, handshake, application data.
         if !(20..=23).contains(kind) || *version != 3 {
             return Err(SecureError::UnknownProtocol(*kind, *version));
@@ -189,7 +209,11 @@ impl Session {
         plain.resize(length, 0);
         self.connection.reader().read_exact(plain)?;
         self.empty_records = if length > 0 { 0 } else { self.empty_records + 1 };
-        if self.empty_records > MAX_EMPTY_TLS_RECORDS { Err(SecureError::EmptyRecord) } else { Ok(()) }
+        if self.empty_records > MAX_EMPTY_TLS_RECORDS {
+            Err(SecureError::EmptyRecord)
+        } else {
+            Ok(())
+        }
     }
 }
 
@@ -202,7 +226,10 @@ mod tests {
     use proptest::prelude::*;
     use rustls::pki_types::{CertificateDer, PrivateKeyDer, PrivatePkcs8KeyDer};
     use rustls::sign::{CertifiedKey, Signer, SigningKey};
-    use rustls::{AlertDescription, CertificateError, Error, PeerMisbehaved, SignatureAlgorithm, SignatureScheme};
+    use rustls::{
+        AlertDescription, CertificateError, Error, PeerMisbehaved, SignatureAlgorithm,
+        SignatureScheme,
+    };
     use tokio::io::{DuplexStream, duplex};
 
     fn keys(number: u8) -> KeyPair {
@@ -269,7 +296,11 @@ mod tests {
 
     /// Proves that `key` belongs to node `number`.
     fn proof(number: u8, key: &rcgen::KeyPair) -> [u8; PROOF] {
-        prove(&keys(number), certificate::DOMAIN, &rcgen::PublicKeyData::subject_public_key_info(key))
+        prove(
+            &keys(number),
+            certificate::DOMAIN,
+            &rcgen::PublicKeyData::subject_public_key_info(key),
+        )
     }
 
     fn issue(key: &rcgen::KeyPair, proof: &[u8; PROOF]) -> CertificateDer<'static> {
@@ -291,7 +322,10 @@ mod tests {
 
     #[tokio::test]
     async fn wrong_proof_is_rejected_by_both_sides() {
-        assert!(connect(&altered(1, |_| ()), &identity(2)).await.1.is_ok(), "an unchanged proof is valid");
+        assert!(
+            connect(&altered(1, |_| ()), &identity(2)).await.1.is_ok(),
+            "an unchanged proof is valid"
+        );
         for from_dialer in [true, false] {
             let other_node = altered(1, |proof| proof[..32].copy_from_slice(&keys(9).node_id().0));
             let wrong_signature = altered(1, |proof| proof[32 + 7] ^= 1);
@@ -306,23 +340,29 @@ mod tests {
                 };
                 assert!(is_certificate_error(&error), "{error}");
                 if !from_dialer {
-                    // The listener still waits for the dialer's certificate, and receives the alert.
+                    // The listener still waits for the dialer's certificate, and receives the
+                    // alert.
                     assert!(matches!(other, Err(SecureError::Tls(Error::AlertReceived(_)))));
                 }
             }
         }
     }
 
-    /// The certificate was recorded in a handshake with the victim. Its proof is valid, but the attacker lacks its key.
+    /// The certificate was recorded in a handshake with the victim. Its proof is valid, but the
+    /// attacker lacks its key.
     #[tokio::test]
     async fn copied_certificate_is_rejected() {
         let (copied, _) = certificate::generate(&keys(1)).unwrap();
         // rustls refuses to pair this key with the certificate, so the test uses a resolver.
         let attacker = rcgen::KeyPair::generate_for(&rcgen::PKCS_ED25519).unwrap();
-        let signing = rustls::crypto::ring::sign::any_supported_type(&private_key(&attacker)).unwrap();
+        let signing =
+            rustls::crypto::ring::sign::any_supported_type(&private_key(&attacker)).unwrap();
         let with_copied_certificate = presenting(copied, signing);
         let check = |error: SecureError| {
-            let expected = matches!(error, SecureError::Tls(Error::InvalidCertificate(CertificateError::BadSignature)));
+            let expected = matches!(
+                error,
+                SecureError::Tls(Error::InvalidCertificate(CertificateError::BadSignature))
+            );
             assert!(expected, "{error}");
         };
         check(connect(&with_copied_certificate, &identity(2)).await.1.err().unwrap());
@@ -334,13 +374,19 @@ mod tests {
     async fn signature_scheme_that_was_not_offered_is_rejected() {
         let own = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap();
         let certificate = issue(&own, &proof(1, &own));
-        assert_eq!(certificate::verify(&certificate), Ok(keys(1).node_id()), "only the scheme is wrong");
+        assert_eq!(
+            certificate::verify(&certificate),
+            Ok(keys(1).node_id()),
+            "only the scheme is wrong"
+        );
         let signing = rustls::crypto::ring::sign::any_supported_type(&private_key(&own)).unwrap();
         let wrong_scheme = presenting(certificate, Arc::new(FixedScheme(signing)));
         let check = |error: SecureError| {
             let expected = matches!(
                 error,
-                SecureError::Tls(Error::PeerMisbehaved(PeerMisbehaved::SignedHandshakeWithUnadvertisedSigScheme))
+                SecureError::Tls(Error::PeerMisbehaved(
+                    PeerMisbehaved::SignedHandshakeWithUnadvertisedSigScheme
+                ))
             );
             assert!(expected, "{error}");
         };
@@ -361,9 +407,11 @@ mod tests {
         }
     }
 
-    /// Creates an identity that presents this certificate and signs with this key, even if they do not match.
+    /// Creates an identity that presents this certificate and signs with this key, even if they do
+    /// not match.
     fn presenting(certificate: CertificateDer<'static>, key: Arc<dyn SigningKey>) -> Identity {
-        let resolver = Arc::new(FixedCertificate(Arc::new(CertifiedKey::new(vec![certificate], key))));
+        let resolver =
+            Arc::new(FixedCertificate(Arc::new(CertifiedKey::new(vec![certificate], key))));
         let mut identity = identity(3);
         let (mut client, mut server) = ((*identity.client).clone(), (*identity.server).clone());
         client.client_auth_cert_resolver = Arc::clone(&resolver) as _;
@@ -402,7 +450,10 @@ mod tests {
             .with_no_client_auth();
         client.alpn_protocols = vec![PROTOCOL.to_vec()];
         anonymous.client = Arc::new(client);
-        assert!(matches!(connect(&anonymous, &bob).await.1, Err(SecureError::Tls(Error::NoCertificatesPresented))));
+        assert!(matches!(
+            connect(&anonymous, &bob).await.1,
+            Err(SecureError::Tls(Error::NoCertificatesPresented))
+        ));
 
         for protocols in [vec![b"h2".to_vec()], vec![]] {
             let mut other = identity(1);
@@ -414,7 +465,8 @@ mod tests {
             let expected = matches!(
                 one,
                 Err(SecureError::Tls(
-                    Error::AlertReceived(AlertDescription::NoApplicationProtocol) | Error::NoApplicationProtocol
+                    Error::AlertReceived(AlertDescription::NoApplicationProtocol)
+                        | Error::NoApplicationProtocol
                 ))
             );
             assert!(expected);
@@ -426,7 +478,10 @@ mod tests {
         let (whole, _) = certificate::generate(&keys(1)).unwrap();
         assert_eq!(certificate::verify(&whole), Ok(keys(1).node_id()));
         for length in 0..whole.len() {
-            assert!(certificate::verify(&CertificateDer::from(&whole[..length])).is_err(), "{length}");
+            assert!(
+                certificate::verify(&CertificateDer::from(&whole[..length])).is_err(),
+                "{length}"
+            );
         }
         let long = [&whole[..], &[0; crate::net::limits::MAX_CERTIFICATE]].concat();
         assert!(certificate::verify(&CertificateDer::from(long)).is_err());

@@ -31,6 +31,10 @@ impl Session {
     }
 }
 
-pub(super) async fn handshake(_: &mut impl ByteStream, identity: &Identity, _: Direction) -> Result<Secured, SecureError> {
+pub(super) async fn handshake(
+    _: &mut impl ByteStream,
+    identity: &Identity,
+    _: Direction,
+) -> Result<Secured, SecureError> {
     match *identity {}
 }

@@ -1,8 +1,8 @@
 //! Dials known addresses until every outbound slot is taken, and tests others with feelers.
 //!
-//! A feeler is a short connection that tests whether an address answers, so that working addresses are known when they are
-//! needed. Its Hello says that it is a query connection, so it takes no inbound slot. (Feelers come from Bitcoin Core, where they
-//! look like other connections.)
+//! A feeler is a short connection that tests whether an address answers, so that working addresses
+//! are known when they are needed. Its Hello says that it is a query connection, so it takes no
+//! inbound slot. (Feelers come from Bitcoin Core, where they look like other connections.)
 
 use super::address_book::{AddressBook, ConnectionEnd, Source};
 use super::exchange::announce;
@@ -16,7 +16,9 @@ use crate::proto::peer_data::Known;
 use crate::proto::peers::{Peer, Peers, Purpose};
 use crate::proto::scope::{canonical, group};
 use crate::proto::timers::Timer;
-use crate::proto::{ConnectionId, DialError, Direction, DisconnectReason, Event, NatTraversal, Time};
+use crate::proto::{
+    ConnectionId, DialError, Direction, DisconnectReason, Event, NatTraversal, Time,
+};
 use crate::small_set::SmallSet;
 use crate::wire::{Capabilities, GoodbyeReason, Hello};
 use std::net::{IpAddr, SocketAddr};
@@ -28,7 +30,8 @@ pub(super) struct Dialer {
     next: Option<Time>,
     /// When a dial last failed.
     last_failure: Time,
-    /// Until then only anchors and bootstrap addresses are dialed, because the network seems to be down.
+    /// Until then only anchors and bootstrap addresses are dialed, because the network seems to be
+    /// down.
     paused_until: Time,
     /// Bootstrap addresses that were dialed.
     bootstrap_dialed: SmallSet<SocketAddr>,
@@ -52,7 +55,13 @@ impl Discovery {
     }
 
     /// The dial of an address from the address book succeeded.
-    pub(crate) fn on_dialed(&mut self, cx: &mut Context, connection: ConnectionId, address: SocketAddr, id: NodeId) {
+    pub(crate) fn on_dialed(
+        &mut self,
+        cx: &mut Context,
+        connection: ConnectionId,
+        address: SocketAddr,
+        id: NodeId,
+    ) {
         if self.book.is_bootstrap(&address) {
             cx.metrics.count(Metric::BootstrapAnswers);
         }
@@ -60,13 +69,25 @@ impl Discovery {
     }
 
     /// A dial outside of the address book has found a node, which can be dialed there again.
-    pub(crate) fn adopt(&mut self, cx: &mut Context, connection: ConnectionId, address: SocketAddr, id: NodeId) {
+    pub(crate) fn adopt(
+        &mut self,
+        cx: &mut Context,
+        connection: ConnectionId,
+        address: SocketAddr,
+        id: NodeId,
+    ) {
         self.learn(cx, &Source::Record(id, address.ip()), address, Some(id), cx.now);
         self.book.connected(address, connection, id);
     }
 
     /// A peer sent `Goodbye`.
-    pub(crate) fn on_goodbye(&mut self, cx: &mut Context, peers: &Peers, connection: ConnectionId, reason: GoodbyeReason) {
+    pub(crate) fn on_goodbye(
+        &mut self,
+        cx: &mut Context,
+        peers: &Peers,
+        connection: ConnectionId,
+        reason: GoodbyeReason,
+    ) {
         self.kademlia.on_goodbye(connection, reason);
         if reason == GoodbyeReason::Duplicate {
             self.on_refused_as_duplicate(cx, peers, connection);
@@ -74,11 +95,17 @@ impl Discovery {
     }
 
     /// A handshake completed: there is a new peer.
-    pub(crate) fn on_new_peer(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
+    pub(crate) fn on_new_peer(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+    ) {
         let Some(peer) = peers.get(&connection) else { return };
         let (id, listens) = (peer.id, peer.listens);
         self.duplicate_key.refusing.remove(&id);
-        let awaits_check = cx.config.traversal != NatTraversal::Off && peer.capabilities.has(Capabilities::UNCHECKED_PORT);
+        let awaits_check = cx.config.traversal != NatTraversal::Off
+            && peer.capabilities.has(Capabilities::UNCHECKED_PORT);
         match (peer.direction, listens) {
             (Direction::Outbound, Some(address)) => {
                 self.book.answered(address, cx.now);
@@ -86,7 +113,9 @@ impl Discovery {
                 self.extra.on_outbound_peer(peers, connection);
                 peers.get_mut(&connection).into_iter().for_each(|peer| self.announce_to(cx, peer));
             }
-            (Direction::Inbound, Some(listens)) if !awaits_check => self.learn_from_inbound(cx, peers, connection, listens, id),
+            (Direction::Inbound, Some(listens)) if !awaits_check => {
+                self.learn_from_inbound(cx, peers, connection, listens, id)
+            }
             _ => {}
         }
     }
@@ -116,11 +145,12 @@ impl Discovery {
         peers.outbound_slots() + self.book.dials() + cx.dials.reserved_slots
     }
 
-    /// Dials until every outbound slot is taken or reserved by a dial: first anchors, then bootstrap addresses, then other known
-    /// ones.
+    /// Dials until every outbound slot is taken or reserved by a dial: first anchors, then
+    /// bootstrap addresses, then other known ones.
     ///
-    /// The latter are chosen from different network groups, because an attacker with many addresses has them in few networks.
-    /// Only a node with too few peers dials a second address in a group, and only if there is none in another.
+    /// The latter are chosen from different network groups, because an attacker with many addresses
+    /// has them in few networks. Only a node with too few peers dials a second address in a group,
+    /// and only if there is none in another.
     pub(crate) fn dial_due(&mut self, cx: &mut Context, peers: &mut Peers) {
         if !cx.may_dial() {
             return;
@@ -130,8 +160,12 @@ impl Discovery {
             return;
         }
         let now = cx.now;
-        let connected: SmallSet<NodeId> =
-            peers.values().filter(|peer| peer.is_permanent()).map(|peer| peer.id).chain([cx.id]).collect();
+        let connected: SmallSet<NodeId> = peers
+            .values()
+            .filter(|peer| peer.is_permanent())
+            .map(|peer| peer.id)
+            .chain([cx.id])
+            .collect();
         let kademlia = &self.kademlia;
         let wanted = |address: SocketAddr, id: Option<&NodeId>| {
             id.is_none_or(|id| !connected.contains(id) && !peers.is_banned(id, now))
@@ -142,16 +176,22 @@ impl Discovery {
         // By their addresses, because the book may expect an earlier node there.
         let is_neighbor = |address: SocketAddr| {
             let Some(neighbors) = &neighbors else { return true };
-            neighbors.iter().any(|(id, listens)| *listens == Some(address) && !connected.contains(id))
+            neighbors
+                .iter()
+                .any(|(id, listens)| *listens == Some(address) && !connected.contains(id))
         };
         let uses_book = !cx.config.dials_only_given;
-        let linked = |address: SocketAddr, id: Option<&NodeId>| uses_book && wanted(address, id) && is_neighbor(address);
+        let linked = |address: SocketAddr, id: Option<&NodeId>| {
+            uses_book && wanted(address, id) && is_neighbor(address)
+        };
         let book = &mut self.book;
         let mut due = book.take_anchors(free, &linked);
         cx.metrics.add(Metric::AnchorsDialed, due.len() as u64);
         due.extend(book.due_bootstrap(now, free - due.len(), &wanted));
-        let dialed = peers.values().filter(|peer| peer.takes_outbound_slot()).map(|peer| peer.address);
-        let mut groups: SmallSet<IpAddr> = dialed.chain(book.dialed()).filter_map(|address| group(address.ip())).collect();
+        let dialed =
+            peers.values().filter(|peer| peer.takes_outbound_slot()).map(|peer| peer.address);
+        let mut groups: SmallSet<IpAddr> =
+            dialed.chain(book.dialed()).filter_map(|address| group(address.ip())).collect();
         for address in due {
             free -= 1;
             groups.extend(group(address.ip()));
@@ -161,14 +201,18 @@ impl Discovery {
         let mut too_few = neighbors.is_some() || permanent + book.dials() < cx.config.min_peers;
         let paused = now < self.dialer.paused_until;
         while free > 0 && !paused {
-            let other_group = |address: SocketAddr| group(address.ip()).is_none_or(|group| !groups.contains(&group));
-            let chosen = book.choose(now, &|address, id| linked(address, id) && other_group(address));
+            let other_group = |address: SocketAddr| {
+                group(address.ip()).is_none_or(|group| !groups.contains(&group))
+            };
+            let chosen =
+                book.choose(now, &|address, id| linked(address, id) && other_group(address));
             let chosen = chosen.or_else(|| too_few.then(|| book.choose(now, &linked)).flatten());
             let Some(address) = chosen else { break };
             free -= 1;
             groups.extend(group(address.ip()));
             dial(cx, book, &mut self.dialer, self.exposure, address, DialPurpose::Peer);
-            too_few = neighbors.is_some() || (too_few && permanent + book.dials() < cx.config.min_peers);
+            too_few =
+                neighbors.is_some() || (too_few && permanent + book.dials() < cx.config.min_peers);
         }
         if free > 0 {
             let more = book.has_more().then(|| now + cx.config.timing.first_redial_pause());
@@ -184,20 +228,27 @@ impl Discovery {
         self.dialer.schedule(cx, time);
     }
 
-    /// Dials an address at the user's request, and from then on treats it as a bootstrap address. A few such connections may
-    /// exceed the outbound slots.
+    /// Dials an address at the user's request, and from then on treats it as a bootstrap address. A
+    /// few such connections may exceed the outbound slots.
     pub(crate) fn connect(&mut self, cx: &mut Context, peers: &mut Peers, address: SocketAddr) {
         let address = canonical(address);
         self.book.add_bootstrap(address, cx.now);
         self.dial_due(cx, peers);
         let book = &mut self.book;
-        let is_there = |peer: &Peer| peer.is_permanent() && (peer.address == address || peer.listens == Some(address));
-        if peers.values().any(is_there) || !cx.may_dial() || !book.is_bootstrap(&address) || book.is_busy(&address) {
+        let is_there = |peer: &Peer| {
+            peer.is_permanent() && (peer.address == address || peer.listens == Some(address))
+        };
+        if peers.values().any(is_there)
+            || !cx.may_dial()
+            || !book.is_bootstrap(&address)
+            || book.is_busy(&address)
+        {
             return;
         }
         let reason = if peers.is_address_banned(&address.ip(), cx.now) {
             "its address is banned: end the ban first"
-        } else if peers.outbound_slots() + book.dials() >= cx.config.max_outbound + USER_CONNECTIONS {
+        } else if peers.outbound_slots() + book.dials() >= cx.config.max_outbound + USER_CONNECTIONS
+        {
             "all outbound slots are taken: it waits for a free one"
         } else if self.kademlia.is_querying(&address) {
             // The query connection ends soon.
@@ -230,7 +281,8 @@ impl Discovery {
         {
             cx.event(Event::DialFailed { address, reason: error, retry_in });
         }
-        // Without a network dials fail immediately, and the dialer would go through the whole address book.
+        // Without a network dials fail immediately, and the dialer would go through the whole
+        // address book.
         let failed_before = std::mem::replace(&mut self.dialer.last_failure, cx.now);
         if online <= failed_before && self.dialer.paused_until <= cx.now {
             self.dialer.paused_until = cx.now + cx.config.timing.first_redial_pause();
@@ -245,10 +297,19 @@ impl Discovery {
         self.note_end(peer, cx.now);
         let book = &mut self.book;
         match peer.direction {
-            Direction::Outbound if peer.purpose == Purpose::Feeler && peer.times.ready.is_some() => {
+            Direction::Outbound
+                if peer.purpose == Purpose::Feeler && peer.times.ready.is_some() =>
+            {
                 book.feeler_succeeded(cx, peer.address);
                 if self.extra.is_at(peer.address) && cx.may_dial() {
-                    dial(cx, book, &mut self.dialer, self.exposure, peer.address, DialPurpose::Peer);
+                    dial(
+                        cx,
+                        book,
+                        &mut self.dialer,
+                        self.exposure,
+                        peer.address,
+                        DialPurpose::Peer,
+                    );
                 }
             }
             // Hole punching made the connection.
@@ -258,7 +319,9 @@ impl Discovery {
                 self.redial_if_refused(peer, cx.now);
             }
             // It may now be reachable from this side only.
-            Direction::Inbound => peer.listens.into_iter().for_each(|listens| book.note_inbound_lost(cx, listens)),
+            Direction::Inbound => {
+                peer.listens.into_iter().for_each(|listens| book.note_inbound_lost(cx, listens))
+            }
         }
         self.dial_due(cx, peers);
         self.continue_lookups(cx, peers);
@@ -269,7 +332,8 @@ impl Discovery {
         if !cx.config.discovery.learns() {
             return;
         }
-        // Without regular feelers, some still look for an extra peer, or test an address that another one would replace.
+        // Without regular feelers, some still look for an extra peer, or test an address that
+        // another one would replace.
         let interval = cx.config.timing.feeler.unwrap_or(cx.config.timing.longest_redial_pause());
         let jitter = cx.jitter(interval / 4);
         cx.set_timer(interval + jitter, Timer::Feeler);
@@ -280,16 +344,25 @@ impl Discovery {
         self.schedule_feeler(cx);
         let book = &mut self.book;
         let is_dialing = cx.dials.iter().any(|(_, purpose)| purpose == DialPurpose::Feeler);
-        if !cx.may_dial() || is_dialing || peers.values().any(|peer| peer.purpose == Purpose::Feeler) {
+        if !cx.may_dial()
+            || is_dialing
+            || peers.values().any(|peer| peer.purpose == Purpose::Feeler)
+        {
             return;
         }
         let (kademlia, own, now) = (&self.kademlia, cx.id, cx.now);
-        let is_free = |id: &NodeId| *id != own && !peers.is_banned(id, now) && !peers.values().any(|peer| peer.id == *id);
+        let is_free = |id: &NodeId| {
+            *id != own && !peers.is_banned(id, now) && !peers.values().any(|peer| peer.id == *id)
+        };
         let wanted = |address: SocketAddr, id: Option<&NodeId>| {
-            !peers.is_address_banned(&address.ip(), now) && !kademlia.is_querying(&address) && id.is_none_or(is_free)
+            !peers.is_address_banned(&address.ip(), now)
+                && !kademlia.is_querying(&address)
+                && id.is_none_or(is_free)
         };
         let extra = self.extra.choose(cx, peers, book, &wanted);
-        if let Some(address) = extra.or_else(|| book.choose_feeler(now, cx.config.timing.feeler.is_some(), &wanted)) {
+        if let Some(address) =
+            extra.or_else(|| book.choose_feeler(now, cx.config.timing.feeler.is_some(), &wanted))
+        {
             cx.metrics.count(Metric::Feelers);
             dial(cx, book, &mut self.dialer, self.exposure, address, DialPurpose::Feeler);
         }
@@ -315,7 +388,8 @@ impl Discovery {
     }
 }
 
-/// Dials an address. A feeler is not reported: it is no connection to a peer, and its failure no problem.
+/// Dials an address. A feeler is not reported: it is no connection to a peer, and its failure no
+/// problem.
 fn dial(
     cx: &mut Context,
     book: &mut AddressBook,

@@ -1,11 +1,15 @@
-//! Connections to this node's own id: the node dialed itself, or another node runs with a copy of its key.
+//! Connections to this node's own id: the node dialed itself, or another node runs with a copy of
+//! its key.
 //!
-//! Another node is detected when the two connect to each other, or when one of its peers refuses this node as a duplicate.
+//! Another node is detected when the two connect to each other, or when one of its peers refuses
+//! this node as a duplicate.
 
 use super::Discovery;
 use crate::chain::NodeId;
 use crate::proto::context::Context;
-use crate::proto::limits::{DUPLICATE_KEY_PONGS, DUPLICATE_KEY_RETRY, DUPLICATE_REDIAL, REFUSING_PEERS, SLOW_PEER_REFUSALS};
+use crate::proto::limits::{
+    DUPLICATE_KEY_PONGS, DUPLICATE_KEY_RETRY, DUPLICATE_REDIAL, REFUSING_PEERS, SLOW_PEER_REFUSALS,
+};
 use crate::proto::peers::{EndedBy, Peer, Peers, Phase};
 use crate::proto::timers::Timer;
 use crate::proto::{CloseReason, ConnectionId, Direction, DisconnectReason, Time};
@@ -15,7 +19,8 @@ use std::net::SocketAddr;
 
 #[derive(Default)]
 pub(super) struct DuplicateKey {
-    /// Peers that refuse this node as a duplicate although it has no other connection with them, and since when.
+    /// Peers that refuse this node as a duplicate although it has no other connection with them,
+    /// and since when.
     pub(super) refusing: SmallMap<NodeId, Time>,
     /// Peers whose answers were too slow, and until when their refusals do not count.
     slow: SmallMap<NodeId, Time>,
@@ -26,20 +31,30 @@ impl DuplicateKey {
     fn report(&mut self, cx: &mut Context, place: &str, then: &str) {
         if let Some(more) = self.warnings.check(cx.now) {
             cx.warn(format!(
-                "duplicate node key: another node with this node's key {place}{more}. Stop one of the two. To run both, start one with an \
-                 empty --data-dir, where it gets a key of its own. Keep identity.key: it holds the coins{then}"
+                "duplicate node key: another node with this node's key {place}{more}. Stop one of \
+                 the two. To run both, start one with an empty --data-dir, where it gets a key of \
+                 its own. Keep identity.key: it holds the coins{then}"
             ));
         }
     }
 }
 
 impl Discovery {
-    /// A new connection leads to this node's own id. If the node dialed itself, both ends of the connection arrive here. If the
-    /// other end has not arrived by the deadline of the handshake, it belongs to another node.
-    pub(crate) fn on_own_id(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
+    /// A new connection leads to this node's own id. If the node dialed itself, both ends of the
+    /// connection arrive here. If the other end has not arrived by the deadline of the handshake,
+    /// it belongs to another node.
+    pub(crate) fn on_own_id(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+    ) {
         let Some(direction) = peers.get(&connection).map(|peer| peer.direction) else { return };
-        let is_other_end = |peer: &Peer| peer.id == cx.id && peer.direction != direction && !peer.is_closing();
-        let Some(other) = peers.iter().find(|(_, peer)| is_other_end(peer)).map(|(other, _)| *other) else {
+        let is_other_end =
+            |peer: &Peer| peer.id == cx.id && peer.direction != direction && !peer.is_closing();
+        let Some(other) =
+            peers.iter().find(|(_, peer)| is_other_end(peer)).map(|(other, _)| *other)
+        else {
             return cx.set_timer(cx.config.timing.handshake, Timer::Handshake(connection));
         };
         for end in [connection, other] {
@@ -56,14 +71,23 @@ impl Discovery {
     /// A connection with this node's own id ended, and the node had not dialed itself.
     pub(crate) fn on_duplicate_key(&mut self, cx: &mut Context, peer: &Peer) {
         match peer.direction {
-            Direction::Outbound => self.postpone(cx, peer.address, &format!("runs at {}", peer.address)),
+            Direction::Outbound => {
+                self.postpone(cx, peer.address, &format!("runs at {}", peer.address))
+            }
             // The port is not the one that it listens on.
-            Direction::Inbound => self.duplicate_key.report(cx, &format!("runs at {}", peer.address.ip()), ""),
+            Direction::Inbound => {
+                self.duplicate_key.report(cx, &format!("runs at {}", peer.address.ip()), "")
+            }
         }
     }
 
     /// A peer refused a connection because it keeps another one with the same id.
-    pub(super) fn on_refused_as_duplicate(&mut self, cx: &mut Context, peers: &Peers, connection: ConnectionId) {
+    pub(super) fn on_refused_as_duplicate(
+        &mut self,
+        cx: &mut Context,
+        peers: &Peers,
+        connection: ConnectionId,
+    ) {
         let Some(peer) = peers.get(&connection) else { return };
         let (id, address) = (peer.id, peer.address);
         if peers.iter().any(|(other, peer)| *other != connection && peer.id == id) {
@@ -78,16 +102,20 @@ impl Discovery {
             return;
         }
         let since = *refusing.get_or_insert_with(id, || cx.now);
-        // When this node restarts after a crash, its peers need a missing pong to notice that the old connection is dead.
+        // When this node restarts after a crash, its peers need a missing pong to notice that the
+        // old connection is dead.
         if cx.now.since(since) > cx.config.timing.pong * DUPLICATE_KEY_PONGS {
             self.postpone(cx, address, &format!("is connected to {} ({address})", id.short()));
         }
     }
 
-    /// A connection has ended. If its answers were too slow, the peer learns of that late, and may refuse others until then.
+    /// A connection has ended. If its answers were too slow, the peer learns of that late, and may
+    /// refuse others until then.
     pub(super) fn note_end(&mut self, peer: &Peer, now: Time) {
-        let is_slow =
-            matches!(&peer.phase, Phase::Closing(DisconnectReason::PingTimeout(_) | DisconnectReason::HandshakeTimeout));
+        let is_slow = matches!(
+            &peer.phase,
+            Phase::Closing(DisconnectReason::PingTimeout(_) | DisconnectReason::HandshakeTimeout)
+        );
         if is_slow {
             let slow = &mut self.duplicate_key.slow;
             slow.retain(|_, until| now < *until);
@@ -97,10 +125,16 @@ impl Discovery {
         }
     }
 
-    /// A connection that this node dialed has ended. If the peer has just begun to refuse this node as a duplicate, it may hold a
-    /// connection from before a restart, which only a dial replaces. That must not wait for a long back-off.
+    /// A connection that this node dialed has ended. If the peer has just begun to refuse this node
+    /// as a duplicate, it may hold a connection from before a restart, which only a dial replaces.
+    /// That must not wait for a long back-off.
     pub(super) fn redial_if_refused(&mut self, peer: &Peer, now: Time) {
-        if self.duplicate_key.refusing.get(&peer.id).is_some_and(|since| now.since(*since) <= DUPLICATE_REDIAL) {
+        if self
+            .duplicate_key
+            .refusing
+            .get(&peer.id)
+            .is_some_and(|since| now.since(*since) <= DUPLICATE_REDIAL)
+        {
             self.book.hasten(&peer.address, now + DUPLICATE_REDIAL);
         }
     }

@@ -1,8 +1,9 @@
 //! Peer exchange: requests addresses from peers and answers their requests.
 //!
-//! Gossip announces new nodes beyond the peers that they dialed. As in Bitcoin's relay of `addr` messages, a new and recently seen address
-//! goes to two random peers, which do the same if it is new to them. Addresses are announced in small batches at intervals, and accepted
-//! at the same rate.
+//! Gossip announces new nodes beyond the peers that they dialed. As in Bitcoin's relay of `addr`
+//! messages, a new and recently seen address goes to two random peers, which do the same if it is
+//! new to them. Addresses are announced in small batches at intervals, and accepted at the same
+//! rate.
 
 use super::Discovery;
 use super::address_book::{AddressBook, Source};
@@ -10,7 +11,8 @@ use crate::chain::NodeId;
 use crate::proto::context::Context;
 use crate::proto::counters::Metric;
 use crate::proto::limits::{
-    EXCHANGE_DOUBLINGS, GOSSIP_FRESH, GOSSIP_PEERS, PEERS_ANSWER_LEAST, PEERS_ANSWER_PERCENT, REFERRED_ADDRESSES,
+    EXCHANGE_DOUBLINGS, GOSSIP_FRESH, GOSSIP_PEERS, PEERS_ANSWER_LEAST, PEERS_ANSWER_PERCENT,
+    REFERRED_ADDRESSES,
 };
 use crate::proto::peer_data::{Known, gossip_rate};
 use crate::proto::peers::{Peer, Peers, Purpose};
@@ -33,9 +35,10 @@ struct Answer {
     until: Time,
 }
 
-/// The answers to `GetPeers`. All peers in the same kind of network get the same one for a while. With a new random answer each
-/// time, a node that asks often enough would learn the whole address book. (Bitcoin Core caches its answers in the same way.)
-/// There is one for each kind of network, so that two addresses of this node cannot be linked by the same answer.
+/// The answers to `GetPeers`. All peers in the same kind of network get the same one for a while.
+/// With a new random answer each time, a node that asks often enough would learn the whole address
+/// book. (Bitcoin Core caches its answers in the same way.) There is one for each kind of network,
+/// so that two addresses of this node cannot be linked by the same answer.
 #[derive(Default)]
 pub(super) struct Answers(SmallMap<NetworkKind, Answer>);
 
@@ -47,14 +50,19 @@ impl Answers {
         self.0.values().map(|answer| answer.addresses.len()).max().unwrap_or(0)
     }
 
-    /// The answer for a kind of network. A new one is selected when it expires or when the address book has doubled since.
+    /// The answer for a kind of network. A new one is selected when it expires or when the address
+    /// book has doubled since.
     fn get(&mut self, cx: &mut Context, book: &AddressBook, kind: NetworkKind) -> &[SocketAddr] {
         let known = candidates(cx, book, kind.0).count();
-        let is_current = |answer: &Answer| cx.now < answer.until && known < answer.drawn_from.saturating_mul(2);
+        let is_current =
+            |answer: &Answer| cx.now < answer.until && known < answer.drawn_from.saturating_mul(2);
         if !self.0.get(&kind).is_some_and(is_current) {
             let time = cx.config.timing.answer;
             let until = cx.now + time + cx.jitter(time / 10);
-            self.0.insert(kind, Answer { addresses: draw(cx, book, kind.0), drawn_from: known, until });
+            self.0.insert(
+                kind,
+                Answer { addresses: draw(cx, book, kind.0), drawn_from: known, until },
+            );
         }
         self.0.get(&kind).map_or(&[], |answer| &answer.addresses)
     }
@@ -62,13 +70,18 @@ impl Answers {
 
 /// The addresses that peers in this range may get.
 fn candidates(cx: &Context, book: &AddressBook, range: Range) -> impl Iterator<Item = SocketAddr> {
-    book.known().filter(move |known| known.node != cx.id && range.carries(known.address.ip())).map(|known| known.address)
+    book.known()
+        .filter(move |known| known.node != cx.id && range.carries(known.address.ip()))
+        .map(|known| known.address)
 }
 
 /// A random share of the address book, and never all of a large one.
 fn draw(cx: &mut Context, book: &AddressBook, range: Range) -> Vec<SocketAddr> {
-    let mut known: Vec<_> = candidates(cx, book, range).filter(|address| book.known_at(address).is_some()).collect();
-    let count = (known.len() * PEERS_ANSWER_PERCENT / 100).clamp(PEERS_ANSWER_LEAST, MAX_PEERS).min(known.len());
+    let mut known: Vec<_> =
+        candidates(cx, book, range).filter(|address| book.known_at(address).is_some()).collect();
+    let count = (known.len() * PEERS_ANSWER_PERCENT / 100)
+        .clamp(PEERS_ANSWER_LEAST, MAX_PEERS)
+        .min(known.len());
     // The first steps of a Fisher-Yates shuffle.
     for index in 0..count {
         let other = cx.rng.random_range(index..known.len());
@@ -80,7 +93,12 @@ fn draw(cx: &mut Context, book: &AddressBook, range: Range) -> Vec<SocketAddr> {
 }
 
 impl Discovery {
-    pub(crate) fn request_addresses(&self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
+    pub(crate) fn request_addresses(
+        &self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+    ) {
         if !cx.config.discovery.exchange {
             return;
         }
@@ -93,10 +111,13 @@ impl Discovery {
         }
     }
 
-    /// Requests addresses from the peers that are due. The pause doubles with each answer that teaches nothing.
+    /// Requests addresses from the peers that are due. The pause doubles with each answer that
+    /// teaches nothing.
     pub(crate) fn on_exchange_timer(&mut self, cx: &mut Context, peers: &mut Peers) {
         let mut due = Vec::new();
-        for (connection, Peer { discovery, .. }) in peers.iter_mut().filter(|(_, peer)| peer.is_ready()) {
+        for (connection, Peer { discovery, .. }) in
+            peers.iter_mut().filter(|(_, peer)| peer.is_ready())
+        {
             discovery.skipped_rounds += 1;
             if discovery.skipped_rounds >= 1 << discovery.fruitless_answers {
                 discovery.skipped_rounds = 0;
@@ -122,7 +143,9 @@ impl Discovery {
     ) {
         let least = cx.config.timing.peer_exchange / 2;
         let Some(peer) = peers.get_mut(&connection) else { return };
-        if !cx.config.discovery.exchange || peer.discovery.last_get_peers.is_some_and(|last| cx.now.since(last) < least) {
+        if !cx.config.discovery.exchange
+            || peer.discovery.last_get_peers.is_some_and(|last| cx.now.since(last) < least)
+        {
             return;
         }
         peer.discovery.last_get_peers = Some(cx.now);
@@ -134,16 +157,26 @@ impl Discovery {
     /// This node has no free slot. Tells the peer which other nodes it can ask.
     pub(crate) fn refer(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
         if cx.config.discovery.exchange
-            && let Some(message) = self.select_addresses(cx, peers, connection, REFERRED_ADDRESSES, &[])
+            && let Some(message) =
+                self.select_addresses(cx, peers, connection, REFERRED_ADDRESSES, &[])
         {
             // The `Goodbye` that follows must not overtake it.
-            peers.broadcast_with_priority(cx, vec![connection], message, MessageKind::Goodbye.priority());
+            peers.broadcast_with_priority(
+                cx,
+                vec![connection],
+                message,
+                MessageKind::Goodbye.priority(),
+            );
         }
     }
 
-    /// Whether a dialed node may send addresses before the handshake completes: once, if it has no free slot.
+    /// Whether a dialed node may send addresses before the handshake completes: once, if it has no
+    /// free slot.
     pub(crate) fn expects_referral(&self, peers: &mut Peers, connection: ConnectionId) -> bool {
-        let Some(peer) = peers.get_mut(&connection).filter(|peer| peer.purpose == Purpose::Peer) else { return false };
+        let Some(peer) = peers.get_mut(&connection).filter(|peer| peer.purpose == Purpose::Peer)
+        else {
+            return false;
+        };
         peer.discovery.addresses_requested = true;
         !std::mem::replace(&mut peer.discovery.referred, true)
     }
@@ -157,11 +190,15 @@ impl Discovery {
         except: &[PeerAddress],
     ) -> Option<Message> {
         let peer = peers.get(&connection)?;
-        let (id, kind) = (peer.id, (peer.range(), peer.range() == Range::Internet && peer.address.is_ipv4()));
+        let (id, kind) =
+            (peer.id, (peer.range(), peer.range() == Range::Internet && peer.address.is_ipv4()));
         let book = &self.book;
         let answer = self.answers.get(cx, book, kind);
         // The answer may be old, but the entries are current.
-        let known = answer.iter().filter_map(|address| book.known_at(address)).filter(|known| known.node != id);
+        let known = answer
+            .iter()
+            .filter_map(|address| book.known_at(address))
+            .filter(|known| known.node != id);
         let except: SmallSet<_> = except.iter().map(PeerAddress::socket).collect();
         let new = known.filter(|known| !except.contains(&known.address)).take(limit);
         let addresses = new.map(|known| known.to_message(cx.now)).collect();
@@ -185,12 +222,18 @@ impl Discovery {
         // An answer that was not requested is limited like gossip.
         let is_gossip = !(answer && std::mem::take(&mut peer.discovery.addresses_requested));
         let rate = peer.adapt(&gossip_rate(cx.config.timing.gossip_interval()));
-        let accepted = if is_gossip { peer.discovery.gossip.accept(addresses.len(), &rate, cx.now) } else { addresses.len() };
+        let accepted = if is_gossip {
+            peer.discovery.gossip.accept(addresses.len(), &rate, cx.now)
+        } else {
+            addresses.len()
+        };
         let mut any_new = false;
         let mut has_taught = false;
         // Earlier releases send private addresses to everybody.
-        for entry in addresses[..accepted].iter().filter(|entry| range.carries(entry.socket().ip())) {
-            let (address, node, age) = (entry.socket(), entry.node, Duration::from_secs(entry.age.into()));
+        for entry in addresses[..accepted].iter().filter(|entry| range.carries(entry.socket().ip()))
+        {
+            let (address, node, age) =
+                (entry.socket(), entry.node, Duration::from_secs(entry.age.into()));
             let seen = Time(cx.now.0.saturating_sub(age.as_micros() as u64));
             let is_new = self.learn(cx, &source, address, Some(node), seen);
             any_new |= is_new;
@@ -207,11 +250,18 @@ impl Discovery {
             cx.metrics.add(Metric::GossipReceived, accepted as u64);
         } else {
             if let Some(Peer { discovery, .. }) = peers.get_mut(&connection) {
-                discovery.fruitless_answers =
-                    if has_taught { 0 } else { (discovery.fruitless_answers + 1).min(EXCHANGE_DOUBLINGS) };
+                discovery.fruitless_answers = if has_taught {
+                    0
+                } else {
+                    (discovery.fruitless_answers + 1).min(EXCHANGE_DOUBLINGS)
+                };
             }
             cx.metrics.count(Metric::ExchangeAnswers);
-            cx.event(Event::AddressesReceived { connection, count: addresses.len(), known: self.book.len() });
+            cx.event(Event::AddressesReceived {
+                connection,
+                count: addresses.len(),
+                known: self.book.len(),
+            });
         }
         if any_new {
             self.dial_due(cx, peers);
@@ -224,7 +274,9 @@ impl Discovery {
         let batches: Vec<_> = peers
             .iter_mut()
             .filter(|(_, peer)| peer.is_ready())
-            .map(|(connection, peer)| (*connection, peer.discovery.gossip.take_batch(repeat, cx.now)))
+            .map(|(connection, peer)| {
+                (*connection, peer.discovery.gossip.take_batch(repeat, cx.now))
+            })
             .filter(|(_, batch)| !batch.is_empty())
             .collect();
         for (connection, addresses) in batches {
@@ -234,15 +286,17 @@ impl Discovery {
         cx.set_timer_with_jitter(interval, Timer::Gossip);
     }
 
-    /// Disconnects from all other peers, except those that the user gave, and dials the neighbors where they listen.
+    /// Disconnects from all other peers, except those that the user gave, and dials the neighbors
+    /// where they listen.
     pub(crate) fn set_neighbors(
         &mut self,
         cx: &mut Context,
         peers: &mut Peers,
         neighbors: Option<BTreeMap<NodeId, Option<SocketAddr>>>,
     ) {
-        let neighbors: Option<BTreeMap<_, _>> =
-            neighbors.map(|neighbors| neighbors.into_iter().map(|(id, listens)| (id, listens.map(canonical))).collect());
+        let neighbors: Option<BTreeMap<_, _>> = neighbors.map(|neighbors| {
+            neighbors.into_iter().map(|(id, listens)| (id, listens.map(canonical))).collect()
+        });
         for (id, listens) in neighbors.iter().flatten() {
             if let Some(listens) = listens {
                 self.learn(cx, &Source::Inbound, *listens, Some(*id), cx.now);
@@ -250,7 +304,9 @@ impl Discovery {
         }
         cx.config.neighbors = neighbors;
         let config = cx.config.clone();
-        let is_other = |peer: &Peer| peer.is_permanent() && peer.given.is_none() && !config.may_be_peer(&peer.id);
+        let is_other = |peer: &Peer| {
+            peer.is_permanent() && peer.given.is_none() && !config.may_be_peer(&peer.id)
+        };
         peers.disconnect_all(cx, &DisconnectReason::NotNeighbor, is_other);
         peers.update_admission(cx);
         self.dial_due(cx, peers);
@@ -258,12 +314,20 @@ impl Discovery {
 }
 
 /// Queues an announcement for random peers other than the one that it came `from`.
-pub(super) fn announce(cx: &mut Context, peers: &mut Peers, from: ConnectionId, announcement: Known) {
+pub(super) fn announce(
+    cx: &mut Context,
+    peers: &mut Peers,
+    from: ConnectionId,
+    announcement: Known,
+) {
     if !cx.config.discovery.exchange {
         return;
     }
-    let is_interested = |peer: &Peer| peer.id != announcement.node && peer.range().carries(announcement.address.ip());
-    let others = peers.ready().filter(|(connection, peer)| **connection != from && is_interested(peer));
+    let is_interested = |peer: &Peer| {
+        peer.id != announcement.node && peer.range().carries(announcement.address.ip())
+    };
+    let others =
+        peers.ready().filter(|(connection, peer)| **connection != from && is_interested(peer));
     let mut others: Vec<ConnectionId> = others.map(|(connection, _)| *connection).collect();
     for _ in 0..GOSSIP_PEERS {
         if others.is_empty() {

@@ -1,4 +1,5 @@
-//! This node's own address as others reach it: named by the user, reported by a gateway, configured, or observed by peers.
+//! This node's own address as others reach it: named by the user, reported by a gateway,
+//! configured, or observed by peers.
 
 use super::Discovery;
 use crate::proto::context::Context;
@@ -37,7 +38,8 @@ impl Exposure {
         Some(range) <= self.reachable_from
     }
 
-    /// Whether a peer is dialed from the listening port, so that it sees the port which the router gives to that.
+    /// Whether a peer is dialed from the listening port, so that it sees the port which the router
+    /// gives to that.
     pub(super) fn dials_from_port(self, cx: &Context, address: SocketAddr) -> bool {
         let range = Range::of(address.ip());
         let may_need_it = range != Range::Machine && !self.is_reachable_from(range);
@@ -49,19 +51,30 @@ impl Discovery {
     /// Where others can dial this node, if that is known and in scope.
     pub(crate) fn own_address(&self, cx: &Context) -> Option<SocketAddr> {
         let observed = || self.external.observed.map(|ip| SocketAddr::new(ip, cx.config.port));
-        let address = self.external.announced.or(self.external.mapped).or(cx.config.address).or_else(observed)?;
+        let address = self
+            .external
+            .announced
+            .or(self.external.mapped)
+            .or(cx.config.address)
+            .or_else(observed)?;
         cx.config.address_scope.takes(&address).then_some(address)
     }
 
-    /// The port that peers in this range can dial. Those inside the router's network do not use the port that it forwards.
+    /// The port that peers in this range can dial. Those inside the router's network do not use the
+    /// port that it forwards.
     pub(crate) fn port(&self, cx: &Context, range: Range) -> u16 {
-        let outer = self.external.announced.or(self.external.mapped).map(|address| (Range::of(address.ip()), address.port()));
+        let outer = self
+            .external
+            .announced
+            .or(self.external.mapped)
+            .map(|address| (Range::of(address.ip()), address.port()));
         // The port of a name is known before its address.
         let outer = outer.or(cx.config.announce.as_ref().map(|(_, port)| (Range::Internet, *port)));
         outer.filter(|(outside, _)| range >= *outside).map_or(cx.config.port, |(_, port)| port)
     }
 
-    /// Finds the address that the user wants announced. A name is resolved at intervals, because it may be one of dynamic DNS.
+    /// Finds the address that the user wants announced. A name is resolved at intervals, because it
+    /// may be one of dynamic DNS.
     pub(crate) fn resolve_announced(&mut self, cx: &mut Context, peers: &mut Peers) {
         let Some((host, _)) = cx.config.announce.clone() else { return };
         if let Ok(ip) = host.parse() {
@@ -69,7 +82,10 @@ impl Discovery {
         }
         cx.resolve(&host);
         let timing = &cx.config.timing;
-        cx.set_timer(if self.external.announced.is_some() { timing.check_interval() } else { timing.dns }, Timer::AnnouncedName);
+        cx.set_timer(
+            if self.external.announced.is_some() { timing.check_interval() } else { timing.dns },
+            Timer::AnnouncedName,
+        );
     }
 
     pub(super) fn on_announced_resolved(
@@ -79,15 +95,30 @@ impl Discovery {
         name: &str,
         answer: &Result<Vec<IpAddr>, String>,
     ) {
-        let Some((_, port)) = cx.config.announce.as_ref().filter(|(host, _)| host == name) else { return };
-        let found = answer.as_ref().map_err(|error| format!("{error}. The node keeps trying")).and_then(|ips| {
-            let usable =
-                ips.iter().map(|ip| SocketAddr::new(*ip, *port)).filter(|address| cx.config.address_scope.takes(address));
-            // Routers forward ports of IPv4.
-            usable.min_by_key(|address| (address.is_ipv6(), *address)).ok_or("it cannot be dialed from outside".to_owned())
-        });
-        cx.report(Failure::ANNOUNCE.into(), found.as_ref().err().map(|error| format!("cannot announce {name}: {error}")));
-        let Some(address) = found.ok().filter(|address| self.external.announced != Some(*address)) else { return };
+        let Some((_, port)) = cx.config.announce.as_ref().filter(|(host, _)| host == name) else {
+            return;
+        };
+        let found = answer
+            .as_ref()
+            .map_err(|error| format!("{error}. The node keeps trying"))
+            .and_then(|ips| {
+                let usable = ips
+                    .iter()
+                    .map(|ip| SocketAddr::new(*ip, *port))
+                    .filter(|address| cx.config.address_scope.takes(address));
+                // Routers forward ports of IPv4.
+                usable
+                    .min_by_key(|address| (address.is_ipv6(), *address))
+                    .ok_or("it cannot be dialed from outside".to_owned())
+            });
+        cx.report(
+            Failure::ANNOUNCE.into(),
+            found.as_ref().err().map(|error| format!("cannot announce {name}: {error}")),
+        );
+        let Some(address) = found.ok().filter(|address| self.external.announced != Some(*address))
+        else {
+            return;
+        };
         if let Some(old) = self.external.announced.replace(address) {
             self.book.remove_own(&old);
         }
@@ -96,10 +127,16 @@ impl Discovery {
         peers.iter_mut().for_each(|(_, peer)| self.announce_to(cx, peer));
     }
 
-    /// Tells a peer the announced address, if it sees this node at another IP address. Otherwise its check finds that address.
+    /// Tells a peer the announced address, if it sees this node at another IP address. Otherwise
+    /// its check finds that address.
     pub(super) fn announce_to(&self, cx: &Context, peer: &mut Peer) {
-        let is_unknown = |address: &SocketAddr| peer.discovery.observed_ip.is_some_and(|seen| seen != address.ip());
-        if let Some(address) = self.external.announced.filter(|address| is_unknown(address) && peer.range().carries(address.ip()))
+        let is_unknown = |address: &SocketAddr| {
+            peer.discovery.observed_ip.is_some_and(|seen| seen != address.ip())
+        };
+        if let Some(address) = self
+            .external
+            .announced
+            .filter(|address| is_unknown(address) && peer.range().carries(address.ip()))
         {
             peer.discovery.gossip.push(Known { address, node: cx.id, seen: cx.now });
         }
@@ -108,7 +145,10 @@ impl Discovery {
     /// A gateway forwards a port to this node.
     pub(crate) fn on_mapped(&mut self, cx: &mut Context, address: SocketAddr) {
         if !cx.config.address_scope.takes(&address) {
-            let error = format!("the gateway reports the external address {address}, which cannot be dialed from outside");
+            let error = format!(
+                "the gateway reports the external address {address}, which cannot be dialed from \
+                 outside"
+            );
             cx.fail(Failure::PORT_MAPPING, error);
             // The address that it reported before is no longer valid in any case.
             return self.on_unmapped(cx);
@@ -139,16 +179,25 @@ impl Discovery {
         }
     }
 
-    /// A peer reports the IP address at which it sees this node. Only peers that this node dialed count, and only
-    /// if several agree, because an attacker can open any number of inbound connections.
-    pub(crate) fn on_observed_ip(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId, ip: [u8; 16]) {
+    /// A peer reports the IP address at which it sees this node. Only peers that this node dialed
+    /// count, and only if several agree, because an attacker can open any number of inbound
+    /// connections.
+    pub(crate) fn on_observed_ip(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+        ip: [u8; 16],
+    ) {
         if let Some(peer) = peers.get_mut(&connection) {
             peer.discovery.observed_ip = Some(IpAddr::from(ip).to_canonical());
         }
         let mut votes: SmallMap<IpAddr, SmallSet<[u8; 16]>> = SmallMap::new();
-        let dialed = peers
-            .values()
-            .filter(|peer| peer.direction == Direction::Outbound && peer.purpose.is_reported() && !peer.is_closing());
+        let dialed = peers.values().filter(|peer| {
+            peer.direction == Direction::Outbound
+                && peer.purpose.is_reported()
+                && !peer.is_closing()
+        });
         for peer in dialed {
             let Some(ip) = peer.discovery.observed_ip else { continue };
             // On the Internet, peers in the same network count as one.

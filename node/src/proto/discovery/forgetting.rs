@@ -7,10 +7,13 @@ use crate::proto::{Event, HostPeer, canonical};
 use std::net::SocketAddr;
 
 impl Discovery {
-    /// Forgets an address. If a given host name has led to it, the name goes too, because the next lookup would bring it back.
+    /// Forgets an address. If a given host name has led to it, the name goes too, because the next
+    /// lookup would bring it back.
     pub(crate) fn forget(&mut self, cx: &mut Context, peers: &mut Peers, address: SocketAddr) {
         let address = canonical(address);
-        let addresses = self.remove_hosts(cx, |_, addresses| addresses.contains(&address)).unwrap_or_else(|| vec![address]);
+        let addresses = self
+            .remove_hosts(cx, |_, addresses| addresses.contains(&address))
+            .unwrap_or_else(|| vec![address]);
         if !self.remove_addresses(cx, peers, &addresses) {
             cx.warn(format!("cannot forget {address}: it is not in the address book"));
         }
@@ -25,10 +28,19 @@ impl Discovery {
     }
 
     /// Returns whether the address book had any of them. Open connections stay.
-    fn remove_addresses(&mut self, cx: &mut Context, peers: &mut Peers, addresses: &[SocketAddr]) -> bool {
-        let removed: Vec<_> = addresses.iter().copied().filter(|address| self.book.forget(cx, *address)).collect();
+    fn remove_addresses(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        addresses: &[SocketAddr],
+    ) -> bool {
+        let removed: Vec<_> =
+            addresses.iter().copied().filter(|address| self.book.forget(cx, *address)).collect();
         cx.config.pinned.retain(|(pinned, _)| !removed.contains(&canonical(*pinned)));
-        for (_, peer) in peers.iter_mut().filter(|(_, peer)| peer.given.is_some_and(|given| removed.contains(&given))) {
+        for (_, peer) in peers
+            .iter_mut()
+            .filter(|(_, peer)| peer.given.is_some_and(|given| removed.contains(&given)))
+        {
             (peer.given, peer.given_hosts) = (None, Vec::new());
         }
         removed.iter().for_each(|address| cx.event(Event::AddressForgotten { address: *address }));

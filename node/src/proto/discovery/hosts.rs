@@ -1,12 +1,16 @@
 //! Peers that are configured with a host name.
 //!
-//! A name leads to whoever has it now. In containers, the name of a stopped peer vanishes, and another node may get its address. So:
+//! A name leads to whoever has it now. In containers, the name of a stopped peer vanishes, and
+//! another node may get its address. So:
 //!
-//! - A name is resolved again whenever its peer isn't connected, and all of its addresses are dialed.
-//! - A node at those addresses may just have taken one over, and a peer that dials in may have left them. So the lookups go on until the
-//!   same node has been connected for [`HOST_CONFIRMATION`]. That *confirms* it: it counts as the named one, wherever it connects from.
-//! - A name server may give one of several healthy nodes at a time, so a changed answer alone ends no connection. A node is dropped only
-//!   if it has taken over an address that the name has left: another node was found there first.
+//! - A name is resolved again whenever its peer isn't connected, and all of its addresses are
+//!   dialed.
+//! - A node at those addresses may just have taken one over, and a peer that dials in may have left
+//!   them. So the lookups go on until the same node has been connected for [`HOST_CONFIRMATION`].
+//!   That *confirms* it: it counts as the named one, wherever it connects from.
+//! - A name server may give one of several healthy nodes at a time, so a changed answer alone ends
+//!   no connection. A node is dropped only if it has taken over an address that the name has left:
+//!   another node was found there first.
 //! - A failed lookup is a failure only if the name has never worked. Otherwise its peer is away.
 
 use super::Discovery;
@@ -21,14 +25,16 @@ use std::time::Duration;
 
 pub(super) struct Host {
     peer: HostPeer,
-    /// Those that the last lookup found, without the ones that turned out to be superfluous. They outlast a failed lookup, because
-    /// only the name server may be down.
+    /// Those that the last lookup found, without the ones that turned out to be superfluous. They
+    /// outlast a failed lookup, because only the name server may be down.
     addresses: Vec<SocketAddr>,
     /// Whether an answer is expected.
     queried: bool,
-    /// Those that the name has left, while a dial or a connection may still lead to another node there.
+    /// Those that the name has left, while a dial or a connection may still lead to another node
+    /// there.
     left: Vec<SocketAddr>,
-    /// The node that was found first, or else confirmed, at each of the current and the left addresses.
+    /// The node that was found first, or else confirmed, at each of the current and the left
+    /// addresses.
     owners: Vec<(SocketAddr, NodeId)>,
     /// Whom the node is connected to for this name.
     contact: Option<NodeId>,
@@ -72,12 +78,14 @@ fn node_at(peers: &Peers, address: SocketAddr) -> Option<NodeId> {
 
 impl Host {
     fn leads_to(&self, peer: &Peer) -> bool {
-        self.confirmed == Some(peer.id) || self.addresses.iter().any(|address| is_at(peer, *address))
+        self.confirmed == Some(peer.id)
+            || self.addresses.iter().any(|address| is_at(peer, *address))
     }
 
     fn update_contact(&mut self, peers: &Peers, now: Time) {
         let named = peers.ready().filter(|(_, peer)| peer.is_permanent() && self.leads_to(peer));
-        let contact = named.map(|(_, peer)| peer.id).min_by_key(|node| Some(*node) != self.confirmed);
+        let contact =
+            named.map(|(_, peer)| peer.id).min_by_key(|node| Some(*node) != self.confirmed);
         if contact != self.contact && !self.has_only_rotated(peers) {
             self.since = now;
             self.next = self.next.min(now + HOST_PAUSE.0);
@@ -86,15 +94,19 @@ impl Host {
         self.note_owners(peers);
     }
 
-    /// Whether the name has left a healthy node, and the contact isn't lost. That is no reason to hurry the lookups.
+    /// Whether the name has left a healthy node, and the contact isn't lost. That is no reason to
+    /// hurry the lookups.
     fn has_only_rotated(&self, peers: &Peers) -> bool {
-        let has_kept_contact = self.contact.is_none_or(|contact| peers.ready().any(|(_, peer)| peer.id == contact));
-        let mut earlier = self.owners.iter().filter(|(address, _)| !self.addresses.contains(address));
+        let has_kept_contact =
+            self.contact.is_none_or(|contact| peers.ready().any(|(_, peer)| peer.id == contact));
+        let mut earlier =
+            self.owners.iter().filter(|(address, _)| !self.addresses.contains(address));
         has_kept_contact && earlier.any(|(address, owner)| node_at(peers, *address) == Some(*owner))
     }
 
     fn note_owners(&mut self, peers: &Peers) {
-        self.owners.retain(|(address, _)| self.addresses.contains(address) || self.left.contains(address));
+        self.owners
+            .retain(|(address, _)| self.addresses.contains(address) || self.left.contains(address));
 
         for address in &self.addresses {
             let Some(node) = node_at(peers, *address) else { continue };
@@ -106,10 +118,12 @@ impl Host {
         }
     }
 
-    /// Returns those of some addresses that another node has taken over. If the name returns to one, that node becomes its owner.
+    /// Returns those of some addresses that another node has taken over. If the name returns to
+    /// one, that node becomes its owner.
     fn remove_taken_over(&mut self, peers: &Peers, addresses: &[SocketAddr]) -> Vec<SocketAddr> {
         let taken = self.owners.extract_if(.., |(address, owner)| {
-            addresses.contains(address) && peers.ready().any(|(_, peer)| peer.address == *address && peer.id != *owner)
+            addresses.contains(address)
+                && peers.ready().any(|(_, peer)| peer.address == *address && peer.id != *owner)
         });
         taken.map(|(address, _)| address).collect()
     }
@@ -122,7 +136,8 @@ impl Host {
         !self.has_lasting_contact(now) || self.contact != self.confirmed || self.error.is_some()
     }
 
-    /// A name that has led nowhere for long is resolved less often, and a few lookups are enough to confirm a node.
+    /// A name that has led nowhere for long is resolved less often, and a few lookups are enough to
+    /// confirm a node.
     fn pause(&self, now: Time) -> Duration {
         let time = now.since(self.since);
         let pause = if self.contact.is_none() || self.error.is_some() { time / 8 } else { time };
@@ -132,16 +147,19 @@ impl Host {
     fn failure(&self) -> Option<String> {
         let error = self.error.as_ref().filter(|_| !self.has_worked)?;
         Some(format!(
-            "the host name of the peer {} does not resolve: {error}. Check its spelling; the node keeps trying",
+            "the host name of the peer {} does not resolve: {error}. Check its spelling; the node \
+             keeps trying",
             self.peer
         ))
     }
 }
 
 impl Discovery {
-    /// Connects to a peer by its host name from now on. A node id replaces the one that was given for the same name and port.
+    /// Connects to a peer by its host name from now on. A node id replaces the one that was given
+    /// for the same name and port.
     pub(crate) fn connect_host(&mut self, cx: &mut Context, peers: &Peers, peer: HostPeer) {
-        let is_corrected = |old: &HostPeer| peer.node.is_some() && old.host == peer.host && old.port == peer.port;
+        let is_corrected =
+            |old: &HostPeer| peer.node.is_some() && old.host == peer.host && old.port == peer.port;
         self.hosts.retain(|host| host.peer != peer && !is_corrected(&host.peer));
         self.hosts.extend(hosts(&[peer], cx.now));
         self.on_hosts_timer(cx, peers);
@@ -151,13 +169,15 @@ impl Discovery {
         self.hosts.iter().map(|host| &host.peer)
     }
 
-    /// Removes the host names that match, by themselves or by their addresses. Returns their addresses, if there was any such name.
+    /// Removes the host names that match, by themselves or by their addresses. Returns their
+    /// addresses, if there was any such name.
     pub(super) fn remove_hosts(
         &mut self,
         cx: &mut Context,
         matches: impl Fn(&HostPeer, &[SocketAddr]) -> bool,
     ) -> Option<Vec<SocketAddr>> {
-        let removed: Vec<_> = self.hosts.extract_if(.., |host| matches(&host.peer, &host.addresses)).collect();
+        let removed: Vec<_> =
+            self.hosts.extract_if(.., |host| matches(&host.peer, &host.addresses)).collect();
         self.report_host_errors(cx);
         (!removed.is_empty()).then(|| removed.into_iter().flat_map(|host| host.addresses).collect())
     }
@@ -231,24 +251,35 @@ impl Discovery {
     }
 
     /// Has the addresses that a name leads to dialed. Returns those that it no longer leads to.
-    fn take_addresses(&mut self, cx: &mut Context, peers: &Peers, position: usize, found: &[IpAddr]) -> Vec<SocketAddr> {
+    fn take_addresses(
+        &mut self,
+        cx: &mut Context,
+        peers: &Peers,
+        position: usize,
+        found: &[IpAddr],
+    ) -> Vec<SocketAddr> {
         let host = &mut self.hosts[position];
         let is_back = host.error.take().is_some();
         host.has_worked = true;
 
-        let mut found: Vec<SocketAddr> = found.iter().map(|ip| SocketAddr::new(*ip, host.peer.port)).collect();
-        let is_connected = |address: &SocketAddr| peers.ready().any(|(_, peer)| is_at(peer, *address));
+        let mut found: Vec<SocketAddr> =
+            found.iter().map(|ip| SocketAddr::new(*ip, host.peer.port)).collect();
+        let is_connected =
+            |address: &SocketAddr| peers.ready().any(|(_, peer)| is_at(peer, *address));
         if let Some(answered) = found.iter().copied().find(is_connected) {
             // As in `settle_host`.
             found.retain(|address| address.is_ipv4() == answered.is_ipv4());
         }
-        let is_found = |peer: &Peer| Some(peer.id) == host.contact && found.iter().any(|address| is_at(peer, *address));
+        let is_found = |peer: &Peer| {
+            Some(peer.id) == host.contact && found.iter().any(|address| is_at(peer, *address))
+        };
         if host.has_lasting_contact(cx.now) && peers.ready().any(|(_, peer)| is_found(peer)) {
             host.confirmed = host.contact;
         }
 
         let before = std::mem::replace(&mut host.addresses, found.clone());
-        let left: Vec<SocketAddr> = before.iter().copied().filter(|address| !found.contains(address)).collect();
+        let left: Vec<SocketAddr> =
+            before.iter().copied().filter(|address| !found.contains(address)).collect();
         if let Some(node) = host.peer.node {
             cx.config.pinned.retain(|(pinned, id)| *id != node || !left.contains(pinned));
             for address in found.iter().filter(|address| !before.contains(address)) {
@@ -261,7 +292,8 @@ impl Discovery {
         for address in found {
             // Those that are known are dialed less and less often.
             if is_back || !before.contains(&address) {
-                let delay = if has_ipv4 && address.is_ipv6() { HOST_FAMILY_DELAY } else { Duration::ZERO };
+                let delay =
+                    if has_ipv4 && address.is_ipv6() { HOST_FAMILY_DELAY } else { Duration::ZERO };
                 self.book.add_bootstrap(address, cx.now + delay);
                 self.book.note_name(&address, &host.peer.host);
             }
@@ -275,7 +307,13 @@ impl Discovery {
     }
 
     /// Returns the addresses that turn out to be another node's.
-    fn note_failed_lookup(&mut self, cx: &mut Context, peers: &Peers, position: usize, error: &str) -> Vec<SocketAddr> {
+    fn note_failed_lookup(
+        &mut self,
+        cx: &mut Context,
+        peers: &Peers,
+        position: usize,
+        error: &str,
+    ) -> Vec<SocketAddr> {
         let host = &mut self.hosts[position];
         // The saved address book tells of earlier runs.
         host.has_worked |= self.book.has_name(&host.peer.host);
@@ -285,17 +323,21 @@ impl Discovery {
         }
 
         let Some(confirmed) = host.confirmed else { return Vec::new() };
-        let is_taken = |address: &mut SocketAddr| peers.ready().any(|(_, peer)| peer.id != confirmed && is_at(peer, *address));
+        let is_taken = |address: &mut SocketAddr| {
+            peers.ready().any(|(_, peer)| peer.id != confirmed && is_at(peer, *address))
+        };
         host.addresses.extract_if(.., is_taken).collect()
     }
 
-    /// Stops dialing addresses that a name has left, unless another name or the user leads there. A node that dials only its given
-    /// peers also drops whoever has taken one over.
+    /// Stops dialing addresses that a name has left, unless another name or the user leads there. A
+    /// node that dials only its given peers also drops whoever has taken one over.
     fn release(&mut self, cx: &mut Context, peers: &mut Peers, left: &[SocketAddr]) {
         let is_given = |address: &SocketAddr| {
-            cx.config.bootstrap.contains(address) || self.hosts.iter().any(|host| host.addresses.contains(address))
+            cx.config.bootstrap.contains(address)
+                || self.hosts.iter().any(|host| host.addresses.contains(address))
         };
-        let released: Vec<SocketAddr> = left.iter().copied().filter(|address| !is_given(address)).collect();
+        let released: Vec<SocketAddr> =
+            left.iter().copied().filter(|address| !is_given(address)).collect();
         for address in &released {
             self.book.remove_bootstrap(address);
         }
@@ -311,10 +353,12 @@ impl Discovery {
         }
     }
 
-    /// A dialed address answered. If its host has addresses of the other IP version too, they probably lead to the same nodes.
+    /// A dialed address answered. If its host has addresses of the other IP version too, they
+    /// probably lead to the same nodes.
     pub(super) fn settle_host(&mut self, address: SocketAddr) {
         for host in self.hosts.iter_mut().filter(|host| host.addresses.contains(&address)) {
-            let (kept, other) = host.addresses.iter().partition(|other| other.is_ipv4() == address.is_ipv4());
+            let (kept, other) =
+                host.addresses.iter().partition(|other| other.is_ipv4() == address.is_ipv4());
             host.addresses = kept;
             let other: Vec<SocketAddr> = other;
             other.iter().for_each(|other| self.book.remove_bootstrap(other));

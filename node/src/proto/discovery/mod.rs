@@ -1,6 +1,7 @@
 //! Discovery: which addresses are known, where they come from, and which are dialed.
 //!
-//! There are five sources of addresses. They run side by side and fill one address book, which remembers each address's source.
+//! There are five sources of addresses. They run side by side and fill one address book, which
+//! remembers each address's source.
 //!
 //! | Source | When it runs | Turned off by |
 //! |---|---|---|
@@ -82,7 +83,11 @@ impl Discovery {
             dialer: Dialer::default(),
             extra: ExtraPeer::default(),
             answers: Answers::default(),
-            hosts: if config.discovery.bootstrap { hosts::hosts(&config.hosts, now) } else { Vec::new() },
+            hosts: if config.discovery.bootstrap {
+                hosts::hosts(&config.hosts, now)
+            } else {
+                Vec::new()
+            },
             seeds: seeds::seeds(&config.discovery.dns_seeds),
             kademlia: Kademlia::new(id),
             saver: AddressBookSaver::default(),
@@ -106,7 +111,14 @@ impl Discovery {
     }
 
     /// Adds an address to the address book. Returns whether it is new.
-    fn learn(&mut self, cx: &mut Context, source: &Source, address: SocketAddr, node: Option<NodeId>, seen: Time) -> bool {
+    fn learn(
+        &mut self,
+        cx: &mut Context,
+        source: &Source,
+        address: SocketAddr,
+        node: Option<NodeId>,
+        seen: Time,
+    ) -> bool {
         let wanted = node != Some(cx.id) && self.is_wanted(cx, &address);
         if !wanted || !self.book.learn(source, address, node, seen, cx.now) {
             return false;
@@ -141,7 +153,10 @@ impl Discovery {
     }
 
     /// Sizes against their limits: name, size, limit.
-    pub(crate) fn sizes(&self, peers: &Peers) -> impl Iterator<Item = (&'static str, usize, usize)> + use<> {
+    pub(crate) fn sizes(
+        &self,
+        peers: &Peers,
+    ) -> impl Iterator<Item = (&'static str, usize, usize)> + use<> {
         let gossip = peers.values().map(|peer| peer.discovery.gossip.len()).max().unwrap_or(0);
         let own = [
             ("addresses announced to one peer", gossip, GOSSIP_KNOWN),

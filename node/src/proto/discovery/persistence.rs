@@ -27,7 +27,8 @@ impl Discovery {
         self.saver.cleaned = now;
     }
 
-    /// Removes the anchors from the saved address book as soon as they are read: if they crash this node, they do it only once.
+    /// Removes the anchors from the saved address book as soon as they are read: if they crash this
+    /// node, they do it only once.
     pub(super) fn start_saving(&mut self, cx: &mut Context, peers: &Peers) {
         if std::mem::take(&mut self.book.changed) {
             self.write(cx, peers, Vec::new());
@@ -37,7 +38,10 @@ impl Discovery {
 
     pub(crate) fn on_save_timer(&mut self, cx: &mut Context, peers: &Peers) {
         let book = &mut self.book;
-        peers.ready().filter_map(|(_, peer)| peer.listens).for_each(|address| book.alive(address, cx.now));
+        peers
+            .ready()
+            .filter_map(|(_, peer)| peer.listens)
+            .for_each(|address| book.alive(address, cx.now));
         if cx.now.since(self.saver.cleaned) >= STALE_CHECK {
             self.saver.cleaned = cx.now;
             book.drop_stale(cx.now);
@@ -63,23 +67,32 @@ impl Discovery {
 
     fn write(&self, cx: &mut Context, peers: &Peers, anchors: Vec<SocketAddr>) {
         cx.metrics.count(Metric::AddressBooksSaved);
-        let saved = SavedAddresses { bans: peers.saved_bans(cx.now), ..self.book.to_saved(anchors) };
+        let saved =
+            SavedAddresses { bans: peers.saved_bans(cx.now), ..self.book.to_saved(anchors) };
         cx.out.push(Output::SaveAddresses(Box::new(saved)));
     }
 
-    /// The peers to dial first after a restart: dialed by this node, with a good reputation, connected for longest.
+    /// The peers to dial first after a restart: dialed by this node, with a good reputation,
+    /// connected for longest.
     fn best_anchors(&self, cx: &Context, peers: &Peers) -> Vec<SocketAddr> {
         if !cx.config.timing.anchors {
             return Vec::new();
         }
         let book = &self.book;
-        let outbound = peers.values().filter(|peer| peer.takes_outbound_slot() && book.may_anchor(peer.address, &peer.id));
+        let outbound = peers
+            .values()
+            .filter(|peer| peer.takes_outbound_slot() && book.may_anchor(peer.address, &peer.id));
         let mut best: Vec<_> = outbound
             .filter_map(|peer| {
                 let since = peer.times.ready?;
                 let reputation = peers.reputation(&peer.id, cx.now);
                 let healthy = cx.now.since(since) >= HEALTHY_CONNECTION;
-                (reputation >= 0).then_some((Reverse(healthy), since, Reverse(reputation), peer.address))
+                (reputation >= 0).then_some((
+                    Reverse(healthy),
+                    since,
+                    Reverse(reputation),
+                    peer.address,
+                ))
             })
             .collect();
         best.shared_sort();
@@ -93,6 +106,9 @@ impl Discovery {
         };
         cx.metrics.count(Metric::AddressBooksFailed);
         self.book.changed = true;
-        cx.report(Failure::ADDRESS_BOOK.into(), Some(format!("cannot save the address book: {error}")));
+        cx.report(
+            Failure::ADDRESS_BOOK.into(),
+            Some(format!("cannot save the address book: {error}")),
+        );
     }
 }

@@ -1,10 +1,13 @@
-//! DNS seeds: names that resolve to addresses of nodes. They are queried when no other address can be dialed.
+//! DNS seeds: names that resolve to addresses of nodes. They are queried when no other address can
+//! be dialed.
 
 use super::Discovery;
 use super::address_book::Source;
 use crate::proto::context::Context;
 use crate::proto::counters::Metric;
-use crate::proto::limits::{SEED_ADDRESSES, SEED_DELAY, SEED_LONGEST_PAUSE, SEED_PORT, SEED_UNTRIED};
+use crate::proto::limits::{
+    SEED_ADDRESSES, SEED_DELAY, SEED_LONGEST_PAUSE, SEED_PORT, SEED_UNTRIED,
+};
 use crate::proto::peers::Peers;
 use crate::proto::timers::Timer;
 use crate::proto::{Direction, Failure, Time};
@@ -30,7 +33,9 @@ pub(super) fn seeds(names: &[String]) -> Vec<Seed> {
     for (host, port) in names.iter().map(|name| host_and_port(name)) {
         match seeds.iter_mut().find(|seed| seed.host == host) {
             Some(seed) => seed.ports.push(port),
-            None => seeds.push(Seed { host: host.to_owned(), ports: vec![port], ..Seed::default() }),
+            None => {
+                seeds.push(Seed { host: host.to_owned(), ports: vec![port], ..Seed::default() })
+            }
         }
     }
     seeds
@@ -48,7 +53,8 @@ fn host_and_port(name: &str) -> (&str, u16) {
 }
 
 impl Discovery {
-    /// Queries the seeds immediately if no address is known, otherwise after the known ones had time to answer.
+    /// Queries the seeds immediately if no address is known, otherwise after the known ones had
+    /// time to answer.
     pub(super) fn start_seeds(&mut self, cx: &mut Context, peers: &Peers) {
         if self.seeds.is_empty() {
             return;
@@ -78,18 +84,30 @@ impl Discovery {
 
     /// Whether there is no outbound peer; or too few, and few addresses left to try.
     fn needs_seeds(&self, cx: &Context, peers: &Peers) -> bool {
-        let outbound = peers.ready().filter(|(_, peer)| peer.direction == Direction::Outbound).count();
+        let outbound =
+            peers.ready().filter(|(_, peer)| peer.direction == Direction::Outbound).count();
         let wanted = cx.config.min_peers.min(cx.config.max_outbound);
         let untried = self.book.len().saturating_sub(self.book.tried());
         outbound < wanted && (outbound == 0 || untried < SEED_UNTRIED)
     }
 
-    pub(crate) fn on_resolved(&mut self, cx: &mut Context, peers: &mut Peers, name: &str, answer: Result<Vec<IpAddr>, String>) {
-        let answer = answer.and_then(|all| if all.is_empty() { Err("it has no address".to_owned()) } else { Ok(all) });
+    pub(crate) fn on_resolved(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        name: &str,
+        answer: Result<Vec<IpAddr>, String>,
+    ) {
+        let answer = answer.and_then(|all| {
+            if all.is_empty() { Err("it has no address".to_owned()) } else { Ok(all) }
+        });
         self.on_announced_resolved(cx, peers, name, &answer);
         self.on_host_resolved(cx, peers, name, &answer);
         let dns = cx.config.timing.dns;
-        let Some(seed) = self.seeds.iter_mut().find(|seed| seed.queried && seed.host == name) else { return };
+        let Some(seed) = self.seeds.iter_mut().find(|seed| seed.queried && seed.host == name)
+        else {
+            return;
+        };
         seed.queried = false;
         let mut found = Vec::new();
         match answer {
@@ -98,14 +116,20 @@ impl Discovery {
                 cx.failures.remove(Failure::SEEDS);
                 cx.metrics.count(Metric::SeedAnswers);
                 for port in &seed.ports {
-                    found.extend(all.iter().take(SEED_ADDRESSES).map(|ip| SocketAddr::new(*ip, *port)));
+                    found.extend(
+                        all.iter().take(SEED_ADDRESSES).map(|ip| SocketAddr::new(*ip, *port)),
+                    );
                 }
             }
             Err(error) => {
-                seed.next = cx.now + dns.saturating_mul(1 << seed.failures.min(16)).min(SEED_LONGEST_PAUSE);
+                seed.next =
+                    cx.now + dns.saturating_mul(1 << seed.failures.min(16)).min(SEED_LONGEST_PAUSE);
                 seed.failures = seed.failures.saturating_add(1);
                 cx.metrics.count(Metric::SeedFailures);
-                let error = format!("no addresses from the DNS seed {name}: {error}; it is queried again at growing intervals");
+                let error = format!(
+                    "no addresses from the DNS seed {name}: {error}; it is queried again at \
+                     growing intervals"
+                );
                 if !std::mem::replace(&mut seed.warned, true) {
                     cx.warn(error.clone());
                 }

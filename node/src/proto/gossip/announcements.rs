@@ -1,9 +1,11 @@
 //! Sends the ids of items: at once, late, or a second time.
 //!
-//! Late announcements leave in batches, and skip the peers that have announced the same items by then. They have two [stages](Stage).
-//! The prompt one gets an item past a gap in the pushes. The final one nearly always tells peers what they know, so its batches are rare.
+//! Late announcements leave in batches, and skip the peers that have announced the same items by
+//! then. They have two [stages](Stage). The prompt one gets an item past a gap in the pushes. The
+//! final one nearly always tells peers what they know, so its batches are rare.
 //!
-//! An item is announced again if an outbox has dropped it, or if its payer still waits for a block. That counts as a repair.
+//! An item is announced again if an outbox has dropped it, or if its payer still waits for a block.
+//! That counts as a repair.
 
 use super::Gossip;
 use super::deliveries::Batches;
@@ -19,14 +21,22 @@ use crate::wire::limits::MAX_IDS;
 use rand::RngExt;
 use std::time::Duration;
 
-/// Each stage takes at most one part in this many of a limited uplink. With many peers, the ids of small items would fill it.
+/// Each stage takes at most one part in this many of a limited uplink. With many peers, the ids of
+/// small items would fill it.
 const UPLINK_PARTS: u32 = 6;
-/// The final stage takes less of an uplink without room, or it would keep a network that is behind from catching up.
+/// The final stage takes less of an uplink without room, or it would keep a network that is behind
+/// from catching up.
 const FULL_UPLINK_PARTS: u32 = 32;
 
 impl Gossip {
     /// Announces items to some peers now.
-    pub(in crate::proto) fn announce(&self, cx: &mut Context, peers: &mut Peers, ids: &[Hash256], to: &[ConnectionId]) {
+    pub(in crate::proto) fn announce(
+        &self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        ids: &[Hash256],
+        to: &[ConnectionId],
+    ) {
         for id in ids {
             cx.report_relayed(*id, to);
         }
@@ -53,7 +63,8 @@ impl Gossip {
         }
     }
 
-    /// Sends the late announcements that are due at a stage. `is_kept` says whether the node can still deliver an item.
+    /// Sends the late announcements that are due at a stage. `is_kept` says whether the node can
+    /// still deliver an item.
     pub(in crate::proto) fn on_late_timer(
         &mut self,
         cx: &mut Context,
@@ -63,7 +74,8 @@ impl Gossip {
     ) {
         let interval = self.interval(cx, peers, stage);
         let has_room = peers.uplink_room(cx) > 0;
-        let parts = if stage == Stage::Final && !has_room { FULL_UPLINK_PARTS } else { UPLINK_PARTS };
+        let parts =
+            if stage == Stage::Final && !has_room { FULL_UPLINK_PARTS } else { UPLINK_PARTS };
         let most_ids = (cx.config.uplink_bytes(interval / parts) / size_of::<Hash256>()).max(1);
 
         let mut batches = Batches::default();
@@ -90,13 +102,16 @@ impl Gossip {
         }
     }
 
-    /// Removes the oldest item of a stage if it has waited long enough. An announcement that beats a push causes a needless request.
+    /// Removes the oldest item of a stage if it has waited long enough. An announcement that beats
+    /// a push causes a needless request.
     fn take_due(&mut self, stage: Stage, interval: Duration, now: Time) -> Option<Hash256> {
-        let (_, id) = self.late[stage as usize].pop_front_if(|(added, _)| now.since(*added) >= interval / 2)?;
+        let (_, id) = self.late[stage as usize]
+            .pop_front_if(|(added, _)| now.since(*added) >= interval / 2)?;
         Some(id)
     }
 
-    /// Adds an item for the peers that are due at this stage, and returns their number. Any others get it at the final stage.
+    /// Adds an item for the peers that are due at this stage, and returns their number. Any others
+    /// get it at the final stage.
     fn add_to_batches(
         &mut self,
         cx: &mut Context,
@@ -107,7 +122,8 @@ impl Gossip {
         batches: &mut Batches,
     ) -> usize {
         let Some(mut holders) = self.inventory.holders(&id) else { return 0 };
-        // An item that only its sender is known to have may depend on this node. On a full uplink, that's true of most items.
+        // An item that only its sender is known to have may depend on this node. On a full uplink,
+        // that's true of most items.
         let is_for_all = stage == Stage::Final || has_room && holders.count() <= 1;
 
         let mut count = 0;
@@ -146,8 +162,11 @@ impl Gossip {
         let two_trips = (peers.typical_round_trip() * 2).clamp(PUBLISH_ANNOUNCE, LATE_ANNOUNCEMENT);
         let interval = two_trips.max(cx.config.push_delay());
         match self.feed {
-            // Peers probably limit unrequested messages as this node does. These announcements take a tenth of that.
-            Feed::Transactions => interval.max(Duration::from_millis(10_000 / cx.config.limits.message_rate.max(1))),
+            // Peers probably limit unrequested messages as this node does. These announcements take
+            // a tenth of that.
+            Feed::Transactions => {
+                interval.max(Duration::from_millis(10_000 / cx.config.limits.message_rate.max(1)))
+            }
             Feed::Published => interval,
         }
     }
@@ -167,8 +186,14 @@ impl Gossip {
         !self.repeats.is_empty()
     }
 
-    /// Announces one message's worth of a peer's repeated items, and charges the budget for repairs.
-    pub(in crate::proto) fn send_repeats(&mut self, cx: &mut Context, peers: &mut Peers, to: ConnectionId) {
+    /// Announces one message's worth of a peer's repeated items, and charges the budget for
+    /// repairs.
+    pub(in crate::proto) fn send_repeats(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        to: ConnectionId,
+    ) {
         let Some(repeats) = self.repeats.get_mut(&to) else { return };
         let ids: Vec<_> = repeats.drain(..repeats.len().min(MAX_IDS)).collect();
         if repeats.is_empty() {
@@ -181,7 +206,8 @@ impl Gossip {
 }
 
 impl Feed {
-    /// Whether both ends have declined the other's pushes. Over any other link, an item that hasn't crossed it is probably missing.
+    /// Whether both ends have declined the other's pushes. Over any other link, an item that hasn't
+    /// crossed it is probably missing.
     fn is_unused_link(self, peer: &Peer) -> bool {
         let link = self.link(peer);
         link.announce_only && link.asked == Asked::ToAnnounce

@@ -1,4 +1,5 @@
-//! What gossip has chosen to send. It handles only ids, so the owner of the items turns this into messages.
+//! What gossip has chosen to send. It handles only ids, so the owner of the items turns this into
+//! messages.
 
 use super::Route;
 use crate::chain::Hash256;
@@ -52,7 +53,8 @@ impl Batches {
         self.0.is_empty()
     }
 
-    /// The different lists, each with the peers that get it. They share a message, which is encoded once.
+    /// The different lists, each with the peers that get it. They share a message, which is encoded
+    /// once.
     pub(in crate::proto) fn into_groups(self) -> Vec<(Vec<Hash256>, Vec<ConnectionId>)> {
         let mut groups: Vec<(Vec<Hash256>, Vec<ConnectionId>)> = Vec::new();
         for (connection, ids) in self.0 {

@@ -1,20 +1,23 @@
 //! Fetches the items that peers have announced.
 //!
-//! An item is requested from one peer at a time. Each peer has a window of requests, and what doesn't fit waits for whichever of its
-//! holders has room first. That steers the load away from slow links.
+//! An item is requested from one peer at a time. Each peer has a window of requests, and what
+//! doesn't fit waits for whichever of its holders has room first. That steers the load away from
+//! slow links.
 //!
-//! A request is *overdue*, and goes to another holder, once its peer has delivered nothing for a timeout. The timeout follows the round
-//! trip and the time that answers usually take. While the peer is delivering, the node waits, but for at most [`LONGEST_FETCH`].
+//! A request is *overdue*, and goes to another holder, once its peer has delivered nothing for a
+//! timeout. The timeout follows the round trip and the time that answers usually take. While the
+//! peer is delivering, the node waits, but for at most [`LONGEST_FETCH`].
 //!
-//! A peer that has taken longer than its timeout is asked last: what it announces waits for another holder first. The time that a
-//! request has spent in this node's outbox doesn't count against the peer.
+//! A peer that has taken longer than its timeout is asked last: what it announces waits for another
+//! holder first. The time that a request has spent in this node's outbox doesn't count against the
+//! peer.
 
 use crate::chain::{Hash256, TxId};
 use crate::proto::context::Context;
 use crate::proto::feed::Feed;
 use crate::proto::limits::{
-    ANSWER_TIMEOUT, FAILED_FETCH_MEMORY, LONGEST_FETCH, LONGEST_QUEUE, PUBLISH_RATE, PUSHED_DATA, TRANSACTIONS_IN_FLIGHT,
-    publish_cost,
+    ANSWER_TIMEOUT, FAILED_FETCH_MEMORY, LONGEST_FETCH, LONGEST_QUEUE, PUBLISH_RATE, PUSHED_DATA,
+    TRANSACTIONS_IN_FLIGHT, publish_cost,
 };
 use crate::proto::peer_data::Asked;
 use crate::proto::peers::{Peer, Peers};
@@ -75,9 +78,11 @@ pub(in crate::proto) struct Fetcher {
     feed: Feed,
     missing: BTreeMap<Hash256, Missing>,
     sources: SmallMap<ConnectionId, Source>,
-    /// Announcements have no sizes, so the last item that was fetched or turned away stands for the next ones.
+    /// Announcements have no sizes, so the last item that was fetched or turned away stands for the
+    /// next ones.
     expected_bytes: usize,
-    /// Moving average of the time from a request to its answer, over all peers. It grows when the lines are full.
+    /// Moving average of the time from a request to its answer, over all peers. It grows when the
+    /// lines are full.
     usual_wait: Duration,
     /// Whether [`Timer::Fetch`] is set.
     is_ticking: bool,
@@ -111,12 +116,24 @@ impl Fetcher {
 
     /// Whether a peer has offered more than its window holds.
     pub(in crate::proto) fn is_busy_with(&self, connection: ConnectionId) -> bool {
-        self.sources.get(&connection).is_some_and(|source| !source.requested.is_empty() && !source.offered.is_empty())
+        self.sources
+            .get(&connection)
+            .is_some_and(|source| !source.requested.is_empty() && !source.offered.is_empty())
     }
 
     /// A peer has an item that this node lacks. [`Self::request`] has to follow.
-    pub(in crate::proto) fn offer(&mut self, peers: &mut Peers, from: ConnectionId, id: Hash256, now: Time) {
-        let unknown = || Missing { candidates: Vec::with_capacity(1), requested_from: None, waiting_since: now };
+    pub(in crate::proto) fn offer(
+        &mut self,
+        peers: &mut Peers,
+        from: ConnectionId,
+        id: Hash256,
+        now: Time,
+    ) {
+        let unknown = || Missing {
+            candidates: Vec::with_capacity(1),
+            requested_from: None,
+            waiting_since: now,
+        };
         let candidates = &mut self.missing.entry(id).or_insert_with(unknown).candidates;
         if candidates.contains(&from) {
             return;
@@ -140,7 +157,9 @@ impl Fetcher {
 
     fn remove_candidate(&mut self, connection: ConnectionId, id: &Hash256) {
         let Some(missing) = self.missing.get_mut(id) else { return };
-        missing.candidates.retain(|candidate| *candidate != connection && self.sources.contains_key(candidate));
+        missing
+            .candidates
+            .retain(|candidate| *candidate != connection && self.sources.contains_key(candidate));
         if missing.candidates.is_empty() && missing.requested_from.is_none() {
             self.missing.remove(id);
         }
@@ -185,14 +204,23 @@ impl Fetcher {
             peer.note_request(true);
         }
 
-        // The average moves slowly, so that one overloaded peer stands out before it becomes the norm.
+        // The average moves slowly, so that one overloaded peer stands out before it becomes the
+        // norm.
         self.usual_wait = (self.usual_wait * 7 + wait.min(LONGEST_FETCH)) / 8;
         self.expected_bytes = bytes;
         true
     }
 
-    /// The node has turned away an item of this size, and fetches it when the sender's rate limit allows.
-    pub(in crate::proto) fn postpone(&mut self, cx: &Context, peers: &mut Peers, from: ConnectionId, id: Hash256, bytes: usize) {
+    /// The node has turned away an item of this size, and fetches it when the sender's rate limit
+    /// allows.
+    pub(in crate::proto) fn postpone(
+        &mut self,
+        cx: &Context,
+        peers: &mut Peers,
+        from: ConnectionId,
+        id: Hash256,
+        bytes: usize,
+    ) {
         self.expected_bytes = bytes;
         self.ask_others(peers, from, id, cx.now);
         self.offer(peers, from, id, cx.now);
@@ -216,14 +244,21 @@ impl Fetcher {
     }
 
     /// A peer no longer has these items.
-    pub(in crate::proto) fn on_not_found(&mut self, cx: &mut Context, peers: &mut Peers, from: ConnectionId, ids: &[Hash256]) {
+    pub(in crate::proto) fn on_not_found(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        from: ConnectionId,
+        ids: &[Hash256],
+    ) {
         let mut is_answer = false;
         for id in ids {
             let Some(source) = self.sources.get_mut(&from) else { return };
             if source.take_request(id).is_none() {
                 continue;
             }
-            // A transaction may have been mined since it was announced, which is no fault of the peer.
+            // A transaction may have been mined since it was announced, which is no fault of the
+            // peer.
             if self.feed == Feed::Published {
                 source.last_place_until = cx.now + FAILED_FETCH_MEMORY;
             }
@@ -237,7 +272,12 @@ impl Fetcher {
     }
 
     /// Forgets what a peer has offered, and asks others for what was requested from it.
-    pub(in crate::proto) fn remove_source(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
+    pub(in crate::proto) fn remove_source(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+    ) {
         let Some(source) = self.sources.remove(&connection) else { return };
         for id in &source.offered {
             self.remove_candidate(connection, id);
@@ -248,9 +288,18 @@ impl Fetcher {
         self.request_from_all(cx, peers);
     }
 
-    /// Gives up on a request, and puts its item first in line at the other holders. Returns whether there are any.
-    fn ask_others(&mut self, peers: &mut Peers, failed: ConnectionId, id: Hash256, now: Time) -> bool {
-        let Some(missing) = self.missing.get_mut(&id).filter(|missing| missing.requested_from == Some(failed)) else {
+    /// Gives up on a request, and puts its item first in line at the other holders. Returns whether
+    /// there are any.
+    fn ask_others(
+        &mut self,
+        peers: &mut Peers,
+        failed: ConnectionId,
+        id: Hash256,
+        now: Time,
+    ) -> bool {
+        let Some(missing) =
+            self.missing.get_mut(&id).filter(|missing| missing.requested_from == Some(failed))
+        else {
             return false;
         };
         missing.requested_from = None;
@@ -267,8 +316,14 @@ impl Fetcher {
         true
     }
 
-    /// Requests as much from a peer as its window allows. It follows each of the peer's answers, so a slow link sets its own pace.
-    pub(in crate::proto) fn request(&mut self, cx: &mut Context, peers: &mut Peers, from: ConnectionId) {
+    /// Requests as much from a peer as its window allows. It follows each of the peer's answers, so
+    /// a slow link sets its own pace.
+    pub(in crate::proto) fn request(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        from: ConnectionId,
+    ) {
         let Some(source) = self.sources.get(&from) else { return };
         if source.offered.is_empty() && source.requested.is_empty() {
             return;
@@ -285,8 +340,11 @@ impl Fetcher {
             self.feed.link_mut(peer).asked = Asked::ToPush;
         }
         if self.feed == Feed::Transactions {
-            let request =
-                if let [id] = ids[..] { Requested::Transaction(TxId(id.0)) } else { Requested::Transactions(ids.len()) };
+            let request = if let [id] = ids[..] {
+                Requested::Transaction(TxId(id.0))
+            } else {
+                Requested::Transactions(ids.len())
+            };
             cx.event(Event::RequestSent { connection: from, request });
         }
         peers.send(cx, from, self.feed.request(&ids));
@@ -344,20 +402,26 @@ impl Fetcher {
         let cost = publish_cost(self.expected_bytes);
         let (whole_rate, allowed) = match self.feed {
             Feed::Transactions => (TRANSACTIONS_IN_FLIGHT as u64, u64::MAX),
-            Feed::Published => {
-                (SMALLEST_WINDOW + PUBLISH_RATE * trip.as_millis() as u64 / 1_000 / cost, peer.publish_allowance(now) / cost)
-            }
+            Feed::Published => (
+                SMALLEST_WINDOW + PUBLISH_RATE * trip.as_millis() as u64 / 1_000 / cost,
+                peer.publish_allowance(now) / cost,
+            ),
         };
 
-        // On full lines, whole windows would queue until they're overdue, and every item would be fetched twice.
+        // On full lines, whole windows would queue until they're overdue, and every item would be
+        // fetched twice.
         let prompt_wait = trip + LONGEST_QUEUE;
-        let reduced = whole_rate * prompt_wait.as_millis() as u64 / self.usual_wait.max(prompt_wait).as_millis() as u64;
+        let reduced = whole_rate * prompt_wait.as_millis() as u64
+            / self.usual_wait.max(prompt_wait).as_millis() as u64;
         reduced.max(SMALLEST_WINDOW).min(allowed) as usize
     }
 
     /// Fills the windows of all peers, the healthiest first.
     fn request_from_all(&mut self, cx: &mut Context, peers: &mut Peers) {
-        let busy = self.sources.iter().filter(|(_, source)| !source.offered.is_empty() || !source.requested.is_empty());
+        let busy = self
+            .sources
+            .iter()
+            .filter(|(_, source)| !source.offered.is_empty() || !source.requested.is_empty());
         let mut connections: Vec<_> = busy.map(|(connection, _)| *connection).collect();
         connections.shared_sort_by_key(|connection| Reverse(peers.health(connection)));
         for connection in connections {
@@ -375,7 +439,9 @@ impl Fetcher {
     }
 
     fn check_timeouts(&mut self, peers: &mut Peers, from: ConnectionId, now: Time) {
-        let Some((source, peer)) = self.sources.get_mut(&from).zip(peers.get_mut(&from)) else { return };
+        let Some((source, peer)) = self.sources.get_mut(&from).zip(peers.get_mut(&from)) else {
+            return;
+        };
         let timeout = timeout(peer, self.usual_wait);
         let last_delivery = source.last_item.max(peer.times.chunk.unwrap_or_default());
         let is_delivering = now.since(last_delivery) < timeout;
@@ -392,7 +458,9 @@ impl Fetcher {
             }
         }
 
-        let lost = source.requested.partition_point(|request| request.is_overdue && now.since(request.sent) >= ANSWER_TIMEOUT);
+        let lost = source.requested.partition_point(|request| {
+            request.is_overdue && now.since(request.sent) >= ANSWER_TIMEOUT
+        });
         source.requested.drain(..lost);
         if lost > 0 {
             self.note_missed(peers, from);

@@ -1,10 +1,12 @@
 //! The items that have arrived recently, and the peers that have them.
 //!
-//! Items live in two generations. New ones go into the young one. When that is full or old, it replaces the old one. So an item is
-//! remembered for at least half of its `seen_time`, unless more than half of [`SEEN_IDS`] newer ones arrive.
+//! Items live in two generations. New ones go into the young one. When that is full or old, it
+//! replaces the old one. So an item is remembered for at least half of its `seen_time`, unless more
+//! than half of [`SEEN_IDS`] newer ones arrive.
 //!
-//! A generation numbers its items, and has one bit for each of them and each peer. So an entry takes about 30 bytes and no allocation,
-//! which matters when thousands of simulated nodes remember the same items.
+//! A generation numbers its items, and has one bit for each of them and each peer. So an entry
+//! takes about 30 bytes and no allocation, which matters when thousands of simulated nodes remember
+//! the same items.
 
 use crate::chain::Hash256;
 use crate::proto::limits::SEEN_IDS;
@@ -15,14 +17,16 @@ use crate::util::id_prefix;
 use std::collections::HashMap;
 use std::time::Duration;
 
-/// For each peer, a bit for each of 64 consecutive items. The bits of one item lie together, because they are read together.
+/// For each peer, a bit for each of 64 consecutive items. The bits of one item lie together,
+/// because they are read together.
 type Group = SmallMap<ConnectionId, u64>;
 
 /// Items that have arrived. They are not requested again, whether they were valid or not.
 #[derive(Default)]
 #[allow(clippy::disallowed_types, reason = "never iterated")]
 struct Generation {
-    /// The number of each item, by its [`id_prefix`]. The map is never iterated, so its order has no effect.
+    /// The number of each item, by its [`id_prefix`]. The map is never iterated, so its order has
+    /// no effect.
     numbers: HashMap<u64, usize>,
     /// Numbers are not reused when their items are forgotten.
     next_number: usize,
@@ -145,7 +149,10 @@ mod tests {
             assert!(inventory.len() <= SEEN_IDS);
         }
         assert!(inventory.holders(&id(2 * SEEN_IDS as u32)).is_some());
-        assert!(inventory.holders(&id(2 * SEEN_IDS as u32 - 1)).is_none(), "dropped after two rotations");
+        assert!(
+            inventory.holders(&id(2 * SEEN_IDS as u32 - 1)).is_none(),
+            "dropped after two rotations"
+        );
     }
 
     #[test]

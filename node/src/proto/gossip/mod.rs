@@ -1,8 +1,9 @@
-//! Gossip: how transactions and published messages spread. Each [`Feed`] has one [`Gossip`], which handles only ids. Its owner checks,
-//! keeps and sends the items.
+//! Gossip: how transactions and published messages spread. Each [`Feed`] has one [`Gossip`], which
+//! handles only ids. Its owner checks, keeps and sends the items.
 //!
-//! An item is pushed in full over the few links that its receivers have chosen. The other peers get its id later, and fetch it if no
-//! push has reached them. So a poor choice of pushers costs little. On a limited uplink, the copies leave one by one, as there is room.
+//! An item is pushed in full over the few links that its receivers have chosen. The other peers get
+//! its id later, and fetch it if no push has reached them. So a poor choice of pushers costs
+//! little. On a limited uplink, the copies leave one by one, as there is room.
 //!
 //! | File | Topic |
 //! |---|---|
@@ -46,7 +47,8 @@ pub(super) struct Gossip {
     pub(super) inventory: Inventory,
     pub(super) pushers: Pushers,
     pub(super) fetcher: Fetcher,
-    /// For each stage, the items to announce, with the time they were added. Its [timer](super::timers::Timer) is set while there are any.
+    /// For each stage, the items to announce, with the time they were added. Its
+    /// [timer](super::timers::Timer) is set while there are any.
     late: [VecDeque<(Time, Hash256)>; 2],
     queue: SendQueue,
     /// The items to announce again to each peer, once the budget for repairs allows it.
@@ -68,7 +70,12 @@ impl Gossip {
     }
 
     /// The node has an item now, so it stops fetching it. Returns whether the item is new.
-    pub(super) fn note_arrival(&mut self, id: &Hash256, from: Option<ConnectionId>, now: Time) -> bool {
+    pub(super) fn note_arrival(
+        &mut self,
+        id: &Hash256,
+        from: Option<ConnectionId>,
+        now: Time,
+    ) -> bool {
         let (mut holders, is_new) = match self.inventory.holders(id) {
             Some(holders) => (holders, false),
             None => (self.inventory.entry(id, now), true),
@@ -79,7 +86,8 @@ impl Gossip {
         is_new
     }
 
-    /// Passes a new item on to the peers that lack it, each by its `route`. What leaves at once is added to `deliveries`.
+    /// Passes a new item on to the peers that lack it, each by its `route`. What leaves at once is
+    /// added to `deliveries`.
     pub(super) fn spread(
         &mut self,
         cx: &mut Context,
@@ -116,8 +124,16 @@ impl Gossip {
         }
     }
 
-    /// Passes a new item on to all peers that lack it by the same route, whatever the state of their links.
-    pub(super) fn flood(&mut self, peers: &Peers, item: Item, route: Route, now: Time, deliveries: &mut Deliveries) {
+    /// Passes a new item on to all peers that lack it by the same route, whatever the state of
+    /// their links.
+    pub(super) fn flood(
+        &mut self,
+        peers: &Peers,
+        item: Item,
+        route: Route,
+        now: Time,
+        deliveries: &mut Deliveries,
+    ) {
         let mut holders = self.inventory.entry(&item.id, now);
         for (connection, peer) in peers.iter() {
             if self.feed.is_relayed_to(peer) && holders.add(*connection) {
@@ -127,7 +143,13 @@ impl Gossip {
     }
 
     /// An outbox has dropped a request. The items that are still missing are requested again.
-    pub(super) fn on_dropped_request(&mut self, cx: &mut Context, peers: &mut Peers, to: ConnectionId, ids: &[Hash256]) {
+    pub(super) fn on_dropped_request(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        to: ConnectionId,
+        ids: &[Hash256],
+    ) {
         for id in ids {
             let is_missing = self.inventory.holders(id).is_none();
             self.fetcher.on_dropped_request(cx, peers, to, *id, is_missing);
@@ -135,7 +157,12 @@ impl Gossip {
     }
 
     /// A connection was closed. Other peers take over its requests and its pushes.
-    pub(super) fn on_closed(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
+    pub(super) fn on_closed(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+    ) {
         self.inventory.forget_holder(connection);
         self.repeats.remove(&connection);
         self.fetcher.remove_source(cx, peers, connection);
@@ -148,7 +175,11 @@ impl Gossip {
         let repeats = self.repeats.values().map(VecDeque::len).max().unwrap_or(0);
         [
             ("items in the inventory", self.inventory.len(), SEEN_IDS),
-            ("items to be announced late", self.late.iter().map(VecDeque::len).max().unwrap_or(0), SEEN_IDS),
+            (
+                "items to be announced late",
+                self.late.iter().map(VecDeque::len).max().unwrap_or(0),
+                SEEN_IDS,
+            ),
             ("items to be announced again to one peer", repeats, self.feed.backlog()),
             ("items offered by one peer", self.fetcher.most_offers(), self.feed.backlog()),
             needed,
@@ -157,11 +188,14 @@ impl Gossip {
     }
 }
 
-/// Removes the congested peers from the receivers of an own item, and returns whether there are any. If they got its id now, they would
-/// all fetch it here, and the cause may be this node's uplink. One stays if the item would otherwise not leave.
+/// Removes the congested peers from the receivers of an own item, and returns whether there are
+/// any. If they got its id now, they would all fetch it here, and the cause may be this node's
+/// uplink. One stays if the item would otherwise not leave.
 fn spare_congested(cx: &mut Context, peers: &Peers, to: &mut Receivers) -> bool {
     let now = cx.now;
-    let is_congested = |connection: &ConnectionId| peers.get(connection).is_some_and(|peer| peer.is_congested(now));
+    let is_congested = |connection: &ConnectionId| {
+        peers.get(connection).is_some_and(|peer| peer.is_congested(now))
+    };
     let congested = to.iter().filter(|(connection, _)| is_congested(connection)).count();
     if congested == 0 {
         return false;
@@ -177,7 +211,8 @@ fn spare_congested(cx: &mut Context, peers: &Peers, to: &mut Receivers) -> bool 
 }
 
 impl Feed {
-    /// How many ids may wait for one peer. Older published messages are no longer kept, and polls bring back older transactions.
+    /// How many ids may wait for one peer. Older published messages are no longer kept, and polls
+    /// bring back older transactions.
     fn backlog(self) -> usize {
         match self {
             Self::Transactions => OFFERED_TRANSACTIONS,

@@ -1,15 +1,19 @@
 //! Who pushes transactions and published messages to whom.
 //!
-//! A node gets new items in full from the [`FULL_LINKS`] peers that are most often the first to deliver them. These links carry nearly
-//! all shortest paths, wherever an item starts. The other peers announce the ids a little later, in case something was lost.
+//! A node gets new items in full from the [`FULL_LINKS`] peers that are most often the first to
+//! deliver them. These links carry nearly all shortest paths, wherever an item starts. The other
+//! peers announce the ids a little later, in case something was lost.
 //!
 //! The receiver chooses, so the two directions of a link are independent:
 //!
-//! - It estimates each peer's *share* of first deliveries, and deducts a handicap for its round-trip time.
-//! - It invites the best peers to push. It declines any other, but only once that sends a duplicate.
-//! - An item that had to be fetched counts several times, because its sender may be the only link to a part of the network.
-//! - A peer that doesn't push can't prove itself, so its share drifts toward [`ASSUMED_SHARE`]. It therefore gets a turn whenever
-//!   a chosen peer does worse than that.
+//! - It estimates each peer's *share* of first deliveries, and deducts a handicap for its
+//!   round-trip time.
+//! - It invites the best peers to push. It declines any other, but only once that sends a
+//!   duplicate.
+//! - An item that had to be fetched counts several times, because its sender may be the only link
+//!   to a part of the network.
+//! - A peer that doesn't push can't prove itself, so its share drifts toward [`ASSUMED_SHARE`]. It
+//!   therefore gets a turn whenever a chosen peer does worse than that.
 
 use crate::proto::context::Context;
 use crate::proto::feed::Feed;
@@ -22,14 +26,16 @@ use std::time::Duration;
 
 /// The shares are updated after this many new items.
 const ROUND_ITEMS: u64 = 24;
-/// A round also lasts at least this long, so that an invitation takes effect before the peer is judged.
+/// A round also lasts at least this long, so that an invitation takes effect before the peer is
+/// judged.
 const ROUND_TIME: Duration = Duration::from_secs(1);
 
 /// The share of a peer that is always first.
 const WHOLE_SHARE: u64 = 1_000_000;
 /// With less, a poor choice lasts. With more, good peers keep losing their places to untried ones.
 const ASSUMED_SHARE: u64 = WHOLE_SHARE / 5;
-/// What a typical round trip costs a peer in the ranking. Near peers are likely to be first, so they are tried before the others.
+/// What a typical round trip costs a peer in the ranking. Near peers are likely to be first, so
+/// they are tried before the others.
 const DISTANCE_SHARE: u64 = WHOLE_SHARE / 4;
 /// How many first deliveries a fetched item is worth.
 const FETCHED_WEIGHT: u64 = 4;
@@ -38,7 +44,8 @@ const SHORT_TRIP: Duration = Duration::from_millis(20);
 /// Roughly how many rounds a share is remembered after the peer has stopped pushing.
 const MEMORY_ROUNDS: u64 = 32;
 
-/// A declined peer that still sends this many duplicates in a round is declined again. A request may have crossed the first message.
+/// A declined peer that still sends this many duplicates in a round is declined again. A request
+/// may have crossed the first message.
 const REMINDER_DUPLICATES: u64 = ROUND_ITEMS / 2;
 
 /// How a new item has come from a peer.
@@ -87,11 +94,13 @@ impl Feed {
 /// Chooses the peers that push one feed to this node.
 pub(in crate::proto) struct Pushers {
     feed: Feed,
-    /// When the current round began. `None` until an item arrives, so that an unused feed causes no traffic.
+    /// When the current round began. `None` until an item arrives, so that an unused feed causes no
+    /// traffic.
     round_start: Option<Time>,
     /// The new items in this round.
     items: u64,
-    /// Whether at most one peer passed on anything new in the last round. One standby is enough for it.
+    /// Whether at most one peer passed on anything new in the last round. One standby is enough for
+    /// it.
     has_one_source: bool,
 }
 
@@ -101,7 +110,13 @@ impl Pushers {
     }
 
     /// A peer was the first to deliver an item.
-    pub(in crate::proto) fn on_first(&mut self, cx: &mut Context, peers: &mut Peers, from: ConnectionId, arrival: Arrival) {
+    pub(in crate::proto) fn on_first(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        from: ConnectionId,
+        arrival: Arrival,
+    ) {
         self.items += 1;
         if let Some(peer) = peers.get_mut(&from) {
             self.feed.link_mut(peer).firsts += arrival.weight();
@@ -118,7 +133,12 @@ impl Pushers {
     }
 
     /// A peer has passed on what this node had already.
-    pub(in crate::proto) fn on_duplicate(&self, cx: &mut Context, peers: &mut Peers, from: ConnectionId) {
+    pub(in crate::proto) fn on_duplicate(
+        &self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        from: ConnectionId,
+    ) {
         let Some(peer) = peers.get_mut(&from) else { return };
         let link = self.feed.link_mut(peer);
         if link.asked == Asked::ToAnnounce {
@@ -135,13 +155,20 @@ impl Pushers {
         }
     }
 
-    /// The node has no use for a peer's items for now. The next item that it accepts brings its pushers back.
-    pub(in crate::proto) fn suspend(&mut self, cx: &mut Context, peers: &mut Peers, from: ConnectionId) {
+    /// The node has no use for a peer's items for now. The next item that it accepts brings its
+    /// pushers back.
+    pub(in crate::proto) fn suspend(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        from: ConnectionId,
+    ) {
         self.round_start = None;
         self.decline(cx, peers, from);
     }
 
-    /// Invites those of the best peers that don't push yet. After a connection has closed, that replaces its peer.
+    /// Invites those of the best peers that don't push yet. After a connection has closed, that
+    /// replaces its peer.
     pub(super) fn invite_best(&self, cx: &mut Context, peers: &mut Peers) {
         if self.round_start.is_none() || cx.stopping {
             return;
@@ -157,7 +184,12 @@ impl Pushers {
     }
 
     /// Asks a peer to announce its items instead of pushing them.
-    pub(in crate::proto) fn decline(&self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
+    pub(in crate::proto) fn decline(
+        &self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+    ) {
         let Some(peer) = peers.get_mut(&connection) else { return };
         if self.feed.is_pushed_by(peer) && self.feed.link(peer).asked != Asked::ToAnnounce {
             self.feed.link_mut(peer).asked = Asked::ToAnnounce;
@@ -189,7 +221,8 @@ impl Pushers {
         let share = link.share.unwrap_or(ASSUMED_SHARE) + self.share_of_round(link);
 
         let trip = peer.probes.round_trip.unwrap_or(typical_trip).min(typical_trip * 3 / 2);
-        let handicap = DISTANCE_SHARE * trip.as_millis() as u64 / typical_trip.max(SHORT_TRIP).as_millis() as u64;
+        let handicap = DISTANCE_SHARE * trip.as_millis() as u64
+            / typical_trip.max(SHORT_TRIP).as_millis() as u64;
 
         // Each node breaks ties differently, or a few peers would have to push to everyone.
         let lot = id_prefix(&peer.id.0).wrapping_mul(id_prefix(&cx.id.0) | 1);
@@ -201,7 +234,8 @@ impl Pushers {
     }
 
     fn end_round(&mut self, peers: &mut Peers) {
-        self.has_one_source = peers.values().filter(|peer| self.feed.link(peer).firsts > 0).count() <= 1;
+        self.has_one_source =
+            peers.values().filter(|peer| self.feed.link(peer).firsts > 0).count() <= 1;
 
         for (_, peer) in peers.iter_mut() {
             let was_pushing = self.feed.is_expected_from(peer);

@@ -1,4 +1,5 @@
-//! How a new item reaches a peer, depending on what the peer supports, what it has asked for, and the state of its link.
+//! How a new item reaches a peer, depending on what the peer supports, what it has asked for, and
+//! the state of its link.
 
 use crate::proto::Time;
 use crate::proto::feed::Feed;
@@ -40,7 +41,11 @@ impl Feed {
     /// Whether the peer gets these items at all.
     pub(in crate::proto) fn is_relayed_to(self, peer: &Peer) -> bool {
         match self {
-            Self::Transactions => peer.is_ready() && peer.capabilities.has(Capabilities::RELAY) && !peer.is_catching_up(),
+            Self::Transactions => {
+                peer.is_ready()
+                    && peer.capabilities.has(Capabilities::RELAY)
+                    && !peer.is_catching_up()
+            }
             Self::Published => peer.is_ready() && peer.capabilities.has(Capabilities::PROTOCOLS),
         }
     }
@@ -54,7 +59,8 @@ impl Feed {
         peer.is_ready() && peer.capabilities.has(capability)
     }
 
-    /// Whether every request between this node and the peer is also an invitation to push, and not only an empty one.
+    /// Whether every request between this node and the peer is also an invitation to push, and not
+    /// only an empty one.
     pub(in crate::proto) fn invites_by_request(self, peer: &Peer) -> bool {
         self == Self::Transactions || !peer.capabilities.has(Capabilities::PROMPT_FETCHES)
     }

@@ -1,17 +1,21 @@
 //! Chooses what a limited uplink sends, as late as possible.
 //!
-//! A new item waits here with the peers that are to get it. Whenever the uplink has room, the item that has been sent least often goes
-//! to one more of them. Meanwhile, those peers pass it on, and their announcements cancel the other copies. So a full uplink sends each
-//! item about once, and an idle one sends it to all.
+//! A new item waits here with the peers that are to get it. Whenever the uplink has room, the item
+//! that has been sent least often goes to one more of them. Meanwhile, those peers pass it on, and
+//! their announcements cancel the other copies. So a full uplink sends each item about once, and an
+//! idle one sends it to all.
 //!
-//! Two kinds of copy are *needed*, and go first: the first one of an own item, and an answer to a request. The others are
-//! *optional*: they expire, and their peers get a late announcement instead. An id counts as a copy, since it invites a request.
+//! Two kinds of copy are *needed*, and go first: the first one of an own item, and an answer to a
+//! request. The others are *optional*: they expire, and their peers get a late announcement
+//! instead. An id counts as a copy, since it invites a request.
 
 use super::{Deliveries, Gossip, Item, Route};
 use crate::chain::Hash256;
 use crate::proto::context::Context;
 use crate::proto::feed::Feed;
-use crate::proto::limits::{LATE_ANNOUNCEMENT, LONGEST_FETCH, PUBLICATIONS, SEEN_IDS, UPLINK_QUEUE};
+use crate::proto::limits::{
+    LATE_ANNOUNCEMENT, LONGEST_FETCH, PUBLICATIONS, SEEN_IDS, UPLINK_QUEUE,
+};
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::timers::Timer;
 use crate::proto::{ConnectionId, Time};
@@ -19,14 +23,18 @@ use rand::RngExt;
 use std::collections::VecDeque;
 use std::time::Duration;
 
-/// Optional copies get the time of this many uploads before they expire, in which the holders of an item can double a few times.
+/// Optional copies get the time of this many uploads before they expire, in which the holders of an
+/// item can double a few times.
 const LIFETIME_UPLOADS: u32 = 8;
-/// The ids of an item that are sent in the time of one upload. Many of their peers are already getting it elsewhere.
+/// The ids of an item that are sent in the time of one upload. Many of their peers are already
+/// getting it elsewhere.
 const IDS_PER_UPLOAD: u32 = 3;
 
-/// Needed copies get one part in this many of the uplink even if it never has room, as when a peer keeps requesting transactions.
+/// Needed copies get one part in this many of the uplink even if it never has room, as when a peer
+/// keeps requesting transactions.
 const NEEDED_PARTS: u32 = 4;
-/// The upload time of the answers that may wait for one peer. Further ones go to its outbox, where they delay no other peer's.
+/// The upload time of the answers that may wait for one peer. Further ones go to its outbox, where
+/// they delay no other peer's.
 const ANSWERS_PER_PEER: Duration = Duration::from_secs(1);
 
 /// The peers that may still need an item, the next one last.
@@ -75,9 +83,14 @@ impl SendQueue {
             self.turn_since = now;
         }
 
-        let answers = self.needed.iter().rev().take_while(|needed| matches!(needed.reason, Reason::Request(_)));
+        let answers = self
+            .needed
+            .iter()
+            .rev()
+            .take_while(|needed| matches!(needed.reason, Reason::Request(_)));
         let overtaken = if matches!(reason, Reason::FirstCopy(_)) { answers.count() } else { 0 };
-        self.needed.insert(self.needed.len() - overtaken, Needed { item, number: self.items, reason });
+        self.needed
+            .insert(self.needed.len() - overtaken, Needed { item, number: self.items, reason });
     }
 
     /// When the next needed copy leaves even without room; [`Time::MAX`] if none waits.
@@ -99,7 +112,8 @@ impl Gossip {
         !self.queue.needed.is_empty() || !self.queue.optional.is_empty()
     }
 
-    /// Queues the copies of a new item. That may push old ones out of the queue, and into `deliveries`.
+    /// Queues the copies of a new item. That may push old ones out of the queue, and into
+    /// `deliveries`.
     pub(super) fn enqueue(
         &mut self,
         cx: &mut Context,
@@ -121,21 +135,40 @@ impl Gossip {
             self.add_optional(cx, peers, item, to, Time(0));
         }
 
-        while self.queue.needed.front().is_some_and(|oldest| self.queue.items - oldest.number >= self.feed.longest_wait()) {
+        while self
+            .queue
+            .needed
+            .front()
+            .is_some_and(|oldest| self.queue.items - oldest.number >= self.feed.longest_wait())
+        {
             self.choose_needed(cx, peers, deliveries);
         }
         cx.timers.set(cx.now, Timer::SendQueued);
     }
 
-    /// Queues the answer to a request. Returns `false` if the caller has to send it, because the uplink has no limit or too much waits.
+    /// Queues the answer to a request. Returns `false` if the caller has to send it, because the
+    /// uplink has no limit or too much waits.
     ///
-    /// In their outboxes, long answers would share the uplink, and all be late. From here, the first is complete, and spreading, early.
-    pub(in crate::proto) fn enqueue_answer(&mut self, cx: &mut Context, item: Item, to: ConnectionId) -> bool {
-        if cx.config.bandwidth.total.is_none() || self.queue.needed.len() >= self.feed.longest_wait() {
+    /// In their outboxes, long answers would share the uplink, and all be late. From here, the
+    /// first is complete, and spreading, early.
+    pub(in crate::proto) fn enqueue_answer(
+        &mut self,
+        cx: &mut Context,
+        item: Item,
+        to: ConnectionId,
+    ) -> bool {
+        if cx.config.bandwidth.total.is_none()
+            || self.queue.needed.len() >= self.feed.longest_wait()
+        {
             return false;
         }
-        let answers = self.queue.needed.iter().filter(|needed| matches!(needed.reason, Reason::Request(other) if other == to));
-        if cx.config.upload_time(answers.map(|answer| answer.item.bytes).sum()) >= ANSWERS_PER_PEER {
+        let answers = self
+            .queue
+            .needed
+            .iter()
+            .filter(|needed| matches!(needed.reason, Reason::Request(other) if other == to));
+        if cx.config.upload_time(answers.map(|answer| answer.item.bytes).sum()) >= ANSWERS_PER_PEER
+        {
             return false;
         }
 
@@ -144,7 +177,14 @@ impl Gossip {
         true
     }
 
-    fn add_optional(&mut self, cx: &mut Context, peers: &Peers, item: Item, to: Receivers, next_copy: Time) {
+    fn add_optional(
+        &mut self,
+        cx: &mut Context,
+        peers: &Peers,
+        item: Item,
+        to: Receivers,
+        next_copy: Time,
+    ) {
         if to.is_empty() || self.queue.optional.len() >= self.feed.backlog() {
             return self.announce_late(cx, peers, item.id);
         }
@@ -173,15 +213,22 @@ impl Gossip {
             }
         };
 
-        // Even a large item leaves in full. No peer can have it, and an id would leave room that its answer is going to need.
+        // Even a large item leaves in full. No peer can have it, and an id would leave room that
+        // its answer is going to need.
         let first = self.inventory.take_receiver(peers, &item.id, &mut to);
-        let bytes = first.map_or(0, |(connection, _)| deliveries.add(item, connection, Route::InFull));
+        let bytes =
+            first.map_or(0, |(connection, _)| deliveries.add(item, connection, Route::InFull));
         self.add_optional(cx, peers, item, to, next_copy(cx, item, Route::InFull, Time(0)));
         Some(bytes)
     }
 
     /// Adds the needed copies that have waited for room long enough to `deliveries`.
-    pub(in crate::proto) fn choose_overdue(&mut self, cx: &mut Context, peers: &Peers, deliveries: &mut Deliveries) {
+    pub(in crate::proto) fn choose_overdue(
+        &mut self,
+        cx: &mut Context,
+        peers: &Peers,
+        deliveries: &mut Deliveries,
+    ) {
         while self.queue.overdue_at(cx) <= cx.now {
             self.choose_needed(cx, peers, deliveries);
         }
@@ -189,11 +236,16 @@ impl Gossip {
 
     /// The fewest optional copies that an item has had, among those whose next copy is due.
     pub(in crate::proto) fn fewest_copies(&self, now: Time) -> Option<usize> {
-        let due = self.queue.optional.iter().filter(|optional| !optional.to.is_empty() && optional.next_copy <= now);
+        let due = self
+            .queue
+            .optional
+            .iter()
+            .filter(|optional| !optional.to.is_empty() && optional.next_copy <= now);
         due.map(|optional| optional.sent).min()
     }
 
-    /// Adds another copy of each item that has had this many to `deliveries`, the oldest first, for as long as there is `room`.
+    /// Adds another copy of each item that has had this many to `deliveries`, the oldest first, for
+    /// as long as there is `room`.
     pub(in crate::proto) fn choose_optional(
         &mut self,
         cx: &Context,
@@ -206,7 +258,8 @@ impl Gossip {
             if *room > 0
                 && optional.sent == copies
                 && optional.next_copy <= cx.now
-                && let Some((connection, route)) = self.inventory.take_receiver(peers, &optional.item.id, &mut optional.to)
+                && let Some((connection, route)) =
+                    self.inventory.take_receiver(peers, &optional.item.id, &mut optional.to)
             {
                 *room = room.saturating_sub(deliveries.add(optional.item, connection, route));
                 optional.sent += 1;
@@ -215,7 +268,8 @@ impl Gossip {
         }
     }
 
-    /// Hands the items that are sent or have expired over to the late announcements, and sets the timer for the others.
+    /// Hands the items that are sent or have expired over to the late announcements, and sets the
+    /// timer for the others.
     pub(in crate::proto) fn expire_queued(&mut self, cx: &mut Context, peers: &Peers) {
         let mut optional = std::mem::take(&mut self.queue.optional);
         optional.retain(|optional| {
@@ -228,7 +282,11 @@ impl Gossip {
 
         // An optional copy that is due waits for room, which the driver reports.
         let times = optional.iter().flat_map(|optional| [optional.next_copy, optional.expires]);
-        if let Some(next) = times.chain([self.queue.overdue_at(cx)]).filter(|time| cx.now < *time && *time < Time::MAX).min() {
+        if let Some(next) = times
+            .chain([self.queue.overdue_at(cx)])
+            .filter(|time| cx.now < *time && *time < Time::MAX)
+            .min()
+        {
             cx.timers.set(next, Timer::SendQueued);
         }
         self.queue.optional = optional;
@@ -237,7 +295,12 @@ impl Gossip {
 
 impl super::Inventory {
     /// Removes the next peer that still lacks an item from `to`, and counts it as a holder.
-    fn take_receiver(&mut self, peers: &Peers, id: &Hash256, to: &mut Receivers) -> Option<(ConnectionId, Route)> {
+    fn take_receiver(
+        &mut self,
+        peers: &Peers,
+        id: &Hash256,
+        to: &mut Receivers,
+    ) -> Option<(ConnectionId, Route)> {
         let mut holders = self.holders(id);
         while let Some((connection, route)) = to.pop() {
             if peers.get(&connection).is_some_and(Peer::is_ready)
@@ -251,7 +314,8 @@ impl super::Inventory {
 }
 
 impl Feed {
-    /// After this many newer items, a needed copy goes to its outbox even without room, before the node forgets the item.
+    /// After this many newer items, a needed copy goes to its outbox even without room, before the
+    /// node forgets the item.
     fn longest_wait(self) -> usize {
         match self {
             Self::Transactions => SEEN_IDS / 2,
@@ -260,7 +324,8 @@ impl Feed {
     }
 }
 
-/// When the copy after one that was `due` may leave. Several copies that fit into the uplink's queue leave together.
+/// When the copy after one that was `due` may leave. Several copies that fit into the uplink's
+/// queue leave together.
 fn next_copy(cx: &Context, item: Item, route: Route, due: Time) -> Time {
     let earliest = Time(cx.now.0.saturating_sub(UPLINK_QUEUE.as_micros() as u64));
     let upload = cx.config.upload_time(item.bytes);

@@ -1,10 +1,13 @@
 //! The outbox: messages that wait to be sent to one peer. Both drivers use it.
 //!
-//! Critical and high priority always go first. Normal and low priority share what is left by the rule in [`LowShare`], which applies
-//! twice: each [`Outbox`] divides its link, and the [`Pacer`] of the node's uplink divides that between the links that have messages of
-//! normal priority and those that have only low ones.
+//! Critical and high priority always go first. Normal and low priority share what is left by the
+//! rule in [`LowShare`], which applies twice: each [`Outbox`] divides its link, and the [`Pacer`]
+//! of the node's uplink divides that between the links that have messages of normal priority and
+//! those that have only low ones.
 
-use super::limits::{EAGER_BACKLOG, OUTBOX_AGE, OUTBOX_BYTES, OUTBOX_MESSAGES, SEND_BURST, SMALL_CHUNK};
+use super::limits::{
+    EAGER_BACKLOG, OUTBOX_AGE, OUTBOX_BYTES, OUTBOX_MESSAGES, SEND_BURST, SMALL_CHUNK,
+};
 use super::{Priority, Time};
 use crate::wire::Message;
 use serde::{Deserialize, Serialize};
@@ -23,16 +26,18 @@ const CLASSES: usize = Priority::ALL.len();
 const FIRST_DROPPABLE: usize = Priority::Normal as usize;
 /// Smallest chunk in bytes. Handshakes fit, so they are never split.
 const MIN_CHUNK: usize = 1_100;
-/// The largest size that a message counts with, in bytes: three quarters of the limit. So a larger message still fits, but only
-/// one at a time, and leaves room for urgent ones.
+/// The largest size that a message counts with, in bytes: three quarters of the limit. So a larger
+/// message still fits, but only one at a time, and leaves room for urgent ones.
 const HEAVIEST: usize = OUTBOX_BYTES / 4 * 3;
-/// Bytes of normal priority that are sent for each byte of low priority while both wait, which gives low priority an eighth.
+/// Bytes of normal priority that are sent for each byte of low priority while both wait, which
+/// gives low priority an eighth.
 const NORMAL_PER_LOW: u64 = 7;
 
 /// The share of a line that low priority is guaranteed, as a deficit counter.
 ///
-/// Bytes of normal priority earn credit, and low priority goes first while there is any. A chunk may overdraw the credit, so a small
-/// message waits for only one chunk of a download. Without credit, low priority gets the bandwidth that nothing else wants, for free.
+/// Bytes of normal priority earn credit, and low priority goes first while there is any. A chunk
+/// may overdraw the credit, so a small message waits for only one chunk of a download. Without
+/// credit, low priority gets the bandwidth that nothing else wants, for free.
 #[derive(Clone, Copy, Debug, Default)]
 struct LowShare {
     /// In bytes of normal priority.
@@ -54,7 +59,8 @@ impl LowShare {
     /// Counts bytes of low priority.
     fn charge(&mut self, bytes: usize) {
         if self.is_due() {
-            self.credit = self.credit.saturating_sub_unsigned((bytes as u64).saturating_mul(NORMAL_PER_LOW));
+            self.credit =
+                self.credit.saturating_sub_unsigned((bytes as u64).saturating_mul(NORMAL_PER_LOW));
         }
     }
 
@@ -68,8 +74,9 @@ impl LowShare {
 pub(crate) struct Turn {
     /// The priority of the message.
     priority: Priority,
-    /// The priority to pass to [`Pacer::ready`]. It is normal for a message of low priority that takes its share of a link, because
-    /// the messages behind it would otherwise have to wait for the floods on other links.
+    /// The priority to pass to [`Pacer::ready`]. It is normal for a message of low priority that
+    /// takes its share of a link, because the messages behind it would otherwise have to wait for
+    /// the floods on other links.
     pub(crate) paced_as: Priority,
 }
 
@@ -108,30 +115,34 @@ pub struct OutboxStats {
     pub dropped: u64,
 }
 
-/// What a connection's outbox is holding back, which a driver [reports](super::NodeBehavior::on_backlog) to its node. The default
-/// means that nothing waits.
+/// What a connection's outbox is holding back, which a driver
+/// [reports](super::NodeBehavior::on_backlog) to its node. The default means that nothing waits.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Backlog {
     /// Bytes of the waiting messages of [low priority](Priority::Low).
     pub bytes: usize,
-    /// Whether they wait for the link or the peer, rather than for the uplink that all connections share.
+    /// Whether they wait for the link or the peer, rather than for the uplink that all connections
+    /// share.
     pub is_link_full: bool,
-    /// Whether a request for headers, blocks, state, transactions or published messages waits, with any priority.
+    /// Whether a request for headers, blocks, state, transactions or published messages waits, with
+    /// any priority.
     pub has_request: bool,
 }
 
-/// A bounded queue of messages of type `M` (encoded bytes in `net`, shared messages in `sim`), ordered by priority.
+/// A bounded queue of messages of type `M` (encoded bytes in `net`, shared messages in `sim`),
+/// ordered by priority.
 ///
-/// The limits are [`OUTBOX_MESSAGES`] and [`OUTBOX_BYTES`]. A message above 12 MiB counts as 12 MiB. When a limit is exceeded, the
-/// oldest message of the lowest priority is dropped, which may be the new one. Messages that have waited for [`OUTBOX_AGE`] are
-/// dropped too. Messages of critical and high priority are never dropped. If there is no room for one, the result is
+/// The limits are [`OUTBOX_MESSAGES`] and [`OUTBOX_BYTES`]. A message above 12 MiB counts as 12
+/// MiB. When a limit is exceeded, the oldest message of the lowest priority is dropped, which may
+/// be the new one. Messages that have waited for [`OUTBOX_AGE`] are dropped too. Messages of
+/// critical and high priority are never dropped. If there is no room for one, the result is
 /// [`OutboxFull`].
 ///
 /// Large messages are sent in [chunks](Chunk). More urgent messages are sent between them.
 ///
-/// Critical and high priority always go first. While messages of both normal and low priority wait, low priority gets an eighth of the
-/// bytes, so those two may overtake each other.
+/// Critical and high priority always go first. While messages of both normal and low priority wait,
+/// low priority gets an eighth of the bytes, so those two may overtake each other.
 ///
 /// Pushing and popping take constant time.
 #[derive(Debug)]
@@ -169,15 +180,24 @@ impl<M: Clone> Outbox<M> {
         }
     }
 
-    /// Queues a message of `bytes`. Drops messages of low priority that are too old, or if there is no room.
+    /// Queues a message of `bytes`. Drops messages of low priority that are too old, or if there is
+    /// no room.
     ///
     /// # Errors
-    /// [`OutboxFull`] if neither this message nor any other may be dropped. The message was not queued.
-    pub fn push(&mut self, message: M, bytes: usize, priority: Priority, now: Time) -> Result<(), OutboxFull> {
+    /// [`OutboxFull`] if neither this message nor any other may be dropped. The message was not
+    /// queued.
+    pub fn push(
+        &mut self,
+        message: M,
+        bytes: usize,
+        priority: Priority,
+        now: Time,
+    ) -> Result<(), OutboxFull> {
         self.push_and_report(message, bytes, priority, now, &mut |_| {})
     }
 
-    /// Queues a message like [`Outbox::push`], and passes each dropped message to `on_dropped`, which may be the new one.
+    /// Queues a message like [`Outbox::push`], and passes each dropped message to `on_dropped`,
+    /// which may be the new one.
     pub(crate) fn push_and_report(
         &mut self,
         message: M,
@@ -195,8 +215,11 @@ impl<M: Clone> Outbox<M> {
 
         let class = priority as usize;
         while !self.has_room(bytes) {
-            match (0..CLASSES).rev().find(|class| self.queues[*class].len() > self.started(*class)) {
-                Some(lowest) if lowest >= class.max(FIRST_DROPPABLE) => self.drop_oldest(lowest, on_dropped),
+            match (0..CLASSES).rev().find(|class| self.queues[*class].len() > self.started(*class))
+            {
+                Some(lowest) if lowest >= class.max(FIRST_DROPPABLE) => {
+                    self.drop_oldest(lowest, on_dropped)
+                }
                 _ if class >= FIRST_DROPPABLE => {
                     self.count_dropped(message, on_dropped);
                     return Ok(());
@@ -215,7 +238,13 @@ impl<M: Clone> Outbox<M> {
     }
 
     /// Queues a message regardless of the limits, and drops nothing.
-    pub(crate) fn push_unbounded(&mut self, message: M, bytes: usize, priority: Priority, now: Time) {
+    pub(crate) fn push_unbounded(
+        &mut self,
+        message: M,
+        bytes: usize,
+        priority: Priority,
+        now: Time,
+    ) {
         self.queues[priority as usize].push_back((message, bytes, now));
         self.bytes += bytes;
         self.weight += weight(bytes);
@@ -232,17 +261,28 @@ impl<M: Clone> Outbox<M> {
     /// What waits, for a link that is full or for the uplink.
     pub(crate) fn backlog(&self, is_link_full: bool) -> Backlog {
         let bytes = self.low_bytes - self.sent[Priority::Low as usize];
-        Backlog { bytes, is_link_full: is_link_full && bytes > 0, has_request: self.up_to_request != [0; CLASSES] }
+        Backlog {
+            bytes,
+            is_link_full: is_link_full && bytes > 0,
+            has_request: self.up_to_request != [0; CLASSES],
+        }
     }
 
-    /// Returns what to send next: at most `limit` bytes of the oldest message of the [next priority](Outbox::next_priority). Removes
-    /// the message with its last chunk.
+    /// Returns what to send next: at most `limit` bytes of the oldest message of the [next
+    /// priority](Outbox::next_priority). Removes the message with its last chunk.
     pub fn pop(&mut self, limit: usize) -> Option<Chunk<M>> {
         self.pop_from(self.next_priority()?, limit)
     }
 
-    /// Returns at most `limit` bytes of the message whose turn it is, and charges them to `uplink`, which all links of the node share.
-    pub(crate) fn pop_turn(&mut self, turn: Turn, limit: usize, now: Time, uplink: Option<&mut Pacer>) -> Option<Chunk<M>> {
+    /// Returns at most `limit` bytes of the message whose turn it is, and charges them to `uplink`,
+    /// which all links of the node share.
+    pub(crate) fn pop_turn(
+        &mut self,
+        turn: Turn,
+        limit: usize,
+        now: Time,
+        uplink: Option<&mut Pacer>,
+    ) -> Option<Chunk<M>> {
         let size = self.queues[turn.priority as usize].front()?.1;
         let chunk = self.pop_from(turn.priority, limit)?;
         let Some(uplink) = uplink else { return Some(chunk) };
@@ -250,8 +290,9 @@ impl<M: Clone> Outbox<M> {
         uplink.spend(chunk.range.len(), now);
         match turn.paced_as {
             Priority::Normal => uplink.low_share.earn(chunk.range.len(), uplink.burst_bytes()),
-            // The whole message is charged at once, and then finishes at the pace of normal priority. If all links trickled out
-            // their frames through an eighth of the uplink, the receivers would time out.
+            // The whole message is charged at once, and then finishes at the pace of normal
+            // priority. If all links trickled out their frames through an eighth of the uplink, the
+            // receivers would time out.
             Priority::Low if uplink.low_share.is_due() => {
                 uplink.low_share.charge(size - chunk.range.start);
                 self.is_prepaid = !chunk.is_last;
@@ -266,7 +307,8 @@ impl<M: Clone> Outbox<M> {
         let (message, bytes, _) = self.queues[class].front()?;
         let start = self.sent[class];
         let end = start.saturating_add(limit.max(1)).min(*bytes);
-        let chunk = Chunk { message: message.clone(), priority, range: start..end, is_last: end == *bytes };
+        let chunk =
+            Chunk { message: message.clone(), priority, range: start..end, is_last: end == *bytes };
         if chunk.is_last {
             self.remove(class, 0);
             self.sent[class] = 0;
@@ -290,11 +332,15 @@ impl<M: Clone> Outbox<M> {
         self.next_turn(|_| false).map(|turn| turn.priority)
     }
 
-    /// Chooses what to send next. `is_held` says whether the oldest message of a priority has to wait for something else. Such a
-    /// message holds up the less urgent ones too, except those of low priority.
+    /// Chooses what to send next. `is_held` says whether the oldest message of a priority has to
+    /// wait for something else. Such a message holds up the less urgent ones too, except those of
+    /// low priority.
     pub(crate) fn next_turn(&self, is_held: impl Fn(Priority) -> bool) -> Option<Turn> {
-        let highest = Priority::ALL.into_iter().find(|priority| !self.queues[*priority as usize].is_empty())?;
-        let can_send_low = !self.queues[Priority::Low as usize].is_empty() && !is_held(Priority::Low);
+        let highest = Priority::ALL
+            .into_iter()
+            .find(|priority| !self.queues[*priority as usize].is_empty())?;
+        let can_send_low =
+            !self.queues[Priority::Low as usize].is_empty() && !is_held(Priority::Low);
 
         if highest == Priority::Low || is_held(highest) {
             let paced_as = if self.is_prepaid { Priority::Normal } else { Priority::Low };
@@ -312,7 +358,11 @@ impl<M: Clone> Outbox<M> {
 
     /// What waits, and for how long.
     pub fn stats(&self, now: Time) -> OutboxStats {
-        let oldest = Priority::ALL.into_iter().filter_map(|priority| self.oldest(priority)).map(|(_, since)| since).min();
+        let oldest = Priority::ALL
+            .into_iter()
+            .filter_map(|priority| self.oldest(priority))
+            .map(|(_, since)| since)
+            .min();
         let age = oldest.map_or(Duration::ZERO, |since| now.since(since));
         OutboxStats { messages: self.len(), bytes: self.bytes, age, dropped: self.dropped }
     }
@@ -332,7 +382,8 @@ impl<M: Clone> Outbox<M> {
         self.bytes
     }
 
-    /// Whether more waits than the connection can send soon. Then [shorter messages](shortened) are sent where possible.
+    /// Whether more waits than the connection can send soon. Then [shorter messages](shortened) are
+    /// sent where possible.
     pub fn is_backed_up(&self) -> bool {
         self.bytes >= EAGER_BACKLOG
     }
@@ -368,18 +419,23 @@ impl<M: Clone> Outbox<M> {
     }
 }
 
-/// A shorter message for a peer whose outbox [is backed up](Outbox::is_backed_up): the header of a new block instead of the
-/// block. The peer requests the body when it has room.
+/// A shorter message for a peer whose outbox [is backed up](Outbox::is_backed_up): the header of a
+/// new block instead of the block. The peer requests the body when it has room.
 pub fn shortened(message: &Message) -> Option<Message> {
     match message {
-        Message::NewBlock { block } => Some(Message::Headers { answer: false, headers: vec![block.header] }),
-        Message::CompactBlock { answer: false, header, .. } => Some(Message::Headers { answer: false, headers: vec![*header] }),
+        Message::NewBlock { block } => {
+            Some(Message::Headers { answer: false, headers: vec![block.header] })
+        }
+        Message::CompactBlock { answer: false, header, .. } => {
+            Some(Message::Headers { answer: false, headers: vec![*header] })
+        }
         _ => None,
     }
 }
 
-/// Whether a driver [reports](super::NodeBehavior::on_dropped) the message if an outbox drops it. Whoever waits for any other message
-/// asks again after a timeout, so blocks don't have to be kept for a report.
+/// Whether a driver [reports](super::NodeBehavior::on_dropped) the message if an outbox drops it.
+/// Whoever waits for any other message asks again after a timeout, so blocks don't have to be kept
+/// for a report.
 pub(crate) fn is_reported(message: &Message, priority: Priority) -> bool {
     priority == Priority::Low || is_request(message)
 }
@@ -394,8 +450,8 @@ fn weight(bytes: usize) -> usize {
     bytes.min(HEAVIEST)
 }
 
-/// The bandwidth that a node uses to send, to one peer or to all, with an optional limit. Over any second it stays below the limit
-/// if messages are sent in chunks of at most [`Pacer::max_chunk`].
+/// The bandwidth that a node uses to send, to one peer or to all, with an optional limit. Over any
+/// second it stays below the limit if messages are sent in chunks of at most [`Pacer::max_chunk`].
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Pacer {
     /// Bytes per second.
@@ -417,7 +473,8 @@ impl Pacer {
         self.limit.is_some()
     }
 
-    /// When the next message of this priority may be sent. Less urgent messages leave a share of the burst to more urgent ones.
+    /// When the next message of this priority may be sent. Less urgent messages leave a share of
+    /// the burst to more urgent ones.
     pub fn ready(&self, priority: Priority) -> Time {
         let eighths = match priority {
             Priority::Critical => 8,
@@ -429,8 +486,9 @@ impl Pacer {
         Time(self.next_free.0.saturating_sub((SEND_BURST * eighths / 8).as_micros() as u64))
     }
 
-    /// Bytes that the limit allows in [`SEND_BURST`]. Low priority may save that much credit, because a link that waits only
-    /// notices it when its timer ends, and on a fast uplink several chunks have left by then.
+    /// Bytes that the limit allows in [`SEND_BURST`]. Low priority may save that much credit,
+    /// because a link that waits only notices it when its timer ends, and on a fast uplink several
+    /// chunks have left by then.
     fn burst_bytes(&self) -> u64 {
         self.limit.unwrap_or(0).saturating_mul(SEND_BURST.as_micros() as u64) / 1_000_000
     }
@@ -438,7 +496,9 @@ impl Pacer {
     /// Bytes that may be sent at once, if `total` also limits them.
     pub fn max_chunk(&self, total: Option<&Self>) -> usize {
         let lowest = self.limit.into_iter().chain(total.and_then(|total| total.limit)).min();
-        lowest.map_or(SMALL_CHUNK, |limit| usize::try_from(limit / 32).unwrap_or(SMALL_CHUNK).clamp(MIN_CHUNK, SMALL_CHUNK))
+        lowest.map_or(SMALL_CHUNK, |limit| {
+            usize::try_from(limit / 32).unwrap_or(SMALL_CHUNK).clamp(MIN_CHUNK, SMALL_CHUNK)
+        })
     }
 
     /// Records that something was sent.
@@ -450,7 +510,8 @@ impl Pacer {
             }
 
             // A sixteenth is left for the burst and for one chunk.
-            let micros = (bytes as u64).saturating_mul(16 * 1_000_000) / limit.saturating_mul(15).max(1);
+            let micros =
+                (bytes as u64).saturating_mul(16 * 1_000_000) / limit.saturating_mul(15).max(1);
             self.next_free = self.next_free.max(now) + Duration::from_micros(micros);
         }
     }

@@ -12,12 +12,17 @@ fn drain<M: Clone>(outbox: &mut Outbox<M>) -> Vec<M> {
 #[test]
 fn highest_priority_is_sent_first() {
     let mut outbox = Outbox::new();
-    for (message, priority) in [(1, Low), (2, Normal), (3, Critical), (4, Low), (5, High), (6, Critical)] {
+    for (message, priority) in
+        [(1, Low), (2, Normal), (3, Critical), (4, Low), (5, High), (6, Critical)]
+    {
         outbox.push(message, 10, priority, START).unwrap();
     }
     assert_eq!((outbox.len(), outbox.bytes(), outbox.oldest(Low)), (6, 60, Some((&1, START))));
     assert_eq!(drain(&mut outbox), [3, 6, 5, 2, 1, 4]);
-    assert_eq!((outbox.len(), outbox.bytes(), outbox.stats(START).dropped, outbox.is_empty()), (0, 0, 0, true));
+    assert_eq!(
+        (outbox.len(), outbox.bytes(), outbox.stats(START).dropped, outbox.is_empty()),
+        (0, 0, 0, true)
+    );
 }
 
 #[test]
@@ -29,7 +34,10 @@ fn overflow_drops_the_oldest_of_the_lowest_priority() {
     }
     outbox.push(5_000, 1, Low, START).unwrap();
     outbox.push(5_001, 1, Critical, START).unwrap();
-    assert_eq!((outbox.len(), outbox.stats(START).dropped, outbox.oldest(Low)), (OUTBOX_MESSAGES, 2, Some((&3, START))));
+    assert_eq!(
+        (outbox.len(), outbox.stats(START).dropped, outbox.oldest(Low)),
+        (OUTBOX_MESSAGES, 2, Some((&3, START)))
+    );
     assert_eq!(outbox.oldest(Normal), Some((&0, START)));
 }
 
@@ -65,7 +73,8 @@ fn oversized_message_leaves_room_for_urgent_ones() {
 fn urgent_message_is_sent_between_the_parts_of_a_long_one() {
     let mut outbox = Outbox::new();
     outbox.push("block", 250, Normal, START).unwrap();
-    let chunk = |message, priority, range, is_last| Some(Chunk { message, priority, range, is_last });
+    let chunk =
+        |message, priority, range, is_last| Some(Chunk { message, priority, range, is_last });
     assert_eq!(outbox.pop(100), chunk("block", Normal, 0..100, false));
     outbox.push("ping", 21, Critical, START).unwrap();
     assert_eq!(outbox.pop(100), chunk("ping", Critical, 0..21, true));
@@ -89,7 +98,9 @@ fn message_that_was_sent_in_part_is_never_dropped() {
 #[test]
 fn old_messages_are_dropped_unless_they_are_urgent_or_sent_in_part() {
     let mut outbox = Outbox::new();
-    for (message, priority) in [("started", Normal), ("old answer", Normal), ("old transaction", Low), ("block", High)] {
+    for (message, priority) in
+        [("started", Normal), ("old answer", Normal), ("old transaction", Low), ("block", High)]
+    {
         outbox.push(message, 10, priority, START).unwrap();
     }
     assert!(!outbox.pop(5).unwrap().is_last, "the urgent one is sent first");
@@ -142,7 +153,10 @@ fn low_priority_gets_an_eighth_whatever_the_sizes() {
         }
 
         let share = sent[Low as usize] as f64 / sent.iter().sum::<usize>() as f64;
-        assert!((0.12..0.13).contains(&share), "{share} with sizes of {normal_size} and {low_size}");
+        assert!(
+            (0.12..0.13).contains(&share),
+            "{share} with sizes of {normal_size} and {low_size}"
+        );
     }
 }
 
@@ -160,10 +174,12 @@ fn urgent_messages_go_before_the_share_of_low_priority() {
 
 const URGENT_BYTES: usize = 21;
 
-/// Sends as much as the pacer allows for ten seconds. Returns when each chunk was sent, and its size.
+/// Sends as much as the pacer allows for ten seconds. Returns when each chunk was sent, and its
+/// size.
 fn send_all(outbox: &mut Outbox<()>, limit: u64, urgent: &[u64]) -> Vec<(Time, usize, Priority)> {
     let mut pacer = Pacer::new(Some(limit));
-    let (mut now, mut sent, mut urgent) = (Time::from_millis(1_000), Vec::new(), urgent.iter().peekable());
+    let (mut now, mut sent, mut urgent) =
+        (Time::from_millis(1_000), Vec::new(), urgent.iter().peekable());
     while now < Time::from_millis(11_000) {
         while urgent.next_if(|at| Time::from_millis(**at) <= now).is_some() {
             outbox.push((), URGENT_BYTES, Critical, START).unwrap();
@@ -256,5 +272,8 @@ fn backlog_counts_the_unsent_bytes_of_low_priority() {
     outbox.push((), 1_000, Low, START).unwrap();
     outbox.pop(300);
     outbox.push((), 5_000, High, START).unwrap();
-    assert_eq!(outbox.backlog(true), Backlog { bytes: 700, is_link_full: true, has_request: false });
+    assert_eq!(
+        outbox.backlog(true),
+        Backlog { bytes: 700, is_link_full: true, has_request: false }
+    );
 }

@@ -4,7 +4,10 @@ use super::earlier::report_downloaded;
 use super::review::{Spending, Spent};
 use super::{Payments, is_own, new_payment};
 use crate::chain::limits::LOAD_BATCH;
-use crate::chain::{Block, BlockId, Ledger, Mempool, PaymentStatus, Reorg, Transaction, Transfer, TxId, transaction_root};
+use crate::chain::{
+    Block, BlockId, Ledger, Mempool, PaymentStatus, Reorg, Transaction, Transfer, TxId,
+    transaction_root,
+};
 use crate::proto::Output;
 use crate::proto::context::Context;
 use crate::shared_sort::SharedSort;
@@ -12,7 +15,8 @@ use crate::small_set::SmallSet;
 use std::sync::Arc;
 
 impl Payments {
-    /// The main chain has a new tip. `is_recent`: the node is not far behind, so its user wants to hear of single payments.
+    /// The main chain has a new tip. `is_recent`: the node is not far behind, so its user wants to
+    /// hear of single payments.
     ///
     /// Returns the transactions that came back to the mempool, which have to be announced.
     pub(crate) fn on_new_tip(
@@ -30,21 +34,31 @@ impl Payments {
             if from == account || to == account {
                 self.follow_new(cx, transaction, PaymentStatus::Pending);
             }
-            if let Some((_, loser)) = mempool.with_nonce(&from, nonce).filter(|(_, waiting)| *waiting != transaction) {
+            if let Some((_, loser)) =
+                mempool.with_nonce(&from, nonce).filter(|(_, waiting)| *waiting != transaction)
+            {
                 self.follow_new(cx, loser, PaymentStatus::Pending);
             }
         }
         if let Some(reorg) = reorg
-            && (!reorg.missing.is_empty() || (connected.len() as u64) < ledger.tip().height - reorg.fork_height)
+            && (!reorg.missing.is_empty()
+                || (connected.len() as u64) < ledger.tip().height - reorg.fork_height)
         {
-            // The dropped blocks come first, because the new ones decide what becomes of their payments.
+            // The dropped blocks come first, because the new ones decide what becomes of their
+            // payments.
             self.add_unread(ledger, &mut reorg.missing.iter().copied());
             self.read_main_chain(cx, ledger, reorg.fork_height + 1);
             if self.loading.is_some() {
                 self.reorgs.begin(reorg.old_tip);
             }
         }
-        let returned = self.update(cx, ledger, mempool, connected, reorg.map_or(&[], |reorg| &reorg.disconnected));
+        let returned = self.update(
+            cx,
+            ledger,
+            mempool,
+            connected,
+            reorg.map_or(&[], |reorg| &reorg.disconnected),
+        );
 
         if cx.config.reports_transfers {
             if let Some(reorg) = reorg {
@@ -69,27 +83,38 @@ impl Payments {
         has_failed: bool,
     ) -> Vec<TxId> {
         // A block that waits for a full disk is only in memory.
-        let blocks: Vec<_> = blocks.into_iter().map(|(id, block)| (id, block.or_else(|| ledger.body(&id)))).collect();
+        let blocks: Vec<_> = blocks
+            .into_iter()
+            .map(|(id, block)| (id, block.or_else(|| ledger.body(&id))))
+            .collect();
         self.lost_rewards.on_loaded(cx, &blocks);
 
         if has_failed {
-            self.unreadable.extend(blocks.iter().filter(|(_, block)| block.is_none()).map(|(id, _)| *id));
+            self.unreadable
+                .extend(blocks.iter().filter(|(_, block)| block.is_none()).map(|(id, _)| *id));
         }
         self.loading = None;
         self.load_unread(cx);
         self.finish_reorgs_if_read();
 
-        let is_main = |block: &Arc<Block>| ledger.at_height(block.header.height) == Some(block.id());
-        let (mut main, dropped): (Vec<_>, Vec<_>) = blocks.into_iter().filter_map(|(_, block)| block).partition(is_main);
+        let is_main =
+            |block: &Arc<Block>| ledger.at_height(block.header.height) == Some(block.id());
+        let (mut main, dropped): (Vec<_>, Vec<_>) =
+            blocks.into_iter().filter_map(|(_, block)| block).partition(is_main);
         if transactions(&dropped).next().is_none() {
             return self.on_old_blocks(cx, ledger, mempool, &main);
         }
         // The blocks of the new branch were just validated, so most are in memory.
-        main.extend((1..=ledger.tip().height).rev().map_while(|height| ledger.body(&ledger.at_height(height)?)));
+        main.extend(
+            (1..=ledger.tip().height)
+                .rev()
+                .map_while(|height| ledger.body(&ledger.at_height(height)?)),
+        );
         self.update(cx, ledger, mempool, &main, &dropped)
     }
 
-    /// Blocks below the tip were downloaded or read from the store. Returns the transactions that came back to the mempool.
+    /// Blocks below the tip were downloaded or read from the store. Returns the transactions that
+    /// came back to the mempool.
     pub(crate) fn on_old_blocks(
         &mut self,
         cx: &mut Context,
@@ -112,7 +137,9 @@ impl Payments {
     pub(super) fn resume_reorgs(&mut self, cx: &mut Context, ledger: &Ledger) {
         for mut id in self.reorgs.old_tips().to_vec() {
             let mut dropped = Vec::new();
-            while let Some(header) = ledger.header(&id).filter(|header| ledger.at_height(header.height) != Some(id)) {
+            while let Some(header) =
+                ledger.header(&id).filter(|header| ledger.at_height(header.height) != Some(id))
+            {
                 dropped.push(id);
                 id = header.parent;
             }
@@ -141,7 +168,9 @@ impl Payments {
     /// Queues the blocks that have transactions.
     fn add_unread(&mut self, ledger: &Ledger, ids: &mut dyn Iterator<Item = BlockId>) {
         let no_transactions = transaction_root(&[]);
-        self.unread.extend(ids.filter(|id| ledger.header(id).is_some_and(|header| header.tx_root != no_transactions)));
+        self.unread.extend(ids.filter(|id| {
+            ledger.header(id).is_some_and(|header| header.tx_root != no_transactions)
+        }));
     }
 
     /// Reads a few blocks at a time, because a deep reorg drops more than fit into memory.
@@ -166,25 +195,41 @@ impl Payments {
         if !returned.is_empty() {
             self.follow_dropped(cx, mempool, connected, dropped);
         }
-        let mut back: Vec<_> = returned.iter().map(Transaction::id).filter(|id| mempool.contains(id)).collect();
+        let mut back: Vec<_> =
+            returned.iter().map(Transaction::id).filter(|id| mempool.contains(id)).collect();
         let spent = self.spent_in(connected);
         back.extend(self.review(cx, ledger, mempool, &spent, !returned.is_empty()));
         back
     }
 
-    /// Follows the payments of dropped blocks. If there are too many, those that the mempool does not hold come first.
-    fn follow_dropped(&mut self, cx: &Context, mempool: &Mempool, connected: &[Arc<Block>], dropped: &[Arc<Block>]) {
-        let adopted: SmallSet<_> = transactions(connected).map(|transaction| &transaction.signature.0).collect();
+    /// Follows the payments of dropped blocks. If there are too many, those that the mempool does
+    /// not hold come first.
+    fn follow_dropped(
+        &mut self,
+        cx: &Context,
+        mempool: &Mempool,
+        connected: &[Arc<Block>],
+        dropped: &[Arc<Block>],
+    ) {
+        let adopted: SmallSet<_> =
+            transactions(connected).map(|transaction| &transaction.signature.0).collect();
         let mut payments = Vec::new();
         for block in dropped {
-            let status = PaymentStatus::Confirmed { block: block.id(), height: block.header.height };
+            let status =
+                PaymentStatus::Confirmed { block: block.id(), height: block.header.height };
             payments.extend(block.transactions.iter().map(|transaction| (transaction, status)));
         }
         payments.shared_sort_by_key(|(transaction, _)| {
             let is_foreign = !is_own(cx, &new_payment(cx, transaction, PaymentStatus::Pending));
-            (is_foreign, adopted.contains(&&transaction.signature.0), mempool.contains(&transaction.id()))
+            (
+                is_foreign,
+                adopted.contains(&&transaction.signature.0),
+                mempool.contains(&transaction.id()),
+            )
         });
-        payments.into_iter().for_each(|(transaction, status)| self.follow_new(cx, transaction, status));
+        payments
+            .into_iter()
+            .for_each(|(transaction, status)| self.follow_new(cx, transaction, status));
     }
 
     /// The transactions in these blocks that use the nonces of followed payments.
@@ -195,7 +240,10 @@ impl Payments {
             for transaction in &block.transactions {
                 let transfer = &transaction.transfer;
                 if self.with_nonce(transfer).next().is_some() {
-                    spent.insert((transfer.from, transfer.nonce), Spending { transaction, block: id, height });
+                    spent.insert(
+                        (transfer.from, transfer.nonce),
+                        Spending { transaction, block: id, height },
+                    );
                 }
             }
         }

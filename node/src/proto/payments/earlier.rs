@@ -1,6 +1,8 @@
-//! Finds the payments of the node's account in old blocks, so that its dashboard still lists them after a restart.
+//! Finds the payments of the node's account in old blocks, so that its dashboard still lists them
+//! after a restart.
 //!
-//! The store has no index by account. The node reads the latest blocks that contain payments, a few at a time and while it already runs.
+//! The store has no index by account. The node reads the latest blocks that contain payments, a few
+//! at a time and while it already runs.
 
 use crate::chain::limits::LOAD_BATCH;
 use crate::chain::{Block, BlockId, Ledger, PaymentStatus, transaction_root};
@@ -21,7 +23,8 @@ pub(crate) struct EarlierPayments {
     room: Room,
 }
 
-/// How many more payments may be reported. Automatic ones are counted apart, or a few minutes of them would hide all others.
+/// How many more payments may be reported. Automatic ones are counted apart, or a few minutes of
+/// them would hide all others.
 #[derive(Default)]
 struct Room {
     small: usize,
@@ -32,14 +35,20 @@ impl EarlierPayments {
     pub(super) fn start(&mut self, cx: &mut Context, ledger: &Ledger) {
         let no_transactions = transaction_root(&[]);
         let concerning = ledger.blocks_concerning(cx.id.account(), u64::MAX).map(|(_, id)| id);
-        let with_payments = concerning.filter(|id| ledger.header(id).is_some_and(|header| header.tx_root != no_transactions));
+        let with_payments = concerning
+            .filter(|id| ledger.header(id).is_some_and(|header| header.tx_root != no_transactions));
 
         self.unread.extend(with_payments.take(SEARCHED_BLOCKS));
         self.room = Room { small: EARLIER_PAYMENTS, others: EARLIER_PAYMENTS };
         self.load_next(cx);
     }
 
-    pub(crate) fn on_loaded(&mut self, cx: &mut Context, ledger: &Ledger, blocks: &[(BlockId, Option<Arc<Block>>)]) {
+    pub(crate) fn on_loaded(
+        &mut self,
+        cx: &mut Context,
+        ledger: &Ledger,
+        blocks: &[(BlockId, Option<Arc<Block>>)],
+    ) {
         for (id, block) in blocks {
             let Some(block) = block else { continue };
             self.searched += block.transactions.len();
@@ -53,7 +62,11 @@ impl EarlierPayments {
     }
 
     fn load_next(&mut self, cx: &mut Context) {
-        if self.unread.is_empty() || self.room.others == 0 || self.searched >= SEARCHED_PAYMENTS || cx.stopping {
+        if self.unread.is_empty()
+            || self.room.others == 0
+            || self.searched >= SEARCHED_PAYMENTS
+            || cx.stopping
+        {
             *self = Self::default();
             return;
         }
@@ -64,7 +77,8 @@ impl EarlierPayments {
     }
 }
 
-/// Reports what was paid while the node was away for long. It doesn't follow single payments in such blocks.
+/// Reports what was paid while the node was away for long. It doesn't follow single payments in
+/// such blocks.
 pub(super) fn report_downloaded(cx: &mut Context, blocks: &[Arc<Block>]) {
     let mut room = Room { small: 0, others: EARLIER_PAYMENTS };
     for block in blocks.iter().rev() {
@@ -76,7 +90,8 @@ fn report_own(cx: &mut Context, block: &Block, room: &mut Room) {
     let account = cx.id.account();
     for transaction in block.transactions.iter().rev() {
         let transfer = transaction.transfer;
-        let left = if transfer.amount <= SMALL_PAYMENT { &mut room.small } else { &mut room.others };
+        let left =
+            if transfer.amount <= SMALL_PAYMENT { &mut room.small } else { &mut room.others };
         if *left == 0 || (transfer.from != account && transfer.to != account) {
             continue;
         }

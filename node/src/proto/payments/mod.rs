@@ -1,6 +1,8 @@
-//! Follows payments from the mempool into the chain and through reorgs, and reports what becomes of them.
+//! Follows payments from the mempool into the chain and through reorgs, and reports what becomes of
+//! them.
 //!
-//! The mempool holds only what is valid at the tip, and forgets the rest. This component remembers what must not be forgotten:
+//! The mempool holds only what is valid at the tip, and forgets the rest. This component remembers
+//! what must not be forgotten:
 //!
 //! | Payments | Followed until | Stored |
 //! |---|---|---|
@@ -8,12 +10,13 @@
 //! | Those that a reorg took out of the chain | they are in a block again | yes |
 //! | Those from or to the node's account; with [`Config::reports_transfers`](super::Config) all | they leave the mempool | no |
 //!
-//! The first two return to the mempool whenever they are valid, and are announced again at growing intervals. Any payment that loses
-//! against a rival leaves a record, so that users can name a payment by any of its versions, and a later block can correct it.
+//! The first two return to the mempool whenever they are valid, and are announced again at growing
+//! intervals. Any payment that loses against a rival leaves a record, so that users can name a
+//! payment by any of its versions, and a later block can correct it.
 //!
-//! `chain` follows the changes of the main chain, `reorgs` remembers those that are unfinished, and `review`
-//! derives the status of each payment. For a dashboard, `earlier` finds the node's payments in old blocks, and `rewards` adds up what a
-//! reorg has cost it.
+//! `chain` follows the changes of the main chain, `reorgs` remembers those that are unfinished, and
+//! `review` derives the status of each payment. For a dashboard, `earlier` finds the node's
+//! payments in old blocks, and `rewards` adds up what a reorg has cost it.
 
 mod chain;
 mod earlier;
@@ -23,14 +26,14 @@ mod rewards;
 
 use super::context::Context;
 use super::limits::{
-    EARLIER_PAYMENTS, FOLLOWED_PAYMENTS, FOLLOWED_RIVALS, KEPT_PAYMENTS, REANNOUNCED, REANNOUNCEMENT, RETURNED_PAYMENTS,
-    REVERSAL_WARNING,
+    EARLIER_PAYMENTS, FOLLOWED_PAYMENTS, FOLLOWED_RIVALS, KEPT_PAYMENTS, REANNOUNCED,
+    REANNOUNCEMENT, RETURNED_PAYMENTS, REVERSAL_WARNING,
 };
 use super::timers::Timer;
 use super::{Event, Failure, SubmitError, Time};
 use crate::chain::{
-    AccountId, BlockId, Ledger, Mempool, Payment, PaymentChanges, PaymentStatus, PoolError, StoredPayments, Transaction,
-    Transfer, TxId,
+    AccountId, BlockId, Ledger, Mempool, Payment, PaymentChanges, PaymentStatus, PoolError,
+    StoredPayments, Transaction, Transfer, TxId,
 };
 use crate::shared_sort::SharedSort;
 use earlier::EarlierPayments;
@@ -50,7 +53,8 @@ pub(super) enum Origin {
     Traffic,
 }
 
-/// Payer, nonce and id. Rivals are neighbors in this order, and the payments of an account follow their nonces.
+/// Payer, nonce and id. Rivals are neighbors in this order, and the payments of an account follow
+/// their nonces.
 type Key = (AccountId, u64, TxId);
 
 fn key(id: TxId, transaction: &Transaction) -> Key {
@@ -95,7 +99,8 @@ pub(super) struct Payments {
     unread: VecDeque<BlockId>,
     /// The request with which some of them are read from the store.
     pub(super) loading: Option<u64>,
-    /// The unread blocks that the store has failed to read. While there are any, the reorgs stay unfinished, and nothing is pruned.
+    /// The unread blocks that the store has failed to read. While there are any, the reorgs stay
+    /// unfinished, and nothing is pruned.
     unreadable: Vec<BlockId>,
     pub(super) reorgs: UnfinishedReorgs,
     pub(super) earlier: EarlierPayments,
@@ -115,7 +120,10 @@ impl Payments {
     pub(super) fn start(&mut self, cx: &mut Context, ledger: &Ledger, mempool: &mut Mempool) {
         for ((.., id), Entry { payment, .. }) in &self.entries {
             let age = cx.now.since(Time::from_millis(payment.since));
-            if payment.status.is_open() || matches!(payment.status, PaymentStatus::Reversed { .. }) && age < REVERSAL_WARNING {
+            if payment.status.is_open()
+                || matches!(payment.status, PaymentStatus::Reversed { .. })
+                    && age < REVERSAL_WARNING
+            {
                 report(cx, *id, payment);
             }
         }
@@ -139,13 +147,22 @@ impl Payments {
         }
     }
 
-    /// Reports the latest kept payments that are no longer open. Blocks show neither those that failed, nor whose wallet paid.
+    /// Reports the latest kept payments that are no longer open. Blocks show neither those that
+    /// failed, nor whose wallet paid.
     fn report_settled(&self, cx: &mut Context) {
-        let mut settled: Vec<_> = self.iter().filter(|(_, payment)| payment.is_kept && !payment.status.is_open()).collect();
+        let mut settled: Vec<_> = self
+            .iter()
+            .filter(|(_, payment)| payment.is_kept && !payment.status.is_open())
+            .collect();
         settled.shared_sort_by_key(|(_, payment)| payment.since);
 
         for &(id, payment) in settled.iter().rev().take(EARLIER_PAYMENTS) {
-            cx.event(Event::EarlierPayment { id, transfer: payment.transaction.transfer, status: payment.status, is_kept: true });
+            cx.event(Event::EarlierPayment {
+                id,
+                transfer: payment.transaction.transfer,
+                status: payment.status,
+                is_kept: true,
+            });
         }
     }
 
@@ -154,7 +171,8 @@ impl Payments {
         let is_new = |(id, transaction): &(TxId, &Transaction)| {
             self.entries.get(&key(*id, transaction)).is_none_or(|entry| !is_stored(&entry.payment))
         };
-        let others: Vec<_> = mempool.entries().filter(is_new).map(|(_, transaction)| *transaction).collect();
+        let others: Vec<_> =
+            mempool.entries().filter(is_new).map(|(_, transaction)| *transaction).collect();
         if !others.is_empty() {
             self.changes.mempool = Some(others);
         }
@@ -174,7 +192,8 @@ impl Payments {
         std::mem::take(&mut self.changes)
     }
 
-    /// The open kept payments of an account with these nonces, whether they are in the mempool or not.
+    /// The open kept payments of an account with these nonces, whether they are in the mempool or
+    /// not.
     fn open(&self, from: AccountId, nonces: RangeInclusive<u64>) -> impl Iterator<Item = &Payment> {
         let payments = self.entries.range(keys(from, nonces)).map(|(_, entry)| &entry.payment);
         payments.filter(|payment| payment.is_kept && payment.status.is_open())
@@ -182,19 +201,28 @@ impl Payments {
 
     /// The payments with the payer and the nonce of a transfer.
     fn with_nonce(&self, transfer: &Transfer) -> impl Iterator<Item = (TxId, &Payment)> {
-        self.entries.range(keys(transfer.from, transfer.nonce..=transfer.nonce)).map(|((.., id), entry)| (*id, &entry.payment))
+        self.entries
+            .range(keys(transfer.from, transfer.nonce..=transfer.nonce))
+            .map(|((.., id), entry)| (*id, &entry.payment))
     }
 
-    /// The lowest fee that replaces a transfer and all its known rivals, of which peers can hold any.
+    /// The lowest fee that replaces a transfer and all its known rivals, of which peers can hold
+    /// any.
     pub(super) fn replacement_fee(&self, mempool: &Mempool, transfer: &Transfer) -> u64 {
         let followed = self.with_nonce(transfer).map(|(_, payment)| &payment.transaction);
-        let rivals = followed.chain(mempool.with_nonce(&transfer.from, transfer.nonce).map(|(_, rival)| rival));
-        Mempool::replacement_fee(rivals.map(|rival| rival.transfer.fee).fold(transfer.fee, u64::max))
+        let rivals = followed
+            .chain(mempool.with_nonce(&transfer.from, transfer.nonce).map(|(_, rival)| rival));
+        Mempool::replacement_fee(
+            rivals.map(|rival| rival.transfer.fee).fold(transfer.fee, u64::max),
+        )
     }
 
     /// The first nonce of an account that neither the mempool nor a kept payment uses.
     pub(super) fn next_nonce(&self, mempool: &Mempool, from: &AccountId) -> u64 {
-        let is_taken = |nonce: u64| mempool.with_nonce(from, nonce).is_some() || self.open(*from, nonce..=nonce).next().is_some();
+        let is_taken = |nonce: u64| {
+            mempool.with_nonce(from, nonce).is_some()
+                || self.open(*from, nonce..=nonce).next().is_some()
+        };
         (mempool.next_nonce(from)..u64::MAX).find(|nonce| !is_taken(*nonce)).unwrap_or(u64::MAX)
     }
 
@@ -210,19 +238,26 @@ impl Payments {
         if origin != Origin::Peer {
             self.check(cx, id, &transaction, origin)?;
         }
-        let replaced = mempool.with_nonce(&transaction.transfer.from, transaction.transfer.nonce).map(|(_, old)| *old);
-        if origin == Origin::Peer && transaction.transfer.nonce == mempool.next_nonce(&transaction.transfer.from) {
-            // Those beyond the gap that it fills mustn't claim its coins, or none of them would ever be mined.
+        let replaced = mempool
+            .with_nonce(&transaction.transfer.from, transaction.transfer.nonce)
+            .map(|(_, old)| *old);
+        if origin == Origin::Peer
+            && transaction.transfer.nonce == mempool.next_nonce(&transaction.transfer.from)
+        {
+            // Those beyond the gap that it fills mustn't claim its coins, or none of them would
+            // ever be mined.
             mempool.restore(id, transaction, cx.now.as_millis())?;
         } else {
             mempool.insert_known(id, transaction, cx.now.as_millis())?;
         }
-        let has_room = origin == Origin::User || self.with_nonce(&transaction.transfer).count() < FOLLOWED_RIVALS;
+        let has_room = origin == Origin::User
+            || self.with_nonce(&transaction.transfer).count() < FOLLOWED_RIVALS;
         if has_room && let Some(replaced) = &replaced {
             self.follow_new(cx, replaced, PaymentStatus::Pending);
         }
         let is_kept = origin == Origin::User;
-        let mut payment = Payment { is_kept, ..new_payment(cx, &transaction, PaymentStatus::Pending) };
+        let mut payment =
+            Payment { is_kept, ..new_payment(cx, &transaction, PaymentStatus::Pending) };
         if let Some(Entry { payment: known, .. }) = self.entries.get(&key(id, &transaction)) {
             (payment.is_kept, payment.dropped_at) = (is_kept || known.is_kept, known.dropped_at);
             payment.status = review::waiting(&payment);
@@ -237,36 +272,66 @@ impl Payments {
     }
 
     /// Checks what the mempool cannot know about a transaction that is submitted to this node.
-    fn check(&self, cx: &Context, id: TxId, transaction: &Transaction, origin: Origin) -> Result<(), SubmitError> {
+    fn check(
+        &self,
+        cx: &Context,
+        id: TxId,
+        transaction: &Transaction,
+        origin: Origin,
+    ) -> Result<(), SubmitError> {
         let (from, nonce, _) = key(id, transaction);
         if origin == Origin::User && cx.failures.contains_key(Failure::STORE) {
             return Err(SubmitError::StoreFails);
         }
         // A replacement is the way to get rid of a payment that is stuck, so it always finds room.
-        if let Some(old) = self.open(from, nonce..=nonce).find(|old| old.transaction != *transaction) {
+        if let Some(old) =
+            self.open(from, nonce..=nonce).find(|old| old.transaction != *transaction)
+        {
             let fee = Mempool::replacement_fee(old.transaction.transfer.fee);
-            return if transaction.transfer.fee < fee { Err(PoolError::FeeTooLowToReplace(fee).into()) } else { Ok(()) };
+            return if transaction.transfer.fee < fee {
+                Err(PoolError::FeeTooLowToReplace(fee).into())
+            } else {
+                Ok(())
+            };
         }
         if origin == Origin::User && self.kept >= KEPT_PAYMENTS {
             return Err(SubmitError::TooManyKept);
         }
         // It could only be mined after the payment before it.
-        let before = nonce.checked_sub(1).and_then(|before| self.open(from, before..=before).next());
-        if before.is_some_and(|before| before.status.lacks_funds()) { Err(PoolError::Unaffordable.into()) } else { Ok(()) }
+        let before =
+            nonce.checked_sub(1).and_then(|before| self.open(from, before..=before).next());
+        if before.is_some_and(|before| before.status.lacks_funds()) {
+            Err(PoolError::Unaffordable.into())
+        } else {
+            Ok(())
+        }
     }
 
-    /// Updates all payments without a change of the chain. Returns those that came back to the mempool.
-    pub(super) fn refresh(&mut self, cx: &mut Context, ledger: &Ledger, mempool: &mut Mempool) -> Vec<TxId> {
+    /// Updates all payments without a change of the chain. Returns those that came back to the
+    /// mempool.
+    pub(super) fn refresh(
+        &mut self,
+        cx: &mut Context,
+        ledger: &Ledger,
+        mempool: &mut Mempool,
+    ) -> Vec<TxId> {
         self.review(cx, ledger, mempool, &BTreeMap::new(), false)
     }
 
-    /// Handles [`Timer::Reannounce`]: returns the payments to announce. The next [`Payments::refresh`] sets the timer again.
+    /// Handles [`Timer::Reannounce`]: returns the payments to announce. The next
+    /// [`Payments::refresh`] sets the timer again.
     pub(super) fn take_due(&mut self, now: Time, mempool: &Mempool) -> Vec<TxId> {
         self.has_timer = false;
         let mut due = Vec::new();
-        for ((.., id), entry) in self.entries.iter_mut().filter(|(_, entry)| is_stored(&entry.payment)) {
-            if due.len() < REANNOUNCED && now.since(entry.announced) >= entry.interval && mempool.contains(id) {
-                (entry.announced, entry.interval) = (now, (entry.interval * 2).min(REANNOUNCEMENT.1));
+        for ((.., id), entry) in
+            self.entries.iter_mut().filter(|(_, entry)| is_stored(&entry.payment))
+        {
+            if due.len() < REANNOUNCED
+                && now.since(entry.announced) >= entry.interval
+                && mempool.contains(id)
+            {
+                (entry.announced, entry.interval) =
+                    (now, (entry.interval * 2).min(REANNOUNCEMENT.1));
                 due.push(*id);
             }
         }
@@ -293,7 +358,8 @@ impl Payments {
     fn follow(&mut self, id: TxId, payment: Payment, now: Time) {
         let entry = Entry { payment, announced: now, interval: REANNOUNCEMENT.0 };
         let old = self.entries.insert(key(id, &payment.transaction), entry);
-        self.kept = self.kept + usize::from(payment.is_kept) - usize::from(old.is_some_and(|old| old.payment.is_kept));
+        self.kept = self.kept + usize::from(payment.is_kept)
+            - usize::from(old.is_some_and(|old| old.payment.is_kept));
     }
 
     fn forget(&mut self, key: &Key) {
@@ -314,14 +380,23 @@ impl Payments {
     }
 
     fn set_timer(&mut self, cx: &mut Context, payment: &Payment) {
-        if is_stored(payment) && payment.status.is_waiting() && !std::mem::replace(&mut self.has_timer, true) {
+        if is_stored(payment)
+            && payment.status.is_waiting()
+            && !std::mem::replace(&mut self.has_timer, true)
+        {
             cx.set_timer(REANNOUNCEMENT.0, Timer::Reannounce);
         }
     }
 }
 
 fn new_payment(cx: &Context, transaction: &Transaction, status: PaymentStatus) -> Payment {
-    Payment { transaction: *transaction, status, since: cx.now.as_millis(), is_kept: false, dropped_at: None }
+    Payment {
+        transaction: *transaction,
+        status,
+        since: cx.now.as_millis(),
+        is_kept: false,
+        dropped_at: None,
+    }
 }
 
 fn report(cx: &mut Context, id: TxId, payment: &Payment) {

@@ -1,7 +1,8 @@
 //! The reorgs whose dropped blocks are still being read for their payments.
 //!
-//! They're stored in the same commit as the new tip, so that a node that stops meanwhile reads the blocks after its next start. The
-//! record is among the data of custom protocols, which every [`Store`](crate::store::Store) keeps and earlier releases leave alone.
+//! They're stored in the same commit as the new tip, so that a node that stops meanwhile reads the
+//! blocks after its next start. The record is among the data of custom protocols, which every
+//! [`Store`](crate::store::Store) keeps and earlier releases leave alone.
 
 use crate::chain::{BlockId, ProtocolData};
 use crate::store::ProtocolChanges;

@@ -1,10 +1,13 @@
-//! Derives the status of each payment from the main chain and the mempool, and returns valid payments to the mempool.
+//! Derives the status of each payment from the main chain and the mempool, and returns valid
+//! payments to the mempool.
 //!
-//! A *rival* of a payment has its payer and its nonce. It is a *version* of the payment if it also has its receiver and its amount, or
-//! if the user has replaced the payment with it through this node. A payment has *lost its block* from the reorg that drops that
-//! block until it is in another one.
+//! A *rival* of a payment has its payer and its nonce. It is a *version* of the payment if it also
+//! has its receiver and its amount, or if the user has replaced the payment with it through this
+//! node. A payment has *lost its block* from the reorg that drops that block until it is in another
+//! one.
 //!
-//! A review applies the first row that matches. No status is final, because a reorg can change what holds the nonce.
+//! A review applies the first row that matches. No status is final, because a reorg can change what
+//! holds the nonce.
 //!
 //! | What holds the nonce | Condition | New status |
 //! |---|---|---|
@@ -26,11 +29,15 @@
 //! | | the payment has lost its block | `Reversed` |
 //! | | otherwise | `Unaffordable` |
 //!
-//! Blocks that a review did not see get a review of their own when they are downloaded or read from the store.
+//! Blocks that a review did not see get a review of their own when they are downloaded or read from
+//! the store.
 
 use super::{Entry, Key, Payments, is_own, is_stored, key};
 use crate::chain::limits::POOL_EXPIRY_MS;
-use crate::chain::{AccountId, BlockId, Ledger, Mempool, Payment, PaymentStatus, PoolError, Rival, Transaction, TxId};
+use crate::chain::{
+    AccountId, BlockId, Ledger, Mempool, Payment, PaymentStatus, PoolError, Rival, Transaction,
+    TxId,
+};
 use crate::proto::context::Context;
 use crate::proto::limits::{FAILED_PAYMENTS, KEPT_CONFIRMATIONS};
 use crate::shared_sort::SharedSort;
@@ -63,7 +70,8 @@ struct Payer {
 impl Payments {
     /// Updates the status of all payments. Returns those that it has added to the mempool.
     ///
-    /// `has_returned`: transactions of dropped blocks have just entered the mempool, where they may have replaced others.
+    /// `has_returned`: transactions of dropped blocks have just entered the mempool, where they may
+    /// have replaced others.
     pub(super) fn review(
         &mut self,
         cx: &mut Context,
@@ -73,11 +81,15 @@ impl Payments {
         has_returned: bool,
     ) -> Vec<TxId> {
         let payments = self.possibly_changed(ledger, mempool, has_returned);
-        let is_unspent = |(from, nonce, _): &Key| *nonce >= ledger.state().get(from).unwrap_or_default().nonce;
-        let is_returned =
-            |payment: &Payment| payment.status == PaymentStatus::Returned || dropped_height(ledger, payment).is_some();
-        let returned = payments.iter().filter(|(key, payment)| is_returned(payment) && is_unspent(key));
-        let receivers: SmallSet<_> = returned.map(|(_, payment)| payment.transaction.transfer.to).collect();
+        let is_unspent =
+            |(from, nonce, _): &Key| *nonce >= ledger.state().get(from).unwrap_or_default().nonce;
+        let is_returned = |payment: &Payment| {
+            payment.status == PaymentStatus::Returned || dropped_height(ledger, payment).is_some()
+        };
+        let returned =
+            payments.iter().filter(|(key, payment)| is_returned(payment) && is_unspent(key));
+        let receivers: SmallSet<_> =
+            returned.map(|(_, payment)| payment.transaction.transfer.to).collect();
 
         let (mut added, mut failed) = (Vec::new(), Vec::new());
         for of_account in payments.chunk_by(|(one, _), (other, _)| one.0 == other.0) {
@@ -96,10 +108,18 @@ impl Payments {
                     Some(spending) if *spending.transaction == payment.transaction => {
                         PaymentStatus::Confirmed { block: spending.block, height: spending.height }
                     }
-                    Some(Spending { transaction, .. }) => self.displaced(&payment, transaction.id(), transaction, true),
-                    None if nonce < payer.nonce && (was_dropped.is_some() || payment.status.is_open()) => PaymentStatus::Unknown,
+                    Some(Spending { transaction, .. }) => {
+                        self.displaced(&payment, transaction.id(), transaction, true)
+                    }
+                    None if nonce < payer.nonce
+                        && (was_dropped.is_some() || payment.status.is_open()) =>
+                    {
+                        PaymentStatus::Unknown
+                    }
                     None if nonce < payer.nonce => payment.status,
-                    None => self.status_of_unspent(cx, mempool, &mut payer, (id, &payment), &mut added),
+                    None => {
+                        self.status_of_unspent(cx, mempool, &mut payer, (id, &payment), &mut added)
+                    }
                 };
                 self.set_status(cx, id, &mut payment, status);
                 match self.retention(ledger, &payment, nonce < payer.nonce) {
@@ -114,22 +134,34 @@ impl Payments {
         added
     }
 
-    /// All payments but those that only wait for their turn in the mempool, as thousands do when blocks are full.
-    fn possibly_changed(&self, ledger: &Ledger, mempool: &Mempool, has_returned: bool) -> Vec<(Key, Payment)> {
+    /// All payments but those that only wait for their turn in the mempool, as thousands do when
+    /// blocks are full.
+    fn possibly_changed(
+        &self,
+        ledger: &Ledger,
+        mempool: &Mempool,
+        has_returned: bool,
+    ) -> Vec<(Key, Payment)> {
         let (mut payments, mut payer, mut in_mempool) = (Vec::new(), None, 0..0);
         for (key @ (from, nonce, _), Entry { payment, .. }) in &self.entries {
             if payer.replace(from) != Some(from) {
-                in_mempool = ledger.state().get(from).unwrap_or_default().nonce..mempool.next_nonce(from);
+                in_mempool =
+                    ledger.state().get(from).unwrap_or_default().nonce..mempool.next_nonce(from);
             }
             // Any other rival in the mempool has changed the status already.
-            if has_returned || payment.status != PaymentStatus::Pending || is_stored(payment) || !in_mempool.contains(nonce) {
+            if has_returned
+                || payment.status != PaymentStatus::Pending
+                || is_stored(payment)
+                || !in_mempool.contains(nonce)
+            {
                 payments.push((*key, *payment));
             }
         }
         payments
     }
 
-    /// The status of a payment whose nonce the main chain has not used. Adds it to the mempool and to `added` if it is valid again.
+    /// The status of a payment whose nonce the main chain has not used. Adds it to the mempool and
+    /// to `added` if it is valid again.
     fn status_of_unspent(
         &self,
         cx: &Context,
@@ -139,18 +171,31 @@ impl Payments {
         added: &mut Vec<TxId>,
     ) -> PaymentStatus {
         let (nonce, now) = (payment.transaction.transfer.nonce, cx.now.as_millis());
-        let rival = mempool.with_nonce(&payer.account, nonce).map(|(id, transaction)| (id, *transaction));
+        let rival =
+            mempool.with_nonce(&payer.account, nonce).map(|(id, transaction)| (id, *transaction));
         match rival.or_else(|| self.replacement(payment)) {
             Some((other, _)) if other == id => {}
-            Some((other, transaction)) => return self.displaced(payment, other, &transaction, false),
+            Some((other, transaction)) => {
+                return self.displaced(payment, other, &transaction, false);
+            }
             None if !is_stored(payment) => return PaymentStatus::Dropped,
             // The payments of others get as much time as in the mempool.
-            None if !payment.is_kept && now.saturating_sub(payment.since) > POOL_EXPIRY_MS && payment.status.is_open() => {
-                return if payment.status.is_waiting() { PaymentStatus::Dropped } else { payment.status };
+            None if !payment.is_kept
+                && now.saturating_sub(payment.since) > POOL_EXPIRY_MS
+                && payment.status.is_open() =>
+            {
+                return if payment.status.is_waiting() {
+                    PaymentStatus::Dropped
+                } else {
+                    payment.status
+                };
             }
             None => {
-                let result =
-                    if payer.lacks_funds { Err(PoolError::Unaffordable) } else { mempool.restore(id, payment.transaction, now) };
+                let result = if payer.lacks_funds {
+                    Err(PoolError::Unaffordable)
+                } else {
+                    mempool.restore(id, payment.transaction, now)
+                };
                 match result {
                     Ok(()) => {
                         added.push(id);
@@ -169,22 +214,39 @@ impl Payments {
                 }
             }
         }
-        if nonce > payer.gap && payment.dropped_at.is_none() { PaymentStatus::Queued } else { waiting(payment) }
+        if nonce > payer.gap && payment.dropped_at.is_none() {
+            PaymentStatus::Queued
+        } else {
+            waiting(payment)
+        }
     }
 
-    /// The kept payment with which the user replaced this one. It holds even while it is not in the mempool.
+    /// The kept payment with which the user replaced this one. It holds even while it is not in the
+    /// mempool.
     fn replacement(&self, payment: &Payment) -> Option<(TxId, Transaction)> {
         let transfer = &payment.transaction.transfer;
-        let kept = self.with_nonce(transfer).filter(|(_, rival)| rival.is_kept).map(|(id, rival)| (id, rival.transaction));
-        kept.filter(|(_, rival)| rival.transfer.fee > transfer.fee).max_by_key(|(_, rival)| rival.transfer.fee)
+        let kept = self
+            .with_nonce(transfer)
+            .filter(|(_, rival)| rival.is_kept)
+            .map(|(id, rival)| (id, rival.transaction));
+        kept.filter(|(_, rival)| rival.transfer.fee > transfer.fee)
+            .max_by_key(|(_, rival)| rival.transfer.fee)
     }
 
     /// A transaction entered the mempool. Payments with the same nonce have lost their place.
     ///
     /// `keeps_them`: a user has replaced them on purpose, and waits for whichever version wins.
-    pub(super) fn displace_rivals(&mut self, cx: &mut Context, id: TxId, transaction: &Transaction, keeps_them: bool) {
+    pub(super) fn displace_rivals(
+        &mut self,
+        cx: &mut Context,
+        id: TxId,
+        transaction: &Transaction,
+        keeps_them: bool,
+    ) {
         let rivals = self.with_nonce(&transaction.transfer).filter(|(other, _)| *other != id);
-        for (other, mut payment) in rivals.map(|(other, payment)| (other, *payment)).collect::<Vec<_>>() {
+        for (other, mut payment) in
+            rivals.map(|(other, payment)| (other, *payment)).collect::<Vec<_>>()
+        {
             payment.is_kept |= keeps_them;
             let status = self.displaced(&payment, id, transaction, false);
             self.set_status(cx, other, &mut payment, status);
@@ -192,9 +254,16 @@ impl Payments {
     }
 
     /// The status of a payment whose nonce a rival has taken, in a block or in the mempool.
-    fn displaced(&self, payment: &Payment, id: TxId, rival: &Transaction, is_in_block: bool) -> PaymentStatus {
+    fn displaced(
+        &self,
+        payment: &Payment,
+        id: TxId,
+        rival: &Transaction,
+        is_in_block: bool,
+    ) -> PaymentStatus {
         let (transfer, by) = (&payment.transaction.transfer, Rival { id, to: rival.transfer.to });
-        // A node accepts a second payment for the nonce of a kept one only as a replacement, which has the higher fee.
+        // A node accepts a second payment for the nonce of a kept one only as a replacement, which
+        // has the higher fee.
         let is_by_user = payment.is_kept
             && rival.transfer.fee > transfer.fee
             && self.entries.get(&key(id, rival)).is_some_and(|entry| entry.payment.is_kept);
@@ -213,10 +282,20 @@ impl Payments {
     /// `is_spent`: the main chain has used the payment's nonce.
     fn retention(&self, ledger: &Ledger, payment: &Payment, is_spent: bool) -> Retention {
         match payment.status {
-            PaymentStatus::Confirmed { .. } | PaymentStatus::Dropped if !payment.is_kept => Retention::Forget,
-            PaymentStatus::Confirmed { height, .. } if ledger.tip().height - height < KEPT_CONFIRMATIONS => Retention::Follow,
+            PaymentStatus::Confirmed { .. } | PaymentStatus::Dropped if !payment.is_kept => {
+                Retention::Forget
+            }
+            PaymentStatus::Confirmed { height, .. }
+                if ledger.tip().height - height < KEPT_CONFIRMATIONS =>
+            {
+                Retention::Follow
+            }
             // The records of its rivals name it, and their status depends on who made it.
-            PaymentStatus::Confirmed { .. } if self.with_nonce(&payment.transaction.transfer).count() > 1 => Retention::Record,
+            PaymentStatus::Confirmed { .. }
+                if self.with_nonce(&payment.transaction.transfer).count() > 1 =>
+            {
+                Retention::Record
+            }
             PaymentStatus::Confirmed { .. } => Retention::Forget,
             status if status.is_waiting() || payment.is_kept && !is_spent => Retention::Follow,
             _ => Retention::Record,
@@ -224,12 +303,19 @@ impl Payments {
     }
 
     /// Reports and stores the status if it has changed.
-    fn set_status(&mut self, cx: &mut Context, id: TxId, payment: &mut Payment, status: PaymentStatus) {
+    fn set_status(
+        &mut self,
+        cx: &mut Context,
+        id: TxId,
+        payment: &mut Payment,
+        status: PaymentStatus,
+    ) {
         if payment.status == status {
             return;
         }
         (payment.status, payment.since) = (status, cx.now.as_millis());
-        if matches!(status, PaymentStatus::Confirmed { .. }) && payment.dropped_at.take().is_some() {
+        if matches!(status, PaymentStatus::Confirmed { .. }) && payment.dropped_at.take().is_some()
+        {
             // `record` stores it again if it is kept.
             self.changes.payments.insert(id, None);
         }
@@ -243,7 +329,8 @@ pub(super) fn waiting(payment: &Payment) -> PaymentStatus {
     if payment.dropped_at.is_some() { PaymentStatus::Returned } else { PaymentStatus::Pending }
 }
 
-/// The height of a payment's block, if it counts as confirmed although that block has left the main chain.
+/// The height of a payment's block, if it counts as confirmed although that block has left the main
+/// chain.
 fn dropped_height(ledger: &Ledger, payment: &Payment) -> Option<u64> {
     let PaymentStatus::Confirmed { block, height } = payment.status else { return None };
     (ledger.at_height(height) != Some(block)).then_some(height)

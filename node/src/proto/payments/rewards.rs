@@ -1,6 +1,7 @@
 //! Adds up the rewards that a reorg takes from the node's account.
 //!
-//! Headers tell whom each dropped block paid, however deep the reorg is. Its fees are in the body, which may have to come from the store.
+//! Headers tell whom each dropped block paid, however deep the reorg is. Its fees are in the body,
+//! which may have to come from the store.
 
 use crate::chain::{Block, BlockId, Ledger, Reorg, transaction_root};
 use crate::proto::Event;
@@ -26,10 +27,16 @@ struct Loss {
 }
 
 impl LostRewards {
-    /// The caller reads the [missing](Reorg::missing) blocks anyway, and passes them to [`LostRewards::on_loaded`].
+    /// The caller reads the [missing](Reorg::missing) blocks anyway, and passes them to
+    /// [`LostRewards::on_loaded`].
     pub(super) fn on_reorg(&mut self, cx: &mut Context, ledger: &Ledger, reorg: &Reorg) {
         let has_more_work = ledger.work(&reorg.old_tip) < Some(ledger.tip().work);
-        let mut loss = Loss { depth: reorg.depth, fork_height: reorg.fork_height, has_more_work, ..Loss::default() };
+        let mut loss = Loss {
+            depth: reorg.depth,
+            fork_height: reorg.fork_height,
+            has_more_work,
+            ..Loss::default()
+        };
         let account = cx.id.account();
 
         for block in reorg.disconnected.iter().filter(|block| block.header.miner == account) {
@@ -39,7 +46,9 @@ impl LostRewards {
 
         let no_transactions = transaction_root(&[]);
         for id in &reorg.missing {
-            let Some(header) = ledger.header(id).filter(|header| header.miner == account) else { continue };
+            let Some(header) = ledger.header(id).filter(|header| header.miner == account) else {
+                continue;
+            };
             loss.add_reward(ledger, header.stream);
             if header.tx_root != no_transactions {
                 loss.unread.insert(*id);
@@ -69,8 +78,16 @@ impl LostRewards {
 
     fn report_complete(&mut self, cx: &mut Context) {
         for loss in self.0.extract_if(.., |loss| loss.unread.is_empty()) {
-            let Loss { depth, fork_height, blocks, amount, is_lower_bound, has_more_work, .. } = loss;
-            cx.event(Event::RewardsLost { depth, fork_height, blocks, amount, is_lower_bound, has_more_work });
+            let Loss { depth, fork_height, blocks, amount, is_lower_bound, has_more_work, .. } =
+                loss;
+            cx.event(Event::RewardsLost {
+                depth,
+                fork_height,
+                blocks,
+                amount,
+                is_lower_bound,
+                has_more_work,
+            });
         }
     }
 }

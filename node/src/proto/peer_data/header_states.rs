@@ -1,7 +1,7 @@
 //! The states that a peer's headers put it in. They are independent of each other.
 
-/// Where a peer's answers to requests for headers stand. An answer is *full* if it has as many headers as fit into a message, so that
-/// more follow.
+/// Where a peer's answers to requests for headers stand. An answer is *full* if it has as many
+/// headers as fit into a message, so that more follow.
 ///
 /// | Event | Next state |
 /// |---|---|
@@ -16,8 +16,8 @@ pub(crate) enum HeaderFlow {
     Idle,
     /// The peer is in the middle of sending a long chain.
     Advancing,
-    /// The peer sends the same headers again, because a locator from the tip is too sparse to come near its fork. The next one starts
-    /// at its best known block.
+    /// The peer sends the same headers again, because a locator from the tip is too sparse to come
+    /// near its fork. The next one starts at its best known block.
     Repeating,
 }
 
@@ -37,7 +37,8 @@ pub(crate) enum Credibility {
     Untested,
     /// It claimed more work than it then proved.
     Boasted,
-    /// It has sent a header that was new. That takes work, so it counts whatever the peer has claimed before or since.
+    /// It has sent a header that was new. That takes work, so it counts whatever the peer has
+    /// claimed before or since.
     Proved,
 }
 

@@ -12,8 +12,8 @@ pub(crate) use refused_chain::{ChainEnd, Refusal, RefusedChain, UnstoredBlock};
 pub(crate) use window::Sample;
 
 use super::limits::{
-    ANSWER_TIMEOUT, BODIES_PER_PEER, EXPECTED_BODY, GOSSIP_ADDRESSES, GOSSIP_KNOWN, KNOWN_BLOCKS_PER_PEER, REQUESTED_TIME,
-    SLOWEST_CONNECTION, THROUGHPUT_MEMORY, UNMEASURED_BYTES,
+    ANSWER_TIMEOUT, BODIES_PER_PEER, EXPECTED_BODY, GOSSIP_ADDRESSES, GOSSIP_KNOWN,
+    KNOWN_BLOCKS_PER_PEER, REQUESTED_TIME, SLOWEST_CONNECTION, THROUGHPUT_MEMORY, UNMEASURED_BYTES,
 };
 use super::{Time, config};
 use crate::chain::{BlockId, NodeId};
@@ -30,7 +30,8 @@ use window::Window;
 /// What `gossip::pushers` knows about a peer, for one kind of item.
 #[derive(Default)]
 pub(crate) struct PushLink {
-    /// Whether the peer gets only the ids of the items that this node passes on. All other fields are about the other direction.
+    /// Whether the peer gets only the ids of the items that this node passes on. All other fields
+    /// are about the other direction.
     pub(crate) announce_only: bool,
     pub(crate) asked: Asked,
     /// How often the peer is the first to deliver; `None` until its first round ends.
@@ -55,7 +56,8 @@ pub(crate) enum Asked {
 pub(crate) struct PeerRelay {
     /// Who pushes transactions.
     pub(crate) push: PushLink,
-    /// The peer is catching up. Until it reports this height, it gets no transactions, and only the headers of new blocks.
+    /// The peer is catching up. Until it reports this height, it gets no transactions, and only the
+    /// headers of new blocks.
     pub(crate) held_until_height: u64,
     pub(crate) uploads: Uploads,
     /// The tip that this node has last announced to the peer while catching up, and when.
@@ -105,7 +107,11 @@ pub(crate) struct Known {
 impl Known {
     /// The address as it is sent at `now`.
     pub(crate) fn to_message(self, now: Time) -> PeerAddress {
-        PeerAddress::new(self.address, self.node, u32::try_from(now.since(self.seen).as_secs()).unwrap_or(u32::MAX))
+        PeerAddress::new(
+            self.address,
+            self.node,
+            u32::try_from(now.since(self.seen).as_secs()).unwrap_or(u32::MAX),
+        )
     }
 }
 
@@ -196,13 +202,13 @@ pub(crate) struct PeerSync {
     pub(crate) work_at_handshake: u128,
     /// The best block that the peer is known to have. Its header may still be unknown.
     pub(crate) best_known: Option<BlockId>,
-    /// Recent blocks that the peer has: those that it announced, and those announced to it. Each new block is looked for in the
-    /// lists of all peers, so they hold only [suffixes](id_suffix).
+    /// Recent blocks that the peer has: those that it announced, and those announced to it. Each
+    /// new block is looked for in the lists of all peers, so they hold only [suffixes](id_suffix).
     pub(crate) known_blocks: VecDeque<u64>,
     /// The latest block that the peer has, until its header is known.
     pub(crate) claimed_tip: Option<BlockId>,
-    /// Whether the peer is to be asked for headers, whatever work it claims: it has announced a block on an unknown chain, or it may
-    /// have left a chain that this node cannot follow.
+    /// Whether the peer is to be asked for headers, whatever work it claims: it has announced a
+    /// block on an unknown chain, or it may have left a chain that this node cannot follow.
     pub(crate) is_due_for_headers: bool,
     /// When it last announced an old block, as a node does while it catches up.
     pub(crate) shared_at: Option<Time>,
@@ -224,18 +230,19 @@ pub(crate) struct PeerSync {
     pub(crate) bodies: VecDeque<BlockId>,
     /// Limit of bodies requested at a time, unless they are large.
     pub(crate) body_window: Window,
-    /// Moving average of the time from the request of a body to its arrival. On a slow connection it is much longer than a round
-    /// trip.
+    /// Moving average of the time from the request of a body to its arrival. On a slow connection
+    /// it is much longer than a round trip.
     pub(crate) body_time: Duration,
     pub(crate) throughput: Throughput,
-    /// Whether it has sent a requested body since its last ping. The next one may ask to confirm that, and is exempt from the limit
-    /// on unrequested messages.
+    /// Whether it has sent a requested body since its last ping. The next one may ask to confirm
+    /// that, and is exempt from the limit on unrequested messages.
     pub(crate) may_send_marker: bool,
     /// Whether the last body was not sent in time.
     pub(crate) withholding: bool,
     /// The last tip that the peer announced and then didn't have.
     pub(crate) denied_tip: Option<BlockId>,
-    /// Announced blocks that the peer did not send in time and that were then requested from others.
+    /// Announced blocks that the peer did not send in time and that were then requested from
+    /// others.
     pub(crate) overdue_blocks: SmallSet<BlockId>,
 }
 
@@ -243,7 +250,8 @@ pub(crate) struct PeerSync {
 pub(crate) struct LowWorkChain {
     /// The last known block below it.
     pub(crate) fork: BlockId,
-    /// The last header of each message so far: 32 bytes for every 2,000 headers. It commits to all headers before it.
+    /// The last header of each message so far: 32 bytes for every 2,000 headers. It commits to all
+    /// headers before it.
     pub(crate) checkpoints: VecDeque<BlockId>,
     pub(crate) last: UnstoredBlock,
     /// It had enough work, and its headers are requested again to be stored.
@@ -293,16 +301,19 @@ impl PeerSync {
 
     /// How long the peer may take for what is requested from it.
     pub(crate) fn answer_time(&self) -> Duration {
-        let headers = self.headers_request.as_ref().map_or(Duration::ZERO, |request| request.timeout);
+        let headers =
+            self.headers_request.as_ref().map_or(Duration::ZERO, |request| request.timeout);
         let bodies = if self.bodies.is_empty() { Duration::ZERO } else { ANSWER_TIMEOUT };
         headers.max(bodies)
     }
 
-    /// Limit of bodies of this size requested at a time: what the peer sends soon, and one more, so that it never waits.
+    /// Limit of bodies of this size requested at a time: what the peer sends soon, and one more, so
+    /// that it never waits.
     pub(crate) fn window(&self, body_size: Option<usize>) -> usize {
         let size = body_size.unwrap_or(EXPECTED_BODY).max(1);
         // A peer that has sent none yet may have the slowest acceptable connection.
-        let soon = (self.throughput.bytes_in(REQUESTED_TIME).unwrap_or(UNMEASURED_BYTES) / size).saturating_add(1);
+        let soon = (self.throughput.bytes_in(REQUESTED_TIME).unwrap_or(UNMEASURED_BYTES) / size)
+            .saturating_add(1);
         let fitting = self.body_window.bytes(&self.throughput, size) / size;
         self.body_window.size().min(fitting).min(soon).max(1)
     }
@@ -312,7 +323,8 @@ impl PeerSync {
         self.bodies.len().saturating_mul(body_size.unwrap_or(EXPECTED_BODY))
     }
 
-    /// How many more bodies of this size can be requested. A large window is refilled in batches, which share their packets.
+    /// How many more bodies of this size can be requested. A large window is refilled in batches,
+    /// which share their packets.
     pub(crate) fn free_requests(&self, body_size: Option<usize>) -> usize {
         let window = self.window(body_size);
         let free = window.saturating_sub(self.bodies.len());
@@ -332,8 +344,8 @@ impl PeerSync {
     }
 }
 
-/// The bytes of a peer's answers, and how long they took. Old ones count less. How much is requested from the peer at a time, and how
-/// long its answers may take, follow from it.
+/// The bytes of a peer's answers, and how long they took. Old ones count less. How much is
+/// requested from the peer at a time, and how long its answers may take, follow from it.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Throughput {
     bytes: u64,
@@ -343,7 +355,8 @@ pub(crate) struct Throughput {
 }
 
 impl Throughput {
-    /// An answer of `bytes` arrived. Requests overlap, so only the time since the previous answer counts.
+    /// An answer of `bytes` arrived. Requests overlap, so only the time since the previous answer
+    /// counts.
     pub(crate) fn add(&mut self, bytes: usize, requested: Time, now: Time) {
         self.bytes = self.bytes.saturating_add(bytes as u64);
         self.time += now.since(self.last.max(requested));
@@ -359,7 +372,8 @@ impl Throughput {
         (self.bytes > 0).then(|| usize::try_from(bytes).unwrap_or(usize::MAX))
     }
 
-    /// How long `bytes` take. Without an answer so far, this is the time over the slowest acceptable connection.
+    /// How long `bytes` take. Without an answer so far, this is the time over the slowest
+    /// acceptable connection.
     pub(crate) fn time_for(&self, bytes: usize) -> Duration {
         let (known, time) = match self.bytes {
             0 => (SLOWEST_CONNECTION, Duration::from_secs(1)),
@@ -382,7 +396,10 @@ mod tests {
         assert_eq!((throughput.bytes_in(SECOND), throughput.time_for(8 * 1024)), (None, SECOND));
         // Four answers of 1,000 bytes, a second apart, were requested together.
         (1..=4).for_each(|second| throughput.add(1_000, Time(0), Time(0) + SECOND * second));
-        assert_eq!((throughput.bytes_in(SECOND * 3), throughput.time_for(2_000)), (Some(3_000), SECOND * 2));
+        assert_eq!(
+            (throughput.bytes_in(SECOND * 3), throughput.time_for(2_000)),
+            (Some(3_000), SECOND * 2)
+        );
         // An idle time does not count either.
         throughput.add(1_000, Time(0) + SECOND * 99, Time(0) + SECOND * 100);
         assert_eq!(throughput.bytes_in(SECOND), Some(1_000));

@@ -7,7 +7,8 @@ use crate::proto::limits::RIVAL_GRACE;
 use crate::proto::{Obstacle, Time};
 use std::time::Duration;
 
-/// How many of its last blocks are remembered. After a deeper reorg, the chain's headers are downloaded again.
+/// How many of its last blocks are remembered. After a deeper reorg, the chain's headers are
+/// downloaded again.
 const LAST_BLOCKS: usize = 8;
 
 pub(crate) struct RefusedChain {
@@ -19,7 +20,8 @@ pub(crate) enum Refusal {
     FromTheFuture {
         /// How far ahead of the clock a header may be, in milliseconds.
         allowed: u64,
-        /// What this node's clock must show for the headers to be requested again; `None` once they are.
+        /// What this node's clock must show for the headers to be requested again; `None` once they
+        /// are.
         due: Option<u64>,
     },
     Rival {
@@ -72,7 +74,8 @@ impl ChainEnd {
         end
     }
 
-    /// The end of consecutive headers of which the first is sound, so that their work counts as proven.
+    /// The end of consecutive headers of which the first is sound, so that their work counts as
+    /// proven.
     pub(crate) fn proven(parent_work: u128, first: &Header, rest: &[Header]) -> Self {
         let work = parent_work.saturating_add(first.difficulty.into());
         let mut end = Self::of(parent_work, std::slice::from_ref(first));
@@ -85,15 +88,19 @@ impl ChainEnd {
         self.blocks.last()
     }
 
-    /// The start of a locator. It leaves out the last block, so that a peer which is still on this chain shows that with its answer.
+    /// The start of a locator. It leaves out the last block, so that a peer which is still on this
+    /// chain shows that with its answer.
     pub(crate) fn locator(&self) -> impl Iterator<Item = BlockId> {
         self.blocks.iter().rev().skip(1).map(|block| block.id)
     }
 
-    /// Goes on with consecutive headers if they follow one of the last blocks. Returns whether they do.
+    /// Goes on with consecutive headers if they follow one of the last blocks. Returns whether they
+    /// do.
     pub(crate) fn follow(&mut self, headers: &[Header]) -> bool {
         let Some(first) = headers.first() else { return false };
-        let Some(parent) = self.blocks.iter().position(|block| block.id == first.parent) else { return false };
+        let Some(parent) = self.blocks.iter().position(|block| block.id == first.parent) else {
+            return false;
+        };
 
         self.blocks.truncate(parent + 1);
         self.append(self.blocks[parent].work, headers);
@@ -108,7 +115,8 @@ impl ChainEnd {
                 return;
             }
 
-            // Other seals can't be checked without the headers before them, so the proof ends at the first one.
+            // Other seals can't be checked without the headers before them, so the proof ends at
+            // the first one.
             let parent_work = work;
             work = work.saturating_add(header.difficulty.into());
             if let Some(proof) = &mut self.proof
@@ -139,7 +147,8 @@ impl PeerSync {
                 let Proof { work, height, time } = chain.end.proof?;
                 let ahead = time.saturating_sub(cx.clock());
                 let is_current = ahead > allowed && ledger.is_outweighed_by(work);
-                is_current.then_some(Obstacle::Clock { height, ahead: Duration::from_millis(ahead) })
+                is_current
+                    .then_some(Obstacle::Clock { height, ahead: Duration::from_millis(ahead) })
             }
             Refusal::Rival { fork, has_more_work, since, .. } => {
                 let is_current = self.side != Side::Same && cx.now.since(since) >= RIVAL_GRACE;

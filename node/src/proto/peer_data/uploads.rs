@@ -29,7 +29,8 @@ pub(crate) struct Uploads {
 impl Uploads {
     /// How many more blocks may be sent before the peer confirms any.
     pub(crate) fn room(&self) -> usize {
-        let unconfirmed = self.unmarked + self.markers.iter().map(|marker| marker.bytes).sum::<usize>();
+        let unconfirmed =
+            self.unmarked + self.markers.iter().map(|marker| marker.bytes).sum::<usize>();
         let blocks = UNCONFIRMED_BYTES.saturating_sub(unconfirmed) / self.block_size.max(1);
 
         // A single block can exceed the limit.

@@ -1,12 +1,14 @@
 //! How many bodies may be requested from a peer at a time.
 //!
-//! A window that fills the line holds its bandwidth times its round trip, and any more only waits in a queue. So the window aims for
-//! answers that take two round trips: it grows while they come sooner, and shrinks in proportion when they come later.
+//! A window that fills the line holds its bandwidth times its round trip, and any more only waits
+//! in a queue. So the window aims for answers that take two round trips: it grows while they come
+//! sooner, and shrinks in proportion when they come later.
 
 use super::Throughput;
 use crate::proto::config;
 use crate::proto::limits::{
-    BODIES_PER_PEER, LARGEST_WINDOW, LOADS_PER_PEER, LONG_LINE_BYTES, REQUESTED_BYTES, WINDOW_GROWTH, WINDOW_SLACK,
+    BODIES_PER_PEER, LARGEST_WINDOW, LOADS_PER_PEER, LONG_LINE_BYTES, REQUESTED_BYTES,
+    WINDOW_GROWTH, WINDOW_SLACK,
 };
 use crate::wire::Capabilities;
 use std::time::Duration;
@@ -53,7 +55,8 @@ impl Window {
         self.largest.min(BODIES_PER_PEER)
     }
 
-    /// The limit in bytes. It grows only as far as the line needs, so many peers that share one don't multiply it.
+    /// The limit in bytes. It grows only as far as the line needs, so many peers that share one
+    /// don't multiply it.
     pub(super) fn bytes(&self, throughput: &Throughput, body_size: usize) -> usize {
         let needed = throughput.bytes_in(self.target()).unwrap_or(0).saturating_add(body_size);
         needed.min(self.most_bytes).max(REQUESTED_BYTES)
@@ -99,13 +102,19 @@ mod tests {
         Window::new(&config::Sync::default(), Capabilities::QUEUED_BLOCKS)
     }
 
-    /// The size after twenty full windows over a line that carries `rate` bodies a second. Pings wait in its queue too.
+    /// The size after twenty full windows over a line that carries `rate` bodies a second. Pings
+    /// wait in its queue too.
     fn settle(window: &mut Window, rate: u32, trip: Duration) -> usize {
         for _ in 0..20 {
             let size = window.size();
             let time = trip.max(Duration::from_secs(size as u64) / rate);
             for _ in 0..size {
-                window.on_answer(&Sample { window: size, time, ping: Some(time), rate_limit: None });
+                window.on_answer(&Sample {
+                    window: size,
+                    time,
+                    ping: Some(time),
+                    rate_limit: None,
+                });
             }
         }
         window.size()
@@ -153,7 +162,8 @@ mod tests {
             (LOADS_PER_PEER + 1, Capabilities::PEER, LOADS_PER_PEER),
         ];
         for (parallel_downloads, peer, expected) in cases {
-            let mut window = Window::new(&config::Sync { parallel_downloads, ..config::Sync::default() }, peer);
+            let mut window =
+                Window::new(&config::Sync { parallel_downloads, ..config::Sync::default() }, peer);
             assert_eq!(settle(&mut window, 100_000, TRIP), expected);
         }
     }

@@ -1,6 +1,7 @@
 //! What waits in this node's own outboxes, as its driver reports it.
 //!
-//! Gossip uses that to fill the uplink without queuing behind itself. Timeouts use it to tell the node's own delay from a peer's.
+//! Gossip uses that to fill the uplink without queuing behind itself. Timeouts use it to tell the
+//! node's own delay from a peer's.
 
 use super::{Peer, Peers};
 use crate::proto::context::Context;
@@ -44,10 +45,12 @@ impl Peer {
             self.probes.excuse_wait(since, now);
         }
 
-        self.backlog.request_left = if backlog.has_request { Time::MAX } else { self.backlog.request_left.min(now) };
+        self.backlog.request_left =
+            if backlog.has_request { Time::MAX } else { self.backlog.request_left.min(now) };
     }
 
-    /// Whether items queue up on their way to the peer: in its outbox, or further on, where only probes notice it.
+    /// Whether items queue up on their way to the peer: in its outbox, or further on, where only
+    /// probes notice it.
     pub(crate) fn is_congested(&self, now: Time) -> bool {
         match self.backlog.waiting {
             Waiting::Nothing => self.probes.is_late(now),
@@ -62,14 +65,14 @@ impl Peer {
 
     /// For how long the peer has certainly had a request that the node made at `requested`.
     ///
-    /// Drivers don't say which request has left, so a later one that had to wait excuses the earlier ones too. That delays only
-    /// the blame: other peers are asked on time.
+    /// Drivers don't say which request has left, so a later one that had to wait excuses the
+    /// earlier ones too. That delays only the blame: other peers are asked on time.
     pub(crate) fn time_to_answer(&self, requested: Time, now: Time) -> Duration {
         now.since(requested.max(self.backlog.request_left))
     }
 
-    /// The node has given up a request after `allowed`. That lowers the peer's health, unless it had less than half of the time.
-    /// Returns whether the peer is at fault.
+    /// The node has given up a request after `allowed`. That lowers the peer's health, unless it
+    /// had less than half of the time. Returns whether the peer is at fault.
     pub(crate) fn note_timeout(&mut self, allowed: Duration, now: Time) -> bool {
         let is_at_fault = self.time_to_answer(Time(0), now) >= allowed / 2;
         if is_at_fault {
@@ -86,7 +89,8 @@ impl Peers {
         }
     }
 
-    /// The bytes of low priority that wait for the uplink. Full links don't count, so a peer that stops reading holds up no other.
+    /// The bytes of low priority that wait for the uplink. Full links don't count, so a peer that
+    /// stops reading holds up no other.
     pub(crate) fn uplink_backlog(&self) -> usize {
         self.ready().map(|(_, peer)| peer.uplink_bytes()).fold(0, usize::saturating_add)
     }

@@ -1,7 +1,8 @@
 //! Banned node ids and IP addresses.
 //!
-//! Each further ban of the same id or address lasts longer (`Timing::bans`). An IP address from which too many ids were banned is
-//! banned itself, unless many nodes may share it. [`host`] defines what counts as one address.
+//! Each further ban of the same id or address lasts longer (`Timing::bans`). An IP address from
+//! which too many ids were banned is banned itself, unless many nodes may share it. [`host`]
+//! defines what counts as one address.
 
 use super::Peers;
 use crate::chain::NodeId;
@@ -33,7 +34,8 @@ impl Ban {
     }
 }
 
-/// At most [`BANS`] entries. Ended bans are kept because they determine the duration of the next one.
+/// At most [`BANS`] entries. Ended bans are kept because they determine the duration of the next
+/// one.
 struct List<K> {
     entries: SmallMap<K, Ban>,
 }
@@ -45,7 +47,8 @@ impl<K> Default for List<K> {
 }
 
 impl<K: Ord + Copy> List<K> {
-    /// Bans a key for `time`, or for the next duration in `Timing::bans`. Returns how long the ban lasts from now on.
+    /// Bans a key for `time`, or for the next duration in `Timing::bans`. Returns how long the ban
+    /// lasts from now on.
     fn ban(&mut self, cx: &Context, key: K, reason: BanReason, time: Option<Duration>) -> Duration {
         if self.entries.len() >= BANS && !self.entries.contains_key(&key) {
             self.drop_oldest();
@@ -70,7 +73,10 @@ impl<K: Ord + Copy> List<K> {
 
     /// Drops an ended ban if there is one, else the oldest. The user's bans go last.
     fn drop_oldest(&mut self) {
-        let oldest = self.entries.iter().min_by_key(|(key, ban)| (ban.active, ban.by_user(), ban.since, **key));
+        let oldest = self
+            .entries
+            .iter()
+            .min_by_key(|(key, ban)| (ban.active, ban.by_user(), ban.since, **key));
         if let Some(key) = oldest.map(|(key, _)| *key) {
             self.entries.remove(&key);
         }
@@ -81,8 +87,8 @@ impl<K: Ord + Copy> List<K> {
         self.entries.get(key).filter(|ban| ban.active && now < ban.until).map(|ban| ban.reason)
     }
 
-    /// Ends a ban whose time is over; with `lift`, any. A lifted ban no longer counts against the IP address. Returns whether a
-    /// ban ended.
+    /// Ends a ban whose time is over; with `lift`, any. A lifted ban no longer counts against the
+    /// IP address. Returns whether a ban ended.
     fn unban(&mut self, key: &K, lift: bool, now: Time) -> bool {
         let ban = self.entries.get_mut(key).filter(|ban| ban.active && (lift || now >= ban.until));
         ban.map(|ban| (ban.active, ban.from) = (false, ban.from.filter(|_| !lift))).is_some()
@@ -97,8 +103,16 @@ pub(super) struct Bans {
 }
 
 impl Bans {
-    /// Bans a node id that came `from` an IP address; `None` if the user bans it. Returns how long the ban lasts from now on.
-    fn ban(&mut self, cx: &Context, peer: NodeId, from: Option<IpAddr>, reason: BanReason, time: Option<Duration>) -> Duration {
+    /// Bans a node id that came `from` an IP address; `None` if the user bans it. Returns how long
+    /// the ban lasts from now on.
+    fn ban(
+        &mut self,
+        cx: &Context,
+        peer: NodeId,
+        from: Option<IpAddr>,
+        reason: BanReason,
+        time: Option<Duration>,
+    ) -> Duration {
         let time = self.peers.ban(cx, peer, reason, time);
         if let Some(ban) = self.peers.entries.get_mut(&peer) {
             ban.from = from.map(host).or(ban.from);
@@ -106,15 +120,19 @@ impl Bans {
         time
     }
 
-    /// Whether an IP address has to be banned because of recently banned ids. Loopback and private addresses are exempt:
-    /// unrelated nodes may share them.
+    /// Whether an IP address has to be banned because of recently banned ids. Loopback and private
+    /// addresses are exempt: unrelated nodes may share them.
     fn has_too_many_banned_ids(&self, cx: &Context, ip: IpAddr) -> bool {
         let ip = host(ip);
         if group(ip).is_none() || self.address_reason(&ip, cx.now).is_some() {
             return false;
         }
         let recent = cx.config.timing.bans.into_iter().max().unwrap_or_default();
-        let from = self.peers.entries.values().filter(|ban| ban.from == Some(ip) && cx.now.since(ban.since) <= recent);
+        let from = self
+            .peers
+            .entries
+            .values()
+            .filter(|ban| ban.from == Some(ip) && cx.now.since(ban.since) <= recent);
         from.take(BANNED_IDS_PER_ADDRESS + 1).count() > BANNED_IDS_PER_ADDRESS
     }
 
@@ -130,7 +148,12 @@ impl Bans {
 
     /// The banned IP addresses, in order.
     pub(super) fn addresses(&self, now: Time) -> Arc<[IpAddr]> {
-        self.addresses.entries.keys().filter(|ip| self.addresses.reason(ip, now).is_some()).copied().collect()
+        self.addresses
+            .entries
+            .keys()
+            .filter(|ip| self.addresses.reason(ip, now).is_some())
+            .copied()
+            .collect()
     }
 
     /// Numbers of entries: node ids, IP addresses.
@@ -150,9 +173,17 @@ impl<K: Ord + Copy> List<K> {
 impl Peers {
     /// The user's bans, to be saved. Automatic ones end with the process.
     pub(crate) fn saved_bans(&self, now: Time) -> Vec<SavedBan> {
-        let saved = |banned, until: Time| SavedBan { banned, until: until.as_millis().div_ceil(1_000) };
+        let saved =
+            |banned, until: Time| SavedBan { banned, until: until.as_millis().div_ceil(1_000) };
         let nodes = self.bans.peers.by_user(now).map(|(id, until)| saved(Banned::Node(id), until));
-        nodes.chain(self.bans.addresses.by_user(now).map(|(ip, until)| saved(Banned::Address(ip), until))).collect()
+        nodes
+            .chain(
+                self.bans
+                    .addresses
+                    .by_user(now)
+                    .map(|(ip, until)| saved(Banned::Address(ip), until)),
+            )
+            .collect()
     }
 
     /// Restores the user's bans from an earlier run.
@@ -162,13 +193,23 @@ impl Peers {
             match banned {
                 _ if time.is_zero() => {}
                 Banned::Node(id) => self.ban(cx, *id, None, BanReason::UserRequest, Some(time)),
-                Banned::Address(ip) => self.ban_address(cx, *ip, BanReason::UserRequest, Some(time)),
+                Banned::Address(ip) => {
+                    self.ban_address(cx, *ip, BanReason::UserRequest, Some(time))
+                }
             }
         }
     }
 
-    /// Bans a node id, and perhaps the IP address that it came `from`; `None` if the user bans it. Closes its connections.
-    pub(crate) fn ban(&mut self, cx: &mut Context, id: NodeId, from: Option<IpAddr>, reason: BanReason, time: Option<Duration>) {
+    /// Bans a node id, and perhaps the IP address that it came `from`; `None` if the user bans it.
+    /// Closes its connections.
+    pub(crate) fn ban(
+        &mut self,
+        cx: &mut Context,
+        id: NodeId,
+        from: Option<IpAddr>,
+        reason: BanReason,
+        time: Option<Duration>,
+    ) {
         let time = self.bans.ban(cx, id, from, reason, time);
         cx.set_timer(time, Timer::Unban(id));
         cx.event(Event::Banned { peer: id, reason, time });
@@ -179,16 +220,25 @@ impl Peers {
     }
 
     /// Bans an IP address and closes its connections.
-    pub(crate) fn ban_address(&mut self, cx: &mut Context, address: IpAddr, reason: BanReason, time: Option<Duration>) {
+    pub(crate) fn ban_address(
+        &mut self,
+        cx: &mut Context,
+        address: IpAddr,
+        reason: BanReason,
+        time: Option<Duration>,
+    ) {
         let address = host(address);
         let time = self.bans.addresses.ban(cx, address, reason, time);
         cx.set_timer(time, Timer::UnbanAddress(address));
         cx.event(Event::AddressBanned { address, reason, time });
-        self.disconnect_all(cx, &DisconnectReason::AddressBanned(reason), |peer| host(peer.address.ip()) == address);
+        self.disconnect_all(cx, &DisconnectReason::AddressBanned(reason), |peer| {
+            host(peer.address.ip()) == address
+        });
         self.update_banned_addresses(cx);
     }
 
-    /// Ends the ban of a node id: immediately if `lift`, otherwise if it has expired. Returns whether a ban ended.
+    /// Ends the ban of a node id: immediately if `lift`, otherwise if it has expired. Returns
+    /// whether a ban ended.
     pub(crate) fn unban(&mut self, cx: &mut Context, peer: NodeId, lift: bool) -> bool {
         let ended = self.bans.peers.unban(&peer, lift, cx.now);
         if ended {
@@ -202,7 +252,8 @@ impl Peers {
         matches!(self.bans.peers.reason(peer, now), Some(BanReason::Misbehavior(_)))
     }
 
-    /// Ends the ban of an IP address: immediately if `lift`, otherwise if it has expired. Returns whether a ban ended.
+    /// Ends the ban of an IP address: immediately if `lift`, otherwise if it has expired. Returns
+    /// whether a ban ended.
     pub(crate) fn unban_address(&mut self, cx: &mut Context, address: IpAddr, lift: bool) -> bool {
         let address = host(address);
         let ended = self.bans.addresses.unban(&address, lift, cx.now);
@@ -272,12 +323,24 @@ mod tests {
         let mut bans = Bans::default();
         let hour = Duration::from_secs(3_600);
         assert_eq!(bans.ban(&at(START), PEER, None, BanReason::UserRequest, Some(hour)), hour);
-        assert_eq!(bans.ban(&at(START), PEER, None, SPAM, None), hour, "an automatic ban of ten seconds does not shorten it");
+        assert_eq!(
+            bans.ban(&at(START), PEER, None, SPAM, None),
+            hour,
+            "an automatic ban of ten seconds does not shorten it"
+        );
         assert!(!bans.peers.unban(&PEER, false, START + DURATIONS[0]));
         assert!(bans.is_banned(&PEER, START + DURATIONS[0]));
         let minute = Duration::from_secs(60);
-        assert_eq!(bans.ban(&at(START), PEER, None, BanReason::UserRequest, Some(minute)), minute, "the user may shorten it");
-        assert_eq!(bans.ban(&at(START), PEER, None, BanReason::UserRequest, None), DURATIONS[1], "the second step");
+        assert_eq!(
+            bans.ban(&at(START), PEER, None, BanReason::UserRequest, Some(minute)),
+            minute,
+            "the user may shorten it"
+        );
+        assert_eq!(
+            bans.ban(&at(START), PEER, None, BanReason::UserRequest, None),
+            DURATIONS[1],
+            "the second step"
+        );
     }
 
     #[test]
@@ -305,8 +368,14 @@ mod tests {
             assert!(!bans.has_too_many_banned_ids(&at(START), ip));
         }
         bans.ban(&at(START), peer(99), Some(mapped), SPAM, None);
-        assert!(bans.has_too_many_banned_ids(&at(START), ip), "the mapped form is the same address");
-        assert!(!bans.has_too_many_banned_ids(&at(START + DURATIONS[2] * 2), ip), "the bans are too old");
+        assert!(
+            bans.has_too_many_banned_ids(&at(START), ip),
+            "the mapped form is the same address"
+        );
+        assert!(
+            !bans.has_too_many_banned_ids(&at(START + DURATIONS[2] * 2), ip),
+            "the bans are too old"
+        );
         bans.peers.unban(&peer(99), true, START);
         assert!(!bans.has_too_many_banned_ids(&at(START), ip), "a lifted ban no longer counts");
         bans.ban(&at(START), peer(99), Some(ip), SPAM, None);
@@ -326,16 +395,37 @@ mod tests {
             bans.ban(&at(START), peer(n), Some(ip(n)), SPAM, None);
         }
         assert!(bans.has_too_many_banned_ids(&at(START), ip(77)));
-        assert!(!bans.has_too_many_banned_ids(&at(START), "2001:db8:1:3::1".parse().unwrap()), "another /64");
+        assert!(
+            !bans.has_too_many_banned_ids(&at(START), "2001:db8:1:3::1".parse().unwrap()),
+            "another /64"
+        );
         bans.addresses.ban(&at(START), host(ip(1)), SPAM, None);
-        assert!(bans.is_address_banned(&ip(1_000), START) && !bans.has_too_many_banned_ids(&at(START), ip(77)));
-        assert_eq!((*bans.addresses(START)).to_vec(), ["2001:db8:1:2::".parse::<IpAddr>().unwrap()]);
-        assert!(bans.addresses.unban(&host(ip(5)), true, START) && !bans.is_address_banned(&ip(1), START));
+        assert!(
+            bans.is_address_banned(&ip(1_000), START)
+                && !bans.has_too_many_banned_ids(&at(START), ip(77))
+        );
+        assert_eq!(
+            (*bans.addresses(START)).to_vec(),
+            ["2001:db8:1:2::".parse::<IpAddr>().unwrap()]
+        );
+        assert!(
+            bans.addresses.unban(&host(ip(5)), true, START)
+                && !bans.is_address_banned(&ip(1), START)
+        );
     }
 
     #[test]
     fn shared_addresses_are_never_banned_for_their_ids() {
-        for ip in ["127.0.0.1", "10.0.0.1", "192.168.1.1", "100.64.0.1", "169.254.1.1", "::1", "fd00::1", "fe80::1"] {
+        for ip in [
+            "127.0.0.1",
+            "10.0.0.1",
+            "192.168.1.1",
+            "100.64.0.1",
+            "169.254.1.1",
+            "::1",
+            "fd00::1",
+            "fe80::1",
+        ] {
             let ip: IpAddr = ip.parse().unwrap();
             let mut bans = Bans::default();
             for n in 0..100 {

@@ -1,8 +1,9 @@
 //! Selects the inbound peer to evict when all slots are taken and another peer connects.
 //!
-//! An attacker with many addresses must not be able to evict all useful peers. So peers are protected by several properties that
-//! are hard to have at the same time: a short round-trip time, first blocks and transactions, reputation, a network of their own,
-//! and age. Of the others, the youngest one in the largest network is evicted, as in Bitcoin Core's `AttemptToEvictConnection`.
+//! An attacker with many addresses must not be able to evict all useful peers. So peers are
+//! protected by several properties that are hard to have at the same time: a short round-trip time,
+//! first blocks and transactions, reputation, a network of their own, and age. Of the others, the
+//! youngest one in the largest network is evicted, as in Bitcoin Core's `AttemptToEvictConnection`.
 
 use super::health::UNHEALTHY;
 use crate::proto::limits::{EVICTION_GRACE, PROTECTED_SHARE};
@@ -15,14 +16,18 @@ use std::cmp::Reverse;
 use std::net::IpAddr;
 use std::time::Duration;
 
-/// Ranks a network group in a secret order, so that an attacker cannot choose addresses that come first.
+/// Ranks a network group in a secret order, so that an attacker cannot choose addresses that come
+/// first.
 fn rank(group: Option<IpAddr>, salt: u64) -> u64 {
     let (version, prefix) = match group {
         None => (0, 0),
         Some(IpAddr::V4(group)) => (4, group.to_bits()),
         Some(IpAddr::V6(group)) => (6, (group.to_bits() >> 96) as u32),
     };
-    let hash = Sha256::new().chain_update(salt.to_le_bytes()).chain_update([version]).chain_update(prefix.to_be_bytes());
+    let hash = Sha256::new()
+        .chain_update(salt.to_le_bytes())
+        .chain_update([version])
+        .chain_update(prefix.to_be_bytes());
     u64::from_be_bytes(hash.finalize().as_chunks().0[0])
 }
 
@@ -43,7 +48,11 @@ pub(super) struct Candidate {
 }
 
 /// Selects the peer to evict: never a protected one, or one that connected just now.
-pub(super) fn select_eviction_candidate(candidates: &[Candidate], salt: u64, now: Time) -> Option<ConnectionId> {
+pub(super) fn select_eviction_candidate(
+    candidates: &[Candidate],
+    salt: u64,
+    now: Time,
+) -> Option<ConnectionId> {
     let share = (candidates.len() / PROTECTED_SHARE).max(1);
     let mut left = candidates.to_vec();
     protect(&mut left, share, |one| one.block.map(Reverse));
@@ -58,7 +67,8 @@ pub(super) fn select_eviction_candidate(candidates: &[Candidate], salt: u64, now
     }
     // The oldest one of each network.
     protect(&mut left, share, |one| {
-        (oldest.get(&one.group) == Some(&(one.since, one.connection))).then(|| rank(one.group, salt))
+        (oldest.get(&one.group) == Some(&(one.since, one.connection)))
+            .then(|| rank(one.group, salt))
     });
     let half = left.len() / 2;
     protect(&mut left, half, |one| (!unhealthy(one)).then_some(one.since));
@@ -66,16 +76,19 @@ pub(super) fn select_eviction_candidate(candidates: &[Candidate], salt: u64, now
     left.retain(|one| now.since(one.since) >= EVICTION_GRACE);
     let mut networks: SmallMap<Option<IpAddr>, Vec<&Candidate>> = SmallMap::new();
     left.iter().for_each(|one| networks.get_or_default(one.group).push(one));
-    let youngest = |network: &Vec<&Candidate>| network.iter().map(|one| (one.since, one.connection)).max();
+    let youngest =
+        |network: &Vec<&Candidate>| network.iter().map(|one| (one.since, one.connection)).max();
     let largest = networks.values().max_by_key(|network| (network.len(), youngest(network)))?;
     youngest(largest).map(|(_, connection)| connection)
 }
 
 /// Removes the first `count` candidates by `key`. Those without a key are not protected.
 fn protect<K: Ord>(left: &mut Vec<Candidate>, count: usize, key: impl Fn(&Candidate) -> Option<K>) {
-    let mut ranked: Vec<_> = left.iter().filter_map(|one| Some((key(one)?, one.since, one.connection))).collect();
+    let mut ranked: Vec<_> =
+        left.iter().filter_map(|one| Some((key(one)?, one.since, one.connection))).collect();
     ranked.shared_sort();
-    let safe: SmallSet<_> = ranked.into_iter().take(count).map(|(_, _, connection)| connection).collect();
+    let safe: SmallSet<_> =
+        ranked.into_iter().take(count).map(|(_, _, connection)| connection).collect();
     left.retain(|one| !safe.contains(&one.connection));
 }
 
@@ -128,7 +141,11 @@ mod tests {
             let mut all: Vec<_> = (0..32).map(|n| plain(n, 1_000 - n)).collect();
             assert_eq!(select_eviction_candidate(&all, SALT, NOW), Some(ConnectionId(31)));
             change(&mut all[31]);
-            assert_eq!(select_eviction_candidate(&all, SALT, NOW), Some(ConnectionId(30)), "{what}");
+            assert_eq!(
+                select_eviction_candidate(&all, SALT, NOW),
+                Some(ConnectionId(30)),
+                "{what}"
+            );
         }
     }
 
@@ -139,7 +156,8 @@ mod tests {
         all[0].rtt = Some(Duration::ZERO);
         all[0].group = Some(IpAddr::from([9, 9, 0, 0]));
         // All others have their own networks, so that the unhealthy one's is as large as any.
-        let unhealthy_alone: Vec<_> = std::iter::once(all[0]).chain((1..3).map(|n| plain(n, 1_000 - n))).collect();
+        let unhealthy_alone: Vec<_> =
+            std::iter::once(all[0]).chain((1..3).map(|n| plain(n, 1_000 - n))).collect();
         assert!(select_eviction_candidate(&unhealthy_alone, SALT, NOW).is_some());
         let only = [all[0]];
         assert_eq!(select_eviction_candidate(&only, SALT, NOW), Some(ConnectionId(0)));
@@ -156,9 +174,14 @@ mod tests {
 
     #[test]
     fn protected_networks_depend_on_the_salt() {
-        let all: Vec<_> =
-            (0..32u8).map(|n| Candidate { group: Some(IpAddr::from([n, 0, 0, 0])), ..plain(n.into(), 1_000) }).collect();
-        let chosen: SmallSet<_> = (0..50).filter_map(|salt| select_eviction_candidate(&all, salt, NOW)).collect();
+        let all: Vec<_> = (0..32u8)
+            .map(|n| Candidate {
+                group: Some(IpAddr::from([n, 0, 0, 0])),
+                ..plain(n.into(), 1_000)
+            })
+            .collect();
+        let chosen: SmallSet<_> =
+            (0..50).filter_map(|salt| select_eviction_candidate(&all, salt, NOW)).collect();
         assert!(chosen.len() > 1, "{chosen:?}");
     }
 
@@ -169,24 +192,42 @@ mod tests {
             (0..4u8).prop_map(|n| Some(IpAddr::from([n, 0, 0, 0]))),
             (0..4u8).prop_map(|n| Some(IpAddr::from([0, n.into(), 0, 0, 0, 0, 0, 0]))),
         ];
-        (group, millis(), proptest::option::of(0..500u64), proptest::option::of(millis()), proptest::option::of(millis()))
+        (
+            group,
+            millis(),
+            proptest::option::of(0..500u64),
+            proptest::option::of(millis()),
+            proptest::option::of(millis()),
+        )
             .prop_flat_map(|fixed| (Just(fixed), -10_000..10_000i32, 0..=100u8))
-            .prop_map(|((group, since, rtt, block, transaction), reputation, health)| Candidate {
-                connection: ConnectionId(0),
-                group,
-                since: Time::from_millis(since),
-                rtt: rtt.map(Duration::from_millis),
-                block: block.map(Time::from_millis),
-                transaction: transaction.map(Time::from_millis),
-                reputation,
-                health,
+            .prop_map(|((group, since, rtt, block, transaction), reputation, health)| {
+                Candidate {
+                    connection: ConnectionId(0),
+                    group,
+                    since: Time::from_millis(since),
+                    rtt: rtt.map(Duration::from_millis),
+                    block: block.map(Time::from_millis),
+                    transaction: transaction.map(Time::from_millis),
+                    reputation,
+                    health,
+                }
             })
     }
 
     /// How many other candidates are at least as good by a key.
-    fn rank<K: Ord>(all: &[Candidate], one: &Candidate, key: impl Fn(&Candidate) -> Option<K>) -> Option<usize> {
+    fn rank<K: Ord>(
+        all: &[Candidate],
+        one: &Candidate,
+        key: impl Fn(&Candidate) -> Option<K>,
+    ) -> Option<usize> {
         let own = key(one)?;
-        Some(all.iter().filter(|other| other.connection != one.connection && key(other).is_some_and(|key| key <= own)).count())
+        Some(
+            all.iter()
+                .filter(|other| {
+                    other.connection != one.connection && key(other).is_some_and(|key| key <= own)
+                })
+                .count(),
+        )
     }
 
     proptest! {
@@ -214,7 +255,8 @@ mod tests {
                 ];
                 prop_assert!(ranks.iter().flatten().all(|rank| *rank >= share), "{:?} of {} each: {:?}", ranks, share, one);
             } else {
-                // All are protected or too young. Without unhealthy ones there can be only this many.
+                // All are protected or too young. Without unhealthy ones there can be only this
+                // many.
                 let old_enough = all.iter().filter(|one| NOW.since(one.since) >= EVICTION_GRACE).count();
                 let safe = 5 * share + all.len().saturating_sub(share) / 2 + 1;
                 prop_assert!(old_enough <= safe, "{} could be evicted", old_enough);

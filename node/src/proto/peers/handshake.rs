@@ -1,12 +1,15 @@
 //! The handshake: which connections become peers.
 //!
-//! The dialer sends a `Handshake`. The listener answers with a `HandshakeAck`, or with an `Error` that contains the reason.
+//! The dialer sends a `Handshake`. The listener answers with a `HandshakeAck`, or with an `Error`
+//! that contains the reason.
 
 use super::peer::EndedBy;
 use super::{Peer, Peers};
 use crate::proto::context::Context;
 use crate::proto::limits::{CLOCK_WARNING, SIGN_OF_LIFE};
-use crate::proto::{ChainTag, CloseReason, ConnectionId, Direction, DisconnectReason, Misbehavior, realm};
+use crate::proto::{
+    ChainTag, CloseReason, ConnectionId, Direction, DisconnectReason, Misbehavior, realm,
+};
 use crate::util::sanitize;
 use crate::wire::limits::{VERSION_HIGHEST, VERSION_LOWEST};
 use crate::wire::{ErrorCode, GoodbyeReason, Hello, Message, WireError};
@@ -27,16 +30,18 @@ impl Peers {
         } else if peer.takes_outbound_slot() && !self.is_link_allowed(cx, peer) {
             DisconnectReason::NotNeighbor
         } else {
-            // An inbound connection is checked for a duplicate when its Hello has arrived, which contains its purpose.
+            // An inbound connection is checked for a duplicate when its Hello has arrived, which
+            // contains its purpose.
             let dials_peer = peer.direction == Direction::Outbound && peer.is_permanent();
-            return (!dials_peer || self.close_duplicate(cx, connection)) && self.check_address_limit(cx, connection);
+            return (!dials_peer || self.close_duplicate(cx, connection))
+                && self.check_address_limit(cx, connection);
         };
         self.disconnect(cx, connection, reason);
         false
     }
 
-    /// Whether an inbound connection with a valid Hello becomes a peer. Disconnects it if not. Before that, `refer` can send it
-    /// addresses of other nodes, if there is no free slot.
+    /// Whether an inbound connection with a valid Hello becomes a peer. Disconnects it if not.
+    /// Before that, `refer` can send it addresses of other nodes, if there is no free slot.
     pub(crate) fn accept(
         &mut self,
         cx: &mut Context,
@@ -52,19 +57,24 @@ impl Peers {
 
     /// Whether a node is a neighbor, or one that the user gave.
     fn is_link_allowed(&self, cx: &Context, peer: &Peer) -> bool {
-        cx.config.may_be_peer(&peer.id) || self.values().any(|other| other.id == peer.id && other.given.is_some())
+        cx.config.may_be_peer(&peer.id)
+            || self.values().any(|other| other.id == peer.id && other.given.is_some())
     }
 
-    /// Closes one of two connections with the same peer. Both sides choose the same one: the connection dialed by the smaller
-    /// node id stays. But one that does not answer is replaced in any case, because the other node may have restarted or
-    /// moved. Query connections do not count. Returns whether the `new` connection stays.
+    /// Closes one of two connections with the same peer. Both sides choose the same one: the
+    /// connection dialed by the smaller node id stays. But one that does not answer is replaced in
+    /// any case, because the other node may have restarted or moved. Query connections do not
+    /// count. Returns whether the `new` connection stays.
     fn close_duplicate(&mut self, cx: &mut Context, new: ConnectionId) -> bool {
         let Some(peer) = self.get(&new) else { return false };
         let (id, direction) = (peer.id, peer.direction);
-        let old = self.iter().find(|(connection, peer)| **connection != new && peer.id == id && peer.is_known_permanent());
+        let old = self.iter().find(|(connection, peer)| {
+            **connection != new && peer.id == id && peer.is_known_permanent()
+        });
         let overdue_after = cx.config.timing.ping.min(cx.config.timing.pong);
         let is_dead = |peer: &Peer| {
-            peer.ping.is_overdue(cx.now, overdue_after) || peer.ping.silence(cx.now, peer.times.received) > SIGN_OF_LIFE
+            peer.ping.is_overdue(cx.now, overdue_after)
+                || peer.ping.silence(cx.now, peer.times.received) > SIGN_OF_LIFE
         };
         let old = old.map(|(connection, peer)| (*connection, peer.direction, is_dead(peer)));
         let Some((old, old_direction, overdue)) = old else { return true };
@@ -80,8 +90,8 @@ impl Peers {
         new_stays
     }
 
-    /// Checks a peer's Hello, and the version that it chose as the listener: that has to be the highest common one. Returns the
-    /// highest common version, or `None` after refusing the peer.
+    /// Checks a peer's Hello, and the version that it chose as the listener: that has to be the
+    /// highest common one. Returns the highest common version, or `None` after refusing the peer.
     pub(crate) fn check_hello(
         &mut self,
         cx: &mut Context,
@@ -102,11 +112,23 @@ impl Peers {
             let text = realm::refusal(cx, hello).to_owned();
             Some((ErrorCode::WrongChain, text, DisconnectReason::WrongChain { theirs, ours }))
         } else if common < lowest.max(VERSION_LOWEST) {
-            let text = format!("we speak versions {VERSION_LOWEST} to {VERSION_HIGHEST}, you {lowest} to {highest}");
-            Some((ErrorCode::NoCommonVersion, text, DisconnectReason::NoCommonVersion { lowest, highest }))
+            let text = format!(
+                "we speak versions {VERSION_LOWEST} to {VERSION_HIGHEST}, you {lowest} to \
+                 {highest}"
+            );
+            Some((
+                ErrorCode::NoCommonVersion,
+                text,
+                DisconnectReason::NoCommonVersion { lowest, highest },
+            ))
         } else if let Some(chosen) = chosen.filter(|chosen| *chosen != common) {
-            let text = format!("version {chosen} was selected, the highest common version is {common}");
-            Some((ErrorCode::NoCommonVersion, text, DisconnectReason::WrongVersion { chosen, highest: common }))
+            let text =
+                format!("version {chosen} was selected, the highest common version is {common}");
+            Some((
+                ErrorCode::NoCommonVersion,
+                text,
+                DisconnectReason::WrongVersion { chosen, highest: common },
+            ))
         } else {
             None
         };
@@ -121,20 +143,29 @@ impl Peers {
         {
             let difference = humantime::format_duration(Duration::from_secs(difference / 1_000));
             let peer = hello.node.short();
-            cx.warn(format!("the clock of {peer} differs from this node's by {difference}{more}: check both clocks"));
+            cx.warn(format!(
+                "the clock of {peer} differs from this node's by {difference}{more}: check both \
+                 clocks"
+            ));
         }
         Some(common)
     }
 
     pub(crate) fn on_handshake_timer(&mut self, cx: &mut Context, connection: ConnectionId) {
-        let is_handshaking = |peer: &Peer| !peer.is_ready() && !peer.is_querying() && !peer.is_closing();
+        let is_handshaking =
+            |peer: &Peer| !peer.is_ready() && !peer.is_querying() && !peer.is_closing();
         if self.get(&connection).is_some_and(is_handshaking) {
             self.close(cx, connection, CloseReason::Abrupt(DisconnectReason::HandshakeTimeout));
         }
     }
 
     /// The peer sent `Goodbye`.
-    pub(crate) fn on_goodbye(&mut self, cx: &mut Context, connection: ConnectionId, reason: GoodbyeReason) {
+    pub(crate) fn on_goodbye(
+        &mut self,
+        cx: &mut Context,
+        connection: ConnectionId,
+        reason: GoodbyeReason,
+    ) {
         if let Some(peer) = self.get_mut(&connection) {
             peer.ended_by = Some(EndedBy::Peer(reason));
         }
@@ -142,16 +173,35 @@ impl Peers {
     }
 
     /// The peer refuses this node.
-    pub(crate) fn on_error(&mut self, cx: &mut Context, connection: ConnectionId, code: ErrorCode, text: &str) {
-        let text = if code == ErrorCode::WrongChain && cx.config.realm.is_some() { realm::PEER_IS_OUTSIDE } else { text };
+    pub(crate) fn on_error(
+        &mut self,
+        cx: &mut Context,
+        connection: ConnectionId,
+        code: ErrorCode,
+        text: &str,
+    ) {
+        let text = if code == ErrorCode::WrongChain && cx.config.realm.is_some() {
+            realm::PEER_IS_OUTSIDE
+        } else {
+            text
+        };
         let reason = DisconnectReason::Refused { code, text: sanitize(text) };
         self.close(cx, connection, CloseReason::Abrupt(reason));
     }
 
     /// A frame is not a message. The rest of the stream cannot be trusted.
-    pub(crate) fn on_malformed(&mut self, cx: &mut Context, connection: ConnectionId, error: &WireError) {
+    pub(crate) fn on_malformed(
+        &mut self,
+        cx: &mut Context,
+        connection: ConnectionId,
+        error: &WireError,
+    ) {
         if self.get(&connection).is_some_and(|peer| !peer.is_closing()) {
-            self.send(cx, connection, Message::Error { code: ErrorCode::BadMessage, text: error.to_string() });
+            self.send(
+                cx,
+                connection,
+                Message::Error { code: ErrorCode::BadMessage, text: error.to_string() },
+            );
             self.penalize(cx, connection, Misbehavior::MalformedFrame);
         }
     }

@@ -1,7 +1,8 @@
-//! Health scores: how well each peer serves, in percent. Healthy peers get requests first and are evicted last.
+//! Health scores: how well each peer serves, in percent. Healthy peers get requests first and are
+//! evicted last.
 //!
-//! The score combines the round-trip time relative to other peers, the share of answered pings and the share of answered
-//! requests. The shares are moving averages, so old failures fade.
+//! The score combines the round-trip time relative to other peers, the share of answered pings and
+//! the share of answered requests. The shares are moving averages, so old failures fade.
 
 use super::Peers;
 use crate::proto::context::Context;
@@ -34,7 +35,13 @@ pub(crate) struct Health {
 
 impl Default for Health {
     fn default() -> Self {
-        Self { pongs: ONE, answers: ONE, requests: (0, 0), proximity: proximity(None, None), reported: None }
+        Self {
+            pongs: ONE,
+            answers: ONE,
+            requests: (0, 0),
+            proximity: proximity(None, None),
+            reported: None,
+        }
     }
 }
 

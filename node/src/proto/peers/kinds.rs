@@ -34,7 +34,10 @@ impl Kinds {
     fn entry(&mut self, kind: MessageKind) -> &mut KindTraffic {
         self.has_news = true;
         let kind = kind.counted_as();
-        self.counts.get_or_insert_with(kind, || KindTraffic { kind: kind.name().into(), ..KindTraffic::default() })
+        self.counts.get_or_insert_with(kind, || KindTraffic {
+            kind: kind.name().into(),
+            ..KindTraffic::default()
+        })
     }
 
     /// The counts, if they have changed since the last call.

@@ -1,7 +1,8 @@
 //! Peers: connections, their limits, and the reputation of each peer.
 //!
-//! A node without a free inbound slot evicts a peer, but protects the useful ones, as Bitcoin Core does. Pings find dead connections.
-//! Misbehavior lowers a reputation, and a low one leads to a ban.
+//! A node without a free inbound slot evicts a peer, but protects the useful ones, as Bitcoin Core
+//! does. Pings find dead connections. Misbehavior lowers a reputation, and a low one leads to a
+//! ban.
 //!
 //! | File | Topic |
 //! |---|---|
@@ -39,7 +40,10 @@ pub(crate) use reputation::Sender;
 
 use super::context::Context;
 use super::limits::ONLINE_PEERS;
-use super::{CloseReason, ConnectionId, DisconnectReason, DropReason, Misbehavior, Output, PeerTraffic, Time, shortened};
+use super::{
+    CloseReason, ConnectionId, DisconnectReason, DropReason, Misbehavior, Output, PeerTraffic,
+    Time, shortened,
+};
 use crate::chain::NodeId;
 use crate::shared_sort::SharedSort;
 use crate::small_map::{self, SmallMap};
@@ -151,7 +155,8 @@ impl Peers {
         self.broadcast(cx, vec![to], message);
     }
 
-    /// Sends a request that any peer gets now and then, and that therefore doesn't keep a connection from being idle.
+    /// Sends a request that any peer gets now and then, and that therefore doesn't keep a
+    /// connection from being idle.
     pub(super) fn send_routine(&mut self, cx: &mut Context, to: ConnectionId, message: Message) {
         let Some(useful) = self.get(&to).map(|peer| peer.times.useful) else { return };
         self.send(cx, to, message);
@@ -178,7 +183,8 @@ impl Peers {
         }
         cx.metrics.messages.add_sent(&message, to.len());
         let bytes = size(cx, &message);
-        let is_use = message.kind().is_request() || matches!(message, Message::NewBlock { .. } | Message::CompactBlock { .. });
+        let is_use = message.kind().is_request()
+            || matches!(message, Message::NewBlock { .. } | Message::CompactBlock { .. });
         for connection in &to {
             if let Some(peer) = self.connections.get_mut(connection) {
                 if is_use {
@@ -195,11 +201,17 @@ impl Peers {
     }
 
     /// A shorter message was sent to a peer than was counted.
-    pub(super) fn on_shortened(&mut self, cx: &mut Context, connection: ConnectionId, message: &Message) {
+    pub(super) fn on_shortened(
+        &mut self,
+        cx: &mut Context,
+        connection: ConnectionId,
+        message: &Message,
+    ) {
         let Some(sent) = shortened(message) else { return };
         cx.metrics.messages.replace_sent(message, &sent);
         if let Some(peer) = self.connections.get_mut(&connection) {
-            peer.traffic.bytes_out = (peer.traffic.bytes_out + size(cx, &sent)).saturating_sub(size(cx, message));
+            peer.traffic.bytes_out =
+                (peer.traffic.bytes_out + size(cx, &sent)).saturating_sub(size(cx, message));
             if cx.config.reports_peer_messages {
                 peer.kinds.remove_sent(message.kind(), size(cx, message));
                 peer.kinds.add_sent(sent.kind(), size(cx, &sent));
@@ -221,8 +233,14 @@ impl Peers {
         }
     }
 
-    /// Counts bytes as served to a peer, and penalizes it beyond its limit. Returns whether they are within the limit.
-    pub(super) fn charge_served(&mut self, cx: &mut Context, connection: ConnectionId, bytes: usize) -> bool {
+    /// Counts bytes as served to a peer, and penalizes it beyond its limit. Returns whether they
+    /// are within the limit.
+    pub(super) fn charge_served(
+        &mut self,
+        cx: &mut Context,
+        connection: ConnectionId,
+        bytes: usize,
+    ) -> bool {
         let Some(peer) = self.get_mut(&connection) else { return false };
         if peer.requests_too_much(cx.now, bytes as u64) {
             cx.metrics.count_drop(DropReason::RateLimited);
@@ -233,12 +251,19 @@ impl Peers {
     }
 
     /// Sends `Goodbye` to a peer and closes the connection.
-    pub(super) fn disconnect(&mut self, cx: &mut Context, connection: ConnectionId, reason: DisconnectReason) {
+    pub(super) fn disconnect(
+        &mut self,
+        cx: &mut Context,
+        connection: ConnectionId,
+        reason: DisconnectReason,
+    ) {
         let is_outbound = self.get(&connection).is_some_and(Peer::takes_outbound_slot);
         let goodbye = match reason {
             DisconnectReason::Evicted if is_outbound => GoodbyeReason::Idle,
             DisconnectReason::ShuttingDown => GoodbyeReason::ShuttingDown,
-            DisconnectReason::Banned(_) | DisconnectReason::AddressBanned(_) => GoodbyeReason::Banned,
+            DisconnectReason::Banned(_) | DisconnectReason::AddressBanned(_) => {
+                GoodbyeReason::Banned
+            }
             DisconnectReason::LowReputation(_) => GoodbyeReason::Reputation,
             DisconnectReason::Duplicate => GoodbyeReason::Duplicate,
             DisconnectReason::NoFreeSlot | DisconnectReason::AddressLimit => GoodbyeReason::Full,
@@ -254,8 +279,16 @@ impl Peers {
     }
 
     /// Closes a connection. Nothing that still arrives from it is handled.
-    pub(super) fn close(&mut self, cx: &mut Context, connection: ConnectionId, reason: CloseReason) {
-        let Some(peer) = self.connections.get_mut(&connection).filter(|peer| !peer.is_closing()) else { return };
+    pub(super) fn close(
+        &mut self,
+        cx: &mut Context,
+        connection: ConnectionId,
+        reason: CloseReason,
+    ) {
+        let Some(peer) = self.connections.get_mut(&connection).filter(|peer| !peer.is_closing())
+        else {
+            return;
+        };
         let (CloseReason::Graceful(why) | CloseReason::Abrupt(why)) = &reason;
         peer.phase = Phase::Closing(why.clone());
         cx.out.push(Output::Close { connection, reason });
@@ -264,7 +297,8 @@ impl Peers {
         self.update_admission(cx);
     }
 
-    /// Removes and returns the connections that were closed. What was requested over them has to be requested from other peers.
+    /// Removes and returns the connections that were closed. What was requested over them has to be
+    /// requested from other peers.
     pub(super) fn take_closed(&mut self) -> Vec<ConnectionId> {
         std::mem::take(&mut self.closed)
     }
@@ -276,11 +310,13 @@ impl Peers {
 
     /// Whether a peer other than `connection` has answered a request after `since`.
     pub(super) fn has_answer_from_others(&self, connection: ConnectionId, since: Time) -> bool {
-        self.iter().any(|(other, peer)| *other != connection && peer.times.answered.is_some_and(|at| at > since))
+        self.iter().any(|(other, peer)| {
+            *other != connection && peer.times.answered.is_some_and(|at| at > since)
+        })
     }
 
-    /// When the network was last known to work: when the second of [`ONLINE_PEERS`] peers last sent something; `Time(0)` with
-    /// fewer peers.
+    /// When the network was last known to work: when the second of [`ONLINE_PEERS`] peers last sent
+    /// something; `Time(0)` with fewer peers.
     pub(super) fn last_online(&self) -> Time {
         let permanent = self.ready().filter(|(_, peer)| peer.is_permanent());
         let mut received: Vec<_> = permanent.map(|(_, peer)| peer.times.received).collect();
@@ -306,7 +342,12 @@ impl Peers {
     }
 
     /// Disconnects all matching peers.
-    pub(super) fn disconnect_all(&mut self, cx: &mut Context, reason: &DisconnectReason, matches: impl Fn(&Peer) -> bool) {
+    pub(super) fn disconnect_all(
+        &mut self,
+        cx: &mut Context,
+        reason: &DisconnectReason,
+        matches: impl Fn(&Peer) -> bool,
+    ) {
         let open = self.connections.iter().filter(|(_, peer)| !peer.is_closing() && matches(peer));
         let open: Vec<_> = open.map(|(connection, _)| *connection).collect();
         open.into_iter().for_each(|connection| self.disconnect(cx, connection, reason.clone()));

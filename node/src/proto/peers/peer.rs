@@ -10,12 +10,14 @@ use super::tips::ReportedTip;
 use crate::chain::NodeId;
 use crate::proto::context::Context;
 use crate::proto::limits::{
-    ANSWER_TIMEOUT, FIND_NODE_BURST, FIND_NODE_PAUSE, PING_BURST, PING_RATE, PUBLISH_BURST, PUBLISH_RATE, SERVED_BURST,
-    SERVED_RATE, UNKNOWN_MESSAGES, publish_cost,
+    ANSWER_TIMEOUT, FIND_NODE_BURST, FIND_NODE_PAUSE, PING_BURST, PING_RATE, PUBLISH_BURST,
+    PUBLISH_RATE, SERVED_BURST, SERVED_RATE, UNKNOWN_MESSAGES, publish_cost,
 };
 use crate::proto::peer_data::{PeerDiscovery, PeerRelay, PeerSync, PushLink};
 use crate::proto::scope::Range;
-use crate::proto::{ConnectionId, Contribution, Direction, DisconnectReason, Event, HostPeer, PeerTraffic, Time};
+use crate::proto::{
+    ConnectionId, Contribution, Direction, DisconnectReason, Event, HostPeer, PeerTraffic, Time,
+};
 use crate::util::{Rate, TokenBucket};
 use crate::wire::{Capabilities, GoodbyeReason, Message, MessageKind, Unrequested};
 use std::net::SocketAddr;
@@ -49,7 +51,8 @@ pub(crate) enum Purpose {
 }
 
 impl Purpose {
-    /// Whether events report the connection. The others are frequent and short, and no address in the book belongs to them.
+    /// Whether events report the connection. The others are frequent and short, and no address in
+    /// the book belongs to them.
     pub(crate) fn is_reported(self) -> bool {
         !matches!(self, Self::OutboundQuery | Self::Check)
     }
@@ -110,7 +113,8 @@ struct Budgets {
 
 const PINGS: Rate = Rate { burst: PING_BURST, count: PING_RATE, per: Duration::from_secs(1) };
 const FIND_NODE: Rate = Rate { burst: FIND_NODE_BURST, count: 1, per: FIND_NODE_PAUSE };
-const PUBLISHED: Rate = Rate { burst: PUBLISH_BURST, count: PUBLISH_RATE, per: Duration::from_secs(1) };
+const PUBLISHED: Rate =
+    Rate { burst: PUBLISH_BURST, count: PUBLISH_RATE, per: Duration::from_secs(1) };
 const SERVED: Rate = Rate { burst: SERVED_BURST, count: SERVED_RATE, per: Duration::from_secs(1) };
 
 /// One connection and the node at its other end.
@@ -153,7 +157,13 @@ pub(crate) struct Peer {
 }
 
 impl Peer {
-    pub(crate) fn new(id: NodeId, address: SocketAddr, direction: Direction, purpose: Purpose, now: Time) -> Self {
+    pub(crate) fn new(
+        id: NodeId,
+        address: SocketAddr,
+        direction: Direction,
+        purpose: Purpose,
+        now: Time,
+    ) -> Self {
         Self {
             id,
             address,
@@ -206,7 +216,8 @@ impl Peer {
         self.times.ready = Some(now);
     }
 
-    /// Whether this node ended the connection on purpose, or the peer no longer needed it: nothing was lost.
+    /// Whether this node ended the connection on purpose, or the peer no longer needed it: nothing
+    /// was lost.
     pub(crate) fn was_dismissed(&self) -> bool {
         matches!(self.ended_by, Some(EndedBy::ThisNode | EndedBy::Peer(GoodbyeReason::Idle)))
     }
@@ -216,7 +227,9 @@ impl Peer {
         match self.ended_by {
             Some(EndedBy::Peer(GoodbyeReason::Full)) => true,
             // A connection that was idle while slots were scarce would soon be so again.
-            Some(EndedBy::Peer(GoodbyeReason::Idle)) => self.times.ready.is_some() && self.purpose != Purpose::Feeler,
+            Some(EndedBy::Peer(GoodbyeReason::Idle)) => {
+                self.times.ready.is_some() && self.purpose != Purpose::Feeler
+            }
             _ => false,
         }
     }
@@ -226,7 +239,8 @@ impl Peer {
         !self.is_closing() && self.purpose == Purpose::Peer
     }
 
-    /// Whether the connection is known to be permanent: until its Hello is read, an inbound one may turn out to be a query.
+    /// Whether the connection is known to be permanent: until its Hello is read, an inbound one may
+    /// turn out to be a query.
     pub(crate) fn is_known_permanent(&self) -> bool {
         self.is_permanent() && (self.direction == Direction::Outbound || self.is_ready())
     }
@@ -284,7 +298,8 @@ impl Peer {
         (self.times.received, self.times.chunk) = (now, Some(now));
     }
 
-    /// When a part of an answer last arrived from the peer, or `since` if none has since then. A peer is silent from this time on.
+    /// When a part of an answer last arrived from the peer, or `since` if none has since then. A
+    /// peer is silent from this time on.
     pub(crate) fn last_answer(&self, since: Time) -> Time {
         let parts = [self.times.chunk, self.times.answered];
         parts.into_iter().flatten().fold(since, Time::max)
@@ -297,7 +312,9 @@ impl Peer {
 
     /// Whether a long message is arriving from the peer.
     pub(crate) fn is_sending(&self, now: Time) -> bool {
-        self.times.chunk.is_some_and(|at| Some(at) > self.times.answered && now.since(at) < ANSWER_TIMEOUT)
+        self.times
+            .chunk
+            .is_some_and(|at| Some(at) > self.times.answered && now.since(at) < ANSWER_TIMEOUT)
     }
 
     /// The connection was useful to either side.
@@ -316,7 +333,8 @@ impl Peer {
         self.times.useful > self.times.connected && now.since(self.times.useful) < period
     }
 
-    /// The peer has a block. If that is new, the connection was useful, even if others announced the block before.
+    /// The peer has a block. If that is new, the connection was useful, even if others announced
+    /// the block before.
     pub(crate) fn note_announced_block(&mut self, id: crate::chain::BlockId, now: Time) {
         if self.sync.note_block(id) {
             self.note_use(now);
@@ -326,7 +344,11 @@ impl Peer {
     /// Adapts a limit to the reputation of the peer: a good one raises it up to four times.
     pub(crate) fn adapt(&self, rate: &Rate) -> Rate {
         let percent = 100 + self.budgets.bonus;
-        Rate { burst: rate.burst.saturating_mul(percent.into()) / 100, count: rate.count, per: rate.per * 100 / percent }
+        Rate {
+            burst: rate.burst.saturating_mul(percent.into()) / 100,
+            count: rate.count,
+            per: rate.per * 100 / percent,
+        }
     }
 
     /// Sets the reputation that [`Self::adapt`] uses, in hundredths.
@@ -341,7 +363,12 @@ impl Peer {
     /// The counters of the connection.
     pub(crate) fn traffic(&self, cx: &Context, connection: ConnectionId) -> PeerTraffic {
         let quiet_ms = u64::try_from(cx.now.since(self.times.received).as_millis()).ok();
-        PeerTraffic { connection: connection.0, rate_used: self.rate_used(cx), quiet_ms, ..self.traffic }
+        PeerTraffic {
+            connection: connection.0,
+            rate_used: self.rate_used(cx),
+            quiet_ms,
+            ..self.traffic
+        }
     }
 
     /// Emits [`Event::PeerMessages`] if it has anything new to say.
@@ -369,14 +396,19 @@ impl Peer {
     /// Counts a received message.
     pub(crate) fn check_rate(&mut self, cx: &Context, message: &Message) -> Allowance {
         let unrequested = match message.kind().unrequested() {
-            Unrequested::Always if message.kind() == MessageKind::Ping => !std::mem::take(&mut self.sync.may_send_marker),
+            Unrequested::Always if message.kind() == MessageKind::Ping => {
+                !std::mem::take(&mut self.sync.may_send_marker)
+            }
             Unrequested::Always => true,
             Unrequested::UnlessAnswer if message.kind() == MessageKind::Peers => {
                 !(message.is_answer() && self.discovery.addresses_requested)
             }
             Unrequested::UnlessAnswer => match message {
-                // The node takes up a compact block even if it wasn't requested, so the sender's flag is not enough.
-                Message::CompactBlock { answer: true, header, .. } => !self.sync.bodies.contains(&header.id()),
+                // The node takes up a compact block even if it wasn't requested, so the sender's
+                // flag is not enough.
+                Message::CompactBlock { answer: true, header, .. } => {
+                    !self.sync.bodies.contains(&header.id())
+                }
                 _ => !message.is_answer(),
             },
             Unrequested::Never => false,
@@ -386,7 +418,11 @@ impl Peer {
             return Allowance::Within;
         }
         self.budgets.ignored += 1;
-        if self.budgets.ignored.is_multiple_of(rate.count) { Allowance::Spam } else { Allowance::Exceeded }
+        if self.budgets.ignored.is_multiple_of(rate.count) {
+            Allowance::Spam
+        } else {
+            Allowance::Exceeded
+        }
     }
 
     /// Counts bytes to be sent on request; true once for each burst beyond the limit.

@@ -1,15 +1,21 @@
-//! Pings: round-trip times and dead connections, and whether a peer or only its connection is silent.
+//! Pings: round-trip times and dead connections, and whether a peer or only its connection is
+//! silent.
 //!
-//! One exchange shows both ends that a connection works. So a node can rely on the pings of a peer that has dialed it, and leave that
-//! peer out of its own rounds. It pings as soon as one is overdue, so a dead peer is noticed just as quickly.
+//! One exchange shows both ends that a connection works. So a node can rely on the pings of a peer
+//! that has dialed it, and leave that peer out of its own rounds. It pings as soon as one is
+//! overdue, so a dead peer is noticed just as quickly.
 
 use super::{Peer, Peers};
 use crate::proto::context::{Context, longest_jitter};
 use crate::proto::limits::{
-    ANSWER_TIMEOUT, CLOCK_WARNING, LONGEST_MESSAGE, LONGEST_PONG, SILENCE, SILENT_TRIPS, SLOWEST_CONNECTION,
+    ANSWER_TIMEOUT, CLOCK_WARNING, LONGEST_MESSAGE, LONGEST_PONG, SILENCE, SILENT_TRIPS,
+    SLOWEST_CONNECTION,
 };
 use crate::proto::timers::Timer;
-use crate::proto::{CloseReason, ConnectionId, Direction, DisconnectReason, DropReason, Event, Misbehavior, Time, Timing};
+use crate::proto::{
+    CloseReason, ConnectionId, Direction, DisconnectReason, DropReason, Event, Misbehavior, Time,
+    Timing,
+};
 use crate::wire::{Capabilities, Message};
 use rand::Rng;
 use std::time::Duration;
@@ -39,7 +45,8 @@ pub(crate) struct PingState {
     expected: Option<Time>,
     /// Bytes sent to the peer that are known to have arrived.
     bytes_confirmed: u64,
-    /// The peer has requested a long chain up to this height. Until it reports that, its download may hold up the pings.
+    /// The peer has requested a long chain up to this height. Until it reports that, its download
+    /// may hold up the pings.
     pub(crate) busy_until_height: u64,
     /// Requests that the peer seems not to answer.
     unanswered: u32,
@@ -47,7 +54,8 @@ pub(crate) struct PingState {
     given_up: Time,
     /// When the first of them was given up.
     silent_since: Time,
-    /// How many seconds the peer's clock was ahead in its last two messages that had it, the newer one first.
+    /// How many seconds the peer's clock was ahead in its last two messages that had it, the newer
+    /// one first.
     clock_offsets: [i32; 2],
 }
 
@@ -57,15 +65,18 @@ impl PingState {
         self.pending.as_ref().is_some_and(|ping| now.since(ping.at) > time)
     }
 
-    /// For how long nothing has arrived although a ping is pending. `received` is when the peer last sent something.
+    /// For how long nothing has arrived although a ping is pending. `received` is when the peer
+    /// last sent something.
     pub(super) fn silence(&self, now: Time, received: Time) -> Duration {
         self.pending.as_ref().map_or(Duration::ZERO, |ping| now.since(ping.at.max(received)))
     }
 
     /// The peer says that its clock shows `time`. Clients without a clock send zero.
     pub(crate) fn note_clock(&mut self, cx: &Context, time: u64) {
-        let seconds = if time == 0 { 0 } else { (i128::from(time) - i128::from(cx.clock())) / 1_000 };
-        self.clock_offsets = [seconds.clamp((-i32::MAX).into(), i32::MAX.into()) as i32, self.clock_offsets[0]];
+        let seconds =
+            if time == 0 { 0 } else { (i128::from(time) - i128::from(cx.clock())) / 1_000 };
+        self.clock_offsets =
+            [seconds.clamp((-i32::MAX).into(), i32::MAX.into()) as i32, self.clock_offsets[0]];
     }
 
     pub(super) fn extend_deadlines(&mut self, pause: Duration) {
@@ -86,9 +97,11 @@ impl PingState {
 }
 
 impl Peer {
-    /// How long the peer has sent nothing, if its pong is overdue. The time in which the node's own download filled its line doesn't count.
+    /// How long the peer has sent nothing, if its pong is overdue. The time in which the node's own
+    /// download filled its line doesn't count.
     pub(crate) fn silence(&self, now: Time, line_busy_at: Option<Time>) -> Option<Duration> {
-        let silence = self.ping.silence(now, self.times.received.max(line_busy_at.unwrap_or_default()));
+        let silence =
+            self.ping.silence(now, self.times.received.max(line_busy_at.unwrap_or_default()));
         let usual = self.ping.rtt.unwrap_or_default();
         (silence >= SILENCE + usual * SILENT_TRIPS).then_some(silence)
     }
@@ -148,8 +161,13 @@ impl Peers {
         for connection in &to {
             let Some(peer) = self.connections.get_mut(connection) else { continue };
             peer.ping.sent = at;
-            peer.ping.pending =
-                Some(PendingPing { nonce, at, deadline, bytes_out: peer.traffic.bytes_out, received: peer.times.received });
+            peer.ping.pending = Some(PendingPing {
+                nonce,
+                at,
+                deadline,
+                bytes_out: peer.traffic.bytes_out,
+                received: peer.times.received,
+            });
         }
         if !to.is_empty() && !std::mem::replace(&mut self.ping_timers.pongs, true) {
             cx.timers.set(deadline, Timer::Pong);
@@ -157,9 +175,9 @@ impl Peers {
         self.broadcast(cx, to, Message::Ping { nonce, time: cx.clock() });
     }
 
-    /// A request was not answered in the longest time that an answer may take. A ping shows whether the peer or the connection is
-    /// silent: a pong without the answer, or a part of it, means that the peer does not answer. Without a pong the connection is
-    /// dead, which costs no reputation.
+    /// A request was not answered in the longest time that an answer may take. A ping shows whether
+    /// the peer or the connection is silent: a pong without the answer, or a part of it, means that
+    /// the peer does not answer. Without a pong the connection is dead, which costs no reputation.
     pub(crate) fn on_request_timeout(&mut self, cx: &mut Context, connection: ConnectionId) {
         let Some(peer) = self.get_mut(&connection) else { return };
         if peer.ping.unanswered == 0 {
@@ -172,25 +190,29 @@ impl Peers {
 
     /// Pings a peer now, unless a ping is pending.
     pub(super) fn ping_if_idle(&mut self, cx: &mut Context, connection: ConnectionId) {
-        if self.get(&connection).is_some_and(|peer| peer.is_ready() && peer.ping.pending.is_none()) {
+        if self.get(&connection).is_some_and(|peer| peer.is_ready() && peer.ping.pending.is_none())
+        {
             self.ping_now(cx, vec![connection]);
         }
     }
 
     /// A pong arrived while requests are unanswered.
     fn penalize_unanswered(&mut self, cx: &mut Context, connection: ConnectionId, pinged: Time) {
-        let Some(peer) = self.get_mut(&connection).filter(|peer| peer.ping.unanswered > 0) else { return };
+        let Some(peer) = self.get_mut(&connection).filter(|peer| peer.ping.unanswered > 0) else {
+            return;
+        };
         if pinged < peer.ping.given_up {
             // This ping was sent before the request was given up.
             return self.ping_now(cx, vec![connection]);
         }
         if peer.time_to_answer(Time(0), cx.now) < ANSWER_TIMEOUT {
-            // The ping has overtaken a request that waited in this node's outbox. A later pong shows whether that was answered.
+            // The ping has overtaken a request that waited in this node's outbox. A later pong
+            // shows whether that was answered.
             return;
         }
         if peer.times.chunk.is_some_and(|at| cx.now.since(at) < ANSWER_TIMEOUT) {
-            // The peer sends long messages, with pauses if it also sends to others over a slow line. The answer may be among them: a
-            // later pong shows whether it was.
+            // The peer sends long messages, with pauses if it also sends to others over a slow
+            // line. The answer may be among them: a later pong shows whether it was.
             if cx.now.since(peer.ping.silent_since) >= LONGEST_MESSAGE {
                 self.close(cx, connection, CloseReason::Abrupt(DisconnectReason::FrameTimeout));
             }
@@ -201,9 +223,17 @@ impl Peers {
         }
     }
 
-    /// Answers a ping, with the `height` of this node's tip if the peer understands that. Pings beyond the limit are ignored, because
-    /// their pongs would fill the outbox of a peer that reads.
-    pub(crate) fn on_ping(&mut self, cx: &mut Context, connection: ConnectionId, nonce: u64, time: u64, height: u64) {
+    /// Answers a ping, with the `height` of this node's tip if the peer understands that. Pings
+    /// beyond the limit are ignored, because their pongs would fill the outbox of a peer that
+    /// reads.
+    pub(crate) fn on_ping(
+        &mut self,
+        cx: &mut Context,
+        connection: ConnectionId,
+        nonce: u64,
+        time: u64,
+        height: u64,
+    ) {
         let Some(peer) = self.get_mut(&connection) else { return };
         if !peer.may_ping(cx.now) {
             return cx.metrics.count_drop(DropReason::RateLimited);
@@ -219,7 +249,8 @@ impl Peers {
         self.rely_on_pings(cx, connection, height);
     }
 
-    /// A peer has pinged this node, whose tip is at `height`. If the peer has dialed it, that can stand in for the node's own ping.
+    /// A peer has pinged this node, whose tip is at `height`. If the peer has dialed it, that can
+    /// stand in for the node's own ping.
     fn rely_on_pings(&mut self, cx: &mut Context, connection: ConnectionId, height: u64) {
         let Timing { ping: interval, skipped_pings, .. } = cx.config.timing;
         let Some(peer) = self.get_mut(&connection) else { return };
@@ -234,9 +265,12 @@ impl Peers {
         }
         cx.timers.set(expected, Timer::ExpectedPing(connection));
 
-        // Only a pong reveals the round-trip time and the peer's height. A peer that may be behind is asked every time.
+        // Only a pong reveals the round-trip time and the peer's height. A peer that may be behind
+        // is asked every time.
         let may_skip = if peer.is_known_at(height) { skipped_pings } else { 0 };
-        if cx.now.since(peer.ping.sent) > interval.saturating_mul(may_skip).saturating_add(interval / 2) {
+        if cx.now.since(peer.ping.sent)
+            > interval.saturating_mul(may_skip).saturating_add(interval / 2)
+        {
             self.ping_if_idle(cx, connection);
         }
     }
@@ -250,7 +284,13 @@ impl Peers {
     }
 
     /// `height` is that of the peer's tip, if the pong reports it.
-    pub(crate) fn on_pong(&mut self, cx: &mut Context, connection: ConnectionId, nonce: u64, height: Option<u64>) {
+    pub(crate) fn on_pong(
+        &mut self,
+        cx: &mut Context,
+        connection: ConnectionId,
+        nonce: u64,
+        height: Option<u64>,
+    ) {
         let Some(peer) = self.get_mut(&connection) else { return };
         peer.probes.on_pong(nonce, cx.now);
         let Some(ping) = peer.ping.pending.take_if(|ping| ping.nonce == nonce) else { return };
@@ -260,17 +300,22 @@ impl Peers {
         peer.probes.note_round_trip(time);
         // Smoothed as in TCP (RFC 6298).
         let rtt = peer.ping.rtt.map_or(time, |old| (old * 7 + time) / 8);
-        let has_changed = peer.ping.rtt.replace(rtt).is_none_or(|old| old.as_millis() != rtt.as_millis());
+        let has_changed =
+            peer.ping.rtt.replace(rtt).is_none_or(|old| old.as_millis() != rtt.as_millis());
         self.has_new_round_trips |= has_changed;
         cx.event(Event::RoundTrip { connection, time });
         self.on_reported_tip(cx, connection, height);
         self.penalize_unanswered(cx, connection, ping.at);
     }
 
-    /// Closes connections without a pong, and schedules the next check. `line_busy_at` is when the node's own download last filled its line.
+    /// Closes connections without a pong, and schedules the next check. `line_busy_at` is when the
+    /// node's own download last filled its line.
     pub(crate) fn on_pong_timer(&mut self, cx: &mut Context, line_busy_at: Option<Time>) {
-        let pending = |(connection, peer): (&ConnectionId, &Peer)| Some((peer.ping.pending.as_ref()?.deadline, *connection));
-        let overdue: Vec<_> = self.ready().filter_map(pending).filter(|(deadline, _)| *deadline <= cx.now).collect();
+        let pending = |(connection, peer): (&ConnectionId, &Peer)| {
+            Some((peer.ping.pending.as_ref()?.deadline, *connection))
+        };
+        let overdue: Vec<_> =
+            self.ready().filter_map(pending).filter(|(deadline, _)| *deadline <= cx.now).collect();
         for (_, connection) in overdue {
             self.on_late_pong(cx, connection, line_busy_at);
         }
@@ -283,7 +328,12 @@ impl Peers {
         }
     }
 
-    fn on_late_pong(&mut self, cx: &mut Context, connection: ConnectionId, line_busy_at: Option<Time>) {
+    fn on_late_pong(
+        &mut self,
+        cx: &mut Context,
+        connection: ConnectionId,
+        line_busy_at: Option<Time>,
+    ) {
         let least = cx.config.timing.pong;
         let Some(peer) = self.connections.get_mut(&connection) else { return };
         let allowed = allowed_pong_time(peer, least);
@@ -293,7 +343,8 @@ impl Peers {
         if waited < allowed {
             ping.deadline = ping.at + allowed;
         } else if waited < least + LONGEST_PONG && ping.received < received {
-            // On a slow connection, the pong waits behind what the peer sends, or behind this node's download from others.
+            // On a slow connection, the pong waits behind what the peer sends, or behind this
+            // node's download from others.
             (ping.received, ping.deadline) = (received, cx.now + least);
         } else {
             self.close(cx, connection, CloseReason::Abrupt(DisconnectReason::PingTimeout(waited)));
@@ -301,14 +352,16 @@ impl Peers {
     }
 }
 
-/// How long a pong may take. On a slow connection a ping waits behind what this node sends, and the pong behind what it
-/// requested.
+/// How long a pong may take. On a slow connection a ping waits behind what this node sends, and the
+/// pong behind what it requested.
 fn allowed_pong_time(peer: &Peer, least: Duration) -> Duration {
     let unconfirmed = peer.traffic.bytes_out.saturating_sub(peer.ping.bytes_confirmed);
     let allowed = least + Duration::from_secs(unconfirmed / SLOWEST_CONNECTION).min(LONGEST_PONG);
 
-    // A download that fills the peer's line loses packets, and the ping waits until they are sent again.
-    let is_downloading = peer.is_catching_up() || peer.reported_height() < peer.ping.busy_until_height;
+    // A download that fills the peer's line loses packets, and the ping waits until they are sent
+    // again.
+    let is_downloading =
+        peer.is_catching_up() || peer.reported_height() < peer.ping.busy_until_height;
     let busy = if is_downloading { ANSWER_TIMEOUT } else { Duration::ZERO };
     allowed.max(peer.sync.answer_time()).max(busy)
 }

@@ -1,8 +1,10 @@
-//! Notices when pushed items queue up on their way to a peer, so that redundant copies don't crowd out needed ones.
+//! Notices when pushed items queue up on their way to a peer, so that redundant copies don't crowd
+//! out needed ones.
 //!
-//! The driver reports the outbox, but can't see into the socket, a router or a slow receiver. Ordinary pings overtake the items and can be
-//! minutes apart, so a *probe* follows the items: a ping with their low priority. If its pong is late, the link counts as congested until
-//! a later probe is on time.
+//! The driver reports the outbox, but can't see into the socket, a router or a slow receiver.
+//! Ordinary pings overtake the items and can be minutes apart, so a *probe* follows the items: a
+//! ping with their low priority. If its pong is late, the link counts as congested until a later
+//! probe is on time.
 
 use super::Peers;
 use crate::proto::context::Context;
@@ -15,7 +17,8 @@ use std::time::Duration;
 const PROBE_BYTES: usize = 8 << 10;
 /// The least time between two probes.
 const PROBE_INTERVAL: Duration = Duration::from_secs(1);
-/// A probe counts with at most this round trip, or that of the idle link, so that an outage doesn't distort the estimate.
+/// A probe counts with at most this round trip, or that of the idle link, so that an outage doesn't
+/// distort the estimate.
 const LONGEST_TRIP: Duration = Duration::from_secs(2);
 /// Time from a late probe to the next one.
 const PAUSE: Duration = Duration::from_secs(20);
@@ -36,7 +39,8 @@ pub(crate) struct Probes {
     probe: Option<Probe>,
     /// The round trip without any queue.
     pub(crate) idle_trip: Option<Duration>,
-    /// The round trip of the last few probes and pings. It follows a change much sooner than the smoothed one.
+    /// The round trip of the last few probes and pings. It follows a change much sooner than the
+    /// smoothed one.
     pub(crate) round_trip: Option<Duration>,
 }
 
@@ -45,7 +49,8 @@ impl Probes {
         self.probe.is_some_and(|probe| probe.follows_late_one || probe.deadline < now)
     }
 
-    /// The link has waited for this node's own uplink, which says nothing about the way to the peer.
+    /// The link has waited for this node's own uplink, which says nothing about the way to the
+    /// peer.
     pub(super) fn excuse_wait(&mut self, since: Time, now: Time) {
         if let Some(probe) = self.probe.as_mut().filter(|probe| since <= probe.deadline) {
             probe.deadline = probe.deadline + now.since(since.max(self.last_probe));
@@ -57,7 +62,9 @@ impl Probes {
         self.pushed += bytes;
         let is_due = match self.probe {
             Some(probe) => cx.now >= probe.deadline + PAUSE,
-            None => self.pushed >= PROBE_BYTES && cx.now.since(self.last_probe) >= probe_interval(cx),
+            None => {
+                self.pushed >= PROBE_BYTES && cx.now.since(self.last_probe) >= probe_interval(cx)
+            }
         };
         if !is_due {
             return None;
@@ -71,7 +78,8 @@ impl Probes {
         }
 
         let nonce = cx.next_request();
-        self.probe = Some(Probe { nonce, deadline: cx.now + *idle_trip + LONGEST_QUEUE, follows_late_one });
+        self.probe =
+            Some(Probe { nonce, deadline: cx.now + *idle_trip + LONGEST_QUEUE, follows_late_one });
         self.last_probe = cx.now;
         self.pushed = 0;
         Some(nonce)
@@ -92,7 +100,8 @@ impl Probes {
     }
 }
 
-/// Peers probably limit unrequested messages as this node does. Probes take at most a tenth of that.
+/// Peers probably limit unrequested messages as this node does. Probes take at most a tenth of
+/// that.
 fn probe_interval(cx: &Context) -> Duration {
     PROBE_INTERVAL.max(Duration::from_secs(10 / cx.config.limits.message_rate.max(1)))
 }
@@ -105,13 +114,19 @@ impl Peers {
         trips.sum::<Duration>() / count as u32
     }
 
-    /// Sends the probes that are due before some peers get new items. `bytes` of them are pushed, which is none for ids.
+    /// Sends the probes that are due before some peers get new items. `bytes` of them are pushed,
+    /// which is none for ids.
     pub(crate) fn probe(&mut self, cx: &mut Context, to: &[ConnectionId], bytes: usize) {
         for connection in to {
             if let Some(peer) = self.get_mut(connection)
                 && let Some(nonce) = peer.probes.on_pushed(cx, bytes)
             {
-                self.broadcast_with_priority(cx, vec![*connection], Message::Ping { nonce, time: cx.clock() }, Priority::Low);
+                self.broadcast_with_priority(
+                    cx,
+                    vec![*connection],
+                    Message::Ping { nonce, time: cx.clock() },
+                    Priority::Low,
+                );
             }
         }
     }

@@ -1,8 +1,10 @@
-//! The budget for repairs: the bytes that a node spends in case something was lost, and that usually bring nothing new.
+//! The budget for repairs: the bytes that a node spends in case something was lost, and that
+//! usually bring nothing new.
 //!
-//! Faults cause many repairs at once, just when the lines are full. So they all share one budget, and one peer can take half of it.
-//! Polls and repeated announcements wait for the budget. Checks of a tip and requests to a second holder only count against it, because
-//! the first are tiny, and the second must not be delayed.
+//! Faults cause many repairs at once, just when the lines are full. So they all share one budget,
+//! and one peer can take half of it. Polls and repeated announcements wait for the budget. Checks
+//! of a tip and requests to a second holder only count against it, because the first are tiny, and
+//! the second must not be delayed.
 
 use super::Peers;
 use crate::proto::limits::{REPAIR_BURST, REPAIR_RATE};
@@ -12,13 +14,14 @@ use std::time::Duration;
 
 /// Repairs wait while their debt takes this long to pay off.
 const CREDIT: Duration = Duration::from_secs(REPAIR_BURST / REPAIR_RATE);
-/// A debt can exceed the credit, because the cost of a poll is known only afterwards. It stops growing here, so that one peer leaves at
-/// least a quarter of the node's credit to the others.
+/// A debt can exceed the credit, because the cost of a poll is known only afterwards. It stops
+/// growing here, so that one peer leaves at least a quarter of the node's credit to the others.
 const LARGEST_DEBT: Duration = Duration::from_secs(CREDIT.as_secs() * 3 / 2);
 /// A peer's debt is paid off this many times more slowly than the node's.
 const SHARES: u32 = 2;
 
-/// The cost of past repairs, as the time at which it is paid off. Unlike a token bucket, that also says who has waited longest.
+/// The cost of past repairs, as the time at which it is paid off. Unlike a token bucket, that also
+/// says who has waited longest.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct RepairDebt(Time);
 
@@ -41,14 +44,16 @@ fn cost(bytes: usize) -> Duration {
 }
 
 impl Peers {
-    /// Counts the bytes of a repair. What exceeds the peer's share is not held against the other peers.
+    /// Counts the bytes of a repair. What exceeds the peer's share is not held against the other
+    /// peers.
     pub(crate) fn charge_repair(&mut self, connection: ConnectionId, bytes: usize, now: Time) {
         let Some(peer) = self.connections.get_mut(&connection) else { return };
         let added = peer.repair_debt.add(cost(bytes) * SHARES, now);
         self.repair_debt.add(added / SHARES, now);
     }
 
-    /// Counts the bytes of a check of a tip. One peer's checks are far below its share, and shouldn't cost it its place in the order.
+    /// Counts the bytes of a check of a tip. One peer's checks are far below its share, and
+    /// shouldn't cost it its place in the order.
     pub(crate) fn charge_tip_check(&mut self, bytes: usize, now: Time) {
         self.repair_debt.add(cost(bytes), now);
     }
@@ -65,7 +70,12 @@ impl Peers {
 
     /// The peers that may have repairs, starting with the one whose debt is paid off first.
     pub(crate) fn in_repair_order(&self, now: Time) -> Vec<ConnectionId> {
-        let mut order: Vec<_> = self.connections.keys().copied().filter(|connection| self.may_repair(*connection, now)).collect();
+        let mut order: Vec<_> = self
+            .connections
+            .keys()
+            .copied()
+            .filter(|connection| self.may_repair(*connection, now))
+            .collect();
         order.shared_sort_by_key(|connection| self.get(connection).map(|peer| peer.repair_debt));
         order
     }

@@ -1,14 +1,16 @@
 //! Reputations of node ids, and the consequences of misbehavior.
 //!
-//! A reputation ranges from -100 to +100, starts at 0 and decays toward 0 with a half-life of ten minutes. Values are in
-//! hundredths, to avoid floating-point numbers. They are stored much more finely, because a peer can be rewarded many times a second,
-//! and the decay in between is far less than a hundredth.
+//! A reputation ranges from -100 to +100, starts at 0 and decays toward 0 with a half-life of ten
+//! minutes. Values are in hundredths, to avoid floating-point numbers. They are stored much more
+//! finely, because a peer can be rewarded many times a second, and the decay in between is far less
+//! than a hundredth.
 
 use super::{Peer, Peers};
 use crate::chain::NodeId;
 use crate::proto::context::Context;
 use crate::proto::{
-    BanReason, CloseReason, ConnectionId, Contribution, DisconnectReason, Event, Misbehavior, ReputationReason, Time,
+    BanReason, CloseReason, ConnectionId, Contribution, DisconnectReason, Event, Misbehavior,
+    ReputationReason, Time,
 };
 use crate::small_map::SmallMap;
 use std::net::IpAddr;
@@ -21,20 +23,24 @@ const HALF_LIFE: Duration = Duration::from_secs(600);
 const FINE: i64 = 1_000_000;
 /// Node ids kept with a reputation. Beyond this the one nearest to 0 is dropped.
 const MAX_ENTRIES: usize = 10_000;
-/// Limit of what a peer earns with transactions in one [`EARNING_PERIOD`], so that spam cannot raise a reputation.
+/// Limit of what a peer earns with transactions in one [`EARNING_PERIOD`], so that spam cannot
+/// raise a reputation.
 const TRANSACTION_EARNINGS: i32 = 200;
 const EARNING_PERIOD: Duration = Duration::from_secs(3_600);
 
 impl Misbehavior {
-    /// Change of the reputation, in hundredths. [`LOWEST`] is fatal: it bans immediately, even with a high reputation.
+    /// Change of the reputation, in hundredths. [`LOWEST`] is fatal: it bans immediately, even with
+    /// a high reputation.
     pub(crate) const fn points(self) -> i32 {
         match self {
             Self::NotFound | Self::LateAnswer => -100,
             Self::NoAnswer | Self::Spam => -500,
             Self::InvalidRecord | Self::InvalidTransaction => -1_000,
-            Self::MalformedFrame | Self::UnexpectedMessage | Self::UnknownMessages | Self::UnconnectedHeaders | Self::LowWork => {
-                -2_000
-            }
+            Self::MalformedFrame
+            | Self::UnexpectedMessage
+            | Self::UnknownMessages
+            | Self::UnconnectedHeaders
+            | Self::LowWork => -2_000,
             Self::InvalidHeader | Self::InvalidBlock | Self::InvalidState => LOWEST,
         }
     }
@@ -44,7 +50,8 @@ impl Misbehavior {
         self.points() == LOWEST
     }
 
-    /// Whether the connection must end whatever the sender's reputation, because the rest of the stream cannot be trusted.
+    /// Whether the connection must end whatever the sender's reputation, because the rest of the
+    /// stream cannot be trusted.
     pub(crate) const fn ends_connection(self) -> bool {
         matches!(self, Self::MalformedFrame | Self::UnexpectedMessage | Self::UnknownMessages)
     }
@@ -59,7 +66,8 @@ impl Contribution {
         }
     }
 
-    /// The most that a peer earns with it in an hour, in hundredths; `None` if there is no such limit.
+    /// The most that a peer earns with it in an hour, in hundredths; `None` if there is no such
+    /// limit.
     pub const fn hourly_limit(self) -> Option<i32> {
         match self {
             Self::Block => None,
@@ -71,7 +79,8 @@ impl Contribution {
 struct Score {
     /// In units of [`FINE`]: the value at `began` that decays to the present one.
     initial: i64,
-    /// When a half-life began. A change doesn't begin a new one, because the decay is slowest at that point.
+    /// When a half-life began. A change doesn't begin a new one, because the decay is slowest at
+    /// that point.
     began: Time,
     /// Earned with transactions in the current period, and when the period began.
     earned: (i32, Time),
@@ -92,10 +101,12 @@ impl Score {
 
     fn add(&mut self, delta: i32, now: Time) {
         let before = self.exact(now);
-        let after = (before + i64::from(delta) * FINE).clamp(i64::from(LOWEST) * FINE, i64::from(HIGHEST) * FINE);
+        let after = (before + i64::from(delta) * FINE)
+            .clamp(i64::from(LOWEST) * FINE, i64::from(HIGHEST) * FINE);
 
         let half_life = HALF_LIFE.as_micros() as i128;
-        let passed = if before == 0 { 0 } else { now.since(self.began).as_micros() as i128 % half_life };
+        let passed =
+            if before == 0 { 0 } else { now.since(self.began).as_micros() as i128 % half_life };
         self.began = Time(now.0 - passed as u64);
         self.initial = (i128::from(after) * 2 * half_life / (2 * half_life - passed)) as i64;
     }
@@ -106,8 +117,8 @@ pub(super) struct Reputations {
     entries: SmallMap<NodeId, Score>,
 }
 
-/// The reputation that is left of `value` (in hundredths) after `passed` without a change. It halves every ten minutes, linearly
-/// in between.
+/// The reputation that is left of `value` (in hundredths) after `passed` without a change. It
+/// halves every ten minutes, linearly in between.
 pub fn decayed(value: i32, passed: Duration) -> i32 {
     decay(value.into(), passed) as i32
 }
@@ -130,7 +141,8 @@ impl Reputations {
     /// Returns the new value.
     fn change(&mut self, peer: &NodeId, delta: i32, now: Time) -> i32 {
         if self.entries.len() >= MAX_ENTRIES && !self.entries.contains_key(peer) {
-            // An entry with earnings in the current period goes last, or the peer could earn them again.
+            // An entry with earnings in the current period goes last, or the peer could earn them
+            // again.
             let importance = |(id, entry): &(&NodeId, &Score)| {
                 let earns = entry.earned.0 > 0 && now.since(entry.earned.1) <= EARNING_PERIOD;
                 (earns, entry.value(now).abs(), **id)
@@ -140,7 +152,11 @@ impl Reputations {
                 self.entries.remove(&least);
             }
         }
-        let entry = self.entries.get_or_insert_with(*peer, || Score { initial: 0, began: now, earned: (0, now) });
+        let entry = self.entries.get_or_insert_with(*peer, || Score {
+            initial: 0,
+            began: now,
+            earned: (0, now),
+        });
         entry.add(delta, now);
         entry.value(now)
     }
@@ -177,15 +193,25 @@ impl Peers {
     }
 
     /// Lowers the reputation of a connected peer.
-    pub(crate) fn penalize(&mut self, cx: &mut Context, connection: ConnectionId, misbehavior: Misbehavior) {
+    pub(crate) fn penalize(
+        &mut self,
+        cx: &mut Context,
+        connection: ConnectionId,
+        misbehavior: Misbehavior,
+    ) {
         if let Some(sender) = self.sender(connection) {
             self.penalize_sender(cx, sender, misbehavior);
         }
     }
 
-    /// Lowers the reputation of a peer that may have disconnected since. Bans it or closes the connection if the reputation is
-    /// too low.
-    pub(crate) fn penalize_sender(&mut self, cx: &mut Context, sender: Sender, misbehavior: Misbehavior) {
+    /// Lowers the reputation of a peer that may have disconnected since. Bans it or closes the
+    /// connection if the reputation is too low.
+    pub(crate) fn penalize_sender(
+        &mut self,
+        cx: &mut Context,
+        sender: Sender,
+        misbehavior: Misbehavior,
+    ) {
         let Sender { connection, id, ip } = sender;
         // One message may contain many violations. They lead to one ban.
         if self.is_banned(&id, cx.now) {
@@ -197,7 +223,13 @@ impl Peers {
         if let Some(peer) = self.get_mut(&connection) {
             peer.set_reputation(value);
         }
-        cx.event(Event::Reputation { connection, peer: id, delta, value, reason: ReputationReason::Misbehavior(misbehavior) });
+        cx.event(Event::Reputation {
+            connection,
+            peer: id,
+            delta,
+            value,
+            reason: ReputationReason::Misbehavior(misbehavior),
+        });
         if value <= cx.config.reputation.ban {
             self.ban(cx, id, Some(ip), BanReason::Misbehavior(misbehavior), None);
         } else if self.get(&connection).is_none_or(Peer::is_closing) {
@@ -205,7 +237,11 @@ impl Peers {
         } else if value <= cx.config.reputation.disconnect {
             self.disconnect(cx, connection, DisconnectReason::LowReputation(misbehavior));
         } else if misbehavior.ends_connection() {
-            self.close(cx, connection, CloseReason::Graceful(DisconnectReason::Misbehavior(misbehavior)));
+            self.close(
+                cx,
+                connection,
+                CloseReason::Graceful(DisconnectReason::Misbehavior(misbehavior)),
+            );
         }
     }
 
@@ -218,14 +254,20 @@ impl Peers {
     }
 
     /// Raises the reputation of a connected peer.
-    pub(crate) fn reward(&mut self, cx: &mut Context, connection: ConnectionId, contribution: Contribution) {
+    pub(crate) fn reward(
+        &mut self,
+        cx: &mut Context,
+        connection: ConnectionId,
+        contribution: Contribution,
+    ) {
         let Some(peer) = self.get_mut(&connection) else { return };
         let id = peer.id;
         peer.note_contribution(contribution, cx.now);
         let delta = match contribution {
             Contribution::Block => contribution.points(),
             Contribution::Transactions(count) => {
-                let wanted = i32::try_from(count).unwrap_or(i32::MAX).saturating_mul(contribution.points());
+                let wanted =
+                    i32::try_from(count).unwrap_or(i32::MAX).saturating_mul(contribution.points());
                 self.reputations.earn(&id, wanted, cx.now)
             }
         };
@@ -236,7 +278,13 @@ impl Peers {
         if let Some(peer) = self.get_mut(&connection) {
             peer.set_reputation(value);
         }
-        cx.event(Event::Reputation { connection, peer: id, delta, value, reason: ReputationReason::Contribution(contribution) });
+        cx.event(Event::Reputation {
+            connection,
+            peer: id,
+            delta,
+            value,
+            reason: ReputationReason::Contribution(contribution),
+        });
     }
 }
 
@@ -266,7 +314,10 @@ mod tests {
             }
             // The slightest excess is rounded up to a hundredth.
             let left = reputations.value(&PEER, Time(0) + HALF_LIFE * 2);
-            assert!(left.abs_diff(value / 4) <= 1, "{left} of {value} with a change every {millis} ms");
+            assert!(
+                left.abs_diff(value / 4) <= 1,
+                "{left} of {value} with a change every {millis} ms"
+            );
         }
     }
 
@@ -316,7 +367,11 @@ mod tests {
         }
         assert_eq!(reputations.entries.len(), MAX_ENTRIES);
         assert_eq!(reputations.value(&id(u32::MAX - 1), now), 10, "small but recent");
-        assert_eq!(reputations.earn(&id(u32::MAX), 500, now), TRANSACTION_EARNINGS - 10, "earlier earnings still count");
+        assert_eq!(
+            reputations.earn(&id(u32::MAX), 500, now),
+            TRANSACTION_EARNINGS - 10,
+            "earlier earnings still count"
+        );
     }
 
     #[test]
@@ -354,13 +409,18 @@ mod tests {
         }
         let sign = if hundredths < 0 { '−' } else { '+' };
         let (whole, rest) = (hundredths.abs() / 100, hundredths.abs() % 100);
-        if rest == 0 { format!("{sign}{whole}") } else { format!("{sign}{whole}.{}", format!("{rest:02}").trim_end_matches('0')) }
+        if rest == 0 {
+            format!("{sign}{whole}")
+        } else {
+            format!("{sign}{whole}.{}", format!("{rest:02}").trim_end_matches('0'))
+        }
     }
 
     #[test]
     fn documentation_lists_all_points() {
         let text = include_str!("../../../../docs/internals/protocol.md");
-        let section = text.split("\n## 11. Reputation").nth(1).unwrap().split("\n## ").next().unwrap();
+        let section =
+            text.split("\n## 11. Reputation").nth(1).unwrap().split("\n## ").next().unwrap();
         let documented: Vec<(String, String)> = section
             .lines()
             .filter_map(|line| {
@@ -370,8 +430,10 @@ mod tests {
             })
             .collect();
         let contributions = [Contribution::Block, Contribution::Transactions(1)];
-        let contributions = contributions.map(|contribution| (contribution.to_string(), points(contribution.points())));
-        let misbehavior = ALL.map(|misbehavior| (misbehavior.to_string(), points(misbehavior.points())));
+        let contributions = contributions
+            .map(|contribution| (contribution.to_string(), points(contribution.points())));
+        let misbehavior =
+            ALL.map(|misbehavior| (misbehavior.to_string(), points(misbehavior.points())));
         let defined: Vec<_> = contributions.into_iter().chain(misbehavior).collect();
         assert_eq!(documented, defined, "docs/internals/protocol.md, section 11");
     }
@@ -379,6 +441,9 @@ mod tests {
     #[test]
     fn invalid_headers_and_blocks_are_fatal() {
         let fatal: Vec<_> = ALL.into_iter().filter(|misbehavior| misbehavior.is_fatal()).collect();
-        assert_eq!(fatal, [Misbehavior::InvalidHeader, Misbehavior::InvalidBlock, Misbehavior::InvalidState]);
+        assert_eq!(
+            fatal,
+            [Misbehavior::InvalidHeader, Misbehavior::InvalidBlock, Misbehavior::InvalidState]
+        );
     }
 }

@@ -4,7 +4,9 @@ use super::eviction::{Candidate, select_eviction_candidate};
 use super::{Peer, Peers, Phase, Purpose};
 use crate::proto::context::Context;
 use crate::proto::counters::Metric;
-use crate::proto::limits::{INBOUND_QUERIES, INBOUND_QUERIES_PER_SUBNET, INBOUND_QUERY_TIMEOUT, SCARCE_PERCENT};
+use crate::proto::limits::{
+    INBOUND_QUERIES, INBOUND_QUERIES_PER_SUBNET, INBOUND_QUERY_TIMEOUT, SCARCE_PERCENT,
+};
 use crate::proto::scope::{group, host, subnet};
 use crate::proto::timers::Timer;
 use crate::proto::{Admission, ConnectionId, Direction, DisconnectReason, Output, Time};
@@ -37,10 +39,13 @@ impl Slots {
 impl Peers {
     /// Open inbound connections, without queries.
     fn inbound(&self) -> impl Iterator<Item = (&ConnectionId, &Peer)> {
-        self.iter().filter(|(_, peer)| peer.direction == Direction::Inbound && !peer.is_closing() && !peer.is_querying())
+        self.iter().filter(|(_, peer)| {
+            peer.direction == Direction::Inbound && !peer.is_closing() && !peer.is_querying()
+        })
     }
 
-    /// Peers with an inbound slot. A connection gets one when its handshake completes, or a few silent ones could take them all.
+    /// Peers with an inbound slot. A connection gets one when its handshake completes, or a few
+    /// silent ones could take them all.
     fn slot_holders(&self) -> impl Iterator<Item = (&ConnectionId, &Peer)> {
         self.inbound().filter(|(_, peer)| peer.is_ready())
     }
@@ -62,12 +67,20 @@ impl Peers {
         select_eviction_candidate(&candidates, self.slots.salt, now)
     }
 
-    /// Disconnects an inbound connection if there are too many from its IP address. Returns whether it stays.
-    pub(super) fn check_address_limit(&mut self, cx: &mut Context, connection: ConnectionId) -> bool {
+    /// Disconnects an inbound connection if there are too many from its IP address. Returns whether
+    /// it stays.
+    pub(super) fn check_address_limit(
+        &mut self,
+        cx: &mut Context,
+        connection: ConnectionId,
+    ) -> bool {
         let Some(peer) = self.get(&connection) else { return false };
         let from = host(peer.address.ip());
-        let same_address = || self.inbound().filter(|(_, peer)| host(peer.address.ip()) == from).count();
-        if peer.direction == Direction::Outbound || cx.config.max_per_ip.is_none_or(|limit| same_address() <= limit) {
+        let same_address =
+            || self.inbound().filter(|(_, peer)| host(peer.address.ip()) == from).count();
+        if peer.direction == Direction::Outbound
+            || cx.config.max_per_ip.is_none_or(|limit| same_address() <= limit)
+        {
             return true;
         }
         cx.metrics.count(Metric::Refused);
@@ -75,8 +88,8 @@ impl Peers {
         false
     }
 
-    /// Gives an inbound connection a slot, for which another peer may be evicted. Disconnects the connection if there is none,
-    /// after `refer`. Returns whether it stays.
+    /// Gives an inbound connection a slot, for which another peer may be evicted. Disconnects the
+    /// connection if there is none, after `refer`. Returns whether it stays.
     pub(super) fn take_slot(
         &mut self,
         cx: &mut Context,
@@ -114,10 +127,17 @@ impl Peers {
         self.slots.is_scarce = taken > 0 && taken * 100 >= limit * SCARCE_PERCENT;
         let full = taken >= limit && self.eviction_candidate(cx.now).is_none();
         let last = &mut self.slots.admission;
-        if last.full == full && last.per_ip == cx.config.max_per_ip && last.banned == self.slots.banned {
+        if last.full == full
+            && last.per_ip == cx.config.max_per_ip
+            && last.banned == self.slots.banned
+        {
             return;
         }
-        *last = Admission { full, banned: Arc::clone(&self.slots.banned), per_ip: cx.config.max_per_ip };
+        *last = Admission {
+            full,
+            banned: Arc::clone(&self.slots.banned),
+            per_ip: cx.config.max_per_ip,
+        };
         cx.out.push(Output::Admit(last.clone()));
     }
 
@@ -126,32 +146,45 @@ impl Peers {
         self.update_admission(cx);
     }
 
-    /// Whether at least half of the connections are in use. Those that this node dialed decide, because others cannot influence
-    /// them; a node without any goes by the inbound ones.
+    /// Whether at least half of the connections are in use. Those that this node dialed decide,
+    /// because others cannot influence them; a node without any goes by the inbound ones.
     fn are_connections_used(&self, cx: &Context) -> bool {
         let half_of = |direction: Direction| {
-            let permanent = || self.ready().filter(|(_, peer)| peer.direction == direction && peer.is_permanent());
-            let used = permanent().filter(|(_, peer)| peer.is_in_use(cx.now, cx.config.timing.idle)).count();
+            let permanent = || {
+                self.ready().filter(|(_, peer)| peer.direction == direction && peer.is_permanent())
+            };
+            let used = permanent()
+                .filter(|(_, peer)| peer.is_in_use(cx.now, cx.config.timing.idle))
+                .count();
             (permanent().count() > 0).then(|| used * 2 >= permanent().count())
         };
         half_of(Direction::Outbound).or_else(|| half_of(Direction::Inbound)).unwrap_or(false)
     }
 
-    /// While inbound slots are scarce, disconnects the peer that has been idle for longest. In a quiet network, where most
-    /// connections are idle, it disconnects none.
+    /// While inbound slots are scarce, disconnects the peer that has been idle for longest. In a
+    /// quiet network, where most connections are idle, it disconnects none.
     pub(crate) fn evict_idle(&mut self, cx: &mut Context) {
-        if !self.slots.is_scarce || self.ready().count() <= cx.config.min_peers || cx.stopping || !self.are_connections_used(cx) {
+        if !self.slots.is_scarce
+            || self.ready().count() <= cx.config.min_peers
+            || cx.stopping
+            || !self.are_connections_used(cx)
+        {
             return;
         }
-        let idle = self.slot_holders().filter(|(_, peer)| cx.now.since(peer.times.useful) >= cx.config.timing.idle);
-        if let Some(connection) = idle.min_by_key(|(connection, peer)| (peer.times.useful, **connection)).map(|(id, _)| *id) {
+        let idle = self
+            .slot_holders()
+            .filter(|(_, peer)| cx.now.since(peer.times.useful) >= cx.config.timing.idle);
+        if let Some(connection) = idle
+            .min_by_key(|(connection, peer)| (peer.times.useful, **connection))
+            .map(|(id, _)| *id)
+        {
             cx.metrics.count(Metric::EvictedIdle);
             self.disconnect(cx, connection, DisconnectReason::Idle);
         }
     }
 
-    /// The handshake of an inbound query connection completed. It needs no slot, but there are limits for each node, each subnet
-    /// and all together.
+    /// The handshake of an inbound query connection completed. It needs no slot, but there are
+    /// limits for each node, each subnet and all together.
     pub(crate) fn accept_query(&mut self, cx: &mut Context, connection: ConnectionId) {
         let Some(peer) = self.get(&connection) else { return };
         let (id, network) = (peer.id, subnet(peer.address.ip()));
@@ -169,18 +202,28 @@ impl Peers {
         }
     }
 
-    /// Whether fewer than `limit` matching inbound queries remain. If necessary, disconnects one that has its answer or sent no
-    /// query in time.
-    fn make_room_for_query(&mut self, cx: &mut Context, matches: impl Fn(&Peer) -> bool, limit: usize) -> bool {
+    /// Whether fewer than `limit` matching inbound queries remain. If necessary, disconnects one
+    /// that has its answer or sent no query in time.
+    fn make_room_for_query(
+        &mut self,
+        cx: &mut Context,
+        matches: impl Fn(&Peer) -> bool,
+        limit: usize,
+    ) -> bool {
         let is_query = |peer: &Peer| peer.is_querying() && peer.direction == Direction::Inbound;
-        let queries: Vec<_> = self.iter().filter(|(_, peer)| is_query(peer) && matches(peer)).collect();
+        let queries: Vec<_> =
+            self.iter().filter(|(_, peer)| is_query(peer) && matches(peer)).collect();
         if queries.len() < limit {
             return true;
         }
-        let done = queries
-            .iter()
-            .filter(|(_, peer)| peer.sent_find_node || cx.now.since(peer.times.connected) >= cx.config.timing.handshake);
-        let Some((_, oldest)) = done.map(|(connection, peer)| (peer.times.connected, **connection)).min() else { return false };
+        let done = queries.iter().filter(|(_, peer)| {
+            peer.sent_find_node || cx.now.since(peer.times.connected) >= cx.config.timing.handshake
+        });
+        let Some((_, oldest)) =
+            done.map(|(connection, peer)| (peer.times.connected, **connection)).min()
+        else {
+            return false;
+        };
         self.disconnect(cx, oldest, DisconnectReason::QueryEvicted);
         true
     }

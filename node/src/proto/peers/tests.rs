@@ -8,7 +8,11 @@ use std::time::Duration;
 
 fn goodbyes(fixture: &mut Fixture, connection: ConnectionId) -> Vec<GoodbyeReason> {
     let sent = fixture.take_sent(connection);
-    sent.iter().filter_map(|message| if let Message::Goodbye { reason } = **message { Some(reason) } else { None }).collect()
+    sent.iter()
+        .filter_map(
+            |message| if let Message::Goodbye { reason } = **message { Some(reason) } else { None },
+        )
+        .collect()
 }
 
 #[test]
@@ -16,9 +20,21 @@ fn hello_that_does_not_match_is_refused_without_a_penalty() {
     let mut fixture = Fixture::new(Config::default());
     let good = fixture.hello(1, 0, 0);
     let cases = [
-        (Hello { genesis: crate::chain::BlockId([9; 32]), ..good.clone() }, None, Some(ErrorCode::WrongChain)),
-        (Hello { version_lowest: 7, version_highest: 9, ..good.clone() }, None, Some(ErrorCode::NoCommonVersion)),
-        (Hello { node: peer_keys(2).node_id(), ..good.clone() }, None, Some(ErrorCode::WrongIdentity)),
+        (
+            Hello { genesis: crate::chain::BlockId([9; 32]), ..good.clone() },
+            None,
+            Some(ErrorCode::WrongChain),
+        ),
+        (
+            Hello { version_lowest: 7, version_highest: 9, ..good.clone() },
+            None,
+            Some(ErrorCode::NoCommonVersion),
+        ),
+        (
+            Hello { node: peer_keys(2).node_id(), ..good.clone() },
+            None,
+            Some(ErrorCode::WrongIdentity),
+        ),
         // The listener has to choose the highest common version.
         (good.clone(), Some(2), Some(ErrorCode::NoCommonVersion)),
         (good, Some(1), None),
@@ -31,7 +47,10 @@ fn hello_that_does_not_match_is_refused_without_a_penalty() {
             Message::Error { code, .. } => Some(*code),
             _ => None,
         });
-        assert_eq!((code, fixture.peers.take_closed().len()), (refused, usize::from(refused.is_some())));
+        assert_eq!(
+            (code, fixture.peers.take_closed().len()),
+            (refused, usize::from(refused.is_some()))
+        );
     }
     assert_eq!(fixture.reputation(&peer_keys(1).node_id()), 0);
 }
@@ -91,7 +110,10 @@ fn connection_without_a_pong_is_closed() {
     fixture.cx.now = pinged + fixture.cx.config.timing.pong;
     fixture.peers.on_pong_timer(&mut fixture.cx, None);
     assert_eq!(fixture.peers.take_closed(), [silent]);
-    assert_eq!(fixture.peers.get(&alive).and_then(|peer| peer.ping.rtt), Some(Duration::from_millis(70)));
+    assert_eq!(
+        fixture.peers.get(&alive).and_then(|peer| peer.ping.rtt),
+        Some(Duration::from_millis(70))
+    );
     assert_eq!(fixture.reputation(&peer_keys(1).node_id()), 0, "the connection may be dead");
 }
 

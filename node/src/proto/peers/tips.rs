@@ -1,8 +1,9 @@
 //! Where each peer's tip is, as far as the peer has told or shown this node.
 //!
-//! These heights are claims, so they never decide which chain a node follows or whether it mines. A peer reports its tip
-//! in the handshake and in each [`Message::TipPong`]. Of an older peer, the node only learns the blocks that the peer announces or
-//! confirms. Since a peer doesn't announce what it got from this node, that is a lower bound.
+//! These heights are claims, so they never decide which chain a node follows or whether it mines. A
+//! peer reports its tip in the handshake and in each [`Message::TipPong`]. Of an older peer, the
+//! node only learns the blocks that the peer announces or confirms. Since a peer doesn't announce
+//! what it got from this node, that is a lower bound.
 
 use super::{Peer, Peers};
 use crate::proto::context::Context;
@@ -21,7 +22,8 @@ impl Peer {
         self.tip.map_or(0, |tip| tip.height)
     }
 
-    /// Whether the peer has asked not to be sent transactions while it was far behind, and hasn't made up for that yet.
+    /// Whether the peer has asked not to be sent transactions while it was far behind, and hasn't
+    /// made up for that yet.
     pub(crate) fn is_catching_up(&self) -> bool {
         self.reported_height() < self.relay.held_until_height
     }
@@ -34,16 +36,23 @@ impl Peer {
 
 impl Peers {
     /// A peer has asked not to be sent transactions, while this node's tip is at `height`.
-    pub(crate) fn on_announce_only(&mut self, cx: &mut Context, connection: ConnectionId, height: u64) {
+    pub(crate) fn on_announce_only(
+        &mut self,
+        cx: &mut Context,
+        connection: ConnectionId,
+        height: u64,
+    ) {
         let Some(peer) = self.get_mut(&connection) else { return };
         peer.relay.push.announce_only = true;
 
         // An older peer wouldn't report that it has caught up.
-        let is_far_behind = peer.reported_height().saturating_add(cx.config.sync.initial_download) < height;
+        let is_far_behind =
+            peer.reported_height().saturating_add(cx.config.sync.initial_download) < height;
         if !is_far_behind || !peer.capabilities.has(Capabilities::TIP_PONGS) {
             return;
         }
-        let is_downloading = peer.is_catching_up() || peer.reported_height() < peer.ping.busy_until_height;
+        let is_downloading =
+            peer.is_catching_up() || peer.reported_height() < peer.ping.busy_until_height;
         peer.relay.held_until_height = height.saturating_sub(STEADY_LAG);
 
         // Its last report can be minutes old, and it may only have found a better pusher.
@@ -53,7 +62,12 @@ impl Peers {
     }
 
     /// A peer has reported the height of its tip, or has answered a ping without it.
-    pub(crate) fn on_reported_tip(&mut self, cx: &mut Context, connection: ConnectionId, height: Option<u64>) {
+    pub(crate) fn on_reported_tip(
+        &mut self,
+        cx: &mut Context,
+        connection: ConnectionId,
+        height: Option<u64>,
+    ) {
         let tip = match height {
             Some(height) => Some(ReportedTip { height, is_lower_bound: false }),
             None => self.tip(connection).map(|tip| ReportedTip { is_lower_bound: true, ..tip }),
@@ -64,17 +78,26 @@ impl Peers {
     }
 
     /// Takes note of the block that a message shows to be on its sender's main chain, if any.
-    pub(crate) fn note_shown_block(&mut self, cx: &mut Context, connection: ConnectionId, message: &Message) {
+    pub(crate) fn note_shown_block(
+        &mut self,
+        cx: &mut Context,
+        connection: ConnectionId,
+        message: &Message,
+    ) {
         let (height, is_announcement) = match message {
             Message::NewBlock { block } => (block.header.height, true),
-            Message::CompactBlock { answer: false, header, .. } | Message::ProofSubmission { header } => (header.height, true),
-            Message::Headers { answer, headers } if let Some(last) = headers.last() => (last.height, !answer),
+            Message::CompactBlock { answer: false, header, .. }
+            | Message::ProofSubmission { header } => (header.height, true),
+            Message::Headers { answer, headers } if let Some(last) = headers.last() => {
+                (last.height, !answer)
+            }
             Message::BlockAccepted { height, .. } => (*height, false),
             _ => return,
         };
         let Some(known) = self.tip(connection) else { return };
 
-        // A pong can overtake an announcement, so only a peer whose pongs say nothing goes down by one.
+        // A pong can overtake an announcement, so only a peer whose pongs say nothing goes down by
+        // one.
         if height > known.height || is_announcement && known.is_lower_bound {
             self.set_tip(cx, connection, ReportedTip { height, ..known });
         }
@@ -87,7 +110,11 @@ impl Peers {
     fn set_tip(&mut self, cx: &mut Context, connection: ConnectionId, tip: ReportedTip) {
         let Some(peer) = self.get_mut(&connection) else { return };
         if peer.tip.replace(tip) != Some(tip) {
-            cx.event(Event::PeerTip { connection, height: tip.height, is_lower_bound: tip.is_lower_bound });
+            cx.event(Event::PeerTip {
+                connection,
+                height: tip.height,
+                is_lower_bound: tip.is_lower_bound,
+            });
         }
     }
 }

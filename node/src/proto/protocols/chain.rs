@@ -26,7 +26,8 @@ impl ProtocolContext<'_> {
         self.ledger
     }
 
-    /// A recent block. The bodies of older ones are only in the store, which a protocol cannot wait for.
+    /// A recent block. The bodies of older ones are only in the store, which a protocol cannot wait
+    /// for.
     pub fn block(&self, id: &BlockId) -> Option<Arc<Block>> {
         self.ledger.body(id)
     }
@@ -36,32 +37,37 @@ impl ProtocolContext<'_> {
         self.ledger.state().get(account).map_or(0, |account| account.balance)
     }
 
-    /// Pays from the node's account, once the protocol's method has returned. [`Protocol::on_payment`] reports what becomes of the
-    /// payment. If the mempool rejects it, the node logs why.
+    /// Pays from the node's account, once the protocol's method has returned.
+    /// [`Protocol::on_payment`] reports what becomes of the payment. If the mempool rejects it, the
+    /// node logs why.
     pub fn pay(&mut self, to: AccountId, amount: u64, fee: u64) {
         self.requests.push(Command::Transfer { to, amount, fee });
     }
 
-    /// Makes a block final on this node. From then on the main chain always contains it, even if another branch has more work, and also
-    /// after a restart. Other nodes do not learn of it: agreement is up to the protocol.
+    /// Makes a block final on this node. From then on the main chain always contains it, even if
+    /// another branch has more work, and also after a restart. Other nodes do not learn of it:
+    /// agreement is up to the protocol.
     ///
-    /// The node first fetches and validates the block, if it has to. [`Protocol::on_final`] or [`Protocol::on_refused`] follows, unless
-    /// the block is final already.
+    /// The node first fetches and validates the block, if it has to. [`Protocol::on_final`] or
+    /// [`Protocol::on_refused`] follows, unless the block is final already.
     pub fn finalize(&mut self, id: BlockId) {
         self.trace_decision();
         self.requests.push(Command::Finalize(id));
     }
 
-    /// Has the node build one block with transactions of its mempool, whether it mines or not: on `parent`, or with `None` on its tip.
-    /// The block has an ordinary seal. A new request replaces one that is not finished.
+    /// Has the node build one block with transactions of its mempool, whether it mines or not: on
+    /// `parent`, or with `None` on its tip. The block has an ordinary seal. A new request replaces
+    /// one that is not finished.
     ///
-    /// The node first fetches and validates the parent, if it has to. [`Protocol::on_block_built`] or [`Protocol::on_refused`] follows.
+    /// The node first fetches and validates the parent, if it has to. [`Protocol::on_block_built`]
+    /// or [`Protocol::on_refused`] follows.
     pub fn request_block(&mut self, parent: Option<BlockId>) {
         self.requests.push(Command::RequestBlock(parent));
     }
 
-    /// Has the node download and validate a block, on any branch, so that the protocol can vote on it. [`Protocol::on_block_fetched`] or
-    /// [`Protocol::on_refused`] follows once a peer has the block, or at once if the node has it already.
+    /// Has the node download and validate a block, on any branch, so that the protocol can vote on
+    /// it. [`Protocol::on_block_fetched`] or [`Protocol::on_refused`] follows once a peer has the
+    /// block, or at once if the node has it already.
     pub fn fetch_block(&mut self, id: BlockId) {
         self.requests.push(Command::FetchBlock(id));
     }
@@ -78,7 +84,13 @@ impl Protocols {
     }
 
     /// Passes an output on to the protocols, if it is an event about the chain.
-    pub(crate) fn on_output(&mut self, cx: &mut Context, peers: &mut Peers, ledger: &Ledger, position: usize) {
+    pub(crate) fn on_output(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        ledger: &Ledger,
+        position: usize,
+    ) {
         let own = cx.id.account();
         let event = match &cx.out[position] {
             Output::Event(
@@ -89,7 +101,11 @@ impl Protocols {
                 | Event::BlockFetched { .. }
                 | Event::DecisionRefused { .. }),
             ) => event.clone(),
-            Output::Event(event @ Event::Payment { transfer, .. }) if transfer.from == own || transfer.to == own => event.clone(),
+            Output::Event(event @ Event::Payment { transfer, .. })
+                if transfer.from == own || transfer.to == own =>
+            {
+                event.clone()
+            }
             _ => return,
         };
         let method = |protocol: &mut dyn Protocol, cx: &mut ProtocolContext<'_>| match &event {
@@ -97,7 +113,9 @@ impl Protocols {
             &Event::Reorg { depth, fork_height, old_tip, new_tip } => {
                 protocol.on_reorg(cx, ChainReorg { depth, fork_height, old_tip, new_tip });
             }
-            Event::Payment { id, transfer, status, .. } => protocol.on_payment(cx, *id, transfer, status),
+            Event::Payment { id, transfer, status, .. } => {
+                protocol.on_payment(cx, *id, transfer, status)
+            }
             Event::Finalized { id, height } => protocol.on_final(cx, *id, *height),
             Event::BlockBuilt { id, height } => protocol.on_block_built(cx, *id, *height),
             Event::BlockFetched { id, height } => protocol.on_block_fetched(cx, *id, *height),
@@ -136,7 +154,10 @@ mod tests {
 
         fn on_tip(&mut self, cx: &mut ProtocolContext<'_>, id: BlockId, height: u64) {
             let (block, own) = (cx.block(&id).unwrap(), cx.id().account());
-            self.notes.lock().unwrap().push(format!("tip {height} with {}", block.transactions.len()));
+            self.notes
+                .lock()
+                .unwrap()
+                .push(format!("tip {height} with {}", block.transactions.len()));
             if height == 1 && block.header.miner == own {
                 assert!(cx.balance(&own) > 6);
                 cx.pay(self.peer.unwrap().account(), 5, 1);
@@ -144,11 +165,24 @@ mod tests {
         }
 
         fn on_reorg(&mut self, _: &mut ProtocolContext<'_>, reorg: ChainReorg) {
-            self.notes.lock().unwrap().push(format!("reorg of {} at {}", reorg.depth, reorg.fork_height));
+            self.notes
+                .lock()
+                .unwrap()
+                .push(format!("reorg of {} at {}", reorg.depth, reorg.fork_height));
         }
 
-        fn on_payment(&mut self, _: &mut ProtocolContext<'_>, _: TxId, transfer: &Transfer, status: &PaymentStatus) {
-            self.notes.lock().unwrap().push(format!("{} {}", transfer.amount, <&str>::from(status)));
+        fn on_payment(
+            &mut self,
+            _: &mut ProtocolContext<'_>,
+            _: TxId,
+            transfer: &Transfer,
+            status: &PaymentStatus,
+        ) {
+            self.notes.lock().unwrap().push(format!(
+                "{} {}",
+                transfer.amount,
+                <&str>::from(status)
+            ));
         }
     }
 
@@ -157,7 +191,10 @@ mod tests {
         let mut simulation = Simulation::new(Arc::new(ChainSpec::lab()), 1);
         let notes = [(); 2].map(|()| Arc::new(Mutex::new(Vec::new())));
         for (index, notes) in notes.iter().cloned().enumerate() {
-            let config = Config { bootstrap: (0..index).map(Simulation::address).collect(), ..Config::default() };
+            let config = Config {
+                bootstrap: (0..index).map(Simulation::address).collect(),
+                ..Config::default()
+            };
             simulation.add_stopped(config, keys(index as u8), Box::new(MemoryStore::new()));
             let payer = move || Payer { notes: Arc::clone(&notes), peer: None };
             simulation.set_behavior(index, ProtocolFactories::default().with(payer).behavior(None));

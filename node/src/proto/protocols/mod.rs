@@ -1,9 +1,11 @@
 //! Custom protocols: state machines of users. They run over sockets and in the simulation.
 //!
-//! A protocol sends messages to one peer, or publishes them to all nodes. `publish` relays those, `own_rumors` keeps the user's
-//! rumors for peers that are away, and `receipts` repeats a message to a peer until it is confirmed. `chain` shows the chain to
-//! protocols, `situation` their cluster and parameters, `stable` keeps their data through restarts, `observation` has what they tell
-//! observers, `rumors` lets observers follow what they spread by themselves, and `trace` reports their messages to those observers.
+//! A protocol sends messages to one peer, or publishes them to all nodes. `publish` relays those,
+//! `own_rumors` keeps the user's rumors for peers that are away, and `receipts` repeats a message
+//! to a peer until it is confirmed. `chain` shows the chain to protocols, `situation` their cluster
+//! and parameters, `stable` keeps their data through restarts, `observation` has what they tell
+//! observers, `rumors` lets observers follow what they spread by themselves, and `trace` reports
+//! their messages to those observers.
 
 mod chain;
 mod observation;
@@ -30,7 +32,10 @@ use super::gossip::{Deliveries, Gossip};
 use super::limits::{HELD_MESSAGES, OWN_MESSAGE_DELAY};
 use super::peers::Peers;
 use super::timers::Timer;
-use super::{BehaviorWrapper, Command, ConnectionId, Event, HostPeer, Output, ProtocolValue, Refusal, State, Time};
+use super::{
+    BehaviorWrapper, Command, ConnectionId, Event, HostPeer, Output, ProtocolValue, Refusal, State,
+    Time,
+};
 use crate::chain::{BlockId, Ledger, NodeId, PaymentStatus, Transfer, TxId};
 use crate::util::RecentIds;
 use crate::wire::limits::MAX_TEXT;
@@ -48,13 +53,15 @@ use trace::Tracer;
 
 /// A protocol of a user, as a state machine.
 ///
-/// The node calls the methods one at a time, and waits for them, so they must be fast. A protocol that uses only the time and the
-/// randomness of its context behaves the same in every simulation with the same seed.
+/// The node calls the methods one at a time, and waits for them, so they must be fast. A protocol
+/// that uses only the time and the randomness of its context behaves the same in every simulation
+/// with the same seed.
 ///
 /// Peers run a protocol with the same name, or ignore its messages.
 #[allow(unused_variables, reason = "the default methods do nothing")]
 pub trait Protocol: Send {
-    /// The name of the protocol, at most 256 bytes long. Messages of other names are not delivered to it.
+    /// The name of the protocol, at most 256 bytes long. Messages of other names are not delivered
+    /// to it.
     fn name(&self) -> &'static str;
 
     /// The node starts. It has no peers yet.
@@ -66,15 +73,23 @@ pub trait Protocol: Send {
     /// A peer disconnected.
     fn on_peer_disconnected(&mut self, cx: &mut ProtocolContext<'_>, peer: NodeId) {}
 
-    /// A peer, or this node itself, sent a message; see [`ProtocolContext::send`] and [`ProtocolContext::send_datagram`].
+    /// A peer, or this node itself, sent a message; see [`ProtocolContext::send`] and
+    /// [`ProtocolContext::send_datagram`].
     fn on_message(&mut self, cx: &mut ProtocolContext<'_>, from: NodeId, kind: &str, data: &[u8]) {}
 
-    /// A node published a message; see [`ProtocolContext::publish`]. A message arrives once, unless someone repeats it after
-    /// minutes. Its origin is not authenticated.
-    fn on_published(&mut self, cx: &mut ProtocolContext<'_>, origin: NodeId, kind: &str, data: &[u8]) {}
+    /// A node published a message; see [`ProtocolContext::publish`]. A message arrives once, unless
+    /// someone repeats it after minutes. Its origin is not authenticated.
+    fn on_published(
+        &mut self,
+        cx: &mut ProtocolContext<'_>,
+        origin: NodeId,
+        kind: &str,
+        data: &[u8],
+    ) {
+    }
 
-    /// A peer confirmed the message with this number, or `is_delivered` is false: no receipt arrived within 9 s. The peer may
-    /// still have received it. See [`ProtocolContext::deliver`].
+    /// A peer confirmed the message with this number, or `is_delivered` is false: no receipt
+    /// arrived within 9 s. The peer may still have received it. See [`ProtocolContext::deliver`].
     fn on_delivery(&mut self, cx: &mut ProtocolContext<'_>, number: u64, is_delivered: bool) {}
 
     /// A timer fired; see [`ProtocolContext::set_timer`].
@@ -87,18 +102,28 @@ pub trait Protocol: Send {
     fn on_reorg(&mut self, cx: &mut ProtocolContext<'_>, reorg: ChainReorg) {}
 
     /// A payment from or to this node's account has a new status.
-    fn on_payment(&mut self, cx: &mut ProtocolContext<'_>, id: TxId, transfer: &Transfer, status: &PaymentStatus) {}
+    fn on_payment(
+        &mut self,
+        cx: &mut ProtocolContext<'_>,
+        id: TxId,
+        transfer: &Transfer,
+        status: &PaymentStatus,
+    ) {
+    }
 
-    /// A block has become final, and that is on disk; see [`ProtocolContext::finalize`]. After a restart, this reports the stored one.
+    /// A block has become final, and that is on disk; see [`ProtocolContext::finalize`]. After a
+    /// restart, this reports the stored one.
     fn on_final(&mut self, cx: &mut ProtocolContext<'_>, id: BlockId, height: u64) {}
 
-    /// The node has built a block for [`ProtocolContext::request_block`]. It need not be on the main chain.
+    /// The node has built a block for [`ProtocolContext::request_block`]. It need not be on the
+    /// main chain.
     fn on_block_built(&mut self, cx: &mut ProtocolContext<'_>, id: BlockId, height: u64) {}
 
     /// The node has refused to make a block final, to build on it, or to fetch it.
     fn on_refused(&mut self, cx: &mut ProtocolContext<'_>, refusal: Refusal) {}
 
-    /// The node has validated the block of [`ProtocolContext::fetch_block`]. It need not be on the main chain.
+    /// The node has validated the block of [`ProtocolContext::fetch_block`]. It need not be on the
+    /// main chain.
     fn on_block_fetched(&mut self, cx: &mut ProtocolContext<'_>, id: BlockId, height: u64) {}
 
     /// What the dashboard calls a timer that is about to fire, in place of its number.
@@ -118,13 +143,17 @@ pub struct ProtocolFactories {
 impl ProtocolFactories {
     /// Adds a protocol.
     #[must_use]
-    pub fn with<P: Protocol + 'static>(mut self, create: impl Fn() -> P + Send + Sync + 'static) -> Self {
+    pub fn with<P: Protocol + 'static>(
+        mut self,
+        create: impl Fn() -> P + Send + Sync + 'static,
+    ) -> Self {
         self.list.push(Arc::new(move || Box::new(create())));
         self
     }
 
-    /// Has the nodes report each message of the protocols that were added so far, as [`Event::ProtocolMessage`](super::Event::ProtocolMessage).
-    /// That takes time, but does not change what they do.
+    /// Has the nodes report each message of the protocols that were added so far, as
+    /// [`Event::ProtocolMessage`](super::Event::ProtocolMessage). That takes time, but does not
+    /// change what they do.
     #[must_use]
     pub fn traced(self) -> Self {
         Self { traced: self.list.len(), ..self }
@@ -135,7 +164,8 @@ impl ProtocolFactories {
         self.list.is_empty()
     }
 
-    /// Returns a wrapper that adds the protocols to a new node, and then applies `behavior`, if there is one.
+    /// Returns a wrapper that adds the protocols to a new node, and then applies `behavior`, if
+    /// there is one.
     pub fn behavior(&self, behavior: Option<BehaviorWrapper>) -> Option<BehaviorWrapper> {
         if self.is_empty() {
             return behavior;
@@ -172,7 +202,8 @@ pub struct ProtocolContext<'a> {
     tracer: Option<Tracer<'a>>,
 }
 
-/// The position of a protocol, and the kind and the data of a message that it has sent to its own node.
+/// The position of a protocol, and the kind and the data of a message that it has sent to its own
+/// node.
 type OwnMessage = (usize, String, Bytes);
 
 impl ProtocolContext<'_> {
@@ -191,7 +222,8 @@ impl ProtocolContext<'_> {
         self.relay.neighbors(self.peers).map(|(_, id)| id).collect()
     }
 
-    /// Whether the user gave the address of a peer, so that this node dialed it there. Others may have found this node themselves.
+    /// Whether the user gave the address of a peer, so that this node dialed it there. Others may
+    /// have found this node themselves.
     pub fn is_given(&self, peer: &NodeId) -> bool {
         self.given_address(peer).is_some()
     }
@@ -211,17 +243,19 @@ impl ProtocolContext<'_> {
         (self.cx.rng.next_u64() % end.max(1) as u64) as usize
     }
 
-    /// Sends a message to a peer, or to this node itself. `kind` names it on the dashboard. Returns false if the peer is not connected,
-    /// or if the data is longer than [`MAX_DATA`](crate::wire::limits::MAX_DATA).
+    /// Sends a message to a peer, or to this node itself. `kind` names it on the dashboard. Returns
+    /// false if the peer is not connected, or if the data is longer than
+    /// [`MAX_DATA`](crate::wire::limits::MAX_DATA).
     ///
-    /// While the connection lasts, these messages arrive once and in order. A bad link delays them. If it is so slow that its
-    /// [`Outbox`](super::Outbox) overflows, the oldest are lost; [`Self::deliver`] notices that.
+    /// While the connection lasts, these messages arrive once and in order. A bad link delays them.
+    /// If it is so slow that its [`Outbox`](super::Outbox) overflows, the oldest are lost;
+    /// [`Self::deliver`] notices that.
     pub fn send(&mut self, to: NodeId, kind: &str, data: impl Into<Bytes>) -> bool {
         self.send_with(to, kind, data.into(), false)
     }
 
-    /// The same, but the [conditions](crate::LinkConditions) of the link lose, duplicate and reorder these messages, and a cut link
-    /// drops them.
+    /// The same, but the [conditions](crate::LinkConditions) of the link lose, duplicate and
+    /// reorder these messages, and a cut link drops them.
     pub fn send_datagram(&mut self, to: NodeId, kind: &str, data: impl Into<Bytes>) -> bool {
         self.send_with(to, kind, data.into(), true)
     }
@@ -239,37 +273,55 @@ impl ProtocolContext<'_> {
         }
         let traced = self.trace_sent(to, kind, &data);
         let Some(connection) = self.relay.connection(self.peers, &to) else {
-            traced.into_iter().for_each(|number| self.cx.event(MessageStep::Lost { number, reason: MessageLoss::NoPeer }.into()));
+            traced.into_iter().for_each(|number| {
+                self.cx.event(MessageStep::Lost { number, reason: MessageLoss::NoPeer }.into())
+            });
             return false;
         };
-        let (protocol, kind, first) = (self.protocol.to_owned(), kind.to_owned(), self.cx.out.len());
+        let (protocol, kind, first) =
+            (self.protocol.to_owned(), kind.to_owned(), self.cx.out.len());
         // A datagram is counted like any other message.
         self.peers.send(self.cx, connection, Message::Custom { receipt: 0, protocol, kind, data });
         for output in self.cx.out[first..].iter_mut().filter(|_| is_datagram) {
             if let Output::Send { message, .. } = output {
-                *output = Output::SendDatagram { to: connection, message: Arc::clone(message), traced };
+                *output =
+                    Output::SendDatagram { to: connection, message: Arc::clone(message), traced };
             }
         }
         true
     }
 
-    /// Sends a message to a peer and waits for a receipt. Without one, it is sent again after 3 s, up to three times in total, also over a
-    /// new connection. The peer's protocol gets it at most once. Returns its number for [`Protocol::on_delivery`], or `None` if
-    /// the data is too long or 1,024 messages wait for their receipts.
+    /// Sends a message to a peer and waits for a receipt. Without one, it is sent again after 3 s,
+    /// up to three times in total, also over a new connection. The peer's protocol gets it at most
+    /// once. Returns its number for [`Protocol::on_delivery`], or `None` if the data is too long or
+    /// 1,024 messages wait for their receipts.
     pub fn deliver(&mut self, to: NodeId, kind: &str, data: impl Into<Bytes>) -> Option<u64> {
-        let data = Some(data.into()).filter(|data| publish::fits(kind, data) && self.receipts.have_room())?;
+        let data = Some(data.into())
+            .filter(|data| publish::fits(kind, data) && self.receipts.have_room())?;
         self.trace_sent(to, kind, &data);
         let delivery = Delivery::new(to, self.protocol, kind, data);
-        Some(self.receipts.send(self.cx, self.peers, self.relay, Waiter::Protocol(self.index), delivery))
+        Some(self.receipts.send(
+            self.cx,
+            self.peers,
+            self.relay,
+            Waiter::Protocol(self.index),
+            delivery,
+        ))
     }
 
-    /// Sends a message to all other nodes that run this protocol. Nodes that do not run it pass it on. Returns false if the data
-    /// is longer than [`MAX_DATA`](crate::wire::limits::MAX_DATA).
+    /// Sends a message to all other nodes that run this protocol. Nodes that do not run it pass it
+    /// on. Returns false if the data is longer than [`MAX_DATA`](crate::wire::limits::MAX_DATA).
     pub fn publish(&mut self, kind: &str, data: impl Into<Bytes>) -> bool {
         let data = data.into();
         let Some(nonce) = publish::nonce(self.cx, self.protocol, kind, &data) else { return false };
         self.trace_numbered(nonce, None, kind, &data);
-        self.relay.publish(self.cx, self.peers, nonce, (self.protocol.to_owned(), kind.to_owned()), data);
+        self.relay.publish(
+            self.cx,
+            self.peers,
+            nonce,
+            (self.protocol.to_owned(), kind.to_owned()),
+            data,
+        );
         true
     }
 
@@ -317,7 +369,18 @@ impl Protocols {
         matches: impl Fn(usize, &dyn Protocol) -> bool,
         method: impl Fn(&mut dyn Protocol, &mut ProtocolContext<'_>),
     ) {
-        let Self { list, relay, receipts, rumors, requests, values, stable, own_messages, traced, last_traced } = self;
+        let Self {
+            list,
+            relay,
+            receipts,
+            rumors,
+            requests,
+            values,
+            stable,
+            own_messages,
+            traced,
+            last_traced,
+        } = self;
         for (index, protocol) in list.iter_mut().enumerate() {
             if matches(index, protocol.as_ref()) {
                 let name = protocol.name();
@@ -360,17 +423,42 @@ impl Protocols {
     ) {
         self.relay.add_neighbor(cx, peers, connection);
         self.relay.offer_rumors(cx, peers, connection, reader);
-        self.call(cx, peers, ledger, |_, _| true, |protocol, cx| protocol.on_peer_connected(cx, reader.id));
+        self.call(
+            cx,
+            peers,
+            ledger,
+            |_, _| true,
+            |protocol, cx| protocol.on_peer_connected(cx, reader.id),
+        );
     }
 
     /// A connection was closed. Can be called more than once.
-    pub(super) fn on_closed(&mut self, cx: &mut Context, peers: &mut Peers, ledger: &Ledger, connection: ConnectionId) {
+    pub(super) fn on_closed(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        ledger: &Ledger,
+        connection: ConnectionId,
+    ) {
         if let Some(id) = self.relay.remove_neighbor(cx, peers, connection) {
-            self.call(cx, peers, ledger, |_, _| true, |protocol, cx| protocol.on_peer_disconnected(cx, id));
+            self.call(
+                cx,
+                peers,
+                ledger,
+                |_, _| true,
+                |protocol, cx| protocol.on_peer_disconnected(cx, id),
+            );
         }
     }
 
-    pub(super) fn on_timer(&mut self, cx: &mut Context, peers: &mut Peers, ledger: &Ledger, index: usize, timer: u64) {
+    pub(super) fn on_timer(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        ledger: &Ledger,
+        index: usize,
+        timer: u64,
+    ) {
         self.call(
             cx,
             peers,
@@ -385,7 +473,12 @@ impl Protocols {
         cx.metrics.assign_drops_to(MessageKind::Custom);
     }
 
-    pub(super) fn deliver_own_messages(&mut self, cx: &mut Context, peers: &mut Peers, ledger: &Ledger) {
+    pub(super) fn deliver_own_messages(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        ledger: &Ledger,
+    ) {
         for (index, kind, data) in std::mem::take(&mut self.own_messages) {
             let (id, is_receiver) = (cx.id, |other, _: &dyn Protocol| other == index);
             self.call(cx, peers, ledger, is_receiver, |protocol, cx| {
@@ -395,14 +488,26 @@ impl Protocols {
     }
 
     /// A receipt is missing.
-    pub(super) fn on_receipt_timer(&mut self, cx: &mut Context, peers: &mut Peers, ledger: &Ledger, number: u64) {
+    pub(super) fn on_receipt_timer(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        ledger: &Ledger,
+        number: u64,
+    ) {
         if let Some(settled) = self.receipts.retry(cx, peers, &self.relay, number) {
             self.report_delivery(cx, peers, ledger, &settled);
         }
     }
 
     /// Tells whoever has sent a message what became of it.
-    fn report_delivery(&mut self, cx: &mut Context, peers: &mut Peers, ledger: &Ledger, settled: &Settled) {
+    fn report_delivery(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        ledger: &Ledger,
+        settled: &Settled,
+    ) {
         let &Settled { waiter, number, to, result } = settled;
         let is_delivered = result.confirmed_after.is_some();
         match waiter {
@@ -433,28 +538,61 @@ impl Protocols {
     }
 
     /// Sends the queued published messages that gossip has chosen.
-    pub(super) fn deliver_published(&self, cx: &mut Context, peers: &mut Peers, deliveries: Deliveries) {
+    pub(super) fn deliver_published(
+        &self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        deliveries: Deliveries,
+    ) {
         self.relay.deliver(cx, peers, deliveries);
     }
 
     /// An outbox has dropped a message.
-    pub(super) fn on_dropped(&mut self, cx: &mut Context, peers: &mut Peers, to: ConnectionId, message: &Message) {
+    pub(super) fn on_dropped(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        to: ConnectionId,
+        message: &Message,
+    ) {
         self.relay.on_dropped(cx, peers, to, message);
     }
 
-    /// Sends a message to a peer at the request of a user. `names` are those of the protocol and the message.
-    pub(super) fn send(&self, cx: &mut Context, peers: &mut Peers, to: NodeId, names: (String, String), data: Bytes) {
+    /// Sends a message to a peer at the request of a user. `names` are those of the protocol and
+    /// the message.
+    pub(super) fn send(
+        &self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        to: NodeId,
+        names: (String, String),
+        data: Bytes,
+    ) {
         let (protocol, kind) = names;
         match self.relay.connection(peers, &to) {
-            Some(_) if !publish::fits(&kind, &data) => cx.warn("a message is too long to be sent".to_owned()),
-            Some(connection) => peers.send(cx, connection, Message::Custom { receipt: 0, protocol, kind, data }),
-            None => cx.warn(format!("a message to {} was not sent: it is not connected", to.short())),
+            Some(_) if !publish::fits(&kind, &data) => {
+                cx.warn("a message is too long to be sent".to_owned())
+            }
+            Some(connection) => {
+                peers.send(cx, connection, Message::Custom { receipt: 0, protocol, kind, data })
+            }
+            None => {
+                cx.warn(format!("a message to {} was not sent: it is not connected", to.short()))
+            }
         }
     }
 
     /// The same with a receipt. [`Event::Delivery`] always follows.
-    pub(super) fn deliver(&mut self, cx: &mut Context, peers: &mut Peers, request: u64, delivery: Delivery) {
-        let obstacle = if !publish::fits(&delivery.kind, &delivery.data) || delivery.protocol.len() > MAX_TEXT {
+    pub(super) fn deliver(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        request: u64,
+        delivery: Delivery,
+    ) {
+        let obstacle = if !publish::fits(&delivery.kind, &delivery.data)
+            || delivery.protocol.len() > MAX_TEXT
+        {
             "it is too long"
         } else if !self.receipts.have_room() {
             "too many others are waiting for their receipts"
@@ -468,14 +606,22 @@ impl Protocols {
     }
 
     /// Publishes a message at the request of a user.
-    pub(super) fn publish(&mut self, cx: &mut Context, peers: &mut Peers, topic: String, kind: String, data: Bytes) {
+    pub(super) fn publish(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        topic: String,
+        kind: String,
+        data: Bytes,
+    ) {
         match publish::nonce(cx, &topic, &kind, &data) {
             Some(nonce) => self.relay.publish(cx, peers, nonce, (topic, kind), data),
             None => cx.warn("a message is too long to be published".to_owned()),
         }
     }
 
-    /// Whether a message for this protocol is delivered, and so confirmed. One without a protocol is for the node itself.
+    /// Whether a message for this protocol is delivered, and so confirmed. One without a protocol
+    /// is for the node itself.
     fn accepts(&self, name: &str) -> bool {
         name.is_empty() || self.list.iter().any(|protocol| protocol.name() == name)
     }
@@ -495,7 +641,12 @@ impl Protocols {
                 if *receipt == 0 || self.receipts.is_new(from, *receipt) {
                     let is_receiver = |_, other: &dyn Protocol| other.name() == protocol;
                     self.call(cx, peers, ledger, is_receiver, |protocol, cx| {
-                        protocol.on_message(cx.trace_received(from, None, kind, data), from, kind, data);
+                        protocol.on_message(
+                            cx.trace_received(from, None, kind, data),
+                            from,
+                            kind,
+                            data,
+                        );
                     });
                 }
                 if *receipt != 0 {
@@ -503,17 +654,28 @@ impl Protocols {
                 }
             }
             Message::Receipt { number } => {
-                let Some(settled) = self.receipts.on_receipt(&from, *number, cx.now) else { return };
+                let Some(settled) = self.receipts.on_receipt(&from, *number, cx.now) else {
+                    return;
+                };
                 peers.note_receipt(connection, settled.result.confirmed_after.unwrap_or_default());
                 self.report_delivery(cx, peers, ledger, &settled);
             }
-            Message::Publish { origin, nonce, topic, kind, data } if self.relay.on_published(cx, peers, connection, message) => {
+            Message::Publish { origin, nonce, topic, kind, data }
+                if self.relay.on_published(cx, peers, connection, message) =>
+            {
                 let is_receiver = |_, other: &dyn Protocol| other.name() == topic;
                 self.call(cx, peers, ledger, is_receiver, |protocol, cx| {
-                    protocol.on_published(cx.trace_received(*origin, Some(*nonce), kind, data), *origin, kind, data);
+                    protocol.on_published(
+                        cx.trace_received(*origin, Some(*nonce), kind, data),
+                        *origin,
+                        kind,
+                        data,
+                    );
                 });
             }
-            Message::AnnouncePublished { ids } => self.relay.on_announced(cx, peers, connection, ids),
+            Message::AnnouncePublished { ids } => {
+                self.relay.on_announced(cx, peers, connection, ids)
+            }
             Message::GetPublished { ids } => self.relay.on_request(cx, peers, connection, ids),
             Message::Prune => publish::stop_pushing(peers, connection),
             _ => {}

@@ -1,4 +1,5 @@
-//! What a protocol tells those who observe its node: reports, values, and what decides about the verdict of a run.
+//! What a protocol tells those who observe its node: reports, values, and what decides about the
+//! verdict of a run.
 
 use super::ProtocolContext;
 use crate::proto::limits::{MAX_AGREED_KEY, MAX_AGREED_VALUE, PROTOCOL_VALUES};
@@ -17,12 +18,16 @@ impl ProtocolContext<'_> {
         self.cx.warn(format!("{}: {text}", self.protocol));
     }
 
-    /// Sets a named value of this node, such as "leader" or "round". The dashboard shows it, and expectations and reports use it. All
-    /// protocols of a node have the same names.
+    /// Sets a named value of this node, such as "leader" or "round". The dashboard shows it, and
+    /// expectations and reports use it. All protocols of a node have the same names.
     ///
     /// # Errors
     /// The name or the value is beyond a limit, and nothing is set.
-    pub fn set_value(&mut self, name: &str, value: impl Into<ProtocolValue>) -> Result<(), ValueError> {
+    pub fn set_value(
+        &mut self,
+        name: &str,
+        value: impl Into<ProtocolValue>,
+    ) -> Result<(), ValueError> {
         let value = value.into();
         value.check(name)?;
         match self.values.get(name) {
@@ -35,10 +40,12 @@ impl ProtocolContext<'_> {
         Ok(())
     }
 
-    /// Claims that a key, such as "leader of term 3", has this value on all nodes and for ever. The run of a cluster fails when a key of
-    /// this protocol gets another value. A single node only reports it, as [`Event::Agreed`].
+    /// Claims that a key, such as "leader of term 3", has this value on all nodes and for ever. The
+    /// run of a cluster fails when a key of this protocol gets another value. A single node only
+    /// reports it, as [`Event::Agreed`].
     ///
-    /// The claim leaves the node like a message: when what the protocol has [stored](Self::store) is durable.
+    /// The claim leaves the node like a message: when what the protocol has [stored](Self::store)
+    /// is durable.
     pub fn agree(&mut self, key: &str, value: &str) {
         let key = shortened(key, MAX_AGREED_KEY);
         let value = shortened(value, MAX_AGREED_VALUE);
@@ -46,15 +53,21 @@ impl ProtocolContext<'_> {
         self.cx.event(Event::Agreed { protocol: self.protocol.to_owned(), key, value });
     }
 
-    /// Reports that the protocol cannot go on, in one line and with any number of lines of details. The run of a cluster fails and ends.
-    /// A single node only reports it, as [`Event::ProtocolFailed`].
+    /// Reports that the protocol cannot go on, in one line and with any number of lines of details.
+    /// The run of a cluster fails and ends. A single node only reports it, as
+    /// [`Event::ProtocolFailed`].
     pub fn fail(&mut self, text: impl Into<String>, details: impl Into<String>) {
         self.trace_decision();
-        self.cx.event(Event::ProtocolFailed { protocol: self.protocol.to_owned(), text: text.into(), details: details.into() });
+        self.cx.event(Event::ProtocolFailed {
+            protocol: self.protocol.to_owned(),
+            text: text.into(),
+            details: details.into(),
+        });
     }
 }
 
-/// A text of limited length. The end of a longer one is replaced by a hash, so that different texts stay different.
+/// A text of limited length. The end of a longer one is replaced by a hash, so that different texts
+/// stay different.
 pub(super) fn shortened(text: &str, limit: usize) -> String {
     if text.len() <= limit {
         return text.to_owned();
@@ -69,7 +82,11 @@ mod tests {
 
     #[test]
     fn long_texts_stay_different() {
-        let [first, second] = ["a", "b"].map(|last| shortened(&("ä".repeat(500) + last), MAX_AGREED_KEY));
-        assert!(first != second && first.len() <= MAX_AGREED_KEY && first.starts_with("ää"), "{first}");
+        let [first, second] =
+            ["a", "b"].map(|last| shortened(&("ä".repeat(500) + last), MAX_AGREED_KEY));
+        assert!(
+            first != second && first.len() <= MAX_AGREED_KEY && first.starts_with("ää"),
+            "{first}"
+        );
     }
 }

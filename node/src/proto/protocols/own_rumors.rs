@@ -25,7 +25,8 @@ pub(in crate::proto) struct Reader {
 pub(super) struct OwnRumors {
     /// The last [`OFFERED`] rumors, oldest first. Other messages don't displace them.
     rumors: VecDeque<Rumor>,
-    /// When the node first met each of its former peers. Only a node on a public network needs to know.
+    /// When the node first met each of its former peers. Only a node on a public network needs to
+    /// know.
     met: RecentMap<NodeId, Time>,
 }
 
@@ -57,7 +58,8 @@ impl OwnRumors {
 
     /// The rumors to offer to a new peer, oldest first.
     ///
-    /// An offer reveals who wrote a rumor. So on a public network, a stranger gets none, however often it connects afterwards.
+    /// An offer reveals who wrote a rumor. So on a public network, a stranger gets none, however
+    /// often it connects afterwards.
     pub(super) fn offer(&self, scope: AddressScope, reader: Reader, now: Time) -> Vec<Hash256> {
         let known_since = match self.met.get(&reader.id) {
             _ if scope == AddressScope::Any || reader.is_given => Time(0),
@@ -65,7 +67,9 @@ impl OwnRumors {
             None => return Vec::new(),
         };
 
-        let is_offered = |rumor: &&Rumor| known_since <= rumor.published && now.since(rumor.published) <= OFFER_TIME;
+        let is_offered = |rumor: &&Rumor| {
+            known_since <= rumor.published && now.since(rumor.published) <= OFFER_TIME
+        };
         self.rumors.iter().filter(is_offered).map(|rumor| rumor.id).collect()
     }
 }

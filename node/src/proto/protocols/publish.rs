@@ -1,7 +1,8 @@
 //! Relays published messages.
 //!
-//! A small message spreads as `gossip` describes. A large one is only announced, but at once, so that each node downloads a single copy.
-//! The same goes for small ones while they take much of a limited uplink.
+//! A small message spreads as `gossip` describes. A large one is only announced, but at once, so
+//! that each node downloads a single copy. The same goes for small ones while they take much of a
+//! limited uplink.
 
 use super::own_rumors::{OwnRumors, Reader};
 use crate::chain::{Hash256, NodeId};
@@ -21,17 +22,21 @@ use rand::{Rng, RngExt};
 use sha2::{Digest, Sha256};
 use std::time::Duration;
 
-const MESSAGES: Rate = Rate { burst: PROTOCOL_BURST, count: PROTOCOL_RATE, per: Duration::from_secs(1) };
+const MESSAGES: Rate =
+    Rate { burst: PROTOCOL_BURST, count: PROTOCOL_RATE, per: Duration::from_secs(1) };
 
-/// Until a node has relayed this many messages, [`Relay::mesh`](crate::proto::Relay) limits even who gets its own ones in full.
+/// Until a node has relayed this many messages, [`Relay::mesh`](crate::proto::Relay) limits even
+/// who gets its own ones in full.
 const INITIAL_MESSAGES: usize = 8;
 
-/// A node pushes the messages of others while its uplink could send each one this many times. Two pushes in three are duplicates, and
-/// on a fuller uplink, they would delay the needed copies by more than a request takes.
+/// A node pushes the messages of others while its uplink could send each one this many times. Two
+/// pushes in three are duplicates, and on a fuller uplink, they would delay the needed copies by
+/// more than a request takes.
 const PUSH_HEADROOM: u32 = 8;
 /// By how much [`PublishRelay::load`] may run ahead before pushes stop.
 const LOAD_BURST: Duration = Duration::from_secs(1);
-/// Messages with more bytes are pushed only while no link is congested, because a few duplicates fill a slow one.
+/// Messages with more bytes are pushed only while no link is congested, because a few duplicates
+/// fill a slow one.
 const CHEAP_PUSH: usize = 8 << 10;
 
 pub(super) struct PublishRelay {
@@ -41,13 +46,15 @@ pub(super) struct PublishRelay {
     recent: RecentMap<Hash256, Message>,
     own_rumors: OwnRumors,
     pub(super) gossip: Gossip,
-    /// When an uplink that is [`PUSH_HEADROOM`] times slower would have sent the recent messages once.
+    /// When an uplink that is [`PUSH_HEADROOM`] times slower would have sent the recent messages
+    /// once.
     load: Time,
 }
 
 impl Default for PublishRelay {
     fn default() -> Self {
-        // A message that was forgotten could be delivered twice, so only newer ones push it out of the inventory.
+        // A message that was forgotten could be delivered twice, so only newer ones push it out of
+        // the inventory.
         let gossip = Gossip::new(Feed::Published, Duration::MAX, Time(0));
         Self {
             neighbors: SmallMap::new(),
@@ -64,14 +71,19 @@ pub(super) fn fits(kind: &str, data: &[u8]) -> bool {
     kind.len() <= MAX_TEXT && data.len() <= MAX_DATA
 }
 
-/// The nonce for a message that is to be published; `None` if its data or a name is too long. It is random, so that equal messages have
-/// different ids, even after a restart.
+/// The nonce for a message that is to be published; `None` if its data or a name is too long. It is
+/// random, so that equal messages have different ids, even after a restart.
 pub(super) fn nonce(cx: &mut Context, topic: &str, kind: &str, data: &Bytes) -> Option<u64> {
     (fits(kind, data) && topic.len() <= MAX_TEXT).then(|| cx.rng.next_u64())
 }
 
 /// The id of a published message: a hash of its content.
-pub(crate) fn publication_id(origin: &NodeId, nonce: u64, texts: [&str; 2], data: &[u8]) -> Hash256 {
+pub(crate) fn publication_id(
+    origin: &NodeId,
+    nonce: u64,
+    texts: [&str; 2],
+    data: &[u8],
+) -> Hash256 {
     let mut hasher = Sha256::new().chain_update(origin.0).chain_update(nonce.to_le_bytes());
     for text in texts {
         hasher.update((text.len() as u64).to_le_bytes());
@@ -82,7 +94,9 @@ pub(crate) fn publication_id(origin: &NodeId, nonce: u64, texts: [&str; 2], data
 
 impl PublishRelay {
     pub(super) fn neighbors(&self, peers: &Peers) -> impl Iterator<Item = (ConnectionId, NodeId)> {
-        self.neighbors.keys().filter_map(|connection| Some((*connection, peers.get(connection)?.id)))
+        self.neighbors
+            .keys()
+            .filter_map(|connection| Some((*connection, peers.get(connection)?.id)))
     }
 
     /// The connection with a peer.
@@ -90,8 +104,14 @@ impl PublishRelay {
         self.neighbors(peers).find(|(_, id)| id == peer).map(|(connection, _)| connection)
     }
 
-    /// Adds a peer. Of more than [`Relay::mesh`](crate::proto::Relay) peers, a random choice gets messages in full.
-    pub(super) fn add_neighbor(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
+    /// Adds a peer. Of more than [`Relay::mesh`](crate::proto::Relay) peers, a random choice gets
+    /// messages in full.
+    pub(super) fn add_neighbor(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+    ) {
         let mut in_full: Vec<_> = self.neighbors.keys().copied().collect();
         in_full.retain(|other| peers.get(other).is_some_and(|peer| !peer.published.announce_only));
 
@@ -108,7 +128,13 @@ impl PublishRelay {
     }
 
     /// Announces this node's recent rumors to a new peer, which fetches those that it lacks.
-    pub(super) fn offer_rumors(&self, cx: &mut Context, peers: &mut Peers, to: ConnectionId, reader: Reader) {
+    pub(super) fn offer_rumors(
+        &self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        to: ConnectionId,
+        reader: Reader,
+    ) {
         let ids = self.own_rumors.offer(cx.config.address_scope, reader, cx.now);
         if !ids.is_empty() {
             self.gossip.announce(cx, peers, &ids, &[to]);
@@ -120,18 +146,32 @@ impl PublishRelay {
         self.recent.get(id).or_else(|| self.own_rumors.get(id))
     }
 
-    pub(super) fn remove_neighbor(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) -> Option<NodeId> {
+    pub(super) fn remove_neighbor(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+    ) -> Option<NodeId> {
         self.neighbors.remove(&connection)?;
         self.gossip.on_closed(cx, peers, connection);
 
         let peer = peers.get(&connection)?;
-        self.own_rumors.note_former_peer(cx.config.address_scope, peer.id, peer.times.ready.unwrap_or(cx.now));
+        self.own_rumors.note_former_peer(
+            cx.config.address_scope,
+            peer.id,
+            peer.times.ready.unwrap_or(cx.now),
+        );
         Some(peer.id)
     }
 
-    /// Returns the sender of a message, or `None` if the message is not to be handled: the sender does not support custom
-    /// protocols, or sends too much.
-    pub(super) fn check_rate(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) -> Option<NodeId> {
+    /// Returns the sender of a message, or `None` if the message is not to be handled: the sender
+    /// does not support custom protocols, or sends too much.
+    pub(super) fn check_rate(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+    ) -> Option<NodeId> {
         let budget = self.neighbors.get_mut(&connection)?;
         let peer = peers.get(&connection)?;
         if budget.take(1, &peer.adapt(&MESSAGES), cx.now) {
@@ -159,7 +199,13 @@ impl PublishRelay {
     }
 
     /// Handles a published message. Returns whether it is new and was accepted.
-    pub(super) fn on_published(&mut self, cx: &mut Context, peers: &mut Peers, from: ConnectionId, message: &Message) -> bool {
+    pub(super) fn on_published(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        from: ConnectionId,
+        message: &Message,
+    ) -> bool {
         let Message::Publish { origin, nonce, topic, kind, data } = message else { return false };
         let id = publication_id(origin, *nonce, [topic, kind], data);
         let was_requested = self.gossip.fetcher.on_item(peers, from, &id, data.len(), cx.now);
@@ -191,10 +237,23 @@ impl PublishRelay {
     }
 
     /// Sends or announces a new message to the neighbors that lack it.
-    fn relay(&mut self, cx: &mut Context, peers: &mut Peers, id: Hash256, message: Message, from: Option<ConnectionId>) {
+    fn relay(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        id: Hash256,
+        message: Message,
+        from: Option<ConnectionId>,
+    ) {
         self.gossip.note_arrival(&id, from, cx.now);
         if let Message::Publish { origin, topic, kind, data, .. } = &message {
-            cx.event(Event::Published { id, topic: topic.clone(), kind: kind.clone(), bytes: data.len(), from });
+            cx.event(Event::Published {
+                id,
+                topic: topic.clone(),
+                kind: kind.clone(),
+                bytes: data.len(),
+                from,
+            });
             if let Some(text) = rumor::text_of(topic, kind, data) {
                 cx.event(Event::Rumor { id, origin: *origin, text });
                 if from.is_none() {
@@ -205,21 +264,28 @@ impl PublishRelay {
 
         let item = Item { id, bytes: encoded_len(&message), is_own: from.is_none() };
         let is_busy = self.add_load(cx, item.bytes);
-        let is_too_costly = item.bytes > CHEAP_PUSH && peers.values().any(|peer| peer.is_congested(cx.now));
+        let is_too_costly =
+            item.bytes > CHEAP_PUSH && peers.values().any(|peer| peer.is_congested(cx.now));
         let is_pushed = is_small(&message) && !is_too_costly && (item.is_own || !is_busy);
         let is_for_all = item.is_own && is_pushed && self.recent.len() >= INITIAL_MESSAGES;
         let audience = if is_for_all { Audience::All } else { Audience::Willing };
 
         let now = cx.now;
-        let route =
-            |peer: &Peer| if is_pushed || is_older(peer) { Feed::Published.route(peer, audience, now) } else { Route::Id };
+        let route = |peer: &Peer| {
+            if is_pushed || is_older(peer) {
+                Feed::Published.route(peer, audience, now)
+            } else {
+                Route::Id
+            }
+        };
         let mut deliveries = Deliveries::default();
         self.gossip.spread(cx, peers, item, route, &mut deliveries);
         self.recent.insert(id, message);
         self.deliver(cx, peers, deliveries);
     }
 
-    /// Counts a new message. Returns whether the recent ones are too many to be pushed over a limited uplink.
+    /// Counts a new message. Returns whether the recent ones are too many to be pushed over a
+    /// limited uplink.
     fn add_load(&mut self, cx: &Context, bytes: usize) -> bool {
         let is_busy = self.load.since(cx.now) > LOAD_BURST;
         let load = self.load.max(cx.now) + cx.config.upload_time(bytes) * PUSH_HEADROOM;
@@ -254,7 +320,13 @@ impl PublishRelay {
         peers.broadcast(cx, to, message.clone());
     }
 
-    pub(super) fn on_announced(&mut self, cx: &mut Context, peers: &mut Peers, from: ConnectionId, ids: &[Hash256]) {
+    pub(super) fn on_announced(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        from: ConnectionId,
+        ids: &[Hash256],
+    ) {
         for id in ids {
             if let Some(mut holders) = self.gossip.inventory.holders(id) {
                 holders.add(from);
@@ -265,27 +337,47 @@ impl PublishRelay {
         self.gossip.fetcher.request(cx, peers, from);
     }
 
-    /// An outbox has dropped a message. The published messages in it are announced or requested again.
-    pub(super) fn on_dropped(&mut self, cx: &mut Context, peers: &mut Peers, to: ConnectionId, message: &Message) {
+    /// An outbox has dropped a message. The published messages in it are announced or requested
+    /// again.
+    pub(super) fn on_dropped(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        to: ConnectionId,
+        message: &Message,
+    ) {
         let mut ids = match message {
-            Message::Publish { origin, nonce, topic, kind, data } => vec![publication_id(origin, *nonce, [topic, kind], data)],
+            Message::Publish { origin, nonce, topic, kind, data } => {
+                vec![publication_id(origin, *nonce, [topic, kind], data)]
+            }
             Message::AnnouncePublished { ids } => ids.clone(),
-            Message::GetPublished { ids } => return self.gossip.on_dropped_request(cx, peers, to, ids),
+            Message::GetPublished { ids } => {
+                return self.gossip.on_dropped_request(cx, peers, to, ids);
+            }
             _ => return,
         };
         ids.retain(|id| self.kept(id).is_some());
         self.gossip.repeat(to, &ids);
     }
 
-    /// Sends each message once, however often it is requested. A request for nothing invites this node to push.
-    pub(super) fn on_request(&mut self, cx: &mut Context, peers: &mut Peers, from: ConnectionId, ids: &[Hash256]) {
+    /// Sends each message once, however often it is requested. A request for nothing invites this
+    /// node to push.
+    pub(super) fn on_request(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        from: ConnectionId,
+        ids: &[Hash256],
+    ) {
         let Some(peer) = peers.get_mut(&from) else { return };
         let mut requested = SmallSet::default();
         let mut found = Vec::new();
         let mut gone = Vec::new();
         for id in ids.iter().filter(|id| requested.insert(*id)) {
             match self.kept(id) {
-                Some(message) => found.push(Item { id: *id, bytes: encoded_len(message), is_own: false }),
+                Some(message) => {
+                    found.push(Item { id: *id, bytes: encoded_len(message), is_own: false })
+                }
                 None => gone.push(*id),
             }
         }
@@ -297,7 +389,9 @@ impl PublishRelay {
             peers.send(cx, from, Message::NotFound { ids: gone });
         }
         for item in found {
-            if peers.charge_served(cx, from, item.bytes) && !self.gossip.enqueue_answer(cx, item, from) {
+            if peers.charge_served(cx, from, item.bytes)
+                && !self.gossip.enqueue_answer(cx, item, from)
+            {
                 self.send(cx, peers, &item.id, vec![from]);
             }
         }

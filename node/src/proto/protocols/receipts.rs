@@ -4,7 +4,9 @@ use super::publish::PublishRelay;
 use crate::chain::NodeId;
 use crate::proto::Time;
 use crate::proto::context::Context;
-use crate::proto::limits::{CONFIRMED_MESSAGES, RECEIPT_TIMEOUT, RECEIPT_TRIES, UNCONFIRMED_MESSAGES};
+use crate::proto::limits::{
+    CONFIRMED_MESSAGES, RECEIPT_TIMEOUT, RECEIPT_TRIES, UNCONFIRMED_MESSAGES,
+};
 use crate::proto::peers::Peers;
 use crate::proto::timers::Timer;
 use crate::small_map::SmallMap;
@@ -21,8 +23,8 @@ use std::time::Duration;
 pub struct Delivery {
     /// The peer. If it isn't connected, it still gets the message if it connects in time.
     pub to: NodeId,
-    /// The name of the protocol. A peer that doesn't run it sends no receipt. With an empty name, the peer's node only confirms the
-    /// message.
+    /// The name of the protocol. A peer that doesn't run it sends no receipt. With an empty name,
+    /// the peer's node only confirms the message.
     pub protocol: String,
     /// The name of the message within the protocol.
     pub kind: String,
@@ -34,8 +36,19 @@ pub struct Delivery {
 
 impl Delivery {
     /// A message with the usual timeout of 9 s.
-    pub fn new(to: NodeId, protocol: impl Into<String>, kind: impl Into<String>, data: impl Into<Vec<u8>>) -> Self {
-        Self { to, protocol: protocol.into(), kind: kind.into(), data: data.into(), timeout: RECEIPT_TIMEOUT * RECEIPT_TRIES }
+    pub fn new(
+        to: NodeId,
+        protocol: impl Into<String>,
+        kind: impl Into<String>,
+        data: impl Into<Vec<u8>>,
+    ) -> Self {
+        Self {
+            to,
+            protocol: protocol.into(),
+            kind: kind.into(),
+            data: data.into(),
+            timeout: RECEIPT_TIMEOUT * RECEIPT_TRIES,
+        }
     }
 }
 
@@ -45,7 +58,8 @@ impl Delivery {
 pub struct DeliveryResult {
     /// How often the message was sent. A try doesn't count while the peer isn't connected.
     pub sent: u32,
-    /// The time from the first try to the receipt, or `None` if none arrived. The peer may then still have received the message.
+    /// The time from the first try to the receipt, or `None` if none arrived. The peer may then
+    /// still have received the message.
     pub confirmed_after: Option<Duration>,
 }
 
@@ -111,13 +125,22 @@ impl Receipts {
         let message = Message::Custom { receipt: number, protocol, kind, data: Bytes::from(data) };
 
         let patience = timeout / RECEIPT_TRIES;
-        self.pending.insert(number, Pending { waiter, to, message, since: cx.now, patience, tries: 0, sent: 0 });
+        self.pending.insert(
+            number,
+            Pending { waiter, to, message, since: cx.now, patience, tries: 0, sent: 0 },
+        );
         self.retry(cx, peers, relay, number);
         number
     }
 
     /// Sends a message again, unless it was confirmed. Gives it up after the last try.
-    pub(super) fn retry(&mut self, cx: &mut Context, peers: &mut Peers, relay: &PublishRelay, number: u64) -> Option<Settled> {
+    pub(super) fn retry(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        relay: &PublishRelay,
+        number: u64,
+    ) -> Option<Settled> {
         let pending = self.pending.get_mut(&number)?;
         if pending.tries == RECEIPT_TRIES {
             return self.settle(number, None);

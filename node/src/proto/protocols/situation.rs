@@ -27,7 +27,8 @@ impl Situation {
         Self { name, members, params, shared_params: Arc::default() }
     }
 
-    /// Adds parameters that many nodes have in common, without a copy for each. Those in [`Self::params`] take precedence.
+    /// Adds parameters that many nodes have in common, without a copy for each. Those in
+    /// [`Self::params`] take precedence.
     #[must_use]
     pub fn with_shared_params(self, shared_params: Arc<Map<String, Value>>) -> Self {
         Self { shared_params, ..self }
@@ -49,8 +50,9 @@ impl ProtocolContext<'_> {
         self.situation().map_or_else(|| self.id().short(), |situation| situation.name.clone())
     }
 
-    /// The members of the cluster, whether they run or not, in the same order on all nodes. They do not change during a run, so a node
-    /// that was added is not among them. A node without a [`Situation`] is the only member.
+    /// The members of the cluster, whether they run or not, in the same order on all nodes. They do
+    /// not change during a run, so a node that was added is not among them. A node without a
+    /// [`Situation`] is the only member.
     pub fn members(&self) -> &[NodeId] {
         self.situation().map_or(std::slice::from_ref(&self.cx.id), |situation| &situation.members)
     }
@@ -64,11 +66,15 @@ impl ProtocolContext<'_> {
     ///
     /// # Errors
     /// It has another type.
-    pub fn param<'de, T: Deserialize<'de>>(&'de self, name: &str) -> Result<Option<T>, serde_json::Error> {
+    pub fn param<'de, T: Deserialize<'de>>(
+        &'de self,
+        name: &str,
+    ) -> Result<Option<T>, serde_json::Error> {
         self.situation().and_then(|situation| situation.param(name)).map(T::deserialize).transpose()
     }
 
-    /// The time by this node's own clock, which a fault can skew. [`Self::now`] and timers are not affected by that.
+    /// The time by this node's own clock, which a fault can skew. [`Self::now`] and timers are not
+    /// affected by that.
     pub fn clock(&self) -> Time {
         Time(self.cx.now.0.saturating_add_signed(self.cx.clock_skew.saturating_mul(1_000)))
     }
@@ -87,9 +93,16 @@ mod tests {
     fn own_parameters_take_precedence_over_shared_ones() {
         let map = |value: Value| value.as_object().unwrap().clone();
         let shared = Arc::new(map(json!({ "a": 1, "b": 1 })));
-        let situation = Situation::new("n0".to_owned(), Arc::default(), map(json!({ "b": 2 }))).with_shared_params(shared);
+        let situation = Situation::new("n0".to_owned(), Arc::default(), map(json!({ "b": 2 })))
+            .with_shared_params(shared);
 
-        assert_eq!(situation.all_params().collect::<Vec<_>>(), [("a", &json!(1)), ("b", &json!(2))]);
-        assert_eq!(["a", "b", "c"].map(|name| situation.param(name)), [Some(&json!(1)), Some(&json!(2)), None]);
+        assert_eq!(
+            situation.all_params().collect::<Vec<_>>(),
+            [("a", &json!(1)), ("b", &json!(2))]
+        );
+        assert_eq!(
+            ["a", "b", "c"].map(|name| situation.param(name)),
+            [Some(&json!(1)), Some(&json!(2)), None]
+        );
     }
 }

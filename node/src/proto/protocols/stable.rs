@@ -1,7 +1,7 @@
 //! Stable storage: the data of protocols that survives a restart.
 //!
-//! All of it is in memory. What has changed during an input goes into the next batch for the store, and the
-//! [barrier](crate::proto::barrier) holds back messages until that is committed.
+//! All of it is in memory. What has changed during an input goes into the next batch for the store,
+//! and the [barrier](crate::proto::barrier) holds back messages until that is committed.
 
 use super::{ProtocolContext, Protocols};
 use crate::chain::ProtocolData;
@@ -50,10 +50,12 @@ pub(super) struct StableStorage {
 }
 
 impl ProtocolContext<'_> {
-    /// Stores a value that survives a restart of the node, also after a crash. Each protocol has its own keys.
+    /// Stores a value that survives a restart of the node, also after a crash. Each protocol has
+    /// its own keys.
     ///
-    /// What a method of the protocol stores is written atomically, and is durable before any of its messages leaves the node, also one
-    /// that it has sent before this call. If the store fails, the node drops the messages of its protocols until it works again.
+    /// What a method of the protocol stores is written atomically, and is durable before any of its
+    /// messages leaves the node, also one that it has sent before this call. If the store fails,
+    /// the node drops the messages of its protocols until it works again.
     ///
     /// # Errors
     /// A limit is exceeded, and nothing is stored.
@@ -77,7 +79,12 @@ impl ProtocolContext<'_> {
 
     /// Removes a value, with the guarantees of [`Self::store`].
     pub fn remove_stored(&mut self, key: &str) {
-        if let Some(entries) = self.stable.entries.get_mut(self.protocol).filter(|entries| entries.values.contains_key(key)) {
+        if let Some(entries) = self
+            .stable
+            .entries
+            .get_mut(self.protocol)
+            .filter(|entries| entries.values.contains_key(key))
+        {
             entries.bytes -= entries.size_of(key);
             entries.values.remove(key);
             self.stable.changes.insert((self.protocol.to_owned(), key.to_owned()), None);
@@ -92,7 +99,8 @@ impl ProtocolContext<'_> {
 
     /// All stored values, sorted by their keys.
     pub fn all_stored(&self) -> impl Iterator<Item = (&str, &[u8])> {
-        let values = self.stable.entries.get(self.protocol).into_iter().flat_map(|entries| &entries.values);
+        let values =
+            self.stable.entries.get(self.protocol).into_iter().flat_map(|entries| &entries.values);
         values.map(|(key, value)| (key.as_str(), value.as_slice()))
     }
 }

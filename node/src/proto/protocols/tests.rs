@@ -1,6 +1,8 @@
 use super::*;
 use crate::chain::{ChainSpec, Hash256};
-use crate::proto::limits::{OUTBOX_MESSAGES, PROTOCOL_BURST, PUBLICATIONS, PUBLISH_BURST, UNCONFIRMED_MESSAGES};
+use crate::proto::limits::{
+    OUTBOX_MESSAGES, PROTOCOL_BURST, PUBLICATIONS, PUBLISH_BURST, UNCONFIRMED_MESSAGES,
+};
 use crate::proto::testing::Fixture;
 use crate::proto::{Config, Discovery, DropReason, Event, NodeEvent};
 use crate::sim::Simulation;
@@ -71,9 +73,11 @@ fn simulation(count: usize) -> (Simulation, Arc<Mutex<Vec<NodeEvent>>>) {
     let events = Arc::new(Mutex::new(Vec::new()));
     let sink = Arc::clone(&events);
     simulation.set_events(Arc::new(move |event| sink.lock().unwrap().push(event)));
-    simulation.set_links(crate::link::LinkConditions { latency: SECOND / 50, ..Default::default() });
+    simulation
+        .set_links(crate::link::LinkConditions { latency: SECOND / 50, ..Default::default() });
     for index in 0..count {
-        let others = [index.checked_sub(1), index.checked_sub(4), (index == count - 1).then_some(0)];
+        let others =
+            [index.checked_sub(1), index.checked_sub(4), (index == count - 1).then_some(0)];
         let bootstrap = others.into_iter().flatten().map(Simulation::address).collect();
         let config = Config { bootstrap, discovery: Discovery::FIXED, ..Config::default() };
         simulation.add(config, keys(index), Box::new(MemoryStore::new())).unwrap();
@@ -82,15 +86,30 @@ fn simulation(count: usize) -> (Simulation, Arc<Mutex<Vec<NodeEvent>>>) {
     (simulation, events)
 }
 
-/// Publishes from a node. Returns how many nodes have the message after two seconds, and how many copies were received twice.
-fn publish(simulation: &mut Simulation, events: &Mutex<Vec<NodeEvent>>, from: usize) -> (usize, u64) {
-    let duplicates = |simulation: &Simulation| simulation.nodes().map(|node| node.cx.metrics.duplicates).sum::<u64>();
+/// Publishes from a node. Returns how many nodes have the message after two seconds, and how many
+/// copies were received twice.
+fn publish(
+    simulation: &mut Simulation,
+    events: &Mutex<Vec<NodeEvent>>,
+    from: usize,
+) -> (usize, u64) {
+    let duplicates = |simulation: &Simulation| {
+        simulation.nodes().map(|node| node.cx.metrics.duplicates).sum::<u64>()
+    };
     events.lock().unwrap().clear();
     let before = duplicates(simulation);
     let data = vec![0; 1_024];
-    simulation.command(from, crate::proto::Command::Publish { topic: "test".to_owned(), kind: "data".to_owned(), data });
+    simulation.command(
+        from,
+        crate::proto::Command::Publish { topic: "test".to_owned(), kind: "data".to_owned(), data },
+    );
     simulation.run_for(2 * SECOND);
-    let arrivals = events.lock().unwrap().iter().filter(|event| matches!(event.event, Event::Published { .. })).count();
+    let arrivals = events
+        .lock()
+        .unwrap()
+        .iter()
+        .filter(|event| matches!(event.event, Event::Published { .. }))
+        .count();
     (arrivals, duplicates(simulation) - before)
 }
 
@@ -109,7 +128,9 @@ fn receivers_of_a_published_message_are_reported() {
     // The first message is announced, and the second one pushed.
     for _ in 0..2 {
         publish(&mut simulation, &events, 3);
-        let receivers = |event: &NodeEvent| if let Event::Relayed { to, .. } = &event.event { to.len() } else { 0 };
+        let receivers = |event: &NodeEvent| {
+            if let Event::Relayed { to, .. } = &event.event { to.len() } else { 0 }
+        };
         assert_eq!(events.lock().unwrap().iter().map(receivers).sum::<usize>(), 2);
     }
 }
@@ -120,15 +141,25 @@ fn protocols_exchange_messages() {
     let logs = [(); 2].map(|()| Arc::new(Mutex::new(Vec::new())));
     for (index, log) in logs.iter().enumerate() {
         let bootstrap = (0..index).map(Simulation::address).collect();
-        let place = simulation.add_stopped(Config { bootstrap, ..Config::default() }, keys(index), Box::new(MemoryStore::new()));
+        let place = simulation.add_stopped(
+            Config { bootstrap, ..Config::default() },
+            keys(index),
+            Box::new(MemoryStore::new()),
+        );
         let log = Arc::clone(log);
-        simulation.set_behavior(place, ProtocolFactories::default().with(move || Recorder(Arc::clone(&log))).behavior(None));
+        simulation.set_behavior(
+            place,
+            ProtocolFactories::default().with(move || Recorder(Arc::clone(&log))).behavior(None),
+        );
         simulation.restart(place).unwrap();
     }
     simulation.run_for(2 * SECOND);
     for (to, data) in [(0, vec![4]), (0, vec![0; MAX_DATA + 1]), (9, vec![5])] {
         let to = keys(to).node_id();
-        simulation.command(1, Command::Send { to, protocol: "recorder".to_owned(), kind: "by hand".to_owned(), data });
+        simulation.command(
+            1,
+            Command::Send { to, protocol: "recorder".to_owned(), kind: "by hand".to_owned(), data },
+        );
     }
     simulation.run_for(SECOND);
     simulation.kill(1);
@@ -172,7 +203,10 @@ fn receipts_confirm_that_a_message_arrived_once() {
         ProtocolFactories::default().with(move || Recorder(Arc::clone(&receiver))),
     ];
     for (index, factories) in factories.iter().enumerate() {
-        let config = Config { bootstrap: (0..index).map(Simulation::address).collect(), ..Config::default() };
+        let config = Config {
+            bootstrap: (0..index).map(Simulation::address).collect(),
+            ..Config::default()
+        };
         let place = simulation.add_stopped(config, keys(index), Box::new(MemoryStore::new()));
         simulation.set_behavior(place, factories.behavior(None));
         simulation.restart(place).unwrap();
@@ -184,7 +218,11 @@ fn receipts_confirm_that_a_message_arrived_once() {
     };
     // The receipt takes longer than the first tries.
     simulation.run_for(SECOND / 2);
-    simulation.set_link(1, 0, crate::link::LinkConditions { latency: 4 * SECOND, ..Default::default() });
+    simulation.set_link(
+        1,
+        0,
+        crate::link::LinkConditions { latency: 4 * SECOND, ..Default::default() },
+    );
     assert_eq!(letters(&mut simulation, 10 * SECOND), (1, vec!["delivered: true".to_owned()]));
     // Nobody is there.
     simulation.kill(1);
@@ -193,7 +231,11 @@ fn receipts_confirm_that_a_message_arrived_once() {
 }
 
 /// Has node 0 deliver these messages at once, and returns their results in the same order.
-fn deliver(simulation: &mut Simulation, events: &Mutex<Vec<NodeEvent>>, deliveries: Vec<Delivery>) -> Vec<DeliveryResult> {
+fn deliver(
+    simulation: &mut Simulation,
+    events: &Mutex<Vec<NodeEvent>>,
+    deliveries: Vec<Delivery>,
+) -> Vec<DeliveryResult> {
     events.lock().unwrap().clear();
     for (request, delivery) in (0..).zip(deliveries) {
         simulation.command(0, Command::Deliver { request, delivery: Box::new(delivery) });
@@ -224,11 +266,17 @@ fn delivery_is_confirmed_by_the_node_or_its_protocol() {
 #[test]
 fn delivery_is_repeated_within_its_timeout() {
     let (mut simulation, events) = simulation(2);
-    simulation.set_link(1, 0, crate::link::LinkConditions { latency: SECOND * 3 / 2, ..Default::default() });
-    let within = |timeout| Delivery { timeout, ..Delivery::new(keys(1).node_id(), "", "note", "hello") };
+    simulation.set_link(
+        1,
+        0,
+        crate::link::LinkConditions { latency: SECOND * 3 / 2, ..Default::default() },
+    );
+    let within =
+        |timeout| Delivery { timeout, ..Delivery::new(keys(1).node_id(), "", "note", "hello") };
     let results = deliver(&mut simulation, &events, vec![within(3 * SECOND), within(SECOND)]);
 
-    let summary: Vec<_> = results.iter().map(|result| (result.sent, result.confirmed_after.is_some())).collect();
+    let summary: Vec<_> =
+        results.iter().map(|result| (result.sent, result.confirmed_after.is_some())).collect();
     assert_eq!(summary, [(2, true), (3, false)]);
 }
 
@@ -261,7 +309,8 @@ fn published_messages_lose_surplus_copies_and_survive_failures() {
     }
     assert_eq!(publish(&mut simulation, &events, 0).0, 36, "the survivors are still connected");
     for node in simulation.nodes() {
-        let by_kind: u64 = node.cx.metrics.messages.counts().iter().map(|kind| kind.duplicates).sum();
+        let by_kind: u64 =
+            node.cx.metrics.messages.counts().iter().map(|kind| kind.duplicates).sum();
         assert_eq!(by_kind, node.cx.metrics.duplicates);
     }
 }
@@ -271,14 +320,22 @@ fn messages_that_overflow_an_outbox_still_arrive() {
     let (mut simulation, events) = simulation(2);
     simulation.set_cut(0, 1, true);
     for _ in 0..PUBLICATIONS {
-        simulation.command(0, Command::Publish { topic: "test".to_owned(), kind: "data".to_owned(), data: Vec::new() });
+        simulation.command(
+            0,
+            Command::Publish {
+                topic: "test".to_owned(),
+                kind: "data".to_owned(),
+                data: Vec::new(),
+            },
+        );
     }
     simulation.run_for(SECOND / 2);
     simulation.set_cut(0, 1, false);
     simulation.run_for(5 * SECOND);
 
     const { assert!(PUBLICATIONS > OUTBOX_MESSAGES) };
-    let is_arrival = |event: &&NodeEvent| event.node == 1 && matches!(event.event, Event::Published { .. });
+    let is_arrival =
+        |event: &&NodeEvent| event.node == 1 && matches!(event.event, Event::Published { .. });
     assert_eq!(events.lock().unwrap().iter().filter(is_arrival).count(), PUBLICATIONS);
 }
 
@@ -288,7 +345,13 @@ fn flood_is_penalized_and_a_burst_is_not() {
     let connection = fixture.add_peer(1, crate::proto::Direction::Inbound);
     let id = crate::proto::testing::peer_keys(1).node_id();
     let (mut protocols, ledger) = (Protocols::default(), Ledger::new(Arc::new(ChainSpec::lab())));
-    protocols.on_new_peer(&mut fixture.cx, &mut fixture.peers, &ledger, connection, Reader { id, is_given: false });
+    protocols.on_new_peer(
+        &mut fixture.cx,
+        &mut fixture.peers,
+        &ledger,
+        connection,
+        Reader { id, is_given: false },
+    );
     let message = |nonce| Message::Publish {
         origin: NodeId::default(),
         nonce,
@@ -297,24 +360,51 @@ fn flood_is_penalized_and_a_burst_is_not() {
         data: Bytes::new(),
     };
     for nonce in 0..PROTOCOL_BURST {
-        protocols.on_message(&mut fixture.cx, &mut fixture.peers, &ledger, connection, &message(nonce));
+        protocols.on_message(
+            &mut fixture.cx,
+            &mut fixture.peers,
+            &ledger,
+            connection,
+            &message(nonce),
+        );
     }
     assert_eq!(fixture.reputation(&id), 0);
     let events = fixture.take_events();
     let accepted = events.iter().filter(|event| matches!(event, Event::Published { .. })).count();
-    assert_eq!(accepted as u64, PUBLISH_BURST, "the node does not pass on a flood, so that it is not penalized itself");
-    let is_limited = |event: &&Event| matches!(event, Event::Dropped { reason: DropReason::RateLimited, .. });
+    assert_eq!(
+        accepted as u64, PUBLISH_BURST,
+        "the node does not pass on a flood, so that it is not penalized itself"
+    );
+    let is_limited =
+        |event: &&Event| matches!(event, Event::Dropped { reason: DropReason::RateLimited, .. });
     assert_eq!(events.iter().filter(is_limited).count() as u64, PROTOCOL_BURST - PUBLISH_BURST);
-    protocols.on_message(&mut fixture.cx, &mut fixture.peers, &ledger, connection, &message(u64::MAX));
+    protocols.on_message(
+        &mut fixture.cx,
+        &mut fixture.peers,
+        &ledger,
+        connection,
+        &message(u64::MAX),
+    );
     assert!(fixture.reputation(&id) < 0);
     // Announcements of messages that never arrive take a limited amount of memory.
-    let ids: Vec<_> = (0..9_000_u64).map(|number| Hash256([number.to_le_bytes(); 4].concat().try_into().unwrap())).collect();
-    protocols.on_message(&mut fixture.cx, &mut fixture.peers, &ledger, connection, &Message::AnnouncePublished { ids });
+    let ids: Vec<_> = (0..9_000_u64)
+        .map(|number| Hash256([number.to_le_bytes(); 4].concat().try_into().unwrap()))
+        .collect();
+    protocols.on_message(
+        &mut fixture.cx,
+        &mut fixture.peers,
+        &ledger,
+        connection,
+        &Message::AnnouncePublished { ids },
+    );
     assert_eq!(protocols.gossip().fetcher.len(), PUBLICATIONS);
     protocols.on_closed(&mut fixture.cx, &mut fixture.peers, &ledger, connection);
     assert_eq!(protocols.gossip().fetcher.len(), 0);
     let kinds = fixture.take_sent(connection);
-    assert!(kinds.iter().all(|message| message.kind() != MessageKind::GetPublished), "its rate limit is used up");
+    assert!(
+        kinds.iter().all(|message| message.kind() != MessageKind::GetPublished),
+        "its rate limit is used up"
+    );
 }
 
 /// Starts this many rumors, and then the first one again.
@@ -338,8 +428,12 @@ fn node_remembers_a_bounded_number_of_rumors() {
     // Two generations of ids fit, less one.
     for (count, events) in [(65_535, 65_535), (65_536, 65_537)] {
         let (mut simulation, reported) = simulation(0);
-        let place = simulation.add_stopped(Config::default(), keys(0), Box::new(MemoryStore::new()));
-        simulation.set_behavior(place, ProtocolFactories::default().with(move || Gossip(count)).behavior(None));
+        let place =
+            simulation.add_stopped(Config::default(), keys(0), Box::new(MemoryStore::new()));
+        simulation.set_behavior(
+            place,
+            ProtocolFactories::default().with(move || Gossip(count)).behavior(None),
+        );
         simulation.restart(place).unwrap();
         simulation.run_for(SECOND);
         let is_rumor = |event: &&NodeEvent| matches!(event.event, Event::Published { .. });

@@ -1,4 +1,5 @@
-//! Reports the messages of protocols to those who watch a run. Nothing here has an effect on what a node does.
+//! Reports the messages of protocols to those who watch a run. Nothing here has an effect on what a
+//! node does.
 
 use super::{Protocol, ProtocolContext};
 use crate::chain::NodeId;
@@ -6,7 +7,8 @@ use crate::proto::Event;
 use crate::proto::limits::MAX_TRACED_DATA;
 use serde::{Deserialize, Serialize};
 
-/// What has happened to a message of a protocol; see [`ProtocolFactories::traced`](super::ProtocolFactories::traced).
+/// What has happened to a message of a protocol; see
+/// [`ProtocolFactories::traced`](super::ProtocolFactories::traced).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "step", rename_all = "kebab-case")]
 #[non_exhaustive]
@@ -45,9 +47,11 @@ pub enum MessageStep {
         /// The number that the message got when it was sent.
         number: u64,
     },
-    /// The protocol has changed its stored data, in answer to the message or the timer that it is handling.
+    /// The protocol has changed its stored data, in answer to the message or the timer that it is
+    /// handling.
     Stored,
-    /// A timer has fired, and the protocol is about to set a value, or to claim, report or finalize something, or to fail.
+    /// A timer has fired, and the protocol is about to set a value, or to claim, report or finalize
+    /// something, or to fail.
     Timer {
         /// The name of the timer.
         name: String,
@@ -104,8 +108,14 @@ impl MessageContent {
     /// The content of a message, with the start of its data.
     pub fn new(protocol: &str, kind: &str, data: &[u8]) -> Self {
         let (mut text, is_cut) = match std::str::from_utf8(data) {
-            Ok(text) => (text[..text.floor_char_boundary(MAX_TRACED_DATA)].to_owned(), data.len() > MAX_TRACED_DATA),
-            Err(_) => (hex::encode(&data[..data.len().min(MAX_TRACED_DATA / 2)]), data.len() > MAX_TRACED_DATA / 2),
+            Ok(text) => (
+                text[..text.floor_char_boundary(MAX_TRACED_DATA)].to_owned(),
+                data.len() > MAX_TRACED_DATA,
+            ),
+            Err(_) => (
+                hex::encode(&data[..data.len().min(MAX_TRACED_DATA / 2)]),
+                data.len() > MAX_TRACED_DATA / 2,
+            ),
         };
         text.extend(is_cut.then_some('…'));
         Self { protocol: protocol.to_owned(), kind: kind.to_owned(), data: text, bytes: data.len() }
@@ -113,10 +123,15 @@ impl MessageContent {
 }
 
 impl MessageStep {
-    /// What a driver reports of a traced datagram, of which its link delivers this many copies. It has nothing to say about one copy.
+    /// What a driver reports of a traced datagram, of which its link delivers this many copies. It
+    /// has nothing to say about one copy.
     pub(crate) fn of_datagram(number: Option<u64>, copies: usize, is_cut: bool) -> Option<Event> {
-        let (number, reason) = (number?, if is_cut { MessageLoss::Cut } else { MessageLoss::Dropped });
-        (copies != 1).then(|| if copies == 0 { Self::Lost { number, reason } } else { Self::Duplicated { number } }.into())
+        let (number, reason) =
+            (number?, if is_cut { MessageLoss::Cut } else { MessageLoss::Dropped });
+        (copies != 1).then(|| {
+            if copies == 0 { Self::Lost { number, reason } } else { Self::Duplicated { number } }
+                .into()
+        })
     }
 }
 
@@ -145,7 +160,13 @@ impl ProtocolContext<'_> {
         Some(number)
     }
 
-    pub(super) fn trace_numbered(&mut self, number: u64, to: Option<NodeId>, kind: &str, data: &[u8]) {
+    pub(super) fn trace_numbered(
+        &mut self,
+        number: u64,
+        to: Option<NodeId>,
+        kind: &str,
+        data: &[u8],
+    ) {
         if let Some(Tracer { cause, .. }) = &self.tracer {
             let content = MessageContent::new(self.protocol, kind, data);
             self.cx.event(MessageStep::Sent { number, to, content, cause: cause.clone() }.into());
@@ -158,7 +179,8 @@ impl ProtocolContext<'_> {
         }
     }
 
-    /// Reports the timer that has led to a decision. No arrow would explain that, while most timers are too dull to report.
+    /// Reports the timer that has led to a decision. No arrow would explain that, while most timers
+    /// are too dull to report.
     pub(super) fn trace_decision(&mut self) {
         let Some(tracer) = &mut self.tracer else { return };
         if let Some(MessageCause::Timer(name)) = &tracer.cause
@@ -172,16 +194,29 @@ impl ProtocolContext<'_> {
     /// Notes a timer that the protocol is about to handle.
     pub(super) fn trace_timer(&mut self, protocol: &dyn Protocol, timer: u64) {
         if let Some(tracer) = &mut self.tracer {
-            tracer.cause = Some(MessageCause::Timer(protocol.timer_name(timer).map_or_else(|| timer.to_string(), str::to_owned)));
+            tracer.cause = Some(MessageCause::Timer(
+                protocol.timer_name(timer).map_or_else(|| timer.to_string(), str::to_owned),
+            ));
         }
     }
 
     /// Reports a message that the protocol is about to handle.
-    pub(super) fn trace_received(&mut self, from: NodeId, publication: Option<u64>, kind: &str, data: &[u8]) -> &mut Self {
+    pub(super) fn trace_received(
+        &mut self,
+        from: NodeId,
+        publication: Option<u64>,
+        kind: &str,
+        data: &[u8],
+    ) -> &mut Self {
         if let Some(tracer) = &mut self.tracer {
             tracer.cause = Some(MessageCause::Message { from, kind: kind.to_owned() });
             self.cx.event(
-                MessageStep::Received { from, publication, content: MessageContent::new(self.protocol, kind, data) }.into(),
+                MessageStep::Received {
+                    from,
+                    publication,
+                    content: MessageContent::new(self.protocol, kind, data),
+                }
+                .into(),
             );
         }
         self

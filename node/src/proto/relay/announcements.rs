@@ -1,9 +1,11 @@
 //! How peers learn of new transactions.
 //!
-//! In the mixed mode, a few peers get them in full, and the others get their ids a little later; `gossip` has that rule. The two other
-//! modes treat all peers alike. A peer that is catching up gets nothing.
+//! In the mixed mode, a few peers get them in full, and the others get their ids a little later;
+//! `gossip` has that rule. The two other modes treat all peers alike. A peer that is catching up
+//! gets nothing.
 //!
-//! New transactions leave in batches, when a timer fires. In the mixed mode, the first ones after a pause leave at once.
+//! New transactions leave in batches, when a timer fires. In the mixed mode, the first ones after a
+//! pause leave at once.
 
 use super::Relay;
 use crate::chain::{Hash256, Mempool, Transaction, TxId};
@@ -28,7 +30,14 @@ pub(super) struct Batch {
 
 impl Relay {
     /// Sends or announces new transactions to all peers that do not have them.
-    pub(super) fn announce(&mut self, cx: &mut Context, peers: &mut Peers, mempool: &Mempool, ids: &[TxId], origin: Origin) {
+    pub(super) fn announce(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        mempool: &Mempool,
+        ids: &[TxId],
+        origin: Origin,
+    ) {
         let is_collecting = !self.batch.transactions.is_empty();
         self.batch.transactions.extend(ids.iter().map(|id| (*id, origin)));
         if is_collecting || ids.is_empty() {
@@ -36,9 +45,13 @@ impl Relay {
         }
 
         match cx.config.relay.mode() {
-            RelayMode::Mixed if cx.now >= self.batch.earliest => self.send_batch(cx, peers, mempool),
+            RelayMode::Mixed if cx.now >= self.batch.earliest => {
+                self.send_batch(cx, peers, mempool)
+            }
             RelayMode::Mixed => cx.timers.set(self.batch.earliest, Timer::Announce),
-            RelayMode::Push | RelayMode::Announce => cx.set_timer(cx.config.timing.announce, Timer::Announce),
+            RelayMode::Push | RelayMode::Announce => {
+                cx.set_timer(cx.config.timing.announce, Timer::Announce)
+            }
         }
     }
 
@@ -47,14 +60,31 @@ impl Relay {
         let now = cx.now;
         let mut deliveries = Deliveries::default();
         // Some may have been mined meanwhile.
-        for (id, origin) in std::mem::take(&mut self.batch.transactions).into_iter().filter(|(id, _)| mempool.contains(id)) {
-            let item = Item { id: Hash256(id.0), bytes: Transaction::SIZE, is_own: origin != Origin::Peer };
+        for (id, origin) in std::mem::take(&mut self.batch.transactions)
+            .into_iter()
+            .filter(|(id, _)| mempool.contains(id))
+        {
+            let item = Item {
+                id: Hash256(id.0),
+                bytes: Transaction::SIZE,
+                is_own: origin != Origin::Peer,
+            };
             match cx.config.relay.mode() {
-                RelayMode::Push => self.gossip.flood(peers, item, Route::InFull, now, &mut deliveries),
-                RelayMode::Announce => self.gossip.flood(peers, item, Route::Id, now, &mut deliveries),
+                RelayMode::Push => {
+                    self.gossip.flood(peers, item, Route::InFull, now, &mut deliveries)
+                }
+                RelayMode::Announce => {
+                    self.gossip.flood(peers, item, Route::Id, now, &mut deliveries)
+                }
                 RelayMode::Mixed => {
                     let audience = if item.is_own { Audience::All } else { Audience::Willing };
-                    self.gossip.spread(cx, peers, item, |peer| Feed::Transactions.route(peer, audience, now), &mut deliveries);
+                    self.gossip.spread(
+                        cx,
+                        peers,
+                        item,
+                        |peer| Feed::Transactions.route(peer, audience, now),
+                        &mut deliveries,
+                    );
                 }
             }
         }
@@ -65,7 +95,13 @@ impl Relay {
     }
 
     /// Sends the transactions and ids that gossip has chosen.
-    pub(crate) fn deliver(&self, cx: &mut Context, peers: &mut Peers, mempool: &Mempool, deliveries: Deliveries) {
+    pub(crate) fn deliver(
+        &self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        mempool: &Mempool,
+        deliveries: Deliveries,
+    ) {
         for (ids, to) in deliveries.in_full.into_groups() {
             push(cx, peers, mempool, &ids, &to);
         }
@@ -74,13 +110,26 @@ impl Relay {
         }
     }
 
-    /// Sends a batch of late announcements, without the transactions that have been mined meanwhile.
-    pub(crate) fn announce_late(&mut self, cx: &mut Context, peers: &mut Peers, mempool: &Mempool, stage: Stage) {
+    /// Sends a batch of late announcements, without the transactions that have been mined
+    /// meanwhile.
+    pub(crate) fn announce_late(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        mempool: &Mempool,
+        stage: Stage,
+    ) {
         self.gossip.on_late_timer(cx, peers, stage, &|id| mempool.contains(&TxId(id.0)));
     }
 
     /// Announces transactions to a new peer.
-    pub(crate) fn announce_to(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId, ids: &[TxId]) {
+    pub(crate) fn announce_to(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+        ids: &[TxId],
+    ) {
         let ids = hashes(ids);
         for id in &ids {
             self.gossip.inventory.entry(id, cx.now).add(connection);
@@ -88,8 +137,15 @@ impl Relay {
         self.gossip.announce(cx, peers, &ids, &[connection]);
     }
 
-    /// Announces transactions that came back to the mempool to the peers that are not known to have them.
-    pub(crate) fn announce_returned(&mut self, cx: &mut Context, peers: &mut Peers, mempool: &Mempool, ids: &[TxId]) {
+    /// Announces transactions that came back to the mempool to the peers that are not known to have
+    /// them.
+    pub(crate) fn announce_returned(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        mempool: &Mempool,
+        ids: &[TxId],
+    ) {
         for id in ids {
             self.gossip.note_arrival(&Hash256(id.0), None, cx.now);
         }
@@ -97,10 +153,13 @@ impl Relay {
         self.announce(cx, peers, mempool, ids, Origin::Peer);
     }
 
-    /// Queues transactions to be announced to all peers again, because these may have lost or rejected them.
+    /// Queues transactions to be announced to all peers again, because these may have lost or
+    /// rejected them.
     pub(crate) fn announce_again(&mut self, peers: &Peers, ids: &[TxId]) {
         let ids = hashes(ids);
-        for (connection, _) in peers.iter().filter(|(_, peer)| Feed::Transactions.is_relayed_to(peer)) {
+        for (connection, _) in
+            peers.iter().filter(|(_, peer)| Feed::Transactions.is_relayed_to(peer))
+        {
             self.gossip.repeat(*connection, &ids);
         }
     }
@@ -115,9 +174,13 @@ impl Relay {
         message: &Message,
     ) {
         let mut ids = match message {
-            Message::Transactions { transactions } => transactions.iter().map(Transaction::id).collect(),
+            Message::Transactions { transactions } => {
+                transactions.iter().map(Transaction::id).collect()
+            }
             Message::Announce { ids } => ids.clone(),
-            Message::GetData { ids } => return self.gossip.on_dropped_request(cx, peers, to, &hashes(ids)),
+            Message::GetData { ids } => {
+                return self.gossip.on_dropped_request(cx, peers, to, &hashes(ids));
+            }
             _ => return,
         };
         ids.retain(|id| mempool.contains(id));
@@ -130,7 +193,13 @@ fn hashes(ids: &[TxId]) -> Vec<Hash256> {
 }
 
 /// Sends transactions of the mempool in full.
-fn push(cx: &mut Context, peers: &mut Peers, mempool: &Mempool, ids: &[Hash256], to: &[ConnectionId]) {
+fn push(
+    cx: &mut Context,
+    peers: &mut Peers,
+    mempool: &Mempool,
+    ids: &[Hash256],
+    to: &[ConnectionId],
+) {
     for id in ids {
         cx.report_relayed(*id, to);
     }

@@ -1,7 +1,8 @@
 //! Announces new blocks, and serves their compact form.
 //!
-//! A new tip goes to each peer that is not known to have it, in one of three forms. The *first* peers are the `fan_out` ones with the best
-//! reputation. Unless the user has chosen that number, the others also get any form that is *tiny*. The first row that applies decides:
+//! A new tip goes to each peer that is not known to have it, in one of three forms. The *first*
+//! peers are the `fan_out` ones with the best reputation. Unless the user has chosen that number,
+//! the others also get any form that is *tiny*. The first row that applies decides:
 //!
 //! | Block | Peer | Form |
 //! |---|---|---|
@@ -13,13 +14,15 @@
 //! | Tiny in the compact form, and both sides use that | any | the compact block |
 //! | any other | any | the header |
 //!
-//! If this node has mined the block with a proof of space, a peer that confirms such proofs always gets the header, as a proof. It is
-//! never one of the first.
+//! If this node has mined the block with a proof of space, a peer that confirms such proofs always
+//! gets the header, as a proof. It is never one of the first.
 
 use super::Relay;
 use crate::chain::{Block, BlockId, Hash256, Header, Ledger, Mempool, Seal, Transaction};
 use crate::proto::context::Context;
-use crate::proto::limits::{COMPACT_BLOCK_BYTES, EAGER_BLOCK_BYTES, TINY_BLOCK_BYTES, TINY_BLOCK_TIME};
+use crate::proto::limits::{
+    COMPACT_BLOCK_BYTES, EAGER_BLOCK_BYTES, TINY_BLOCK_BYTES, TINY_BLOCK_TIME,
+};
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::{ConnectionId, Event, Time};
 use crate::small_map::SmallMap;
@@ -40,7 +43,8 @@ impl Form {
     /// Applies the table at the top of this file to a peer that doesn't have to wait for its turn.
     fn choose(cx: &Context, block: &Block, peer: &Peer, is_first: bool) -> Self {
         let size = block.size() + cx.block_padding;
-        let both_use_compact = cx.config.relay.compact_blocks && peer.capabilities.has(Capabilities::COMPACT_BLOCKS);
+        let both_use_compact =
+            cx.config.relay.compact_blocks && peer.capabilities.has(Capabilities::COMPACT_BLOCKS);
 
         if is_first && both_use_compact && size > COMPACT_BLOCK_BYTES {
             return if is_sent_compact(cx, block) { Self::Compact } else { Self::Header };
@@ -49,7 +53,8 @@ impl Form {
             return Self::Whole;
         }
 
-        let tiny = cx.config.uplink_bytes(TINY_BLOCK_TIME).clamp(2 * Header::SIZE, TINY_BLOCK_BYTES);
+        let tiny =
+            cx.config.uplink_bytes(TINY_BLOCK_TIME).clamp(2 * Header::SIZE, TINY_BLOCK_BYTES);
         if peer.is_catching_up() || !cx.config.is_fan_out_automatic() {
             Self::Header
         } else if size <= tiny {
@@ -107,13 +112,25 @@ impl Receivers {
 }
 
 /// Sends the header of a new block, as a proof to the peers that confirm it.
-pub(super) fn announce_header(cx: &mut Context, peers: &mut Peers, header: Header, mut receivers: Vec<ConnectionId>) {
-    let confirms = |connection: &mut ConnectionId| peers.get(connection).is_some_and(|peer| gets_proof(cx, &header, peer));
+pub(super) fn announce_header(
+    cx: &mut Context,
+    peers: &mut Peers,
+    header: Header,
+    mut receivers: Vec<ConnectionId>,
+) {
+    let confirms = |connection: &mut ConnectionId| {
+        peers.get(connection).is_some_and(|peer| gets_proof(cx, &header, peer))
+    };
     let confirming = receivers.extract_if(.., confirms).collect();
     peers.broadcast(cx, confirming, Message::ProofSubmission { header });
 
     // It is more urgent than headers that were requested.
-    peers.broadcast_with_priority(cx, receivers, Message::Headers { answer: false, headers: vec![header] }, Priority::High);
+    peers.broadcast_with_priority(
+        cx,
+        receivers,
+        Message::Headers { answer: false, headers: vec![header] },
+        Priority::High,
+    );
 }
 
 fn gets_proof(cx: &Context, header: &Header, peer: &Peer) -> bool {
@@ -122,7 +139,12 @@ fn gets_proof(cx: &Context, header: &Header, peer: &Peer) -> bool {
 }
 
 /// Notes that these peers are told of a block.
-pub(super) fn note_announced(cx: &mut Context, peers: &mut Peers, id: BlockId, receivers: &[ConnectionId]) {
+pub(super) fn note_announced(
+    cx: &mut Context,
+    peers: &mut Peers,
+    id: BlockId,
+    receivers: &[ConnectionId],
+) {
     for connection in receivers {
         if let Some(peer) = peers.get_mut(connection) {
             peer.sync.note_block(id);
@@ -134,14 +156,22 @@ pub(super) fn note_announced(cx: &mut Context, peers: &mut Peers, id: BlockId, r
 /// The peers that are not known to have a block, the one with the best reputation first.
 fn rank_peers_without(id: &BlockId, peers: &Peers, now: Time) -> Vec<ConnectionId> {
     let lacking = peers.ready().filter(|(_, peer)| !peer.sync.knows_block(id));
-    let mut ranked: Vec<_> = lacking.map(|(connection, peer)| (Reverse(peers.reputation(&peer.id, now)), *connection)).collect();
+    let mut ranked: Vec<_> = lacking
+        .map(|(connection, peer)| (Reverse(peers.reputation(&peer.id, now)), *connection))
+        .collect();
     ranked.sort_unstable();
     ranked.into_iter().map(|(_, connection)| connection).collect()
 }
 
 impl Relay {
     /// Announces a new tip.
-    pub(crate) fn announce_block(&mut self, cx: &mut Context, peers: &mut Peers, block: &Arc<Block>, id: BlockId) {
+    pub(crate) fn announce_block(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        block: &Arc<Block>,
+        id: BlockId,
+    ) {
         let mut ranked = rank_peers_without(&id, peers, cx.now);
         self.turns.take_receivers(cx, peers, block, id, &mut ranked);
 
@@ -151,18 +181,31 @@ impl Relay {
     }
 
     /// Tells peers that blocks which they mined are on the main chain.
-    pub(crate) fn confirm_to_miners(&self, cx: &mut Context, peers: &mut Peers, connected: &[Arc<Block>]) {
+    pub(crate) fn confirm_to_miners(
+        &self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connected: &[Arc<Block>],
+    ) {
         for block in connected {
             let miner = block.header.miner;
-            let is_miner = |peer: &Peer| peer.id.account() == miner && peer.capabilities.has(Capabilities::ACCEPTANCE);
-            let found = peers.ready().find(|(_, peer)| is_miner(peer)).map(|(connection, _)| *connection);
+            let is_miner = |peer: &Peer| {
+                peer.id.account() == miner && peer.capabilities.has(Capabilities::ACCEPTANCE)
+            };
+            let found =
+                peers.ready().find(|(_, peer)| is_miner(peer)).map(|(connection, _)| *connection);
             if let Some(connection) = found {
-                peers.send(cx, connection, Message::BlockAccepted { id: block.id(), height: block.header.height });
+                peers.send(
+                    cx,
+                    connection,
+                    Message::BlockAccepted { id: block.id(), height: block.header.height },
+                );
             }
         }
     }
 
-    /// A peer reports that a block of this node is on its main chain. It does so again after a reorg, and counts once.
+    /// A peer reports that a block of this node is on its main chain. It does so again after a
+    /// reorg, and counts once.
     pub(crate) fn on_block_accepted(
         &mut self,
         cx: &mut Context,
@@ -177,7 +220,8 @@ impl Relay {
         }
     }
 
-    /// Sends a block in the compact form. Peers request it so only for new blocks, which are in memory.
+    /// Sends a block in the compact form. Peers request it so only for new blocks, which are in
+    /// memory.
     pub(crate) fn on_get_compact_block(
         &mut self,
         cx: &mut Context,
@@ -206,9 +250,14 @@ impl Relay {
         id: BlockId,
         indexes: &[u32],
     ) {
-        let block = ledger.body(&id).filter(|_| ledger.is_valid(&id) && indexes.len() <= MAX_IDS && indexes.is_sorted());
+        let block = ledger
+            .body(&id)
+            .filter(|_| ledger.is_valid(&id) && indexes.len() <= MAX_IDS && indexes.is_sorted());
         let transactions = |block: Arc<Block>| {
-            indexes.iter().map(|index| block.transactions.get(*index as usize).copied()).collect::<Option<Vec<_>>>()
+            indexes
+                .iter()
+                .map(|index| block.transactions.get(*index as usize).copied())
+                .collect::<Option<Vec<_>>>()
         };
         let answer = match block.and_then(transactions) {
             Some(transactions) => Message::BlockTransactions { id, transactions },
@@ -224,8 +273,8 @@ pub(crate) struct PartialBlock {
     transactions: Vec<Option<Transaction>>,
 }
 
-/// Whether nodes exchange a new block in the compact form. Padding stands for transactions that no receiver has, so such a block is
-/// announced, and sent whole on request.
+/// Whether nodes exchange a new block in the compact form. Padding stands for transactions that no
+/// receiver has, so such a block is announced, and sent whole on request.
 fn is_sent_compact(cx: &Context, block: &Block) -> bool {
     block.size() > COMPACT_BLOCK_BYTES && cx.block_padding == 0
 }
@@ -241,24 +290,27 @@ pub(super) fn requested_size(cx: &Context, block: &Block) -> usize {
     if is_compact { compact_size(block) } else { block.size() + cx.block_padding }
 }
 
-/// The compact form of a block: instead of its transactions, it contains a short id of each. The receiver takes them from its mempool.
+/// The compact form of a block: instead of its transactions, it contains a short id of each. The
+/// receiver takes them from its mempool.
 pub(crate) fn compact_block(block: &Block, key: u64, answer: bool) -> Message {
     let ids = block.transactions.iter().map(|transaction| short_id(transaction, key)).collect();
     Message::CompactBlock { answer, header: block.header, key, ids }
 }
 
-/// A hash of the last 8 bytes of the signature, which depend on the whole transaction. In a mempool of 100,000 transactions, one in
-/// 40,000 has the same short id as another one.
+/// A hash of the last 8 bytes of the signature, which depend on the whole transaction. In a mempool
+/// of 100,000 transactions, one in 40,000 has the same short id as another one.
 fn short_id(transaction: &Transaction, key: u64) -> u32 {
     let end = transaction.signature.0.last_chunk().copied().unwrap_or_default();
     ((u64::from_le_bytes(end) ^ key).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32) as u32
 }
 
 impl PartialBlock {
-    /// Takes the transactions with these short ids from the mempool. If several have the same one, it counts as missing.
+    /// Takes the transactions with these short ids from the mempool. If several have the same one,
+    /// it counts as missing.
     pub(crate) fn new(header: Header, key: u64, ids: &[u32], mempool: &Mempool) -> Self {
         // How many transactions have each short id, and the last of them.
-        let mut found: SmallMap<u32, (usize, Option<&Transaction>)> = ids.iter().map(|id| (*id, (0, None))).collect();
+        let mut found: SmallMap<u32, (usize, Option<&Transaction>)> =
+            ids.iter().map(|id| (*id, (0, None))).collect();
         // Twice as many, in case the block before this one is not validated yet.
         for transaction in mempool.first_of_each_account(2 * ids.len()) {
             if let Some(found) = found.get_mut(&short_id(transaction, key)) {
@@ -274,7 +326,11 @@ impl PartialBlock {
 
     /// Indexes of the missing transactions.
     pub(crate) fn missing(&self) -> Vec<u32> {
-        (0..).zip(&self.transactions).filter(|(_, transaction)| transaction.is_none()).map(|(index, _)| index).collect()
+        (0..)
+            .zip(&self.transactions)
+            .filter(|(_, transaction)| transaction.is_none())
+            .map(|(index, _)| index)
+            .collect()
     }
 
     /// Adds the missing transactions.

@@ -1,7 +1,8 @@
 //! Relay: announces blocks and transactions to peers, and serves what they request.
 //!
-//! Both spread by gossip. A small new block is sent in full or as a compact block (as in BIP 152), and a large one is announced by
-//! its header. A transaction is pushed in full over a few links and announced by its id over the others, as `gossip` describes.
+//! Both spread by gossip. A small new block is sent in full or as a compact block (as in BIP 152),
+//! and a large one is announced by its header. A transaction is pushed in full over a few links and
+//! announced by its id over the others, as `gossip` describes.
 //!
 //! | File | Topic |
 //! |---|---|
@@ -91,7 +92,8 @@ impl Relay {
 
     /// Sizes against their limits: name, size, limit.
     pub(crate) fn sizes(&self, peers: &Peers) -> [(&'static str, usize, usize); 3] {
-        let waiting = peers.values().map(|peer| peer.relay.uploads.waiting.len()).max().unwrap_or(0);
+        let waiting =
+            peers.values().map(|peer| peer.relay.uploads.waiting.len()).max().unwrap_or(0);
         [
             ("rejected transactions", self.rejections.len(), REJECTIONS),
             ("transactions being checked", self.checking, TRANSACTIONS_CHECKING),

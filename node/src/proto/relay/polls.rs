@@ -1,7 +1,8 @@
 //! Polls the mempools of peers, which repairs any loss of a transaction, whatever its cause.
 //!
-//! The answer to `GetMempool` lists the transactions that the peer would mine next, so repeated polls drain any backlog as it's mined.
-//! The node polls one peer at a time, the one that has waited longest:
+//! The answer to `GetMempool` lists the transactions that the peer would mine next, so repeated
+//! polls drain any backlog as it's mined. The node polls one peer at a time, the one that has
+//! waited longest:
 //!
 //! | Peer | When it's due |
 //! |---|---|
@@ -13,7 +14,9 @@
 use super::Relay;
 use crate::chain::{Mempool, TxId};
 use crate::proto::context::Context;
-use crate::proto::limits::{ANSWER_TIMEOUT, MEMPOOL_ANSWER, POLL_INTERVAL, POLL_PAUSE_PER_ID, POLL_PINGS, POLL_REPEAT};
+use crate::proto::limits::{
+    ANSWER_TIMEOUT, MEMPOOL_ANSWER, POLL_INTERVAL, POLL_PAUSE_PER_ID, POLL_PINGS, POLL_REPEAT,
+};
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::timers::Timer;
 use crate::proto::{ConnectionId, Time};
@@ -21,12 +24,14 @@ use crate::wire::limits::MAX_IDS;
 use crate::wire::{Capabilities, Message};
 use std::time::Duration;
 
-/// An uplink counts as behind if it needs this long for its backlog. The send queue alone never fills it that far.
+/// An uplink counts as behind if it needs this long for its backlog. The send queue alone never
+/// fills it that far.
 const LONGEST_BACKLOG: Duration = Duration::from_millis(250);
 
 #[derive(Default)]
 pub(super) struct Polls {
-    /// When a peer last had its turn. Only its answer delays the next one, so that no peer can keep the others from being polled.
+    /// When a peer last had its turn. Only its answer delays the next one, so that no peer can keep
+    /// the others from being polled.
     last_turn: Time,
     /// When the next peer has its turn.
     next_turn: Time,
@@ -40,7 +45,8 @@ impl Polls {
     }
 
     fn is_owed(&self, peer: &Peer, now: Time) -> bool {
-        peer.relay.owed_polls > 0 && self.fresh_from.is_some_and(|from| peer.relay.polled < from && from <= now)
+        peer.relay.owed_polls > 0
+            && self.fresh_from.is_some_and(|from| peer.relay.polled < from && from <= now)
     }
 }
 
@@ -48,11 +54,15 @@ impl Relay {
     /// Polls the peer that is due, if there is one.
     pub(crate) fn poll_due(&mut self, cx: &mut Context, peers: &mut Peers) {
         let polls = &self.polls;
-        if cx.now < polls.next_turn && polls.fresh_from.is_none() || !peers.has_repair_budget(cx.now) {
+        if cx.now < polls.next_turn && polls.fresh_from.is_none()
+            || !peers.has_repair_budget(cx.now)
+        {
             return;
         }
 
-        let due = peers.ready().filter(|(_, peer)| polls.has_turn(peer, cx.now) || polls.is_owed(peer, cx.now));
+        let due = peers
+            .ready()
+            .filter(|(_, peer)| polls.has_turn(peer, cx.now) || polls.is_owed(peer, cx.now));
         let able = due.filter(|(connection, _)| self.can_poll(peers, **connection, cx.now));
         if let Some((&connection, _)) = able.min_by_key(|(_, peer)| last_listing(peer)) {
             self.poll(cx, peers, connection);
@@ -64,7 +74,8 @@ impl Relay {
         if self.polls.has_turn(peer, cx.now) {
             let (shortest, longest) = POLL_INTERVAL;
             self.polls.last_turn = cx.now;
-            self.polls.next_turn = cx.now + cx.config.timing.ping.saturating_mul(POLL_PINGS).clamp(shortest, longest);
+            self.polls.next_turn =
+                cx.now + cx.config.timing.ping.saturating_mul(POLL_PINGS).clamp(shortest, longest);
         }
 
         peer.relay.owed_polls = peer.relay.owed_polls.saturating_sub(1);
@@ -75,14 +86,17 @@ impl Relay {
 
     /// There is a new block, after which peers list other transactions.
     pub(super) fn poll_after_block(&mut self, cx: &mut Context, peers: &Peers) {
-        if self.polls.fresh_from.is_none_or(|from| from <= cx.now) && peers.values().any(|peer| peer.relay.owed_polls > 0) {
+        if self.polls.fresh_from.is_none_or(|from| from <= cx.now)
+            && peers.values().any(|peer| peer.relay.owed_polls > 0)
+        {
             self.polls.fresh_from = Some(cx.now + MEMPOOL_ANSWER);
             cx.set_timer(MEMPOOL_ANSWER, Timer::Repair);
         }
     }
 
-    /// Answers a poll. The list is empty while the uplink is behind, because all peers would fetch the same transactions here, and keep
-    /// new ones from leaving. They get them from each other, or at a later poll.
+    /// Answers a poll. The list is empty while the uplink is behind, because all peers would fetch
+    /// the same transactions here, and keep new ones from leaving. They get them from each other,
+    /// or at a later poll.
     pub(crate) fn on_get_mempool(
         &mut self,
         cx: &mut Context,
@@ -98,7 +112,10 @@ impl Relay {
 
     /// Whether a peer answers polls, and its link has room for one.
     fn can_poll(&self, peers: &Peers, connection: ConnectionId, now: Time) -> bool {
-        let answers = |peer: &Peer| peer.capabilities.has(Capabilities::RANGES) && peer.capabilities.has(Capabilities::RELAY);
+        let answers = |peer: &Peer| {
+            peer.capabilities.has(Capabilities::RANGES)
+                && peer.capabilities.has(Capabilities::RELAY)
+        };
         peers.get(&connection).is_some_and(answers)
             && peers.may_repair(connection, now)
             && !self.gossip.fetcher.is_busy_with(connection)
@@ -117,13 +134,15 @@ impl Relay {
         let wasted = ids.len() - unknown;
         peers.charge_repair(from, wasted * size_of::<TxId>(), now);
 
-        // Nothing marks the answer, and news can arrive before it. But that is short, while the answer resembles the node's own.
+        // Nothing marks the answer, and news can arrive before it. But that is short, while the
+        // answer resembles the node's own.
         let Some(peer) = peers.get_mut(&from) else { return };
         if 2 * ids.len() >= mempool.best_len(MAX_IDS) {
             peer.relay.listing_until = now;
         }
         if self.polls.last_turn == peer.relay.polled {
-            self.polls.next_turn = self.polls.next_turn.max(self.polls.last_turn + POLL_PAUSE_PER_ID * wasted as u32);
+            self.polls.next_turn =
+                self.polls.next_turn.max(self.polls.last_turn + POLL_PAUSE_PER_ID * wasted as u32);
         }
     }
 }

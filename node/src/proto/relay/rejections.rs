@@ -1,5 +1,5 @@
-//! Transactions for which the mempool has no place at the moment. They count as seen, and so aren't fetched again, until the reason may
-//! have changed.
+//! Transactions for which the mempool has no place at the moment. They count as seen, and so aren't
+//! fetched again, until the reason may have changed.
 
 use super::Relay;
 use crate::chain::{Account, AccountId, Hash256, Mempool, PoolError, TxId};
@@ -46,8 +46,14 @@ impl Relay {
         }
     }
 
-    /// The main chain has changed. Transactions that may be valid now can arrive again, and their senders are polled.
-    pub(crate) fn reconsider(&mut self, cx: &mut Context, peers: &mut Peers, mempool: &mut Mempool) {
+    /// The main chain has changed. Transactions that may be valid now can arrive again, and their
+    /// senders are polled.
+    pub(crate) fn reconsider(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        mempool: &mut Mempool,
+    ) {
         // Without new transactions, nothing else would remove old entries.
         self.gossip.inventory.rotate(cx.now);
         for id in mempool.take_evicted() {
@@ -61,7 +67,8 @@ impl Relay {
             };
             if !still_holds {
                 self.gossip.inventory.forget(&rejection.id);
-                if let Some(peer) = rejection.from.and_then(|connection| peers.get_mut(&connection)) {
+                if let Some(peer) = rejection.from.and_then(|connection| peers.get_mut(&connection))
+                {
                     peer.relay.note_missed();
                 }
             } else if self.gossip.inventory.holders(&rejection.id).is_some() {

@@ -1,7 +1,9 @@
-//! Tells other newcomers how far this node has caught up, so that they can download those blocks from it.
+//! Tells other newcomers how far this node has caught up, so that they can download those blocks
+//! from it.
 //!
-//! Announcing every old block would cost as much as an empty block does. So the node announces its tip at intervals: short ones for
-//! the peers that are downloading from it, and longer ones for the rest.
+//! Announcing every old block would cost as much as an empty block does. So the node announces its
+//! tip at intervals: short ones for the peers that are downloading from it, and longer ones for the
+//! rest.
 
 use super::Relay;
 use crate::chain::Ledger;
@@ -19,7 +21,8 @@ impl Relay {
             return;
         }
 
-        // Peers probably limit unrequested messages as this node does. These take at most a tenth of that.
+        // Peers probably limit unrequested messages as this node does. These take at most a tenth
+        // of that.
         let allowed = Duration::from_millis(10_000 / cx.config.limits.message_rate.max(1));
         cx.set_timer(PROMPT_SHARING.max(allowed), Timer::Share);
     }
@@ -47,7 +50,12 @@ impl Relay {
                 self.share_soon(cx);
             }
         }
-        peers.broadcast_with_priority(cx, receivers, Message::Headers { answer: false, headers: vec![tip] }, Priority::High);
+        peers.broadcast_with_priority(
+            cx,
+            receivers,
+            Message::Headers { answer: false, headers: vec![tip] },
+            Priority::High,
+        );
     }
 }
 

@@ -26,11 +26,16 @@ fn connection(n: u64) -> ConnectionId {
 /// Answers the pending signature check. Returns whether the mempool changed.
 fn check(Fixture { cx, peers }: &mut Fixture, relay: &mut Relay, mempool: &mut Mempool) -> bool {
     let mut checks = cx.out.iter().filter_map(|output| match output {
-        Output::CheckTransactions { request, transactions } => Some((*request, transactions.clone())),
+        Output::CheckTransactions { request, transactions } => {
+            Some((*request, transactions.clone()))
+        }
         _ => None,
     });
     let (request, transactions) = checks.next_back().unwrap();
-    let results = transactions.into_iter().map(|transaction| (transaction, transaction.verify(cx.chain))).collect();
+    let results = transactions
+        .into_iter()
+        .map(|transaction| (transaction, transaction.verify(cx.chain)))
+        .collect();
     relay.on_checked(cx, peers, mempool, &mut Payments::default(), request, results)
 }
 
@@ -42,15 +47,26 @@ fn kinds(fixture: &mut Fixture, to: u64) -> Vec<MessageKind> {
 fn requests_to_one_peer_are_limited() {
     let (mut fixture, mut relay, _, mempool) = fixture(2);
     for batch in 0..5u8 {
-        let ids: Vec<_> = (0..100u8).map(|n| TxId([batch + 1, n].repeat(16).try_into().unwrap())).collect();
+        let ids: Vec<_> =
+            (0..100u8).map(|n| TxId([batch + 1, n].repeat(16).try_into().unwrap())).collect();
         relay.on_announce(&mut fixture.cx, &mut fixture.peers, &mempool, connection(1), &ids);
     }
     let requests = fixture.take_sent(connection(1));
     assert!(
         matches!(&requests[..], [only] if matches!(&**only, Message::GetData { ids } if ids.len() == TRANSACTIONS_IN_FLIGHT))
     );
-    relay.on_announce(&mut fixture.cx, &mut fixture.peers, &mempool, connection(2), &[TxId([9; 32])]);
-    assert_eq!(kinds(&mut fixture, 2), [MessageKind::GetData], "other peers have a limit of their own");
+    relay.on_announce(
+        &mut fixture.cx,
+        &mut fixture.peers,
+        &mempool,
+        connection(2),
+        &[TxId([9; 32])],
+    );
+    assert_eq!(
+        kinds(&mut fixture, 2),
+        [MessageKind::GetData],
+        "other peers have a limit of their own"
+    );
 }
 
 #[test]
@@ -58,17 +74,32 @@ fn valid_transaction_is_announced_to_peers_that_do_not_have_it() {
     let (mut fixture, mut relay, _, mut mempool) = fixture(3);
     let transaction = pay(0, 0, 5, 1);
     fixture.cx.config.relay.announce_transactions = true;
-    relay.on_announce(&mut fixture.cx, &mut fixture.peers, &mempool, connection(2), &[transaction.id()]);
+    relay.on_announce(
+        &mut fixture.cx,
+        &mut fixture.peers,
+        &mempool,
+        connection(2),
+        &[transaction.id()],
+    );
     relay.on_transactions(&mut fixture.cx, &mut fixture.peers, connection(1), &[transaction]);
     assert!(check(&mut fixture, &mut relay, &mut mempool) && mempool.contains(&transaction.id()));
     fixture.take_events();
     relay.send_batch(&mut fixture.cx, &mut fixture.peers, &mempool);
-    assert_eq!([1, 2, 3].map(|n| kinds(&mut fixture, n)), [vec![], vec![], vec![MessageKind::Announce]]);
+    assert_eq!(
+        [1, 2, 3].map(|n| kinds(&mut fixture, n)),
+        [vec![], vec![], vec![MessageKind::Announce]]
+    );
     assert_eq!(fixture.reputation(&peer_keys(1).node_id()), 10, "the sender is rewarded");
 }
 
 /// A new transaction arrives from a peer.
-fn receive(fixture: &mut Fixture, relay: &mut Relay, mempool: &mut Mempool, from: u64, transaction: Transaction) {
+fn receive(
+    fixture: &mut Fixture,
+    relay: &mut Relay,
+    mempool: &mut Mempool,
+    from: u64,
+    transaction: Transaction,
+) {
     relay.on_transactions(&mut fixture.cx, &mut fixture.peers, connection(from), &[transaction]);
     assert!(check(fixture, relay, mempool));
 }
@@ -76,7 +107,10 @@ fn receive(fixture: &mut Fixture, relay: &mut Relay, mempool: &mut Mempool, from
 /// A fixture with peers that take transactions in full.
 fn mixed_fixture(peers: u8) -> (Fixture, Relay, Mempool) {
     let (mut fixture, relay, _, mempool) = fixture(peers);
-    fixture.peers.iter_mut().for_each(|(_, peer)| peer.capabilities.0 |= Capabilities::ANNOUNCE_ONLY.0);
+    fixture
+        .peers
+        .iter_mut()
+        .for_each(|(_, peer)| peer.capabilities.0 |= Capabilities::ANNOUNCE_ONLY.0);
     (fixture, relay, mempool)
 }
 
@@ -87,7 +121,11 @@ fn peers_get_transactions_in_full_until_they_decline() {
     fixture.peers.get_mut(&connection(4)).unwrap().capabilities = Capabilities::RELAY;
     receive(&mut fixture, &mut relay, &mut mempool, 1, pay(0, 0, 5, 1));
     let sent = [1, 2, 3, 4].map(|n| kinds(&mut fixture, n));
-    assert_eq!(sent, [vec![], vec![Transactions], vec![Transactions], vec![Announce]], "the last one is an older node");
+    assert_eq!(
+        sent,
+        [vec![], vec![Transactions], vec![Transactions], vec![Announce]],
+        "the last one is an older node"
+    );
 
     fixture.peers.get_mut(&connection(2)).unwrap().relay.push.announce_only = true;
     fixture.peers.get_mut(&connection(3)).unwrap().relay.push.announce_only = true;
@@ -132,7 +170,8 @@ fn redundant_copies_are_declined() {
     for n in 2..=6 {
         relay.on_transactions(&mut fixture.cx, &mut fixture.peers, connection(n), &[transaction]);
     }
-    let declined = (1..=6).filter(|n| kinds(&mut fixture, *n) == [MessageKind::AnnounceOnly]).count();
+    let declined =
+        (1..=6).filter(|n| kinds(&mut fixture, *n) == [MessageKind::AnnounceOnly]).count();
     assert_eq!(declined, 6 - FULL_LINKS);
 }
 
@@ -142,7 +181,10 @@ fn own_transaction_is_sent_to_all_peers() {
     fixture.peers.iter_mut().for_each(|(_, peer)| peer.relay.push.announce_only = true);
     relay.submit(&mut fixture.cx, pay(0, 0, 5, 1));
     assert!(check(&mut fixture, &mut relay, &mut mempool));
-    assert_eq!([1, 2].map(|n| kinds(&mut fixture, n)), [vec![MessageKind::Transactions], vec![MessageKind::Transactions]]);
+    assert_eq!(
+        [1, 2].map(|n| kinds(&mut fixture, n)),
+        [vec![MessageKind::Transactions], vec![MessageKind::Transactions]]
+    );
 }
 
 #[test]
@@ -167,8 +209,21 @@ fn sender_of_an_invalid_transaction_is_penalized() {
     relay.submit(&mut fixture.cx, pay(0, 0, 5, 1));
     assert!(check(&mut fixture, &mut relay, &mut mempool));
     let (Fixture { cx, peers }, uncovered) = (&mut fixture, pay(99, 0, 5, 1));
-    assert!(!relay.submit_own(cx, peers, &mut mempool, &mut Payments::default(), uncovered, Origin::User));
-    assert!(fixture.take_events().iter().any(|event| matches!(event, Event::TransactionRejected { .. })), "it owns nothing");
+    assert!(!relay.submit_own(
+        cx,
+        peers,
+        &mut mempool,
+        &mut Payments::default(),
+        uncovered,
+        Origin::User
+    ));
+    assert!(
+        fixture
+            .take_events()
+            .iter()
+            .any(|event| matches!(event, Event::TransactionRejected { .. })),
+        "it owns nothing"
+    );
 }
 
 #[test]
@@ -182,7 +237,9 @@ fn unknown_block_is_not_served() {
         let answer = fixture.take_sent(connection(1)).remove(0);
         match &*answer {
             Message::Block { block } => assert!(found && block.id() == id),
-            Message::NotFound { ids } => assert!(!found && ids[..] == [Hash256(id.0)], "it is not validated"),
+            Message::NotFound { ids } => {
+                assert!(!found && ids[..] == [Hash256(id.0)], "it is not validated")
+            }
             other => panic!("{other:?}"),
         }
     }
@@ -195,14 +252,23 @@ fn pushed_transactions_are_sent_without_a_request() {
     relay.on_transactions(&mut fixture.cx, &mut fixture.peers, connection(1), &[pay(0, 0, 5, 1)]);
     assert!(check(&mut fixture, &mut relay, &mut mempool));
     relay.send_batch(&mut fixture.cx, &mut fixture.peers, &mempool);
-    assert_eq!((kinds(&mut fixture, 1), kinds(&mut fixture, 2)), (vec![], vec![MessageKind::Transactions]));
+    assert_eq!(
+        (kinds(&mut fixture, 1), kinds(&mut fixture, 2)),
+        (vec![], vec![MessageKind::Transactions])
+    );
 }
 
 #[test]
 fn submitted_transaction_ends_a_pending_request() {
     let (mut fixture, mut relay, _, mempool) = fixture(1);
     let transaction = pay(0, 0, 5, 1);
-    relay.on_announce(&mut fixture.cx, &mut fixture.peers, &mempool, connection(1), &[transaction.id()]);
+    relay.on_announce(
+        &mut fixture.cx,
+        &mut fixture.peers,
+        &mempool,
+        connection(1),
+        &[transaction.id()],
+    );
     assert_eq!(relay.gossip.fetcher.len(), 1);
     relay.submit(&mut fixture.cx, transaction);
     assert_eq!(relay.gossip.fetcher.len(), 0);
@@ -224,8 +290,14 @@ fn transaction_is_refused_while_too_many_are_being_checked() {
     relay.submit(&mut fixture.cx, last);
     relay.submit(&mut fixture.cx, excess);
     assert_eq!(relay.checking, TRANSACTIONS_CHECKING);
-    assert_eq!(fixture.take_events(), [Event::TransactionRejected { id: excess.id(), reason: SubmitError::Overloaded }]);
-    assert!(relay.gossip.inventory.holders(&Hash256(excess.id().0)).is_none(), "a later announcement is requested again");
+    assert_eq!(
+        fixture.take_events(),
+        [Event::TransactionRejected { id: excess.id(), reason: SubmitError::Overloaded }]
+    );
+    assert!(
+        relay.gossip.inventory.holders(&Hash256(excess.id().0)).is_none(),
+        "a later announcement is requested again"
+    );
 }
 
 /// Selecting the best transactions takes long if there are many.

@@ -1,4 +1,5 @@
-//! Relays transactions: takes them from peers, checks them, adds them to the mempool and passes them on.
+//! Relays transactions: takes them from peers, checks them, adds them to the mempool and passes
+//! them on.
 
 use super::Relay;
 use crate::chain::{Hash256, Header, Mempool, Transaction, TransactionError, TxId};
@@ -9,7 +10,9 @@ use crate::proto::limits::{BACKLOG_POLLS, TRANSACTIONS_BYTES, TRANSACTIONS_CHECK
 use crate::proto::payments::{Origin, Payments};
 use crate::proto::peer_data::Asked;
 use crate::proto::peers::{Peers, Sender};
-use crate::proto::{ConnectionId, Contribution, DropReason, Event, Misbehavior, Output, SubmitError};
+use crate::proto::{
+    ConnectionId, Contribution, DropReason, Event, Misbehavior, Output, SubmitError,
+};
 use crate::wire::limits::MAX_IDS;
 use crate::wire::{Capabilities, Message};
 use std::collections::BTreeSet;
@@ -39,7 +42,9 @@ impl Relay {
             let hash = Hash256(id.0);
             let (is_known, is_news) = match self.gossip.inventory.holders(&hash) {
                 Some(mut holders) => (true, holders.add(connection)),
-                None if mempool.contains(id) => (true, self.gossip.inventory.entry(&hash, cx.now).add(connection)),
+                None if mempool.contains(id) => {
+                    (true, self.gossip.inventory.entry(&hash, cx.now).add(connection))
+                }
                 None => (false, true),
             };
             if !is_listing && (is_known || self.gossip.fetcher.is_missing(&hash)) {
@@ -49,7 +54,8 @@ impl Relay {
                 peer.note_use(cx.now);
             }
 
-            // Nodes that polled for expired transactions would hand them back to each other forever.
+            // Nodes that polled for expired transactions would hand them back to each other
+            // forever.
             let is_wanted = !(is_known || is_listing && mempool.has_expired(id));
             if is_wanted {
                 unknown.push(hash);
@@ -70,7 +76,12 @@ impl Relay {
     }
 
     /// A peer offers transactions while the node is catching up.
-    pub(crate) fn postpone_transactions(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
+    pub(crate) fn postpone_transactions(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+    ) {
         self.missed_transactions = true;
         if let Some(peer) = peers.get_mut(&connection) {
             peer.relay.note_missed();
@@ -79,11 +90,17 @@ impl Relay {
         self.gossip.pushers.suspend(cx, peers, connection);
     }
 
-    /// The node has caught up. It requests the transactions that it has missed from the healthiest peer, and shows its `tip` to those that
-    /// hold back new ones.
-    pub(crate) fn resume_transactions(&mut self, cx: &mut Context, peers: &mut Peers, tip: &Header) {
+    /// The node has caught up. It requests the transactions that it has missed from the healthiest
+    /// peer, and shows its `tip` to those that hold back new ones.
+    pub(crate) fn resume_transactions(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        tip: &Header,
+    ) {
         let able = peers.ready().filter(|(_, peer)| peer.capabilities.has(Capabilities::RANGES));
-        let best = able.max_by_key(|(_, peer)| peer.health.score()).map(|(connection, _)| *connection);
+        let best =
+            able.max_by_key(|(_, peer)| peer.health.score()).map(|(connection, _)| *connection);
         let Some(connection) = best else { return };
         self.missed_transactions = false;
 
@@ -96,7 +113,8 @@ impl Relay {
         self.poll(cx, peers, connection);
     }
 
-    /// Sends requested transactions from the mempool, each once, however often the request names it.
+    /// Sends requested transactions from the mempool, each once, however often the request names
+    /// it.
     pub(crate) fn on_get_data(
         &self,
         cx: &mut Context,
@@ -132,10 +150,17 @@ impl Relay {
         transactions: &[Transaction],
     ) {
         let mut new = Vec::new();
-        let mut check = Check { sender: peers.sender(connection), ids: Vec::new(), was_requested: true };
+        let mut check =
+            Check { sender: peers.sender(connection), ids: Vec::new(), was_requested: true };
         for transaction in transactions {
             let id = transaction.id();
-            check.was_requested &= self.gossip.fetcher.on_item(peers, connection, &Hash256(id.0), Transaction::SIZE, cx.now);
+            check.was_requested &= self.gossip.fetcher.on_item(
+                peers,
+                connection,
+                &Hash256(id.0),
+                Transaction::SIZE,
+                cx.now,
+            );
             if self.gossip.note_arrival(&Hash256(id.0), Some(connection), cx.now) {
                 new.push(*transaction);
                 check.ids.push(id);
@@ -160,7 +185,12 @@ impl Relay {
             // This node is too slow. A poll brings them back.
             for id in check.ids {
                 self.gossip.inventory.forget(&Hash256(id.0));
-                reject(cx, id, SubmitError::Overloaded, check.sender.map(|sender| sender.connection));
+                reject(
+                    cx,
+                    id,
+                    SubmitError::Overloaded,
+                    check.sender.map(|sender| sender.connection),
+                );
             }
             return;
         }
@@ -170,7 +200,8 @@ impl Relay {
         cx.out.push(Output::CheckTransactions { request, transactions });
     }
 
-    /// Signatures were checked: valid transactions go into the mempool and are announced. Returns whether the mempool changed.
+    /// Signatures were checked: valid transactions go into the mempool and are announced. Returns
+    /// whether the mempool changed.
     pub(crate) fn on_checked(
         &mut self,
         cx: &mut Context,
@@ -180,7 +211,9 @@ impl Relay {
         request: u64,
         results: Vec<(Transaction, Result<(), TransactionError>)>,
     ) -> bool {
-        let Some(Check { sender, ids, was_requested }) = self.checks.remove(&request) else { return false };
+        let Some(Check { sender, ids, was_requested }) = self.checks.remove(&request) else {
+            return false;
+        };
         self.checking -= ids.len();
 
         let from = sender.map(|sender| sender.connection);
@@ -228,7 +261,12 @@ impl Relay {
             && let Some(peer) = peers.get(&connection)
         {
             let is_its_own = peer.id.account() == transaction.transfer.from;
-            self.gossip.pushers.on_first(cx, peers, connection, Arrival::new(was_requested, is_its_own));
+            self.gossip.pushers.on_first(
+                cx,
+                peers,
+                connection,
+                Arrival::new(was_requested, is_its_own),
+            );
         }
     }
 
@@ -259,7 +297,11 @@ impl Relay {
     pub(crate) fn submit(&mut self, cx: &mut Context, transaction: Transaction) {
         let id = transaction.id();
         self.gossip.note_arrival(&Hash256(id.0), None, cx.now);
-        self.check(cx, Check { sender: None, ids: vec![id], was_requested: false }, vec![transaction]);
+        self.check(
+            cx,
+            Check { sender: None, ids: vec![id], was_requested: false },
+            vec![transaction],
+        );
     }
 }
 

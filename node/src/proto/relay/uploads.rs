@@ -1,11 +1,13 @@
 //! Serves requested blocks, in the order of each peer's requests.
 //!
-//! A peer has one read at a time in the store's queue, so peers take turns however much each of them requests.
+//! A peer has one read at a time in the store's queue, so peers take turns however much each of
+//! them requests.
 //!
-//! Headers don't reveal the sizes of their blocks, so a peer that expects tiny ones can request hundreds of huge ones. They would
-//! overflow the outbox, and then the peer's memory. So the node keeps only a few megabytes on their way, which the peer confirms by
-//! answering pings between the blocks. At that limit, it *declines* all but the next few requests with `NotFound`. The peer can tell
-//! that from a missing block, because it overtakes the answers to earlier requests.
+//! Headers don't reveal the sizes of their blocks, so a peer that expects tiny ones can request
+//! hundreds of huge ones. They would overflow the outbox, and then the peer's memory. So the node
+//! keeps only a few megabytes on their way, which the peer confirms by answering pings between the
+//! blocks. At that limit, it *declines* all but the next few requests with `NotFound`. The peer can
+//! tell that from a missing block, because it overtakes the answers to earlier requests.
 
 use super::Relay;
 use super::turns::Turns;
@@ -36,14 +38,28 @@ impl Relay {
     }
 
     /// Blocks were read from the store for a peer.
-    pub(crate) fn on_loaded(&mut self, cx: &mut Context, peers: &mut Peers, ledger: &Ledger, request: u64, blocks: &Loaded) {
+    pub(crate) fn on_loaded(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        ledger: &Ledger,
+        request: u64,
+        blocks: &Loaded,
+    ) {
         let Some(connection) = self.loads.remove(&request) else { return };
         let Some(peer) = peers.get_mut(&connection) else { return };
         peer.relay.uploads.is_loading = false;
         self.upload(cx, peers, ledger, connection, blocks);
     }
 
-    pub(crate) fn on_pong(&mut self, cx: &mut Context, peers: &mut Peers, ledger: &Ledger, connection: ConnectionId, nonce: u64) {
+    pub(crate) fn on_pong(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        ledger: &Ledger,
+        connection: ConnectionId,
+        nonce: u64,
+    ) {
         let Some(peer) = peers.get_mut(&connection) else { return };
         peer.relay.uploads.on_pong(nonce);
         if !peer.relay.uploads.waiting.is_empty() {
@@ -52,7 +68,14 @@ impl Relay {
     }
 
     /// Answers a peer's requests until one has to wait, for the store or for room.
-    fn upload(&mut self, cx: &mut Context, peers: &mut Peers, ledger: &Ledger, connection: ConnectionId, loaded: &Loaded) {
+    fn upload(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        ledger: &Ledger,
+        connection: ConnectionId,
+        loaded: &Loaded,
+    ) {
         while let Some(peer) = peers.get_mut(&connection).filter(|peer| peer.is_ready()) {
             let uploads = &mut peer.relay.uploads;
             let Some(&id) = uploads.waiting.front() else {
@@ -65,14 +88,19 @@ impl Relay {
             }
 
             match locate(ledger, loaded, &id) {
-                Location::Memory(block) => send_if_room(cx, peers, &mut self.turns, connection, block),
+                Location::Memory(block) => {
+                    send_if_room(cx, peers, &mut self.turns, connection, block)
+                }
                 Location::Nowhere => {
                     uploads.waiting.pop_front();
                     peers.send(cx, connection, Message::NotFound { ids: vec![Hash256(id.0)] });
                 }
                 Location::Store => {
                     let next = uploads.waiting.iter().take(uploads.room().min(LOADS_PER_PEER));
-                    let ids = next.filter(|id| matches!(locate(ledger, &[], id), Location::Store)).copied().collect();
+                    let ids = next
+                        .filter(|id| matches!(locate(ledger, &[], id), Location::Store))
+                        .copied()
+                        .collect();
                     uploads.is_loading = true;
 
                     let request = cx.next_request();
@@ -106,7 +134,13 @@ fn locate(ledger: &Ledger, loaded: &Loaded, id: &BlockId) -> Location {
 }
 
 /// Answers the first request, unless its block is larger than expected and has to wait.
-fn send_if_room(cx: &mut Context, peers: &mut Peers, turns: &mut Turns, connection: ConnectionId, block: Arc<Block>) {
+fn send_if_room(
+    cx: &mut Context,
+    peers: &mut Peers,
+    turns: &mut Turns,
+    connection: ConnectionId,
+    block: Arc<Block>,
+) {
     let Some(peer) = peers.get_mut(&connection) else { return };
     let uploads = &mut peer.relay.uploads;
     uploads.block_size = block.size() + cx.block_padding;
@@ -190,13 +224,23 @@ mod tests {
 
             let mut chain = Builder::new(easy_spec());
             let block = chain.mine(Vec::new(), 1);
-            let ledger = Ledger::restore(easy_spec(), Stored::new(vec![block.header], block.id(), chain.state)).unwrap();
+            let ledger = Ledger::restore(
+                easy_spec(),
+                Stored::new(vec![block.header], block.id(), chain.state),
+            )
+            .unwrap();
             Self { relay: Relay::new(&fixture.cx.config, fixture.cx.now), fixture, ledger, block }
         }
 
         fn request(&mut self, from: ConnectionId, count: usize) {
             for _ in 0..count {
-                self.relay.on_get_block(&mut self.fixture.cx, &mut self.fixture.peers, &self.ledger, from, self.block.id());
+                self.relay.on_get_block(
+                    &mut self.fixture.cx,
+                    &mut self.fixture.peers,
+                    &self.ledger,
+                    from,
+                    self.block.id(),
+                );
             }
         }
 
@@ -205,13 +249,25 @@ mod tests {
             let Fixture { cx, peers } = &mut self.fixture;
             let requests: Vec<_> = self.relay.loads.keys().copied().collect();
             for request in &requests {
-                self.relay.on_loaded(cx, peers, &self.ledger, *request, &[(self.block.id(), Some(Arc::clone(&self.block)))]);
+                self.relay.on_loaded(
+                    cx,
+                    peers,
+                    &self.ledger,
+                    *request,
+                    &[(self.block.id(), Some(Arc::clone(&self.block)))],
+                );
             }
             requests.len()
         }
 
         fn pong(&mut self, nonce: u64) {
-            self.relay.on_pong(&mut self.fixture.cx, &mut self.fixture.peers, &self.ledger, PEER, nonce);
+            self.relay.on_pong(
+                &mut self.fixture.cx,
+                &mut self.fixture.peers,
+                &self.ledger,
+                PEER,
+                nonce,
+            );
         }
 
         fn answers(&mut self, to: ConnectionId) -> Answers {

@@ -7,47 +7,54 @@ use crate::wire::Message;
 use std::any::Any;
 use std::sync::Arc;
 
-/// What a driver runs: a [`State`], or a wrapper that changes its inputs and outputs to make it misbehave.
+/// What a driver runs: a [`State`], or a wrapper that changes its inputs and outputs to make it
+/// misbehave.
 pub trait NodeBehavior: Send {
-    /// Starts the node: dials the first addresses and starts mining. Call it once, before any input.
+    /// Starts the node: dials the first addresses and starts mining. Call it once, before any
+    /// input.
     fn start(&mut self, now: Time, out: &mut Vec<Output>);
     /// Handles one input and appends the resulting outputs. Never blocks.
     fn handle(&mut self, now: Time, input: Input, out: &mut Vec<Output>);
     /// Carries out an order. A wrapper passes on those that aren't meant for it.
     #[doc(hidden)]
     fn obey(&mut self, _now: Time, _order: Order, _out: &mut Vec<Output>) {}
-    /// Counts bytes of a message that isn't complete yet. An [`Input::ReceivedChunk`] follows. If a wrapper doesn't pass this on, its
-    /// node counts each message only when it ends.
+    /// Counts bytes of a message that isn't complete yet. An [`Input::ReceivedChunk`] follows. If a
+    /// wrapper doesn't pass this on, its node counts each message only when it ends.
     fn count_arriving(&mut self, _now: Time, _connection: ConnectionId, _bytes: usize) {}
-    /// Reports a message that the connection's outbox has dropped, because it was too old or there was no room. Drivers report those of
-    /// [low priority](crate::proto::Priority::Low), and requests. Whoever waits for any other has a timeout.
+    /// Reports a message that the connection's outbox has dropped, because it was too old or there
+    /// was no room. Drivers report those of [low priority](crate::proto::Priority::Low), and
+    /// requests. Whoever waits for any other has a timeout.
     ///
-    /// The node may set a timer, so a driver reads [`next_deadline`](Self::next_deadline) again afterwards. If a wrapper doesn't pass
-    /// this on, its node assumes that the message was sent.
+    /// The node may set a timer, so a driver reads [`next_deadline`](Self::next_deadline) again
+    /// afterwards. If a wrapper doesn't pass this on, its node assumes that the message was sent.
     fn on_dropped(&mut self, _now: Time, _connection: ConnectionId, _message: &Message) {}
-    /// Reports a change in what a connection's outbox is holding back. Messages that leave at once need no report, and the last report
-    /// of a backlog is the default one.
+    /// Reports a change in what a connection's outbox is holding back. Messages that leave at once
+    /// need no report, and the last report of a backlog is the default one.
     ///
-    /// The node may set a timer, so a driver reads [`next_deadline`](Self::next_deadline) again afterwards. If a wrapper doesn't pass
-    /// this on, its node assumes that nothing waits, and notices a full line only by its late pongs.
+    /// The node may set a timer, so a driver reads [`next_deadline`](Self::next_deadline) again
+    /// afterwards. If a wrapper doesn't pass this on, its node assumes that nothing waits, and
+    /// notices a full line only by its late pongs.
     fn on_backlog(&mut self, _now: Time, _connection: ConnectionId, _backlog: Backlog) {}
     /// The time at which the node needs [`Input::Deadline`]; [`Time::MAX`] for never.
     fn next_deadline(&self) -> Time;
     /// The state machine, or the wrapped one.
     fn state(&self) -> &State;
-    /// The same when the node has stopped. With it, a simulation starts the node again without reading its whole chain.
+    /// The same when the node has stopped. With it, a simulation starts the node again without
+    /// reading its whole chain.
     fn into_state(self: Box<Self>) -> Option<State> {
         None
     }
 }
 
-/// What the program that runs a node can tell it, besides a [`Command`](crate::proto::Command). Drivers keep the two in sequence.
+/// What the program that runs a node can tell it, besides a [`Command`](crate::proto::Command).
+/// Drivers keep the two in sequence.
 #[doc(hidden)]
 #[derive(Debug)]
 pub enum Order {
     /// Forget a peer's penalties, and lift any ban that they have led to. A ban by the user stays.
     Pardon(NodeId),
-    /// Leave all peers, and neither dial nor accept any; or return. Unlike a cut link, it leaves no timeouts or back-offs to wait for.
+    /// Leave all peers, and neither dial nor accept any; or return. Unlike a cut link, it leaves no
+    /// timeouts or back-offs to wait for.
     Offline(bool),
     /// For the wrapper that knows this type.
     Wrapper(Box<dyn Any + Send>),

@@ -1,4 +1,5 @@
-//! Adds the node's own blocks, and tells the components of each validated block, new tip and downloaded state.
+//! Adds the node's own blocks, and tells the components of each validated block, new tip and
+//! downloaded state.
 
 use super::{Miner, State};
 use crate::chain::{Block, BlockId, Connected, Reorg, TxId, Verdict};
@@ -14,7 +15,8 @@ impl State {
         self.release_closed();
         match validated {
             Connected::Tip { connected, reorg } => self.on_new_tip(&connected, reorg.as_ref()),
-            // It is stored now, so that a long branch does not stay in memory until it becomes the main chain.
+            // It is stored now, so that a long branch does not stay in memory until it becomes the
+            // main chain.
             Connected::Side(block) => self.store(&[block]),
             Connected::Invalid(_) => {
                 self.cx.metrics.count_drop(DropReason::Invalid);
@@ -31,7 +33,9 @@ impl State {
     }
 
     pub(super) fn on_state_part(&mut self, connection: ConnectionId, message: &Message) {
-        if let Some(jump) = self.sync.on_state_part(&mut self.cx, &mut self.peers, connection, message) {
+        if let Some(jump) =
+            self.sync.on_state_part(&mut self.cx, &mut self.peers, connection, message)
+        {
             self.on_snapshot(jump.reorg.as_ref());
         }
     }
@@ -40,7 +44,14 @@ impl State {
     fn on_snapshot(&mut self, reorg: Option<&Reorg>) {
         self.report_reorg(reorg);
         self.report.on_snapshot(&mut self.cx, &self.sync.ledger);
-        let returned = self.payments.on_new_tip(&mut self.cx, &self.sync.ledger, &mut self.mempool, &[], reorg, false);
+        let returned = self.payments.on_new_tip(
+            &mut self.cx,
+            &self.sync.ledger,
+            &mut self.mempool,
+            &[],
+            reorg,
+            false,
+        );
 
         self.prune_history();
         self.hand_over_payments();
@@ -73,13 +84,21 @@ impl State {
         }
     }
 
-    /// The main chain has changed: reports that, updates the payments, stores the blocks, tells the peers, and mines on the new tip.
+    /// The main chain has changed: reports that, updates the payments, stores the blocks, tells the
+    /// peers, and mines on the new tip.
     pub(super) fn on_new_tip(&mut self, connected: &[Arc<Block>], reorg: Option<&Reorg>) {
         // While it downloads a long chain, nobody follows single transfers.
         let is_recent = !self.sync.is_behind(self.cx.now, REPORTED_BLOCKS);
         self.report_new_tip(connected, reorg, is_recent);
 
-        let returned = self.payments.on_new_tip(&mut self.cx, &self.sync.ledger, &mut self.mempool, connected, reorg, is_recent);
+        let returned = self.payments.on_new_tip(
+            &mut self.cx,
+            &self.sync.ledger,
+            &mut self.mempool,
+            connected,
+            reorg,
+            is_recent,
+        );
         self.relay.reconsider(&mut self.cx, &mut self.peers, &mut self.mempool);
 
         self.prune_history();
@@ -114,7 +133,12 @@ impl State {
 
     fn report_reorg(&mut self, reorg: Option<&Reorg>) {
         if let Some(&Reorg { depth, fork_height, old_tip, .. }) = reorg {
-            self.cx.event(Event::Reorg { depth, fork_height, old_tip, new_tip: self.sync.ledger.tip().id });
+            self.cx.event(Event::Reorg {
+                depth,
+                fork_height,
+                old_tip,
+                new_tip: self.sync.ledger.tip().id,
+            });
         }
     }
 

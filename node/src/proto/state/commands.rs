@@ -10,19 +10,33 @@ impl State {
     pub(super) fn on_command(&mut self, command: Command) {
         let Self { cx, peers, .. } = self;
         match command {
-            Command::Transfer { to, amount, fee } => self.transfer(to, amount, fee, None, Origin::User),
-            Command::SampleTransfer { to, amount, fee } => self.transfer(to, amount, fee, None, Origin::Traffic),
-            Command::ReplaceTransfer { to, amount, fee, nonce } => self.transfer(to, amount, fee, Some(nonce), Origin::User),
+            Command::Transfer { to, amount, fee } => {
+                self.transfer(to, amount, fee, None, Origin::User)
+            }
+            Command::SampleTransfer { to, amount, fee } => {
+                self.transfer(to, amount, fee, None, Origin::Traffic)
+            }
+            Command::ReplaceTransfer { to, amount, fee, nonce } => {
+                self.transfer(to, amount, fee, Some(nonce), Origin::User)
+            }
             Command::Submit(transaction) => self.relay.submit(cx, *transaction),
-            Command::Publish { topic, kind, data } => self.protocols.publish(cx, peers, topic, kind, data.into()),
-            Command::Send { to, protocol, kind, data } => self.protocols.send(cx, peers, to, (protocol, kind), data.into()),
-            Command::Deliver { request, delivery } => self.protocols.deliver(cx, peers, request, *delivery),
+            Command::Publish { topic, kind, data } => {
+                self.protocols.publish(cx, peers, topic, kind, data.into())
+            }
+            Command::Send { to, protocol, kind, data } => {
+                self.protocols.send(cx, peers, to, (protocol, kind), data.into())
+            }
+            Command::Deliver { request, delivery } => {
+                self.protocols.deliver(cx, peers, request, *delivery)
+            }
             Command::Mine(mining) => {
                 cx.earlier_mining = cx.config.mining.or(cx.earlier_mining);
                 cx.config.mining = mining;
                 // The miner reports again what does not work.
                 cx.failures.remove(Failure::MINING);
-                cx.event(Event::MiningChanged { tries_per_second: mining.map(|mining| mining.tries_per_second) });
+                cx.event(Event::MiningChanged {
+                    tries_per_second: mining.map(|mining| mining.tries_per_second),
+                });
                 self.run_miner(Miner::update);
             }
             Command::MineBlock => self.run_miner(Miner::mine_block),
@@ -44,7 +58,9 @@ impl State {
             }
             Command::Neighbors(neighbors) => self.discovery.set_neighbors(cx, peers, neighbors),
             Command::Ignore(peers) => cx.config.ignored = peers,
-            Command::Disconnect(peer) => peers.disconnect_all(cx, &DisconnectReason::UserRequest, |other| other.id == peer),
+            Command::Disconnect(peer) => {
+                peers.disconnect_all(cx, &DisconnectReason::UserRequest, |other| other.id == peer)
+            }
             Command::Ban { peer, time } => {
                 peers.ban(cx, peer, None, BanReason::UserRequest, time);
                 self.discovery.save_bans(cx, peers);
@@ -69,14 +85,16 @@ impl State {
                 // The miner's template has the old time.
                 self.run_miner(Miner::update);
             }
-            Command::DoubleSpend(_) => {
-                cx.warn("this node cannot spend coins twice: only honest miners of a cluster can begin".to_owned())
-            }
+            Command::DoubleSpend(_) => cx.warn(
+                "this node cannot spend coins twice: only honest miners of a cluster can begin"
+                    .to_owned(),
+            ),
             Command::Shutdown => self.shut_down(),
         }
     }
 
-    /// A node that has lost its only address is the first of its network again, and waits for nobody.
+    /// A node that has lost its only address is the first of its network again, and waits for
+    /// nobody.
     fn on_forgotten(&mut self) {
         self.report.knows_others &= self.discovery.knows_others();
         self.run_miner(Miner::start);
@@ -117,7 +135,8 @@ impl State {
         if std::mem::replace(&mut self.cx.stopping, true) {
             return;
         }
-        // Own items that haven't left yet would be lost. A closing connection still sends what is in its outbox.
+        // Own items that haven't left yet would be lost. A closing connection still sends what is
+        // in its outbox.
         self.send_queued(usize::MAX);
 
         let Self { cx, peers, .. } = self;
@@ -127,7 +146,13 @@ impl State {
         self.payments.stop(&self.mempool);
         self.storage.payments.extend(self.payments.take_changes());
         self.storage.store_unconfirmed(cx, &self.sync.ledger);
-        self.report.report_traffic(cx, peers, &self.sync.ledger, &self.mempool, self.sync.line_busy_at(peers));
+        self.report.report_traffic(
+            cx,
+            peers,
+            &self.sync.ledger,
+            &self.mempool,
+            self.sync.line_busy_at(peers),
+        );
         cx.event(Event::Stopped);
     }
 }

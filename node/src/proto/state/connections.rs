@@ -11,7 +11,10 @@ use crate::proto::peers::{Peer, Peers, Phase, Purpose};
 use crate::proto::protocols::Reader;
 use crate::proto::report::report_balances;
 use crate::proto::timers::Timer;
-use crate::proto::{CloseReason, ConnectionId, DialError, Direction, DisconnectReason, Event, Misbehavior, canonical, realm};
+use crate::proto::{
+    CloseReason, ConnectionId, DialError, Direction, DisconnectReason, Event, Misbehavior,
+    canonical, realm,
+};
 use crate::util::sanitize;
 use crate::wire::limits::{VERSION_HIGHEST, VERSION_LOWEST};
 use crate::wire::{Capabilities, Hello, Message, mapped};
@@ -19,11 +22,17 @@ use rand::Rng;
 use std::net::SocketAddr;
 
 impl State {
-    pub(super) fn on_connected(&mut self, connection: ConnectionId, address: SocketAddr, direction: Direction, id: NodeId) {
+    pub(super) fn on_connected(
+        &mut self,
+        connection: ConnectionId,
+        address: SocketAddr,
+        direction: Direction,
+        id: NodeId,
+    ) {
         let Self { cx, peers, discovery, traversal, .. } = self;
         let (address, dial) = match direction {
-            // A peer has one address, whether it arrives as IPv4 or mapped into IPv6. A dialed address stays as the address book
-            // has it.
+            // A peer has one address, whether it arrives as IPv4 or mapped into IPv6. A dialed
+            // address stays as the address book has it.
             Direction::Inbound => (canonical(address), None),
             Direction::Outbound => (address, Some(cx.dials.end(address))),
         };
@@ -31,16 +40,24 @@ impl State {
             Some(DialPurpose::Query) => Purpose::OutboundQuery,
             Some(DialPurpose::Check(_)) => Purpose::Check,
             Some(DialPurpose::Feeler) => Purpose::Feeler,
-            Some(DialPurpose::Punch(_) | DialPurpose::Local { .. } | DialPurpose::Peer) | None => Purpose::Peer,
+            Some(DialPurpose::Punch(_) | DialPurpose::Local { .. } | DialPurpose::Peer) | None => {
+                Purpose::Peer
+            }
         };
         peers.insert(connection, Peer::new(id, address, direction, purpose, cx.now));
         if purpose.is_reported() {
             cx.event(Event::Connected { connection, address, direction, peer: id });
         }
         let is_expected = match dial {
-            Some(DialPurpose::Query) => discovery.on_query_connected(connection, &address, &id) || id == cx.id,
-            Some(DialPurpose::Check(asking)) => traversal.on_check_connected(cx, peers, asking, address.port(), id),
-            Some(DialPurpose::Punch(attempt)) => traversal.on_punch_connected(cx, peers, connection, attempt),
+            Some(DialPurpose::Query) => {
+                discovery.on_query_connected(connection, &address, &id) || id == cx.id
+            }
+            Some(DialPurpose::Check(asking)) => {
+                traversal.on_check_connected(cx, peers, asking, address.port(), id)
+            }
+            Some(DialPurpose::Punch(attempt)) => {
+                traversal.on_punch_connected(cx, peers, connection, attempt)
+            }
             Some(DialPurpose::Local { node, via }) => {
                 traversal.on_local_dial(cx, peers, via, node, id == node);
                 if id == node {
@@ -59,17 +76,26 @@ impl State {
             }
         };
         if !is_expected {
-            return peers.close(cx, connection, CloseReason::Abrupt(DisconnectReason::UnexpectedNode));
+            return peers.close(
+                cx,
+                connection,
+                CloseReason::Abrupt(DisconnectReason::UnexpectedNode),
+            );
         }
-        if let Some(expected) =
-            cx.config.pinned_at(address).filter(|expected| direction == Direction::Outbound && *expected != id)
+        if let Some(expected) = cx
+            .config
+            .pinned_at(address)
+            .filter(|expected| direction == Direction::Outbound && *expected != id)
         {
             let reason = DisconnectReason::NotPinned(expected);
             return peers.close(cx, connection, CloseReason::Abrupt(reason));
         }
         if direction == Direction::Outbound && discovery.book.is_bootstrap(&address) {
             // The same node may be connected from its side too.
-            peers.iter_mut().filter(|(_, peer)| peer.id == id).for_each(|(_, peer)| peer.given = Some(address));
+            peers
+                .iter_mut()
+                .filter(|(_, peer)| peer.id == id)
+                .for_each(|(_, peer)| peer.given = Some(address));
             discovery.note_given_hosts(peers);
         }
         if id == cx.id {
@@ -91,9 +117,13 @@ impl State {
         let Self { cx, peers, discovery, traversal, .. } = self;
         match cx.dials.end(address) {
             DialPurpose::Query => return discovery.on_query_dial_failed(cx, peers, &address),
-            DialPurpose::Check(asking) => traversal.on_check_failed(cx, peers, asking, address.port(), &error),
+            DialPurpose::Check(asking) => {
+                traversal.on_check_failed(cx, peers, asking, address.port(), &error)
+            }
             DialPurpose::Punch(attempt) => traversal.on_punch_failed(cx, attempt, error),
-            DialPurpose::Local { node, via } => traversal.on_local_dial(cx, peers, via, node, false),
+            DialPurpose::Local { node, via } => {
+                traversal.on_local_dial(cx, peers, via, node, false)
+            }
             purpose @ (DialPurpose::Feeler | DialPurpose::Peer) => {
                 return discovery.on_dial_failed(cx, peers, address, purpose, error);
             }
@@ -101,8 +131,12 @@ impl State {
         discovery.dial_due(cx, peers);
     }
 
-    /// Runs what may change the address at which others reach this node. Peers have to check a new one.
-    pub(super) fn change_address(&mut self, change: impl FnOnce(&mut Discovery, &mut Context, &mut Peers)) {
+    /// Runs what may change the address at which others reach this node. Peers have to check a new
+    /// one.
+    pub(super) fn change_address(
+        &mut self,
+        change: impl FnOnce(&mut Discovery, &mut Context, &mut Peers),
+    ) {
         let before = self.own_address();
         change(&mut self.discovery, &mut self.cx, &mut self.peers);
         if self.own_address() != before {
@@ -115,9 +149,16 @@ impl State {
         let cx = &mut self.cx;
         let (port, traversal) = self.traversal.offer(cx, &self.peers, &self.discovery, connection);
         let dht = if cx.config.discovery.kademlia { Capabilities::DHT.0 } else { 0 };
-        let compact = if cx.config.relay.compact_blocks { Capabilities::COMPACT_BLOCKS.0 } else { 0 };
-        let mixed = if cx.config.relay.mode() == RelayMode::Mixed { Capabilities::ANNOUNCE_ONLY.0 } else { 0 };
-        let always = Capabilities::TIP_PONGS.0 | Capabilities::PROMPT_FETCHES.0 | Capabilities::QUEUED_BLOCKS.0;
+        let compact =
+            if cx.config.relay.compact_blocks { Capabilities::COMPACT_BLOCKS.0 } else { 0 };
+        let mixed = if cx.config.relay.mode() == RelayMode::Mixed {
+            Capabilities::ANNOUNCE_ONLY.0
+        } else {
+            0
+        };
+        let always = Capabilities::TIP_PONGS.0
+            | Capabilities::PROMPT_FETCHES.0
+            | Capabilities::QUEUED_BLOCKS.0;
         let of_peer = Capabilities::PEER.0 | always | compact | mixed;
         let purpose = if purpose == Purpose::Peer { of_peer } else { Capabilities::QUERY.0 };
         let tip = self.sync.ledger.tip();
@@ -155,7 +196,11 @@ impl State {
         let (direction, purpose, address) = (peer.direction, peer.purpose, peer.address);
         if peer.id == cx.id {
             // A node sends nothing to itself, so this is another one.
-            return peers.close(cx, connection, CloseReason::Abrupt(DisconnectReason::DuplicateKey));
+            return peers.close(
+                cx,
+                connection,
+                CloseReason::Abrupt(DisconnectReason::DuplicateKey),
+            );
         }
         match (message, direction) {
             (Message::Handshake { hello }, Direction::Inbound) => {
@@ -175,7 +220,11 @@ impl State {
                 let hello_back = self.answer_to(connection, hello);
                 let seen = mapped(address.ip());
                 let Self { cx, peers, .. } = self;
-                peers.send(cx, connection, Message::HandshakeAck { hello: hello_back, version, seen });
+                peers.send(
+                    cx,
+                    connection,
+                    Message::HandshakeAck { hello: hello_back, version, seen },
+                );
                 if is_query {
                     return peers.accept_query(cx, connection);
                 }
@@ -186,19 +235,29 @@ impl State {
                     return discovery.book.refused(cx, address);
                 };
                 match purpose {
-                    Purpose::OutboundQuery => discovery.on_query_ready(cx, peers, connection, hello),
-                    Purpose::Check => self.traversal.on_check_ready(cx, peers, discovery, connection),
-                    Purpose::Feeler => discovery.on_feeler_ready(cx, peers, &self.sync.ledger, connection, hello),
+                    Purpose::OutboundQuery => {
+                        discovery.on_query_ready(cx, peers, connection, hello)
+                    }
+                    Purpose::Check => {
+                        self.traversal.on_check_ready(cx, peers, discovery, connection)
+                    }
+                    Purpose::Feeler => {
+                        discovery.on_feeler_ready(cx, peers, &self.sync.ledger, connection, hello)
+                    }
                     Purpose::Peer | Purpose::InboundQuery => {
                         discovery.on_observed_ip(cx, peers, connection, *seen);
                         self.on_ready(connection, hello, version);
                     }
                 }
             }
-            (Message::Peers { addresses, .. }, Direction::Outbound) if discovery.expects_referral(peers, connection) => {
+            (Message::Peers { addresses, .. }, Direction::Outbound)
+                if discovery.expects_referral(peers, connection) =>
+            {
                 discovery.on_peers(cx, peers, connection, true, addresses);
             }
-            (Message::Goodbye { .. } | Message::Error { .. }, _) => self.on_query_message(connection, message),
+            (Message::Goodbye { .. } | Message::Error { .. }, _) => {
+                self.on_query_message(connection, message)
+            }
             _ => peers.penalize(cx, connection, Misbehavior::UnexpectedMessage),
         }
     }
@@ -209,7 +268,8 @@ impl State {
         let Some(peer) = peers.get_mut(&connection) else { return };
         peer.set_ready(cx.now);
         let is_visitor = realm::is_visitor(cx, hello);
-        let capabilities = if is_visitor { realm::with_visitor(hello.capabilities) } else { hello.capabilities };
+        let capabilities =
+            if is_visitor { realm::with_visitor(hello.capabilities) } else { hello.capabilities };
         peer.capabilities = capabilities;
         peer.ping.note_clock(cx, hello.time);
         if cx.config.ignored.contains(&peer.id) {
@@ -223,7 +283,8 @@ impl State {
             listens.set_port(hello.port);
             peer.listens = Some(listens);
         }
-        let (id, direction, address) = (peer.id, peer.direction, peer.listens.unwrap_or(peer.address));
+        let (id, direction, address) =
+            (peer.id, peer.direction, peer.listens.unwrap_or(peer.address));
         // A visitor would refuse whoever learned its address and dialed it.
         if !is_visitor {
             discovery.on_new_peer(cx, peers, connection);
@@ -233,7 +294,14 @@ impl State {
         peers.note_found(cx, id);
         peers.update_shortage(cx);
         let agent = sanitize(&hello.agent);
-        cx.event(Event::NewPeer { connection, peer: id, address, agent, version, height: hello.height });
+        cx.event(Event::NewPeer {
+            connection,
+            peer: id,
+            address,
+            agent,
+            version,
+            height: hello.height,
+        });
         peers.on_reported_tip(cx, connection, Some(hello.height));
 
         report_balances(cx, &self.sync.ledger, peers);
@@ -275,7 +343,11 @@ impl State {
         let Some(mut peer) = peers.remove(&connection) else { return };
         let Phase::Closing(reason) = &peer.phase else { return };
         let mut reason = reason.clone();
-        if peer.id == cx.id && peer.purpose != Purpose::Check && !peer.was_dismissed() && !cx.stopping {
+        if peer.id == cx.id
+            && peer.purpose != Purpose::Check
+            && !peer.was_dismissed()
+            && !cx.stopping
+        {
             discovery.on_duplicate_key(cx, &peer);
             reason = DisconnectReason::DuplicateKey;
         }
@@ -289,8 +361,16 @@ impl State {
         peers.update_shortage(cx);
         peers.update_admission(cx);
         peer.report_messages(cx, connection);
-        let (query, traffic) = (peer.purpose == Purpose::InboundQuery, peer.traffic(cx, connection));
-        cx.event(Event::Disconnected { connection, peer: peer.id, address: peer.address, reason, query, traffic });
+        let (query, traffic) =
+            (peer.purpose == Purpose::InboundQuery, peer.traffic(cx, connection));
+        cx.event(Event::Disconnected {
+            connection,
+            peer: peer.id,
+            address: peer.address,
+            reason,
+            query,
+            traffic,
+        });
         discovery.on_disconnected(cx, peers, &peer);
         self.sync.schedule(cx, peers);
     }

@@ -1,7 +1,8 @@
-//! Carries out what a custom protocol decides about the chain: which blocks the node fetches, which are final, and on which one it builds.
+//! Carries out what a custom protocol decides about the chain: which blocks the node fetches, which
+//! are final, and on which one it builds.
 //!
-//! A decision waits until the ledger is ready for its block, which the synchronization fetches meanwhile. It is looked at again after
-//! every input.
+//! A decision waits until the ledger is ready for its block, which the synchronization fetches
+//! meanwhile. It is looked at again after every input.
 
 use super::{Miner, State};
 use crate::chain::{BlockId, Connected, Ledger, Readiness, RefusalReason};
@@ -13,7 +14,8 @@ use std::collections::VecDeque;
 
 #[derive(Default)]
 pub(super) struct Decisions {
-    /// Blocks that are to become final, or only to be fetched, in the order in which they were named.
+    /// Blocks that are to become final, or only to be fetched, in the order in which they were
+    /// named.
     candidates: VecDeque<(BlockId, Decision)>,
     request: Option<BlockRequest>,
 }
@@ -28,7 +30,10 @@ enum BlockRequest {
 impl Decisions {
     /// A restored ledger may want a final block back.
     pub(super) fn new(ledger: &Ledger) -> Self {
-        Self { candidates: ledger.wanted().iter().map(|id| (*id, Decision::Finalize)).collect(), request: None }
+        Self {
+            candidates: ledger.wanted().iter().map(|id| (*id, Decision::Finalize)).collect(),
+            request: None,
+        }
     }
 
     pub(super) fn note_mined(&mut self, id: BlockId) {
@@ -52,13 +57,16 @@ impl State {
     }
 
     pub(super) fn request_block(&mut self, parent: Option<BlockId>) {
-        self.decisions.request = Some(BlockRequest::Mining(parent.map_or(Parent::Tip, Parent::Block)));
+        self.decisions.request =
+            Some(BlockRequest::Mining(parent.map_or(Parent::Tip, Parent::Block)));
         self.follow_decisions();
     }
 
     /// Carries out the decisions that no longer have to wait.
     pub(super) fn follow_decisions(&mut self) {
-        if self.decisions.candidates.is_empty() && self.decisions.request.is_none() || self.cx.stopping {
+        if self.decisions.candidates.is_empty() && self.decisions.request.is_none()
+            || self.cx.stopping
+        {
             return;
         }
         let mut wanted = self.follow_candidates();
@@ -71,7 +79,11 @@ impl State {
         let mut wanted = Vec::new();
         while let Some(&(id, decision)) = self.decisions.candidates.get(wanted.len()) {
             let (position, ledger) = (wanted.len(), &self.sync.ledger);
-            let readiness = if decision == Decision::Fetch { ledger.has_validated(&id) } else { ledger.can_finalize(&id) };
+            let readiness = if decision == Decision::Fetch {
+                ledger.has_validated(&id)
+            } else {
+                ledger.can_finalize(&id)
+            };
             match self.unless_search_failed(readiness) {
                 Readiness::Needs(needed) => {
                     wanted.push(needed);
@@ -96,10 +108,15 @@ impl State {
     fn make_final(&mut self, id: BlockId) {
         let before = self.sync.ledger.final_block();
         let moved = self.sync.ledger.finalize(&id);
-        let Some(block) = self.sync.ledger.final_block().filter(|block| Some(*block) != before) else { return };
+        let Some(block) = self.sync.ledger.final_block().filter(|block| Some(*block) != before)
+        else {
+            return;
+        };
         self.storage.add_final_block(block);
         match moved {
-            Some(Connected::Tip { connected, reorg }) => self.on_new_tip(&connected, reorg.as_ref()),
+            Some(Connected::Tip { connected, reorg }) => {
+                self.on_new_tip(&connected, reorg.as_ref())
+            }
             _ => self.store(&[]),
         }
         self.sync.on_finalized(&mut self.cx, &mut self.peers);

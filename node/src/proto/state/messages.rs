@@ -10,7 +10,12 @@ use crate::wire::limits::{MAX_BLOCKS, MAX_HEADERS};
 use crate::wire::{ErrorCode, Message, unmapped};
 
 impl State {
-    pub(super) fn on_received(&mut self, connection: ConnectionId, message: &Message, bytes: usize) {
+    pub(super) fn on_received(
+        &mut self,
+        connection: ConnectionId,
+        message: &Message,
+        bytes: usize,
+    ) {
         let Self { cx, peers, sync, .. } = self;
         let Some(peer) = peers.get_mut(&connection) else { return };
         let last_part = peer.note_message(cx, message.kind(), bytes);
@@ -45,7 +50,9 @@ impl State {
     /// Routes a message from a peer.
     fn on_message(&mut self, connection: ConnectionId, message: &Message) {
         let Self { cx, peers, discovery, traversal, relay, sync, mempool, .. } = self;
-        if is_announcement(message) && peers.get(&connection).is_some_and(|peer| cx.config.ignored.contains(&peer.id)) {
+        if is_announcement(message)
+            && peers.get(&connection).is_some_and(|peer| cx.config.ignored.contains(&peer.id))
+        {
             return;
         }
         peers.note_shown_block(cx, connection, message);
@@ -65,17 +72,43 @@ impl State {
                 relay.on_pong(cx, peers, &sync.ledger, connection, *nonce);
             }
             Message::GetPeers => discovery.on_get_peers(cx, peers, connection, usize::MAX, &[]),
-            Message::GetPeersExcept { limit, known } => discovery.on_get_peers(cx, peers, connection, *limit as usize, known),
-            Message::Peers { answer, addresses } => discovery.on_peers(cx, peers, connection, *answer, addresses),
-            Message::CheckAddress { port } => traversal.on_check_address(cx, peers, connection, *port),
-            Message::AddressChecked { ip, port, reachable } => {
-                traversal.on_address_checked(cx, peers, discovery, connection, unmapped(*ip, *port), *reachable);
+            Message::GetPeersExcept { limit, known } => {
+                discovery.on_get_peers(cx, peers, connection, *limit as usize, known)
             }
-            Message::GetIntroduction { except } => traversal.on_get_introduction(cx, peers, connection, except),
-            Message::Introduce { introduction } => traversal.on_introduce(cx, peers, discovery, connection, *introduction),
-            Message::GetLocalAddress { node } => traversal.send_local_address(cx, peers, connection, *node),
+            Message::Peers { answer, addresses } => {
+                discovery.on_peers(cx, peers, connection, *answer, addresses)
+            }
+            Message::CheckAddress { port } => {
+                traversal.on_check_address(cx, peers, connection, *port)
+            }
+            Message::AddressChecked { ip, port, reachable } => {
+                traversal.on_address_checked(
+                    cx,
+                    peers,
+                    discovery,
+                    connection,
+                    unmapped(*ip, *port),
+                    *reachable,
+                );
+            }
+            Message::GetIntroduction { except } => {
+                traversal.on_get_introduction(cx, peers, connection, except)
+            }
+            Message::Introduce { introduction } => {
+                traversal.on_introduce(cx, peers, discovery, connection, *introduction)
+            }
+            Message::GetLocalAddress { node } => {
+                traversal.send_local_address(cx, peers, connection, *node)
+            }
             Message::LocalAddress { node, ip, port } => {
-                traversal.on_local_address(cx, peers, discovery, connection, *node, unmapped(*ip, *port));
+                traversal.on_local_address(
+                    cx,
+                    peers,
+                    discovery,
+                    connection,
+                    *node,
+                    unmapped(*ip, *port),
+                );
             }
             Message::GetHeaders { locator } => {
                 let headers = sync.ledger.headers_after(locator, MAX_HEADERS);
@@ -89,21 +122,28 @@ impl State {
                 peers.serve(cx, connection, Message::Headers { answer: true, headers });
             }
             Message::GetHeadersUntil { locator, last, limit } => {
-                let mut headers = headers_until(&sync.ledger, locator, last, MAX_HEADERS.min(*limit as usize));
+                let mut headers =
+                    headers_until(&sync.ledger, locator, last, MAX_HEADERS.min(*limit as usize));
                 if *limit == 1 {
                     relay.turns.hide_from_check(peers, connection, &mut headers);
                 }
                 peers.serve(cx, connection, Message::Headers { answer: true, headers });
             }
-            Message::Headers { answer, headers } => sync.on_headers(cx, peers, connection, *answer, headers),
-            Message::GetBlock { id } => relay.on_get_block(cx, peers, &sync.ledger, connection, *id),
+            Message::Headers { answer, headers } => {
+                sync.on_headers(cx, peers, connection, *answer, headers)
+            }
+            Message::GetBlock { id } => {
+                relay.on_get_block(cx, peers, &sync.ledger, connection, *id)
+            }
             Message::GetBlocks { height, count } => {
                 let heights = *height..height.saturating_add(MAX_BLOCKS.min((*count).into()));
                 for id in heights.map_while(|height| sync.ledger.at_height(height)) {
                     relay.on_get_block(cx, peers, &sync.ledger, connection, id);
                 }
             }
-            Message::GetCompactBlock { id } => relay.on_get_compact_block(cx, peers, &sync.ledger, connection, *id),
+            Message::GetCompactBlock { id } => {
+                relay.on_get_compact_block(cx, peers, &sync.ledger, connection, *id)
+            }
             Message::GetBlockTransactions { id, indexes } => {
                 relay.on_get_block_transactions(cx, peers, &sync.ledger, connection, *id, indexes);
             }
@@ -112,20 +152,30 @@ impl State {
                 peers.serve(cx, connection, answer);
             }
             Message::StatePart { .. } => self.on_state_part(connection, message),
-            Message::ProofSubmission { header } => sync.on_headers(cx, peers, connection, false, std::slice::from_ref(header)),
+            Message::ProofSubmission { header } => {
+                sync.on_headers(cx, peers, connection, false, std::slice::from_ref(header))
+            }
             Message::BlockAccepted { id, height } => {
                 if sync.ledger.header(id).is_some_and(|header| header.miner == cx.id.account()) {
                     relay.on_block_accepted(cx, peers, connection, *id, *height);
                 }
             }
             Message::Block { block } | Message::NewBlock { block } => {
-                sync.on_block(cx, peers, connection, block, matches!(message, Message::Block { .. }));
+                sync.on_block(
+                    cx,
+                    peers,
+                    connection,
+                    block,
+                    matches!(message, Message::Block { .. }),
+                );
                 let history = sync.take_history();
                 if !history.is_empty() {
                     self.on_history(&history);
                 }
             }
-            Message::CompactBlock { .. } => sync.on_compact_block(cx, peers, mempool, connection, message),
+            Message::CompactBlock { .. } => {
+                sync.on_compact_block(cx, peers, mempool, connection, message)
+            }
             Message::BlockTransactions { id, transactions } => {
                 sync.on_block_transactions(cx, peers, connection, *id, transactions);
             }
@@ -141,12 +191,17 @@ impl State {
                 relay.gossip.fetcher.on_not_found(cx, peers, connection, ids);
                 self.protocols.gossip_mut().fetcher.on_not_found(cx, peers, connection, ids);
             }
-            // They would take bandwidth from the download, and can't be checked against an old state anyway.
+            // They would take bandwidth from the download, and can't be checked against an old
+            // state anyway.
             Message::Transactions { .. } | Message::Announce { .. } if sync.is_catching_up() => {
                 relay.postpone_transactions(cx, peers, connection);
             }
-            Message::Transactions { transactions } => relay.on_transactions(cx, peers, connection, transactions),
-            Message::GetMempool { limit } => relay.on_get_mempool(cx, peers, mempool, connection, *limit as usize),
+            Message::Transactions { transactions } => {
+                relay.on_transactions(cx, peers, connection, transactions)
+            }
+            Message::GetMempool { limit } => {
+                relay.on_get_mempool(cx, peers, mempool, connection, *limit as usize)
+            }
             Message::Announce { ids } => relay.on_announce(cx, peers, mempool, connection, ids),
             Message::AnnounceOnly => peers.on_announce_only(cx, connection, sync.ledger.height()),
             Message::GetData { ids } => relay.on_get_data(cx, peers, mempool, connection, ids),
@@ -155,7 +210,9 @@ impl State {
             | Message::Receipt { .. }
             | Message::AnnouncePublished { .. }
             | Message::GetPublished { .. }
-            | Message::Prune => self.protocols.on_message(cx, peers, &sync.ledger, connection, message),
+            | Message::Prune => {
+                self.protocols.on_message(cx, peers, &sync.ledger, connection, message)
+            }
             Message::Ping { .. }
             | Message::FindNode { .. }
             | Message::Nodes { .. }
@@ -164,14 +221,16 @@ impl State {
         }
     }
 
-    /// Routes a message that is allowed on query connections too. Others are ignored there: the peer may send them before it
-    /// knows what the connection is for.
+    /// Routes a message that is allowed on query connections too. Others are ignored there: the
+    /// peer may send them before it knows what the connection is for.
     pub(super) fn on_query_message(&mut self, connection: ConnectionId, message: &Message) {
         let Self { cx, peers, discovery, sync, .. } = self;
         match message {
             Message::FindNode { .. } => discovery.on_find_node(cx, peers, connection, message),
             Message::Nodes { .. } => discovery.on_nodes(cx, peers, connection, message),
-            Message::Ping { nonce, time } => peers.on_ping(cx, connection, *nonce, *time, sync.ledger.height()),
+            Message::Ping { nonce, time } => {
+                peers.on_ping(cx, connection, *nonce, *time, sync.ledger.height())
+            }
             Message::Goodbye { reason } => {
                 discovery.on_goodbye(cx, peers, connection, *reason);
                 peers.on_goodbye(cx, connection, *reason);
@@ -189,9 +248,14 @@ impl State {
     }
 }
 
-/// Up to `limit` headers of the main chain after a locator, ending with `last` if that is among them. No others are copied,
-/// because the peer's budget pays only for those that are sent.
-fn headers_until(ledger: &Ledger, locator: &[BlockId], last: &BlockId, limit: usize) -> Vec<Header> {
+/// Up to `limit` headers of the main chain after a locator, ending with `last` if that is among
+/// them. No others are copied, because the peer's budget pays only for those that are sent.
+fn headers_until(
+    ledger: &Ledger,
+    locator: &[BlockId],
+    last: &BlockId,
+    limit: usize,
+) -> Vec<Header> {
     let mut count = limit as u64;
     if let Some(end) = ledger.header(last)
         && ledger.at_height(end.height) == Some(*last)

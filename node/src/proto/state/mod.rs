@@ -1,9 +1,11 @@
 //! Owns the components and routes each input to the ones that it concerns.
 //!
-//! `blocks` handles changes of the chain, `commands` carries out commands, `connections` handles new and ended connections,
-//! `messages` checks the rate of messages from peers and dispatches them, `payments` connects the payments with the relay and the
-//! store, `protocols` does so for custom protocols, `decisions` carries out what they decide about the chain, `repairs` gets back
-//! what gossip has lost, `send_queue` fills a limited uplink, and `behavior` is the interface through which drivers run a node.
+//! `blocks` handles changes of the chain, `commands` carries out commands, `connections` handles
+//! new and ended connections, `messages` checks the rate of messages from peers and dispatches
+//! them, `payments` connects the payments with the relay and the store, `protocols` does so for
+//! custom protocols, `decisions` carries out what they decide about the chain, `repairs` gets back
+//! what gossip has lost, `send_queue` fills a limited uplink, and `behavior` is the interface
+//! through which drivers run a node.
 
 mod behavior;
 mod blocks;
@@ -23,8 +25,8 @@ use super::context::Context;
 use super::discovery::Discovery;
 use super::feed::Feed;
 use super::limits::{
-    BANS, COLLECTED_BLOCKS, INBOUND_QUERIES, MAINTENANCE, MEMPOOL_EXPIRY_CHECK, MINING_LAG, OWN_PAUSE, QUERY_CONNECTIONS,
-    USER_CONNECTIONS,
+    BANS, COLLECTED_BLOCKS, INBOUND_QUERIES, MAINTENANCE, MEMPOOL_EXPIRY_CHECK, MINING_LAG,
+    OWN_PAUSE, QUERY_CONNECTIONS, USER_CONNECTIONS,
 };
 use super::miner::{Conditions, Miner};
 use super::payments::Payments;
@@ -38,8 +40,8 @@ use super::sync::Synchronizer;
 use super::timers::Timer;
 use super::traversal::Traversal;
 use super::{
-    Backlog, Command, Config, ConnectionId, Counters, Failure, Input, LookedUp, Mining, Output, Reachability, Time,
-    VerifiedRecords,
+    Backlog, Command, Config, ConnectionId, Counters, Failure, Input, LookedUp, Mining, Output,
+    Reachability, Time, VerifiedRecords,
 };
 use crate::chain::limits::{MAX_BODIES, POOL_TRANSACTIONS};
 use crate::chain::{KeyPair, Ledger, Mempool, NodeId};
@@ -50,7 +52,8 @@ use decisions::Decisions;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-/// The state machine of a node. It owns no socket, clock, thread, file or global random number generator.
+/// The state machine of a node. It owns no socket, clock, thread, file or global random number
+/// generator.
 pub struct State {
     pub(super) cx: Context,
     pub(super) mempool: Mempool,
@@ -118,10 +121,13 @@ impl State {
         self.cx.config.mining
     }
 
-    /// How fast the node mines, or mined before it was stopped. For a node that has never mined, it is the default.
+    /// How fast the node mines, or mined before it was stopped. For a node that has never mined, it
+    /// is the default.
     #[doc(hidden)]
     pub fn last_mining(&self) -> Mining {
-        self.mining().or(self.cx.earlier_mining).unwrap_or(Mining { tries_per_second: Mining::DEFAULT_TRIES })
+        self.mining()
+            .or(self.cx.earlier_mining)
+            .unwrap_or(Mining { tries_per_second: Mining::DEFAULT_TRIES })
     }
 
     /// The node ids of all peers whose handshake completed, in order.
@@ -141,8 +147,8 @@ impl State {
         self.peers.reputation(peer, now)
     }
 
-    /// How many blocks, up to `count`, can be mined at once with [`Command::MineBlock`] without raising the difficulty noticeably. More at
-    /// once would delay the blocks after them.
+    /// How many blocks, up to `count`, can be mined at once with [`Command::MineBlock`] without
+    /// raising the difficulty noticeably. More at once would delay the blocks after them.
     pub fn blocks_at_once(&self, count: u32, now: Time) -> u32 {
         self.miner.requests_at_once(&self.sync.ledger, self.clock(now), count)
     }
@@ -153,14 +159,15 @@ impl State {
         self.miner.requested.waiting() > 0
     }
 
-    /// Counts a block toward a [`Command::MineBlock`], for a wrapper that keeps the block from this node. Otherwise the node would
-    /// mine at full speed for as long as the wrapper does that.
+    /// Counts a block toward a [`Command::MineBlock`], for a wrapper that keeps the block from this
+    /// node. Otherwise the node would mine at full speed for as long as the wrapper does that.
     #[doc(hidden)]
     pub fn count_withheld_block(&mut self, id: crate::chain::BlockId) {
         self.miner.requested.on_withheld(id);
     }
 
-    /// What the node's own clock shows at the time `now`, in Unix milliseconds. It dates and checks blocks by that.
+    /// What the node's own clock shows at the time `now`, in Unix milliseconds. It dates and checks
+    /// blocks by that.
     pub fn clock(&self, now: Time) -> u64 {
         now.as_millis().saturating_add_signed(self.cx.clock_skew)
     }
@@ -202,7 +209,8 @@ impl State {
         self.discovery.book.known().map(|known| (known.address, known.node, known.seen))
     }
 
-    /// All entries of the address book, also those that were never seen alive, as they are at the time `now`.
+    /// All entries of the address book, also those that were never seen alive, as they are at the
+    /// time `now`.
     pub fn address_book(&self, now: Time) -> Vec<super::BookEntry> {
         list_addresses(&self.discovery, &self.peers, now, usize::MAX)
     }
@@ -222,7 +230,8 @@ impl State {
         self.discovery.kademlia.table.len()
     }
 
-    /// Restores the address book and the bans that an earlier run saved. Call it before [`State::start`].
+    /// Restores the address book and the bans that an earlier run saved. Call it before
+    /// [`State::start`].
     pub fn restore_addresses(&mut self, saved: &SavedAddresses, now: Time) {
         self.discovery.restore(&self.cx, saved, now);
         self.saved_bans.clone_from(&saved.bans);
@@ -259,8 +268,8 @@ impl State {
         std::mem::swap(&mut self.cx.out, out);
     }
 
-    /// After this node itself did not run for a while (a suspended machine, a stopped process), every deadline seems missed.
-    /// Postpones them, so that no peer is penalized for that.
+    /// After this node itself did not run for a while (a suspended machine, a stopped process),
+    /// every deadline seems missed. Postpones them, so that no peer is penalized for that.
     fn postpone_after_pause(&mut self) {
         if let Some(pause) = self.cx.timers.postpone_after_pause(self.cx.now, OWN_PAUSE) {
             self.peers.iter_mut().for_each(|(_, peer)| peer.extend_deadlines(pause));
@@ -297,25 +306,34 @@ impl State {
             Input::Connected { connection, address, direction, peer } => {
                 self.on_connected(connection, address, direction, peer);
             }
-            Input::Received { connection, message, bytes } => self.on_received(connection, &message, bytes),
+            Input::Received { connection, message, bytes } => {
+                self.on_received(connection, &message, bytes)
+            }
             Input::Malformed { connection, error } => peers.on_malformed(cx, connection, &error),
             Input::ReceivedChunk { connection } => {
                 if let Some(peer) = peers.get_mut(&connection) {
                     peer.note_chunk(cx.now);
                 }
             }
-            Input::Shortened { connection, message } => peers.on_shortened(cx, connection, &message),
+            Input::Shortened { connection, message } => {
+                peers.on_shortened(cx, connection, &message)
+            }
             Input::Unknown { connection, bytes, .. } => peers.on_unknown(cx, connection, bytes),
             Input::Disconnected { connection, reason } => self.on_disconnected(connection, reason),
             Input::DialFailed { address, error } => self.on_dial_failed(address, error),
-            Input::Resolved { name, addresses } => {
-                self.change_address(|discovery, cx, peers| discovery.on_resolved(cx, peers, &name, addresses))
+            Input::Resolved { name, addresses } => self.change_address(|discovery, cx, peers| {
+                discovery.on_resolved(cx, peers, &name, addresses)
+            }),
+            Input::LocalAddress { connection, ip } => {
+                self.traversal.note_local_ip(peers, connection, ip)
             }
-            Input::LocalAddress { connection, ip } => self.traversal.note_local_ip(peers, connection, ip),
-            Input::Mapped { address } => self.change_address(|discovery, cx, _| discovery.on_mapped(cx, address)),
+            Input::Mapped { address } => {
+                self.change_address(|discovery, cx, _| discovery.on_mapped(cx, address))
+            }
             Input::Unmapped => self.change_address(|discovery, cx, _| discovery.on_unmapped(cx)),
             Input::MappingFailed(error) => {
-                let error = format!("no port mapping by UPnP: {error}; trying again, and running without");
+                let error =
+                    format!("no port mapping by UPnP: {error}; trying again, and running without");
                 cx.fail(Failure::PORT_MAPPING, error);
             }
             Input::AddressesSaved(result) => self.discovery.on_saved(cx, result),
@@ -364,16 +382,26 @@ impl State {
             Timer::ExpectedPing(connection) => peers.on_expected_ping_timer(cx, connection),
             Timer::Pong => peers.on_pong_timer(cx, self.sync.line_busy_at(peers)),
             Timer::InboundQuery(connection) => peers.on_query_timer(cx, connection),
-            Timer::Headers(connection, request) => self.sync.on_headers_timer(cx, peers, connection, request),
+            Timer::Headers(connection, request) => {
+                self.sync.on_headers_timer(cx, peers, connection, request)
+            }
             Timer::Body(id, connection) => self.sync.on_body_timer(cx, peers, id, connection),
-            Timer::OverdueBlock(id, connection) => self.sync.on_overdue_timer(cx, peers, id, connection),
+            Timer::OverdueBlock(id, connection) => {
+                self.sync.on_overdue_timer(cx, peers, id, connection)
+            }
             Timer::Downloads | Timer::Stalled => self.sync.schedule(cx, peers),
             Timer::StateParts => self.sync.on_state_timer(cx, peers),
             Timer::Fetch(Feed::Transactions) => self.relay.gossip.fetcher.on_timer(cx, peers),
-            Timer::Fetch(Feed::Published) => self.protocols.gossip_mut().fetcher.on_timer(cx, peers),
+            Timer::Fetch(Feed::Published) => {
+                self.protocols.gossip_mut().fetcher.on_timer(cx, peers)
+            }
             Timer::Announce => self.relay.send_batch(cx, peers, &self.mempool),
-            Timer::AnnounceLate(Feed::Transactions, stage) => self.relay.announce_late(cx, peers, &self.mempool, stage),
-            Timer::AnnounceLate(Feed::Published, stage) => self.protocols.announce_late(cx, peers, stage),
+            Timer::AnnounceLate(Feed::Transactions, stage) => {
+                self.relay.announce_late(cx, peers, &self.mempool, stage)
+            }
+            Timer::AnnounceLate(Feed::Published, stage) => {
+                self.protocols.announce_late(cx, peers, stage)
+            }
             Timer::SendQueued => self.send_queued(self.peers.uplink_room(&self.cx)),
             Timer::Share => self.relay.on_share_timer(cx, peers, &self.sync.ledger),
             Timer::Turn => self.relay.turns.offer_if_due(cx, peers),
@@ -396,9 +424,13 @@ impl State {
             Timer::Mine => self.run_miner(Miner::on_timer),
             Timer::ExpireMempool => self.expire_mempool(),
             Timer::Reannounce => self.announce_payments_again(),
-            Timer::Protocol(index, timer) => self.protocols.on_timer(cx, peers, &self.sync.ledger, index, timer),
+            Timer::Protocol(index, timer) => {
+                self.protocols.on_timer(cx, peers, &self.sync.ledger, index, timer)
+            }
             Timer::OwnMessages => self.protocols.deliver_own_messages(cx, peers, &self.sync.ledger),
-            Timer::Receipt(number) => self.protocols.on_receipt_timer(cx, peers, &self.sync.ledger, number),
+            Timer::Receipt(number) => {
+                self.protocols.on_receipt_timer(cx, peers, &self.sync.ledger, number)
+            }
             Timer::Store => self.store(&[]),
             Timer::StoreRetry => self.storage.on_retry_timer(cx, &self.sync.ledger),
             Timer::ReadRetry => self.read_retries.on_timer(cx),
@@ -406,14 +438,16 @@ impl State {
                 self.report_counters(counters);
                 set_report_timer(&mut self.cx, counters);
             }
-            Timer::Stall => self.report.on_stall_timer(cx, &self.sync.ledger, self.sync.is_active()),
+            Timer::Stall => {
+                self.report.on_stall_timer(cx, &self.sync.ledger, self.sync.is_active())
+            }
             // It follows every input.
             Timer::Maintenance => {}
         }
     }
 
-    /// Remembers whether the node was given an address, or has another node as a peer. Anyone can connect and name addresses, so
-    /// that alone does not count.
+    /// Remembers whether the node was given an address, or has another node as a peer. Anyone can
+    /// connect and name addresses, so that alone does not count.
     fn note_others(&mut self) {
         self.report.knows_others = self.report.knows_others
             || self.discovery.has_bootstrap()
@@ -437,7 +471,8 @@ impl State {
         }
     }
 
-    /// Does what is due at most once a second. It follows an input, because in a quiet network nothing changes.
+    /// Does what is due at most once a second. It follows an input, because in a quiet network
+    /// nothing changes.
     fn maintain(&mut self) {
         if self.cx.now.since(self.maintained) < MAINTENANCE || self.cx.stopping {
             return;
@@ -467,32 +502,48 @@ impl State {
         }
     }
 
-    /// The first limit that is exceeded, as an error message. For tests and scenarios: without a defect it is always `None`,
-    /// whatever the peers do.
+    /// The first limit that is exceeded, as an error message. For tests and scenarios: without a
+    /// defect it is always `None`, whatever the peers do.
     pub fn exceeded_limit(&self) -> Option<String> {
         let (max_outbound, max_inbound) = self.cx.config.connection_limits();
         // Closing connections count too, and one more of each kind may just be refused.
-        let connections = 2 * (max_inbound + max_outbound + USER_CONNECTIONS + QUERY_CONNECTIONS + INBOUND_QUERIES) + 2;
+        let connections = 2
+            * (max_inbound + max_outbound + USER_CONNECTIONS + QUERY_CONNECTIONS + INBOUND_QUERIES)
+            + 2;
         let (banned_peers, banned_addresses) = self.peers.bans();
         let sizes = [
-            ("unvalidated headers", self.sync.ledger.unvalidated_headers(), self.sync.ledger.header_limit()),
+            (
+                "unvalidated headers",
+                self.sync.ledger.unvalidated_headers(),
+                self.sync.ledger.header_limit(),
+            ),
             // The ledger does not remove bodies each time that it gets one.
-            ("bodies in memory", self.sync.ledger.bodies_in_memory(), 2 * MAX_BODIES * 9 / 8 + COLLECTED_BLOCKS),
+            (
+                "bodies in memory",
+                self.sync.ledger.bodies_in_memory(),
+                2 * MAX_BODIES * 9 / 8 + COLLECTED_BLOCKS,
+            ),
             ("transactions in the mempool", self.mempool.len(), POOL_TRANSACTIONS),
             ("connections", self.peers.iter().len(), connections),
             ("bans of node ids", banned_peers, BANS),
             ("bans of addresses", banned_addresses, BANS),
         ];
+        let sizes = sizes
+            .into_iter()
+            .chain(self.relay.sizes(&self.peers))
+            .chain(self.sync.sizes(&self.peers, &self.cx.config.sync));
         let sizes =
-            sizes.into_iter().chain(self.relay.sizes(&self.peers)).chain(self.sync.sizes(&self.peers, &self.cx.config.sync));
-        let sizes = sizes.chain(self.discovery.sizes(&self.peers)).chain(self.traversal.sizes(&self.cx));
+            sizes.chain(self.discovery.sizes(&self.peers)).chain(self.traversal.sizes(&self.cx));
         let sizes = sizes.chain(self.relay.gossip.sizes()).chain(self.protocols.gossip().sizes());
         let exceeded = sizes.chain(self.payments.sizes()).find(|(_, count, limit)| count > limit);
         exceeded.map(|(what, count, limit)| format!("{count} {what}, the limit is {limit}"))
     }
 
     /// Runs a step of the miner, which depends on the state of the other components.
-    fn run_miner(&mut self, step: fn(&mut Miner, &mut Context, &Ledger, &mut Mempool, &Conditions)) {
+    fn run_miner(
+        &mut self,
+        step: fn(&mut Miner, &mut Context, &Ledger, &mut Mempool, &Conditions),
+    ) {
         let is_behind = self.sync.is_behind(self.cx.now, MINING_LAG);
         let conditions = Conditions {
             has_peers: self.peers.ready().next().is_some(),

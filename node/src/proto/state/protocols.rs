@@ -14,14 +14,15 @@ impl State {
         self.protocols.add(protocol, is_traced);
     }
 
-    /// Restores what custom protocols have stored in an earlier run. Call it before [`State::start`](super::NodeBehavior::start).
+    /// Restores what custom protocols have stored in an earlier run. Call it before
+    /// [`State::start`](super::NodeBehavior::start).
     pub fn restore_protocol_data(&mut self, mut data: ProtocolData) {
         self.payments.reorgs.restore(&mut data);
         self.protocols.restore(data);
     }
 
-    /// Ends an input, whose outputs begin at `first`. The protocols run last, so that they see the chain and the mempool in a consistent
-    /// state.
+    /// Ends an input, whose outputs begin at `first`. The protocols run last, so that they see the
+    /// chain and the mempool in a consistent state.
     pub(super) fn serve_protocols(&mut self, first: usize) {
         self.follow_chain_with_protocols(first);
         let changes = self.protocols.take_changes();
@@ -32,7 +33,8 @@ impl State {
         self.storage.hold_messages(&mut self.cx, first);
     }
 
-    /// Shows the protocols the outputs from a position on, and carries out their requests, which add more outputs.
+    /// Shows the protocols the outputs from a position on, and carries out their requests, which
+    /// add more outputs.
     fn follow_chain_with_protocols(&mut self, mut position: usize) {
         while !self.cx.stopping {
             self.protocols.take_requests().into_iter().for_each(|command| self.on_command(command));

@@ -7,7 +7,8 @@ use crate::proto::{ConnectionId, Time};
 use crate::wire::Message;
 
 impl State {
-    /// Starts the repairs that are due. Polls and announcements get their turn together, so that neither can starve the other.
+    /// Starts the repairs that are due. Polls and announcements get their turn together, so that
+    /// neither can starve the other.
     pub(super) fn repair(&mut self) {
         self.fetch_missed_transactions();
         self.repeat_announcements();
@@ -55,7 +56,8 @@ impl State {
         self.cx.timers.set(Time((self.cx.now.0 / interval + 1) * interval), Timer::Repair);
     }
 
-    /// An outbox has dropped a message. Whatever it announced, contained or requested gets another chance.
+    /// An outbox has dropped a message. Whatever it announced, contained or requested gets another
+    /// chance.
     pub(super) fn note_dropped(&mut self, connection: ConnectionId, message: &Message) {
         let Self { cx, peers, relay, protocols, mempool, .. } = self;
         let Some(peer) = peers.get_mut(&connection).filter(|peer| peer.is_ready()) else { return };

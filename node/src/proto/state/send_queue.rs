@@ -17,7 +17,8 @@ impl State {
         }
     }
 
-    /// Sends as many queued copies as there is `room` for: the needed ones, and then those of the least sent items.
+    /// Sends as many queued copies as there is `room` for: the needed ones, and then those of the
+    /// least sent items.
     pub(super) fn send_queued(&mut self, mut room: usize) {
         let Self { cx, peers, relay, protocols, mempool, .. } = self;
         let mut transactions = Deliveries::default();
@@ -38,13 +39,15 @@ impl State {
         protocols.gossip_mut().choose_overdue(cx, peers, &mut published);
 
         while room > 0 && !cx.stopping {
-            let fewest = [relay.gossip.fewest_copies(cx.now), protocols.gossip().fewest_copies(cx.now)];
+            let fewest =
+                [relay.gossip.fewest_copies(cx.now), protocols.gossip().fewest_copies(cx.now)];
             let Some(copies) = fewest.into_iter().flatten().min() else { break };
             relay.gossip.choose_optional(cx, peers, copies, &mut room, &mut transactions);
             protocols.gossip_mut().choose_optional(cx, peers, copies, &mut room, &mut published);
         }
 
-        // What leaves at once, or has been mined meanwhile, causes no report. So the node looks again, after this input.
+        // What leaves at once, or has been mined meanwhile, causes no report. So the node looks
+        // again, after this input.
         if room == 0 && !(transactions.is_empty() && published.is_empty()) {
             cx.set_timer(Duration::from_micros(1), Timer::SendQueued);
         }

@@ -1,7 +1,9 @@
-//! Receives the bodies of blocks, adds them to the ledger, and holds their senders to account for the verdict.
+//! Receives the bodies of blocks, adds them to the ledger, and holds their senders to account for
+//! the verdict.
 //!
-//! A body is the answer to a request, or the announcement of a small new block. `BodyCase` lists what can become of it. One that the
-//! ledger takes is validated by the driver, once its parent is. The verdict then rewards or penalizes the peer that sent it.
+//! A body is the answer to a request, or the announcement of a small new block. `BodyCase` lists
+//! what can become of it. One that the ledger takes is validated by the driver, once its parent is.
+//! The verdict then rewards or penalizes the peer that sent it.
 
 use super::Synchronizer;
 use super::headers::Occasion;
@@ -37,7 +39,8 @@ enum BodyCase {
     Unrequested,
     /// Its header is unknown, and its branch has too little work to be stored.
     LowWork,
-    /// It does not match its header, which belongs to a valid block. For other blocks, the validation checks that.
+    /// It does not match its header, which belongs to a valid block. For other blocks, the
+    /// validation checks that.
     Forged,
     Useful,
 }
@@ -59,7 +62,8 @@ impl Synchronizer {
         }
 
         let size = block.size() + cx.block_padding;
-        let is_overdue = peers.get(&connection).is_some_and(|peer| peer.sync.overdue_blocks.contains(&id));
+        let is_overdue =
+            peers.get(&connection).is_some_and(|peer| peer.sync.overdue_blocks.contains(&id));
         let delivery = if self.end_request(cx, peers, &id, connection, size) {
             Delivery::Expected
         } else if answer {
@@ -83,14 +87,16 @@ impl Synchronizer {
         match self.judge_body(&id, block, delivery, is_sought) {
             BodyCase::Duplicate => {
                 cx.report_dropped(Hash256(id.0), connection, DropReason::Duplicate);
-                // Answers have no rate limit. A late duplicate frees no slot, and at most makes its sender reliable again.
+                // Answers have no rate limit. A late duplicate frees no slot, and at most makes its
+                // sender reliable again.
                 if delivery != Delivery::Late || was_withholding {
                     self.schedule(cx, peers);
                 }
             }
             BodyCase::Sought | BodyCase::LowWork => self.schedule(cx, peers),
             BodyCase::Rival => self.on_rival(cx, peers, connection, slice::from_ref(&block.header)),
-            // The node did ask for it, and has dropped its header since, because its branch has lost.
+            // The node did ask for it, and has dropped its header since, because its branch has
+            // lost.
             BodyCase::Unrequested if is_overdue => {}
             BodyCase::Unrequested => peers.penalize(cx, connection, Misbehavior::LateAnswer),
             BodyCase::Forged => {
@@ -102,13 +108,14 @@ impl Synchronizer {
         }
     }
 
-    /// The sizes of expected bodies determine how many are requested next, and when. Other bodies don't count, or a peer could
-    /// pause the downloads forever.
+    /// The sizes of expected bodies determine how many are requested next, and when. Other bodies
+    /// don't count, or a peer could pause the downloads forever.
     fn note_size(&mut self, cx: &mut Context, id: &BlockId, size: usize) {
         let earlier = self.body_size.unwrap_or(0);
         self.body_size = Some(size.max(earlier - earlier / 8));
 
-        // The ledger never keeps such a body, so a compact block can make the node expect it again and again.
+        // The ledger never keeps such a body, so a compact block can make the node expect it again
+        // and again.
         let is_useless = self.ledger.is_invalid(id) || self.ledger.is_known_rival(id);
         if !is_useless {
             self.limit_bandwidth(cx, size);
@@ -116,7 +123,14 @@ impl Synchronizer {
     }
 
     /// Notes that the sender has a block, and that it answers requests.
-    fn note_delivery(&self, cx: &Context, peers: &mut Peers, connection: ConnectionId, id: BlockId, delivery: Delivery) {
+    fn note_delivery(
+        &self,
+        cx: &Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+        id: BlockId,
+        delivery: Delivery,
+    ) {
         let Some(peer) = peers.get_mut(&connection) else { return };
         let is_known = self.ledger.header(&id).is_some();
         if is_known {
@@ -140,7 +154,13 @@ impl Synchronizer {
         }
     }
 
-    fn judge_body(&self, id: &BlockId, block: &Block, delivery: Delivery, is_sought: bool) -> BodyCase {
+    fn judge_body(
+        &self,
+        id: &BlockId,
+        block: &Block,
+        delivery: Delivery,
+        is_sought: bool,
+    ) -> BodyCase {
         let is_unknown = self.ledger.header(id).is_none();
         if self.ledger.has_body(id) || self.ledger.is_invalid(id) {
             BodyCase::Duplicate
@@ -160,7 +180,14 @@ impl Synchronizer {
     }
 
     /// Adds a peer's block to the ledger: first its header, which may be new, then its body.
-    fn add_block(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId, id: BlockId, block: &Arc<Block>) {
+    fn add_block(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+        id: BlockId,
+        block: &Arc<Block>,
+    ) {
         let is_new = self.ledger.header(&id).is_none();
         match self.ledger.insert_header_with_id(id, &block.header, cx.clock()) {
             Ok(()) => {
@@ -172,11 +199,19 @@ impl Synchronizer {
                 self.limit_headers(peers);
             }
             Err(HeaderError::UnknownParent(_)) => {
-                if !self.follow_refused(cx, peers, connection, Occasion::Announcement, slice::from_ref(&block.header)) {
+                if !self.follow_refused(
+                    cx,
+                    peers,
+                    connection,
+                    Occasion::Announcement,
+                    slice::from_ref(&block.header),
+                ) {
                     self.on_unknown_chain(cx, peers, connection, Some(id));
                 }
             }
-            Err(error) => self.on_header_error(cx, peers, connection, slice::from_ref(&block.header), error),
+            Err(error) => {
+                self.on_header_error(cx, peers, connection, slice::from_ref(&block.header), error)
+            }
         }
     }
 
@@ -192,8 +227,8 @@ impl Synchronizer {
         let is_valid = self.ledger.is_valid(&id);
         if self.ledger.insert_body(id, Arc::clone(block)) {
             if is_valid {
-                // It is from before the snapshot, or the store has lost it. Either way, it has to be stored, which `on_message` does
-                // after each answer with a block.
+                // It is from before the snapshot, or the store has lost it. Either way, it has to
+                // be stored, which `on_message` does after each answer with a block.
                 self.history.push(Arc::clone(block));
             } else if let Some(sender) = from.and_then(|connection| peers.sender(connection)) {
                 self.remember_sender(block.header.height, id, sender);
@@ -215,7 +250,12 @@ impl Synchronizer {
     }
 
     /// A block was validated. [`Synchronizer::continue_after_block`] has to follow.
-    pub(crate) fn on_validated(&mut self, cx: &mut Context, peers: &mut Peers, verdict: &Verdict) -> Connected {
+    pub(crate) fn on_validated(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        verdict: &Verdict,
+    ) -> Connected {
         let id = verdict.id;
         let sender = self.senders.remove(&(verdict.block.header.height, id));
         if verdict.result.is_ok() {
@@ -246,7 +286,14 @@ impl Synchronizer {
     }
 
     /// Reports an invalid block, and penalizes the peer that sent it.
-    fn on_invalid(&mut self, cx: &mut Context, peers: &mut Peers, verdict: &Verdict, error: &BlockError, sender: Option<Sender>) {
+    fn on_invalid(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        verdict: &Verdict,
+        error: &BlockError,
+        sender: Option<Sender>,
+    ) {
         let id = verdict.id;
         let mut changed = None;
         // The header may well be valid, so the true body is requested from another peer.
@@ -264,7 +311,8 @@ impl Synchronizer {
         }
     }
 
-    /// The other bodies of a forger are probably wrong too. Requesting each only when its turn comes would take long.
+    /// The other bodies of a forger are probably wrong too. Requesting each only when its turn
+    /// comes would take long.
     fn forget_bodies_of(&mut self, forger: Sender) {
         self.senders.retain(|(_, id), sender| {
             let is_suspect = sender.id == forger.id;

@@ -8,8 +8,8 @@ use crate::chain::BlockId;
 use crate::chain::limits::SNAPSHOT_INTERVAL;
 use crate::proto::context::Context;
 use crate::proto::limits::{
-    ANSWER_TIMEOUT, BODIES_PER_PEER, BODY_WINDOW, COMPACT_BLOCK_DISTANCE, KNOWN_BLOCKS_PER_PEER, LATE_FACTOR,
-    LONGEST_ANSWER_TIMEOUT, SHARING_TIMEOUT, SMALL_CHUNK, STALL_FACTOR,
+    ANSWER_TIMEOUT, BODIES_PER_PEER, BODY_WINDOW, COMPACT_BLOCK_DISTANCE, KNOWN_BLOCKS_PER_PEER,
+    LATE_FACTOR, LONGEST_ANSWER_TIMEOUT, SHARING_TIMEOUT, SMALL_CHUNK, STALL_FACTOR,
 };
 use crate::proto::peer_data::Sample;
 use crate::proto::peers::{Peer, Peers};
@@ -26,11 +26,13 @@ pub(super) struct BodyRequest {
     pub(super) at: Time,
     /// Since when the peer has had nothing else to send before.
     due_since: Time,
-    /// After this time without a part of an answer the body is requested from another peer, if one has the block.
+    /// After this time without a part of an answer the body is requested from another peer, if one
+    /// has the block.
     timeout: Duration,
     /// The size of the peer's window at the time of the request.
     window: usize,
-    /// Whether a missing answer counts against the peer. Only a few requests do, or one outage with a large window would ban it.
+    /// Whether a missing answer counts against the peer. Only a few requests do, or one outage with
+    /// a large window would ban it.
     is_binding: bool,
     /// Whether a compact block arrived. The peer cannot send another one.
     pub(super) has_compact: bool,
@@ -54,17 +56,30 @@ impl Synchronizer {
             && height.abs_diff(self.ledger.height()) <= COMPACT_BLOCK_DISTANCE
             && self.ledger.best_header().height <= height.saturating_add(COMPACT_BLOCK_DISTANCE);
         let supports = |peer: &Peer| peer.capabilities.has(Capabilities::COMPACT_BLOCKS);
-        let compact = is_new && cx.config.relay.compact_blocks && peers.get(&connection).is_some_and(supports);
-        peers.send(cx, connection, if compact { Message::GetCompactBlock { id } } else { Message::GetBlock { id } });
+        let compact = is_new
+            && cx.config.relay.compact_blocks
+            && peers.get(&connection).is_some_and(supports);
+        peers.send(
+            cx,
+            connection,
+            if compact { Message::GetCompactBlock { id } } else { Message::GetBlock { id } },
+        );
     }
 
-    /// A body is due from a peer. If the peer is silent for the timeout, the body is requested from another one.
-    pub(super) fn expect_body(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId, id: BlockId) {
+    /// A body is due from a peer. If the peer is silent for the timeout, the body is requested from
+    /// another one.
+    pub(super) fn expect_body(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+        id: BlockId,
+    ) {
         self.begin_waiting(cx.now);
         let (least, most) = cx.config.timing.request;
         let Some(peer) = peers.get_mut(&connection) else { return };
-        // Three round trips for each queued block, or twice the usual time of a body. The window of a peer that was late is
-        // smaller, and its timeout longer.
+        // Three round trips for each queued block, or twice the usual time of a body. The window of
+        // a peer that was late is smaller, and its timeout longer.
         let window = peer.sync.body_window.size();
         let slowness = (peer.sync.body_window.initial() / window.max(1)).max(1) as u32;
         let is_binding = peer.sync.bodies.len() < BODIES_PER_PEER;
@@ -105,7 +120,8 @@ impl Synchronizer {
         cx.timers.set(self.paused_until, Timer::Downloads);
     }
 
-    /// A body of `bytes` arrived from a peer, or none will. Returns whether it was requested from this peer and expected.
+    /// A body of `bytes` arrived from a peer, or none will. Returns whether it was requested from
+    /// this peer and expected.
     pub(super) fn end_request(
         &mut self,
         cx: &Context,
@@ -126,7 +142,8 @@ impl Synchronizer {
             let time = request.as_ref().map_or(Duration::ZERO, |request| cx.now.since(request.at));
             peer.sync.body_time = (peer.sync.body_time * 3 + time) / 4;
             if let Some(request) = &request {
-                let rate_limit = cx.config.sync.bandwidth.map(|bandwidth| bandwidth / bytes.max(1) as u64);
+                let rate_limit =
+                    cx.config.sync.bandwidth.map(|bandwidth| bandwidth / bytes.max(1) as u64);
                 peer.sync.body_window.on_answer(&Sample {
                     window: request.window,
                     time,
@@ -142,8 +159,15 @@ impl Synchronizer {
         expected
     }
 
-    /// A peer does not have a block. Returns false if the block was not requested from it. [`Synchronizer::schedule`] has to follow.
-    pub(crate) fn on_not_found(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId, id: BlockId) -> bool {
+    /// A peer does not have a block. Returns false if the block was not requested from it.
+    /// [`Synchronizer::schedule`] has to follow.
+    pub(crate) fn on_not_found(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+        id: BlockId,
+    ) -> bool {
         if self.on_missing_snapshot(connection, &id) {
             return true;
         }
@@ -153,8 +177,11 @@ impl Synchronizer {
             return false;
         }
 
-        // The peer has declined the request, and gets no further ones until it answers an earlier one.
-        if peer.capabilities.has(Capabilities::QUEUED_BLOCKS) && peer.sync.bodies.front() != Some(&id) {
+        // The peer has declined the request, and gets no further ones until it answers an earlier
+        // one.
+        if peer.capabilities.has(Capabilities::QUEUED_BLOCKS)
+            && peer.sync.bodies.front() != Some(&id)
+        {
             peer.sync.remove_body(&id);
             peer.sync.body_window.shrink_to(peer.sync.bodies.len());
             self.remove_request(&id);
@@ -164,9 +191,14 @@ impl Synchronizer {
         let announced = peer.sync.knows_block(&id);
         let is_tip = peer.sync.best_known == Some(id) || self.ledger.header(&id).is_none();
         // A peer that has just jumped to a snapshot lacks the body of its tip.
-        let may_be_snapshot = self.ledger.header(&id).is_some_and(|header| header.height.is_multiple_of(SNAPSHOT_INTERVAL));
-        // The node asks again every few seconds, so a disk that fails for a while would otherwise cost the peer its connection.
-        let is_broken_promise = announced && is_tip && !may_be_snapshot && peer.sync.denied_tip.replace(id) != Some(id);
+        let may_be_snapshot = self
+            .ledger
+            .header(&id)
+            .is_some_and(|header| header.height.is_multiple_of(SNAPSHOT_INTERVAL));
+        // The node asks again every few seconds, so a disk that fails for a while would otherwise
+        // cost the peer its connection.
+        let is_broken_promise =
+            announced && is_tip && !may_be_snapshot && peer.sync.denied_tip.replace(id) != Some(id);
         self.end_request(cx, peers, &id, connection, 0);
         // A search asks every peer again and again, which must not slow down their other blocks.
         if (announced || !self.search.includes(&id))
@@ -178,17 +210,30 @@ impl Synchronizer {
         }
         self.note_refusal(id, connection, cx.now);
         self.note_gap(id, cx.now);
-        // Without an announcement this node only guessed from the peer's height that it has the block. And even an honest peer can
-        // lack those below its tip: its disk may be busy, or it may have pruned or lost them.
+        // Without an announcement this node only guessed from the peer's height that it has the
+        // block. And even an honest peer can lack those below its tip: its disk may be busy, or it
+        // may have pruned or lost them.
         if is_broken_promise {
             peers.penalize(cx, connection, Misbehavior::NotFound);
         }
         true
     }
 
-    /// A body is late. Asks another peer that has it. If there is none, waits longer, and in the end gives the request up.
-    pub(crate) fn on_body_timer(&mut self, cx: &mut Context, peers: &mut Peers, id: BlockId, connection: ConnectionId) {
-        let Some(at) = self.requests.get(&id).filter(|request| request.from == connection).map(|request| request.at) else {
+    /// A body is late. Asks another peer that has it. If there is none, waits longer, and in the
+    /// end gives the request up.
+    pub(crate) fn on_body_timer(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        id: BlockId,
+        connection: ConnectionId,
+    ) {
+        let Some(at) = self
+            .requests
+            .get(&id)
+            .filter(|request| request.from == connection)
+            .map(|request| request.at)
+        else {
             return;
         };
         let Some(peer) = peers.get(&connection) else { return };
@@ -196,15 +241,16 @@ impl Synchronizer {
         let is_next = !peer.is_sending(cx.now) && oldest.is_none_or(|oldest| oldest.at >= at);
         let Some(request) = self.requests.get_mut(&id) else { return };
         let timeout = request.timeout;
-        // A slow peer still sends what was requested before. But one that sends only other data does not have the body.
+        // A slow peer still sends what was requested before. But one that sends only other data
+        // does not have the body.
         let silent_since = peer.last_answer(at);
         if !is_next {
             request.due_since = cx.now;
         }
         let expected = peer.sync.throughput.time_for(peer.sync.expected_bytes(self.body_size));
         let latest = request.due_since + expected.saturating_mul(LATE_FACTOR).max(ANSWER_TIMEOUT);
-        // Compares the same sum that the timer is set to. Comparing durations would differ by rounding, and the block would
-        // never be requested again.
+        // Compares the same sum that the timer is set to. Comparing durations would differ by
+        // rounding, and the block would never be requested again.
         let due = (silent_since + timeout).min(latest);
         if cx.now < due {
             return cx.timers.set(due, Timer::Body(id, connection));
@@ -213,10 +259,14 @@ impl Synchronizer {
         let waited = cx.now.since(waiting_since);
         let height = self.ledger.header(&id).map_or(0, |header| header.height);
         let branch = self.ledger.branches().find(|branch| branch.shared_height(&id).is_some());
-        let holds = |branch, peer| held_height(&self.ledger, branch, self.distrust, cx.now)(peer) >= height;
+        let holds =
+            |branch, peer| held_height(&self.ledger, branch, self.distrust, cx.now)(peer) >= height;
         let has_other_source = peers.ready().any(|(other, peer)| {
-            let may_have = branch.as_ref().is_some_and(|branch| holds(branch, peer)) || peer.sync.knows_block(&id);
-            *other != connection && (may_have || self.search.includes(&id)) && peer.sync.free_requests(self.body_size) > 0
+            let may_have = branch.as_ref().is_some_and(|branch| holds(branch, peer))
+                || peer.sync.knows_block(&id);
+            *other != connection
+                && (may_have || self.search.includes(&id))
+                && peer.sync.free_requests(self.body_size) > 0
         });
         // If no peer sends anything, this node's own connection is slow or dead.
         let is_slow = waited < LONGEST_ANSWER_TIMEOUT && !peers.has_received(at);
@@ -238,7 +288,14 @@ impl Synchronizer {
     }
 
     /// A body is requested from another peer from now on.
-    fn give_up(&mut self, cx: &mut Context, peers: &mut Peers, id: BlockId, connection: ConnectionId, waited: Duration) {
+    fn give_up(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        id: BlockId,
+        connection: ConnectionId,
+        waited: Duration,
+    ) {
         let is_binding = self.remove_request(&id).is_some_and(|request| request.is_binding);
         self.note_refusal(id, connection, cx.now);
         let Some(peer) = peers.get_mut(&connection) else { return };
@@ -250,31 +307,46 @@ impl Synchronizer {
         sync.body_time = sync.body_time.max(waited);
         // A peer that announced the block still has to send it.
         let is_owed = is_binding && sync.knows_block(&id);
-        if is_owed && sync.overdue_blocks.len() < KNOWN_BLOCKS_PER_PEER && sync.overdue_blocks.insert(id) {
+        if is_owed
+            && sync.overdue_blocks.len() < KNOWN_BLOCKS_PER_PEER
+            && sync.overdue_blocks.insert(id)
+        {
             cx.set_timer(ANSWER_TIMEOUT, Timer::OverdueBlock(id, connection));
         }
         peer.note_timeout(waited, cx.now);
     }
 
-    /// Requests the block that is validated next from another peer if it takes much longer than others. It delays all blocks after
-    /// it, so it does not get the time that other blocks have.
+    /// Requests the block that is validated next from another peer if it takes much longer than
+    /// others. It delays all blocks after it, so it does not get the time that other blocks have.
     pub(super) fn replace_stalled(&mut self, cx: &mut Context, peers: &mut Peers) {
         loop {
             let next = self.ledger.best_branch().and_then(|branch| {
                 let (id, height) = branch.missing_bodies(1).next()?;
                 let request = self.requests.get(&id)?;
                 let held = held_height(&self.ledger, &branch, self.distrust, cx.now);
-                // How long the other peers that have it would take for all that this one has to send.
-                let others = peers.ready().filter(|(other, _)| **other != request.from).map(|(_, peer)| peer);
+                // How long the other peers that have it would take for all that this one has to
+                // send.
+                let others = peers
+                    .ready()
+                    .filter(|(other, _)| **other != request.from)
+                    .map(|(_, peer)| peer);
                 // A newcomer answers quickly, but has few of the blocks that would be given up.
-                let others = others.filter(|peer| !peer.sync.has_shared_within(SHARING_TIMEOUT, cx.now));
-                let measured =
-                    others.filter(|peer| !peer.sync.withholding && !peer.sync.body_time.is_zero() && held(peer) >= height);
+                let others =
+                    others.filter(|peer| !peer.sync.has_shared_within(SHARING_TIMEOUT, cx.now));
+                let measured = others.filter(|peer| {
+                    !peer.sync.withholding && !peer.sync.body_time.is_zero() && held(peer) >= height
+                });
                 let bytes = peers.get(&request.from)?.sync.expected_bytes(self.body_size);
-                let times = measured.map(|peer| peer.sync.body_time.max(peer.sync.throughput.time_for(bytes)));
-                let (sum, count) = times.fold((Duration::ZERO, 0), |(sum, count), time| (sum + time, count + 1));
+                let times = measured
+                    .map(|peer| peer.sync.body_time.max(peer.sync.throughput.time_for(bytes)));
+                let (sum, count) =
+                    times.fold((Duration::ZERO, 0), |(sum, count), time| (sum + time, count + 1));
                 let usual = sum.checked_div(count)?;
-                Some((request.from, request.at, (usual * STALL_FACTOR).max(cx.config.timing.shortest_request_timeout())))
+                Some((
+                    request.from,
+                    request.at,
+                    (usual * STALL_FACTOR).max(cx.config.timing.shortest_request_timeout()),
+                ))
             });
             let Some((connection, at, mut patience)) = next else { return };
             if cx.now >= at + patience && !self.is_held_up() {
@@ -289,16 +361,23 @@ impl Synchronizer {
                 return cx.timers.set(at + patience, Timer::Stalled);
             }
             // Its other blocks will not arrive sooner.
-            let is_late = |request: &BodyRequest| request.from == connection && cx.now >= request.at + patience;
-            let late: Vec<_> = self.requests.iter().filter(|(_, request)| is_late(request)).map(|(id, _)| *id).collect();
+            let is_late = |request: &BodyRequest| {
+                request.from == connection && cx.now >= request.at + patience
+            };
+            let late: Vec<_> = self
+                .requests
+                .iter()
+                .filter(|(_, request)| is_late(request))
+                .map(|(id, _)| *id)
+                .collect();
             for id in late {
                 self.give_up(cx, peers, id, connection, cx.now.since(at));
             }
         }
     }
 
-    /// Whether more blocks are missing, but none may be requested before the next one arrives. Then the prompt peers are idle, and only
-    /// the late ones still have requests.
+    /// Whether more blocks are missing, but none may be requested before the next one arrives. Then
+    /// the prompt peers are idle, and only the late ones still have requests.
     fn is_held_up(&self) -> bool {
         let is_full = self.ledger.best_header().height > self.ledger.height() + BODY_WINDOW as u64;
         is_full && !self.ledger.wants_bodies(BODY_WINDOW)
@@ -315,10 +394,17 @@ impl Synchronizer {
     }
 
     /// A peer had time to send an overdue block and did not.
-    pub(crate) fn on_overdue_timer(&self, cx: &mut Context, peers: &mut Peers, id: BlockId, connection: ConnectionId) {
+    pub(crate) fn on_overdue_timer(
+        &self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        id: BlockId,
+        connection: ConnectionId,
+    ) {
         let since = Time(cx.now.0.saturating_sub(ANSWER_TIMEOUT.as_micros() as u64));
-        let is_overdue =
-            peers.get_mut(&connection).is_some_and(|peer| peer.sync.overdue_blocks.remove(&id) && !peer.has_sent_long(since));
+        let is_overdue = peers
+            .get_mut(&connection)
+            .is_some_and(|peer| peer.sync.overdue_blocks.remove(&id) && !peer.has_sent_long(since));
         if is_overdue && peers.has_received(since) {
             peers.on_request_timeout(cx, connection);
         }

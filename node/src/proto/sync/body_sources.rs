@@ -1,11 +1,15 @@
 //! Chooses the peers to ask for bodies.
 //!
-//! Branches are served in the order of their work, and the blocks of each from the lowest. A body is requested from one peer at a time:
+//! Branches are served in the order of their work, and the blocks of each from the lowest. A body
+//! is requested from one peer at a time:
 //!
-//! 1. The peer must have a free slot, may have the block, and has not refused it lately. The node's line must have room for it; see `line`.
-//! 2. A block that is validated soon goes to a peer that withheld its last one only if no other peer may have it.
-//! 3. Of these peers, the one with the most room in its window, weighted by its health, gets the request, which spreads the load.
-//!    Of equal ones, the fastest does if the line has no room for all, and otherwise the oldest connection.
+//! 1. The peer must have a free slot, may have the block, and has not refused it lately. The node's
+//!    line must have room for it; see `line`.
+//! 2. A block that is validated soon goes to a peer that withheld its last one only if no other
+//!    peer may have it.
+//! 3. Of these peers, the one with the most room in its window, weighted by its health, gets the
+//!    request, which spreads the load. Of equal ones, the fastest does if the line has no room for
+//!    all, and otherwise the oldest connection.
 //!
 //! While the node has a guide, it asks no other peer for the best branch; see `convoy`.
 
@@ -33,7 +37,9 @@ struct FreeSlots(SmallMap<ConnectionId, usize>);
 
 impl FreeSlots {
     fn of(peers: &Peers, body_size: Option<usize>) -> Self {
-        let slots = peers.ready().map(|(connection, peer)| (*connection, peer.sync.free_requests(body_size)));
+        let slots = peers
+            .ready()
+            .map(|(connection, peer)| (*connection, peer.sync.free_requests(body_size)));
         Self(slots.filter(|(_, slots)| *slots > 0).collect())
     }
 
@@ -100,22 +106,22 @@ impl Synchronizer {
             }
             let mut holders = self.holders(peers, &branch, now);
 
-            // More than can be requested now, because free peers may not have the first ones. But a branch that no peer sends is not
-            // searched to its end.
+            // More than can be requested now, because free peers may not have the first ones. But a
+            // branch that no peer sends is not searched to its end.
             let most = self.requests.len() + assignments.len() + free.0.values().sum::<usize>();
             for (id, height) in branch.wanted_bodies(BODY_WINDOW).take(most) {
-                if !free
-                    .0
-                    .keys()
-                    .any(|connection| holders.reaches(*connection, height) && holders.has_room_for(peers, *connection))
-                {
+                if !free.0.keys().any(|connection| {
+                    holders.reaches(*connection, height) && holders.has_room_for(peers, *connection)
+                }) {
                     break;
                 }
                 // A compact block is requested before its header is known.
                 if self.requests.contains_key(&id) || assigned.contains(&id) {
                     continue;
                 }
-                if let Some(connection) = self.best_source_of_body(peers, &free, &holders, id, height) {
+                if let Some(connection) =
+                    self.best_source_of_body(peers, &free, &holders, id, height)
+                {
                     free.take(connection);
                     if let Some(sources) = &mut holders.sources {
                         sources.add(connection);
@@ -132,17 +138,22 @@ impl Synchronizer {
     fn holders(&self, peers: &Peers, branch: &Branch<'_>, now: Time) -> Holders {
         let held = held_height(&self.ledger, branch, self.distrust, now);
         let heights = peers.ready().map(|(connection, peer)| (*connection, held(peer)));
-        let heights: SmallMap<ConnectionId, u64> = heights.filter(|(_, height)| *height > 0).collect();
+        let heights: SmallMap<ConnectionId, u64> =
+            heights.filter(|(_, height)| *height > 0).collect();
 
         let limit = self.most_sources();
         let offering = heights.keys().filter_map(|connection| peers.get(connection));
-        let sources = (heights.len() > limit).then(|| Sources::new(limit, self.body_size, offering));
+        let sources =
+            (heights.len() > limit).then(|| Sources::new(limit, self.body_size, offering));
 
         let is_best = branch.tip() == self.ledger.best_header();
         let guide = if is_best { self.convoy.guide() } else { None };
 
-        let windows: usize =
-            heights.keys().filter_map(|connection| peers.get(connection)).map(|peer| peer.sync.window(self.body_size)).sum();
+        let windows: usize = heights
+            .keys()
+            .filter_map(|connection| peers.get(connection))
+            .map(|peer| peer.sync.window(self.body_size))
+            .sum();
         let urgent_height = self.ledger.height() + URGENT_BODIES.max(2 * windows as u64);
         Holders { heights, sources, guide, urgent_height }
     }
@@ -160,22 +171,31 @@ impl Synchronizer {
         let may_have = |connection: &ConnectionId| {
             let has_refused = refusals.is_some_and(|refusals| refusals.contains_key(connection));
             let has_branch = holders.reaches(*connection, height);
-            !has_refused && (has_branch || peers.get(connection).is_some_and(|peer| peer.sync.knows_block(&id)))
+            !has_refused
+                && (has_branch
+                    || peers.get(connection).is_some_and(|peer| peer.sync.knows_block(&id)))
         };
 
         let is_urgent = height <= holders.urgent_height;
-        let reliable_only =
-            is_urgent && holders.heights.keys().any(|connection| is_reliable(peers, connection) && may_have(connection));
+        let reliable_only = is_urgent
+            && holders
+                .heights
+                .keys()
+                .any(|connection| is_reliable(peers, connection) && may_have(connection));
         let is_able = |connection: &ConnectionId| {
-            may_have(connection) && (!reliable_only || is_reliable(peers, connection)) && holders.has_room_for(peers, *connection)
+            may_have(connection)
+                && (!reliable_only || is_reliable(peers, connection))
+                && holders.has_room_for(peers, *connection)
         };
         let able = free.0.iter().filter(|(connection, _)| is_able(connection));
 
         let best = able.max_by_key(|(connection, slots)| {
             let health = usize::from(peers.health(connection).max(1));
-            let speed = holders.sources.as_ref().and_then(|_| peers.get(connection)).map(Sources::speed);
+            let speed =
+                holders.sources.as_ref().and_then(|_| peers.get(connection)).map(Sources::speed);
             let window = peers.get(connection).map_or(0, |peer| peer.sync.window(self.body_size));
-            // By its free share, or the first window to grow would take all requests, and no other could.
+            // By its free share, or the first window to grow would take all requests, and no other
+            // could.
             let room = (**slots * BODIES_PER_PEER).div_ceil(window.max(BODIES_PER_PEER));
             (room * health, speed, Reverse(**connection))
         });
@@ -188,9 +208,15 @@ fn is_reliable(peers: &Peers, connection: &ConnectionId) -> bool {
     peers.get(connection).is_some_and(|peer| !peer.sync.withholding)
 }
 
-/// Up to which height a peer may have the blocks of a branch. A peer that claims more work than its known headers have may have all
-/// blocks up to its claimed height, unless it is distrusted. Any peer may have a branch that a protocol names.
-pub(super) fn held_height(ledger: &Ledger, branch: &Branch<'_>, distrust: Distrust, now: Time) -> impl Fn(&Peer) -> u64 {
+/// Up to which height a peer may have the blocks of a branch. A peer that claims more work than its
+/// known headers have may have all blocks up to its claimed height, unless it is distrusted. Any
+/// peer may have a branch that a protocol names.
+pub(super) fn held_height(
+    ledger: &Ledger,
+    branch: &Branch<'_>,
+    distrust: Distrust,
+    now: Time,
+) -> impl Fn(&Peer) -> u64 {
     let is_wanted = branch.is_wanted();
     move |peer| {
         if is_wanted {
@@ -199,8 +225,11 @@ pub(super) fn held_height(ledger: &Ledger, branch: &Branch<'_>, distrust: Distru
         let shared = peer.sync.best_known.and_then(|best| branch.shared_height(&best)).unwrap_or(0);
         if distrust.applies_to(peer, now) {
             shared
-        } else if peer.sync.has_shared_within(SHARING_TIMEOUT, now) && peer.reported_height() > branch.tip().height {
-            // This newcomer has run ahead of the known headers, so nothing can prove its announcements yet.
+        } else if peer.sync.has_shared_within(SHARING_TIMEOUT, now)
+            && peer.reported_height() > branch.tip().height
+        {
+            // This newcomer has run ahead of the known headers, so nothing can prove its
+            // announcements yet.
             peer.reported_height()
         } else if Synchronizer::claims_more_work(peer, ledger) {
             shared.max(peer.sync.height)

@@ -1,8 +1,9 @@
 //! Whether the node is catching up, and whether it ever has.
 //!
-//! A node *catches up* from the moment that it is more than `initial_download` blocks behind, until it has nearly reached the tip. It
-//! then gives its whole line to the download: it leaves payments for later, asks no more peers than the line can serve, and doesn't blame
-//! them for the delays that it causes itself.
+//! A node *catches up* from the moment that it is more than `initial_download` blocks behind, until
+//! it has nearly reached the tip. It then gives its whole line to the download: it leaves payments
+//! for later, asks no more peers than the line can serve, and doesn't blame them for the delays
+//! that it causes itself.
 //!
 //! | The node | Knows that it is behind from |
 //! |---|---|
@@ -26,7 +27,8 @@ impl Synchronizer {
         self.line.is_some()
     }
 
-    /// When a part of the download last arrived, if the node is catching up. Whatever else it waits for may be stuck behind that.
+    /// When a part of the download last arrived, if the node is catching up. Whatever else it waits
+    /// for may be stuck behind that.
     pub(crate) fn line_busy_at(&self, peers: &Peers) -> Option<Time> {
         if !self.is_catching_up() {
             return None;
@@ -40,8 +42,10 @@ impl Synchronizer {
         let lag = if self.is_catching_up() { lag.min(STEADY_LAG) } else { lag };
         let beyond = self.ledger.height().saturating_add(lag);
 
-        // Large blocks are far apart, and nothing arrives while one is being validated, or is on its way to the guide.
-        let is_between_blocks = self.is_catching_up() && (self.ledger.is_validating() || self.convoy.guide().is_some());
+        // Large blocks are far apart, and nothing arrives while one is being validated, or is on
+        // its way to the guide.
+        let is_between_blocks =
+            self.is_catching_up() && (self.ledger.is_validating() || self.convoy.guide().is_some());
         let is_advancing = is_between_blocks || self.receives_blocks(cx.now, peers);
         let is_proven = self.ledger.best_header().height > beyond && is_advancing;
         if is_proven || self.most_peers_report_more(cx, peers, beyond) {
@@ -56,14 +60,19 @@ impl Synchronizer {
         header.time.saturating_add(recent) < cx.clock()
     }
 
-    /// Whether the chain comes from a peer that is still catching up itself. Reaching that peer's tip doesn't end the download.
+    /// Whether the chain comes from a peer that is still catching up itself. Reaching that peer's
+    /// tip doesn't end the download.
     pub(super) fn follows_newcomer(&self, cx: &Context, peers: &Peers) -> bool {
-        let possible_blocks = cx.clock().saturating_sub(self.ledger.tip().time) / self.ledger.spec().block_time_ms.max(1);
-        if possible_blocks <= cx.config.sync.initial_download || cx.now.since(self.last_progress) >= SHARING_TIMEOUT {
+        let possible_blocks = cx.clock().saturating_sub(self.ledger.tip().time)
+            / self.ledger.spec().block_time_ms.max(1);
+        if possible_blocks <= cx.config.sync.initial_download
+            || cx.now.since(self.last_progress) >= SHARING_TIMEOUT
+        {
             return false;
         }
 
-        let mut sources = peers.ready().filter(|(_, peer)| peer.sync.credibility == Credibility::Proved);
+        let mut sources =
+            peers.ready().filter(|(_, peer)| peer.sync.credibility == Credibility::Proved);
         sources.any(|(_, peer)| peer.sync.has_shared_within(SHARING_TIMEOUT, cx.now))
     }
 
@@ -77,13 +86,18 @@ impl Synchronizer {
         if !self.believes_reports(cx, peers) {
             return false;
         }
-        let ahead = peers.ready().filter(|(_, peer)| self.is_ahead(peer) && peer.reported_height() > height).count();
+        let ahead = peers
+            .ready()
+            .filter(|(_, peer)| self.is_ahead(peer) && peer.reported_height() > height)
+            .count();
         ahead * 2 > peers.ready().count()
     }
 
-    /// The height that all peers report at least, if the node has never caught up with one and all have more work.
+    /// The height that all peers report at least, if the node has never caught up with one and all
+    /// have more work.
     pub(super) fn height_of_all_peers(&self, cx: &Context, peers: &Peers) -> Option<u64> {
-        if !self.believes_reports(cx, peers) || !peers.ready().all(|(_, peer)| self.is_ahead(peer)) {
+        if !self.believes_reports(cx, peers) || !peers.ready().all(|(_, peer)| self.is_ahead(peer))
+        {
             return None;
         }
         peers.ready().map(|(_, peer)| peer.reported_height()).min()
@@ -95,9 +109,11 @@ impl Synchronizer {
         !self.has_caught_up && (!cx.config.bootstrap.is_empty() || has_dialed())
     }
 
-    /// Whether a peer had more work at its handshake than the node has now, on a chain that the node doesn't refuse.
+    /// Whether a peer had more work at its handshake than the node has now, on a chain that the
+    /// node doesn't refuse.
     fn is_ahead(&self, peer: &Peer) -> bool {
-        let is_refused = matches!(peer.sync.refusal(), Some(Refusal::FromTheFuture { .. })) || peer.sync.side != Side::Same;
+        let is_refused = matches!(peer.sync.refusal(), Some(Refusal::FromTheFuture { .. }))
+            || peer.sync.side != Side::Same;
         self.ledger.is_outweighed_by(peer.sync.work_at_handshake) && !is_refused
     }
 
@@ -108,7 +124,8 @@ impl Synchronizer {
         }
     }
 
-    /// Whether the peers that offer the best branch send none of its blocks, while the node keeps up with at least as many others.
+    /// Whether the peers that offer the best branch send none of its blocks, while the node keeps
+    /// up with at least as many others.
     pub(super) fn is_best_branch_withheld(&self, now: Time, peers: &Peers) -> bool {
         // Peers that have dropped old blocks say so, and that is reported.
         if now < self.catching_up_until() || self.gap.is_some() {
@@ -119,7 +136,8 @@ impl Synchronizer {
         let mut withholding = 0;
         let mut level = 0;
         for (connection, peer) in peers.ready() {
-            let offers_more = self.ledger.is_outweighed_by(peer.sync.work) && peer.sync.height > nearby;
+            let offers_more =
+                self.ledger.is_outweighed_by(peer.sync.work) && peer.sync.height > nearby;
             if !offers_more {
                 level += usize::from(!self.is_ahead(peer));
             } else if self.withholds(now, *connection, peer) {
@@ -131,10 +149,13 @@ impl Synchronizer {
         (1..=level).contains(&withholding)
     }
 
-    /// The only peer that offers a block keeps its request for a long time, so its silence counts too.
+    /// The only peer that offers a block keeps its request for a long time, so its silence counts
+    /// too.
     fn withholds(&self, now: Time, connection: ConnectionId, peer: &Peer) -> bool {
-        let is_ignored =
-            |request: &BodyRequest| request.from == connection && now.since(peer.last_answer(request.at)) >= WITHHELD_PATIENCE;
+        let is_ignored = |request: &BodyRequest| {
+            request.from == connection
+                && now.since(peer.last_answer(request.at)) >= WITHHELD_PATIENCE
+        };
         !peer.is_sending(now) && (peer.sync.withholding || self.requests.values().any(is_ignored))
     }
 }

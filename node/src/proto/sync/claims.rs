@@ -1,8 +1,9 @@
 //! What peers claim about their chains, and how long the node waits for proof.
 //!
-//! A claim costs nothing, and neither does a new key, so penalties cannot keep a peer from repeating one. Instead, once an
-//! *unproven peer* (an inbound peer that has sent no new header) has left a claim unproven, the node distrusts all unproven peers for a
-//! while: it still asks them for their headers, but does not wait for them.
+//! A claim costs nothing, and neither does a new key, so penalties cannot keep a peer from
+//! repeating one. Instead, once an *unproven peer* (an inbound peer that has sent no new header)
+//! has left a claim unproven, the node distrusts all unproven peers for a while: it still asks them
+//! for their headers, but does not wait for them.
 
 use super::Synchronizer;
 use crate::chain::{BlockId, Ledger};
@@ -46,7 +47,8 @@ impl Synchronizer {
         ledger.is_outweighed_by(peer.sync.work) && Self::claims_more_work(peer, ledger)
     }
 
-    /// Whether a peer is another node of the network: it has sent a new header, or it listens and all that it claims is proven.
+    /// Whether a peer is another node of the network: it has sent a new header, or it listens and
+    /// all that it claims is proven.
     pub(crate) fn is_member(&self, peer: &Peer) -> bool {
         // A node behind a router listens too, although it names no port.
         let listens = peer.direction == Direction::Outbound
@@ -63,14 +65,20 @@ impl Synchronizer {
     pub(super) fn awaits_proof(&self, cx: &Context, peers: &Peers) -> bool {
         let claims = |peer: &Peer| Self::claims_better_chain(peer, &self.ledger);
         // On a slow line, the proof takes longer to arrive.
-        let is_sending = |peer: &Peer| peer.sync.headers_request.is_some() && peer.is_sending(cx.now);
-        let until = |peer: &Peer| self.claims_until + if is_sending(peer) { CLAIM_TIMEOUT } else { Duration::ZERO };
+        let is_sending =
+            |peer: &Peer| peer.sync.headers_request.is_some() && peer.is_sending(cx.now);
+        let until = |peer: &Peer| {
+            self.claims_until + if is_sending(peer) { CLAIM_TIMEOUT } else { Duration::ZERO }
+        };
         // A node whose peers all make claims knows nothing about the chain yet.
-        let is_ignored = |peer: &Peer| self.distrust.applies_to(peer, cx.now) && peers.ready().any(|(_, other)| !claims(other));
+        let is_ignored = |peer: &Peer| {
+            self.distrust.applies_to(peer, cx.now) && peers.ready().any(|(_, other)| !claims(other))
+        };
         peers.ready().any(|(_, peer)| claims(peer) && cx.now < until(peer) && !is_ignored(peer))
     }
 
-    /// A peer proved that it has blocks that were unknown. If `more` follow, the node waits for them.
+    /// A peer proved that it has blocks that were unknown. If `more` follow, the node waits for
+    /// them.
     pub(super) fn note_proof(&mut self, cx: &Context, more: bool) {
         self.checks_claims = true;
         if more {
@@ -79,17 +87,35 @@ impl Synchronizer {
     }
 
     /// A peer has a block whose header is known, so it has its ancestors and at least its work.
-    pub(super) fn note_peer_chain(&self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId, id: &BlockId) {
-        let (Some(work), Some(height)) = (self.ledger.work(id), self.ledger.header(id).map(|header| header.height)) else {
+    pub(super) fn note_peer_chain(
+        &self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+        id: &BlockId,
+    ) {
+        let (Some(work), Some(height)) =
+            (self.ledger.work(id), self.ledger.header(id).map(|header| header.height))
+        else {
             return;
         };
-        let Some(peer) = peers.get_mut(&connection).filter(|_| !self.ledger.is_known_rival(id)) else { return };
-        if peer.sync.side == Side::Rival && self.ledger.final_block().is_some_and(|block| height >= block.height) {
+        let Some(peer) = peers.get_mut(&connection).filter(|_| !self.ledger.is_known_rival(id))
+        else {
+            return;
+        };
+        if peer.sync.side == Side::Rival
+            && self.ledger.final_block().is_some_and(|block| height >= block.height)
+        {
             peer.sync.side = Side::Same;
         }
         peer.note_announced_block(*id, cx.now);
         peer.sync.work = peer.sync.work.max(work);
-        if peer.sync.best_known.and_then(|best| self.ledger.work(&best)).is_none_or(|known| known <= work) {
+        if peer
+            .sync
+            .best_known
+            .and_then(|best| self.ledger.work(&best))
+            .is_none_or(|known| known <= work)
+        {
             peer.sync.best_known = Some(*id);
         }
         if peer.sync.raise_height(height) {
@@ -97,10 +123,14 @@ impl Synchronizer {
         }
     }
 
-    /// Headers also prove the chains of other peers that have them: they need not send the same ones.
+    /// Headers also prove the chains of other peers that have them: they need not send the same
+    /// ones.
     pub(super) fn note_proven_tips(&self, cx: &mut Context, peers: &mut Peers) {
-        let is_proven = |id: &BlockId| self.ledger.header(id).is_some() && !self.ledger.is_invalid(id);
-        let claimed = peers.ready().filter_map(|(connection, peer)| Some((*connection, peer.sync.claimed_tip?)));
+        let is_proven =
+            |id: &BlockId| self.ledger.header(id).is_some() && !self.ledger.is_invalid(id);
+        let claimed = peers
+            .ready()
+            .filter_map(|(connection, peer)| Some((*connection, peer.sync.claimed_tip?)));
         for (connection, tip) in claimed.filter(|(_, tip)| is_proven(tip)).collect::<Vec<_>>() {
             self.note_peer_chain(cx, peers, connection, &tip);
             if let Some(peer) = peers.get_mut(&connection) {
@@ -110,10 +140,20 @@ impl Synchronizer {
         }
     }
 
-    /// A peer sends no further headers. From now on only those that are known from it count, whatever it has claimed.
-    pub(super) fn end_claim(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
+    /// A peer sends no further headers. From now on only those that are known from it count,
+    /// whatever it has claimed.
+    pub(super) fn end_claim(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+    ) {
         let Some(peer) = peers.get_mut(&connection) else { return };
-        let best = peer.sync.best_known.filter(|best| self.ledger.header(best).is_some()).unwrap_or(self.ledger.tip().id);
+        let best = peer
+            .sync
+            .best_known
+            .filter(|best| self.ledger.header(best).is_some())
+            .unwrap_or(self.ledger.tip().id);
         let proven = self.ledger.work(&best).unwrap_or(0);
         if peer.sync.work <= proven {
             return;

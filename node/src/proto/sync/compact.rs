@@ -1,11 +1,13 @@
 //! Completes compact blocks with transactions from the mempool and from the sender.
 //!
-//! A compact block that the node does not expect announces a new block. If the node takes it up, it counts as requested from its sender.
-//! The node then fills it from the mempool, and asks the sender for the transactions that are missing, or for the whole block if they
-//! are many. A complete block goes the way of any other body.
+//! A compact block that the node does not expect announces a new block. If the node takes it up, it
+//! counts as requested from its sender. The node then fills it from the mempool, and asks the
+//! sender for the transactions that are missing, or for the whole block if they are many. A
+//! complete block goes the way of any other body.
 //!
-//! Filling a block searches the whole mempool, however small the message is. That is free for a new best block, which a peer
-//! can't produce at will. For any other block, it counts as data that the node has served to the sender.
+//! Filling a block searches the whole mempool, however small the message is. That is free for a new
+//! best block, which a peer can't produce at will. For any other block, it counts as data that the
+//! node has served to the sender.
 
 use super::Synchronizer;
 use crate::chain::{BlockId, Hash256, Header, Mempool, Transaction, TxId};
@@ -44,21 +46,30 @@ impl Synchronizer {
         let Message::CompactBlock { answer, header, key, ids } = message else { return };
         let id = header.id();
         let is_repeated = self.ledger.header(&id).is_some() && !is_expected(peers, connection, &id);
-        let was_overdue = *answer && peers.get_mut(&connection).is_some_and(|peer| peer.sync.overdue_blocks.remove(&id));
+        let was_overdue = *answer
+            && peers.get_mut(&connection).is_some_and(|peer| peer.sync.overdue_blocks.remove(&id));
         match self.judge_compact(peers, connection, &id, *answer) {
             CompactCase::Expected => {}
             CompactCase::Unrequested if was_overdue => return,
-            CompactCase::Unrequested => return peers.penalize(cx, connection, Misbehavior::LateAnswer),
+            CompactCase::Unrequested => {
+                return peers.penalize(cx, connection, Misbehavior::LateAnswer);
+            }
             CompactCase::Duplicate => {
                 cx.report_dropped(Hash256(id.0), connection, DropReason::Duplicate);
                 return self.on_headers(cx, peers, connection, false, slice::from_ref(header));
             }
-            CompactCase::SenderBusy => return self.on_headers(cx, peers, connection, false, slice::from_ref(header)),
+            CompactCase::SenderBusy => {
+                return self.on_headers(cx, peers, connection, false, slice::from_ref(header));
+            }
             CompactCase::New => self.take_up(cx, peers, connection, id, header),
         }
 
-        // A refused header has left no request, and a second compact block for the same one is ignored.
-        let request = self.requests.get_mut(&id).filter(|request| request.from == connection && !request.has_compact);
+        // A refused header has left no request, and a second compact block for the same one is
+        // ignored.
+        let request = self
+            .requests
+            .get_mut(&id)
+            .filter(|request| request.from == connection && !request.has_compact);
         let Some(request) = request else { return };
         request.has_compact = true;
 
@@ -80,22 +91,39 @@ impl Synchronizer {
         }
     }
 
-    fn judge_compact(&self, peers: &Peers, connection: ConnectionId, id: &BlockId, answer: bool) -> CompactCase {
+    fn judge_compact(
+        &self,
+        peers: &Peers,
+        connection: ConnectionId,
+        id: &BlockId,
+        answer: bool,
+    ) -> CompactCase {
         if is_expected(peers, connection, id) {
             CompactCase::Expected
         } else if answer && self.ledger.header(id).is_none() {
             CompactCase::Unrequested
         } else if self.ledger.has_body(id) || self.requests.contains_key(id) {
             CompactCase::Duplicate
-        } else if peers.get(&connection).is_none_or(|peer| peer.sync.bodies.len() >= peer.sync.body_window.initial()) {
+        } else if peers
+            .get(&connection)
+            .is_none_or(|peer| peer.sync.bodies.len() >= peer.sync.body_window.initial())
+        {
             CompactCase::SenderBusy
         } else {
             CompactCase::New
         }
     }
 
-    /// Adds the header of a new block, and counts its body as requested from the sender. If the header is refused, no request remains.
-    fn take_up(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId, id: BlockId, header: &Header) {
+    /// Adds the header of a new block, and counts its body as requested from the sender. If the
+    /// header is refused, no request remains.
+    fn take_up(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+        id: BlockId,
+        header: &Header,
+    ) {
         // Before the header is added, so that the body is not requested from another peer.
         self.expect_body(cx, peers, connection, id);
         self.on_headers(cx, peers, connection, false, slice::from_ref(header));
@@ -135,7 +163,8 @@ impl Synchronizer {
     ) {
         match partial.into_block() {
             Some(block) => self.on_block(cx, peers, connection, &Arc::new(block), true),
-            // Two transactions have the same short id, or the peer sent wrong ones. If the whole block is invalid, it is penalized.
+            // Two transactions have the same short id, or the peer sent wrong ones. If the whole
+            // block is invalid, it is penalized.
             None => peers.send(cx, connection, Message::GetBlock { id }),
         }
     }
@@ -167,7 +196,8 @@ mod tests {
     impl Receiver {
         /// `known` of the 100 transactions of the next block are in the mempool.
         fn new(known: usize) -> Self {
-            let transactions: Vec<_> = (0..100).map(|n| pay(n % 20, u64::from(n / 20), 5, 1)).collect();
+            let transactions: Vec<_> =
+                (0..100).map(|n| pay(n % 20, u64::from(n / 20), 5, 1)).collect();
             let block = Builder::new(easy_spec()).mine(transactions.clone(), 1);
             let mut fixture = Fixture::new(Config::default());
             let sender = fixture.add_peer(1, Direction::Inbound);
@@ -222,7 +252,10 @@ mod tests {
         let mut receiver = Receiver::new(97);
         receiver.receive(&compact_block(&receiver.block, 7, false));
         let id = receiver.block.id();
-        assert_eq!(receiver.sent(), [Message::GetBlockTransactions { id, indexes: vec![97, 98, 99] }]);
+        assert_eq!(
+            receiver.sent(),
+            [Message::GetBlockTransactions { id, indexes: vec![97, 98, 99] }]
+        );
         assert!(!receiver.validates());
         receiver.receive(&compact_block(&receiver.block, 8, true));
         assert_eq!(receiver.sent(), [], "a second one is ignored");
@@ -265,13 +298,26 @@ mod tests {
         for is_compact in [true, false] {
             let mut receiver = Receiver::new(100);
             let block = Arc::clone(&receiver.block);
-            receiver.fixture.peers.get_mut(&receiver.sender).unwrap().sync.overdue_blocks.insert(block.id());
+            receiver
+                .fixture
+                .peers
+                .get_mut(&receiver.sender)
+                .unwrap()
+                .sync
+                .overdue_blocks
+                .insert(block.id());
 
             for is_penalized in [false, true] {
                 if is_compact {
                     receiver.receive(&compact_block(&block, 7, true));
                 } else {
-                    receiver.sync.on_block(&mut receiver.fixture.cx, &mut receiver.fixture.peers, receiver.sender, &block, true);
+                    receiver.sync.on_block(
+                        &mut receiver.fixture.cx,
+                        &mut receiver.fixture.peers,
+                        receiver.sender,
+                        &block,
+                        true,
+                    );
                 }
                 assert_eq!(receiver.fixture.reputation(&peer_keys(1).node_id()) < 0, is_penalized);
             }
@@ -285,7 +331,10 @@ mod tests {
             signature[56..].copy_from_slice(&n.to_le_bytes());
             Transaction { signature: Signature(signature), ..pay(0, 0, 1, 1) }
         });
-        let block = Arc::new(Block { header: easy_spec().genesis().0.header, transactions: transactions.collect() });
+        let block = Arc::new(Block {
+            header: easy_spec().genesis().0.header,
+            transactions: transactions.collect(),
+        });
         let compact = encoded_len(&compact_block(&block, 7, false));
         let whole = encoded_len(&Message::Block { block });
         assert!(compact * 100 < whole * 3, "{compact} of {whole} bytes");

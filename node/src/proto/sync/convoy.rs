@@ -1,11 +1,13 @@
 //! Lets newcomers that crowd the same source download through each other.
 //!
-//! Nodes that start together request the same blocks at the same time, so none ever has a block that another lacks. To break that tie, a
-//! node picks a *guide* among the newcomers that have come as far, and downloads only from that one. It's the one with the next lower
-//! id, so they line up without negotiating, and each uploads the chain once. The first has the source to itself.
+//! Nodes that start together request the same blocks at the same time, so none ever has a block
+//! that another lacks. To break that tie, a node picks a *guide* among the newcomers that have come
+//! as far, and downloads only from that one. It's the one with the next lower id, so they line up
+//! without negotiating, and each uploads the chain once. The first has the source to itself.
 //!
-//! A guide may be slow or dishonest, so the node keeps it only while it's about as fast as the sources were. Demanding more would keep
-//! a convoy from forming, because nobody gains much until most have joined. If the sources then prove faster, the next try waits.
+//! A guide may be slow or dishonest, so the node keeps it only while it's about as fast as the
+//! sources were. Demanding more would keep a convoy from forming, because nobody gains much until
+//! most have joined. If the sources then prove faster, the next try waits.
 
 use super::Synchronizer;
 use crate::chain::Header;
@@ -18,7 +20,8 @@ use std::time::Duration;
 /// For how long the node measures its sources, and the least number of blocks in that measurement.
 const SAMPLE: Duration = Duration::from_secs(2);
 const SAMPLE_BLOCKS: u32 = 2;
-/// For how long it measures a guide at least. The first blocks take seconds to pass through a long convoy.
+/// For how long it measures a guide at least. The first blocks take seconds to pass through a long
+/// convoy.
 const TRIAL: Duration = Duration::from_secs(6);
 /// A download that ends sooner isn't worth a trial.
 const SHORTEST_DOWNLOAD: Duration = Duration::from_secs(20);
@@ -75,7 +78,9 @@ impl Convoy {
 
     /// A requested body has arrived.
     pub(super) fn count(&mut self, from: ConnectionId, peer: &Peer, bytes: usize, now: Time) {
-        if let Some(guide) = self.guide.as_mut().filter(|guide| guide.connection != from && guide.left_over > 0) {
+        if let Some(guide) =
+            self.guide.as_mut().filter(|guide| guide.connection != from && guide.left_over > 0)
+        {
             guide.left_over -= 1;
             self.tally = None;
         }
@@ -108,7 +113,8 @@ impl Synchronizer {
         }
 
         // If this node's clock is ahead, new blocks look old too. But they follow the best one.
-        let is_below_best = header.height.saturating_add(STEADY_LAG) < self.ledger.best_header().height;
+        let is_below_best =
+            header.height.saturating_add(STEADY_LAG) < self.ledger.best_header().height;
         if is_below_best || self.ledger.header(&header.parent).is_none() {
             peer.sync.shared_at = Some(cx.now);
         }
@@ -143,13 +149,19 @@ impl Synchronizer {
         let missing = u32::try_from(self.target_height(cx, peers) - height).unwrap_or(u32::MAX);
         let time_per_block = time / tally.blocks;
         let is_long = time_per_block.saturating_mul(missing) >= SHORTEST_DOWNLOAD;
-        if cx.now < self.convoy.next_try || required_rate == 0 || !is_long || !peers.values().any(is_crowded) {
+        if cx.now < self.convoy.next_try
+            || required_rate == 0
+            || !is_long
+            || !peers.values().any(is_crowded)
+        {
             return;
         }
 
         let least_height = height.saturating_sub(2 * u64::from(tally.blocks));
-        let newcomers = peers.ready().filter(|(_, peer)| peer.sync.has_shared_within(time + SHARING, cx.now));
-        let able = newcomers.filter(|(_, peer)| peer.sync.height >= least_height && !peer.sync.has_failed_as_guide);
+        let newcomers =
+            peers.ready().filter(|(_, peer)| peer.sync.has_shared_within(time + SHARING, cx.now));
+        let able = newcomers
+            .filter(|(_, peer)| peer.sync.height >= least_height && !peer.sync.has_failed_as_guide);
         let next_lower = able.filter(|(_, peer)| peer.id < cx.id).max_by_key(|(_, peer)| peer.id);
         self.convoy.guide = next_lower.map(|(connection, _)| Guide {
             connection: *connection,
@@ -166,7 +178,8 @@ impl Synchronizer {
         let peer = peers.get_mut(&guide.connection).filter(|peer| peer.is_ready());
 
         // A guide that stops early in a trial may still pass that one.
-        let is_starved = self.requests.is_empty() && cx.now.since(self.last_progress) >= guide.trial;
+        let is_starved =
+            self.requests.is_empty() && cx.now.since(self.last_progress) >= guide.trial;
         let is_useless = peer.as_ref().is_none_or(|peer| peer.sync.withholding) || is_starved;
         if !is_useless && cx.now.since(tally.since) < guide.trial {
             return;
@@ -176,8 +189,9 @@ impl Synchronizer {
         if is_useless || rate < guide.required_rate {
             // One that had nothing more to send may only have been waiting for its own guide.
             if let Some(peer) = peer {
-                peer.sync.has_failed_as_guide =
-                    peer.sync.height > self.ledger.height() + u64::from(tally.blocks) && is_slow(peer);
+                peer.sync.has_failed_as_guide = peer.sync.height
+                    > self.ledger.height() + u64::from(tally.blocks)
+                    && is_slow(peer);
             }
             convoy.rejected_rate = Some(rate);
             return convoy.leave_guide();
@@ -195,7 +209,8 @@ fn is_slow(peer: &Peer) -> bool {
     peer.sync.withholding || is_crowded(peer)
 }
 
-/// Whether a peer's answers wait in a queue. Otherwise a larger window speeds them up, and a guide can't.
+/// Whether a peer's answers wait in a queue. Otherwise a larger window speeds them up, and a guide
+/// can't.
 fn is_crowded(peer: &Peer) -> bool {
     let Some(trip) = peer.probes.idle_trip else { return false };
     peer.sync.body_time > trip + (trip + WINDOW_SLACK) / 2

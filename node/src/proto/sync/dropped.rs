@@ -1,4 +1,5 @@
-//! Notices that the peers have dropped the blocks that come next, says so, and looks for a snapshot after them if the user allows it.
+//! Notices that the peers have dropped the blocks that come next, says so, and looks for a snapshot
+//! after them if the user allows it.
 
 use super::Synchronizer;
 use crate::chain::BlockId;
@@ -18,10 +19,14 @@ pub(super) struct Gap {
 }
 
 impl Synchronizer {
-    /// The first block of the best branch, if its body is missing and it is old enough for peers to drop it.
+    /// The first block of the best branch, if its body is missing and it is old enough for peers to
+    /// drop it.
     fn next_old_block(&self) -> Option<(BlockId, u64)> {
         let branch = self.ledger.best_branch()?;
-        branch.missing_bodies(1).next().filter(|(_, height)| branch.tip().height - height >= SNAPSHOT_DEPTH)
+        branch
+            .missing_bodies(1)
+            .next()
+            .filter(|(_, height)| branch.tip().height - height >= SNAPSHOT_DEPTH)
     }
 
     /// A peer does not have a block.
@@ -47,7 +52,9 @@ impl Synchronizer {
         }
         let sender = self.requests.get(&id).and_then(|request| peers.get(&request.from));
         // The limit of the bandwidth delays the requests to the other peers.
-        if cx.now < due.max(self.paused_until + DROPPED_TIMEOUT) || sender.is_some_and(|peer| peer.is_sending(cx.now)) {
+        if cx.now < due.max(self.paused_until + DROPPED_TIMEOUT)
+            || sender.is_some_and(|peer| peer.is_sending(cx.now))
+        {
             return;
         }
         self.gap = Some(Gap { due: cx.now + SNAPSHOT_RETRY, ..gap });
@@ -58,6 +65,9 @@ impl Synchronizer {
                 "Looking for a newer snapshot; if none is found, add a peer that keeps all blocks"
             }
         };
-        cx.report(Failure::SYNC.into(), Some(format!("no peer has block {height}: they keep only newer ones. {remedy}")));
+        cx.report(
+            Failure::SYNC.into(),
+            Some(format!("no peer has block {height}: they keep only newer ones. {remedy}")),
+        );
     }
 }

@@ -1,14 +1,17 @@
 //! Requests headers, and waits for them.
 //!
-//! The node waits for one peer at a time, so that it does not get the same headers from all. It asks those that claim a better chain,
-//! and then those that are due for another reason. A peer that falls silent keeps its request until the timeout, but the node no longer
-//! waits for it, and asks the next one. While the node's own download fills its line, no peer counts as silent.
+//! The node waits for one peer at a time, so that it does not get the same headers from all. It
+//! asks those that claim a better chain, and then those that are due for another reason. A peer
+//! that falls silent keeps its request until the timeout, but the node no longer waits for it, and
+//! asks the next one. While the node's own download fills its line, no peer counts as silent.
 
 use super::Synchronizer;
 use super::tip_checks::take_check;
 use crate::chain::{BlockId, Ledger};
 use crate::proto::context::Context;
-use crate::proto::limits::{ANSWER_TIMEOUT, HEADERS_PATIENCE, HEADERS_TRIPS, LONGEST_ANSWER_TIMEOUT};
+use crate::proto::limits::{
+    ANSWER_TIMEOUT, HEADERS_PATIENCE, HEADERS_TRIPS, LONGEST_ANSWER_TIMEOUT,
+};
 use crate::proto::peer_data::{HeaderFlow, HeadersRequest, Side};
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::timers::Timer;
@@ -35,8 +38,8 @@ enum Delay {
     Silent,
     /// The timeout has passed, and parts still arrive.
     SlowPeer,
-    /// The timeout has passed, but no other peer has answered either. This node's own connection may be slow: headers can take long
-    /// where pongs still pass.
+    /// The timeout has passed, but no other peer has answered either. This node's own connection
+    /// may be slow: headers can take long where pongs still pass.
     SlowLine,
     /// The timeout has passed, and nothing excuses that.
     Unanswered,
@@ -49,7 +52,9 @@ impl Synchronizer {
             return;
         }
         self.headers_from = None;
-        let offers = |peer: &Peer| peer.sync.is_due_for_headers || Self::claims_better_chain(peer, &self.ledger);
+        let offers = |peer: &Peer| {
+            peer.sync.is_due_for_headers || Self::claims_better_chain(peer, &self.ledger)
+        };
         let any_offers = || peers.ready().any(|(_, peer)| offers(peer));
         debug_assert!(self.has_offers || !any_offers(), "a peer offers headers unnoticed");
         self.has_offers = self.has_offers && any_offers();
@@ -64,21 +69,33 @@ impl Synchronizer {
     }
 
     fn best_source_of_headers(&self, peers: &Peers, now: Time) -> Option<ConnectionId> {
-        // Headers are cheap to make up, so only as many of a chain are stored as are needed to download its blocks.
+        // Headers are cheap to make up, so only as many of a chain are stored as are needed to
+        // download its blocks.
         let needs_more = |peer: &Peer| {
-            self.uses_snapshot || peer.sync.best_known.map_or(0, |best| self.ledger.headers_ahead(&best)) < MAX_HEADERS
+            self.uses_snapshot
+                || peer.sync.best_known.map_or(0, |best| self.ledger.headers_ahead(&best))
+                    < MAX_HEADERS
         };
-        let better = peers
-            .ready()
-            .filter(|(_, peer)| !is_pending(peer) && Self::claims_better_chain(peer, &self.ledger) && needs_more(peer));
+        let better = peers.ready().filter(|(_, peer)| {
+            !is_pending(peer) && Self::claims_better_chain(peer, &self.ledger) && needs_more(peer)
+        });
         // Outbound peers come first: an inbound one may claim any amount of work.
         let best = better.max_by_key(|(connection, peer)| {
             let outbound = peer.direction == Direction::Outbound;
-            // The peer that has proved the most continues, so that others do not send the same headers.
+            // The peer that has proved the most continues, so that others do not send the same
+            // headers.
             let proven = peer.sync.best_known.and_then(|best| self.ledger.work(&best));
-            (!peer.sync.withholding, outbound, peer.sync.work, proven, peer.health.score(), Reverse(**connection))
+            (
+                !peer.sync.withholding,
+                outbound,
+                peer.sync.work,
+                proven,
+                peer.health.score(),
+                Reverse(**connection),
+            )
         });
-        let due = || peers.ready().find(|(_, peer)| !is_pending(peer) && peer.sync.is_due_for_headers);
+        let due =
+            || peers.ready().find(|(_, peer)| !is_pending(peer) && peer.sync.is_due_for_headers);
         // In a long download, every new block is on an unknown chain. Its header can wait.
         let has_enough = !self.uses_snapshot && self.is_behind(now, MAX_HEADERS as u64);
         let chosen = if has_enough { best } else { best.or_else(due) };
@@ -89,7 +106,12 @@ impl Synchronizer {
     fn request_headers(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
         let Some(peer) = peers.get(&connection) else { return };
         let start = match peer.sync.best_known {
-            Some(best) if peer.sync.flow == HeaderFlow::Repeating || is_on_other_branch(&self.ledger, &best) => best,
+            Some(best)
+                if peer.sync.flow == HeaderFlow::Repeating
+                    || is_on_other_branch(&self.ledger, &best) =>
+            {
+                best
+            }
             _ => end_of_known_headers(&self.ledger),
         };
 
@@ -121,15 +143,22 @@ impl Synchronizer {
             may_be_answered: false,
             timeout: ANSWER_TIMEOUT.max(cx.config.timing.shortest_request_timeout()),
         });
-        let message = self.probe(peer, cx.now).unwrap_or_else(|| self.request_beyond_refused(peer, locator));
+        let message =
+            self.probe(peer, cx.now).unwrap_or_else(|| self.request_beyond_refused(peer, locator));
         let patience = headers_patience(cx, peers, connection);
         cx.set_timer(patience, Timer::Headers(connection, request));
         cx.event(Event::RequestSent { connection, request: Requested::Headers });
         peers.send(cx, connection, message);
     }
 
-    /// An answer has arrived, which ends the peer's request. It may also belong to one that the node has given up.
-    pub(super) fn end_headers_request(&mut self, peer: &mut Peer, headers: usize, now: Time) -> Asked {
+    /// An answer has arrived, which ends the peer's request. It may also belong to one that the
+    /// node has given up.
+    pub(super) fn end_headers_request(
+        &mut self,
+        peer: &mut Peer,
+        headers: usize,
+        now: Time,
+    ) -> Asked {
         if take_check(peer, headers) {
             return Asked::Check;
         }
@@ -143,8 +172,17 @@ impl Synchronizer {
     }
 
     /// A request for headers was not answered in time.
-    pub(crate) fn on_headers_timer(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId, request: u64) {
-        let Some(delay) = judge_delay(cx, peers, connection, request, self.line_busy_at(peers)) else { return };
+    pub(crate) fn on_headers_timer(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+        request: u64,
+    ) {
+        let Some(delay) = judge_delay(cx, peers, connection, request, self.line_busy_at(peers))
+        else {
+            return;
+        };
         let Some(peer) = peers.get_mut(&connection) else { return };
         let Some(pending) = &mut peer.sync.headers_request else { return };
 
@@ -178,7 +216,8 @@ impl Synchronizer {
         }
     }
 
-    /// The headers of a peer are late. They may still arrive, and meanwhile they are requested from another peer.
+    /// The headers of a peer are late. They may still arrive, and meanwhile they are requested from
+    /// another peer.
     fn ask_another_peer(&mut self, cx: &mut Context, peers: &mut Peers, late: ConnectionId) {
         if let Some(peer) = peers.get(&late) {
             self.distrust.note_failure(peer, cx.now);
@@ -195,11 +234,13 @@ fn is_pending(peer: &Peer) -> bool {
 /// Whether a block is known, and neither on the main chain nor on the best branch.
 fn is_on_other_branch(ledger: &Ledger, id: &BlockId) -> bool {
     let Some(header) = ledger.header(id) else { return false };
-    let is_on_best_branch = ledger.best_branch().is_some_and(|best| best.shared_height(id).is_some());
+    let is_on_best_branch =
+        ledger.best_branch().is_some_and(|best| best.shared_height(id).is_some());
     ledger.at_height(header.height) != Some(*id) && !is_on_best_branch
 }
 
-/// The tip, or the last header but one if more are known. A peer that has no more then sends the last one, which proves its chain.
+/// The tip, or the last header but one if more are known. A peer that has no more then sends the
+/// last one, which proves its chain.
 fn end_of_known_headers(ledger: &Ledger) -> BlockId {
     let best = ledger.best_header().id;
     match ledger.header(&best) {
@@ -209,12 +250,20 @@ fn end_of_known_headers(ledger: &Ledger) -> BlockId {
 }
 
 /// `None` if the request is not pending any more.
-fn judge_delay(cx: &Context, peers: &Peers, connection: ConnectionId, request: u64, line_busy_at: Option<Time>) -> Option<Delay> {
+fn judge_delay(
+    cx: &Context,
+    peers: &Peers,
+    connection: ConnectionId,
+    request: u64,
+    line_busy_at: Option<Time>,
+) -> Option<Delay> {
     let peer = peers.get(&connection)?;
-    let pending = peer.sync.headers_request.as_ref().filter(|pending| pending.request == request)?;
+    let pending =
+        peer.sync.headers_request.as_ref().filter(|pending| pending.request == request)?;
     let deadline = pending.at + pending.timeout;
     let silent_since = peer.last_answer(pending.at);
-    let patient_until = silent_since.max(line_busy_at.unwrap_or_default()) + headers_patience(cx, peers, connection);
+    let patient_until = silent_since.max(line_busy_at.unwrap_or_default())
+        + headers_patience(cx, peers, connection);
 
     let delay = if cx.now < deadline.min(patient_until) {
         Delay::Arriving(deadline.min(patient_until))
@@ -244,7 +293,8 @@ fn headers_patience(cx: &Context, peers: &Peers, connection: ConnectionId) -> Du
     let trips = peer.ping.rtt.map_or(HEADERS_PATIENCE, |trip| trip * HEADERS_TRIPS);
 
     // A long answer fills the line, loses packets, and pauses until they are sent again.
-    let has_begun = peer.sync.headers_request.as_ref().is_some_and(|request| peer.has_sent_long(request.at));
+    let has_begun =
+        peer.sync.headers_request.as_ref().is_some_and(|request| peer.has_sent_long(request.at));
     let least = if has_begun { HEADERS_PATIENCE } else { Duration::ZERO };
 
     // `clamp` panics if the first bound is above the other.

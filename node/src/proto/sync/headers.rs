@@ -1,6 +1,8 @@
-//! Receives headers: checks them, adds them to the ledger, and notes what they prove about their sender.
+//! Receives headers: checks them, adds them to the ledger, and notes what they prove about their
+//! sender.
 //!
-//! A message of headers is the *answer* to a request, or the *announcement* of a new block. The first case that applies decides:
+//! A message of headers is the *answer* to a request, or the *announcement* of a new block. The
+//! first case that applies decides:
 //!
 //! | Case | What happens |
 //! |---|---|
@@ -14,7 +16,8 @@
 //! | The parent of the first is unknown | After an announcement, the node asks for the chain. For an answer, the peer is penalized, unless the node has dropped what it asked after |
 //! | Otherwise | They are stored, up to the first that the ledger refuses |
 //!
-//! An answer also shows whether the peer has more headers. If it has none, its claim to more work ends.
+//! An answer also shows whether the peer has more headers. If it has none, its claim to more work
+//! ends.
 
 use super::Synchronizer;
 use super::header_requests::Asked;
@@ -48,7 +51,8 @@ impl HeaderBatch<'_> {
         self.headers.iter().skip(1).zip(&self.ids).all(|(header, parent)| header.parent == *parent)
     }
 
-    /// Whether it is an answer of as many headers as fit into a message, which means that the peer has more.
+    /// Whether it is an answer of as many headers as fit into a message, which means that the peer
+    /// has more.
     pub(super) fn is_full_answer(&self) -> bool {
         self.occasion == Occasion::Answer && self.headers.len() >= MAX_HEADERS
     }
@@ -58,7 +62,8 @@ impl HeaderBatch<'_> {
 #[derive(Clone, Copy)]
 struct Accepted {
     count: usize,
-    /// Whether the ledger lacked one of them before. Only such a header proves anything about its sender.
+    /// Whether the ledger lacked one of them before. Only such a header proves anything about its
+    /// sender.
     has_new: bool,
 }
 
@@ -83,11 +88,19 @@ impl Ending {
         }
     }
 
-    /// The peer's state after this answer, by the table at [`HeaderFlow`]. `best_before` was its best known block until then.
-    fn next_flow(self, flow: HeaderFlow, accepted: Accepted, best_before: Option<BlockId>) -> HeaderFlow {
+    /// The peer's state after this answer, by the table at [`HeaderFlow`]. `best_before` was its
+    /// best known block until then.
+    fn next_flow(
+        self,
+        flow: HeaderFlow,
+        accepted: Accepted,
+        best_before: Option<BlockId>,
+    ) -> HeaderFlow {
         match self {
             Self::More(_) if accepted.has_new => HeaderFlow::Advancing,
-            Self::More(last) if flow == HeaderFlow::Repeating || best_before == Some(last) => HeaderFlow::Repeating,
+            Self::More(last) if flow == HeaderFlow::Repeating || best_before == Some(last) => {
+                HeaderFlow::Repeating
+            }
             Self::More(_) | Self::Tip(_) | Self::DeadEnd => HeaderFlow::Idle,
         }
     }
@@ -108,7 +121,9 @@ impl Synchronizer {
             match self.end_headers_request(peer, headers.len(), cx.now) {
                 Asked::Nothing => return peers.penalize(cx, connection, Misbehavior::LateAnswer),
                 Asked::Probe => return self.on_probed(cx, peers, connection, headers),
-                Asked::Check if headers.iter().all(|header| self.has_only_advanced(header)) => return,
+                Asked::Check if headers.iter().all(|header| self.has_only_advanced(header)) => {
+                    return;
+                }
                 Asked::Check => return self.on_unknown_chain(cx, peers, connection, None),
                 Asked::Headers => Occasion::Answer,
             }
@@ -119,7 +134,12 @@ impl Synchronizer {
             Occasion::Announcement
         };
 
-        let batch = HeaderBatch { from: connection, occasion, headers, ids: headers.iter().map(Header::id).collect() };
+        let batch = HeaderBatch {
+            from: connection,
+            occasion,
+            headers,
+            ids: headers.iter().map(Header::id).collect(),
+        };
         if !batch.is_consecutive() {
             return peers.penalize(cx, connection, Misbehavior::UnconnectedHeaders);
         }
@@ -129,10 +149,13 @@ impl Synchronizer {
 
         let Some(peer) = peers.get_mut(&connection) else { return };
         if occasion == Occasion::Answer {
-            // The answer shows anew what the node refuses. Only a probe can show that a peer has left a rival branch.
+            // The answer shows anew what the node refuses. Only a probe can show that a peer has
+            // left a rival branch.
             peer.sync.refused.take_if(|chain| !matches!(chain.reason, Refusal::Rival { .. }));
         }
-        if let Some(first) = batch.ids.iter().zip(headers).position(|(id, header)| self.ledger.is_rival(id, header)) {
+        if let Some(first) =
+            batch.ids.iter().zip(headers).position(|(id, header)| self.ledger.is_rival(id, header))
+        {
             return self.on_rival(cx, peers, connection, &headers[first..]);
         }
 
@@ -150,7 +173,9 @@ impl Synchronizer {
         let best_before = peers.get(&batch.from).and_then(|peer| peer.sync.best_known);
         let Some(accepted) = self.insert_headers(cx, peers, batch) else {
             return match batch.occasion {
-                Occasion::Announcement => self.on_unknown_chain(cx, peers, batch.from, batch.ids.last().copied()),
+                Occasion::Announcement => {
+                    self.on_unknown_chain(cx, peers, batch.from, batch.ids.last().copied())
+                }
                 Occasion::Answer => self.on_unconnected_answer(cx, peers, batch.from),
             };
         };
@@ -170,9 +195,15 @@ impl Synchronizer {
         self.schedule(cx, peers);
     }
 
-    /// A correct answer connects to a block of its locator. But the locator may have named another peer's headers, which the node has
-    /// dropped since because that peer has left, or the end of a refused chain, which has moved on since.
-    fn on_unconnected_answer(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
+    /// A correct answer connects to a block of its locator. But the locator may have named another
+    /// peer's headers, which the node has dropped since because that peer has left, or the end of a
+    /// refused chain, which has moved on since.
+    fn on_unconnected_answer(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+    ) {
         let asked_after = peers.get(&connection).and_then(|peer| peer.sync.asked_after);
         if asked_after.is_some_and(|id| self.ledger.header(&id).is_none()) {
             self.on_unknown_chain(cx, peers, connection, None);
@@ -181,13 +212,20 @@ impl Synchronizer {
         }
     }
 
-    /// Adds headers to the ledger, up to the first that it refuses. `None` if they do not connect to a known one.
-    fn insert_headers(&mut self, cx: &mut Context, peers: &mut Peers, batch: &HeaderBatch<'_>) -> Option<Accepted> {
+    /// Adds headers to the ledger, up to the first that it refuses. `None` if they do not connect
+    /// to a known one.
+    fn insert_headers(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        batch: &HeaderBatch<'_>,
+    ) -> Option<Accepted> {
         let known = self.ledger.headers();
         let mut count = 0;
         for (header, id) in batch.headers.iter().zip(&batch.ids) {
             match self.ledger.insert_header_with_id(*id, header, cx.clock()) {
-                // A chain with an invalid block counts for nothing, even if the peer still considers it valid.
+                // A chain with an invalid block counts for nothing, even if the peer still
+                // considers it valid.
                 Ok(()) if self.ledger.is_invalid(id) => break,
                 Ok(()) => count += 1,
                 Err(HeaderError::UnknownParent(_)) => return None,
@@ -201,7 +239,13 @@ impl Synchronizer {
     }
 
     /// Notes that the sender has the blocks of the accepted headers, and what that proves.
-    fn credit_headers(&mut self, cx: &mut Context, peers: &mut Peers, batch: &HeaderBatch<'_>, accepted: Accepted) {
+    fn credit_headers(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        batch: &HeaderBatch<'_>,
+        accepted: Accepted,
+    ) {
         if self.uses_snapshot && accepted.count > 0 {
             self.last_progress = cx.now;
         }
@@ -219,8 +263,15 @@ impl Synchronizer {
         }
     }
 
-    /// Keeps a peer's claim open if more headers follow its answer, so that it is asked again. Otherwise ends it.
-    fn update_claim(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId, ending: Ending) {
+    /// Keeps a peer's claim open if more headers follow its answer, so that it is asked again.
+    /// Otherwise ends it.
+    fn update_claim(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+        ending: Ending,
+    ) {
         let Some(peer) = peers.get_mut(&connection) else { return };
         match ending {
             Ending::More(last) => {
@@ -287,7 +338,10 @@ impl Synchronizer {
     /// Removes the headers and bodies of unvalidated blocks that no connected peer offers.
     pub(crate) fn prune_headers(&mut self, peers: &Peers) {
         if self.ledger.unvalidated_headers() > 0 {
-            let offered = peers.values().filter(|peer| !peer.is_closing()).filter_map(|peer| peer.sync.best_known);
+            let offered = peers
+                .values()
+                .filter(|peer| !peer.is_closing())
+                .filter_map(|peer| peer.sync.best_known);
             self.ledger.prune(offered.chain(self.last_submitted));
             self.senders.retain(|(_, id), _| self.ledger.header(id).is_some());
         }
@@ -302,17 +356,22 @@ impl Synchronizer {
         // Leaves some room, so that the next messages do not exceed the limit again.
         while self.ledger.exceeds_limit(2) {
             let offers_unvalidated = |peer: &Peer| {
-                peer.sync.best_known.is_some_and(|best| self.ledger.header(&best).is_some() && !self.ledger.is_valid(&best))
+                peer.sync.best_known.is_some_and(|best| {
+                    self.ledger.header(&best).is_some() && !self.ledger.is_valid(&best)
+                })
             };
             let offering = peers.iter().filter(|(_, peer)| offers_unvalidated(peer));
             let mut offering: Vec<_> = offering
-                .map(|(connection, peer)| (peer.direction == Direction::Outbound, peer.times.block, *connection))
+                .map(|(connection, peer)| {
+                    (peer.direction == Direction::Outbound, peer.times.block, *connection)
+                })
                 .collect();
             offering.shared_sort();
             if offering.is_empty() {
                 return;
             }
-            // Offers of inbound peers go first, then those of peers that have not sent a valid block for long.
+            // Offers of inbound peers go first, then those of peers that have not sent a valid
+            // block for long.
             for (_, _, connection) in offering.iter().take(offering.len().div_ceil(2)) {
                 if let Some(peer) = peers.get_mut(connection) {
                     (peer.sync.best_known, peer.sync.work) = (None, 0);

@@ -1,9 +1,11 @@
-//! The node's own line, which all its peers share: how fast it is, and how many of them it can serve at once.
+//! The node's own line, which all its peers share: how fast it is, and how many of them it can
+//! serve at once.
 //!
-//! Each peer is asked for what it sends within a few seconds. That isn't enough of a limit on a slow line. A dozen peers would each get a
-//! trickle, their packets would crowd each other out, and all would look stalled. So a node that catches up downloads from only as many
-//! peers, its *sources*, as get the slowest acceptable rate each. If the peers are slow and not the line, every new source raises the
-//! total, and makes room for another one.
+//! Each peer is asked for what it sends within a few seconds. That isn't enough of a limit on a
+//! slow line. A dozen peers would each get a trickle, their packets would crowd each other out, and
+//! all would look stalled. So a node that catches up downloads from only as many peers, its
+//! *sources*, as get the slowest acceptable rate each. If the peers are slow and not the line,
+//! every new source raises the total, and makes room for another one.
 
 use super::Synchronizer;
 use crate::proto::limits::{EXPECTED_BODY, FEWEST_SOURCES, SLOWEST_CONNECTION, SMALL_DOWNLOAD};
@@ -33,7 +35,8 @@ impl Synchronizer {
         self.headers_from.is_some() || !self.requests.is_empty() || self.state_download.is_some()
     }
 
-    /// A request is about to be made. The time in which the node waited for nothing says nothing about its line.
+    /// A request is about to be made. The time in which the node waited for nothing says nothing
+    /// about its line.
     pub(super) fn begin_waiting(&mut self, now: Time) {
         if !self.awaits_answers()
             && let Some(line) = &mut self.line
@@ -61,10 +64,11 @@ impl Synchronizer {
     }
 }
 
-/// The peers that send the blocks of one branch, while more of them offer it than the line can serve.
+/// The peers that send the blocks of one branch, while more of them offer it than the line can
+/// serve.
 ///
-/// A source gets new requests only once it has answered all earlier ones. Then a better peer can take its place, and small blocks share
-/// their packets.
+/// A source gets new requests only once it has answered all earlier ones. Then a better peer can
+/// take its place, and small blocks share their packets.
 pub(super) struct Sources {
     limit: usize,
     body_size: usize,
@@ -76,13 +80,23 @@ pub(super) struct Sources {
 }
 
 impl Sources {
-    pub(super) fn new<'a>(limit: usize, body_size: Option<usize>, offering: impl Iterator<Item = &'a Peer>) -> Self {
-        let mut sources =
-            Self { limit, body_size: body_size.unwrap_or(EXPECTED_BODY), count: 0, bytes: 0, chosen: SmallSet::new() };
+    pub(super) fn new<'a>(
+        limit: usize,
+        body_size: Option<usize>,
+        offering: impl Iterator<Item = &'a Peer>,
+    ) -> Self {
+        let mut sources = Self {
+            limit,
+            body_size: body_size.unwrap_or(EXPECTED_BODY),
+            count: 0,
+            bytes: 0,
+            chosen: SmallSet::new(),
+        };
 
         // A peer that sends nothing takes no room on the line.
         for peer in offering.filter(|peer| !peer.sync.withholding) {
-            sources.count += usize::from(!peer.sync.bodies.is_empty() || peer.sync.headers_request.is_some());
+            sources.count +=
+                usize::from(!peer.sync.bodies.is_empty() || peer.sync.headers_request.is_some());
             sources.bytes = sources.bytes.saturating_add(peer.sync.expected_bytes(body_size));
         }
         sources
@@ -99,7 +113,8 @@ impl Sources {
         self.bytes = self.bytes.saturating_add(self.body_size);
     }
 
-    /// Bytes per second that a peer is expected to send. An untried one is preferred only to those that are too slow.
+    /// Bytes per second that a peer is expected to send. An untried one is preferred only to those
+    /// that are too slow.
     pub(super) fn speed(peer: &Peer) -> usize {
         peer.sync.throughput.bytes_in(SECOND).unwrap_or(SLOWEST_CONNECTION as usize)
     }

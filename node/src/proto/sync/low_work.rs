@@ -1,19 +1,24 @@
-//! Follows chains of low work without storing their headers, and refuses them if they never gain enough work.
+//! Follows chains of low work without storing their headers, and refuses them if they never gain
+//! enough work.
 //!
-//! Headers on an old block can cost almost no work, so a peer must not be able to fill the header tree with them. Until a chain
-//! has nearly as much work as the own one, the node stores only its total work and the last id of each message. In a second pass, it
-//! requests the headers again, compares them with these ids and stores them. This is Bitcoin Core's headers pre-synchronization, with
-//! ids instead of commitments.
+//! Headers on an old block can cost almost no work, so a peer must not be able to fill the header
+//! tree with them. Until a chain has nearly as much work as the own one, the node stores only its
+//! total work and the last id of each message. In a second pass, it requests the headers again,
+//! compares them with these ids and stores them. This is Bitcoin Core's headers
+//! pre-synchronization, with ids instead of commitments.
 //!
-//! The first pass ends where the chain does, or where it gets too long. The latter is a fault only if the peer claims more work than
-//! this node has. A peer that doesn't has only sent what it was asked for.
+//! The first pass ends where the chain does, or where it gets too long. The latter is a fault only
+//! if the peer claims more work than this node has. A peer that doesn't has only sent what it was
+//! asked for.
 
 use super::Synchronizer;
 use super::headers::{HeaderBatch, Occasion};
 use crate::chain::{BlockId, Header, Ledger};
 use crate::proto::context::Context;
 use crate::proto::limits::{CHEAP_HEADER_DIVISOR, LOW_WORK_HEADERS, LOW_WORK_SLACK};
-use crate::proto::peer_data::{ChainEnd, LowWorkChain, PeerSync, Refusal, RefusedChain, UnstoredBlock};
+use crate::proto::peer_data::{
+    ChainEnd, LowWorkChain, PeerSync, Refusal, RefusedChain, UnstoredBlock,
+};
 use crate::proto::peers::Peers;
 use crate::proto::{Direction, Misbehavior};
 use std::collections::VecDeque;
@@ -40,17 +45,26 @@ pub(super) fn least_work(ledger: &Ledger) -> u128 {
 /// Whether the branch of a header has too little work for the header to be stored.
 pub(super) fn has_low_work(ledger: &Ledger, header: &Header) -> bool {
     let before = ledger.work(&header.parent);
-    before.is_some_and(|before| before.saturating_add(u128::from(header.difficulty)) < least_work(ledger))
+    before.is_some_and(|before| {
+        before.saturating_add(u128::from(header.difficulty)) < least_work(ledger)
+    })
 }
 
 fn work_of(headers: &[Header]) -> u128 {
     headers.iter().fold(0, |sum, header| sum.saturating_add(u128::from(header.difficulty)))
 }
 
-/// Weighs consecutive headers. An answer ends the chain of low work that was followed for the peer, unless it continues that chain.
-pub(super) fn judge_weight(ledger: &Ledger, peer: &mut PeerSync, batch: &HeaderBatch<'_>) -> Weight {
+/// Weighs consecutive headers. An answer ends the chain of low work that was followed for the peer,
+/// unless it continues that chain.
+pub(super) fn judge_weight(
+    ledger: &Ledger,
+    peer: &mut PeerSync,
+    batch: &HeaderBatch<'_>,
+) -> Weight {
     let HeaderBatch { occasion, headers, ids, .. } = batch;
-    let (Some(first), Some(last), Some(end)) = (headers.first(), headers.last(), ids.last()) else { return Weight::Enough };
+    let (Some(first), Some(last), Some(end)) = (headers.first(), headers.last(), ids.last()) else {
+        return Weight::Enough;
+    };
     if ledger.header(end).is_some() {
         return Weight::Enough;
     }
@@ -69,9 +83,16 @@ pub(super) fn judge_weight(ledger: &Ledger, peer: &mut PeerSync, batch: &HeaderB
             return Weight::Enough;
         }
         // The first pass goes on.
-        if !chain.is_proven && first.parent == chain.last.id && first.height == chain.last.height.saturating_add(1) {
+        if !chain.is_proven
+            && first.parent == chain.last.id
+            && first.height == chain.last.height.saturating_add(1)
+        {
             chain.checkpoints.push_back(*end);
-            chain.last = UnstoredBlock { id: *end, height: last.height, work: chain.last.work.saturating_add(added) };
+            chain.last = UnstoredBlock {
+                id: *end,
+                height: last.height,
+                work: chain.last.work.saturating_add(added),
+            };
             return Weight::LowSoFar(chain);
         }
     }
@@ -96,9 +117,15 @@ pub(super) fn judge_weight(ledger: &Ledger, peer: &mut PeerSync, batch: &HeaderB
 
 /// Whether a chain has run on for longer than an honest one would without gaining enough work.
 ///
-/// This node may have mined a few very heavy blocks on its own, which only a long chain outweighs. A peer that it has dialed may
-/// therefore go on while its blocks aren't much cheaper than the chain's first ones. The own chain's work still limits their number.
-pub(super) fn is_too_long(ledger: &Ledger, fork: &BlockId, last: &UnstoredBlock, direction: Direction) -> bool {
+/// This node may have mined a few very heavy blocks on its own, which only a long chain outweighs.
+/// A peer that it has dialed may therefore go on while its blocks aren't much cheaper than the
+/// chain's first ones. The own chain's work still limits their number.
+pub(super) fn is_too_long(
+    ledger: &Ledger,
+    fork: &BlockId,
+    last: &UnstoredBlock,
+    direction: Direction,
+) -> bool {
     let fork_height = ledger.header(fork).map_or(0, |header| header.height);
     let length = last.height.saturating_sub(fork_height);
     if length <= ledger.tip().height.saturating_mul(2).saturating_add(LOW_WORK_HEADERS) {
@@ -111,8 +138,8 @@ pub(super) fn is_too_long(ledger: &Ledger, fork: &BlockId, last: &UnstoredBlock,
 }
 
 impl Synchronizer {
-    /// Continues with the chain that a batch has extended: begins the second pass if it has enough work now, requests more headers, or
-    /// refuses it.
+    /// Continues with the chain that a batch has extended: begins the second pass if it has enough
+    /// work now, requests more headers, or refuses it.
     pub(super) fn follow_low_work(
         &mut self,
         cx: &mut Context,
@@ -142,10 +169,12 @@ impl Synchronizer {
     }
 }
 
-/// Ends the first pass of a chain that hasn't gained enough work. If the peer claimed more, the claim was wrong.
+/// Ends the first pass of a chain that hasn't gained enough work. If the peer claimed more, the
+/// claim was wrong.
 fn refuse(peer: &mut PeerSync, batch: &HeaderBatch<'_>, chain: &LowWorkChain) {
     peer.work = peer.work.min(chain.last.work);
 
     let end = ChainEnd::of(chain.last.work.saturating_sub(work_of(batch.headers)), batch.headers);
-    peer.refused = Some(Box::new(RefusedChain { reason: Refusal::LowWork { fork: chain.fork }, end }));
+    peer.refused =
+        Some(Box::new(RefusedChain { reason: Refusal::LowWork { fork: chain.fork }, end }));
 }

@@ -1,14 +1,17 @@
-//! Synchronization: downloads headers first, then bodies from every peer that has them, and validates the blocks in order.
+//! Synchronization: downloads headers first, then bodies from every peer that has them, and
+//! validates the blocks in order.
 //!
-//! Each peer may offer its own branch. All branches are downloaded at the same time, each from the peers that offer it, so a
-//! peer that withholds the bodies of its headers delays only its own branch. The bodies of new blocks arrive as compact blocks (as in
-//! BIP 152), and a new node can start from a snapshot of the state.
+//! Each peer may offer its own branch. All branches are downloaded at the same time, each from the
+//! peers that offer it, so a peer that withholds the bodies of its headers delays only its own
+//! branch. The bodies of new blocks arrive as compact blocks (as in BIP 152), and a new node can
+//! start from a snapshot of the state.
 //!
-//! A block takes four steps. `headers` stores its header, `body_requests` asks a peer for its body, `bodies` adds that to the ledger, and
-//! the driver validates it. A small new block arrives whole, and skips the first two.
+//! A block takes four steps. `headers` stores its header, `body_requests` asks a peer for its body,
+//! `bodies` adds that to the ledger, and the driver validates it. A small new block arrives whole,
+//! and skips the first two.
 //!
-//! Two functions end nearly every handler, and start whatever has become possible: [`Synchronizer::advance`] the next validation, and
-//! [`Synchronizer::schedule`] the next requests.
+//! Two functions end nearly every handler, and start whatever has become possible:
+//! [`Synchronizer::advance`] the next validation, and [`Synchronizer::schedule`] the next requests.
 //!
 //! | File | Topic |
 //! |---|---|
@@ -79,8 +82,8 @@ pub(crate) struct Synchronizer {
     pub(crate) ledger: Ledger,
     /// The peer that headers are requested from.
     headers_from: Option<ConnectionId>,
-    /// Whether a peer may offer headers that the node lacks. Whatever can make that true sets it, so that the peers are not searched
-    /// after every message.
+    /// Whether a peer may offer headers that the node lacks. Whatever can make that true sets it,
+    /// so that the peers are not searched after every message.
     has_offers: bool,
     requests: BTreeMap<BlockId, BodyRequest>,
     /// Peers that did not send a body, and since when.
@@ -89,7 +92,8 @@ pub(crate) struct Synchronizer {
     senders: BTreeMap<(u64, BlockId), Sender>,
     /// The pending [`Output::Load`] for the ledger.
     pub(crate) loading: Option<u64>,
-    /// The block that a user has last submitted. Its branch is kept like one that a peer offers, because more may follow.
+    /// The block that a user has last submitted. Its branch is kept like one that a peer offers,
+    /// because more may follow.
     pub(crate) last_submitted: Option<BlockId>,
     /// When [`Synchronizer::schedule`] last ran.
     scheduled_at: Time,
@@ -117,8 +121,8 @@ pub(crate) struct Synchronizer {
     reported_downloads: Option<Time>,
     /// Until when the node waits for proof of what its peers claim.
     claims_until: Time,
-    /// Whether a peer has proved something since the node began to wait. Only then does the wait end early, or begin again after a
-    /// time without peers.
+    /// Whether a peer has proved something since the node began to wait. Only then does the wait
+    /// end early, or begin again after a time without peers.
     checks_claims: bool,
     distrust: Distrust,
     /// When an old block was last validated.
@@ -194,12 +198,13 @@ impl Synchronizer {
         self.report(cx, peers);
     }
 
-    /// A block has arrived or was validated. During a catch-up, hundreds do at the same moment, and the verdict that is still to come
-    /// makes the requests for all of them.
+    /// A block has arrived or was validated. During a catch-up, hundreds do at the same moment, and
+    /// the verdict that is still to come makes the requests for all of them.
     pub(crate) fn continue_after_block(&mut self, cx: &mut Context, peers: &mut Peers) {
         self.advance(cx);
 
-        let is_within_batch = self.is_catching_up() && self.ledger.is_validating() && self.scheduled_at == cx.now;
+        let is_within_batch =
+            self.is_catching_up() && self.ledger.is_validating() && self.scheduled_at == cx.now;
         if !is_within_batch {
             self.schedule(cx, peers);
         }
@@ -214,9 +219,16 @@ impl Synchronizer {
 
     /// Whether there is nothing to do until something else than the time changes.
     pub(crate) fn is_settled(&self) -> bool {
-        let waits = self.headers_from.is_some() || !self.requests.is_empty() || !self.refusals.is_empty() || self.gap.is_some();
+        let waits = self.headers_from.is_some()
+            || !self.requests.is_empty()
+            || !self.refusals.is_empty()
+            || self.gap.is_some();
         let waits = waits || self.has_obstacles || !self.ledger.wanted().is_empty();
-        !waits && !self.uses_snapshot && !self.is_active() && !self.ledger.has_branches() && self.ledger.first_block() <= 1
+        !waits
+            && !self.uses_snapshot
+            && !self.is_active()
+            && !self.ledger.has_branches()
+            && self.ledger.first_block() <= 1
     }
 
     /// Stops all requests, or continues with them.
@@ -231,7 +243,8 @@ impl Synchronizer {
         match self.ledger.next_need() {
             Need::Nothing => {}
             Need::Load(ids) => {
-                // Only one load runs at a time. The ledger asks for a skipped one again after `end_loads`.
+                // Only one load runs at a time. The ledger asks for a skipped one again after
+                // `end_loads`.
                 if self.loading.is_none() {
                     let request = cx.next_request();
                     self.loading = Some(request);
@@ -243,7 +256,12 @@ impl Synchronizer {
     }
 
     /// Stored blocks were read for a reorg.
-    pub(crate) fn on_loaded(&mut self, cx: &mut Context, peers: &mut Peers, blocks: Vec<(BlockId, Option<Arc<Block>>)>) {
+    pub(crate) fn on_loaded(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        blocks: Vec<(BlockId, Option<Arc<Block>>)>,
+    ) {
         self.loading = None;
         for (id, block) in blocks {
             match block {
@@ -260,7 +278,12 @@ impl Synchronizer {
     }
 
     /// A connection was closed: what was requested over it is requested from other peers.
-    pub(crate) fn release_requests(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
+    pub(crate) fn release_requests(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+    ) {
         if self.headers_from == Some(connection) {
             self.headers_from = None;
         }
@@ -300,11 +323,25 @@ impl Synchronizer {
     }
 
     /// Sizes against their limits: name, size, limit.
-    pub(crate) fn sizes(&self, peers: &Peers, config: &config::Sync) -> [(&'static str, usize, usize); 4] {
-        let most = |count: fn(&PeerSync) -> usize| peers.values().map(|peer| count(&peer.sync)).max().unwrap_or(0);
+    pub(crate) fn sizes(
+        &self,
+        peers: &Peers,
+        config: &config::Sync,
+    ) -> [(&'static str, usize, usize); 4] {
+        let most = |count: fn(&PeerSync) -> usize| {
+            peers.values().map(|peer| count(&peer.sync)).max().unwrap_or(0)
+        };
         [
-            ("known blocks of one peer", most(|sync| sync.known_blocks.len()), KNOWN_BLOCKS_PER_PEER),
-            ("bodies requested from one peer", most(|sync| sync.bodies.len()), config.parallel_downloads),
+            (
+                "known blocks of one peer",
+                most(|sync| sync.known_blocks.len()),
+                KNOWN_BLOCKS_PER_PEER,
+            ),
+            (
+                "bodies requested from one peer",
+                most(|sync| sync.bodies.len()),
+                config.parallel_downloads,
+            ),
             ("senders of bodies", self.senders.len(), BODY_SOURCES),
             ("headers of a search", self.search.len(), SOUGHT_HEADERS),
         ]

@@ -1,10 +1,13 @@
-//! Chains that peers have proved, but that this node cannot follow: their blocks are ahead of its clock, or lack its final block.
+//! Chains that peers have proved, but that this node cannot follow: their blocks are ahead of its
+//! clock, or lack its final block.
 //!
-//! Their headers aren't stored, so the node keeps a summary for each peer; see `refused`. The first refused header must pass all other
-//! rules, and those after it count only with a valid proof of work.
+//! Their headers aren't stored, so the node keeps a summary for each peer; see `refused`. The first
+//! refused header must pass all other rules, and those after it count only with a valid proof of
+//! work.
 //!
-//! A peer that leaves such a chain needn't say so, and one with no new blocks has nothing to announce. So the node asks again: for
-//! headers from the future once their time has come, and a rival at intervals.
+//! A peer that leaves such a chain needn't say so, and one with no new blocks has nothing to
+//! announce. So the node asks again: for headers from the future once their time has come, and a
+//! rival at intervals.
 
 use super::Synchronizer;
 use crate::chain::{Header, Ledger};
@@ -26,33 +29,49 @@ fn weigh(ledger: &Ledger, headers: &[Header]) -> Option<ChainEnd> {
 
 impl Synchronizer {
     /// The first of these headers is more than `allowed` milliseconds ahead of the clock.
-    pub(super) fn note_future_chain(&mut self, peer: &mut PeerSync, headers: &[Header], allowed: u64) {
+    pub(super) fn note_future_chain(
+        &mut self,
+        peer: &mut PeerSync,
+        headers: &[Header],
+        allowed: u64,
+    ) {
         let Some(end) = weigh(&self.ledger, headers) else { return };
 
-        // Each answer repeats the headers that are still refused. If the node waits for half of them, it gets each about twice.
+        // Each answer repeats the headers that are still refused. If the node waits for half of
+        // them, it gets each about twice.
         let middle = &headers[(headers.len() - 1) / 2];
         let due = Some(headers[0].time.max(middle.time).saturating_sub(allowed));
 
-        peer.refused = Some(Box::new(RefusedChain { reason: Refusal::FromTheFuture { allowed, due }, end }));
+        peer.refused =
+            Some(Box::new(RefusedChain { reason: Refusal::FromTheFuture { allowed, due }, end }));
         self.has_obstacles = true;
     }
 
     /// The first of these headers is on a rival branch.
-    pub(super) fn note_rival_chain(&mut self, cx: &Context, peer: &mut PeerSync, headers: &[Header]) {
+    pub(super) fn note_rival_chain(
+        &mut self,
+        cx: &Context,
+        peer: &mut PeerSync,
+        headers: &[Header],
+    ) {
         let Some(end) = weigh(&self.ledger, headers) else { return };
         let parent = headers[0].parent;
 
-        // A peer can't make this walk long at will: a rival branch doesn't grow, and its unvalidated headers are pruned.
+        // A peer can't make this walk long at will: a rival branch doesn't grow, and its
+        // unvalidated headers are pruned.
         let ancestors = successors(Some(parent), |id| Some(self.ledger.header(id)?.parent));
         let mut heights = ancestors.map_while(|id| Some((id, self.ledger.header(&id)?.height)));
-        let fork = heights.find(|(id, height)| self.ledger.at_height(*height) == Some(*id)).map_or(0, |(_, height)| height);
+        let fork = heights
+            .find(|(id, height)| self.ledger.at_height(*height) == Some(*id))
+            .map_or(0, |(_, height)| height);
 
         let (since, had_more_work) = match peer.refusal() {
             Some(Refusal::Rival { since, has_more_work, .. }) => (*since, *has_more_work),
             _ => (cx.now, false),
         };
         let has_more_work = had_more_work || self.is_proven_heavier(&end);
-        let reason = Refusal::Rival { parent, fork, has_more_work, since, next_probe: cx.now + RIVAL_PROBE };
+        let reason =
+            Refusal::Rival { parent, fork, has_more_work, since, next_probe: cx.now + RIVAL_PROBE };
         peer.refused = Some(Box::new(RefusedChain { reason, end }));
         self.has_obstacles = true;
     }
@@ -70,7 +89,9 @@ impl Synchronizer {
         for (_, peer) in peers.iter_mut() {
             let is_due = match peer.sync.refused.as_deref_mut().map(|chain| &mut chain.reason) {
                 None | Some(Refusal::LowWork { .. }) => continue,
-                Some(Refusal::FromTheFuture { due, .. }) => due.take_if(|due| *due <= cx.clock()).is_some(),
+                Some(Refusal::FromTheFuture { due, .. }) => {
+                    due.take_if(|due| *due <= cx.clock()).is_some()
+                }
                 Some(Refusal::Rival { .. }) if peer.sync.side == Side::Same => {
                     peer.sync.refused = None;
                     continue;
@@ -85,12 +106,14 @@ impl Synchronizer {
             self.has_offers |= is_due;
             self.has_obstacles = true;
 
-            if let Some(Obstacle::FinalBlock { fork, has_more_work: true }) = peer.sync.obstacle(cx, &self.ledger)
+            if let Some(Obstacle::FinalBlock { fork, has_more_work: true }) =
+                peer.sync.obstacle(cx, &self.ledger)
                 && let Some(more) = self.rival_warnings.check(cx.now)
             {
                 let peer = peer.id.short();
                 cx.warn(format!(
-                    "{peer} follows a heavier chain that leaves this one after block {fork}, without the final block{more}"
+                    "{peer} follows a heavier chain that leaves this one after block {fork}, \
+                     without the final block{more}"
                 ));
             }
         }

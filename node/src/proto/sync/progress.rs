@@ -1,22 +1,26 @@
 //! The phase of synchronization, and how far the node is behind.
 //!
-//! Only a proven chain counts as better: the node has its headers and checked their work. It counts until one of its blocks turns
-//! out to be invalid, or its peers withhold them. A node that has just found peers waits a limited time for proof of what they claim,
-//! and for as long as it takes if they all claim more and it has never caught up with one.
+//! Only a proven chain counts as better: the node has its headers and checked their work. It counts
+//! until one of its blocks turns out to be invalid, or its peers withhold them. A node that has
+//! just found peers waits a limited time for proof of what they claim, and for as long as it takes
+//! if they all claim more and it has never caught up with one.
 
 use super::Synchronizer;
 use crate::proto::context::Context;
-use crate::proto::limits::{BODY_WINDOW, CATCH_UP_TIMEOUT, CLAIM_TIMEOUT, REPORTED_BRANCHES, STEADY_LAG, SYNC_REPORT};
+use crate::proto::limits::{
+    BODY_WINDOW, CATCH_UP_TIMEOUT, CLAIM_TIMEOUT, REPORTED_BRANCHES, STEADY_LAG, SYNC_REPORT,
+};
 use crate::proto::peer_data::HeaderFlow;
 use crate::proto::peers::Peers;
 use crate::proto::{Event, PeerDownloads, SyncPhase, Time};
 use crate::small_map::SmallMap;
 
 impl Synchronizer {
-    /// Whether a branch is more than `lag` blocks ahead, and its blocks arrive. Headers alone do not count, because any peer
-    /// can make them up.
+    /// Whether a branch is more than `lag` blocks ahead, and its blocks arrive. Headers alone do
+    /// not count, because any peer can make them up.
     pub(crate) fn is_behind(&self, now: Time, lag: u64) -> bool {
-        now < self.catching_up_until() && self.ledger.best_header().height > self.ledger.height().saturating_add(lag)
+        now < self.catching_up_until()
+            && self.ledger.best_header().height > self.ledger.height().saturating_add(lag)
     }
 
     /// Whether a synchronization is in progress.
@@ -33,14 +37,16 @@ impl Synchronizer {
     fn possible_height(&self, cx: &Context) -> u64 {
         let best = self.ledger.best_header();
         let time = cx.clock().saturating_sub(best.time);
-        let blocks = self.ledger.spec().streams().map(|(_, stream)| time / stream.block_time_ms.max(1));
+        let blocks =
+            self.ledger.spec().streams().map(|(_, stream)| time / stream.block_time_ms.max(1));
         blocks.fold(best.height, u64::saturating_add)
     }
 
     /// Reports the phase when it changes, and at intervals while there is progress.
     pub(crate) fn report(&mut self, cx: &mut Context, peers: &Peers) {
         let has_peers = peers.ready().next().is_some();
-        let had_peers = !matches!(self.reported, None | Some((SyncPhase::Idle | SyncPhase::Paused, _)));
+        let had_peers =
+            !matches!(self.reported, None | Some((SyncPhase::Idle | SyncPhase::Paused, _)));
         // Otherwise a peer that proves nothing could renew its claim by connecting again.
         if has_peers && !had_peers && !self.is_paused && std::mem::take(&mut self.checks_claims) {
             self.claims_until = cx.now + CLAIM_TIMEOUT;
@@ -69,9 +75,18 @@ impl Synchronizer {
             SyncPhase::Synced
         } else if self.state_download.is_some() {
             SyncPhase::State
-        } else if self.ledger.is_outweighed_by(self.ledger.best_header().work) && !self.awaits_headers(peers) {
-            let is_missing = self.ledger.best_branch().is_some_and(|branch| branch.missing_bodies(1).next().is_some());
-            if self.requests.is_empty() && !is_missing { SyncPhase::Validating } else { SyncPhase::Blocks }
+        } else if self.ledger.is_outweighed_by(self.ledger.best_header().work)
+            && !self.awaits_headers(peers)
+        {
+            let is_missing = self
+                .ledger
+                .best_branch()
+                .is_some_and(|branch| branch.missing_bodies(1).next().is_some());
+            if self.requests.is_empty() && !is_missing {
+                SyncPhase::Validating
+            } else {
+                SyncPhase::Blocks
+            }
         } else if peers.ready().any(|(_, peer)| peer.sync.headers_request.is_some()) {
             SyncPhase::Headers
         } else {
@@ -84,10 +99,13 @@ impl Synchronizer {
         let best = self.ledger.best_header();
         if self.ledger.is_outweighed_by(best.work) {
             // A new block that is being downloaded does not change the phase.
-            let is_following = was_synced && best.height <= self.ledger.tip().height.saturating_add(STEADY_LAG);
+            let is_following =
+                was_synced && best.height <= self.ledger.tip().height.saturating_add(STEADY_LAG);
             return is_following || self.is_best_branch_withheld(cx.now, peers);
         }
-        if self.height_of_all_peers(cx, peers).is_some() || !was_synced && self.follows_newcomer(cx, peers) {
+        if self.height_of_all_peers(cx, peers).is_some()
+            || !was_synced && self.follows_newcomer(cx, peers)
+        {
             return false;
         }
         was_synced && self.checks_claims || !self.awaits_proof(cx, peers)
@@ -109,7 +127,11 @@ impl Synchronizer {
     fn report_phase(&mut self, cx: &mut Context, peers: &Peers, phase: SyncPhase) {
         self.reported = Some((phase, cx.now));
         self.reported_history = self.missing_history();
-        let target = if phase == SyncPhase::Synced { self.ledger.height() } else { self.target_height(cx, peers) };
+        let target = if phase == SyncPhase::Synced {
+            self.ledger.height()
+        } else {
+            self.target_height(cx, peers)
+        };
         cx.event(Event::Sync {
             phase,
             height: self.ledger.tip().height,
@@ -134,7 +156,8 @@ impl Synchronizer {
 
     /// The height at which the synchronization will end, as far as that is known.
     pub(super) fn target_height(&self, cx: &Context, peers: &Peers) -> u64 {
-        // Only a part of a long chain's headers is known. A peer that sends them knows how many there are, but may lie.
+        // Only a part of a long chain's headers is known. A peer that sends them knows how many
+        // there are, but may lie.
         let senders = peers.ready().filter(|(_, peer)| peer.sync.flow == HeaderFlow::Advancing);
         let claimed = senders.map(|(_, peer)| peer.sync.height).max();
         let believed = claimed.map_or(0, |claimed| claimed.min(self.possible_height(cx)));
@@ -143,7 +166,8 @@ impl Synchronizer {
     }
 
     fn downloads(&self, peers: &Peers) -> Event {
-        // Whether a block of each height has arrived, on any branch: the heaviest one may be withheld.
+        // Whether a block of each height has arrived, on any branch: the heaviest one may be
+        // withheld.
         let mut heights: SmallMap<u64, bool> = SmallMap::new();
         for branch in self.ledger.branches().take(REPORTED_BRANCHES) {
             for (id, height, has_body) in branch.blocks(BODY_WINDOW) {

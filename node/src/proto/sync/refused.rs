@@ -1,8 +1,11 @@
-//! Follows the chains that this node refuses to store, at the cost of one header for each new block.
+//! Follows the chains that this node refuses to store, at the cost of one header for each new
+//! block.
 //!
-//! A block on such a chain has an unknown parent, which would make the node download all headers again. So it remembers the last blocks
-//! of each peer's chain, with their work. An announced header that follows one of them only moves that end. If one doesn't, the node asks
-//! for the headers after the end. An answer that begins elsewhere shows that the peer has left the chain, and is judged anew.
+//! A block on such a chain has an unknown parent, which would make the node download all headers
+//! again. So it remembers the last blocks of each peer's chain, with their work. An announced
+//! header that follows one of them only moves that end. If one doesn't, the node asks for the
+//! headers after the end. An answer that begins elsewhere shows that the peer has left the chain,
+//! and is judged anew.
 //!
 //! | Reason | See | The chain is downloaded again |
 //! |---|---|---|
@@ -33,7 +36,8 @@ impl Synchronizer {
     ) -> bool {
         let Some(peer) = peers.get_mut(&connection) else { return false };
         let Some(chain) = peer.sync.refused.as_deref_mut() else { return false };
-        let has_unknown_parent = headers.first().is_some_and(|first| self.ledger.header(&first.parent).is_none());
+        let has_unknown_parent =
+            headers.first().is_some_and(|first| self.ledger.header(&first.parent).is_none());
         if !has_unknown_parent || !chain.end.follow(headers) {
             return false;
         }
@@ -60,17 +64,22 @@ impl Synchronizer {
         true
     }
 
-    /// The request for the headers after `locator`. It skips those of a chain that the node still refuses.
+    /// The request for the headers after `locator`. It skips those of a chain that the node still
+    /// refuses.
     pub(super) fn request_beyond_refused(&self, peer: &mut Peer, locator: Vec<BlockId>) -> Message {
-        let Some(chain) = peer.sync.refused.as_deref().filter(|chain| self.is_still_refused(chain)) else {
+        let Some(chain) = peer.sync.refused.as_deref().filter(|chain| self.is_still_refused(chain))
+        else {
             return Message::GetHeaders { locator };
         };
         let locator: Vec<_> = chain.end.locator().chain(locator).take(MAX_LOCATOR).collect();
         peer.sync.asked_after = locator.first().copied();
 
-        // Further headers wouldn't count, so the only question is whether the peer has left the chain.
+        // Further headers wouldn't count, so the only question is whether the peer has left the
+        // chain.
         let is_given_up = match (&chain.reason, chain.end.last()) {
-            (Refusal::LowWork { fork }, Some(last)) => is_too_long(&self.ledger, fork, last, peer.direction),
+            (Refusal::LowWork { fork }, Some(last)) => {
+                is_too_long(&self.ledger, fork, last, peer.direction)
+            }
             _ => false,
         };
         if is_given_up && peer.capabilities.has(Capabilities::RANGES) {
@@ -80,7 +89,10 @@ impl Synchronizer {
     }
 
     fn is_still_refused(&self, chain: &RefusedChain) -> bool {
-        let Some(last) = chain.end.last().filter(|last| self.ledger.header(&last.id).is_none()) else { return false };
+        let Some(last) = chain.end.last().filter(|last| self.ledger.header(&last.id).is_none())
+        else {
+            return false;
+        };
         match chain.reason {
             Refusal::LowWork { .. } => last.work < least_work(&self.ledger),
             Refusal::FromTheFuture { due, .. } => due.is_some(),

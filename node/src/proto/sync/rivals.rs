@@ -1,8 +1,9 @@
 //! Peers on a branch without this node's final block.
 //!
-//! They are not at fault, because finality is local. But their work does not count, and their headers are not stored. When such a peer
-//! announces a block on an unknown chain, the node only probes it: it asks for one header after the final block. A peer whose main
-//! chain lacks that block answers with one of its own branch, or with the first header of its chain.
+//! They are not at fault, because finality is local. But their work does not count, and their
+//! headers are not stored. When such a peer announces a block on an unknown chain, the node only
+//! probes it: it asks for one header after the final block. A peer whose main chain lacks that
+//! block answers with one of its own branch, or with the first header of its chain.
 
 use super::Synchronizer;
 use crate::chain::{BlockId, Header};
@@ -36,7 +37,13 @@ fn rival_parent(sync: &PeerSync) -> Option<BlockId> {
 
 impl Synchronizer {
     /// A peer has shown consecutive headers, of which the first is on a rival branch.
-    pub(super) fn on_rival(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId, headers: &[Header]) {
+    pub(super) fn on_rival(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+        headers: &[Header],
+    ) {
         if let Some(peer) = peers.get_mut(&connection) {
             note_rival(&mut peer.sync, cx.now);
             self.note_rival_chain(cx, &mut peer.sync, headers);
@@ -44,11 +51,14 @@ impl Synchronizer {
         self.schedule(cx, peers);
     }
 
-    /// There is a new final block. A peer whose best known block has become a rival may have made the same move already.
+    /// There is a new final block. A peer whose best known block has become a rival may have made
+    /// the same move already.
     pub(crate) fn on_finalized(&mut self, cx: &mut Context, peers: &mut Peers) {
         for (_, peer) in peers.iter_mut() {
             let best = peer.sync.best_known.filter(|best| self.ledger.is_known_rival(best));
-            let Some(header) = best.and_then(|best| self.ledger.header(&best)).copied() else { continue };
+            let Some(header) = best.and_then(|best| self.ledger.header(&best)).copied() else {
+                continue;
+            };
             note_rival(&mut peer.sync, cx.now);
             self.note_rival_chain(cx, &mut peer.sync, slice::from_ref(&header));
             peer.sync.is_due_for_headers = true;
@@ -67,7 +77,8 @@ impl Synchronizer {
         let final_block = self.ledger.final_block()?;
 
         // Only its headers can show that the branch has overtaken the main chain.
-        let is_heavier = matches!(peer.sync.refusal(), Some(Refusal::Rival { has_more_work: true, .. }));
+        let is_heavier =
+            matches!(peer.sync.refusal(), Some(Refusal::Rival { has_more_work: true, .. }));
         if !is_heavier && now >= peer.sync.next_weighing {
             peer.sync.next_weighing = now + RIVAL_WEIGHING;
             peer.sync.side = Side::Rival;
@@ -83,11 +94,19 @@ impl Synchronizer {
     }
 
     /// The answer to a probe has arrived.
-    pub(super) fn on_probed(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId, headers: &[Header]) {
+    pub(super) fn on_probed(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+        headers: &[Header],
+    ) {
         if let Some(peer) = peers.get_mut(&connection) {
             let first = headers.first();
-            let has_stayed = first
-                .is_some_and(|first| Some(first.parent) == rival_parent(&peer.sync) && self.ledger.is_rival(&first.id(), first));
+            let has_stayed = first.is_some_and(|first| {
+                Some(first.parent) == rival_parent(&peer.sync)
+                    && self.ledger.is_rival(&first.id(), first)
+            });
             let has_returned = !has_stayed && first.is_none_or(|first| first.height > 1);
 
             peer.sync.side = if has_returned { Side::Same } else { Side::Rival };

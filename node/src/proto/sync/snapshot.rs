@@ -1,12 +1,12 @@
-//! Joins a long chain with a snapshot: downloads all headers, the state after a recent block, and then only the blocks after it.
-//! Older blocks follow while nothing else is missing.
+//! Joins a long chain with a snapshot: downloads all headers, the state after a recent block, and
+//! then only the blocks after it. Older blocks follow while nothing else is missing.
 
 use super::Synchronizer;
 use crate::chain::{BlockId, Hash256, Jump, PartialState, Prefix, StatePart, Tip};
 use crate::proto::context::Context;
 use crate::proto::limits::{
-    ANSWER_TIMEOUT, EXPECTED_BODY, HISTORY_BLOCKS, HISTORY_BYTES, LONGEST_ANSWER_TIMEOUT, STATE_PART_TIMEOUT,
-    STATE_PARTS_PER_PEER,
+    ANSWER_TIMEOUT, EXPECTED_BODY, HISTORY_BLOCKS, HISTORY_BYTES, LONGEST_ANSWER_TIMEOUT,
+    STATE_PART_TIMEOUT, STATE_PARTS_PER_PEER,
 };
 use crate::proto::peer_data::HeaderFlow;
 use crate::proto::peers::{Peer, Peers};
@@ -24,7 +24,8 @@ pub(super) struct StateDownload {
     state: PartialState,
     /// Requested parts: the peer, and when it was requested.
     requests: SmallMap<Prefix, (ConnectionId, Time)>,
-    /// Peers that are not asked again: they do not have the snapshot, were late, or sent an invalid part.
+    /// Peers that are not asked again: they do not have the snapshot, were late, or sent an invalid
+    /// part.
     excluded: SmallSet<ConnectionId>,
     /// When the download began, or a part last arrived.
     last_part: Time,
@@ -42,7 +43,8 @@ impl StateDownload {
 }
 
 impl Synchronizer {
-    /// Continues a start from a snapshot. Returns false if there is none in progress, so that blocks are downloaded instead.
+    /// Continues a start from a snapshot. Returns false if there is none in progress, so that
+    /// blocks are downloaded instead.
     pub(super) fn continue_snapshot(&mut self, cx: &mut Context, peers: &mut Peers) -> bool {
         if !self.uses_snapshot {
             return false;
@@ -52,33 +54,46 @@ impl Synchronizer {
             self.state_download = None;
             return true;
         }
-        if self.state_download.as_ref().is_some_and(|download| self.ledger.header(&download.block.id).is_none()) {
+        if self
+            .state_download
+            .as_ref()
+            .is_some_and(|download| self.ledger.header(&download.block.id).is_none())
+        {
             // No connected peer is on its chain any more.
             self.state_download = None;
         }
         if self.state_download.is_none() {
             let Some(block) = self.ledger.snapshot_to_download() else {
-                // The blocks of a short chain do not wait for a peer that claims a long one, but the search does.
+                // The blocks of a short chain do not wait for a peer that claims a long one, but
+                // the search does.
                 if self.ledger.tip().height > 0 && !self.awaits_proof(cx, peers) {
                     self.end_snapshot();
                 }
                 return false;
             };
-            let Some(root) = self.ledger.header(&block.id).map(|header| header.state_root) else { return false };
+            let Some(root) = self.ledger.header(&block.id).map(|header| header.state_root) else {
+                return false;
+            };
             let state = PartialState::new(root);
             let (requests, excluded) = (SmallMap::new(), SmallSet::new());
-            self.state_download = Some(StateDownload { block, state, requests, excluded, last_part: cx.now });
+            self.state_download =
+                Some(StateDownload { block, state, requests, excluded, last_part: cx.now });
             cx.set_timer(STATE_PART_TIMEOUT, Timer::StateParts);
         }
         self.request_state(cx, peers);
         true
     }
 
-    /// Whether the node looks for a snapshot, and a peer is in the middle of sending the headers of the best branch.
+    /// Whether the node looks for a snapshot, and a peer is in the middle of sending the headers of
+    /// the best branch.
     pub(super) fn awaits_headers(&self, peers: &Peers) -> bool {
-        let is_on_best_branch = |id: BlockId| self.ledger.best_branch().is_some_and(|best| best.shared_height(&id).is_some());
-        let continues =
-            |peer: &Peer| peer.sync.flow == HeaderFlow::Advancing && peer.sync.best_known.is_some_and(is_on_best_branch);
+        let is_on_best_branch = |id: BlockId| {
+            self.ledger.best_branch().is_some_and(|best| best.shared_height(&id).is_some())
+        };
+        let continues = |peer: &Peer| {
+            peer.sync.flow == HeaderFlow::Advancing
+                && peer.sync.best_known.is_some_and(is_on_best_branch)
+        };
         self.uses_snapshot && peers.ready().any(|(_, peer)| continues(peer))
     }
 
@@ -97,14 +112,24 @@ impl Synchronizer {
         let most_sources = self.most_sources();
         let Some(download) = &mut self.state_download else { return };
         let is_able = |(connection, peer): &(&ConnectionId, &Peer)| {
-            peer.capabilities.has(Capabilities::SNAPSHOTS) && !download.excluded.contains(connection)
+            peer.capabilities.has(Capabilities::SNAPSHOTS)
+                && !download.excluded.contains(connection)
         };
         // A peer that has not proved its chain is asked only if no other is left.
         let is_proven = |peer: &Peer| !Self::claims_better_chain(peer, &self.ledger);
         let has_proven = peers.ready().filter(is_able).any(|(_, peer)| is_proven(peer));
-        let able = peers.ready().filter(is_able).filter(|(_, peer)| !has_proven || is_proven(peer)).take(most_sources);
+        let able = peers
+            .ready()
+            .filter(is_able)
+            .filter(|(_, peer)| !has_proven || is_proven(peer))
+            .take(most_sources);
         let mut free: SmallMap<ConnectionId, usize> = able
-            .map(|(connection, _)| (*connection, STATE_PARTS_PER_PEER.saturating_sub(download.requested_from(*connection))))
+            .map(|(connection, _)| {
+                (
+                    *connection,
+                    STATE_PARTS_PER_PEER.saturating_sub(download.requested_from(*connection)),
+                )
+            })
             .collect();
         if free.is_empty() {
             if peers.ready().next().is_some() {
@@ -112,15 +137,23 @@ impl Synchronizer {
             }
             return;
         }
-        let missing: Vec<Prefix> =
-            download.state.missing().filter(|prefix| !download.requests.contains_key(prefix)).copied().collect();
+        let missing: Vec<Prefix> = download
+            .state
+            .missing()
+            .filter(|prefix| !download.requests.contains_key(prefix))
+            .copied()
+            .collect();
         for prefix in missing {
-            let best = free.iter_mut().max_by_key(|(connection, slots)| (**slots, Reverse(**connection)));
+            let best =
+                free.iter_mut().max_by_key(|(connection, slots)| (**slots, Reverse(**connection)));
             let Some((connection, slots)) = best.filter(|(_, slots)| **slots > 0) else { break };
             *slots -= 1;
             let connection = *connection;
             download.requests.insert(prefix, (connection, cx.now));
-            cx.event(Event::RequestSent { connection, request: Requested::State(download.block.height) });
+            cx.event(Event::RequestSent {
+                connection,
+                request: Requested::State(download.block.height),
+            });
             peers.send(cx, connection, Message::GetStatePart { block: download.block.id, prefix });
         }
     }
@@ -148,16 +181,20 @@ impl Synchronizer {
         message: &Message,
     ) -> Option<Jump> {
         let Message::StatePart { block, prefix, children, accounts } = message else { return None };
-        let download = self.state_download.as_mut().filter(|download| download.block.id == *block)?;
+        let download =
+            self.state_download.as_mut().filter(|download| download.block.id == *block)?;
         if download.requests.get(prefix).is_some_and(|(from, _)| *from == connection) {
             download.requests.remove(prefix);
         } else if !download.state.is_missing(prefix) {
-            // If this counted as progress, a peer could keep the node waiting for a state that it never sends.
+            // If this counted as progress, a peer could keep the node waiting for a state that it
+            // never sends.
             return None;
         }
 
         let part = match children.is_empty() {
-            true => StatePart::Accounts(accounts.iter().map(|entry| (entry.id, entry.account)).collect()),
+            true => StatePart::Accounts(
+                accounts.iter().map(|entry| (entry.id, entry.account)).collect(),
+            ),
             false => StatePart::Children(children.clone()),
         };
         if !download.state.add(prefix, &part) {
@@ -181,9 +218,14 @@ impl Synchronizer {
         None
     }
 
-    /// A peer does not have a snapshot. Returns false if that is no news, or if it was not requested.
+    /// A peer does not have a snapshot. Returns false if that is no news, or if it was not
+    /// requested.
     pub(super) fn on_missing_snapshot(&mut self, connection: ConnectionId, id: &BlockId) -> bool {
-        let Some(download) = self.state_download.as_mut().filter(|download| download.block.id == *id) else { return false };
+        let Some(download) =
+            self.state_download.as_mut().filter(|download| download.block.id == *id)
+        else {
+            return false;
+        };
         let had_requests = download.requested_from(connection) > 0;
         download.requests.retain(|_, (from, _)| *from != connection);
         download.excluded.insert(connection) || had_requests
@@ -199,15 +241,23 @@ impl Synchronizer {
     pub(crate) fn on_state_timer(&mut self, cx: &mut Context, peers: &mut Peers) {
         let Some(download) = &mut self.state_download else { return };
         cx.set_timer(STATE_PART_TIMEOUT / 4, Timer::StateParts);
-        // If nothing else arrives either, the connection of this node is dead. If parts are arriving, it is slow.
-        let is_arriving = download.requests.values().any(|(from, _)| peers.get(from).is_some_and(|peer| peer.is_sending(cx.now)));
-        if cx.now >= download.last_part + ANSWER_TIMEOUT && !is_arriving && peers.has_received(download.last_part) {
+        // If nothing else arrives either, the connection of this node is dead. If parts are
+        // arriving, it is slow.
+        let is_arriving = download
+            .requests
+            .values()
+            .any(|(from, _)| peers.get(from).is_some_and(|peer| peer.is_sending(cx.now)));
+        if cx.now >= download.last_part + ANSWER_TIMEOUT
+            && !is_arriving
+            && peers.has_received(download.last_part)
+        {
             return self.give_up_state(cx, peers);
         }
         let mut late = SmallSet::new();
         download.requests.retain(|_, (from, at)| {
             let silent_since = peers.get(from).map_or(*at, |peer| peer.last_answer(*at));
-            let is_late = cx.now >= silent_since + STATE_PART_TIMEOUT || cx.now >= *at + LONGEST_ANSWER_TIMEOUT;
+            let is_late = cx.now >= silent_since + STATE_PART_TIMEOUT
+                || cx.now >= *at + LONGEST_ANSWER_TIMEOUT;
             if is_late {
                 late.insert(*from);
             }
@@ -219,7 +269,9 @@ impl Synchronizer {
             }
         }
         // If everyone is late, this node's own connection is slow.
-        if peers.ready().any(|(connection, _)| !late.contains(connection) && !download.excluded.contains(connection)) {
+        if peers.ready().any(|(connection, _)| {
+            !late.contains(connection) && !download.excluded.contains(connection)
+        }) {
             download.excluded.extend(late);
         }
         self.schedule(cx, peers);
@@ -233,25 +285,36 @@ impl Synchronizer {
         if self.ledger.first_block() <= lowest.max(1) || cx.now < self.paused_until {
             return;
         }
-        // Later blocks come first, but only while they arrive: they may be withheld, or their reorg may need the old ones.
+        // Later blocks come first, but only while they arrive: they may be withheld, or their reorg
+        // may need the old ones.
         if self.ledger.best_header().height > tip && self.receives_blocks(cx.now, peers) {
             return;
         }
 
-        let proven = peers.ready().filter(|(_, peer)| !Self::claims_better_chain(peer, &self.ledger));
-        let free = proven.map(|(connection, peer)| (*connection, peer.sync.free_requests(self.body_size)));
-        let mut free: SmallMap<ConnectionId, usize> = free.filter(|(_, slots)| *slots > 0).collect();
+        let proven =
+            peers.ready().filter(|(_, peer)| !Self::claims_better_chain(peer, &self.ledger));
+        let free =
+            proven.map(|(connection, peer)| (*connection, peer.sync.free_requests(self.body_size)));
+        let mut free: SmallMap<ConnectionId, usize> =
+            free.filter(|(_, slots)| *slots > 0).collect();
         if free.is_empty() {
             return;
         }
-        let window = (HISTORY_BYTES / self.body_size.unwrap_or(EXPECTED_BODY).max(1)).clamp(1, HISTORY_BLOCKS);
-        let missing =
-            self.ledger.missing_history(window).filter(|(id, height)| *height >= lowest && !self.requests.contains_key(id));
+        let window = (HISTORY_BYTES / self.body_size.unwrap_or(EXPECTED_BODY).max(1))
+            .clamp(1, HISTORY_BLOCKS);
+        let missing = self
+            .ledger
+            .missing_history(window)
+            .filter(|(id, height)| *height >= lowest && !self.requests.contains_key(id));
         let mut requests = Vec::new();
         for (id, height) in missing {
-            let has_refused = |connection| self.refusals.get(&id).is_some_and(|refusals| refusals.contains_key(connection));
+            let has_refused = |connection| {
+                self.refusals.get(&id).is_some_and(|refusals| refusals.contains_key(connection))
+            };
             let able = free.iter_mut().filter(|(connection, _)| !has_refused(*connection));
-            let Some((connection, slots)) = able.max_by_key(|(connection, slots)| (**slots, Reverse(**connection))) else {
+            let Some((connection, slots)) =
+                able.max_by_key(|(connection, slots)| (**slots, Reverse(**connection)))
+            else {
                 continue;
             };
             let connection = *connection;
@@ -272,13 +335,18 @@ impl Synchronizer {
 
 /// Answers a request for a part of a state.
 pub(crate) fn answer_state_part(sync: &Synchronizer, block: BlockId, prefix: Prefix) -> Message {
-    let part = sync.ledger.state_after(&block).filter(|_| sync.ledger.is_valid(&block)).and_then(|state| state.part(&prefix));
+    let part = sync
+        .ledger
+        .state_after(&block)
+        .filter(|_| sync.ledger.is_valid(&block))
+        .and_then(|state| state.part(&prefix));
     let (children, accounts) = match part {
         None => return Message::NotFound { ids: vec![Hash256(block.0)] },
         Some(StatePart::Children(children)) => (children, Vec::new()),
-        Some(StatePart::Accounts(accounts)) => {
-            (Vec::new(), accounts.into_iter().map(|(id, account)| StateEntry { id, account }).collect())
-        }
+        Some(StatePart::Accounts(accounts)) => (
+            Vec::new(),
+            accounts.into_iter().map(|(id, account)| StateEntry { id, account }).collect(),
+        ),
     };
     Message::StatePart { block, prefix, children, accounts }
 }

@@ -2,7 +2,10 @@ use super::*;
 use crate::chain::{Connected, Header, Stored};
 use crate::proto::limits::{BODIES_PER_PEER, OUTBOX_BYTES, SYNC_REPORT, WINDOW_GROWTH};
 use crate::proto::testing::{Fixture, peer_keys};
-use crate::proto::{CloseReason, Config, Contribution, Direction, DisconnectReason, Event, Misbehavior, PeerDownloads};
+use crate::proto::{
+    CloseReason, Config, Contribution, Direction, DisconnectReason, Event, Misbehavior,
+    PeerDownloads,
+};
 use crate::testing::chain::{Builder, easy_spec, pay};
 use crate::wire::{Capabilities, Message};
 use std::collections::BTreeSet;
@@ -36,11 +39,18 @@ fn close(Fixture { cx, peers }: &mut Fixture, sync: &mut Synchronizer, connectio
 /// The blocks requested from a peer since the last call.
 fn requested(fixture: &mut Fixture, from: ConnectionId) -> Vec<BlockId> {
     let sent = fixture.take_sent(from);
-    sent.iter().filter_map(|message| if let Message::GetBlock { id } = **message { Some(id) } else { None }).collect()
+    sent.iter()
+        .filter_map(
+            |message| if let Message::GetBlock { id } = **message { Some(id) } else { None },
+        )
+        .collect()
 }
 
 fn was_asked_for_headers(fixture: &mut Fixture, connection: ConnectionId) -> bool {
-    fixture.take_sent(connection).iter().any(|message| matches!(**message, Message::GetHeaders { .. }))
+    fixture
+        .take_sent(connection)
+        .iter()
+        .any(|message| matches!(**message, Message::GetHeaders { .. }))
 }
 
 #[test]
@@ -66,13 +76,17 @@ fn bodies_are_requested_from_all_peers_that_have_them() {
     assert_eq!((first.len(), second.len()), (BODIES_PER_PEER, BODIES_PER_PEER));
     let all: BTreeSet<_> = first.iter().chain(&second).copied().collect();
     assert_eq!(all, blocks.iter().map(|block| block.id()).collect(), "each from one peer");
-    // What was requested over a closed connection is requested from the other peer when that has answered.
+    // What was requested over a closed connection is requested from the other peer when that has
+    // answered.
     close(&mut fixture, &mut sync, peers[0]);
     for id in &second {
         let block = blocks.iter().find(|block| block.id() == *id).unwrap();
         sync.on_block(&mut fixture.cx, &mut fixture.peers, peers[1], block, true);
     }
-    assert_eq!(requested(&mut fixture, peers[1]).into_iter().collect::<BTreeSet<_>>(), first.into_iter().collect());
+    assert_eq!(
+        requested(&mut fixture, peers[1]).into_iter().collect::<BTreeSet<_>>(),
+        first.into_iter().collect()
+    );
 }
 
 /// Otherwise the peer would drop a part of its answers.
@@ -115,7 +129,10 @@ fn paused_synchronization_requests_nothing_until_it_is_resumed() {
     sync.on_block(&mut fixture.cx, &mut fixture.peers, known, &blocks[0], false);
     assert!(sync.ledger.has_body(&blocks[0].id()));
     let events = fixture.take_events();
-    assert!(events.iter().any(|event| matches!(event, Event::Sync { phase: SyncPhase::Paused, .. })), "{events:?}");
+    assert!(
+        events.iter().any(|event| matches!(event, Event::Sync { phase: SyncPhase::Paused, .. })),
+        "{events:?}"
+    );
     sync.set_paused(&mut fixture.cx, &mut fixture.peers, false);
     assert!(was_asked_for_headers(&mut fixture, behind));
     assert_eq!(requested(&mut fixture, known)[0], blocks[1].id());
@@ -129,7 +146,10 @@ fn unrequested_answers_and_unconnected_headers_are_penalized() {
     let gap = [blocks[0].header, blocks[2].header];
     sync.on_headers(&mut fixture.cx, &mut fixture.peers, peers[1], false, &gap);
     let reputations = [1, 2].map(|n| fixture.reputation(&peer_keys(n).node_id()));
-    assert_eq!(reputations, [Misbehavior::LateAnswer, Misbehavior::UnconnectedHeaders].map(Misbehavior::points));
+    assert_eq!(
+        reputations,
+        [Misbehavior::LateAnswer, Misbehavior::UnconnectedHeaders].map(Misbehavior::points)
+    );
     assert_eq!(sync.ledger.best_header().height, 0);
 }
 
@@ -138,10 +158,16 @@ fn validated_block_moves_the_tip_and_rewards_its_sender() {
     let (mut fixture, mut sync, blocks) = fixture();
     let peer = add_peer(&mut fixture, 1, 1);
     sync.on_block(&mut fixture.cx, &mut fixture.peers, peer, &blocks[0], false);
-    let mut jobs = fixture.cx.out.iter().filter_map(|output| if let Output::Validate(job) = output { Some(job) } else { None });
+    let mut jobs = fixture
+        .cx
+        .out
+        .iter()
+        .filter_map(|output| if let Output::Validate(job) = output { Some(job) } else { None });
     let verdict = jobs.next_back().unwrap().run();
     let validated = sync.on_validated(&mut fixture.cx, &mut fixture.peers, &verdict);
-    assert!(matches!(validated, Connected::Tip { connected, reorg: None } if connected == blocks[..1]));
+    assert!(
+        matches!(validated, Connected::Tip { connected, reorg: None } if connected == blocks[..1])
+    );
     assert_eq!(
         (sync.ledger.tip().id, fixture.reputation(&peer_keys(1).node_id())),
         (blocks[0].id(), Contribution::Block.points())
@@ -170,10 +196,14 @@ fn downloads_are_reported_until_they_end() {
     sync.schedule(&mut fixture.cx, &mut fixture.peers);
     let grown = BODIES_PER_PEER + WINDOW_GROWTH;
     let windows = [(peers[0], grown), (peers[1], BODIES_PER_PEER)];
-    let full = windows.map(|(connection, window)| PeerDownloads { connection, requested: window, window });
+    let full =
+        windows.map(|(connection, window)| PeerDownloads { connection, requested: window, window });
     let requested = vec![(1, 2), (4, grown as u64 + 1)];
     let downloaded = vec![(3, 3)];
-    assert_eq!(downloads(&mut fixture), [Event::Downloads { peers: full.to_vec(), requested, downloaded }]);
+    assert_eq!(
+        downloads(&mut fixture),
+        [Event::Downloads { peers: full.to_vec(), requested, downloaded }]
+    );
     for peer in peers {
         close(&mut fixture, &mut sync, peer);
     }
@@ -224,13 +254,20 @@ fn peer_that_lacks_its_tip_is_penalized_once_however_often_it_is_asked() {
     assert_eq!(penalties.count(), 1);
 }
 
-/// Acts as the driver until nothing is left to load or validate. The store returns `readable` and no other block.
-fn load_and_validate(Fixture { cx, peers }: &mut Fixture, sync: &mut Synchronizer, readable: &[Arc<Block>]) {
+/// Acts as the driver until nothing is left to load or validate. The store returns `readable` and
+/// no other block.
+fn load_and_validate(
+    Fixture { cx, peers }: &mut Fixture,
+    sync: &mut Synchronizer,
+    readable: &[Arc<Block>],
+) {
     let read = |id: BlockId| (id, readable.iter().find(|block| block.id() == id).cloned());
 
     while let Some(output) = cx.out.pop() {
         match output {
-            Output::Load { ids, .. } => sync.on_loaded(cx, peers, ids.into_iter().map(read).collect()),
+            Output::Load { ids, .. } => {
+                sync.on_loaded(cx, peers, ids.into_iter().map(read).collect())
+            }
             Output::Validate(job) => {
                 sync.on_validated(cx, peers, &job.run());
                 sync.advance(cx);
@@ -248,7 +285,8 @@ fn reorg_finishes_if_it_needs_other_blocks_while_the_store_is_still_reading() {
     new.grow(15, 2);
 
     let stored = Stored::new(headers(&old.blocks[1..]), old.tip(), old.state.clone());
-    let mut sync = Synchronizer::new(Ledger::restore(easy_spec(), stored).unwrap(), &Config::default().sync);
+    let mut sync =
+        Synchronizer::new(Ledger::restore(easy_spec(), stored).unwrap(), &Config::default().sync);
     let mut fixture = Fixture::new(Config::default());
     let peer = add_peer(&mut fixture, 1, 1);
     for block in &new.blocks[31..] {

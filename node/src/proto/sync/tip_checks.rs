@@ -1,7 +1,9 @@
-//! Asks peers whether their tips are where the node thinks, which repairs any loss of a block's announcement.
+//! Asks peers whether their tips are where the node thinks, which repairs any loss of a block's
+//! announcement.
 //!
-//! A *check* requests one header after the block that should be the peer's tip. If the answer has a new one, the peer is asked for
-//! its headers as after any announcement, so its chain still counts only once it's proven. Each pong decides whether a check is due:
+//! A *check* requests one header after the block that should be the peer's tip. If the answer has a
+//! new one, the peer is asked for its headers as after any announcement, so its chain still counts
+//! only once it's proven. Each pong decides whether a check is due:
 //!
 //! | The height in the pong | Check |
 //! |---|---|
@@ -23,7 +25,13 @@ use std::time::Duration;
 
 impl Synchronizer {
     /// `height` is that of the peer's tip, if the pong reports it.
-    pub(crate) fn on_pong(&self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId, height: Option<u64>) {
+    pub(crate) fn on_pong(
+        &self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+        height: Option<u64>,
+    ) {
         let Some(peer) = peers.get_mut(&connection).filter(|peer| peer.is_ready()) else { return };
         let check = &mut peer.sync.check;
         let has_changed = std::mem::replace(&mut check.height, height) != height;
@@ -33,13 +41,17 @@ impl Synchronizer {
         }
 
         let (shortest, longest) = TIP_CHECK;
-        let stall = Duration::from_millis(self.ledger.spec().block_time_ms).saturating_mul(STALLED_BLOCK_TIMES);
+        let stall = Duration::from_millis(self.ledger.spec().block_time_ms)
+            .saturating_mul(STALLED_BLOCK_TIMES);
         let is_long_quiet = cx.now.since(check.quiet_since) >= stall.max(longest);
         // Nearly all other pongs end here, without a search.
         if height == Some(self.ledger.height()) && check.pause.is_zero() && !is_long_quiet {
             return;
         }
-        if cx.now < check.next || self.has_other_business(peer, cx.now) || cx.config.ignored.contains(&peer.id) {
+        if cx.now < check.next
+            || self.has_other_business(peer, cx.now)
+            || cx.config.ignored.contains(&peer.id)
+        {
             return;
         }
 
@@ -57,7 +69,8 @@ impl Synchronizer {
         check.quiet_since = cx.now;
         check.unanswered = check.unanswered.saturating_add(1);
 
-        let tip = known_tip.or_else(|| self.ledger.at_height(height?)).unwrap_or(self.ledger.tip().id);
+        let tip =
+            known_tip.or_else(|| self.ledger.at_height(height?)).unwrap_or(self.ledger.tip().id);
         let message = if peer.capabilities.has(Capabilities::RANGES) {
             Message::GetHeadersUntil { locator: vec![tip], last: BlockId::default(), limit: 1 }
         } else {
@@ -67,29 +80,44 @@ impl Synchronizer {
         peers.send_routine(cx, connection, message);
     }
 
-    /// Whether a header in the answer to a check only shows that the peer has moved along the main chain since its pong. A peer that
-    /// lacks the checked block answers with its first header, so that one proves nothing.
+    /// Whether a header in the answer to a check only shows that the peer has moved along the main
+    /// chain since its pong. A peer that lacks the checked block answers with its first header, so
+    /// that one proves nothing.
     pub(super) fn has_only_advanced(&self, header: &Header) -> bool {
         header.height > 1 && self.ledger.at_height(header.height) == Some(header.id())
     }
 
-    /// Whether the node is busy with a download, or is going to ask the peer for its headers anyway.
+    /// Whether the node is busy with a download, or is going to ask the peer for its headers
+    /// anyway.
     fn has_other_business(&self, peer: &Peer, now: Time) -> bool {
         let sync = &peer.sync;
-        let is_asked = sync.headers_request.is_some() || sync.is_due_for_headers || Self::claims_better_chain(peer, &self.ledger);
-        let is_refused = sync.side != Side::Same && matches!(sync.refusal(), Some(Refusal::Rival { .. }));
-        let is_downloading = self.is_behind(now, 0) || self.is_catching_up() && !self.requests.is_empty();
+        let is_asked = sync.headers_request.is_some()
+            || sync.is_due_for_headers
+            || Self::claims_better_chain(peer, &self.ledger);
+        let is_refused =
+            sync.side != Side::Same && matches!(sync.refusal(), Some(Refusal::Rival { .. }));
+        let is_downloading =
+            self.is_behind(now, 0) || self.is_catching_up() && !self.requests.is_empty();
         is_asked || is_refused || is_downloading || self.is_paused
     }
 
-    /// The block at this height that a peer is known to have, or else the node's own tip if it's there.
+    /// The block at this height that a peer is known to have, or else the node's own tip if it's
+    /// there.
     fn block_of_peer(&self, peer: &Peer, height: u64) -> Option<BlockId> {
-        let proven = peer.sync.best_known.filter(|best| self.ledger.header(best).is_some_and(|header| header.height == height));
-        proven.or_else(|| self.ledger.at_height(height).filter(|id| height == self.ledger.height() || peer.sync.knows_block(id)))
+        let proven = peer
+            .sync
+            .best_known
+            .filter(|best| self.ledger.header(best).is_some_and(|header| header.height == height));
+        proven.or_else(|| {
+            self.ledger
+                .at_height(height)
+                .filter(|id| height == self.ledger.height() || peer.sync.knows_block(id))
+        })
     }
 }
 
-/// Whether an answer with this many headers belongs to a check. Answers arrive in order, and no check follows a pending request.
+/// Whether an answer with this many headers belongs to a check. Answers arrive in order, and no
+/// check follows a pending request.
 pub(super) fn take_check(peer: &mut Peer, headers: usize) -> bool {
     let is_too_long = headers > 1 && peer.capabilities.has(Capabilities::RANGES);
     if peer.sync.check.unanswered == 0 || is_too_long {

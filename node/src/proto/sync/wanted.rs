@@ -1,10 +1,12 @@
 //! Finds blocks that a custom protocol names by their ids.
 //!
-//! Such a block may be on a branch that no peer announces, but peers serve every block that they have validated. So the node requests
-//! it from one peer after the other, then its parent, and so on until it reaches a known block. Each id authenticates the next header,
-//! so a peer cannot lead the search astray. The ledger then downloads and validates the branch like any other.
+//! Such a block may be on a branch that no peer announces, but peers serve every block that they
+//! have validated. So the node requests it from one peer after the other, then its parent, and so
+//! on until it reaches a known block. Each id authenticates the next header, so a peer cannot lead
+//! the search astray. The ledger then downloads and validates the branch like any other.
 //!
-//! All searches share one limit on headers. One that never ends keeps only its own headers, and gives way if they fill the limit.
+//! All searches share one limit on headers. One that never ends keeps only its own headers, and
+//! gives way if they fill the limit.
 
 use super::Synchronizer;
 use crate::chain::{BlockId, Header, HeaderError, RefusalReason};
@@ -23,7 +25,8 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(super) struct Search {
     /// Headers that do not connect to the ledger yet.
     headers: BTreeMap<BlockId, Header>,
-    /// For each wanted block that the ledger lacks, the block that is needed next, or why its branch is useless.
+    /// For each wanted block that the ledger lacks, the block that is needed next, or why its
+    /// branch is useless.
     progress: SmallMap<BlockId, Result<BlockId, RefusalReason>>,
 }
 
@@ -67,7 +70,10 @@ impl Search {
         if needed.len() < 2 {
             return;
         }
-        let Some((_, missing)) = self.open().max_by_key(|(target, _)| self.branch(*target).count()) else { return };
+        let Some((_, missing)) = self.open().max_by_key(|(target, _)| self.branch(*target).count())
+        else {
+            return;
+        };
         for next in self.progress.values_mut().filter(|next| **next == Ok(missing)) {
             *next = Err(RefusalReason::Displaced);
         }
@@ -103,7 +109,11 @@ impl Synchronizer {
     fn continue_search(&mut self, cx: &Context) {
         let earlier = std::mem::take(&mut self.search.progress);
         for target in self.ledger.wanted().to_vec() {
-            let next = earlier.get(&target).copied().unwrap_or(Ok(target)).and_then(|next| self.follow_parents(cx, target, next));
+            let next = earlier
+                .get(&target)
+                .copied()
+                .unwrap_or(Ok(target))
+                .and_then(|next| self.follow_parents(cx, target, next));
             if self.ledger.header(&target).is_none() {
                 self.search.progress.insert(target, next);
             }
@@ -118,8 +128,14 @@ impl Synchronizer {
         }
     }
 
-    /// Goes back from `next` to the first block that has not arrived. If the ledger knows that one, it gets the headers up to `target`.
-    fn follow_parents(&mut self, cx: &Context, target: BlockId, mut next: BlockId) -> Result<BlockId, RefusalReason> {
+    /// Goes back from `next` to the first block that has not arrived. If the ledger knows that one,
+    /// it gets the headers up to `target`.
+    fn follow_parents(
+        &mut self,
+        cx: &Context,
+        target: BlockId,
+        mut next: BlockId,
+    ) -> Result<BlockId, RefusalReason> {
         let (ledger, headers) = (&mut self.ledger, &self.search.headers);
         while let Some(header) = headers.get(&next).filter(|_| ledger.header(&next).is_none()) {
             if ledger.is_rival(&next, header) {
@@ -135,7 +151,9 @@ impl Synchronizer {
             match ledger.insert_header_with_id(id, header, cx.clock()) {
                 Ok(()) => {}
                 Err(HeaderError::Rival) => return Err(RefusalReason::Rival),
-                Err(HeaderError::Invalid(_) | HeaderError::InvalidParent) => return Err(RefusalReason::Invalid),
+                Err(HeaderError::Invalid(_) | HeaderError::InvalidParent) => {
+                    return Err(RefusalReason::Invalid);
+                }
                 Err(HeaderError::FromTheFuture { .. } | HeaderError::UnknownParent(_)) => break,
             }
         }
@@ -150,22 +168,38 @@ impl Synchronizer {
         self.continue_search(cx);
         // A node that catches up probably gets them anyway, and faster.
         let searches = !self.is_behind(cx.now, 1) && self.search.len() < SOUGHT_HEADERS;
-        let unknown = self.search.progress.values().flatten().filter(|id| searches && self.ledger.header(id).is_none());
+        let unknown = self
+            .search
+            .progress
+            .values()
+            .flatten()
+            .filter(|id| searches && self.ledger.header(id).is_none());
         for id in unknown.copied().chain(self.ledger.lost_bodies()).collect::<SmallSet<_>>() {
-            if let Some(connection) = self.source_of(peers, &id).filter(|_| !self.requests.contains_key(&id)) {
+            if let Some(connection) =
+                self.source_of(peers, &id).filter(|_| !self.requests.contains_key(&id))
+            {
                 self.expect_body(cx, peers, connection, id);
                 peers.send(cx, connection, Message::GetBlock { id });
             }
         }
     }
 
-    /// The peer to ask next for a block: one that is known to have it, or else the one that has last sent a new block.
+    /// The peer to ask next for a block: one that is known to have it, or else the one that has
+    /// last sent a new block.
     fn source_of(&self, peers: &Peers, id: &BlockId) -> Option<ConnectionId> {
-        let has_refused = |connection| self.refusals.get(id).is_some_and(|refusals| refusals.contains_key(connection));
-        let able =
-            peers.ready().filter(|(connection, peer)| !has_refused(*connection) && peer.sync.free_requests(self.body_size) > 0);
+        let has_refused = |connection| {
+            self.refusals.get(id).is_some_and(|refusals| refusals.contains_key(connection))
+        };
+        let able = peers.ready().filter(|(connection, peer)| {
+            !has_refused(*connection) && peer.sync.free_requests(self.body_size) > 0
+        });
         let best = able.max_by_key(|(connection, peer)| {
-            (peer.sync.knows_block(id), !peer.sync.withholding, peer.times.block.unwrap_or(Time(0)), Reverse(**connection))
+            (
+                peer.sync.knows_block(id),
+                !peer.sync.withholding,
+                peer.times.block.unwrap_or(Time(0)),
+                Reverse(**connection),
+            )
         });
         best.map(|(connection, _)| *connection)
     }

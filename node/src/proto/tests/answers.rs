@@ -7,11 +7,15 @@ use crate::proto::limits::{ANSWER_TIMEOUT, LONGEST_MESSAGE};
 /// The validation jobs that a message leads to. They are not run.
 fn jobs(test: &mut TestNode, from: u64, message: Message) -> Vec<ValidationJob> {
     let mut out = Vec::new();
-    let input = Input::Received { connection: connection(from), message: Arc::new(message), bytes: 100 };
+    let input =
+        Input::Received { connection: connection(from), message: Arc::new(message), bytes: 100 };
     test.node.handle(test.now, input, &mut out);
-    let (jobs, rest): (Vec<_>, Vec<_>) = out.into_iter().partition(|output| matches!(output, Output::Validate(_)));
+    let (jobs, rest): (Vec<_>, Vec<_>) =
+        out.into_iter().partition(|output| matches!(output, Output::Validate(_)));
     test.execute(rest);
-    jobs.into_iter().filter_map(|job| if let Output::Validate(job) = job { Some(job) } else { None }).collect()
+    jobs.into_iter()
+        .filter_map(|job| if let Output::Validate(job) = job { Some(job) } else { None })
+        .collect()
 }
 
 #[test]
@@ -22,7 +26,8 @@ fn failed_validation_is_repeated_without_a_penalty() {
     let block = chain_of(&test, 1).remove(0);
     let found = jobs(&mut test, 1, Message::NewBlock { block: Arc::clone(&block) });
     let [job] = &found[..] else { panic!("{} jobs", found.len()) };
-    let verdict = Verdict { block: Arc::clone(&block), id: job.id, result: Err(BlockError::Unchecked) };
+    let verdict =
+        Verdict { block: Arc::clone(&block), id: job.id, result: Err(BlockError::Unchecked) };
     test.handle(Input::Validated(Arc::new(verdict)));
     assert!(
         test.events
@@ -55,7 +60,8 @@ fn goodbye_does_not_overtake_a_block() {
             outbox.push("goodbye", 1, *priority, Time(0)).unwrap();
         }
     }
-    let order: Vec<_> = std::iter::from_fn(|| outbox.pop(usize::MAX)).map(|part| part.message).collect();
+    let order: Vec<_> =
+        std::iter::from_fn(|| outbox.pop(usize::MAX)).map(|part| part.message).collect();
     assert_eq!(order, ["block", "goodbye", "transactions"]);
 }
 
@@ -64,7 +70,8 @@ fn late_pong_is_tolerated_for_a_while_if_the_peer_sends() {
     let mut test = TestNode::new(Config::default());
     test.complete_handshake(1);
     test.complete_handshake(2);
-    // One peer sends something every second but no pong, as over a slow connection; the other is silent.
+    // One peer sends something every second but no pong, as over a slow connection; the other is
+    // silent.
     for second in 0..20 {
         test.wait(SECOND);
         test.receive(1, Message::Heartbeat);
@@ -90,8 +97,14 @@ fn repeated_ids_in_one_request_are_served_once() {
     test.receive(1, Message::GetData { ids: ids.into_iter().cycle().take(1_000).collect() });
     let answer = test.take_sent(1);
     let [given, missing] = &answer[..] else { panic!("{answer:?}") };
-    assert!(matches!(&**given, Message::Transactions { transactions } if transactions[..] == [second, first]), "{given:?}");
-    assert!(matches!(&**missing, Message::NotFound { ids } if ids[..] == [Hash256([5; 32]), Hash256([6; 32])]), "{missing:?}");
+    assert!(
+        matches!(&**given, Message::Transactions { transactions } if transactions[..] == [second, first]),
+        "{given:?}"
+    );
+    assert!(
+        matches!(&**missing, Message::NotFound { ids } if ids[..] == [Hash256([5; 32]), Hash256([6; 32])]),
+        "{missing:?}"
+    );
     // The next message is another request.
     test.receive(1, Message::GetData { ids: vec![first.id()] });
     assert_eq!(test.take_sent(1).len(), 1);
@@ -100,7 +113,10 @@ fn repeated_ids_in_one_request_are_served_once() {
 #[test]
 fn accepted_block_counts_once_for_each_peer() {
     let mut test = TestNode::new(Config::default());
-    let job = MiningJob { miner: test.node.id().account(), ..Builder::new(Arc::clone(&test.spec)).job(Vec::new(), 0) };
+    let job = MiningJob {
+        miner: test.node.id().account(),
+        ..Builder::new(Arc::clone(&test.spec)).job(Vec::new(), 0)
+    };
     let block = job.build(job.earliest_time).search(0, u64::MAX).unwrap();
     let (id, height) = (block.id(), 1);
     test.handle(Input::Submitted(Arc::new(block)));
@@ -116,7 +132,10 @@ fn accepted_block_counts_once_for_each_peer() {
 
 #[test]
 fn long_messages_excuse_a_missing_answer_only_for_a_while() {
-    let mut test = TestNode::new(Config { timing: Timing { pong: 600 * SECOND, ..Timing::LAB }, ..Config::default() });
+    let mut test = TestNode::new(Config {
+        timing: Timing { pong: 600 * SECOND, ..Timing::LAB },
+        ..Config::default()
+    });
     test.complete_handshake(1);
     let began = test.now;
     test.receive(1, headers(&chain_of(&test, 1), false));

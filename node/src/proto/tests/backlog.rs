@@ -3,7 +3,9 @@
 use super::fetching::{FEEDS, Gossiper};
 use super::*;
 use crate::proto::feed::Feed;
-use crate::proto::limits::{ANSWER_TIMEOUT, LATE_ANNOUNCEMENT, LONGEST_QUEUE, PUBLICATIONS, PUSHED_DATA};
+use crate::proto::limits::{
+    ANSWER_TIMEOUT, LATE_ANNOUNCEMENT, LONGEST_QUEUE, PUBLICATIONS, PUSHED_DATA,
+};
 use crate::proto::peer_data::Asked;
 
 const PEERS: u8 = 5;
@@ -19,7 +21,13 @@ const WAITING_REQUEST: Backlog = Backlog { has_request: true, ..NONE };
 
 fn limited_with(relay: Relay, feed: Feed) -> Gossiper {
     let bandwidth = Bandwidth { total: Some(RATE), peer: None };
-    let config = Config { bandwidth, relay, timing: Timing::LAB, discovery: Discovery::FIXED, ..Config::default() };
+    let config = Config {
+        bandwidth,
+        relay,
+        timing: Timing::LAB,
+        discovery: Discovery::FIXED,
+        ..Config::default()
+    };
     Gossiper::with(config, feed, PEERS)
 }
 
@@ -40,7 +48,11 @@ fn make_room(node: &mut Gossiper) {
 
 /// Makes the node publish a message of this size, and returns its id.
 fn publish(node: &mut Gossiper, bytes: usize) -> Hash256 {
-    node.test.handle(Input::Command(Command::Publish { topic: String::new(), kind: String::new(), data: vec![0; bytes] }));
+    node.test.handle(Input::Command(Command::Publish {
+        topic: String::new(),
+        kind: String::new(),
+        data: vec![0; bytes],
+    }));
     let id = |event: &Event| if let Event::Published { id, .. } = event { Some(*id) } else { None };
     node.test.events.iter().rev().find_map(id).unwrap()
 }
@@ -58,13 +70,20 @@ impl Sent {
         for (ConnectionId(to), message) in node.test.sent.drain(..) {
             match &*message {
                 Message::Publish { origin, nonce, topic, kind, data } => {
-                    sent.in_full.push((to, protocols::publication_id(origin, *nonce, [topic, kind], data)));
+                    sent.in_full
+                        .push((to, protocols::publication_id(origin, *nonce, [topic, kind], data)));
                 }
                 Message::Transactions { transactions } => {
-                    sent.in_full.extend(transactions.iter().map(|transaction| (to, Hash256(transaction.id().0))));
+                    sent.in_full.extend(
+                        transactions.iter().map(|transaction| (to, Hash256(transaction.id().0))),
+                    );
                 }
-                Message::AnnouncePublished { ids } => sent.by_id.extend(ids.iter().map(|id| (to, *id))),
-                Message::Announce { ids } => sent.by_id.extend(ids.iter().map(|id| (to, Hash256(id.0)))),
+                Message::AnnouncePublished { ids } => {
+                    sent.by_id.extend(ids.iter().map(|id| (to, *id)))
+                }
+                Message::Announce { ids } => {
+                    sent.by_id.extend(ids.iter().map(|id| (to, Hash256(id.0))))
+                }
                 _ => {}
             }
         }
@@ -215,9 +234,11 @@ fn answers_keep_leaving_without_reports() {
 #[test]
 fn poll_gets_an_empty_list_while_the_uplink_is_behind() {
     let quarter_second = RATE as usize / 4;
-    for (backlog, listed) in
-        [(Backlog { bytes: quarter_second, ..NONE }, 1), (Backlog { bytes: quarter_second + 1, ..NONE }, 0), (FULL_LINK, 1)]
-    {
+    for (backlog, listed) in [
+        (Backlog { bytes: quarter_second, ..NONE }, 1),
+        (Backlog { bytes: quarter_second + 1, ..NONE }, 0),
+        (FULL_LINK, 1),
+    ] {
         let mut node = limited(Feed::Transactions);
         node.deliver(1, 0);
         node.wait(2 * SECOND);
@@ -254,7 +275,11 @@ fn one_peer_queues_only_a_second_of_answers() {
     for peer in [2, 2, 3, 2] {
         node.test.receive(peer, Message::GetPublished { ids: vec![id] });
     }
-    assert_eq!(Sent::take(&mut node).in_full, [(2, id)], "the one beyond the limit goes to the outbox");
+    assert_eq!(
+        Sent::take(&mut node).in_full,
+        [(2, id)],
+        "the one beyond the limit goes to the outbox"
+    );
 }
 
 #[test]
@@ -376,14 +401,22 @@ fn waiting_request_goes_to_another_holder_without_blame() {
             node.deliver(2, 0);
             node.deliver(1, 0);
             node.announce(1, 1);
-            assert_eq!(node.has_asked(1, 1), has_waited, "a peer that is to blame is asked last: {feed:?}");
+            assert_eq!(
+                node.has_asked(1, 1),
+                has_waited,
+                "a peer that is to blame is asked last: {feed:?}"
+            );
         }
     }
 }
 
 /// A node that has requested a block from its only peer, which answers nothing but pings.
 fn waiting_for_a_block() -> Gossiper {
-    let mut node = Gossiper::with(Config { discovery: Discovery::FIXED, ..Config::default() }, Feed::Published, 1);
+    let mut node = Gossiper::with(
+        Config { discovery: Discovery::FIXED, ..Config::default() },
+        Feed::Published,
+        1,
+    );
     let blocks = chain_of(&node.test, 1);
     node.test.receive(1, headers(&blocks, false));
     report(&mut node.test, 1, WAITING_REQUEST);

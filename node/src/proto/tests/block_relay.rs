@@ -44,7 +44,8 @@ impl Source {
     }
 
     fn mine(&mut self, payments: usize) -> BlockId {
-        let transactions = (0..payments).map(|n| pay((n % 20) as u8, n as u64 / 20, 5, 1)).collect();
+        let transactions =
+            (0..payments).map(|n| pay((n % 20) as u8, n as u64 / 20, 5, 1)).collect();
         let block = self.chain.mine(transactions, 1);
         self.test.handle(Input::Submitted(Arc::clone(&block)));
         block.id()
@@ -52,8 +53,9 @@ impl Source {
 
     /// Who was told of a block since the last call, and how.
     fn announcements(&mut self) -> Vec<(u64, MessageKind)> {
-        let is_announcement =
-            |message: &Message| matches!(message.kind(), NewBlock | CompactBlock | Headers) && !message.is_answer();
+        let is_announcement = |message: &Message| {
+            matches!(message.kind(), NewBlock | CompactBlock | Headers) && !message.is_answer()
+        };
         let sent = self.test.sent.drain(..).filter(|(_, message)| is_announcement(message));
         sent.map(|(to, message)| (to.0, message.kind())).collect()
     }
@@ -61,7 +63,8 @@ impl Source {
     /// The numbers of whole blocks, compact blocks and headers that it has sent.
     fn forms(&mut self) -> [usize; 3] {
         let sent = self.announcements();
-        [NewBlock, CompactBlock, Headers].map(|form| sent.iter().filter(|(_, kind)| *kind == form).count())
+        [NewBlock, CompactBlock, Headers]
+            .map(|form| sent.iter().filter(|(_, kind)| *kind == form).count())
     }
 
     /// The peers that get an offer within this time.
@@ -79,7 +82,10 @@ impl Source {
     /// How many headers a peer gets that checks whether a block follows genesis.
     fn check_from(&mut self, peer: u64) -> usize {
         let locator = vec![self.test.spec.genesis_id()];
-        self.test.receive(peer, Message::GetHeadersUntil { locator, last: BlockId::default(), limit: 1 });
+        self.test.receive(
+            peer,
+            Message::GetHeadersUntil { locator, last: BlockId::default(), limit: 1 },
+        );
         match self.test.take_sent(peer).last().map(Arc::as_ref) {
             Some(Message::Headers { answer: true, headers }) => headers.len(),
             other => panic!("{other:?}"),
@@ -119,7 +125,8 @@ fn fewer_blocks_are_tiny_on_a_slow_uplink() {
     for (rate, tiny) in cases {
         for (bytes, expected) in [(tiny, [6, 0, 0]), (tiny + 1, [3, 0, 3])] {
             let bandwidth = Bandwidth { total: Some(rate), peer: None };
-            let mut source = Source::with_blocks_of(bytes, Config { bandwidth, ..Config::default() });
+            let mut source =
+                Source::with_blocks_of(bytes, Config { bandwidth, ..Config::default() });
             source.mine(0);
             assert_eq!(source.forms(), expected, "{bytes} bytes at {rate} B/s");
         }
@@ -140,13 +147,15 @@ fn chosen_fan_out_applies_to_tiny_blocks_too() {
     assert_eq!(forms_of(0, explicit.clone(), CURRENT), [3, 0, 3]);
     assert_eq!(forms_of(20, explicit, CURRENT), [3, 0, 3]);
 
-    let other_number = Config { relay: Relay { fan_out: 1, ..Relay::default() }, ..Config::default() };
+    let other_number =
+        Config { relay: Relay { fan_out: 1, ..Relay::default() }, ..Config::default() };
     assert_eq!(forms_of(0, other_number, CURRENT), [1, 0, 5]);
 }
 
 #[test]
 fn peers_take_turns_only_if_the_shared_uplink_is_the_limit() {
-    let limited = |total, peer| Config { bandwidth: Bandwidth { total, peer }, ..Config::default() };
+    let limited =
+        |total, peer| Config { bandwidth: Bandwidth { total, peer }, ..Config::default() };
     let slow = limited(UPLINK.total, None);
     let cases = [
         (LARGE, slow.clone(), 1),

@@ -1,19 +1,29 @@
 //! What a node does while it is behind, and when it counts as caught up.
 
 use super::*;
-use crate::proto::limits::{ANSWER_TIMEOUT, CATCH_UP_TIMEOUT, CLAIM_TIMEOUT, INITIAL_DOWNLOAD, STEADY_LAG, WITHHELD_PATIENCE};
+use crate::proto::limits::{
+    ANSWER_TIMEOUT, CATCH_UP_TIMEOUT, CLAIM_TIMEOUT, INITIAL_DOWNLOAD, STEADY_LAG,
+    WITHHELD_PATIENCE,
+};
 use crate::wire::limits::MAX_HEADERS;
 
 /// A node that was given an address, so it expects a network.
 fn newcomer() -> TestNode {
     let bootstrap = vec![SocketAddr::from(([127, 0, 0, 200], 9_000))];
-    TestNode::new(Config { bootstrap, mining: Some(Mining { tries_per_second: 1 }), ..Config::default() })
+    TestNode::new(Config {
+        bootstrap,
+        mining: Some(Mining { tries_per_second: 1 }),
+        ..Config::default()
+    })
 }
 
 /// Connects a peer that has these blocks, and can be asked to hold back transactions.
 fn connect_relaying(test: &mut TestNode, n: u8, blocks: &[Arc<Block>]) {
-    let (height, tip) = (blocks.len() as u64, blocks.last().map_or(test.spec.genesis_id(), |block| block.id()));
-    let capabilities = Capabilities(Capabilities::PEER.0 | Capabilities::ANNOUNCE_ONLY.0 | Capabilities::TIP_PONGS.0);
+    let (height, tip) =
+        (blocks.len() as u64, blocks.last().map_or(test.spec.genesis_id(), |block| block.id()));
+    let capabilities = Capabilities(
+        Capabilities::PEER.0 | Capabilities::ANNOUNCE_ONLY.0 | Capabilities::TIP_PONGS.0,
+    );
     test.connect(n);
     let hello = Hello { tip, capabilities, ..test.hello(n, height, 1 + u128::from(height)) };
     test.receive(n.into(), Message::Handshake { hello });
@@ -39,8 +49,15 @@ fn node_that_never_gets_what_all_peers_report_is_not_synced_but_mines() {
         test.stay_connected(CLAIM_TIMEOUT / 2);
     }
 
-    assert!(!test.events.iter().any(|event| matches!(event, Event::Sync { phase: SyncPhase::Synced, .. })));
-    assert!(test.events.iter().any(|event| matches!(event, Event::Sync { height: 0, target: 100, .. })));
+    assert!(
+        !test
+            .events
+            .iter()
+            .any(|event| matches!(event, Event::Sync { phase: SyncPhase::Synced, .. }))
+    );
+    assert!(
+        test.events.iter().any(|event| matches!(event, Event::Sync { height: 0, target: 100, .. }))
+    );
     assert!(test.events.iter().any(|event| matches!(event, Event::Mining { .. })));
 }
 
@@ -53,7 +70,10 @@ fn claims_change_nothing_once_the_node_has_caught_up() {
     assert_eq!(test.tip(), blocks[4].id());
 
     test.connect_with_claim(2);
-    test.handle(Input::Disconnected { connection: connection(1), reason: DisconnectReason::ConnectionReset });
+    test.handle(Input::Disconnected {
+        connection: connection(1),
+        reason: DisconnectReason::ConnectionReset,
+    });
     test.stay_connected(5 * SECOND);
     assert!(!test.node.sync.is_active() && !test.node.sync.is_catching_up());
 }
@@ -73,7 +93,10 @@ fn one_peer_that_withholds_blocks_does_not_keep_a_node_from_being_synced() {
     assert_eq!(test.sync(), (SyncPhase::Synced, 5));
 
     // Without the other peer, nothing speaks against that chain.
-    test.handle(Input::Disconnected { connection: connection(1), reason: DisconnectReason::ConnectionReset });
+    test.handle(Input::Disconnected {
+        connection: connection(1),
+        reason: DisconnectReason::ConnectionReset,
+    });
     test.stay_connected(2 * SECOND);
     assert_eq!(test.sync(), (SyncPhase::Blocks, 30));
 }
@@ -108,13 +131,18 @@ fn peer_that_catches_up_gets_only_headers_until_it_is_near_the_tip() {
     let submit = |test: &mut TestNode, nonce| {
         test.handle(Input::Command(Command::Submit(Box::new(pay(0, nonce, 5, 1)))));
         test.wait(SECOND);
-        test.take_sent(2).iter().any(|message| matches!(**message, Message::Transactions { .. } | Message::Announce { .. }))
+        test.take_sent(2).iter().any(|message| {
+            matches!(**message, Message::Transactions { .. } | Message::Announce { .. })
+        })
     };
     assert!(!submit(&mut test, 0));
 
     announce(&mut test, std::slice::from_ref(newest));
     let sent = test.take_sent(2);
-    assert!(matches!(&sent[..], [message] if matches!(**message, Message::Headers { answer: false, .. })), "{sent:?}");
+    assert!(
+        matches!(&sent[..], [message] if matches!(**message, Message::Headers { answer: false, .. })),
+        "{sent:?}"
+    );
 
     let near = earlier.len() - STEADY_LAG as usize;
     test.receive(2, headers(&blocks[near - 2..near - 1], false));
@@ -136,7 +164,9 @@ fn peer_that_only_seems_far_behind_is_asked_for_its_height() {
     report_height(&mut test, 2, blocks.len() as u64);
 
     test.handle(Input::Command(Command::Submit(Box::new(pay(0, 0, 5, 1)))));
-    assert!(test.take_sent(2).iter().any(|message| matches!(**message, Message::Transactions { .. })));
+    assert!(
+        test.take_sent(2).iter().any(|message| matches!(**message, Message::Transactions { .. }))
+    );
 }
 
 /// Answers the pings to a peer.
@@ -191,13 +221,20 @@ fn peer_is_not_blamed_for_continuing_headers_that_were_dropped() {
     let hello = Hello { tip: blocks[19].id(), ..test.hello(2, 20, 21) };
     test.receive(2, Message::Handshake { hello });
 
-    test.handle(Input::Disconnected { connection: connection(1), reason: DisconnectReason::ConnectionReset });
+    test.handle(Input::Disconnected {
+        connection: connection(1),
+        reason: DisconnectReason::ConnectionReset,
+    });
     test.stay_connected(2 * SECOND);
     assert_eq!(test.node.sync.ledger.unvalidated_headers(), 0);
 
     test.receive(2, headers(&blocks[9..], true));
     assert_eq!(test.reputation(2), 0);
-    assert_eq!(count_sent(&test, |message| matches!(message, Message::GetHeaders { .. })), 1, "it is asked again");
+    assert_eq!(
+        count_sent(&test, |message| matches!(message, Message::GetHeaders { .. })),
+        1,
+        "it is asked again"
+    );
 }
 
 #[test]

@@ -16,16 +16,23 @@ impl TestNode {
     pub(super) fn connect_with_chain(&mut self, n: u8, blocks: &[Arc<Block>]) {
         self.connect(n);
         let tip = &blocks[blocks.len() - 1].header;
-        let hello =
-            Hello { tip: tip.id(), capabilities: Capabilities::PEER, ..self.hello(n, tip.height, 1 + u128::from(tip.height)) };
+        let hello = Hello {
+            tip: tip.id(),
+            capabilities: Capabilities::PEER,
+            ..self.hello(n, tip.height, 1 + u128::from(tip.height))
+        };
         self.receive(n.into(), Message::Handshake { hello });
     }
 
     fn disconnect(&mut self, n: u8) {
-        self.handle(Input::Disconnected { connection: connection(n.into()), reason: DisconnectReason::ConnectionReset });
+        self.handle(Input::Disconnected {
+            connection: connection(n.into()),
+            reason: DisconnectReason::ConnectionReset,
+        });
     }
 
-    /// Lets a peer with these blocks answer the requests for headers and bodies. Returns its other messages.
+    /// Lets a peer with these blocks answer the requests for headers and bodies. Returns its other
+    /// messages.
     pub(super) fn serve(&mut self, n: u8, blocks: &[Arc<Block>]) -> Vec<Arc<Message>> {
         let mut others = Vec::new();
         while let sent = self.take_sent(n.into())
@@ -34,8 +41,14 @@ impl TestNode {
             for message in sent {
                 match &*message {
                     Message::GetHeaders { locator } => {
-                        let first = blocks.iter().rposition(|block| locator.contains(&block.id())).map_or(0, |known| known + 1);
-                        self.receive(n.into(), headers(&blocks[first..blocks.len().min(first + MAX_HEADERS)], true));
+                        let first = blocks
+                            .iter()
+                            .rposition(|block| locator.contains(&block.id()))
+                            .map_or(0, |known| known + 1);
+                        self.receive(
+                            n.into(),
+                            headers(&blocks[first..blocks.len().min(first + MAX_HEADERS)], true),
+                        );
                     }
                     Message::GetBlock { id } => {
                         let block = blocks.iter().find(|block| block.id() == *id).unwrap();
@@ -94,7 +107,8 @@ fn synced_node_ignores_a_claim_without_proof() {
         test.events.clear();
         test.connect_with_claim(n);
         test.stay_connected(10 * SECOND);
-        let phases: Vec<_> = test.events.iter().filter(|event| matches!(event, Event::Sync { .. })).collect();
+        let phases: Vec<_> =
+            test.events.iter().filter(|event| matches!(event, Event::Sync { .. })).collect();
         assert!(phases.is_empty(), "{phases:?}");
         test.disconnect(n);
     }
@@ -115,8 +129,12 @@ fn new_node_waits_only_once_for_proof_of_a_claim() {
             assert_eq!(target, 0);
             match (phase, waited) {
                 (SyncPhase::Synced, None) => waited = Some(test.now.since(start)),
-                (SyncPhase::Synced | SyncPhase::Idle, Some(_)) | (SyncPhase::Headers | SyncPhase::Discovering, None) => {}
-                _ => panic!("{phase:?} after {:?}, at the tip since {waited:?}", test.now.since(start)),
+                (SyncPhase::Synced | SyncPhase::Idle, Some(_))
+                | (SyncPhase::Headers | SyncPhase::Discovering, None) => {}
+                _ => panic!(
+                    "{phase:?} after {:?}, at the tip since {waited:?}",
+                    test.now.since(start)
+                ),
             }
         }
         let n = 1 + round / 4;
@@ -144,19 +162,28 @@ fn proof_of_one_peer_counts_for_all_that_claim_the_same_tip() {
     let tip = &blocks[blocks.len() - 1].header;
     for n in 1..=2 {
         test.connect(n);
-        let hello = Hello { tip: tip.id(), ..test.hello(n, tip.height, 1 + u128::from(tip.height)) };
+        let hello =
+            Hello { tip: tip.id(), ..test.hello(n, tip.height, 1 + u128::from(tip.height)) };
         test.receive(n.into(), Message::Handshake { hello });
     }
     // An announcement on an unknown chain leads to a request for its headers.
     test.receive(2, headers(&blocks[blocks.len() - 1..], false));
     let mut answers = 0;
-    while let Some((connection, locator)) = test.sent.iter().find_map(|(connection, message)| match &**message {
-        Message::GetHeaders { locator } => Some((*connection, locator.clone())),
-        _ => None,
-    }) {
+    while let Some((connection, locator)) =
+        test.sent.iter().find_map(|(connection, message)| match &**message {
+            Message::GetHeaders { locator } => Some((*connection, locator.clone())),
+            _ => None,
+        })
+    {
         test.take_sent(connection.0);
-        let first = blocks.iter().rposition(|block| locator.contains(&block.id())).map_or(0, |known| known + 1);
-        test.receive(connection.0, headers(&blocks[first..blocks.len().min(first + MAX_HEADERS)], true));
+        let first = blocks
+            .iter()
+            .rposition(|block| locator.contains(&block.id()))
+            .map_or(0, |known| known + 1);
+        test.receive(
+            connection.0,
+            headers(&blocks[first..blocks.len().min(first + MAX_HEADERS)], true),
+        );
         answers += 1;
     }
     assert_eq!(test.node.sync.ledger.best_header().id, tip.id());
@@ -169,11 +196,14 @@ fn proven_chain_counts_until_one_of_its_blocks_is_invalid() {
     (1..=2).for_each(|n| test.complete_handshake(n));
     let mut builder = Builder::new(Arc::clone(&test.spec));
     builder.grow(2, 1);
-    builder.blocks[1..].iter().for_each(|block| test.receive(1, Message::NewBlock { block: Arc::clone(block) }));
+    builder.blocks[1..]
+        .iter()
+        .for_each(|block| test.receive(1, Message::NewBlock { block: Arc::clone(block) }));
     assert_eq!(test.sync().0, SyncPhase::Synced);
     // The first block of the better chain has a wrong state.
     builder.grow(8, 2);
-    let mut better: Vec<Block> = builder.blocks[3..].iter().map(|block| (**block).clone()).collect();
+    let mut better: Vec<Block> =
+        builder.blocks[3..].iter().map(|block| (**block).clone()).collect();
     better[0].header.state_root = Hash256([3; 32]);
     for index in 1..better.len() {
         better[index].header.parent = better[index - 1].id();
@@ -204,7 +234,10 @@ fn height_to_reach_is_one_that_the_chain_had_time_for() {
     // An honest peer's chain is shorter than that.
     let mut test = TestNode::new(Config::default());
     test.connect(1);
-    let hello = Hello { tip: BlockId([9; 32]), ..test.hello(1, tip.height + 500, u128::from(tip.height) + 501) };
+    let hello = Hello {
+        tip: BlockId([9; 32]),
+        ..test.hello(1, tip.height + 500, u128::from(tip.height) + 501)
+    };
     test.receive(1, Message::Handshake { hello });
     test.receive(1, headers(&blocks, true));
     assert_eq!(test.sync().1, tip.height + 500);
@@ -217,7 +250,11 @@ fn claim_does_not_delay_the_snapshot_of_a_proven_chain() {
     // Of equal peers, the oldest one would get the first request.
     test.connect(1);
     test.connect_with_chain(2, &blocks);
-    let hello = Hello { tip: BlockId([9; 32]), capabilities: Capabilities::PEER, ..test.hello(1, 1_000_000_000, u128::MAX) };
+    let hello = Hello {
+        tip: BlockId([9; 32]),
+        capabilities: Capabilities::PEER,
+        ..test.hello(1, 1_000_000_000, u128::MAX)
+    };
     test.receive(1, Message::Handshake { hello });
     test.serve(2, &blocks);
     test.wait(HEADERS_PATIENCE);
@@ -232,7 +269,9 @@ fn blocks_of_a_short_chain_do_not_wait_for_a_claim_or_end_the_search_for_a_snaps
     test.connect_with_chain(1, &blocks[..5]);
     test.connect_with_chain(2, &blocks);
     test.receive(1, headers(&blocks[..5], true));
-    blocks[..5].iter().for_each(|block| test.receive(1, Message::NewBlock { block: Arc::clone(block) }));
+    blocks[..5]
+        .iter()
+        .for_each(|block| test.receive(1, Message::NewBlock { block: Arc::clone(block) }));
     assert_eq!(test.tip(), blocks[4].id());
     assert!(requests_state(&[test.serve(2, &blocks), test.take_sent(1)].concat()));
 

@@ -31,7 +31,13 @@ fn clock_is_reported_after_two_pings_beyond_the_limit() {
     let mut test = TestNode::new(Config::default());
     test.complete_handshake(1);
     let beyond = CLOCK_WARNING + 1_000;
-    for (ahead, expected) in [(CLOCK_WARNING, None), (CLOCK_WARNING, None), (beyond, None), (beyond, Some(121)), (0, None)] {
+    for (ahead, expected) in [
+        (CLOCK_WARNING, None),
+        (CLOCK_WARNING, None),
+        (beyond, None),
+        (beyond, Some(121)),
+        (0, None),
+    ] {
         test.receive(1, Message::Ping { nonce: 1, time: test.now.as_millis() + ahead });
         assert_eq!(test.peer_condition().clock_offset, expected);
     }
@@ -42,7 +48,9 @@ fn chain_from_the_future_is_an_obstacle_until_its_time_has_come() {
     let mut test = TestNode::new(Config::default());
     let blocks = chain_of(&test, 5);
     let slow_clock = blocks[0].header.time - 150_000;
-    test.handle(Input::Command(Command::SkewClock { millis: slow_clock as i64 - test.now.as_millis() as i64 }));
+    test.handle(Input::Command(Command::SkewClock {
+        millis: slow_clock as i64 - test.now.as_millis() as i64,
+    }));
 
     test.connect_with_chain(1, &blocks);
     test.answer_everything(&blocks);
@@ -63,7 +71,8 @@ fn chain_from_the_future_is_an_obstacle_until_its_time_has_come() {
 fn miner_whose_clock_was_ahead_is_told_when_mining_resumes() {
     const AHEAD: Duration = Duration::from_secs(3_600);
 
-    let mut test = TestNode::new(Config { mining: Some(Mining { tries_per_second: 1 }), ..Config::default() });
+    let mut test =
+        TestNode::new(Config { mining: Some(Mining { tries_per_second: 1 }), ..Config::default() });
     test.handle(Input::Command(Command::SkewClock { millis: AHEAD.as_millis() as i64 }));
     let since_genesis = (test.now + AHEAD).as_millis() - test.spec.genesis_time;
     let block = Builder::new(Arc::clone(&test.spec)).mine_after(Vec::new(), 1, since_genesis);
@@ -73,7 +82,9 @@ fn miner_whose_clock_was_ahead_is_told_when_mining_resumes() {
     test.handle(Input::Command(Command::SkewClock { millis: 0 }));
     let wait = AHEAD - Duration::from_millis(CLOCK_WARNING);
     // The next block is dated a millisecond later, and the warning rounds up.
-    let date = humantime::format_rfc3339_seconds(UNIX_EPOCH + Duration::from_millis((test.now + wait + SECOND).as_millis()));
+    let date = humantime::format_rfc3339_seconds(
+        UNIX_EPOCH + Duration::from_millis((test.now + wait + SECOND).as_millis()),
+    );
     let names_date = |event: &Event| matches!(event, Event::Warning { text } if text.ends_with(&format!("resumes by {date}")));
     assert!(test.events.iter().any(names_date), "{:?}", test.events);
 

@@ -3,7 +3,9 @@
 use super::*;
 use crate::chain::limits::LOAD_BATCH;
 use crate::chain::{Payment, PaymentStatus, Stored, StoredPayments, Transfer, ValidationJob};
-use crate::proto::limits::{EARLIER_PAYMENTS, REPORTED_BLOCKS, SEARCHED_BLOCKS, SEARCHED_PAYMENTS, SMALL_PAYMENT};
+use crate::proto::limits::{
+    EARLIER_PAYMENTS, REPORTED_BLOCKS, SEARCHED_BLOCKS, SEARCHED_PAYMENTS, SMALL_PAYMENT,
+};
 use crate::testing::chain::{BLOCK_TIME, keys};
 
 /// The keys of the node. Account 0 pays it, and it pays account 2.
@@ -21,12 +23,18 @@ const NOW: Time = Time(2_000_000_000_000);
 
 impl Restarted {
     fn on(chain: &Builder) -> Self {
-        Self::with(chain, StoredPayments::default(), Config { reports_transfers: true, ..Config::default() })
+        Self::with(
+            chain,
+            StoredPayments::default(),
+            Config { reports_transfers: true, ..Config::default() },
+        )
     }
 
     fn with(chain: &Builder, payments: StoredPayments, config: Config) -> Self {
         let headers = chain.blocks[1..].iter().map(|block| block.header).collect();
-        let ledger = Ledger::restore(easy_spec(), Stored::new(headers, chain.tip(), chain.state.clone())).unwrap();
+        let ledger =
+            Ledger::restore(easy_spec(), Stored::new(headers, chain.tip(), chain.state.clone()))
+                .unwrap();
         let mut node = State::new(config, keys(OWN), ledger, 1, NOW);
         node.restore_payments(payments);
 
@@ -41,9 +49,14 @@ impl Restarted {
         while !out.is_empty() {
             match out.remove(0) {
                 Output::Event(event) => self.events.push(event),
-                Output::Validate(job) => self.node.handle(NOW, Input::Validated(Arc::new(job.run())), &mut out),
+                Output::Validate(job) => {
+                    self.node.handle(NOW, Input::Validated(Arc::new(job.run())), &mut out)
+                }
                 Output::Load { request, ids } => {
-                    let blocks = ids.iter().map(|id| (*id, self.disk.iter().find(|block| block.id() == *id).cloned())).collect();
+                    let blocks = ids
+                        .iter()
+                        .map(|id| (*id, self.disk.iter().find(|block| block.id() == *id).cloned()))
+                        .collect();
                     self.node.handle(NOW, Input::Loaded { request, blocks }, &mut out);
                 }
                 _ => {}
@@ -62,7 +75,11 @@ impl Restarted {
     }
 
     fn losses(&self) -> Vec<Event> {
-        self.events.iter().filter(|event| matches!(event, Event::RewardsLost { .. })).cloned().collect()
+        self.events
+            .iter()
+            .filter(|event| matches!(event, Event::RewardsLost { .. }))
+            .cloned()
+            .collect()
     }
 
     fn earlier_amounts(&self) -> Vec<u64> {
@@ -96,7 +113,8 @@ fn foreign_chain(blocks: usize) -> Builder {
     chain
 }
 
-/// Three of its 20 blocks are the node's, with fees of 7 and 4. They take more than one read from the store.
+/// Three of its 20 blocks are the node's, with fees of 7 and 4. They take more than one read from
+/// the store.
 fn chain_with_rewards() -> Builder {
     let mut chain = Builder::new(easy_spec());
     mine_own(&mut chain, vec![pay(STRANGER, 0, 1, 7)]);
@@ -108,7 +126,14 @@ fn chain_with_rewards() -> Builder {
 }
 
 const fn loss(amount: u64, is_lower_bound: bool) -> Event {
-    Event::RewardsLost { depth: 20, fork_height: 0, blocks: 3, amount, is_lower_bound, has_more_work: true }
+    Event::RewardsLost {
+        depth: 20,
+        fork_height: 0,
+        blocks: 3,
+        amount,
+        is_lower_bound,
+        has_more_work: true,
+    }
 }
 
 #[test]
@@ -158,7 +183,10 @@ fn own_payments_are_found_below_any_number_of_empty_blocks() {
 
     let test = Restarted::on(&chain);
     assert_eq!(test.earlier_amounts(), [300, 1_250]);
-    assert!(!test.events.iter().any(|event| matches!(event, Event::Payment { .. })), "protocols would take it for news");
+    assert!(
+        !test.events.iter().any(|event| matches!(event, Event::Payment { .. })),
+        "protocols would take it for news"
+    );
 }
 
 #[test]
@@ -168,7 +196,8 @@ fn small_payments_leave_room_for_the_others() {
     chain.mine((0..count).map(|nonce| pay(OWN, nonce, SMALL_PAYMENT + 1, 1)).collect(), 2);
     chain.mine((0..count).map(|nonce| pay(0, nonce, SMALL_PAYMENT, 1)).collect(), 2);
 
-    let expected = [[SMALL_PAYMENT; EARLIER_PAYMENTS], [SMALL_PAYMENT + 1; EARLIER_PAYMENTS]].concat();
+    let expected =
+        [[SMALL_PAYMENT; EARLIER_PAYMENTS], [SMALL_PAYMENT + 1; EARLIER_PAYMENTS]].concat();
     assert_eq!(Restarted::on(&chain).earlier_amounts(), expected);
 }
 
@@ -188,18 +217,24 @@ fn search_ends_after_enough_blocks_or_payments() {
 fn kept_payment_of_a_wallet_is_reported_again() {
     let transaction = pay(STRANGER, 0, 77, 1);
     let mut chain = foreign_chain(0);
-    let status = PaymentStatus::Confirmed { block: chain.mine(vec![transaction], 2).id(), height: 1 };
+    let status =
+        PaymentStatus::Confirmed { block: chain.mine(vec![transaction], 2).id(), height: 1 };
     let mut stored = StoredPayments::default();
-    stored.payments.insert(transaction.id(), Payment { transaction, status, since: 0, is_kept: true, dropped_at: None });
+    stored.payments.insert(
+        transaction.id(),
+        Payment { transaction, status, since: 0, is_kept: true, dropped_at: None },
+    );
 
-    let test = Restarted::with(&chain, stored, Config { reports_transfers: true, ..Config::default() });
+    let test =
+        Restarted::with(&chain, stored, Config { reports_transfers: true, ..Config::default() });
     assert_eq!(test.earlier_amounts(), [77]);
 }
 
 #[test]
 fn payment_from_a_long_absence_is_found_in_the_download() {
     let mut test = TestNode::new(Config { reports_transfers: true, ..Config::default() });
-    let payment = Transfer { to: test.node.id().account(), ..pay(0, 0, 300, 1).transfer }.sign(&keys(0));
+    let payment =
+        Transfer { to: test.node.id().account(), ..pay(0, 0, 300, 1).transfer }.sign(&keys(0));
     let mut chain = foreign_chain(0);
     let block = chain.mine(vec![payment], 2);
     chain.grow(REPORTED_BLOCKS as usize + 1, 2);
@@ -209,5 +244,9 @@ fn payment_from_a_long_absence_is_found_in_the_download() {
     test.receive(1, Message::Handshake { hello });
     test.receive(1, headers(&chain.blocks[1..], true));
     test.receive(1, Message::Block { block });
-    assert!(test.events.iter().any(|event| matches!(event, Event::EarlierPayment { id, .. } if *id == payment.id())));
+    assert!(
+        test.events
+            .iter()
+            .any(|event| matches!(event, Event::EarlierPayment { id, .. } if *id == payment.id()))
+    );
 }

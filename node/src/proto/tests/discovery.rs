@@ -2,7 +2,9 @@
 
 use super::*;
 use crate::proto::discovery::address_book::Source;
-use crate::proto::limits::{FIND_NODE_BURST, GOSSIP_ADDRESSES, INBOUND_QUERIES, INBOUND_QUERY_TIMEOUT};
+use crate::proto::limits::{
+    FIND_NODE_BURST, GOSSIP_ADDRESSES, INBOUND_QUERIES, INBOUND_QUERY_TIMEOUT,
+};
 use crate::wire::{NodeRecord, PeerAddress, mapped};
 use std::collections::BTreeSet;
 
@@ -22,12 +24,21 @@ impl TestNode {
         let (connection, peer) = (connection(n.into()), peer_keys(n).node_id());
         self.handle(Input::Connected { connection, address, direction: Direction::Outbound, peer });
         let hello = self.hello(n, 0, 1);
-        self.receive(n.into(), Message::HandshakeAck { hello, version: 1, seen: mapped(seen.into()) });
+        self.receive(
+            n.into(),
+            Message::HandshakeAck { hello, version: 1, seen: mapped(seen.into()) },
+        );
     }
 
     pub(super) fn record(&self, n: u8, ip: [u8; 4]) -> NodeRecord {
         let address = SocketAddr::from((ip, 9_000));
-        NodeRecord::sign(&peer_keys(n), self.spec.chain, &self.spec.genesis_id(), address, self.now.as_millis() / 1_000)
+        NodeRecord::sign(
+            &peer_keys(n),
+            self.spec.chain,
+            &self.spec.genesis_id(),
+            address,
+            self.now.as_millis() / 1_000,
+        )
     }
 
     pub(super) fn find(&mut self, n: u8, own: Option<NodeRecord>) {
@@ -37,10 +48,13 @@ impl TestNode {
     /// The answers to lookups that were sent to a peer.
     pub(super) fn nodes_sent(&self, n: u8) -> Vec<Vec<NodeRecord>> {
         let to = connection(n.into());
-        let nodes = self.sent.iter().filter(|(receiver, _)| *receiver == to).filter_map(|(_, message)| match &**message {
-            Message::Nodes { records, .. } => Some(records.clone()),
-            _ => None,
-        });
+        let nodes =
+            self.sent.iter().filter(|(receiver, _)| *receiver == to).filter_map(|(_, message)| {
+                match &**message {
+                    Message::Nodes { records, .. } => Some(records.clone()),
+                    _ => None,
+                }
+            });
         nodes.collect()
     }
 
@@ -68,8 +82,15 @@ fn inbound_query_is_answered_but_is_no_peer() {
     assert!(test.was_closed(1), "its time is over");
     let goodbye = Message::Goodbye { reason: GoodbyeReason::Idle };
     assert!(test.take_sent(1).iter().any(|message| **message == goodbye), "with a goodbye");
-    test.handle(Input::Disconnected { connection: connection(1), reason: DisconnectReason::ClosedByPeer });
-    let queries = test.events.iter().filter(|event| matches!(event, Event::Disconnected { query: true, .. })).count();
+    test.handle(Input::Disconnected {
+        connection: connection(1),
+        reason: DisconnectReason::ClosedByPeer,
+    });
+    let queries = test
+        .events
+        .iter()
+        .filter(|event| matches!(event, Event::Disconnected { query: true, .. }))
+        .count();
     assert_eq!(queries, 1, "marked as a query, not as a lost peer");
 }
 
@@ -82,18 +103,27 @@ fn inbound_query_evicts_no_peer() {
     assert_eq!((test.node.ready_peers().len(), test.node.cx.metrics.get(Metric::Evicted)), (4, 0));
 }
 
-/// The query connection may have been opened before the other one, or its sender does not know which node it reaches.
+/// The query connection may have been opened before the other one, or its sender does not know
+/// which node it reaches.
 #[test]
 fn query_connection_and_peer_connection_coexist() {
     let mut test = TestNode::new(Config::default());
     test.complete_handshake_with(1, Capabilities::RELAY);
     let address = SocketAddr::from(([127, 0, 0, 1], 50_000));
     let (second, peer) = (connection(50), peer_keys(1).node_id());
-    test.handle(Input::Connected { connection: second, address, direction: Direction::Inbound, peer });
+    test.handle(Input::Connected {
+        connection: second,
+        address,
+        direction: Direction::Inbound,
+        peer,
+    });
     let hello = Hello { capabilities: QUERY, ..test.hello(1, 0, 1) };
     test.receive(50, Message::Handshake { hello });
     test.receive(50, Message::FindNode { nonce: 7, target: peer, own: None });
-    assert!(test.take_sent(50).iter().any(|message| matches!(**message, Message::Nodes { .. })), "the query is answered");
+    assert!(
+        test.take_sent(50).iter().any(|message| matches!(**message, Message::Nodes { .. })),
+        "the query is answered"
+    );
     assert_eq!((&test.closed[..], test.node.ready_peers().len()), (&[][..], 1));
 }
 
@@ -113,13 +143,23 @@ fn record_with_invalid_signature_is_ignored_and_penalized() {
     forged.port += 1;
     test.find(1, Some(forged));
     test.find(2, Some(test.record(1, [127, 0, 0, 2])));
-    assert_eq!((test.value(1), test.value(2)), (-1_000, -1_000), "a forged record, and the record of another node");
+    assert_eq!(
+        (test.value(1), test.value(2)),
+        (-1_000, -1_000),
+        "a forged record, and the record of another node"
+    );
     // A valid record with another address, or one too old or too new, is no misbehavior.
     test.find(3, Some(test.record(3, [127, 9, 9, 9])));
     let clock = test.now.as_millis() / 1_000;
     for (n, sequence) in [(3, clock - 100_000), (4, clock + 1_000)] {
         let address = SocketAddr::from(([127, 0, 0, n], 9_000));
-        let record = NodeRecord::sign(&peer_keys(n), test.spec.chain, &test.spec.genesis_id(), address, sequence);
+        let record = NodeRecord::sign(
+            &peer_keys(n),
+            test.spec.chain,
+            &test.spec.genesis_id(),
+            address,
+            sequence,
+        );
         test.find(n, Some(record));
     }
     assert_eq!((test.value(3), test.value(4)), (0, 0));
@@ -142,8 +182,11 @@ fn excess_queries_and_unrequested_answers_are_ignored() {
     test.complete_handshake_with(1, Capabilities::RELAY);
     (0..FIND_NODE_BURST * 3).for_each(|_| test.find(1, None));
     assert_eq!(test.nodes_sent(1).len(), FIND_NODE_BURST as usize);
-    let answer =
-        Message::Nodes { nonce: 1, own: Some(test.record(1, [127, 0, 0, 1])), records: vec![test.record(2, [127, 0, 0, 2])] };
+    let answer = Message::Nodes {
+        nonce: 1,
+        own: Some(test.record(1, [127, 0, 0, 1])),
+        records: vec![test.record(2, [127, 0, 0, 2])],
+    };
     test.receive(1, answer);
     assert_eq!((test.value(1), test.node.routing_table_len()), (0, 0));
     let mut deaf = TestNode::new(Config { discovery: Discovery::FIXED, ..Config::default() });
@@ -166,19 +209,27 @@ fn public_node_ignores_private_addresses_and_counts_networks_once() {
 fn lost_port_mapping_is_no_longer_announced() {
     let agreed: SocketAddr = "1.2.3.4:8080".parse().unwrap();
     let mapped: SocketAddr = "9.9.9.9:1000".parse().unwrap();
-    let announced = |test: &mut TestNode| (test.node.own_address(), test.own_record().map(|record| record.socket()));
+    let announced = |test: &mut TestNode| {
+        (test.node.own_address(), test.own_record().map(|record| record.socket()))
+    };
     let mut test = TestNode::new(Config { port: 8_080, ..Config::default() });
     test.handle(Input::Unmapped);
     assert_eq!(announced(&mut test), (None, None), "there is no mapping");
     test.handle(Input::Mapped { address: mapped });
     assert_eq!(
-        (announced(&mut test), test.node.discovery.port(&test.node.cx, crate::proto::scope::Range::Internet)),
+        (
+            announced(&mut test),
+            test.node.discovery.port(&test.node.cx, crate::proto::scope::Range::Internet)
+        ),
         ((Some(mapped), Some(mapped)), 1_000)
     );
     let first = test.own_record().unwrap();
     test.handle(Input::Unmapped);
     assert_eq!(
-        (announced(&mut test), test.node.discovery.port(&test.node.cx, crate::proto::scope::Range::Internet)),
+        (
+            announced(&mut test),
+            test.node.discovery.port(&test.node.cx, crate::proto::scope::Range::Internet)
+        ),
         ((None, None), 8_080)
     );
     // The observed address counts again.
@@ -187,15 +238,26 @@ fn lost_port_mapping_is_no_longer_announced() {
     assert_eq!(announced(&mut test), (Some(mapped), Some(mapped)));
     test.handle(Input::Unmapped);
     assert_eq!(announced(&mut test), (Some(agreed), Some(agreed)));
-    assert!(test.own_record().unwrap().sequence > first.sequence, "the new record replaces the old one");
+    assert!(
+        test.own_record().unwrap().sequence > first.sequence,
+        "the new record replaces the old one"
+    );
     // Another node at this address is no longer mistaken for this one.
     let there = PeerAddress::new(mapped, peer_keys(9).node_id(), 0);
     test.receive(1, Message::Peers { answer: true, addresses: vec![there] });
     assert!(test.node.discovery.book.known_at(&mapped).is_some());
-    let unmapped = test.events.iter().filter(|event| matches!(event, Event::Unmapped { address } if *address == mapped));
+    let unmapped = test
+        .events
+        .iter()
+        .filter(|event| matches!(event, Event::Unmapped { address } if *address == mapped));
     assert_eq!(unmapped.count(), 2);
     // A configured address comes second. A gateway that reports a useless address maps nothing.
-    let config = Config { address: Some(agreed), port: 8_080, address_scope: AddressScope::Routable, ..Config::default() };
+    let config = Config {
+        address: Some(agreed),
+        port: 8_080,
+        address_scope: AddressScope::Routable,
+        ..Config::default()
+    };
     let mut test = TestNode::new(config);
     test.handle(Input::Mapped { address: mapped });
     test.handle(Input::Mapped { address: "192.168.1.1:1000".parse().unwrap() });
@@ -215,13 +277,18 @@ fn new_peer_is_announced_to_two_others_once() {
     test.wait(SECOND * 6);
     let new_peer = SocketAddr::from(([127, 0, 0, 7], 9_000));
     let answer = test.sent.iter().filter(|(_, message)| match &**message {
-        Message::Peers { addresses, .. } => addresses.iter().any(|entry| entry.socket() == new_peer),
+        Message::Peers { addresses, .. } => {
+            addresses.iter().any(|entry| entry.socket() == new_peer)
+        }
         _ => false,
     });
     assert_eq!(answer.map(|(to, _)| *to).filter(|to| *to != connection(7)).count(), 2);
     test.sent.clear();
     test.wait(SECOND * 20);
-    assert!(!test.sent.iter().any(|(_, message)| matches!(&**message, Message::Peers { .. })), "it is announced once");
+    assert!(
+        !test.sent.iter().any(|(_, message)| matches!(&**message, Message::Peers { .. })),
+        "it is announced once"
+    );
 }
 
 /// Five hundred addresses, beginning with number `first`.
@@ -245,22 +312,34 @@ fn announced_addresses_are_rate_limited() {
 fn announcement_is_not_mistaken_for_a_requested_answer() {
     let mut test = TestNode::new(Config::default());
     test.complete_handshake_with(1, Capabilities::RELAY);
-    assert!(test.take_sent(1).iter().any(|message| **message == Message::GetPeers), "addresses are requested");
+    assert!(
+        test.take_sent(1).iter().any(|message| **message == Message::GetPeers),
+        "addresses are requested"
+    );
     let before = test.node.discovery.book.len();
     test.receive(1, Message::Peers { answer: false, addresses: addresses_from(0) });
     assert_eq!(
-        (test.node.discovery.book.len() - before, test.node.cx.metrics.get(Metric::ExchangeAnswers)),
+        (
+            test.node.discovery.book.len() - before,
+            test.node.cx.metrics.get(Metric::ExchangeAnswers)
+        ),
         (GOSSIP_ADDRESSES, 0)
     );
     // The answer itself is accepted in full. A second one was not requested and counts as gossip.
     test.receive(1, Message::Peers { answer: true, addresses: addresses_from(500) });
     assert_eq!(
-        (test.node.discovery.book.len() - before, test.node.cx.metrics.get(Metric::ExchangeAnswers)),
+        (
+            test.node.discovery.book.len() - before,
+            test.node.cx.metrics.get(Metric::ExchangeAnswers)
+        ),
         (GOSSIP_ADDRESSES + 500, 1)
     );
     test.receive(1, Message::Peers { answer: true, addresses: addresses_from(1_000) });
     assert_eq!(
-        (test.node.discovery.book.len() - before, test.node.cx.metrics.get(Metric::ExchangeAnswers)),
+        (
+            test.node.discovery.book.len() - before,
+            test.node.cx.metrics.get(Metric::ExchangeAnswers)
+        ),
         (GOSSIP_ADDRESSES + 500, 1)
     );
     assert_eq!(test.value(1), 0);
@@ -271,15 +350,25 @@ impl TestNode {
     fn request_addresses_from(&mut self, n: u8, ip: &str) -> BTreeSet<SocketAddr> {
         let address = SocketAddr::new(ip.parse().unwrap(), 40_000);
         let peer = peer_keys(n).node_id();
-        self.handle(Input::Connected { connection: connection(n.into()), address, direction: Direction::Inbound, peer });
+        self.handle(Input::Connected {
+            connection: connection(n.into()),
+            address,
+            direction: Direction::Inbound,
+            peer,
+        });
         let hello = self.hello(n, 0, 1);
         self.receive(n.into(), Message::Handshake { hello });
         self.receive(n.into(), Message::GetPeers);
         let answer = self.take_sent(n.into()).iter().find_map(|message| match &**message {
-            Message::Peers { answer: true, addresses } => Some(addresses.iter().map(PeerAddress::socket).collect()),
+            Message::Peers { answer: true, addresses } => {
+                Some(addresses.iter().map(PeerAddress::socket).collect())
+            }
             _ => None,
         });
-        self.handle(Input::Disconnected { connection: connection(n.into()), reason: DisconnectReason::ClosedByPeer });
+        self.handle(Input::Disconnected {
+            connection: connection(n.into()),
+            reason: DisconnectReason::ClosedByPeer,
+        });
         answer.unwrap()
     }
 
@@ -288,7 +377,13 @@ impl TestNode {
         for n in first..first + count {
             let address = SocketAddr::from(([11 + (n >> 8) as u8, n as u8, 0, 1], 1));
             let node = Some(peer_keys(50).node_id());
-            assert!(self.node.discovery.book.learn(&Source::Bootstrap, address, node, self.now, self.now));
+            assert!(self.node.discovery.book.learn(
+                &Source::Bootstrap,
+                address,
+                node,
+                self.now,
+                self.now
+            ));
         }
     }
 }
@@ -303,11 +398,19 @@ fn repeated_requests_get_the_same_addresses() {
     for n in 2..=23 {
         test.now = test.now + SECOND * 3_600;
         test.add_known_addresses(900 + u16::from(n), 1);
-        assert!(test.request_addresses_from(n, &format!("{}.2.3.4", 60 + n)) == answer, "after {} hours", n - 1);
+        assert!(
+            test.request_addresses_from(n, &format!("{}.2.3.4", 60 + n)) == answer,
+            "after {} hours",
+            n - 1
+        );
     }
-    // Other kinds of networks get other answers, so that two addresses of this node cannot be linked.
+    // Other kinds of networks get other answers, so that two addresses of this node cannot be
+    // linked.
     let elsewhere = test.request_addresses_from(30, "2a00::1");
-    assert_eq!((elsewhere.len(), test.request_addresses_from(31, "2a01::1") == elsewhere), (212, true));
+    assert_eq!(
+        (elsewhere.len(), test.request_addresses_from(31, "2a01::1") == elsewhere),
+        (212, true)
+    );
     assert!(elsewhere.intersection(&answer).count() < 100);
     assert!(test.request_addresses_from(32, "192.168.1.1") != answer);
     test.now = test.now + SECOND * 5 * 3_600;

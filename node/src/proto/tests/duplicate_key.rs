@@ -10,7 +10,12 @@ fn dials_other() -> TestNode {
 
 impl TestNode {
     fn connected_to(&mut self, n: u64, direction: Direction, peer: NodeId) {
-        self.handle(Input::Connected { connection: connection(n), address: OTHER.into(), direction, peer });
+        self.handle(Input::Connected {
+            connection: connection(n),
+            address: OTHER.into(),
+            direction,
+            peer,
+        });
     }
 
     fn duplicate_key_warnings(&self) -> usize {
@@ -21,7 +26,9 @@ impl TestNode {
 
 #[test]
 fn self_dial_closes_both_ends_without_a_warning() {
-    for order in [[Direction::Outbound, Direction::Inbound], [Direction::Inbound, Direction::Outbound]] {
+    for order in
+        [[Direction::Outbound, Direction::Inbound], [Direction::Inbound, Direction::Outbound]]
+    {
         let mut test = dials_other();
         for (n, direction) in (1..).zip(order) {
             test.connected_to(n, direction, test.node.id());
@@ -49,7 +56,10 @@ fn duplicate_key_is_reported_and_redialed_every_ten_minutes() {
 fn dialed_node_reports_the_duplicate_key_too() {
     let mut test = TestNode::new(Config::default());
     test.connected_to(1, Direction::Inbound, test.node.id());
-    test.handle(Input::Disconnected { connection: connection(1), reason: DisconnectReason::ClosedByPeer });
+    test.handle(Input::Disconnected {
+        connection: connection(1),
+        reason: DisconnectReason::ClosedByPeer,
+    });
     assert_eq!(test.duplicate_key_warnings(), 1);
 }
 
@@ -98,7 +108,10 @@ fn peers_on_slow_lines_may_refuse_for_longer() {
         // A connection that the peer dialed is lost before its handshake completes.
         let inbound = 1_000 + refused as u64;
         test.connected_to(inbound, Direction::Inbound, peer_keys(1).node_id());
-        test.handle(Input::Disconnected { connection: connection(inbound), reason: DisconnectReason::HandshakeTimeout });
+        test.handle(Input::Disconnected {
+            connection: connection(inbound),
+            reason: DisconnectReason::HandshakeTimeout,
+        });
         test.connected_to(refused as u64, Direction::Outbound, peer_keys(1).node_id());
         test.now = test.now + 10 * SECOND;
         test.receive(refused as u64, Message::Goodbye { reason: GoodbyeReason::Duplicate });
@@ -111,7 +124,10 @@ fn peers_on_slow_lines_may_refuse_for_longer() {
 fn refusal_long_after_a_slow_answer_is_the_first_one() {
     let mut test = TestNode::new(Config::default());
     test.connected_to(1, Direction::Inbound, peer_keys(1).node_id());
-    test.handle(Input::Disconnected { connection: connection(1), reason: DisconnectReason::HandshakeTimeout });
+    test.handle(Input::Disconnected {
+        connection: connection(1),
+        reason: DisconnectReason::HandshakeTimeout,
+    });
     test.now = test.now + 600 * SECOND;
     test.connected_to(2, Direction::Inbound, peer_keys(1).node_id());
     test.receive(2, Message::Goodbye { reason: GoodbyeReason::Duplicate });
@@ -128,7 +144,9 @@ fn with_public_peer() -> TestNode {
 
 impl TestNode {
     fn answer_ping(&mut self) {
-        let nonce = |message: &Arc<Message>| if let Message::Ping { nonce, .. } = **message { Some(nonce) } else { None };
+        let nonce = |message: &Arc<Message>| {
+            if let Message::Ping { nonce, .. } = **message { Some(nonce) } else { None }
+        };
         let nonce = self.take_sent(1).iter().find_map(nonce).unwrap();
         self.receive(1, Message::Pong { nonce, time: 0 });
     }
@@ -166,7 +184,11 @@ fn connection_that_answers_stays() {
 
 #[test]
 fn node_that_was_offline_for_long_dials_soon_after_a_refusal() {
-    let mut test = TestNode::new(Config { timing: Timing::PUBLIC, bootstrap: vec![OTHER.into()], ..Config::default() });
+    let mut test = TestNode::new(Config {
+        timing: Timing::PUBLIC,
+        bootstrap: vec![OTHER.into()],
+        ..Config::default()
+    });
     let wait_for_dial = |test: &mut TestNode, count: usize| {
         while test.dialed.len() < count {
             test.wait(SECOND);

@@ -8,8 +8,14 @@ fn unreadable_block_is_reported_once() {
     for _ in 0..1_000 {
         test.handle(Input::ReadFailed("the file is cut short".to_owned()));
     }
-    let warnings = |test: &TestNode| test.events.iter().filter(|event| matches!(event, Event::Warning { .. })).count();
-    assert!(test.events.iter().any(|event| matches!(event, Event::Warning { text } if text.contains("cut short"))));
+    let warnings = |test: &TestNode| {
+        test.events.iter().filter(|event| matches!(event, Event::Warning { .. })).count()
+    };
+    assert!(
+        test.events
+            .iter()
+            .any(|event| matches!(event, Event::Warning { text } if text.contains("cut short")))
+    );
     assert_eq!(warnings(&test), 1);
     test.wait(limits::STORE_RETRY + SECOND);
     assert_eq!((warnings(&test), test.stored.len()), (1, 0));
@@ -30,7 +36,11 @@ fn failures_are_reported_until_they_are_over() {
     let mut test = TestNode::new(Config::default());
     test.complete_handshake(1);
     let parts = |test: &mut TestNode| -> Vec<_> {
-        condition(test).failures.into_iter().map(|failure| (failure.part.into_owned(), failure.error)).collect()
+        condition(test)
+            .failures
+            .into_iter()
+            .map(|failure| (failure.part.into_owned(), failure.error))
+            .collect()
     };
     assert_eq!(parts(&mut test), []);
     test.store_fails = true;
@@ -47,7 +57,10 @@ fn failures_are_reported_until_they_are_over() {
     test.handle(listener(Some("too many open files")));
     let failures = parts(&mut test);
     let named: Vec<_> = failures.iter().map(|(part, _)| part.as_str()).collect();
-    assert_eq!(named, [Failure::ADDRESS_BOOK, Failure::LISTENER, Failure::PORT_MAPPING, Failure::STORE]);
+    assert_eq!(
+        named,
+        [Failure::ADDRESS_BOOK, Failure::LISTENER, Failure::PORT_MAPPING, Failure::STORE]
+    );
     assert!(failures[3].1.starts_with("blocks not stored: 2; "), "{failures:?}");
     test.store_fails = false;
     test.handle(Input::AddressesSaved(Ok(())));
@@ -55,14 +68,20 @@ fn failures_are_reported_until_they_are_over() {
     test.handle(listener(None));
     test.wait(limits::STORE_RETRY);
     assert_eq!(parts(&mut test), []);
-    let warnings = test.events.iter().filter(|event| matches!(event, Event::Warning { text } if text.contains("open files")));
+    let warnings = test
+        .events
+        .iter()
+        .filter(|event| matches!(event, Event::Warning { text } if text.contains("open files")));
     assert_eq!(warnings.count(), 2, "the beginning and the end");
 }
 
 /// Otherwise `status` says that blocks are not stored after they were, or the reverse.
 #[test]
 fn unstored_blocks_are_reported_with_the_failure() {
-    let mut test = TestNode::new(Config { timing: Timing { save_addresses: 900 * SECOND, ..Timing::LAB }, ..Config::default() });
+    let mut test = TestNode::new(Config {
+        timing: Timing { save_addresses: 900 * SECOND, ..Timing::LAB },
+        ..Config::default()
+    });
     test.complete_handshake(1);
     test.store_fails = true;
     for block in chain_of(&test, 3) {
@@ -77,7 +96,9 @@ fn unstored_blocks_are_reported_with_the_failure() {
     for event in &test.events {
         match event {
             Event::Statistics { unstored: count, .. } => unstored = *count,
-            Event::TrafficStats { condition, .. } => reports.push((unstored, condition.failures.len())),
+            Event::TrafficStats { condition, .. } => {
+                reports.push((unstored, condition.failures.len()))
+            }
             _ => {}
         }
     }
@@ -108,12 +129,17 @@ fn only_a_node_that_knows_no_other_is_the_first() {
     let hello = Hello { port: 9_000, ..first.hello(1, 0, 0) };
     first.receive(1, Message::Handshake { hello });
     assert!(!condition(&mut first).is_first);
-    first.handle(Input::Disconnected { connection: connection(1), reason: DisconnectReason::ClosedByPeer });
+    first.handle(Input::Disconnected {
+        connection: connection(1),
+        reason: DisconnectReason::ClosedByPeer,
+    });
     assert!(!condition(&mut first).is_first, "it has lost its peers");
 
-    let discovery = Discovery { dns_seeds: vec!["seed.example".to_owned()], ..Discovery::default() };
+    let discovery =
+        Discovery { dns_seeds: vec!["seed.example".to_owned()], ..Discovery::default() };
     let seeds = Config { discovery, ..Config::default() };
-    let bootstrap = Config { bootstrap: vec!["81.2.3.4:9000".parse().unwrap()], ..Config::default() };
+    let bootstrap =
+        Config { bootstrap: vec!["81.2.3.4:9000".parse().unwrap()], ..Config::default() };
     for config in [bootstrap, seeds] {
         assert!(!condition(&mut TestNode::new(config)).is_first);
     }
@@ -134,8 +160,12 @@ fn warnings_that_peers_can_trigger_are_throttled() {
         test.now = test.now + SECOND / 1_000;
         test.receive(1, Message::Headers { answer: false, headers: vec![header] });
     }
-    let warnings =
-        |words: &str| test.events.iter().filter(|event| matches!(event, Event::Warning { text } if text.contains(words))).count();
+    let warnings = |words: &str| {
+        test.events
+            .iter()
+            .filter(|event| matches!(event, Event::Warning { text } if text.contains(words)))
+            .count()
+    };
     assert_eq!((warnings("check both clocks"), warnings("rejected for now")), (1, 1));
 }
 

@@ -11,7 +11,8 @@ const TICK: Duration = Duration::from_millis(100);
 /// Three round trips, of the shortest length that counts.
 const TIMEOUT: Duration = Duration::from_millis(300);
 
-/// A node whose peers are numbered from 1, answer every ping at once, and otherwise do only what the test says.
+/// A node whose peers are numbered from 1, answer every ping at once, and otherwise do only what
+/// the test says.
 pub(super) struct Gossiper {
     pub(super) test: TestNode,
     feed: Feed,
@@ -19,12 +20,18 @@ pub(super) struct Gossiper {
 
 impl Gossiper {
     pub(super) fn new(feed: Feed, peers: u8) -> Self {
-        Self::with(Config { timing: Timing::PUBLIC, discovery: Discovery::FIXED, ..Config::default() }, feed, peers)
+        Self::with(
+            Config { timing: Timing::PUBLIC, discovery: Discovery::FIXED, ..Config::default() },
+            feed,
+            peers,
+        )
     }
 
     pub(super) fn with(config: Config, feed: Feed, peers: u8) -> Self {
         let mut test = TestNode::new(config);
-        let capabilities = Capabilities(Capabilities::PEER.0 | Capabilities::PROMPT_FETCHES.0 | Capabilities::ANNOUNCE_ONLY.0);
+        let capabilities = Capabilities(
+            Capabilities::PEER.0 | Capabilities::PROMPT_FETCHES.0 | Capabilities::ANNOUNCE_ONLY.0,
+        );
         for n in 1..=peers {
             test.connect(n);
             let hello = Hello { capabilities, ..test.hello(n, 0, 0) };
@@ -36,7 +43,11 @@ impl Gossiper {
     }
 
     fn answer_pings(&mut self) {
-        let pings: Vec<_> = self.test.sent.extract_if(.., |(_, message)| matches!(**message, Message::Ping { .. })).collect();
+        let pings: Vec<_> = self
+            .test
+            .sent
+            .extract_if(.., |(_, message)| matches!(**message, Message::Ping { .. }))
+            .collect();
         for (to, ping) in pings {
             if let Message::Ping { nonce, .. } = *ping {
                 self.test.receive(to.0, Message::TipPong { nonce, height: 0 });
@@ -56,12 +67,20 @@ impl Gossiper {
     pub(super) fn item(&self, number: u64) -> (Message, Hash256) {
         if self.feed == Feed::Transactions {
             let transaction = pay(0, number, 1, 1);
-            return (Message::Transactions { transactions: vec![transaction] }, Hash256(transaction.id().0));
+            return (
+                Message::Transactions { transactions: vec![transaction] },
+                Hash256(transaction.id().0),
+            );
         }
 
         let origin = NodeId::default();
-        let message =
-            Message::Publish { origin, nonce: number, topic: String::new(), kind: String::new(), data: [].as_slice().into() };
+        let message = Message::Publish {
+            origin,
+            nonce: number,
+            topic: String::new(),
+            kind: String::new(),
+            data: [].as_slice().into(),
+        };
         (message, protocols::publication_id(&origin, number, ["", ""], &[]))
     }
 
@@ -114,14 +133,18 @@ fn missing_item_is_requested_from_each_holder_in_turn() {
         for n in 1..=4 {
             node.announce(n, 0);
         }
-        let asked = |node: &mut Gossiper| (1..=4).filter(|n| node.has_asked(*n, 0)).collect::<Vec<_>>();
+        let asked =
+            |node: &mut Gossiper| (1..=4).filter(|n| node.has_asked(*n, 0)).collect::<Vec<_>>();
         assert_eq!(asked(&mut node), [1], "{feed:?}");
 
         node.test.receive(1, Message::NotFound { ids: vec![node.id(0)] });
         assert_eq!(asked(&mut node), [2], "{feed:?}");
 
         node.wait(TICK);
-        node.test.handle(Input::Disconnected { connection: connection(2), reason: DisconnectReason::ConnectionReset });
+        node.test.handle(Input::Disconnected {
+            connection: connection(2),
+            reason: DisconnectReason::ConnectionReset,
+        });
         assert_eq!(asked(&mut node), [3], "{feed:?}");
 
         node.wait(TIMEOUT - TICK);
@@ -135,7 +158,8 @@ fn missing_item_is_requested_from_each_holder_in_turn() {
 fn node_waits_for_a_peer_that_is_delivering_but_not_forever() {
     type Delivery = fn(&mut Gossiper, u64);
     let other_items: Delivery = |node, number| node.deliver(1, number);
-    let chunks: Delivery = |node, _| node.test.handle(Input::ReceivedChunk { connection: connection(1) });
+    let chunks: Delivery =
+        |node, _| node.test.handle(Input::ReceivedChunk { connection: connection(1) });
 
     for feed in FEEDS {
         for deliver in [other_items, chunks] {
@@ -269,7 +293,9 @@ fn dropped_item_or_announcement_is_announced_again() {
 #[test]
 fn dropped_request_is_repeated_unless_the_item_has_arrived() {
     for feed in FEEDS {
-        for (age, has_arrived) in [(Duration::ZERO, false), (limits::OUTBOX_AGE, false), (Duration::ZERO, true)] {
+        for (age, has_arrived) in
+            [(Duration::ZERO, false), (limits::OUTBOX_AGE, false), (Duration::ZERO, true)]
+        {
             let mut node = Gossiper::new(feed, 2);
             node.announce(1, 0);
             node.wait(age);

@@ -31,7 +31,8 @@ struct Remains {
     had_finished: bool,
 }
 
-/// Plays the driver for this many steps. A step carries out one output, or delivers one answer of the store.
+/// Plays the driver for this many steps. A step carries out one output, or delivers one answer of
+/// the store.
 fn kill_after(steps: usize, is_disk_full: bool) -> Remains {
     let mut test = TestNode::new(Config::default());
     test.node.add_protocol(Box::new(Notary));
@@ -55,7 +56,9 @@ fn kill_after(steps: usize, is_disk_full: bool) -> Remains {
             match output {
                 Output::Store(_) | Output::Confirm(_) => store_requests.push_back(output),
                 Output::Event(Event::Finalized { .. } | Event::Custom { .. }) => announcements += 1,
-                Output::Send { message, .. } if matches!(*message, Message::Custom { .. }) => announcements += 1,
+                Output::Send { message, .. } if matches!(*message, Message::Custom { .. }) => {
+                    announcements += 1
+                }
                 _ => {}
             }
         } else if let Some(input) = inputs.pop_front() {
@@ -64,12 +67,16 @@ fn kill_after(steps: usize, is_disk_full: bool) -> Remains {
             outputs.extend(out);
         } else {
             match store_requests.pop_front() {
-                Some(Output::Store(_)) if is_disk_full => inputs.push_back(Input::StoreFailed("full".to_owned())),
+                Some(Output::Store(_)) if is_disk_full => {
+                    inputs.push_back(Input::StoreFailed("full".to_owned()))
+                }
                 Some(Output::Store(batch)) => {
                     store.commit(&batch).unwrap();
                     inputs.push_back(Input::Stored(Vec::new()));
                 }
-                Some(Output::Confirm(change)) if !is_disk_full => inputs.push_back(Input::Confirmed(change)),
+                Some(Output::Confirm(change)) if !is_disk_full => {
+                    inputs.push_back(Input::Confirmed(change))
+                }
                 _ => {}
             }
         }
@@ -88,7 +95,10 @@ fn announced_finality_survives_a_kill_at_every_step() {
     for (is_disk_full, expected) in [(false, 3), (true, 0)] {
         for steps in 0.. {
             let remains = kill_after(steps, is_disk_full);
-            assert!(remains.announcements == 0 || remains.is_final_after_restart, "killed after {steps} steps");
+            assert!(
+                remains.announcements == 0 || remains.is_final_after_restart,
+                "killed after {steps} steps"
+            );
             if remains.had_finished {
                 assert_eq!(remains.announcements, expected);
                 break;
@@ -100,7 +110,8 @@ fn announced_finality_survives_a_kill_at_every_step() {
 impl TestNode {
     /// Answers the node's requests for blocks until it has no more.
     fn serve_by_id(&mut self, blocks: &[Arc<Block>]) {
-        let blocks: std::collections::BTreeMap<_, _> = blocks.iter().map(|block| (block.id(), block)).collect();
+        let blocks: std::collections::BTreeMap<_, _> =
+            blocks.iter().map(|block| (block.id(), block)).collect();
         while let Some((_, request)) = self.sent.pop() {
             let Message::GetBlock { id } = *request else { continue };
             match blocks.get(&id) {
@@ -114,11 +125,14 @@ impl TestNode {
         let tip = branch.last().unwrap().id();
         self.handle(Input::Command(Command::FetchBlock(tip)));
         self.serve_by_id(branch);
-        self.events.iter().any(|event| matches!(event, Event::BlockFetched { id, .. } if *id == tip))
+        self.events
+            .iter()
+            .any(|event| matches!(event, Event::BlockFetched { id, .. } if *id == tip))
     }
 
     fn sought_headers(&self) -> usize {
-        let mut sizes = self.node.sync.sizes(&self.node.peers, &self.node.cx.config.sync).into_iter();
+        let mut sizes =
+            self.node.sync.sizes(&self.node.peers, &self.node.cx.config.sync).into_iter();
         sizes.find(|(name, ..)| *name == "headers of a search").unwrap().1
     }
 }
@@ -129,7 +143,10 @@ fn orphans(test: &TestNode, length: usize) -> Vec<Arc<Block>> {
     let mut parent = BlockId([7; 32]);
     let mut branch = Vec::new();
     for height in (2..).take(length) {
-        let block = Block { header: Header { parent, height, ..template.header }, transactions: Vec::new() };
+        let block = Block {
+            header: Header { parent, height, ..template.header },
+            transactions: Vec::new(),
+        };
         parent = block.id();
         branch.push(Arc::new(block));
     }
@@ -141,7 +158,10 @@ fn finished_search_frees_its_headers_while_another_is_open() {
     let mut test = TestNode::new(Config::default());
     test.complete_handshake(1);
     assert!(!test.fetch(&orphans(&test, 3)));
-    assert!(!test.node.peers.get(&connection(1)).unwrap().sync.withholding, "the peer never offered that block");
+    assert!(
+        !test.node.peers.get(&connection(1)).unwrap().sync.withholding,
+        "the peer never offered that block"
+    );
 
     assert!(test.fetch(&chain_of(&test, 20)));
     assert_eq!(test.sought_headers(), 3);
@@ -157,7 +177,11 @@ fn search_that_takes_all_the_room_gives_way_to_another() {
         assert_eq!(test.sought_headers(), length.min(SOUGHT_HEADERS));
 
         assert!(test.fetch(&chain_of(&test, 20)));
-        let refusal = Refusal { id: lost[length - 1].id(), decision: Decision::Fetch, reason: RefusalReason::Displaced };
+        let refusal = Refusal {
+            id: lost[length - 1].id(),
+            decision: Decision::Fetch,
+            reason: RefusalReason::Displaced,
+        };
         assert!(test.events.contains(&Event::DecisionRefused { refusal }));
     }
 }
@@ -172,6 +196,10 @@ fn oldest_request_gives_way_if_too_many_blocks_are_sought() {
     assert!(!test.events.iter().any(|event| matches!(event, Event::DecisionRefused { .. })));
 
     test.handle(Input::Command(Command::FetchBlock(BlockId([u8::MAX; 32]))));
-    let refusal = Refusal { id: BlockId([1; 32]), decision: Decision::Fetch, reason: RefusalReason::Displaced };
+    let refusal = Refusal {
+        id: BlockId([1; 32]),
+        decision: Decision::Fetch,
+        reason: RefusalReason::Displaced,
+    };
     assert!(test.events.contains(&Event::DecisionRefused { refusal }));
 }

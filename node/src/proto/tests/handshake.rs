@@ -32,7 +32,12 @@ fn duplicate_connection_is_closed() {
     let peer = peer_keys(1).node_id();
     let address = SocketAddr::from(([127, 0, 0, 99], 9_000));
     let again = |test: &mut TestNode, n: u64| {
-        test.handle(Input::Connected { connection: connection(n), address, direction: Direction::Inbound, peer });
+        test.handle(Input::Connected {
+            connection: connection(n),
+            address,
+            direction: Direction::Inbound,
+            peer,
+        });
         assert!(!test.was_closed(n) && !test.was_closed(1), "it may be a query connection");
         let hello = test.hello(1, 0, 1);
         test.receive(n, Message::Handshake { hello });
@@ -40,14 +45,16 @@ fn duplicate_connection_is_closed() {
     again(&mut test, 50);
     assert!(test.was_closed(50));
     assert!(!test.was_closed(1));
-    // The old connection has an overdue pong and is replaced: its node may have restarted after a crash.
+    // The old connection has an overdue pong and is replaced: its node may have restarted after a
+    // crash.
     test.wait(test.node.cx.config.timing.ping + SECOND);
     again(&mut test, 51);
     assert!(test.was_closed(1));
     assert!(!test.was_closed(51));
 }
 
-/// A node that restarts after a crash must not wait for the next regular ping on its old connection.
+/// A node that restarts after a crash must not wait for the next regular ping on its old
+/// connection.
 #[test]
 fn connection_is_pinged_when_its_peer_connects_again() {
     let mut test = TestNode::new(Config { timing: Timing::PUBLIC, ..Config::default() });
@@ -82,7 +89,12 @@ fn malformed_frame_costs_reputation_and_closes_the_connection() {
     assert!(test.was_closed(1));
     assert_eq!(test.reputation(1), -2_000);
     let sent = test.take_sent(1);
-    assert!(sent.iter().any(|message| matches!(&**message, Message::Error { code: ErrorCode::BadMessage, .. })));
+    assert!(
+        sent.iter().any(|message| matches!(
+            &**message,
+            Message::Error { code: ErrorCode::BadMessage, .. }
+        ))
+    );
 }
 
 #[test]

@@ -6,7 +6,8 @@ use crate::proto::peers::{Allowance, Peer, Peers};
 use crate::proto::testing::Fixture;
 use crate::wire::limits::MAX_HEADERS;
 
-/// The timeout is a multiple of the round-trip time, which need not be a whole number of microseconds, as the clock is.
+/// The timeout is a multiple of the round-trip time, which need not be a whole number of
+/// microseconds, as the clock is.
 #[test]
 fn late_body_is_requested_from_another_peer() {
     for micros in [20_001, 20_003, 33_333, 100_007] {
@@ -28,9 +29,16 @@ fn late_body_is_requested_from_another_peer() {
         test.sent.clear();
         (1..=2).for_each(|n| test.receive(n, headers(&blocks, false)));
         test.wait(5 * SECOND);
-        let asked: Vec<_> =
-            test.sent.iter().filter(|(_, m)| matches!(**m, Message::GetBlock { .. })).map(|(to, _)| *to).collect();
-        assert!(asked.contains(&connection(1)) && asked.contains(&connection(2)), "{micros} us: {asked:?}");
+        let asked: Vec<_> = test
+            .sent
+            .iter()
+            .filter(|(_, m)| matches!(**m, Message::GetBlock { .. }))
+            .map(|(to, _)| *to)
+            .collect();
+        assert!(
+            asked.contains(&connection(1)) && asked.contains(&connection(2)),
+            "{micros} us: {asked:?}"
+        );
     }
 }
 
@@ -96,7 +104,10 @@ fn message_rate_and_burst_can_be_set() {
     assert!(burst[39] == Allowance::Spam, "a second's worth of ignored messages is penalized");
 
     cx.now = cx.now + SECOND;
-    assert_eq!((0..20).filter(|_| peer.check_rate(cx, &Message::Heartbeat) == Allowance::Within).count(), 10);
+    assert_eq!(
+        (0..20).filter(|_| peer.check_rate(cx, &Message::Heartbeat) == Allowance::Within).count(),
+        10
+    );
 }
 
 #[test]
@@ -106,7 +117,9 @@ fn peer_with_a_good_reputation_may_send_four_times_as_much() {
     let Fixture { cx, peers } = &mut fixture;
     let allowed = |peers: &mut Peers| {
         let peer = peers.get_mut(&connection).unwrap();
-        (0..100_000).take_while(|_| peer.check_rate(cx, &Message::Heartbeat) == Allowance::Within).count() as u64
+        (0..100_000)
+            .take_while(|_| peer.check_rate(cx, &Message::Heartbeat) == Allowance::Within)
+            .count() as u64
     };
     assert_eq!(allowed(peers), limits::SPAM_BURST);
     peers.get_mut(&connection).unwrap().set_reputation(10_000);
@@ -137,17 +150,22 @@ fn a_good_reputation_raises_every_limit_four_times() {
     }
 }
 
-/// Case 23: only a few of the announced transactions are remembered, and another peer is asked for them.
+/// Case 23: only a few of the announced transactions are remembered, and another peer is asked for
+/// them.
 #[test]
 fn announcements_without_transactions_are_limited() {
     let mut test = TestNode::new(Config::default());
     (1..=2).for_each(|n| test.complete_handshake(n));
-    let ids: Vec<_> = (0..50_000u32).map(|n| TxId([n.to_le_bytes(); 8].concat().try_into().unwrap())).collect();
+    let ids: Vec<_> =
+        (0..50_000u32).map(|n| TxId([n.to_le_bytes(); 8].concat().try_into().unwrap())).collect();
     ids.chunks(1_000).for_each(|ids| test.receive(1, Message::Announce { ids: ids.to_vec() }));
     assert_eq!(test.node.exceeded_limit(), None);
     let requested = |test: &TestNode, n| {
         let sent = test.sent.iter().filter(|(to, _)| *to == connection(n));
-        sent.map(|(_, message)| if let Message::GetData { ids } = &**message { ids.len() } else { 0 }).sum::<usize>()
+        sent.map(
+            |(_, message)| if let Message::GetData { ids } = &**message { ids.len() } else { 0 },
+        )
+        .sum::<usize>()
     };
     assert_eq!(requested(&test, 1), limits::TRANSACTIONS_IN_FLIGHT);
     test.receive(2, Message::Announce { ids: ids[..50].to_vec() });
@@ -162,15 +180,26 @@ fn peer_on_another_chain_is_redialed_late() {
     let refusals: [fn(Hello) -> Message; 4] = [
         |_| Message::Error { code: ErrorCode::WrongChain, text: "another genesis".to_owned() },
         |_| Message::Error { code: ErrorCode::NoCommonVersion, text: "another version".to_owned() },
-        |hello| Message::HandshakeAck { hello: Hello { genesis: BlockId([9; 32]), ..hello }, version: 1, seen: [0; 16] },
+        |hello| Message::HandshakeAck {
+            hello: Hello { genesis: BlockId([9; 32]), ..hello },
+            version: 1,
+            seen: [0; 16],
+        },
         |hello| Message::HandshakeAck { hello, version: 2, seen: [0; 16] },
     ];
     for refusal in refusals {
         let mut test = TestNode::new(Config { bootstrap: vec![address], ..Config::default() });
-        let dials = |test: &TestNode| test.events.iter().filter(|event| matches!(event, Event::Connecting { .. })).count();
+        let dials = |test: &TestNode| {
+            test.events.iter().filter(|event| matches!(event, Event::Connecting { .. })).count()
+        };
         assert_eq!(dials(&test), 1);
         let peer = peer_keys(1).node_id();
-        test.handle(Input::Connected { connection: connection(1), address, direction: Direction::Outbound, peer });
+        test.handle(Input::Connected {
+            connection: connection(1),
+            address,
+            direction: Direction::Outbound,
+            peer,
+        });
         let hello = test.hello(1, 0, 0);
         test.receive(1, refusal(hello));
         assert!(test.was_closed(1));
@@ -183,7 +212,8 @@ fn peer_on_another_chain_is_redialed_late() {
     }
 }
 
-/// Endless headers with almost no work. The node stores only their total work, and ends the connection.
+/// Endless headers with almost no work. The node stores only their total work, and ends the
+/// connection.
 #[test]
 fn endless_chain_of_low_work_takes_constant_memory_and_is_penalized() {
     let spec = ChainSpec { initial_difficulty: 1_000, ..(*easy_spec()).clone() };
@@ -204,11 +234,20 @@ fn endless_chain_of_low_work_takes_constant_memory_and_is_penalized() {
     let mut sent = 0;
     while !test.was_closed(2) && sent < 10_000_000 {
         let asked = test.take_sent(2);
-        assert!(asked.iter().any(|message| matches!(&**message, Message::GetHeaders { .. })), "after {sent}: {asked:?}");
+        assert!(
+            asked.iter().any(|message| matches!(&**message, Message::GetHeaders { .. })),
+            "after {sent}: {asked:?}"
+        );
         let headers: Vec<_> = (0..MAX_HEADERS)
             .map(|_| {
                 // Any hash meets this difficulty.
-                last = Header { parent, height: last.height + 1, time: last.time + 1, difficulty: 1, ..last };
+                last = Header {
+                    parent,
+                    height: last.height + 1,
+                    time: last.time + 1,
+                    difficulty: 1,
+                    ..last
+                };
                 parent = last.id();
                 last
             })
@@ -217,7 +256,10 @@ fn endless_chain_of_low_work_takes_constant_memory_and_is_penalized() {
         test.receive(2, Message::Headers { answer: true, headers });
         assert_eq!(test.node.sync.ledger.headers(), before, "after {sent} headers some are stored");
     }
-    assert!(sent <= 2 * 60 + limits::LOW_WORK_HEADERS + 2 * MAX_HEADERS as u64, "{sent} headers were accepted");
+    assert!(
+        sent <= 2 * 60 + limits::LOW_WORK_HEADERS + 2 * MAX_HEADERS as u64,
+        "{sent} headers were accepted"
+    );
     assert_eq!(test.reputation(2), -2_000);
     assert_eq!(test.tip(), tip);
     assert!(!test.was_closed(1));
@@ -235,10 +277,13 @@ fn excess_pings_are_ignored() {
     for message in test.take_sent(1) {
         outbox.push(message, 21, Priority::Critical, Time(0)).unwrap();
     }
-    let pongs = std::iter::from_fn(|| outbox.pop(usize::MAX)).filter(|part| matches!(*part.message, Message::Pong { .. }));
+    let pongs = std::iter::from_fn(|| outbox.pop(usize::MAX))
+        .filter(|part| matches!(*part.message, Message::Pong { .. }));
     assert_eq!(pongs.count() as u64, limits::PING_BURST);
     assert!(!test.was_closed(1));
     test.now = test.now + SECOND;
     test.receive(1, Message::Ping { nonce: 7, time: 0 });
-    assert!(test.take_sent(1).iter().any(|message| matches!(**message, Message::Pong { nonce: 7, .. })));
+    assert!(
+        test.take_sent(1).iter().any(|message| matches!(**message, Message::Pong { nonce: 7, .. }))
+    );
 }

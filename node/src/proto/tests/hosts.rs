@@ -12,15 +12,20 @@ fn with_host(node: Option<NodeId>) -> TestNode {
 
 impl TestNode {
     fn resolve(&mut self, addresses: &[&str]) {
-        let addresses: Vec<IpAddr> = addresses.iter().map(|address| address.parse().unwrap()).collect();
+        let addresses: Vec<IpAddr> =
+            addresses.iter().map(|address| address.parse().unwrap()).collect();
         self.handle(Input::Resolved { name: NAME.to_owned(), addresses: Ok(addresses) });
     }
 
     fn fail_lookup(&mut self) {
-        self.handle(Input::Resolved { name: NAME.to_owned(), addresses: Err("no such name".to_owned()) });
+        self.handle(Input::Resolved {
+            name: NAME.to_owned(),
+            addresses: Err("no such name".to_owned()),
+        });
     }
 
-    /// Answers each lookup with the address of a connected peer, until there are no more. Returns their number.
+    /// Answers each lookup with the address of a connected peer, until there are no more. Returns
+    /// their number.
     fn confirm(&mut self, address: &str, n: u8) -> usize {
         let mut lookups = 0;
         for _ in 0..3 * limits::HOST_CONFIRMATION.as_secs() {
@@ -39,7 +44,12 @@ impl TestNode {
 
     fn answer_dial(&mut self, n: u8, address: &str) {
         let (address, peer) = (address.parse().unwrap(), peer_keys(n).node_id());
-        self.handle(Input::Connected { connection: connection(n.into()), address, direction: Direction::Outbound, peer });
+        self.handle(Input::Connected {
+            connection: connection(n.into()),
+            address,
+            direction: Direction::Outbound,
+            peer,
+        });
         if !self.was_closed(n.into()) {
             let hello = self.hello(n, 0, 1);
             self.receive(n.into(), Message::HandshakeAck { hello, version: 1, seen: [0; 16] });
@@ -54,12 +64,21 @@ fn all_addresses_are_dialed_until_one_ip_version_answers() {
     assert_eq!(test.take_dialed(), ["10.0.0.1:9000", "10.0.0.2:9000"]);
     test.wait(limits::HOST_FAMILY_DELAY);
     assert_eq!(test.take_dialed(), ["[::1]:9000"]);
-    test.handle(Input::DialFailed { address: "[::1]:9000".parse().unwrap(), error: DialError::Refused });
+    test.handle(Input::DialFailed {
+        address: "[::1]:9000".parse().unwrap(),
+        error: DialError::Refused,
+    });
     test.answer_dial(1, "10.0.0.1:9000");
-    test.handle(Input::DialFailed { address: "10.0.0.2:9000".parse().unwrap(), error: DialError::Refused });
+    test.handle(Input::DialFailed {
+        address: "10.0.0.2:9000".parse().unwrap(),
+        error: DialError::Refused,
+    });
     test.wait(SECOND / 2);
     let dialed = test.take_dialed();
-    assert!(!dialed.is_empty() && dialed.iter().all(|address| address == "10.0.0.2:9000"), "{dialed:?}");
+    assert!(
+        !dialed.is_empty() && dialed.iter().all(|address| address == "10.0.0.2:9000"),
+        "{dialed:?}"
+    );
 }
 
 /// The pod behind the name was replaced.
@@ -72,7 +91,10 @@ fn name_is_resolved_again_when_its_peer_is_lost() {
     assert!(test.confirm("10.0.0.1", 1) <= 10);
     test.wait_with_pongs(600 * SECOND, &[1]);
     assert_eq!(test.resolved, [""; 0], "the peer is connected");
-    test.handle(Input::Disconnected { connection: connection(1), reason: DisconnectReason::ClosedByPeer });
+    test.handle(Input::Disconnected {
+        connection: connection(1),
+        reason: DisconnectReason::ClosedByPeer,
+    });
     test.wait(2 * SECOND);
     assert_eq!(std::mem::take(&mut test.resolved), [NAME]);
     test.take_dialed();
@@ -101,7 +123,12 @@ fn node_that_is_refused_at_an_address_does_not_count_as_given() {
     test.complete_handshake(1);
     test.resolve(&["10.0.0.1"]);
     let (address, peer) = ("10.0.0.1:9000".parse().unwrap(), peer_keys(1).node_id());
-    test.handle(Input::Connected { connection: connection(50), address, direction: Direction::Outbound, peer });
+    test.handle(Input::Connected {
+        connection: connection(50),
+        address,
+        direction: Direction::Outbound,
+        peer,
+    });
     assert!(test.was_closed(50));
     assert!(test.node.peers.ready().all(|(_, peer)| peer.given.is_none()));
 }
@@ -112,11 +139,17 @@ fn unknown_name_is_a_problem_until_it_resolves() {
     test.fail_lookup();
     test.wait(2 * SECOND);
     test.fail_lookup();
-    let warnings = test.events.iter().filter(|event| matches!(event, Event::Warning { text } if text.contains("peer.test:9000")));
+    let warnings = test.events.iter().filter(
+        |event| matches!(event, Event::Warning { text } if text.contains("peer.test:9000")),
+    );
     assert_eq!(warnings.count(), 1);
     assert!(test.node.cx.failures[Failure::NAMES].contains("no such name"));
     test.wait(600 * SECOND);
-    assert!((1..400).contains(&test.resolved.len()), "{} lookups in ten minutes", test.resolved.len());
+    assert!(
+        (1..400).contains(&test.resolved.len()),
+        "{} lookups in ten minutes",
+        test.resolved.len()
+    );
     test.resolve(&["10.0.0.1"]);
     assert!(!test.node.cx.failures.contains_key(Failure::NAMES));
 }
@@ -126,7 +159,10 @@ fn name_that_has_worked_means_that_its_peer_is_away() {
     let mut test = with_host(None);
     test.resolve(&["10.0.0.1"]);
     test.answer_dial(1, "10.0.0.1:9000");
-    test.handle(Input::Disconnected { connection: connection(1), reason: DisconnectReason::ClosedByPeer });
+    test.handle(Input::Disconnected {
+        connection: connection(1),
+        reason: DisconnectReason::ClosedByPeer,
+    });
     test.take_dialed();
     test.wait(2 * SECOND);
     test.fail_lookup();
@@ -139,11 +175,19 @@ fn name_that_has_worked_means_that_its_peer_is_away() {
 #[test]
 fn node_that_takes_over_the_address_of_a_vanished_name_is_dropped() {
     let hosts = vec![HostPeer { host: NAME.to_owned(), port: 9_000, node: None }];
-    let mut test = TestNode::new(Config { hosts, discovery: Discovery::FIXED, dials_only_given: true, ..Config::default() });
+    let mut test = TestNode::new(Config {
+        hosts,
+        discovery: Discovery::FIXED,
+        dials_only_given: true,
+        ..Config::default()
+    });
     test.resolve(&["10.0.0.1"]);
     test.answer_dial(1, "10.0.0.1:9000");
     test.confirm("10.0.0.1", 1);
-    test.handle(Input::Disconnected { connection: connection(1), reason: DisconnectReason::ClosedByPeer });
+    test.handle(Input::Disconnected {
+        connection: connection(1),
+        reason: DisconnectReason::ClosedByPeer,
+    });
 
     test.wait(2 * SECOND);
     test.answer_dial(2, "10.0.0.1:9000");
@@ -151,7 +195,8 @@ fn node_that_takes_over_the_address_of_a_vanished_name_is_dropped() {
     assert_eq!(test.node.ready_peers(), []);
 }
 
-/// Connects to whoever is dialed, while the name gives node 1, node 2 and so on in turn. Returns the number of lookups.
+/// Connects to whoever is dialed, while the name gives node 1, node 2 and so on in turn. Returns
+/// the number of lookups.
 fn rotate_for_ten_minutes(test: &mut TestNode, nodes: u8) -> usize {
     let mut turns = (1..=nodes).cycle();
     let mut connected = Vec::new();
@@ -177,7 +222,12 @@ fn rotate_for_ten_minutes(test: &mut TestNode, nodes: u8) -> usize {
 fn name_that_rotates_among_healthy_nodes_costs_no_connection() {
     for nodes in [2, 5] {
         let hosts = vec![HostPeer { host: NAME.to_owned(), port: 9_000, node: None }];
-        let mut test = TestNode::new(Config { hosts, discovery: Discovery::FIXED, dials_only_given: true, ..Config::default() });
+        let mut test = TestNode::new(Config {
+            hosts,
+            discovery: Discovery::FIXED,
+            dials_only_given: true,
+            ..Config::default()
+        });
 
         let lookups = rotate_for_ten_minutes(&mut test, nodes);
         assert_eq!(test.node.ready_peers().len(), usize::from(nodes));
@@ -188,7 +238,11 @@ fn name_that_rotates_among_healthy_nodes_costs_no_connection() {
 #[test]
 fn dead_peer_is_dialed_less_and_less_often() {
     let address = "10.0.0.1:9000".parse().unwrap();
-    let mut test = TestNode::new(Config { bootstrap: vec![address], discovery: Discovery::FIXED, ..Config::default() });
+    let mut test = TestNode::new(Config {
+        bootstrap: vec![address],
+        discovery: Discovery::FIXED,
+        ..Config::default()
+    });
     let mut dials = Vec::new();
     for _ in 0..24 {
         for _ in 0..3_600 {
@@ -200,7 +254,10 @@ fn dead_peer_is_dialed_less_and_less_often() {
         }
     }
     let start = dials[0];
-    assert!(dials.iter().filter(|time| time.since(start) < 60 * SECOND).count() >= 12, "often at first");
+    assert!(
+        dials.iter().filter(|time| time.since(start) < 60 * SECOND).count() >= 12,
+        "often at first"
+    );
     assert!(dials.len() < 700, "{} dials in a day", dials.len());
 }
 
@@ -224,7 +281,11 @@ fn dead_peer_with_a_name_is_dialed_less_and_less_often() {
 #[test]
 fn peer_with_a_name_can_be_added_later() {
     let mut test = TestNode::new(Config { discovery: Discovery::FIXED, ..Config::default() });
-    test.handle(Input::Command(Command::ConnectHost(HostPeer { host: NAME.to_owned(), port: 9_000, node: None })));
+    test.handle(Input::Command(Command::ConnectHost(HostPeer {
+        host: NAME.to_owned(),
+        port: 9_000,
+        node: None,
+    })));
     assert_eq!(std::mem::take(&mut test.resolved), [NAME]);
     test.resolve(&["::1", "10.0.0.1"]);
     test.wait(limits::HOST_FAMILY_DELAY);
@@ -235,7 +296,8 @@ fn peer_with_a_name_can_be_added_later() {
 fn later_node_id_corrects_that_of_a_name() {
     let mut test = with_host(Some(peer_keys(2).node_id()));
     test.resolve(&["10.0.0.1"]);
-    let corrected = HostPeer { host: NAME.to_owned(), port: 9_000, node: Some(peer_keys(1).node_id()) };
+    let corrected =
+        HostPeer { host: NAME.to_owned(), port: 9_000, node: Some(peer_keys(1).node_id()) };
     test.handle(Input::Command(Command::ConnectHost(corrected)));
     test.wait(2 * SECOND);
     test.resolve(&["10.0.0.1", "10.0.0.2"]);
@@ -271,8 +333,17 @@ fn host_is_forgotten_by_its_name_or_by_an_address() {
         test.handle(Input::Command(command.clone()));
         test.resolved.clear();
         test.wait(60 * SECOND);
-        assert_eq!((test.node.address_book(test.now).len(), test.resolved.len(), test.node.cx.config.pinned.len()), (0, 0, 0));
+        assert_eq!(
+            (
+                test.node.address_book(test.now).len(),
+                test.resolved.len(),
+                test.node.cx.config.pinned.len()
+            ),
+            (0, 0, 0)
+        );
         test.handle(Input::Command(command));
-        assert!(matches!(test.events.last(), Some(Event::Warning { text }) if text.starts_with("cannot forget")));
+        assert!(
+            matches!(test.events.last(), Some(Event::Warning { text }) if text.starts_with("cannot forget"))
+        );
     }
 }

@@ -4,19 +4,32 @@ use super::traversal::{OWN, public};
 use super::*;
 use crate::wire::{PeerAddress, mapped};
 
-const ALL: Capabilities =
-    Capabilities(Capabilities::RELAY.0 | Capabilities::DHT.0 | Capabilities::ADDRESS_CHECKS.0 | Capabilities::LOCAL_ADDRESSES.0);
+const ALL: Capabilities = Capabilities(
+    Capabilities::RELAY.0
+        | Capabilities::DHT.0
+        | Capabilities::ADDRESS_CHECKS.0
+        | Capabilities::LOCAL_ADDRESSES.0,
+);
 
 fn home(n: u8) -> SocketAddr {
     SocketAddr::from(([192, 168, 1, n], 8_080))
 }
 
 fn local_address(node: u8, address: SocketAddr) -> Message {
-    Message::LocalAddress { node: peer_keys(node).node_id(), ip: mapped(address.ip()), port: address.port() }
+    Message::LocalAddress {
+        node: peer_keys(node).node_id(),
+        ip: mapped(address.ip()),
+        port: address.port(),
+    }
 }
 
 fn config() -> Config {
-    Config { port: OWN.1, traversal: NatTraversal::Checks, address_scope: AddressScope::Routable, ..Config::default() }
+    Config {
+        port: OWN.1,
+        traversal: NatTraversal::Checks,
+        address_scope: AddressScope::Routable,
+        ..Config::default()
+    }
 }
 
 /// A node at `home(2)` that has dialed peer 1.
@@ -29,14 +42,21 @@ fn at_home(config: Config) -> TestNode {
 impl TestNode {
     fn accept_from(&mut self, n: u8, address: SocketAddr, capabilities: Capabilities) {
         let peer = peer_keys(n).node_id();
-        self.handle(Input::Connected { connection: connection(n.into()), address, direction: Direction::Inbound, peer });
+        self.handle(Input::Connected {
+            connection: connection(n.into()),
+            address,
+            direction: Direction::Inbound,
+            peer,
+        });
         let hello = Hello { capabilities, port: address.port(), ..self.hello(n, 0, 0) };
         self.receive(n.into(), Message::Handshake { hello });
     }
 
     /// Removes what was sent to a peer, and returns the messages of local introductions.
     fn take_local(&mut self, n: u64) -> Vec<Message> {
-        let is_local = |message: &&Message| matches!(message, Message::GetLocalAddress { .. } | Message::LocalAddress { .. });
+        let is_local = |message: &&Message| {
+            matches!(message, Message::GetLocalAddress { .. } | Message::LocalAddress { .. })
+        };
         self.take_sent(n).iter().map(|message| &**message).filter(is_local).cloned().collect()
     }
 }
@@ -53,7 +73,10 @@ fn common_peer_passes_one_address_each_way_between_nodes_at_one_address() {
         test.receive(from.into(), local_address(to, home(from)));
     }
     let received = [1, 2, 3, 4].map(|n| test.take_local(n));
-    assert_eq!(received, [vec![local_address(4, home(4))], vec![], vec![], vec![local_address(1, home(1))]]);
+    assert_eq!(
+        received,
+        [vec![local_address(4, home(4))], vec![], vec![], vec![local_address(1, home(1))]]
+    );
 }
 
 #[test]
@@ -82,16 +105,31 @@ fn local_dial_expects_the_node_and_else_offers_the_other_direction() {
         test.receive(1, local_address(5, home(3)));
         assert_eq!(std::mem::take(&mut test.dialed), [home(3)]);
         let peer = peer_keys(found).node_id();
-        test.handle(Input::Connected { connection: connection(number), address: home(3), direction: Direction::Outbound, peer });
+        test.handle(Input::Connected {
+            connection: connection(number),
+            address: home(3),
+            direction: Direction::Outbound,
+            peer,
+        });
     }
-    assert_eq!(test.closed, [(connection(10), CloseReason::Abrupt(DisconnectReason::UnexpectedNode))]);
+    assert_eq!(
+        test.closed,
+        [(connection(10), CloseReason::Abrupt(DisconnectReason::UnexpectedNode))]
+    );
     assert_eq!(test.take_local(1), [local_address(5, home(2))]);
 }
 
 #[test]
 fn common_peer_that_lies_causes_only_a_few_local_dials() {
     let mut test = at_home(config());
-    for address in ["127.0.0.1:22", "[::1]:22", "169.254.169.254:80", "[fe80::1]:80", "40.9.9.9:80", "192.168.1.3:0"] {
+    for address in [
+        "127.0.0.1:22",
+        "[::1]:22",
+        "169.254.169.254:80",
+        "[fe80::1]:80",
+        "40.9.9.9:80",
+        "192.168.1.3:0",
+    ] {
         test.receive(1, local_address(5, address.parse().unwrap()));
     }
     assert_eq!(test.dialed, []);
@@ -117,7 +155,10 @@ fn private_addresses_travel_only_over_private_connections() {
     test.accept_from(4, ([127, 0, 0, 1], 8_080).into(), ALL);
     let addresses = vec![PeerAddress::new(home(9), peer_keys(9).node_id(), 0)];
     test.receive(1, Message::Peers { answer: true, addresses });
-    assert!(test.node.addresses().all(|(address, ..)| address != home(9)), "it has come over the Internet");
+    assert!(
+        test.node.addresses().all(|(address, ..)| address != home(9)),
+        "it has come over the Internet"
+    );
 
     test.wait_with_pongs(Timing::LAB.gossip.0 * 2, &[1, 2, 3, 4]);
     test.find(3, Some(test.record(3, [192, 168, 1, 3])));
@@ -125,8 +166,12 @@ fn private_addresses_travel_only_over_private_connections() {
         test.receive(n.into(), Message::GetPeers);
         test.find(n, None);
         let ips = test.take_sent(n.into()).into_iter().flat_map(|message| match &*message {
-            Message::Peers { addresses, .. } => addresses.iter().map(|address| address.socket().ip().to_string()).collect(),
-            Message::Nodes { records, .. } => records.iter().map(|record| format!("record {}", record.socket().ip())).collect(),
+            Message::Peers { addresses, .. } => {
+                addresses.iter().map(|address| address.socket().ip().to_string()).collect()
+            }
+            Message::Nodes { records, .. } => {
+                records.iter().map(|record| format!("record {}", record.socket().ip())).collect()
+            }
             _ => Vec::new(),
         });
         ips.collect::<std::collections::BTreeSet<_>>().into_iter().collect::<Vec<_>>()

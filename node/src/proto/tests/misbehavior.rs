@@ -12,7 +12,11 @@ impl TestNode {
     }
 
     fn handle_message_only(&mut self, from: u8, message: Message) -> Vec<Output> {
-        self.handle_only(Input::Received { connection: connection(from.into()), message: Arc::new(message), bytes: 1 })
+        self.handle_only(Input::Received {
+            connection: connection(from.into()),
+            message: Arc::new(message),
+            bytes: 1,
+        })
     }
 
     fn bans_of(&self, n: u8) -> Vec<Duration> {
@@ -37,7 +41,8 @@ fn many_violations_in_one_message_lead_to_one_ban() {
     test.complete_handshake(1);
     test.receive(1, Message::Transactions { transactions: (0..100).map(forged).collect() });
     assert_eq!(test.bans_of(1), [Timing::LAB.bans[0]]);
-    let falls = test.events.iter().filter(|event| matches!(event, Event::Reputation { .. })).count();
+    let falls =
+        test.events.iter().filter(|event| matches!(event, Event::Reputation { .. })).count();
     assert_eq!(falls, 5, "-10 each, and a ban at -50");
 }
 
@@ -45,8 +50,14 @@ fn many_violations_in_one_message_lead_to_one_ban() {
 fn sender_of_invalid_transactions_is_banned_after_disconnecting() {
     let mut test = TestNode::new(Config::default());
     test.complete_handshake(1);
-    let out = test.handle_message_only(1, Message::Transactions { transactions: (0..10).map(forged).collect() });
-    test.handle(Input::Disconnected { connection: connection(1), reason: DisconnectReason::ConnectionReset });
+    let out = test.handle_message_only(
+        1,
+        Message::Transactions { transactions: (0..10).map(forged).collect() },
+    );
+    test.handle(Input::Disconnected {
+        connection: connection(1),
+        reason: DisconnectReason::ConnectionReset,
+    });
     assert!(test.bans_of(1).is_empty());
     test.execute(out);
     assert_eq!(test.bans_of(1).len(), 1);
@@ -69,7 +80,10 @@ fn sender_of_an_invalid_block_is_banned_after_disconnecting() {
     let mut mutated = Block::clone(&good);
     mutated.transactions.push(pay(0, 0, 5, 1));
     let out = test.handle_message_only(1, Message::NewBlock { block: Arc::new(mutated) });
-    test.handle(Input::Disconnected { connection: connection(1), reason: DisconnectReason::ConnectionReset });
+    test.handle(Input::Disconnected {
+        connection: connection(1),
+        reason: DisconnectReason::ConnectionReset,
+    });
     test.execute(out);
     assert_eq!(test.bans_of(1).len(), 1);
     // The valid block of another peer is accepted.
@@ -80,7 +94,8 @@ fn sender_of_an_invalid_block_is_banned_after_disconnecting() {
     assert_eq!((test.tip(), test.bans_of(2).len()), (good.id(), 0));
 }
 
-/// This node's clock is hours slow, so new blocks seem to come from the future. That is not the peers' fault.
+/// This node's clock is hours slow, so new blocks seem to come from the future. That is not the
+/// peers' fault.
 #[test]
 fn slow_clock_closes_no_connection() {
     let mut test = TestNode::new(Config::default());
@@ -88,7 +103,9 @@ fn slow_clock_closes_no_connection() {
     let blocks = chain_of(&test, MAX_HEADERS + 5);
     // The clock shows the time of a block in the middle of the first answer.
     let middle = blocks[MAX_HEADERS / 2].header.time;
-    test.handle(Input::Command(Command::SkewClock { millis: middle as i64 - test.now.as_millis() as i64 }));
+    test.handle(Input::Command(Command::SkewClock {
+        millis: middle as i64 - test.now.as_millis() as i64,
+    }));
     test.receive(1, headers(&blocks[MAX_HEADERS..], false));
     test.take_sent(1);
     test.receive(1, headers(&blocks[..MAX_HEADERS], true));
@@ -125,7 +142,10 @@ fn excessive_requests_for_bytes_are_penalized() {
 /// Any node can connect and claim any amount of work.
 #[test]
 fn headers_are_requested_from_outbound_peers_first() {
-    let mut test = TestNode::new(Config { timing: Timing { pong: 600 * SECOND, ..Timing::LAB }, ..Config::default() });
+    let mut test = TestNode::new(Config {
+        timing: Timing { pong: 600 * SECOND, ..Timing::LAB },
+        ..Config::default()
+    });
     let hello = |test: &TestNode, n, work| test.hello(n, 1, work);
     for n in 1..=3 {
         test.connect(n);
@@ -134,13 +154,23 @@ fn headers_are_requested_from_outbound_peers_first() {
     }
     let address = SocketAddr::from(([127, 0, 0, 9], 9_000));
     let peer = peer_keys(9).node_id();
-    test.handle(Input::Connected { connection: connection(9), address, direction: Direction::Outbound, peer });
+    test.handle(Input::Connected {
+        connection: connection(9),
+        address,
+        direction: Direction::Outbound,
+        peer,
+    });
     let hello = hello(&test, 9, test.node.sync.ledger.best_header().work + 1);
     test.receive(9, Message::HandshakeAck { hello, version: 1, seen: [0; 16] });
     // After the first inbound peer does not answer, the outbound one is next.
     test.sent.clear();
     test.wait(limits::LONGEST_ANSWER_TIMEOUT + limits::ANSWER_TIMEOUT);
-    let asked: Vec<_> = test.sent.iter().filter(|(_, m)| matches!(**m, Message::GetHeaders { .. })).map(|(to, _)| *to).collect();
+    let asked: Vec<_> = test
+        .sent
+        .iter()
+        .filter(|(_, m)| matches!(**m, Message::GetHeaders { .. }))
+        .map(|(to, _)| *to)
+        .collect();
     assert_eq!(asked.first(), Some(&connection(9)), "{asked:?}");
 }
 
@@ -153,12 +183,17 @@ fn asked_for_headers(timing: Timing) -> (TestNode, Vec<Arc<Block>>) {
     test.connect(1);
     let hello = test.hello(1, 3, 1_000_000);
     test.receive(1, Message::Handshake { hello });
-    assert!(test.sent.iter().any(|(to, message)| to.0 == 1 && matches!(**message, Message::GetHeaders { .. })));
+    assert!(
+        test.sent
+            .iter()
+            .any(|(to, message)| to.0 == 1 && matches!(**message, Message::GetHeaders { .. }))
+    );
     (test, blocks)
 }
 
 impl TestNode {
-    /// Lets time pass while these peers answer pings, and the second one also requests, so that this node's own connection works.
+    /// Lets time pass while these peers answer pings, and the second one also requests, so that
+    /// this node's own connection works.
     pub(super) fn wait_with_pongs(&mut self, time: Duration, peers: &[u64]) {
         let end = self.now + time;
         while self.now < end {
@@ -168,7 +203,9 @@ impl TestNode {
             }
             for (to, message) in std::mem::take(&mut self.sent) {
                 match *message {
-                    Message::Ping { nonce, .. } if peers.contains(&to.0) => self.receive(to.0, Message::Pong { nonce, time: 0 }),
+                    Message::Ping { nonce, .. } if peers.contains(&to.0) => {
+                        self.receive(to.0, Message::Pong { nonce, time: 0 })
+                    }
                     _ => self.sent.push((to, message)),
                 }
             }
@@ -194,7 +231,11 @@ fn dead_connection_costs_no_reputation() {
     test.wait_with_pongs(80 * SECOND, &[2]);
     assert_eq!((test.reputation(1), test.was_closed(1)), (0, false));
     test.wait_with_pongs(20 * SECOND, &[2]);
-    assert_eq!((test.reputation(1), test.was_closed(1)), (0, true), "the dead connection is closed");
+    assert_eq!(
+        (test.reputation(1), test.was_closed(1)),
+        (0, true),
+        "the dead connection is closed"
+    );
 }
 
 #[test]

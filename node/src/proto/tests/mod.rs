@@ -4,7 +4,9 @@ use super::counters::Metric;
 use super::testing::peer_keys;
 use super::timers::Timer;
 use super::*;
-use crate::chain::{AccountId, Block, BlockId, ChainSpec, Hash256, KeyPair, Ledger, NodeId, Transaction, TxId};
+use crate::chain::{
+    AccountId, Block, BlockId, ChainSpec, Hash256, KeyPair, Ledger, NodeId, Transaction, TxId,
+};
 use crate::store::SavedAddresses;
 use crate::testing::chain::{Builder, easy_spec, pay};
 use crate::wire::{Capabilities, ErrorCode, GoodbyeReason, Hello, Message, NodeRecord, WireError};
@@ -102,16 +104,23 @@ impl TestNode {
         for output in out {
             match output {
                 Output::Send { to, message, .. } => {
-                    self.sent.extend(to.into_iter().map(|connection| (connection, Arc::clone(&message))));
+                    self.sent.extend(
+                        to.into_iter().map(|connection| (connection, Arc::clone(&message))),
+                    );
                 }
                 Output::Close { connection, reason } => {
                     self.closed.push((connection, reason));
-                    self.handle(Input::Disconnected { connection, reason: DisconnectReason::ClosedByPeer });
+                    self.handle(Input::Disconnected {
+                        connection,
+                        reason: DisconnectReason::ClosedByPeer,
+                    });
                 }
                 Output::Validate(job) => self.handle(Input::Validated(Arc::new(job.run()))),
                 Output::CheckTransactions { request, transactions } => {
                     let chain = self.spec.chain;
-                    let results = transactions.into_iter().map(|transaction| (transaction, transaction.verify(chain)));
+                    let results = transactions
+                        .into_iter()
+                        .map(|transaction| (transaction, transaction.verify(chain)));
                     let results = results.collect();
                     self.handle(Input::TransactionsChecked { request, results });
                 }
@@ -127,13 +136,22 @@ impl TestNode {
                 Output::Event(event) => self.events.push(event),
                 Output::Admit(admission) => self.admitted.push(admission),
                 Output::SaveAddresses(addresses) => {
-                    let result = if self.store_fails { Err("no space left on the device".to_owned()) } else { Ok(()) };
+                    let result = if self.store_fails {
+                        Err("no space left on the device".to_owned())
+                    } else {
+                        Ok(())
+                    };
                     self.saved.extend(result.is_ok().then_some(*addresses));
                     self.handle(Input::AddressesSaved(result));
                 }
-                Output::Dial(address) | Output::DialFromPort { address, .. } => self.dialed.push(address),
+                Output::Dial(address) | Output::DialFromPort { address, .. } => {
+                    self.dialed.push(address)
+                }
                 Output::Resolve(name) => self.resolved.push(name),
-                Output::Mine(_) | Output::Load { .. } | Output::SendDatagram { .. } | Output::Confirm(_) => {}
+                Output::Mine(_)
+                | Output::Load { .. }
+                | Output::SendDatagram { .. }
+                | Output::Confirm(_) => {}
             }
         }
     }
@@ -168,7 +186,11 @@ impl TestNode {
 
     fn receive(&mut self, from: u64, message: Message) {
         let bytes = crate::wire::encoded_len(&message);
-        self.handle(Input::Received { connection: connection(from), message: Arc::new(message), bytes });
+        self.handle(Input::Received {
+            connection: connection(from),
+            message: Arc::new(message),
+            bytes,
+        });
     }
 
     fn hello(&self, n: u8, height: u64, work: u128) -> Hello {
@@ -219,7 +241,8 @@ impl TestNode {
 
     /// Removes and returns the messages sent to one peer.
     fn take_sent(&mut self, to: u64) -> Vec<Arc<Message>> {
-        let (to_it, rest) = std::mem::take(&mut self.sent).into_iter().partition(|(id, _)| *id == connection(to));
+        let (to_it, rest) =
+            std::mem::take(&mut self.sent).into_iter().partition(|(id, _)| *id == connection(to));
         self.sent = rest;
         let to_it: Vec<(ConnectionId, Arc<Message>)> = to_it;
         to_it.into_iter().map(|(_, message)| message).collect()
@@ -248,7 +271,10 @@ fn bodies_follow_headers_and_their_sender_is_rewarded() {
     let hello = test.hello(1, 45, 46);
     test.receive(1, Message::Handshake { hello });
     let asked = test.take_sent(1);
-    assert!(asked.iter().any(|message| matches!(&**message, Message::GetHeaders { .. })), "{asked:?}");
+    assert!(
+        asked.iter().any(|message| matches!(&**message, Message::GetHeaders { .. })),
+        "{asked:?}"
+    );
     test.receive(1, headers(&blocks, true));
     let mut delivered = 0;
     loop {
@@ -291,7 +317,10 @@ fn invalid_header_bans_its_sender() {
     test.connect(1);
     assert!(test.was_closed(1));
     let sent = test.take_sent(1);
-    assert!(sent.iter().any(|m| matches!(&**m, Message::Goodbye { reason: GoodbyeReason::Banned })), "{sent:?}");
+    assert!(
+        sent.iter().any(|m| matches!(&**m, Message::Goodbye { reason: GoodbyeReason::Banned })),
+        "{sent:?}"
+    );
     // The first ban of the lab profile lasts ten seconds.
     test.wait(11 * SECOND);
     test.closed.clear();
@@ -340,7 +369,10 @@ fn unconnected_announcement_leads_to_a_request_for_headers() {
     let blocks = chain_of(&test, 5);
     test.receive(1, headers(&blocks[4..], false));
     let asked = test.take_sent(1);
-    assert!(asked.iter().any(|message| matches!(&**message, Message::GetHeaders { .. })), "{asked:?}");
+    assert!(
+        asked.iter().any(|message| matches!(&**message, Message::GetHeaders { .. })),
+        "{asked:?}"
+    );
     // An announcement that arrives before the answer is not mistaken for it.
     test.receive(1, headers(&blocks[4..], false));
     assert_eq!(test.reputation(1), 0);
@@ -358,12 +390,18 @@ fn false_claim_of_work_is_checked_once() {
     test.receive(1, Message::Headers { answer: true, headers: vec![] });
     test.wait(3 * SECOND);
     let asked = test.take_sent(1);
-    assert!(!asked.iter().any(|message| matches!(&**message, Message::GetHeaders { .. })), "{asked:?}");
+    assert!(
+        !asked.iter().any(|message| matches!(&**message, Message::GetHeaders { .. })),
+        "{asked:?}"
+    );
 }
 
 #[test]
 fn unanswered_request_costs_reputation_and_goes_to_another_peer() {
-    let mut test = TestNode::new(Config { timing: Timing { pong: 600 * SECOND, ..Timing::LAB }, ..Config::default() });
+    let mut test = TestNode::new(Config {
+        timing: Timing { pong: 600 * SECOND, ..Timing::LAB },
+        ..Config::default()
+    });
     let blocks = chain_of(&test, 1);
     test.complete_handshake(1);
     test.complete_handshake(2);
@@ -371,7 +409,10 @@ fn unanswered_request_costs_reputation_and_goes_to_another_peer() {
     test.receive(2, headers(&blocks, false));
     test.wait(21 * SECOND);
     let asked = |test: &mut TestNode, n| {
-        test.take_sent(n).iter().filter(|message| matches!(&***message, Message::GetBlock { .. })).count()
+        test.take_sent(n)
+            .iter()
+            .filter(|message| matches!(&***message, Message::GetBlock { .. }))
+            .count()
     };
     assert!(asked(&mut test, 1) > 0 && asked(&mut test, 2) > 0, "both peers are asked");
     test.receive(2, Message::Block { block: Arc::clone(&blocks[0]) });
@@ -425,15 +466,17 @@ fn failed_store_is_retried_with_all_missing_blocks() {
         test.receive(1, Message::NewBlock { block: Arc::clone(block) });
     }
     assert_eq!(test.tip(), blocks[2].id(), "the node continues in memory");
-    assert!(test.events.iter().any(|event| matches!(event, Event::Warning { text } if text.contains("no space"))));
-    let recovered =
-        |event: &&Event| matches!(event, Event::Warning { text } if text == "the store works again; blocks stored: 3");
-    assert_eq!(test.events.iter().filter(recovered).count(), 0);
-    let unstored = |test: &TestNode| {
+    assert!(
         test.events
             .iter()
-            .rev()
-            .find_map(|event| if let Event::Statistics { unstored, .. } = event { Some(*unstored) } else { None })
+            .any(|event| matches!(event, Event::Warning { text } if text.contains("no space")))
+    );
+    let recovered = |event: &&Event| matches!(event, Event::Warning { text } if text == "the store works again; blocks stored: 3");
+    assert_eq!(test.events.iter().filter(recovered).count(), 0);
+    let unstored = |test: &TestNode| {
+        test.events.iter().rev().find_map(|event| {
+            if let Event::Statistics { unstored, .. } = event { Some(*unstored) } else { None }
+        })
     };
     test.wait(Timing::LAB.report.1);
     assert_eq!(unstored(&test), Some(3));
@@ -463,7 +506,13 @@ fn pause_of_this_node_costs_no_reputation() {
 fn largest_numbers_do_not_overflow() {
     let mut test = TestNode::new(Config::default());
     test.connect(1);
-    let hello = Hello { time: u64::MAX, height: u64::MAX, work: u128::MAX, nonce: u64::MAX, ..test.hello(1, 0, 0) };
+    let hello = Hello {
+        time: u64::MAX,
+        height: u64::MAX,
+        work: u128::MAX,
+        nonce: u64::MAX,
+        ..test.hello(1, 0, 0)
+    };
     test.receive(1, Message::Handshake { hello });
     let mut header = chain_of(&test, 1)[0].header;
     (header.height, header.time, header.difficulty) = (u64::MAX, u64::MAX, u64::MAX);
@@ -492,7 +541,10 @@ fn shutdown_says_goodbye_and_accepts_no_connections() {
     test.complete_handshake(1);
     test.handle(Input::Command(Command::Shutdown));
     let sent = test.take_sent(1);
-    assert!(sent.iter().any(|m| matches!(&**m, Message::Goodbye { reason: GoodbyeReason::ShuttingDown })));
+    assert!(
+        sent.iter()
+            .any(|m| matches!(&**m, Message::Goodbye { reason: GoodbyeReason::ShuttingDown }))
+    );
     assert_eq!(test.events.iter().filter(|event| matches!(event, Event::Stopped)).count(), 1);
     test.connect(2);
     assert!(test.was_closed(2));
@@ -502,7 +554,8 @@ fn shutdown_says_goodbye_and_accepts_no_connections() {
 fn only_the_pinned_node_is_accepted_at_an_address() {
     let address = SocketAddr::from(([81, 1, 1, 1], 9_000));
     for (expected, accepted) in [(1, true), (2, false)] {
-        let config = Config { pinned: vec![(address, peer_keys(expected).node_id())], ..Config::default() };
+        let config =
+            Config { pinned: vec![(address, peer_keys(expected).node_id())], ..Config::default() };
         let mut test = TestNode::new(config);
         let connected = |n: u8, direction| {
             let peer = peer_keys(n).node_id();
@@ -520,10 +573,18 @@ fn later_pin_corrects_the_node_of_an_address() {
     let address: SocketAddr = "81.1.1.1:9000".parse().unwrap();
     let mapped: SocketAddr = "[::ffff:81.1.1.1]:9000".parse().unwrap();
     for (wrong, right) in [(address, address), (mapped, address), (address, mapped)] {
-        let mut test = TestNode::new(Config { pinned: vec![(wrong, peer_keys(1).node_id())], ..Config::default() });
+        let mut test = TestNode::new(Config {
+            pinned: vec![(wrong, peer_keys(1).node_id())],
+            ..Config::default()
+        });
         let is_accepted = |test: &mut TestNode, number: u8, node: u8| {
             let (connection, peer) = (connection(number.into()), peer_keys(node).node_id());
-            test.handle(Input::Connected { connection, address, direction: Direction::Outbound, peer });
+            test.handle(Input::Connected {
+                connection,
+                address,
+                direction: Direction::Outbound,
+                peer,
+            });
             !test.was_closed(number.into())
         };
         assert!(!is_accepted(&mut test, 1, 2), "{wrong} is pinned to another node");

@@ -32,8 +32,15 @@ fn ring(seed: u64) -> Simulation {
     let mut sim = Simulation::new(Arc::new(ChainSpec::lab()), seed);
     for node in 0..NODES {
         let port = Simulation::address(node).port();
-        let hosts = neighbors(node).map(|other| HostPeer { host: name(other), port, node: None }).into();
-        let config = Config { hosts, discovery: Discovery::FIXED, dials_only_given: true, min_peers: 2, ..Config::default() };
+        let hosts =
+            neighbors(node).map(|other| HostPeer { host: name(other), port, node: None }).into();
+        let config = Config {
+            hosts,
+            discovery: Discovery::FIXED,
+            dials_only_given: true,
+            min_peers: 2,
+            ..Config::default()
+        };
         sim.add_stopped(config, peer_keys(node as u8), Box::new(MemoryStore::new()));
         sim.set_network(node, 0);
     }

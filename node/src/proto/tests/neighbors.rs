@@ -12,13 +12,16 @@ fn answer(test: &mut TestNode, n: u8, address: SocketAddr) {
 
 #[test]
 fn only_neighbors_and_given_peers_are_linked() {
-    let [given, neighbor] = ["10.0.0.9:9000", "10.0.0.2:9000"].map(|address| address.parse().unwrap());
+    let [given, neighbor] =
+        ["10.0.0.9:9000", "10.0.0.2:9000"].map(|address| address.parse().unwrap());
     let mut test = TestNode::new(Config { bootstrap: vec![given], ..Config::default() });
     answer(&mut test, 9, given);
     test.complete_handshake(1);
     test.dialed.clear();
     let id = |n| peer_keys(n).node_id();
-    test.handle(Input::Command(Command::Neighbors(Some([(id(2), Some(neighbor)), (id(3), None)].into()))));
+    test.handle(Input::Command(Command::Neighbors(Some(
+        [(id(2), Some(neighbor)), (id(3), None)].into(),
+    ))));
     assert!(test.was_closed(1) && !test.was_closed(9));
     assert_eq!(test.dialed, [neighbor]);
     answer(&mut test, 2, neighbor);
@@ -57,7 +60,11 @@ fn set_offline(test: &mut TestNode, is_offline: bool) {
 #[test]
 fn offline_node_has_no_neighbors_and_dials_as_soon_as_it_returns() {
     let given = "10.0.0.9:9000".parse().unwrap();
-    let mut test = TestNode::new(Config { bootstrap: vec![given], timing: Timing::PUBLIC, ..Config::default() });
+    let mut test = TestNode::new(Config {
+        bootstrap: vec![given],
+        timing: Timing::PUBLIC,
+        ..Config::default()
+    });
     answer(&mut test, 9, given);
     test.dialed.clear();
 
@@ -74,7 +81,8 @@ fn offline_node_has_no_neighbors_and_dials_as_soon_as_it_returns() {
 
 #[test]
 fn peer_that_was_ignored_when_it_connected_is_later_asked_for_many_blocks_at_once() {
-    let mut test = TestNode::new(Config { ignored: [peer_keys(1).node_id()].into(), ..Config::default() });
+    let mut test =
+        TestNode::new(Config { ignored: [peer_keys(1).node_id()].into(), ..Config::default() });
     test.complete_handshake(1);
     test.handle(Input::Command(Command::Ignore([].into())));
 
@@ -82,6 +90,10 @@ fn peer_that_was_ignored_when_it_connected_is_later_asked_for_many_blocks_at_onc
     test.receive(1, headers(&blocks, false));
     test.take_sent(1);
     test.receive(1, Message::Block { block: Arc::clone(&blocks[0]) });
-    let requests = test.take_sent(1).iter().filter(|message| matches!(***message, Message::GetBlock { .. })).count();
+    let requests = test
+        .take_sent(1)
+        .iter()
+        .filter(|message| matches!(***message, Message::GetBlock { .. }))
+        .count();
     assert_eq!(requests, 9);
 }

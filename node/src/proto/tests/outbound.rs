@@ -52,7 +52,10 @@ fn outbound_connections_go_to_different_networks() {
     // Forty addresses in one /16, and one in each of five others.
     let one_network = (1..=40).map(|n| peer_address(SocketAddr::from(([81, 2, n, 1], 8_080)), 4));
     let others = (1..=5).map(|n| peer_address(public(90 + n, 1, 1), 4));
-    test.receive(1, Message::Peers { answer: true, addresses: one_network.chain(others).collect() });
+    test.receive(
+        1,
+        Message::Peers { answer: true, addresses: one_network.chain(others).collect() },
+    );
     let dials = test.dials();
     let groups: BTreeSet<_> = dials.iter().map(|address| group(address.ip())).collect();
     assert_eq!((dials.len(), groups.len()), (6, 6), "{dials:?}");
@@ -69,7 +72,10 @@ fn outbound_connections_go_to_different_networks() {
 #[test]
 fn node_with_too_few_peers_accepts_one_network() {
     let mut test = TestNode::new(Config::default());
-    test.receive_addresses(1, (1..=40).map(|n| peer_address(SocketAddr::from(([81, 2, n, 1], 8_080)), 4)).collect());
+    test.receive_addresses(
+        1,
+        (1..=40).map(|n| peer_address(SocketAddr::from(([81, 2, n, 1], 8_080)), 4)).collect(),
+    );
     assert_eq!(test.dials().len(), 2, "three peers are wanted, one is there");
 }
 
@@ -78,7 +84,13 @@ fn node_with_too_few_peers_accepts_one_network() {
 fn outage_removes_no_addresses_and_slows_dialing() {
     let mut test = TestNode::new(Config::default());
     (1..=3).for_each(|n| test.complete_handshake(n));
-    test.receive(1, Message::Peers { answer: true, addresses: (1..=200).map(|n| peer_address(public(n, 1, 1), 4)).collect() });
+    test.receive(
+        1,
+        Message::Peers {
+            answer: true,
+            addresses: (1..=200).map(|n| peer_address(public(n, 1, 1), 4)).collect(),
+        },
+    );
     let known = test.node.discovery.book.len();
     assert!(known >= 190, "{known}");
     let mut most = 0;
@@ -88,7 +100,10 @@ fn outage_removes_no_addresses_and_slows_dialing() {
         let mut round = 0;
         while let Some(address) = test.dialed.pop() {
             round += 1;
-            test.handle(Input::DialFailed { address, error: DialError::Failed("the network is unreachable".to_owned()) });
+            test.handle(Input::DialFailed {
+                address,
+                error: DialError::Failed("the network is unreachable".to_owned()),
+            });
         }
         most = before.max(round);
         test.wait(Timing::LAB.redial.0 / 2);
@@ -105,11 +120,17 @@ fn alias_of_own_address_is_dialed_once() {
     assert_eq!(test.dials(), [alias]);
     let own = test.node.id();
     test.on_dialed(90, alias, own);
-    let inbound = Input::Connected { connection: connection(91), address: alias, direction: Direction::Inbound, peer: own };
+    let inbound = Input::Connected {
+        connection: connection(91),
+        address: alias,
+        direction: Direction::Inbound,
+        peer: own,
+    };
     test.handle(inbound);
     assert!(test.was_closed(90) && test.was_closed(91));
     // The peer that sends the address and its form do not matter.
-    let mapped = SocketAddr::new(std::net::Ipv4Addr::new(80, 80, 7, 80).to_ipv6_mapped().into(), 8_080);
+    let mapped =
+        SocketAddr::new(std::net::Ipv4Addr::new(80, 80, 7, 80).to_ipv6_mapped().into(), 8_080);
     test.receive_addresses(1, vec![peer_address(alias, 5), peer_address(mapped, 6)]);
     test.handle(Input::Command(Command::Connect(alias)));
     test.wait(SECOND / 2);
@@ -120,17 +141,24 @@ fn alias_of_own_address_is_dialed_once() {
 #[test]
 fn connect_command_needs_no_free_slot() {
     let bootstrap = public(80, 80, 80);
-    let mut test = TestNode::new(Config { bootstrap: vec![bootstrap], max_outbound: 1, ..Config::default() });
+    let mut test =
+        TestNode::new(Config { bootstrap: vec![bootstrap], max_outbound: 1, ..Config::default() });
     test.on_dialed(90, bootstrap, peer_keys(9).node_id());
     test.acknowledge(90, 9);
     assert_eq!(test.dials(), [bootstrap]);
-    let there: Vec<_> = (1..=limits::USER_CONNECTIONS as u8 + 1).map(|n| public(81, n, n)).collect();
+    let there: Vec<_> =
+        (1..=limits::USER_CONNECTIONS as u8 + 1).map(|n| public(81, n, n)).collect();
     for (number, address) in (100..).zip(&there) {
         test.events.clear();
         test.handle(Input::Command(Command::Connect(*address)));
-        let warned = test.events.iter().any(|event| matches!(event, Event::Warning { text } if text.contains("slots are taken")));
+        let warned = test.events.iter().any(
+            |event| matches!(event, Event::Warning { text } if text.contains("slots are taken")),
+        );
         let room = number < 100 + limits::USER_CONNECTIONS as u64;
-        assert_eq!((test.dials(), warned), if room { (vec![*address], false) } else { (vec![], true) });
+        assert_eq!(
+            (test.dials(), warned),
+            if room { (vec![*address], false) } else { (vec![], true) }
+        );
         if room {
             let peer = number as u8 - 90;
             test.on_dialed(number, *address, peer_keys(peer).node_id());
@@ -145,7 +173,9 @@ fn connect_command_needs_no_free_slot() {
     test.events.clear();
     test.handle(Input::Command(Command::Connect(banned)));
     assert_eq!(test.dials(), []);
-    assert!(test.events.iter().any(|event| matches!(event, Event::Warning { text } if text.contains("end the ban first"))));
+    assert!(test.events.iter().any(
+        |event| matches!(event, Event::Warning { text } if text.contains("end the ban first"))
+    ));
     assert_eq!(test.node.exceeded_limit(), None);
 }
 
@@ -153,22 +183,32 @@ fn connect_command_needs_no_free_slot() {
 fn feeler_tests_an_address_without_a_slot() {
     let timing = Timing { feeler: Some(SECOND), ..Timing::LAB };
     let mut test = TestNode::new(Config { max_outbound: 0, timing, ..Config::default() });
-    test.receive_addresses(1, vec![peer_address(public(80, 1, 1), 5), peer_address(public(81, 1, 1), 6)]);
+    test.receive_addresses(
+        1,
+        vec![peer_address(public(80, 1, 1), 5), peer_address(public(81, 1, 1), 6)],
+    );
     assert_eq!(test.dials(), [], "there is no outbound slot");
     test.wait(2 * SECOND);
     let feeler_succeeded = test.dials();
-    let [address] = feeler_succeeded[..] else { panic!("one feeler at a time: {feeler_succeeded:?}") };
+    let [address] = feeler_succeeded[..] else {
+        panic!("one feeler at a time: {feeler_succeeded:?}")
+    };
     let n = if address == public(80, 1, 1) { 5 } else { 6 };
     test.on_dialed(90, address, peer_keys(n).node_id());
     let sent = test.take_sent(90);
-    let [Message::Handshake { hello }] = &sent.iter().map(|message| &**message).collect::<Vec<_>>()[..] else {
+    let [Message::Handshake { hello }] =
+        &sent.iter().map(|message| &**message).collect::<Vec<_>>()[..]
+    else {
         panic!("{sent:?}")
     };
     assert!(hello.capabilities.has(Capabilities::QUERY), "it must not take a slot there");
     test.acknowledge(90, n);
     let goodbye = Message::Goodbye { reason: GoodbyeReason::Idle };
     assert!(test.sent.iter().any(|(to, message)| *to == connection(90) && **message == goodbye));
-    assert_eq!((test.node.discovery.book.tried(), test.node.cx.metrics.get(Metric::FeelersAnswered)), (1, 1));
+    assert_eq!(
+        (test.node.discovery.book.tried(), test.node.cx.metrics.get(Metric::FeelersAnswered)),
+        (1, 1)
+    );
     // The other address does not answer, which is not reported.
     test.wait(2 * SECOND);
     let feeler_succeeded = test.dials();
@@ -190,8 +230,15 @@ fn feeler_to_a_connected_peer_closes_only_itself() {
         assert_eq!(test.dials(), [public(80, 1, 1)]);
         test.on_dialed(90, public(80, 1, 1), peer_keys(n).node_id());
         test.acknowledge(90, n);
-        assert!(test.node.ready_peers().contains(&peer_keys(n).node_id()), "the peer stays connected");
-        assert_eq!((test.closed.len(), test.node.cx.metrics.get(Metric::FeelersAnswered)), (1, 1), "only the feeler is closed");
+        assert!(
+            test.node.ready_peers().contains(&peer_keys(n).node_id()),
+            "the peer stays connected"
+        );
+        assert_eq!(
+            (test.closed.len(), test.node.cx.metrics.get(Metric::FeelersAnswered)),
+            (1, 1),
+            "only the feeler is closed"
+        );
     }
 }
 
@@ -199,18 +246,34 @@ fn feeler_to_a_connected_peer_closes_only_itself() {
 #[test]
 fn evicted_node_redials_late() {
     let (full, other) = (public(70, 1, 1), public(80, 1, 1));
-    let timing = Timing { redial: (SECOND, 300 * SECOND), refused: 600 * SECOND, pong: 600 * SECOND, ..Timing::LAB };
+    let timing = Timing {
+        redial: (SECOND, 300 * SECOND),
+        refused: 600 * SECOND,
+        pong: 600 * SECOND,
+        ..Timing::LAB
+    };
     for reason in [GoodbyeReason::Full, GoodbyeReason::Idle] {
-        let mut test = TestNode::new(Config { bootstrap: vec![full], max_outbound: 1, timing, ..Config::default() });
+        let mut test = TestNode::new(Config {
+            bootstrap: vec![full],
+            max_outbound: 1,
+            timing,
+            ..Config::default()
+        });
         assert_eq!(test.dials(), [full]);
         test.on_dialed(5, full, peer_keys(5).node_id());
         test.acknowledge(5, 5);
         test.receive_addresses(1, vec![peer_address(other, 6)]);
         test.wait(2 * limits::HEALTHY_CONNECTION);
         test.receive(5, Message::Goodbye { reason });
-        test.handle(Input::Disconnected { connection: connection(5), reason: DisconnectReason::ClosedByPeer });
+        test.handle(Input::Disconnected {
+            connection: connection(5),
+            reason: DisconnectReason::ClosedByPeer,
+        });
         assert_eq!(test.dials(), [other], "the other known address");
-        test.handle(Input::DialFailed { address: other, error: DialError::Incompatible("another chain".to_owned()) });
+        test.handle(Input::DialFailed {
+            address: other,
+            error: DialError::Incompatible("another chain".to_owned()),
+        });
         test.wait(15 * SECOND);
         assert!(!test.dials().contains(&full), "dialed before 16 s");
         test.wait(18 * SECOND);
@@ -221,12 +284,16 @@ fn evicted_node_redials_late() {
 #[test]
 fn bootstrap_address_is_not_dialed_when_slots_are_full() {
     let down = public(70, 1, 1);
-    let mut test = TestNode::new(Config { bootstrap: vec![down], max_outbound: 2, ..Config::default() });
+    let mut test =
+        TestNode::new(Config { bootstrap: vec![down], max_outbound: 2, ..Config::default() });
     assert_eq!(test.dials(), [down]);
     // These peers show that the network works.
     (2..=3).for_each(|n| test.complete_handshake(n));
     test.handle(Input::DialFailed { address: down, error: DialError::Refused });
-    test.receive_addresses(1, vec![peer_address(public(80, 1, 1), 5), peer_address(public(81, 1, 1), 6)]);
+    test.receive_addresses(
+        1,
+        vec![peer_address(public(80, 1, 1), 5), peer_address(public(81, 1, 1), 6)],
+    );
     let mut dials = test.dials();
     dials.sort();
     assert_eq!(dials, [public(80, 1, 1), public(81, 1, 1)]);
@@ -242,7 +309,11 @@ fn bootstrap_address_is_not_dialed_when_slots_are_full() {
 #[test]
 fn banned_bootstrap_address_does_not_block_others() {
     let (banned, other) = (public(70, 1, 1), public(80, 1, 1));
-    let mut test = TestNode::new(Config { bootstrap: vec![banned, other], max_outbound: 1, ..Config::default() });
+    let mut test = TestNode::new(Config {
+        bootstrap: vec![banned, other],
+        max_outbound: 1,
+        ..Config::default()
+    });
     assert_eq!(test.dials(), [banned]);
     let hour = Some(3_600 * SECOND);
     test.handle(Input::Command(Command::BanAddress { address: banned.ip(), time: hour }));
@@ -259,7 +330,9 @@ fn banned_bootstrap_address_does_not_block_others() {
 #[test]
 fn failed_searches_set_one_timer() {
     let mut test = TestNode::new(Config { max_outbound: 3, min_peers: 1, ..Config::default() });
-    let one_network = |b: u8| (0..200).map(move |n| peer_address(SocketAddr::from(([81, b, n, 1], 8_080)), 50 + b));
+    let one_network = |b: u8| {
+        (0..200).map(move |n| peer_address(SocketAddr::from(([81, b, n, 1], 8_080)), 50 + b))
+    };
     test.receive_addresses(1, one_network(2).chain(one_network(3)).collect());
     let dials = test.dials();
     assert_eq!(dials.len(), 2, "one in each network");
@@ -317,7 +390,9 @@ fn changed_address_book_is_saved_and_retried_on_failure() {
     test.receive_addresses(1, vec![peer_address(public(80, 1, 1), 5)]);
     test.store_fails = true;
     test.wait(30 * SECOND);
-    let warnings = |test: &TestNode| test.events.iter().filter(|event| matches!(event, Event::Warning { .. })).count();
+    let warnings = |test: &TestNode| {
+        test.events.iter().filter(|event| matches!(event, Event::Warning { .. })).count()
+    };
     assert_eq!((test.saved.len(), warnings(&test)), (0, 1), "one warning");
     assert!(test.node.cx.metrics.get(Metric::AddressBooksFailed) >= 2);
     test.store_fails = false;
@@ -338,7 +413,12 @@ fn address_book_is_saved_hourly_for_last_seen_times() {
     let hello = Hello { port: 8_080, ..test.hello(5, 0, 0) };
     let peer = peer_keys(5).node_id();
     let address = public(80, 1, 1);
-    test.handle(Input::Connected { connection: connection(5), address, direction: Direction::Inbound, peer });
+    test.handle(Input::Connected {
+        connection: connection(5),
+        address,
+        direction: Direction::Inbound,
+        peer,
+    });
     test.receive(5, Message::Handshake { hello });
     test.wait(1_800 * SECOND);
     let before = test.saved.len();

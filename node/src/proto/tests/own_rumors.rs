@@ -5,7 +5,13 @@ use crate::proto::limits::PUBLICATIONS;
 use crate::proto::rumor::{OFFER_TIME, OFFERED};
 
 fn node(address_scope: AddressScope, bootstrap: Vec<SocketAddr>) -> TestNode {
-    TestNode::new(Config { address_scope, bootstrap, timing: Timing::PUBLIC, discovery: Discovery::FIXED, ..Config::default() })
+    TestNode::new(Config {
+        address_scope,
+        bootstrap,
+        timing: Timing::PUBLIC,
+        discovery: Discovery::FIXED,
+        ..Config::default()
+    })
 }
 
 fn lab_node() -> TestNode {
@@ -18,7 +24,11 @@ fn say(test: &mut TestNode, text: &str) {
 }
 
 fn publish_other(test: &mut TestNode) {
-    test.handle(Input::Command(Command::Publish { topic: "chat".into(), kind: "text".into(), data: "other".into() }));
+    test.handle(Input::Command(Command::Publish {
+        topic: "chat".into(),
+        kind: "text".into(),
+        data: "other".into(),
+    }));
 }
 
 /// Peer `n` dials in, and says that it listens on port 8080.
@@ -30,7 +40,10 @@ fn join(test: &mut TestNode, n: u8) {
 }
 
 fn leave(test: &mut TestNode, n: u8) {
-    test.handle(Input::Disconnected { connection: connection(n.into()), reason: DisconnectReason::ClosedByPeer });
+    test.handle(Input::Disconnected {
+        connection: connection(n.into()),
+        reason: DisconnectReason::ClosedByPeer,
+    });
     test.wait(SECOND);
 }
 
@@ -59,7 +72,10 @@ fn only_own_rumors_are_offered() {
     join(&mut test, 1);
     let topic = rumor::TOPIC.to_owned();
     let kind = rumor::KIND.to_owned();
-    test.receive(1, Message::Publish { origin: test.node.id(), nonce: 0, topic, kind, data: "forged".into() });
+    test.receive(
+        1,
+        Message::Publish { origin: test.node.id(), nonce: 0, topic, kind, data: "forged".into() },
+    );
     say(&mut test, "first");
     publish_other(&mut test);
     say(&mut test, "second");

@@ -14,7 +14,8 @@ const POOR: u8 = 50;
 const ALL: u64 = 1_000_000;
 
 fn transfer(from: u8, to: AccountId, nonce: u64, amount: u64, fee: u64) -> Transaction {
-    Transfer { chain: ChainId(1), from: keys(from).account_id(), to, amount, fee, nonce }.sign(&keys(from))
+    Transfer { chain: ChainId(1), from: keys(from).account_id(), to, amount, fee, nonce }
+        .sign(&keys(from))
 }
 
 fn rival(transaction: &Transaction) -> Rival {
@@ -66,14 +67,18 @@ fn start() -> (TestNode, Builder) {
 fn payment_that_depends_on_a_returned_one_returns_after_it() {
     let (mut test, mut chain) = start();
     let mut other = chain.clone();
-    let (funding, payment) =
-        (transfer(0, keys(POOR).account_id(), 0, 100, 1), transfer(POOR, test.node.id().account(), 0, 30, 1));
+    let (funding, payment) = (
+        transfer(0, keys(POOR).account_id(), 0, 100, 1),
+        transfer(POOR, test.node.id().account(), 0, 30, 1),
+    );
     chain.mine(vec![funding], 1);
     let first = chain.mine(vec![payment], 1);
     test.adopt(&chain);
     other.grow(3, 2);
     test.adopt(&other);
-    assert!(test.node.mempool().contains(&funding.id()) && !test.node.mempool().contains(&payment.id()));
+    assert!(
+        test.node.mempool().contains(&funding.id()) && !test.node.mempool().contains(&payment.id())
+    );
     other.mine(vec![funding], 2);
     test.adopt(&other);
     assert!(test.node.mempool().contains(&payment.id()));
@@ -140,7 +145,11 @@ fn kept_payment_names_what_took_its_place() {
     chain.grow(KEPT_CONFIRMATIONS as usize, 1);
     test.adopt(&chain);
     let left: BTreeSet<_> = test.node.payments().map(|(id, _)| id).collect();
-    assert_eq!(left, [first.id(), cancel.id(), second.id()].into(), "only those that failed remain, with their replacements");
+    assert_eq!(
+        left,
+        [first.id(), cancel.id(), second.id()].into(),
+        "only those that failed remain, with their replacements"
+    );
 }
 
 /// Where the rival of a user's payment comes from.
@@ -153,7 +162,8 @@ enum Made {
     ElsewhereAndRelayed,
 }
 
-/// The status of a user's payment of 5 after a rival is mined, in place of the payment's own block if it `had_block`.
+/// The status of a user's payment of 5 after a rival is mined, in place of the payment's own block
+/// if it `had_block`.
 fn status_after(rival: Transaction, made: Made, had_block: bool) -> PaymentStatus {
     let (mut test, mut chain) = start();
     let (payment, mut other) = (pay(0, 0, 5, 1), chain.clone());
@@ -179,7 +189,11 @@ fn only_a_bump_or_a_replacement_by_the_user_replaces_a_payment() {
     let cancellation = bump.transfer.cancellation().sign(&keys(0));
     for had_block in [false, true] {
         for made in [Made::ByTheUser, Made::Elsewhere, Made::ElsewhereAndRelayed] {
-            assert_eq!(status_after(bump, made, had_block), Replaced { by: rival(&bump) }, "{made:?}, {had_block}");
+            assert_eq!(
+                status_after(bump, made, had_block),
+                Replaced { by: rival(&bump) },
+                "{made:?}, {had_block}"
+            );
             for other in [larger, cancellation] {
                 let expected = match (made, had_block) {
                     (Made::ByTheUser, _) => Replaced { by: rival(&other) },
@@ -203,7 +217,10 @@ fn payment_that_beats_its_cancellation_is_no_replacement_of_it() {
     other.mine(vec![payment], 2);
     other.grow(1, 2);
     test.adopt(&other);
-    assert_eq!(test.life(&cancellation), [Pending, confirmed(&block), Reversed { by: Some(rival(&payment)) }]);
+    assert_eq!(
+        test.life(&cancellation),
+        [Pending, confirmed(&block), Reversed { by: Some(rival(&payment)) }]
+    );
 }
 
 #[test]
@@ -211,13 +228,20 @@ fn node_knows_each_version_that_was_in_its_mempool() {
     let (mut test, mut chain) = start();
     let [first, second, third] = [10, 20, 30].map(|fee| pay(0, 0, 5, fee));
     let status = |test: &TestNode, version: Transaction| {
-        test.node.payments().find(|(id, _)| *id == version.id()).map(|(_, payment)| (payment.status, payment.is_kept))
+        test.node
+            .payments()
+            .find(|(id, _)| *id == version.id())
+            .map(|(_, payment)| (payment.status, payment.is_kept))
     };
     [first, second].into_iter().for_each(|version| test.relay_from_peer(version));
     assert_eq!(status(&test, first), Some((Replaced { by: rival(&second) }, false)));
     assert_eq!(test.node.replacement_fee(&first.transfer), Some(22));
     test.submit(third).unwrap();
-    assert_eq!(status(&test, second), Some((Replaced { by: rival(&third) }, true)), "the user waits for it too");
+    assert_eq!(
+        status(&test, second),
+        Some((Replaced { by: rival(&third) }, true)),
+        "the user waits for it too"
+    );
 
     let [winner, loser] = [1, 2].map(|fee| pay(1, 0, 5, fee));
     test.relay_from_peer(loser);
@@ -239,11 +263,17 @@ fn unaffordable_payment_holds_its_nonce_and_returns_with_the_coins() {
     test.adopt(&chain);
     assert_eq!(test.life(&payment), [Pending, Queued, Unaffordable]);
     assert_eq!(test.node.next_nonce(&payer), 2);
-    assert_eq!(test.submit(pay(0, 2, 1, 1)), Err(PoolError::Unaffordable.into()), "it would be stuck too");
+    assert_eq!(
+        test.submit(pay(0, 2, 1, 1)),
+        Err(PoolError::Unaffordable.into()),
+        "it would be stuck too"
+    );
     assert_eq!(test.submit(pay(0, 1, 1, 1)), Err(PoolError::FeeTooLowToReplace(2).into()));
     chain.mine(vec![transfer(1, payer, 0, 1_000, 1)], 1);
     test.adopt(&chain);
-    assert!(test.node.mempool().contains(&payment.id()) && test.life(&payment).last() == Some(&Pending));
+    assert!(
+        test.node.mempool().contains(&payment.id()) && test.life(&payment).last() == Some(&Pending)
+    );
 }
 
 #[test]
@@ -252,13 +282,18 @@ fn kept_payment_does_not_expire() {
     chain.mine(vec![transfer(0, test.node.id().account(), 0, 100, 1)], 1);
     test.adopt(&chain);
     test.submit(pay(1, 0, 5, 1)).unwrap();
-    test.handle(Input::Command(Command::SampleTransfer { to: AccountId([1; 32]), amount: 1, fee: 1 }));
+    test.handle(Input::Command(Command::SampleTransfer {
+        to: AccountId([1; 32]),
+        amount: 1,
+        fee: 1,
+    }));
     assert_eq!(test.node.mempool().len(), 2);
     test.wait(Duration::from_millis(2 * POOL_EXPIRY_MS));
     assert_eq!(test.node.mempool().transactions().collect::<Vec<_>>(), [&pay(1, 0, 5, 1)]);
-    assert!(
-        test.events.iter().any(|event| matches!(event, Event::Payment { status: PaymentStatus::Dropped, is_kept: false, .. }))
-    );
+    assert!(test.events.iter().any(|event| matches!(
+        event,
+        Event::Payment { status: PaymentStatus::Dropped, is_kept: false, .. }
+    )));
 }
 
 #[test]
@@ -280,8 +315,10 @@ fn full_store_refuses_new_payments_but_no_replacement() {
     let mut submit = |number: usize, fee| {
         // Signatures are checked before, and signing so many would take long.
         let Transaction { transfer, signature } = signed[number % signed.len()];
-        let transaction =
-            Transaction { transfer: Transfer { nonce: (number / signed.len()) as u64, fee, ..transfer }, signature };
+        let transaction = Transaction {
+            transfer: Transfer { nonce: (number / signed.len()) as u64, fee, ..transfer },
+            signature,
+        };
         cx.out.clear();
         payments.submit(&mut cx, &mut mempool, transaction.id(), transaction, Origin::User)
     };

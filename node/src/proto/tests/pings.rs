@@ -64,7 +64,11 @@ fn peer_that_stops_pinging_stays_connected() {
     node.answer_for(10 * INTERVAL, 0);
 
     assert!(!node.test.was_closed(1) && node.pings.len() >= 10, "{:?}", node.pings);
-    assert!(node.pings.windows(2).all(|pair| pair[1] - pair[0] <= INTERVAL.as_secs() * 11 / 10 + 1), "{:?}", node.pings);
+    assert!(
+        node.pings.windows(2).all(|pair| pair[1] - pair[0] <= INTERVAL.as_secs() * 11 / 10 + 1),
+        "{:?}",
+        node.pings
+    );
 }
 
 #[test]

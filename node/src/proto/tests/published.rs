@@ -10,7 +10,12 @@ const OLDER: Capabilities = Capabilities::PEER;
 
 /// The peers are numbered from 1.
 fn node_with(relay: Relay, peers: &[Capabilities]) -> TestNode {
-    let mut test = TestNode::new(Config { relay, timing: Timing::PUBLIC, discovery: Discovery::FIXED, ..Config::default() });
+    let mut test = TestNode::new(Config {
+        relay,
+        timing: Timing::PUBLIC,
+        discovery: Discovery::FIXED,
+        ..Config::default()
+    });
     for (n, capabilities) in (1..).zip(peers) {
         test.connect(n);
         let hello = Hello { capabilities: *capabilities, ..test.hello(n, 0, 0) };
@@ -25,7 +30,13 @@ fn node(peers: &[Capabilities]) -> TestNode {
 }
 
 fn message(nonce: u64, bytes: usize) -> Message {
-    Message::Publish { origin: NodeId::default(), nonce, topic: String::new(), kind: String::new(), data: vec![0; bytes].into() }
+    Message::Publish {
+        origin: NodeId::default(),
+        nonce,
+        topic: String::new(),
+        kind: String::new(),
+        data: vec![0; bytes].into(),
+    }
 }
 
 fn id(nonce: u64, bytes: usize) -> Hash256 {
@@ -47,7 +58,11 @@ fn requests(test: &mut TestNode, to: u64) -> Vec<Hash256> {
 }
 
 fn publish(test: &mut TestNode, bytes: usize) {
-    test.handle(Input::Command(Command::Publish { topic: String::new(), kind: String::new(), data: vec![0; bytes] }));
+    test.handle(Input::Command(Command::Publish {
+        topic: String::new(),
+        kind: String::new(),
+        data: vec![0; bytes],
+    }));
 }
 
 #[test]
@@ -69,7 +84,9 @@ fn older_peer_is_declined_for_a_large_duplicate() {
 
 #[test]
 fn request_invites_pushes_if_it_is_empty_or_from_an_older_peer() {
-    for (peer, ids, is_invitation) in [(CURRENT, vec![], true), (CURRENT, vec![id(0, 1)], false), (OLDER, vec![id(0, 1)], true)] {
+    for (peer, ids, is_invitation) in
+        [(CURRENT, vec![], true), (CURRENT, vec![id(0, 1)], false), (OLDER, vec![id(0, 1)], true)]
+    {
         let mut test = node(&[CURRENT, peer]);
         test.receive(1, message(0, 1));
         test.receive(2, Message::Prune);
@@ -100,7 +117,12 @@ fn peer_that_goes_on_pushing_is_declined_again() {
             test.receive(n, message(nonce, 1));
         }
     }
-    let declined: Vec<_> = test.sent.iter().filter(|(_, message)| message.kind() == Prune).map(|(to, _)| *to).collect();
+    let declined: Vec<_> = test
+        .sent
+        .iter()
+        .filter(|(_, message)| message.kind() == Prune)
+        .map(|(to, _)| *to)
+        .collect();
     assert_eq!(declined, [declined[0]; 2]);
 }
 
@@ -163,10 +185,18 @@ fn rumor_is_reported_as_one_printable_line_and_relayed_unchanged() {
     for (topic, kind, data, expected) in cases {
         let mut test = node(&[CURRENT, OLDER]);
         let data = data.to_vec().into();
-        let message = Message::Publish { origin: NodeId::default(), nonce: 0, topic: topic.into(), kind: kind.into(), data };
+        let message = Message::Publish {
+            origin: NodeId::default(),
+            nonce: 0,
+            topic: topic.into(),
+            kind: kind.into(),
+            data,
+        };
         test.receive(1, message.clone());
 
-        let text = test.events.iter().find_map(|event| if let Event::Rumor { text, .. } = event { Some(&**text) } else { None });
+        let text = test.events.iter().find_map(|event| {
+            if let Event::Rumor { text, .. } = event { Some(&**text) } else { None }
+        });
         assert_eq!(text, expected);
         assert_eq!(*test.take_sent(2)[0], message);
     }

@@ -25,7 +25,9 @@ impl TestNode {
 
     /// Removes and returns the queries sent over a connection.
     fn take_queries(&mut self, to: u64) -> Vec<u64> {
-        let asked = |message: &Arc<Message>| if let Message::FindNode { nonce, .. } = **message { Some(nonce) } else { None };
+        let asked = |message: &Arc<Message>| {
+            if let Message::FindNode { nonce, .. } = **message { Some(nonce) } else { None }
+        };
         self.take_sent(to).iter().filter_map(asked).collect()
     }
 
@@ -54,7 +56,12 @@ impl TestNode {
     fn query_connected(&mut self, connection: u64, n: u8) {
         let peer = peer_keys(n).node_id();
         let connection = super::connection(connection);
-        self.handle(Input::Connected { connection, address: at(n), direction: Direction::Outbound, peer });
+        self.handle(Input::Connected {
+            connection,
+            address: at(n),
+            direction: Direction::Outbound,
+            peer,
+        });
     }
 
     /// The handshake of a query connection completes.
@@ -69,14 +76,22 @@ impl TestNode {
     fn query_from(&mut self, connection: u64, n: u8, ip: [u8; 4]) -> bool {
         let address = SocketAddr::from((ip, 50_000 + connection as u16));
         let (id, peer) = (super::connection(connection), peer_keys(n).node_id());
-        self.handle(Input::Connected { connection: id, address, direction: Direction::Inbound, peer });
+        self.handle(Input::Connected {
+            connection: id,
+            address,
+            direction: Direction::Inbound,
+            peer,
+        });
         let hello = Hello { capabilities: QUERY, ..self.hello(n, 0, 0) };
         self.receive(connection, Message::Handshake { hello });
         !self.was_closed(connection)
     }
 
     fn send_query(&mut self, connection: u64) {
-        self.receive(connection, Message::FindNode { nonce: 7, target: peer_keys(50).node_id(), own: None });
+        self.receive(
+            connection,
+            Message::FindNode { nonce: 7, target: peer_keys(50).node_id(), own: None },
+        );
     }
 }
 
@@ -121,9 +136,15 @@ fn many_inbound_queries_do_not_block_others() {
     assert!(test.was_closed(12) && !test.was_closed(25), "the oldest answered query");
     let goodbye = Message::Goodbye { reason: GoodbyeReason::Idle };
     assert!(test.take_sent(12).iter().any(|message| **message == goodbye));
-    assert!(test.query_from(32, 15, [122, 1, 1, 1]) && test.was_closed(25), "a node replaces its own query connection");
+    assert!(
+        test.query_from(32, 15, [122, 1, 1, 1]) && test.was_closed(25),
+        "a node replaces its own query connection"
+    );
     test.send_query(20);
-    assert!(test.query_from(33, 33, [81, 1, 1, 3]) && test.was_closed(20), "its subnet has room again");
+    assert!(
+        test.query_from(33, 33, [81, 1, 1, 3]) && test.was_closed(20),
+        "its subnet has room again"
+    );
     // So is one that has sent no query in time.
     test.wait(SECOND * 3);
     assert!(test.query_from(34, 34, [123, 1, 1, 1]));
@@ -190,9 +211,11 @@ fn peer_is_queried_over_its_permanent_connection() {
 
 #[test]
 fn query_waits_for_a_pending_connection() {
-    // A dial for a peer: the query follows when the handshake completes, or over a query connection if the dial fails.
+    // A dial for a peer: the query follows when the handshake completes, or over a query connection
+    // if the dial fails.
     for succeeds in [true, false] {
-        let mut test = TestNode::new(Config { max_outbound: 1, bootstrap: vec![at(2)], ..lookups_only() });
+        let mut test =
+            TestNode::new(Config { max_outbound: 1, bootstrap: vec![at(2)], ..lookups_only() });
         assert_eq!(std::mem::take(&mut test.dialed), [at(2)]);
         test.answer_with_nodes(&[2]);
         assert_eq!(test.dialed, [], "a dial is pending");
@@ -205,14 +228,18 @@ fn query_waits_for_a_pending_connection() {
             test.handle(Input::DialFailed { address: at(2), error: DialError::TimedOut });
             assert_eq!(test.dialed, [at(2)]);
             test.query_connected(22, 2);
-            assert!(!test.events.iter().any(|event| matches!(event, Event::Connected { address, .. } if *address == at(2))));
+            assert!(!test.events.iter().any(
+                |event| matches!(event, Event::Connected { address, .. } if *address == at(2))
+            ));
         }
     }
     // A query connection of another lookup: this lookup opens another one.
     let mut test = TestNode::new(lookups_only());
     test.answer_with_dialed_nodes(&[2]);
     test.handle(Input::Command(Command::LookUp(peer_keys(51).node_id())));
-    let [nonce] = test.take_queries(1)[..] else { panic!("the peer is queried for this lookup too") };
+    let [nonce] = test.take_queries(1)[..] else {
+        panic!("the peer is queried for this lookup too")
+    };
     test.answer(1, nonce, vec![test.record(2, [127, 0, 0, 2])]);
     assert_eq!(test.dialed, []);
     test.query_connected(22, 2);
@@ -225,9 +252,15 @@ fn query_waits_for_a_pending_connection() {
 /// The connection with the other node stays, and the lookup does not wait for it.
 #[test]
 fn lookup_ends_although_another_node_uses_the_address() {
-    let mut test = TestNode::new(Config { max_outbound: 1, bootstrap: vec![at(2)], ..lookups_only() });
+    let mut test =
+        TestNode::new(Config { max_outbound: 1, bootstrap: vec![at(2)], ..lookups_only() });
     let (connection, peer) = (connection(22), peer_keys(3).node_id());
-    test.handle(Input::Connected { connection, address: at(2), direction: Direction::Outbound, peer });
+    test.handle(Input::Connected {
+        connection,
+        address: at(2),
+        direction: Direction::Outbound,
+        peer,
+    });
     test.acknowledge_query(22, 3);
     test.dialed.clear();
     test.answer_with_nodes(&[2]);
@@ -242,7 +275,9 @@ fn inbound_queries_do_not_count_as_peers() {
     let mut test = TestNode::new(Config::default());
     (2..=5).for_each(|n| assert!(test.query_from(20 + u64::from(n), n, [127, 0, 0, n])));
     test.complete_handshake(1);
-    let one_network = (1..=40).map(|n| PeerAddress::new(SocketAddr::from(([81, 2, n, 1], 8_080)), peer_keys(50).node_id(), 0));
+    let one_network = (1..=40).map(|n| {
+        PeerAddress::new(SocketAddr::from(([81, 2, n, 1], 8_080)), peer_keys(50).node_id(), 0)
+    });
     test.receive(1, Message::Peers { answer: true, addresses: one_network.collect() });
     assert_eq!(test.dialed.len(), 2, "three peers are wanted, one is there");
 }
@@ -258,5 +293,9 @@ fn answer_is_ignored_after_an_invalid_record() {
     let known = test.node.discovery.book.len();
     let own = NodeRecord { port: own.port + 1, ..own };
     test.receive(1, Message::Nodes { nonce, own: Some(own), records: vec![true_one, forged] });
-    assert_eq!((test.reputation(1), test.node.discovery.book.len()), (-1_000, known), "one penalty, and no address is learned");
+    assert_eq!(
+        (test.reputation(1), test.node.discovery.book.len()),
+        (-1_000, known),
+        "one penalty, and no address is learned"
+    );
 }

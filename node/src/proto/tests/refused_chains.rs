@@ -41,7 +41,8 @@ impl Pair {
     fn mine(&mut self) {
         let block = self.chain.mine(Vec::new(), 9);
         let is_pushed = block.header.height.is_multiple_of(2);
-        let announcement = if is_pushed { Message::NewBlock { block } } else { headers(&[block], false) };
+        let announcement =
+            if is_pushed { Message::NewBlock { block } } else { headers(&[block], false) };
         self.test.receive(PEER.into(), announcement);
         self.answer();
     }
@@ -60,11 +61,16 @@ impl Pair {
             for request in sent {
                 let answer = match &*request {
                     Message::GetHeaders { locator } => self.headers_after(locator, MAX_HEADERS),
-                    Message::GetHeadersUntil { locator, limit, .. } => self.headers_after(locator, *limit as usize),
-                    Message::GetBlock { id } | Message::GetCompactBlock { id } => {
-                        Message::Block { block: Arc::clone(&self.chain.blocks[self.height_of(id).unwrap()]) }
+                    Message::GetHeadersUntil { locator, limit, .. } => {
+                        self.headers_after(locator, *limit as usize)
                     }
-                    Message::Ping { nonce, .. } => Message::TipPong { nonce: *nonce, height: self.chain.blocks.len() as u64 - 1 },
+                    Message::GetBlock { id } | Message::GetCompactBlock { id } => Message::Block {
+                        block: Arc::clone(&self.chain.blocks[self.height_of(id).unwrap()]),
+                    },
+                    Message::Ping { nonce, .. } => Message::TipPong {
+                        nonce: *nonce,
+                        height: self.chain.blocks.len() as u64 - 1,
+                    },
                     _ => continue,
                 };
                 self.test.receive(PEER.into(), answer);
@@ -80,7 +86,8 @@ impl Pair {
 
     fn headers_after(&mut self, locator: &[BlockId], limit: usize) -> Message {
         let first = locator.iter().find_map(|id| self.height_of(id)).unwrap_or(0) + 1;
-        let headers: Vec<_> = self.chain.blocks[first..].iter().take(limit).map(|block| block.header).collect();
+        let headers: Vec<_> =
+            self.chain.blocks[first..].iter().take(limit).map(|block| block.header).collect();
         self.served += headers.len();
         Message::Headers { answer: true, headers }
     }
@@ -146,7 +153,9 @@ fn slow_clock_costs_each_header_at_most_three_times_however_long_it_lasts() {
 
     let mut pair = Pair::new(0, 1);
     let clock = pair.chain.blocks[1].header.time - MAX_FUTURE_MS - BEHIND * BLOCK_TIME;
-    pair.test.handle(Input::Command(Command::SkewClock { millis: clock as i64 - pair.test.now.as_millis() as i64 }));
+    pair.test.handle(Input::Command(Command::SkewClock {
+        millis: clock as i64 - pair.test.now.as_millis() as i64,
+    }));
     pair.meet();
     for _ in 0..BLOCKS {
         pair.wait(Duration::from_millis(BLOCK_TIME));
@@ -183,9 +192,13 @@ fn rival_chain_is_weighed_without_its_old_headers() {
     assert_eq!(obstacle, Some(Obstacle::FinalBlock { fork: 0, has_more_work: true }));
 }
 
-/// A peer that claims this work announces the tip of an endless chain of light headers. Returns the node, and how many it has asked for.
+/// A peer that claims this work announces the tip of an endless chain of light headers. Returns the
+/// node, and how many it has asked for.
 fn offer_endless_chain(claimed_work: impl Fn(u128) -> u128) -> (TestNode, u64) {
-    let mut test = TestNode::on(Arc::new(ChainSpec { initial_difficulty: 1_000, ..(*easy_spec()).clone() }), Config::default());
+    let mut test = TestNode::on(
+        Arc::new(ChainSpec { initial_difficulty: 1_000, ..(*easy_spec()).clone() }),
+        Config::default(),
+    );
     let own = chain_of(&test, 60);
     for block in &own {
         test.handle(Input::Submitted(Arc::clone(block)));
@@ -197,12 +210,17 @@ fn offer_endless_chain(claimed_work: impl Fn(u128) -> u128) -> (TestNode, u64) {
 
     // Any hash meets this difficulty.
     let child = |parent, height| Header { parent, height, difficulty: 1, ..own[0].header };
-    let unknown = Message::Headers { answer: false, headers: vec![child(BlockId([7; 32]), 1_000_000)] };
+    let unknown =
+        Message::Headers { answer: false, headers: vec![child(BlockId([7; 32]), 1_000_000)] };
     test.receive(PEER.into(), unknown.clone());
 
     let mut parent = test.spec.genesis_id();
     let mut sent = 0;
-    while test.take_sent(PEER.into()).iter().any(|message| matches!(**message, Message::GetHeaders { .. })) {
+    while test
+        .take_sent(PEER.into())
+        .iter()
+        .any(|message| matches!(**message, Message::GetHeaders { .. }))
+    {
         let mut headers = Vec::new();
         for _ in 0..MAX_HEADERS {
             sent += 1;
@@ -224,7 +242,10 @@ fn long_light_chain_is_a_fault_only_with_a_claim_to_more_work() {
     assert_eq!(sent, limit);
     assert_eq!(test.reputation(PEER), 0);
     let requests = test.take_sent(PEER.into());
-    assert!(matches!(&requests[..], [only] if matches!(**only, Message::GetHeadersUntil { limit: 1, .. })), "{requests:?}");
+    assert!(
+        matches!(&requests[..], [only] if matches!(**only, Message::GetHeadersUntil { limit: 1, .. })),
+        "{requests:?}"
+    );
 
     let (test, sent) = offer_endless_chain(|own| own + 1);
     assert_eq!(sent, limit);

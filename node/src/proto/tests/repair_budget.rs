@@ -23,7 +23,8 @@ fn with_full_list(feed: Feed, peers: u8) -> (Gossiper, Message) {
     (node, feed.announcement(&ids))
 }
 
-/// For some seconds, the outboxes of some peers drop the list again and again. Returns the bytes of the ids that each of them gets.
+/// For some seconds, the outboxes of some peers drop the list again and again. Returns the bytes of
+/// the ids that each of them gets.
 fn jam(node: &mut Gossiper, list: &Message, peers: &[u64], seconds: u64) -> Vec<u64> {
     let mut repeated = vec![0; peers.len()];
     for _ in 0..seconds {
@@ -60,11 +61,20 @@ fn one_peer_cannot_use_up_the_budget() {
 /// A full list with anything new in it earns a poll after each of the next blocks.
 #[test]
 fn polls_out_of_turn_stay_within_the_share_of_their_peer() {
-    let (mut node, Message::Announce { ids: mut list }) = with_full_list(Feed::Transactions, 1) else { unreachable!() };
+    let (mut node, Message::Announce { ids: mut list }) = with_full_list(Feed::Transactions, 1)
+    else {
+        unreachable!()
+    };
     let mut polls = 0;
     for (number, block) in (0..).zip(chain_of(&node.test, 50)) {
         list[0] = TxId([number; 32]);
-        if number == 0 || node.test.take_sent(1).iter().any(|message| matches!(**message, Message::GetMempool { .. })) {
+        if number == 0
+            || node
+                .test
+                .take_sent(1)
+                .iter()
+                .any(|message| matches!(**message, Message::GetMempool { .. }))
+        {
             polls += u64::from(number > 0);
             node.test.receive(1, Message::Announce { ids: list.clone() });
             node.test.receive(1, Message::NotFound { ids: vec![Hash256(list[0].0)] });
@@ -83,7 +93,13 @@ fn repeated_announcements_do_not_starve_polls() {
     jam(&mut node, &list, &[2, 3, 4, 5], 60);
     node.test.take_sent(1);
 
-    // In the public profile, each of the five peers has its turn within 20 minutes. It then waits at most for one list.
+    // In the public profile, each of the five peers has its turn within 20 minutes. It then waits
+    // at most for one list.
     jam(&mut node, &list, &[2, 3, 4, 5], 5 * 240 + 32);
-    assert!(node.test.take_sent(1).iter().any(|message| matches!(**message, Message::GetMempool { .. })));
+    assert!(
+        node.test
+            .take_sent(1)
+            .iter()
+            .any(|message| matches!(**message, Message::GetMempool { .. }))
+    );
 }

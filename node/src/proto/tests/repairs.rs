@@ -43,10 +43,12 @@ impl QuietPeer {
 
         let mempool = self.mempool.as_ref()?.iter();
         match message {
-            Message::GetMempool { .. } => Some(Message::Announce { ids: mempool.map(Transaction::id).collect() }),
-            Message::GetData { ids } => {
-                Some(Message::Transactions { transactions: mempool.filter(|own| ids.contains(&own.id())).copied().collect() })
+            Message::GetMempool { .. } => {
+                Some(Message::Announce { ids: mempool.map(Transaction::id).collect() })
             }
+            Message::GetData { ids } => Some(Message::Transactions {
+                transactions: mempool.filter(|own| ids.contains(&own.id())).copied().collect(),
+            }),
             Message::GetHeadersUntil { .. } => Some(headers(&[], true)),
             Message::GetPeers => Some(Message::Peers { answer: true, addresses: Vec::new() }),
             _ => None,
@@ -79,7 +81,12 @@ fn announcements_beyond_the_limit_are_left_to_a_poll() {
     for number in 0..=room as u64 {
         assert_eq!(test.node.peers.get(&connection(1)).unwrap().relay.owed_polls, 0);
         test.wait(SECOND / 10_000);
-        test.receive(1, Message::Announce { ids: vec![TxId(number.to_le_bytes().repeat(4).try_into().unwrap())] });
+        test.receive(
+            1,
+            Message::Announce {
+                ids: vec![TxId(number.to_le_bytes().repeat(4).try_into().unwrap())],
+            },
+        );
     }
 
     assert_eq!(test.node.exceeded_limit(), None);
@@ -105,7 +112,8 @@ fn unaffordable_payment_is_fetched_again_only_once_its_payer_has_changed() {
 #[test]
 fn rejections_beyond_the_limit_can_be_fetched_again() {
     let mut test = connected();
-    let unaffordable: Vec<_> = (0..=limits::REJECTIONS as u64).map(|nonce| pay(0, nonce, 2_000_000, 1)).collect();
+    let unaffordable: Vec<_> =
+        (0..=limits::REJECTIONS as u64).map(|nonce| pay(0, nonce, 2_000_000, 1)).collect();
     for part in unaffordable.chunks(MAX_IDS) {
         test.receive(1, Message::Transactions { transactions: part.to_vec() });
     }
@@ -125,7 +133,10 @@ fn evicted_payment_can_be_fetched_again() {
     assert!(test.node.mempool.is_empty());
 
     test.receive(1, Message::NewBlock { block: chain.mine(vec![pay(0, 0, 900_000, 1)], 1) });
-    assert_eq!(QuietPeer::with(vec![second]).count(&mut test, MessageKind::GetData, 40 * SECOND), 1);
+    assert_eq!(
+        QuietPeer::with(vec![second]).count(&mut test, MessageKind::GetData, 40 * SECOND),
+        1
+    );
     assert!(test.node.mempool.contains(&second.id()));
 }
 
@@ -173,7 +184,11 @@ fn check_that_shows_a_block_of_the_main_chain_leads_to_no_request() {
         assert_eq!(peer.count(&mut test, MessageKind::GetHeadersUntil, 70 * SECOND), 1);
 
         test.receive(1, headers(&blocks[height - 1..height], true));
-        assert_eq!(peer.count(&mut test, MessageKind::GetHeaders, SECOND), requests, "height {height}");
+        assert_eq!(
+            peer.count(&mut test, MessageKind::GetHeaders, SECOND),
+            requests,
+            "height {height}"
+        );
     }
 }
 
@@ -217,7 +232,8 @@ fn requests_for_addresses_back_off_until_one_is_new() {
 
     let silent = QuietPeer::default();
     assert_eq!(silent.count(&mut test, MessageKind::GetPeers, 2 * MINUTE), 1);
-    let new = crate::wire::PeerAddress::new("81.2.3.4:8080".parse().unwrap(), peer_keys(2).node_id(), 0);
+    let new =
+        crate::wire::PeerAddress::new("81.2.3.4:8080".parse().unwrap(), peer_keys(2).node_id(), 0);
     test.receive(1, Message::Peers { answer: true, addresses: vec![new] });
     assert_ne!(silent.count(&mut test, MessageKind::GetPeers, 6 * SECOND), 0);
 }

@@ -7,7 +7,11 @@ use std::net::IpAddr;
 impl TestNode {
     /// Connects a peer from an IP address, and completes the handshake if it is accepted.
     fn connect_from(&mut self, n: u8, ip: &str) -> bool {
-        self.connect_with_direction(n, SocketAddr::new(ip.parse().unwrap(), 40_000 + u16::from(n)), Direction::Inbound);
+        self.connect_with_direction(
+            n,
+            SocketAddr::new(ip.parse().unwrap(), 40_000 + u16::from(n)),
+            Direction::Inbound,
+        );
         if !self.was_closed(n.into()) {
             let hello = self.hello(n, 0, 0);
             self.receive(n.into(), Message::Handshake { hello });
@@ -17,11 +21,18 @@ impl TestNode {
 
     fn connect_with_direction(&mut self, n: u8, address: SocketAddr, direction: Direction) {
         let peer = peer_keys(n).node_id();
-        self.handle(Input::Connected { connection: connection(n.into()), address, direction, peer });
+        self.handle(Input::Connected {
+            connection: connection(n.into()),
+            address,
+            direction,
+            peer,
+        });
     }
 
     fn goodbyes(&mut self, n: u64) -> Vec<GoodbyeReason> {
-        let goodbye = |message: &Arc<Message>| if let Message::Goodbye { reason } = **message { Some(reason) } else { None };
+        let goodbye = |message: &Arc<Message>| {
+            if let Message::Goodbye { reason } = **message { Some(reason) } else { None }
+        };
         self.take_sent(n).iter().filter_map(goodbye).collect()
     }
 
@@ -36,7 +47,9 @@ impl TestNode {
             self.wait(SECOND);
             for (to, message) in std::mem::take(&mut self.sent) {
                 match *message {
-                    Message::Ping { nonce, .. } => self.receive(to.0, Message::Pong { nonce, time: 0 }),
+                    Message::Ping { nonce, .. } => {
+                        self.receive(to.0, Message::Pong { nonce, time: 0 })
+                    }
                     _ => self.sent.push((to, message)),
                 }
             }
@@ -68,7 +81,10 @@ fn listener_is_full_until_a_peer_can_be_evicted() {
     // A disconnected peer frees its slot.
     test.receive(1, Message::Goodbye { reason: GoodbyeReason::ShuttingDown });
     assert!(!test.admission().full);
-    assert_eq!((test.node.cx.metrics.get(Metric::Evicted), test.node.cx.metrics.get(Metric::Refused)), (1, 1));
+    assert_eq!(
+        (test.node.cx.metrics.get(Metric::Evicted), test.node.cx.metrics.get(Metric::Refused)),
+        (1, 1)
+    );
 }
 
 /// A silent connection is closed after three seconds. No peer is evicted or refused for it.
@@ -85,9 +101,15 @@ fn pending_connections_take_no_slots() {
         );
     }
     assert!(!test.admission().full);
-    assert!(test.connect_from(7, "203.0.113.1") && test.connect_from(8, "203.0.113.1"), "two slots are free");
+    assert!(
+        test.connect_from(7, "203.0.113.1") && test.connect_from(8, "203.0.113.1"),
+        "two slots are free"
+    );
     assert!((1..=8).all(|n| test.ready(n)));
-    assert_eq!((test.node.cx.metrics.get(Metric::Evicted), test.node.cx.metrics.get(Metric::Refused)), (0, 0));
+    assert_eq!(
+        (test.node.cx.metrics.get(Metric::Evicted), test.node.cx.metrics.get(Metric::Refused)),
+        (0, 0)
+    );
 }
 
 /// The peer restarted after a crash. No other peer is evicted.
@@ -97,12 +119,21 @@ fn reconnecting_peer_replaces_its_old_connection() {
     (1..=8).for_each(|n| assert!(test.connect_from(n, "203.0.113.1")));
     test.wait(test.node.cx.config.timing.ping + SECOND);
     let (address, peer) = ("203.0.113.1:50000".parse().unwrap(), peer_keys(3).node_id());
-    test.handle(Input::Connected { connection: connection(50), address, direction: Direction::Inbound, peer });
+    test.handle(Input::Connected {
+        connection: connection(50),
+        address,
+        direction: Direction::Inbound,
+        peer,
+    });
     let hello = test.hello(3, 0, 0);
     test.receive(50, Message::Handshake { hello });
     assert_eq!((test.goodbyes(3), test.goodbyes(50)), (vec![GoodbyeReason::Duplicate], vec![]));
     assert_eq!(
-        (test.node.ready_peers().len(), test.node.cx.metrics.get(Metric::Evicted), test.node.cx.metrics.get(Metric::Refused)),
+        (
+            test.node.ready_peers().len(),
+            test.node.cx.metrics.get(Metric::Evicted),
+            test.node.cx.metrics.get(Metric::Refused)
+        ),
         (8, 0, 0)
     );
 }
@@ -143,7 +174,12 @@ fn connections_per_address_are_limited_including_mapped_ipv4() {
     // The same node id from both forms is one peer.
     let address = "[::ffff:203.0.113.2]:5".parse().unwrap();
     let peer = peer_keys(5).node_id();
-    test.handle(Input::Connected { connection: connection(50), address, direction: Direction::Inbound, peer });
+    test.handle(Input::Connected {
+        connection: connection(50),
+        address,
+        direction: Direction::Inbound,
+        peer,
+    });
     let hello = test.hello(5, 0, 0);
     test.receive(50, Message::Handshake { hello });
     assert_eq!(test.goodbyes(50), [GoodbyeReason::Duplicate]);
@@ -154,13 +190,18 @@ fn connections_per_address_are_limited_including_mapped_ipv4() {
 #[test]
 fn ipv6_host_is_counted_and_banned_at_all_of_its_addresses() {
     let mut test = TestNode::new(Config { max_per_ip: Some(2), ..slots(8) });
-    assert!(test.connect_from(1, "2001:db8:1:2::1") && test.connect_from(2, "2001:db8:1:2:ffff::1"));
+    assert!(
+        test.connect_from(1, "2001:db8:1:2::1") && test.connect_from(2, "2001:db8:1:2:ffff::1")
+    );
     assert!(!test.connect_from(3, "2001:db8:1:2::3"));
     assert_eq!(test.goodbyes(3), [GoodbyeReason::Full]);
     assert!(test.connect_from(4, "2001:db8:1:3::1"));
     let address = "2001:db8:1:2::77".parse().unwrap();
     test.handle(Input::Command(Command::BanAddress { address, time: None }));
-    assert_eq!((test.goodbyes(1), test.goodbyes(2)), (vec![GoodbyeReason::Banned], vec![GoodbyeReason::Banned]));
+    assert_eq!(
+        (test.goodbyes(1), test.goodbyes(2)),
+        (vec![GoodbyeReason::Banned], vec![GoodbyeReason::Banned])
+    );
     assert!(test.ready(4));
     let network: IpAddr = "2001:db8:1:2::".parse().unwrap();
     assert_eq!(*test.admission().banned, [network]);
@@ -185,14 +226,22 @@ fn address_with_more_than_five_banned_ids_is_banned() {
         test.receive(n.into(), Message::Headers { answer: false, headers: vec![bad] });
         assert!(test.is_banned(n));
     }
-    assert!(test.events.iter().any(|event| matches!(event, Event::AddressBanned { address, .. } if *address == ip)));
+    assert!(
+        test.events
+            .iter()
+            .any(|event| matches!(event, Event::AddressBanned { address, .. } if *address == ip))
+    );
     assert_eq!(*test.admission().banned, [ip]);
     assert_eq!(test.goodbyes(50), [GoodbyeReason::Banned], "its connections are closed");
     assert!(test.ready(51));
     assert!(!test.connect_from(52, "::ffff:203.0.113.1"));
     assert_eq!(test.goodbyes(52), [GoodbyeReason::Banned]);
     test.wait_with_pongs_from_all(Timing::LAB.bans[0] + SECOND);
-    assert!(test.events.iter().any(|event| matches!(event, Event::AddressUnbanned { address } if *address == ip)));
+    assert!(
+        test.events
+            .iter()
+            .any(|event| matches!(event, Event::AddressUnbanned { address } if *address == ip))
+    );
     assert!(test.admission().banned.is_empty());
     assert!(test.connect_from(53, "203.0.113.1"));
 }
@@ -221,7 +270,10 @@ fn user_can_ban_and_unban_an_address() {
     test.connect_with_direction(3, "203.0.113.1:9000".parse().unwrap(), Direction::Outbound);
     let mapped = "::ffff:203.0.113.1".parse().unwrap();
     test.handle(Input::Command(Command::BanAddress { address: mapped, time: minute }));
-    assert_eq!((test.goodbyes(1), test.goodbyes(3)), (vec![GoodbyeReason::Banned], vec![GoodbyeReason::Banned]));
+    assert_eq!(
+        (test.goodbyes(1), test.goodbyes(3)),
+        (vec![GoodbyeReason::Banned], vec![GoodbyeReason::Banned])
+    );
     assert!(test.ready(2));
     let reported = test
         .events
@@ -286,12 +338,17 @@ fn chain_request() -> Message {
 impl TestNode {
     /// A peer that this node dialed.
     fn connect_outbound(&mut self, n: u8) {
-        self.connect_with_direction(n, SocketAddr::new([203, 0, 113, n].into(), 9_000), Direction::Outbound);
+        self.connect_with_direction(
+            n,
+            SocketAddr::new([203, 0, 113, n].into(), 9_000),
+            Direction::Outbound,
+        );
         let hello = self.hello(n, 0, 0);
         self.receive(n.into(), Message::HandshakeAck { hello, version: 1, seen: [0; 16] });
     }
 
-    /// Lets time pass while some peers send requests, twice within the time after which a connection is idle.
+    /// Lets time pass while some peers send requests, twice within the time after which a
+    /// connection is idle.
     fn wait_with_requests_from(&mut self, busy: &[u8], time: Duration) {
         let end = self.now + time;
         while self.now < end {
@@ -336,7 +393,8 @@ fn idle_peers_stay_in_a_quiet_network() {
     let mut test = TestNode::new(slots(10));
     (20..=23).for_each(|n| test.connect_outbound(n));
     (1..=10).for_each(|n| assert!(test.connect_from(n, "203.0.113.1")));
-    // Inbound peers do not count, however many there are, and one of four outbound ones is not enough.
+    // Inbound peers do not count, however many there are, and one of four outbound ones is not
+    // enough.
     test.wait_with_requests_from(&[1, 2, 3, 4, 5, 6, 20], Timing::LAB.idle * 5);
     assert!((1..=10).all(|n| test.ready(n)), "the network is quiet");
     // Two of the four outbound peers are enough.
@@ -368,9 +426,13 @@ fn announcements_count_as_use_even_if_not_first() {
     test.receive(20, Message::NewBlock { block: Arc::clone(&announced) });
     test.receive(20, Message::NewBlock { block: Arc::clone(&not_announced) });
     test.receive(20, Message::Announce { ids: vec![transaction.id()] });
-    // Three peers got the first block in full, which was useful to them. Three of the others send what is known already.
-    let whole =
-        |n: &u8| test.sent.iter().any(|(to, sent)| *to == connection((*n).into()) && sent.kind() == MessageKind::NewBlock);
+    // Three peers got the first block in full, which was useful to them. Three of the others send
+    // what is known already.
+    let whole = |n: &u8| {
+        test.sent.iter().any(|(to, sent)| {
+            *to == connection((*n).into()) && sent.kind() == MessageKind::NewBlock
+        })
+    };
     let others: Vec<u8> = (1..=10).filter(|n| !whole(n)).collect();
     let [a, b, c, idle @ ..] = &others[..] else { panic!("{others:?}") };
     test.receive((*a).into(), Message::NewBlock { block: Arc::clone(&not_announced) });
@@ -418,17 +480,23 @@ fn version_mismatch_is_reported_on_both_sides() {
     let mut test = TestNode::new(Config { bootstrap: vec![there], ..slots(8) });
     test.connect_with_direction(2, there, Direction::Outbound);
     test.receive(2, Message::Error { code: ErrorCode::NoCommonVersion, text: explanation.clone() });
-    assert_eq!(last_reason(&test), DisconnectReason::Refused { code: ErrorCode::NoCommonVersion, text: explanation });
+    assert_eq!(
+        last_reason(&test),
+        DisconnectReason::Refused { code: ErrorCode::NoCommonVersion, text: explanation }
+    );
     assert!(!test.is_banned(2));
     test.events.clear();
-    let dials = |test: &TestNode| test.events.iter().filter(|event| matches!(event, Event::Connecting { .. })).count();
+    let dials = |test: &TestNode| {
+        test.events.iter().filter(|event| matches!(event, Event::Connecting { .. })).count()
+    };
     test.wait(Timing::LAB.refused - SECOND);
     assert_eq!(dials(&test), 0);
     test.wait(2 * SECOND);
     assert_eq!(dials(&test), 1);
 }
 
-/// Peer A announces blocks far ahead, and peer B serves them. Everything that B sends was requested.
+/// Peer A announces blocks far ahead, and peer B serves them. Everything that B sends was
+/// requested.
 #[test]
 fn not_found_without_an_announcement_costs_nothing() {
     let mut test = TestNode::new(slots(8));
@@ -465,8 +533,9 @@ fn not_found_without_an_announcement_costs_nothing() {
 
 fn referrals(test: &mut TestNode, n: u64) -> Vec<SocketAddr> {
     let sent = test.take_sent(n);
-    let addresses =
-        sent.iter().filter_map(|message| if let Message::Peers { addresses, .. } = &**message { Some(addresses) } else { None });
+    let addresses = sent.iter().filter_map(|message| {
+        if let Message::Peers { addresses, .. } = &**message { Some(addresses) } else { None }
+    });
     addresses.flatten().map(crate::wire::PeerAddress::socket).collect()
 }
 
@@ -496,10 +565,18 @@ fn addresses_of_others_fit_into_a_handshake_and_precede_the_goodbye() {
     let hello = Hello { capabilities: Capabilities::PEER, ..test.hello(31, 0, 0) };
     let (mut out, bytes) = (Vec::new(), 100);
     let message = Arc::new(Message::Handshake { hello });
-    test.node.handle(test.now, Input::Received { connection: connection(31), message, bytes }, &mut out);
-    let sent = out
-        .iter()
-        .filter_map(|output| if let Output::Send { message, priority, .. } = output { Some((message, *priority)) } else { None });
+    test.node.handle(
+        test.now,
+        Input::Received { connection: connection(31), message, bytes },
+        &mut out,
+    );
+    let sent = out.iter().filter_map(|output| {
+        if let Output::Send { message, priority, .. } = output {
+            Some((message, *priority))
+        } else {
+            None
+        }
+    });
     let sent: Vec<_> = sent.collect();
     let [(addresses, first), (goodbye, last)] = sent[..] else { panic!("{} messages", sent.len()) };
     assert!(matches!(**goodbye, Message::Goodbye { .. }) && first == last);
@@ -511,14 +588,24 @@ fn refused_node_dials_the_others() {
     let hub: SocketAddr = "10.0.0.1:9000".parse().unwrap();
     let mut test = TestNode::new(Config { bootstrap: vec![hub], ..Config::default() });
     let peer = peer_keys(1).node_id();
-    test.handle(Input::Connected { connection: connection(1), address: hub, direction: Direction::Outbound, peer });
+    test.handle(Input::Connected {
+        connection: connection(1),
+        address: hub,
+        direction: Direction::Outbound,
+        peer,
+    });
     let other: SocketAddr = "10.0.0.2:9000".parse().unwrap();
     let addresses = vec![crate::wire::PeerAddress::new(other, peer_keys(2).node_id(), 1)];
     test.receive(1, Message::Peers { answer: true, addresses: addresses.clone() });
     test.receive(1, Message::Goodbye { reason: GoodbyeReason::Full });
     assert!(test.dialed.contains(&other) && test.reputation(1) == 0);
     // Only once.
-    test.handle(Input::Connected { connection: connection(5), address: hub, direction: Direction::Outbound, peer });
+    test.handle(Input::Connected {
+        connection: connection(5),
+        address: hub,
+        direction: Direction::Outbound,
+        peer,
+    });
     test.receive(5, Message::Peers { answer: true, addresses: addresses.clone() });
     test.receive(5, Message::Peers { answer: true, addresses });
     assert!(test.reputation(1) < 0);

@@ -14,8 +14,13 @@ impl TestNode {
         loop {
             for message in self.take_sent(1) {
                 let Message::Ping { nonce, time } = *message else { continue };
-                return self
-                    .receive(1, height.map_or(Message::Pong { nonce, time }, |height| Message::TipPong { nonce, height }));
+                return self.receive(
+                    1,
+                    height.map_or(Message::Pong { nonce, time }, |height| Message::TipPong {
+                        nonce,
+                        height,
+                    }),
+                );
             }
             assert!(!self.was_closed(1));
             self.wait(SECOND);
@@ -57,7 +62,12 @@ fn reported_height_can_go_down_and_starts_no_download() {
     }
 
     assert_eq!(test.sync(), (SyncPhase::Synced, 0));
-    assert!(!test.events.iter().any(|event| matches!(event, Event::RequestSent { .. } | Event::PeerHeight { .. })));
+    assert!(
+        !test
+            .events
+            .iter()
+            .any(|event| matches!(event, Event::RequestSent { .. } | Event::PeerHeight { .. }))
+    );
 }
 
 #[test]

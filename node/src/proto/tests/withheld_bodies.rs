@@ -6,15 +6,20 @@ use crate::wire::PeerAddress;
 use crate::wire::limits::MAX_HEADERS;
 use std::collections::BTreeMap;
 
-/// Answers a node's pings and requests as an honest peer with this chain does, until there are no more.
+/// Answers a node's pings and requests as an honest peer with this chain does, until there are no
+/// more.
 fn serve(test: &mut TestNode, n: u8, chain: &[Arc<Block>]) {
-    let heights: BTreeMap<BlockId, usize> = chain.iter().enumerate().map(|(height, block)| (block.id(), height)).collect();
+    let heights: BTreeMap<BlockId, usize> =
+        chain.iter().enumerate().map(|(height, block)| (block.id(), height)).collect();
     loop {
         let mut answered = false;
         for message in test.take_sent(n.into()) {
             let answer = match &*message {
                 Message::GetHeaders { locator } => {
-                    let after = locator.iter().find_map(|id| heights.get(id)).map_or(1, |height| height + 1);
+                    let after = locator
+                        .iter()
+                        .find_map(|id| heights.get(id))
+                        .map_or(1, |height| height + 1);
                     let end = chain.len().min(after + MAX_HEADERS);
                     headers(&chain[after.min(end)..end], true)
                 }
@@ -43,13 +48,16 @@ fn connect_with_chain(test: &mut TestNode, n: u8, chain: &[Arc<Block>]) {
 
 #[test]
 fn headers_without_bodies_do_not_delay_other_blocks() {
-    let mut test = TestNode::new(Config { mining: Some(Mining { tries_per_second: 1 }), ..Config::default() });
+    let mut test =
+        TestNode::new(Config { mining: Some(Mining { tries_per_second: 1 }), ..Config::default() });
     (1..=3).for_each(|n| test.complete_handshake(n));
     let mut honest = Builder::new(Arc::clone(&test.spec));
     // Recent blocks: with old ones the node would be catching up.
     honest.mine_after(Vec::new(), 1, test.now.as_millis() - test.spec.genesis_time);
     honest.grow(4, 1);
-    honest.blocks[1..].iter().for_each(|block| test.receive(1, Message::NewBlock { block: Arc::clone(block) }));
+    honest.blocks[1..]
+        .iter()
+        .for_each(|block| test.receive(1, Message::NewBlock { block: Arc::clone(block) }));
     let mut withheld = honest.clone();
     withheld.grow(30, 9);
     test.receive(2, headers(&withheld.blocks[6..], false));
@@ -68,12 +76,16 @@ fn headers_without_bodies_do_not_delay_other_blocks() {
         );
         let announced = test.take_sent(3).into_iter().any(|message| match &*message {
             Message::NewBlock { block: announced } => announced.id() == block.id(),
-            Message::Headers { headers, .. } => headers.iter().any(|header| header.id() == block.id()),
+            Message::Headers { headers, .. } => {
+                headers.iter().any(|header| header.id() == block.id())
+            }
             _ => false,
         });
         assert!(announced, "block {} is not announced", block.header.height);
         test.receive(3, Message::GetBlock { id: block.id() });
-        assert!(test.take_sent(3).iter().any(|message| matches!(&**message, Message::Block { .. })));
+        assert!(
+            test.take_sent(3).iter().any(|message| matches!(&**message, Message::Block { .. }))
+        );
     }
 }
 
@@ -84,9 +96,16 @@ fn withheld_branch_is_completed_by_another_peer() {
     let mut builder = Builder::new(Arc::clone(&test.spec));
     builder.grow(30, 9);
     test.receive(1, headers(&builder.blocks[1..], false));
-    test.handle(Input::Disconnected { connection: connection(1), reason: DisconnectReason::ConnectionReset });
+    test.handle(Input::Disconnected {
+        connection: connection(1),
+        reason: DisconnectReason::ConnectionReset,
+    });
     test.wait(2 * SECOND);
-    assert_eq!(test.node.sync.ledger.unvalidated_headers(), 0, "headers that no peer offers are removed");
+    assert_eq!(
+        test.node.sync.ledger.unvalidated_headers(),
+        0,
+        "headers that no peer offers are removed"
+    );
     test.receive(2, headers(&builder.blocks[30..], false));
     serve(&mut test, 2, &builder.blocks);
     assert_eq!(test.tip(), builder.tip());
@@ -103,12 +122,18 @@ fn chain_longer_than_the_header_limit_is_synchronized() {
         let before = test.tip();
         serve(&mut test, 1, &builder.blocks);
         most = most.max(test.node.sync.ledger.unvalidated_headers());
-        assert_ne!(test.tip(), before, "the synchronization stopped at height {}", test.node.sync.ledger.tip().height);
+        assert_ne!(
+            test.tip(),
+            before,
+            "the synchronization stopped at height {}",
+            test.node.sync.ledger.tip().height
+        );
     }
     assert!(most <= 2 * MAX_HEADERS);
 }
 
-/// The first headers of the better branch have less work than the main chain, and the fork is deeper than the header window.
+/// The first headers of the better branch have less work than the main chain, and the fork is
+/// deeper than the header window.
 #[test]
 fn branch_from_far_below_the_tip_becomes_the_main_chain() {
     let mut test = TestNode::new(Config::default());
@@ -124,10 +149,12 @@ fn branch_from_far_below_the_tip_becomes_the_main_chain() {
     assert_eq!(test.tip(), theirs.tip());
 }
 
-/// What peers can make a node store in addition to the validated chain, in bytes: the sum of all limits.
+/// What peers can make a node store in addition to the validated chain, in bytes: the sum of all
+/// limits.
 const MOST_HELD: i64 = 55_000_000;
 
-/// A new node cannot tell whether headers have enough work. Attackers send endless chains, blocks, announcements and addresses.
+/// A new node cannot tell whether headers have enough work. Attackers send endless chains, blocks,
+/// announcements and addresses.
 #[test]
 fn headers_from_peers_stay_within_limits_and_are_released() {
     let mut test = TestNode::new(Config::default());
@@ -143,7 +170,8 @@ fn headers_from_peers_stay_within_limits_and_are_released() {
             test.receive(n.into(), headers(&builder.blocks[1..], false));
             // All but the first, so that none can be validated.
             for block in &builder.blocks[2..40] {
-                let block = Arc::new(Block { transactions: transactions.clone(), ..(**block).clone() });
+                let block =
+                    Arc::new(Block { transactions: transactions.clone(), ..(**block).clone() });
                 test.receive(n.into(), Message::NewBlock { block });
             }
             for part in 0..10u8 {
@@ -152,9 +180,16 @@ fn headers_from_peers_stay_within_limits_and_are_released() {
                     id[..8].copy_from_slice(&(index as u64).to_le_bytes());
                     id
                 };
-                test.receive(n.into(), Message::Announce { ids: (0..1_000).map(|index| TxId(id(index))).collect() });
-                let address = |index: usize| SocketAddr::from(([20 + n, part, (index / 10) as u8, index as u8], 8_080));
-                let addresses = (0..1_000).map(|index| PeerAddress::new(address(index), NodeId(id(index)), 0)).collect();
+                test.receive(
+                    n.into(),
+                    Message::Announce { ids: (0..1_000).map(|index| TxId(id(index))).collect() },
+                );
+                let address = |index: usize| {
+                    SocketAddr::from(([20 + n, part, (index / 10) as u8, index as u8], 8_080))
+                };
+                let addresses = (0..1_000)
+                    .map(|index| PeerAddress::new(address(index), NodeId(id(index)), 0))
+                    .collect();
                 test.receive(n.into(), Message::Peers { answer: false, addresses });
             }
             test.sent.clear();
@@ -168,15 +203,24 @@ fn headers_from_peers_stay_within_limits_and_are_released() {
     assert_eq!(test.node.sync.ledger.tip().height, 100);
     let released = allocation_counter::measure(|| {
         for n in attackers {
-            test.handle(Input::Disconnected { connection: connection(n.into()), reason: DisconnectReason::ConnectionReset });
+            test.handle(Input::Disconnected {
+                connection: connection(n.into()),
+                reason: DisconnectReason::ConnectionReset,
+            });
         }
         test.wait(2 * SECOND);
     });
     assert_eq!(test.node.sync.ledger.unvalidated_headers(), 0);
-    assert!(-released.bytes_current > held.bytes_current / 2, "{} of {} bytes", -released.bytes_current, held.bytes_current);
+    assert!(
+        -released.bytes_current > held.bytes_current / 2,
+        "{} of {} bytes",
+        -released.bytes_current,
+        held.bytes_current
+    );
 }
 
-/// The second request is judged from the end of the first, which is later than the peer's last answer.
+/// The second request is judged from the end of the first, which is later than the peer's last
+/// answer.
 #[test]
 fn requests_that_queue_at_a_silent_peer_are_given_up_one_after_another() {
     let timing = Timing { pong: 3_600 * SECOND, ..Timing::PUBLIC };

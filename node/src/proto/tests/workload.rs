@@ -33,10 +33,14 @@ impl TestNode {
 
     /// Removes the messages to the first peer, and counts the requests for whole blocks among them.
     fn take_block_requests(&mut self) -> usize {
-        self.take_sent(1).iter().filter(|message| matches!(***message, Message::GetBlock { .. })).count()
+        self.take_sent(1)
+            .iter()
+            .filter(|message| matches!(***message, Message::GetBlock { .. }))
+            .count()
     }
 
-    /// Lets the first peer offer a block without a message, so that the next scheduling shows as a request.
+    /// Lets the first peer offer a block without a message, so that the next scheduling shows as a
+    /// request.
     fn offer_silently(&mut self, block: &Block) {
         self.node.sync.ledger.insert_header(&block.header, self.now.as_millis()).unwrap();
         self.node.peers.get_mut(&connection(1)).unwrap().sync.best_known = Some(block.id());
@@ -176,7 +180,11 @@ fn refused_request_for_a_transaction_leaves_no_timer() {
     test.receive(2, Message::Announce { ids: vec![id] });
 
     test.receive(1, Message::NotFound { ids: vec![Hash256(id.0)] });
-    assert_eq!(test.node.cx.timers.count(Timer::Fetch(Feed::Transactions)), 1, "all requests share one timer");
+    assert_eq!(
+        test.node.cx.timers.count(Timer::Fetch(Feed::Transactions)),
+        1,
+        "all requests share one timer"
+    );
     test.receive(2, Message::NotFound { ids: vec![Hash256(id.0)] });
     test.wait(SECOND);
     assert_eq!(test.node.cx.timers.count(Timer::Fetch(Feed::Transactions)), 0);

@@ -1,6 +1,7 @@
 //! Limits the dials that introductions cause.
 //!
-//! The common peer may lie. So each dial that fails is paid from two budgets: that of the peer, and one for all peers.
+//! The common peer may lie. So each dial that fails is paid from two budgets: that of the peer, and
+//! one for all peers.
 
 use super::Traversal;
 use crate::proto::ConnectionId;
@@ -16,8 +17,13 @@ impl Traversal {
     /// Whether both budgets allow a dial that this peer causes.
     pub(super) fn has_budget(&self, cx: &Context, connection: ConnectionId) -> bool {
         let is_left = |bucket: &TokenBucket, most| bucket.used(&rate(cx, most), cx.now) < most;
-        let of_peer = self.peers.get(&connection).is_none_or(|peer| is_left(&peer.budget, PUNCH_BUDGET_OF_PEER));
-        of_peer && is_left(&self.budget, PUNCH_BUDGET) && self.punching.len() < PUNCH_BUDGET as usize
+        let of_peer = self
+            .peers
+            .get(&connection)
+            .is_none_or(|peer| is_left(&peer.budget, PUNCH_BUDGET_OF_PEER));
+        of_peer
+            && is_left(&self.budget, PUNCH_BUDGET)
+            && self.punching.len() < PUNCH_BUDGET as usize
     }
 
     pub(super) fn charge(&mut self, cx: &Context, connection: ConnectionId) {

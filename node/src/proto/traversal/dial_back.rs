@@ -1,4 +1,5 @@
-//! Checks for a peer whether it can be dialed. The peer chooses only the port: the IP address is that of its connection.
+//! Checks for a peer whether it can be dialed. The peer chooses only the port: the IP address is
+//! that of its connection.
 
 use super::Traversal;
 use crate::chain::NodeId;
@@ -12,16 +13,38 @@ use crate::util::Rate;
 use crate::wire::{Message, mapped};
 use std::net::SocketAddr;
 
-fn answer(cx: &mut Context, peers: &mut Peers, connection: ConnectionId, address: SocketAddr, reachable: bool) {
-    peers.send(cx, connection, Message::AddressChecked { ip: mapped(address.ip()), port: address.port(), reachable });
+fn answer(
+    cx: &mut Context,
+    peers: &mut Peers,
+    connection: ConnectionId,
+    address: SocketAddr,
+    reachable: bool,
+) {
+    peers.send(
+        cx,
+        connection,
+        Message::AddressChecked { ip: mapped(address.ip()), port: address.port(), reachable },
+    );
 }
 
 impl Traversal {
-    /// A peer asks for a check. A request beyond the limits gets no answer, and the peer repeats it later.
-    pub(crate) fn on_check_address(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId, port: u16) {
-        let Some(peer) = peers.get(&connection).filter(|_| cx.config.traversal != NatTraversal::Off) else { return };
+    /// A peer asks for a check. A request beyond the limits gets no answer, and the peer repeats it
+    /// later.
+    pub(crate) fn on_check_address(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+        port: u16,
+    ) {
+        let Some(peer) =
+            peers.get(&connection).filter(|_| cx.config.traversal != NatTraversal::Off)
+        else {
+            return;
+        };
         let (mut address, direction) = (peer.address, peer.direction);
-        let rate = Rate { burst: DIAL_BACK_BURST, count: 1, per: cx.config.timing.dial_back_interval() };
+        let rate =
+            Rate { burst: DIAL_BACK_BURST, count: 1, per: cx.config.timing.dial_back_interval() };
         if self.is_punched(connection) || !self.peer(connection).dial_backs.take(1, &rate, cx.now) {
             return;
         }
@@ -29,14 +52,17 @@ impl Traversal {
             return answer(cx, peers, connection, address, true);
         }
         address.set_port(port);
-        let has_room = cx.dials.checks().count() < DIAL_BACKS && cx.dials.checks().all(|other| other != address);
+        let has_room = cx.dials.checks().count() < DIAL_BACKS
+            && cx.dials.checks().all(|other| other != address);
         if cx.config.address_scope.takes(&address) && has_room {
-            // Not from the listening port, which the peer's router lets through since the peer has dialed it.
+            // Not from the listening port, which the peer's router lets through since the peer has
+            // dialed it.
             cx.dial(address, DialPurpose::Check(connection));
         }
     }
 
-    /// The dial of a check has reached `node` at `port`. Returns whether that is the peer that asked.
+    /// The dial of a check has reached `node` at `port`. Returns whether that is the peer that
+    /// asked.
     pub(crate) fn on_check_connected(
         &mut self,
         cx: &mut Context,
@@ -60,9 +86,16 @@ impl Traversal {
         discovery: &mut Discovery,
         connection: ConnectionId,
     ) {
-        let Some((node, address)) = peers.get(&connection).map(|peer| (peer.id, peer.address)) else { return };
+        let Some((node, address)) = peers.get(&connection).map(|peer| (peer.id, peer.address))
+        else {
+            return;
+        };
         peers.disconnect(cx, connection, DisconnectReason::FeelerAnswered);
-        let Some((&asking, peer)) = peers.iter_mut().find(|(_, peer)| peer.id == node && peer.is_ready()) else { return };
+        let Some((&asking, peer)) =
+            peers.iter_mut().find(|(_, peer)| peer.id == node && peer.is_ready())
+        else {
+            return;
+        };
         peer.listens = Some(address);
         self.peer(asking).blocked_port = None;
         answer(cx, peers, asking, address, true);
@@ -84,7 +117,13 @@ impl Traversal {
         }
     }
 
-    fn report_blocked(&mut self, cx: &mut Context, peers: &mut Peers, asking: ConnectionId, port: u16) {
+    fn report_blocked(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        asking: ConnectionId,
+        port: u16,
+    ) {
         let Some(peer) = peers.get_mut(&asking).filter(|peer| peer.is_ready()) else { return };
         peer.listens = None;
         let seen = peer.address;

@@ -1,4 +1,5 @@
-//! The common peer of hole punching. It names to each of two peers the address at which it sees the other, and relays nothing else.
+//! The common peer of hole punching. It names to each of two peers the address at which it sees the
+//! other, and relays nothing else.
 
 use super::Traversal;
 use crate::chain::NodeId;
@@ -24,13 +25,24 @@ impl Traversal {
         let now = cx.now;
         let blocked_port = |connection: &ConnectionId, peer: &Peer| {
             let is_willing = peer.capabilities.has(Capabilities::PUNCHING);
-            self.peers.get(connection).filter(|state| is_willing && state.introduced_until <= now)?.blocked_port
+            self.peers
+                .get(connection)
+                .filter(|state| is_willing && state.introduced_until <= now)?
+                .blocked_port
         };
-        let blocked =
-            || peers.ready().filter_map(|(connection, peer)| Some((*connection, peer, blocked_port(connection, peer)?)));
-        let Some(asking @ (_, first, _)) = blocked().find(|(other, ..)| *other == connection) else { return };
+        let blocked = || {
+            peers.ready().filter_map(|(connection, peer)| {
+                Some((*connection, peer, blocked_port(connection, peer)?))
+            })
+        };
+        let Some(asking @ (_, first, _)) = blocked().find(|(other, ..)| *other == connection)
+        else {
+            return;
+        };
         // An address in a private network means nothing to a node outside of it.
-        let suits = |peer: &Peer| peer.id != first.id && !except.contains(&peer.id) && peer.range() == first.range();
+        let suits = |peer: &Peer| {
+            peer.id != first.id && !except.contains(&peer.id) && peer.range() == first.range()
+        };
         let candidates: Vec<_> = blocked().filter(|(_, peer, _)| suits(peer)).collect();
         let Some(&chosen) = candidates.choose(&mut cx.rng) else { return };
 
@@ -43,7 +55,8 @@ impl Traversal {
                 keeps_port: other.address.port() == port,
                 initiator: to == connection,
                 // The nearer peer waits until the message has reached the other one.
-                delay: u16::try_from(one_way(other).saturating_sub(one_way(receiver)).as_millis()).unwrap_or(u16::MAX),
+                delay: u16::try_from(one_way(other).saturating_sub(one_way(receiver)).as_millis())
+                    .unwrap_or(u16::MAX),
             };
             (to, introduction)
         });

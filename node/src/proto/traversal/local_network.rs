@@ -1,8 +1,10 @@
-//! Connects two nodes behind one router over their local network. Many routers do not loop back what is sent to their outer address.
+//! Connects two nodes behind one router over their local network. Many routers do not loop back
+//! what is sent to their outer address.
 //!
-//! A common peer that sees two nodes at one IP address asks the first for its local address, and passes that on to the second, which
-//! dials it. If the second cannot, it sends its own address the same way back. A node thus sends its private address only within such
-//! an introduction, and only to a peer that it has dialed itself.
+//! A common peer that sees two nodes at one IP address asks the first for its local address, and
+//! passes that on to the second, which dials it. If the second cannot, it sends its own address the
+//! same way back. A node thus sends its private address only within such an introduction, and only
+//! to a peer that it has dialed itself.
 
 use super::Traversal;
 use crate::chain::NodeId;
@@ -29,7 +31,9 @@ pub(super) struct LocalIntroduction {
 
 /// Whether this node takes part. One that exchanges no addresses keeps its own to itself too.
 pub(super) fn is_enabled(cx: &Context) -> bool {
-    cx.config.traversal != NatTraversal::Off && cx.config.discovery.exchange && cx.config.neighbors.is_none()
+    cx.config.traversal != NatTraversal::Off
+        && cx.config.discovery.exchange
+        && cx.config.neighbors.is_none()
 }
 
 fn local_address(node: NodeId, address: SocketAddr) -> Message {
@@ -37,27 +41,51 @@ fn local_address(node: NodeId, address: SocketAddr) -> Message {
 }
 
 fn is_wanted(cx: &Context, peers: &Peers, node: NodeId) -> bool {
-    node != cx.id && !peers.is_banned(&node, cx.now) && !peers.values().any(|peer| peer.id == node && peer.is_known_permanent())
+    node != cx.id
+        && !peers.is_banned(&node, cx.now)
+        && !peers.values().any(|peer| peer.id == node && peer.is_known_permanent())
 }
 
 impl Traversal {
-    fn takes_part(&self, cx: &Context, connection: ConnectionId, peer: &Peer, direction: Direction) -> bool {
-        let is_able = peer.is_ready() && peer.capabilities.has(Capabilities::LOCAL_ADDRESSES) && !self.is_punched(connection);
+    fn takes_part(
+        &self,
+        cx: &Context,
+        connection: ConnectionId,
+        peer: &Peer,
+        direction: Direction,
+    ) -> bool {
+        let is_able = peer.is_ready()
+            && peer.capabilities.has(Capabilities::LOCAL_ADDRESSES)
+            && !self.is_punched(connection);
         is_enabled(cx) && peer.direction == direction && is_able
     }
 
-    /// Introduces a peer to one that has connected from the same IP address before it, if that is due. So all peers from one address
-    /// form a tree, and each repetition may add a link.
-    pub(super) fn introduce_locally(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
+    /// Introduces a peer to one that has connected from the same IP address before it, if that is
+    /// due. So all peers from one address form a tree, and each repetition may add a link.
+    pub(super) fn introduce_locally(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+    ) {
         let now = cx.now;
-        let is_client = |connection, peer: &Peer| self.takes_part(cx, connection, peer, Direction::Inbound);
-        let Some(newer) = peers.get(&connection).filter(|peer| is_client(connection, peer)) else { return };
-        let is_free = |connection| self.peers.get(&connection).is_none_or(|state| state.local.busy_until <= now);
-        if self.peers.get(&connection).is_some_and(|state| now < state.local.due) || !is_free(connection) {
+        let is_client =
+            |connection, peer: &Peer| self.takes_part(cx, connection, peer, Direction::Inbound);
+        let Some(newer) = peers.get(&connection).filter(|peer| is_client(connection, peer)) else {
+            return;
+        };
+        let is_free = |connection| {
+            self.peers.get(&connection).is_none_or(|state| state.local.busy_until <= now)
+        };
+        if self.peers.get(&connection).is_some_and(|state| now < state.local.due)
+            || !is_free(connection)
+        {
             return;
         }
         let (node, ip) = (newer.id, newer.address.ip());
-        let same_address = peers.iter().filter(|(_, peer)| peer.address.ip() == ip && !ip.is_loopback() && peer.id != node);
+        let same_address = peers
+            .iter()
+            .filter(|(_, peer)| peer.address.ip() == ip && !ip.is_loopback() && peer.id != node);
         // An older connection may complete its handshake later.
         let older: Vec<_> = same_address.filter(|(other, _)| **other < connection).collect();
         if older.is_empty() {
@@ -84,24 +112,48 @@ impl Traversal {
     }
 
     /// This node's private address, if it has dialed this peer through a router.
-    fn address_behind_router(&self, cx: &Context, peers: &Peers, connection: ConnectionId) -> Option<IpAddr> {
-        let peer = peers.get(&connection).filter(|peer| self.takes_part(cx, connection, peer, Direction::Outbound))?;
-        self.peers.get(&connection)?.local_ip.filter(|ip| is_private(*ip) && peer.discovery.observed_ip != Some(*ip))
+    fn address_behind_router(
+        &self,
+        cx: &Context,
+        peers: &Peers,
+        connection: ConnectionId,
+    ) -> Option<IpAddr> {
+        let peer = peers
+            .get(&connection)
+            .filter(|peer| self.takes_part(cx, connection, peer, Direction::Outbound))?;
+        self.peers
+            .get(&connection)?
+            .local_ip
+            .filter(|ip| is_private(*ip) && peer.discovery.observed_ip != Some(*ip))
     }
 
     /// Sends this node's address in its local network to `node`, through the common peer on `via`.
-    pub(crate) fn send_local_address(&self, cx: &mut Context, peers: &mut Peers, via: ConnectionId, node: NodeId) {
-        let Some(local) = self.address_behind_router(cx, peers, via).filter(|_| is_wanted(cx, peers, node)) else { return };
+    pub(crate) fn send_local_address(
+        &self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        via: ConnectionId,
+        node: NodeId,
+    ) {
+        let Some(local) =
+            self.address_behind_router(cx, peers, via).filter(|_| is_wanted(cx, peers, node))
+        else {
+            return;
+        };
         let ip = match cx.config.listen {
-            Some(listen) if !listen.is_unspecified() => Some(listen).filter(|listen| is_private(*listen)),
-            listen => Some(local).filter(|local| listen.is_none_or(|listen| accepts_family(listen, *local))),
+            Some(listen) if !listen.is_unspecified() => {
+                Some(listen).filter(|listen| is_private(*listen))
+            }
+            listen => Some(local)
+                .filter(|local| listen.is_none_or(|listen| accepts_family(listen, *local))),
         };
         let nowhere = (Ipv4Addr::UNSPECIFIED.into(), 0);
         let address = ip.filter(|_| cx.config.port != 0).map_or(nowhere, |ip| (ip, cx.config.port));
         peers.send(cx, via, local_address(node, address.into()));
     }
 
-    /// A local address has arrived. Over an inbound connection it is the peer's own, for `node`. Otherwise it is that of `node`.
+    /// A local address has arrived. Over an inbound connection it is the peer's own, for `node`.
+    /// Otherwise it is that of `node`.
     pub(crate) fn on_local_address(
         &mut self,
         cx: &mut Context,
@@ -113,18 +165,25 @@ impl Traversal {
     ) {
         let Some(sender) = peers.get(&connection) else { return };
         if sender.direction == Direction::Inbound {
-            let (message, state) = (local_address(sender.id, address), self.peers.get_mut(&connection));
-            let is_named = |partner: &mut ConnectionId| peers.get(partner).is_some_and(|peer| peer.id == node);
+            let (message, state) =
+                (local_address(sender.id, address), self.peers.get_mut(&connection));
+            let is_named =
+                |partner: &mut ConnectionId| peers.get(partner).is_some_and(|peer| peer.id == node);
             if let Some(partner) = state.and_then(|state| state.local.partner.take_if(is_named)) {
                 peers.send(cx, partner, message);
             }
             return;
         }
-        if self.address_behind_router(cx, peers, connection).is_none() || !is_wanted(cx, peers, node) {
+        if self.address_behind_router(cx, peers, connection).is_none()
+            || !is_wanted(cx, peers, node)
+        {
             return;
         }
-        let may_dial = is_private(address.ip()) && is_dialable(address) && !peers.is_address_banned(&address.ip(), cx.now);
-        let has_room = discovery.taken_slots(cx, peers) < cx.config.max_outbound && self.has_budget(cx, connection);
+        let may_dial = is_private(address.ip())
+            && is_dialable(address)
+            && !peers.is_address_banned(&address.ip(), cx.now);
+        let has_room = discovery.taken_slots(cx, peers) < cx.config.max_outbound
+            && self.has_budget(cx, connection);
         if !may_dial || !has_room || cx.stopping {
             return self.send_local_address(cx, peers, connection, node);
         }
@@ -135,7 +194,8 @@ impl Traversal {
         }
     }
 
-    /// The dial of the local address of `node` has ended. If it has not reached that node, the node may try the other way.
+    /// The dial of the local address of `node` has ended. If it has not reached that node, the node
+    /// may try the other way.
     pub(crate) fn on_local_dial(
         &mut self,
         cx: &mut Context,

@@ -1,4 +1,5 @@
-//! NAT traversal: whether others can dial this node, and how two nodes connect if neither can be dialed.
+//! NAT traversal: whether others can dial this node, and how two nodes connect if neither can be
+//! dialed.
 //!
 //! | File | Topic |
 //! |---|---|
@@ -92,7 +93,12 @@ impl Traversal {
         }
     }
 
-    pub(crate) fn on_timer(&mut self, cx: &mut Context, peers: &mut Peers, discovery: &mut Discovery) {
+    pub(crate) fn on_timer(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        discovery: &mut Discovery,
+    ) {
         cx.set_timer_with_jitter(cx.config.timing.introduction_interval(), Timer::Traversal);
         self.renew_checks(cx, peers, discovery);
         self.request_introduction(cx, peers, discovery);
@@ -102,7 +108,13 @@ impl Traversal {
     }
 
     /// There is a new inbound connection.
-    pub(crate) fn on_accepted(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId, node: NodeId) {
+    pub(crate) fn on_accepted(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+        node: NodeId,
+    ) {
         self.on_punch_accepted(cx, peers, connection);
         self.note_dialed_by(peers, node);
     }

@@ -1,8 +1,10 @@
-//! TCP hole punching (Ford, Srisuresh and Kegel 2005, *Peer-to-Peer Communication Across Network Address Translators*).
+//! TCP hole punching (Ford, Srisuresh and Kegel 2005, *Peer-to-Peer Communication Across Network
+//! Address Translators*).
 //!
-//! A router accepts replies to packets from inside. So two nodes dial each other at the same moment, from their listening ports, and
-//! each router treats the other node's packet as a reply. TCP merges the two dials into one connection (a simultaneous open). A common
-//! peer sends both nodes the address, the moment, and which of them begins the handshake.
+//! A router accepts replies to packets from inside. So two nodes dial each other at the same
+//! moment, from their listening ports, and each router treats the other node's packet as a reply.
+//! TCP merges the two dials into one connection (a simultaneous open). A common peer sends both
+//! nodes the address, the moment, and which of them begins the handshake.
 
 use super::Traversal;
 use crate::chain::NodeId;
@@ -12,7 +14,9 @@ use crate::proto::discovery::Discovery;
 use crate::proto::limits::PUNCH_ATTEMPTS;
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::timers::Timer;
-use crate::proto::{ConnectionId, DialError, Direction, Event, NatTraversal, Output, PunchError, Time};
+use crate::proto::{
+    ConnectionId, DialError, Direction, Event, NatTraversal, Output, PunchError, Time,
+};
 use crate::small_map::SmallMap;
 use crate::wire::limits::MAX_IDS;
 use crate::wire::{Capabilities, Introduction, Message};
@@ -53,7 +57,10 @@ impl Punching {
 
     /// Nodes with which no further attempt is made for now.
     fn paused(&self) -> impl Iterator<Item = NodeId> {
-        self.failures.iter().filter(|(_, (count, _))| *count >= PUNCH_ATTEMPTS).map(|(node, _)| *node)
+        self.failures
+            .iter()
+            .filter(|(_, (count, _))| *count >= PUNCH_ATTEMPTS)
+            .map(|(node, _)| *node)
     }
 }
 
@@ -64,47 +71,71 @@ fn direction(introduction: &Introduction) -> Direction {
 impl Traversal {
     /// Whether this node needs hole punching, and a peer can introduce it to others.
     fn is_introducer(&self, cx: &Context, connection: ConnectionId, peer: &Peer) -> bool {
-        let is_wanted = cx.config.traversal == NatTraversal::Punching && cx.config.neighbors.is_none();
+        let is_wanted =
+            cx.config.traversal == NatTraversal::Punching && cx.config.neighbors.is_none();
         let sees_this_node = peer.direction == Direction::Outbound && !self.is_punched(connection);
-        is_wanted && sees_this_node && peer.capabilities.has(Capabilities::PUNCHING) && self.is_blocked_from(peer.range())
+        is_wanted
+            && sees_this_node
+            && peer.capabilities.has(Capabilities::PUNCHING)
+            && self.is_blocked_from(peer.range())
     }
 
     /// An attempt has failed.
     pub(crate) fn on_punch_failed(&mut self, cx: &mut Context, number: u64, error: DialError) {
-        let Some(Attempt { introduction, via: (_, via), .. }) = self.punching.end(cx, number) else { return };
+        let Some(Attempt { introduction, via: (_, via), .. }) = self.punching.end(cx, number)
+        else {
+            return;
+        };
         let pause = cx.config.timing.punch_pause();
         let failures = self.punching.failures.get_or_default(introduction.node);
         *failures = (failures.0 + 1, cx.now + pause);
         let pause = (failures.0 >= PUNCH_ATTEMPTS).then_some(pause);
         let reason = match self.verdict.filter(|verdict| verdict.is_translated) {
-            Some(verdict) if verdict.address.ip() == introduction.socket().ip() => PunchError::SameRouter,
+            Some(verdict) if verdict.address.ip() == introduction.socket().ip() => {
+                PunchError::SameRouter
+            }
             Some(verdict) if !verdict.keeps_port => PunchError::OwnPortChanges,
             _ if !introduction.keeps_port => PunchError::OtherPortChanges,
             _ => PunchError::Dial(error),
         };
-        let (peer, address, direction) = (introduction.node, introduction.socket(), direction(&introduction));
+        let (peer, address, direction) =
+            (introduction.node, introduction.socket(), direction(&introduction));
         cx.event(Event::PunchFailed { peer, address, direction, via, reason, pause });
     }
 
-    /// Whether an outbound slot is free for hole punching. Half of them are left for nodes that can introduce this one.
+    /// Whether an outbound slot is free for hole punching. Half of them are left for nodes that can
+    /// introduce this one.
     fn has_slot_to_punch(&self, cx: &Context, peers: &Peers, discovery: &Discovery) -> bool {
         let (slots, reserved) = (cx.config.max_outbound, cx.dials.reserved_slots);
-        let punched = peers.iter().filter(|(connection, peer)| peer.takes_outbound_slot() && self.is_punched(**connection));
+        let punched = peers.iter().filter(|(connection, peer)| {
+            peer.takes_outbound_slot() && self.is_punched(**connection)
+        });
         punched.count() + reserved < slots / 2 && discovery.taken_slots(cx, peers) < slots
     }
 
     /// Asks one peer for an introduction, if this node is behind a router and has room.
-    pub(super) fn request_introduction(&mut self, cx: &mut Context, peers: &mut Peers, discovery: &Discovery) {
+    pub(super) fn request_introduction(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        discovery: &Discovery,
+    ) {
         self.punching.failures.retain(|_, (_, until)| *until > cx.now);
-        let able = peers.ready().filter(|(connection, peer)| self.is_introducer(cx, **connection, peer));
-        let able: Vec<_> =
-            able.map(|(connection, _)| *connection).filter(|connection| self.has_budget(cx, *connection)).collect();
+        let able =
+            peers.ready().filter(|(connection, peer)| self.is_introducer(cx, **connection, peer));
+        let able: Vec<_> = able
+            .map(|(connection, _)| *connection)
+            .filter(|connection| self.has_budget(cx, *connection))
+            .collect();
         if !self.has_slot_to_punch(cx, peers, discovery) {
             return;
         }
         let Some(&connection) = able.choose(&mut cx.rng) else { return };
         // The other peers are not named, because they would help an attacker to surround this node.
-        let punched = peers.iter().filter(|(connection, _)| self.is_punched(**connection)).map(|(_, peer)| peer.id);
+        let punched = peers
+            .iter()
+            .filter(|(connection, _)| self.is_punched(**connection))
+            .map(|(_, peer)| peer.id);
         let attempted = self.punching.attempts.values().map(|attempt| attempt.introduction.node);
         let except = punched.chain(attempted).chain(self.punching.paused()).take(MAX_IDS).collect();
         self.peer(connection).awaits_introduction = true;
@@ -120,24 +151,39 @@ impl Traversal {
         connection: ConnectionId,
         introduction: Introduction,
     ) {
-        let Some(via) = peers.get(&connection).filter(|peer| self.is_introducer(cx, connection, peer)) else { return };
-        let (node, address, timeout) = (introduction.node, introduction.socket(), cx.config.timing.connect);
+        let Some(via) =
+            peers.get(&connection).filter(|peer| self.is_introducer(cx, connection, peer))
+        else {
+            return;
+        };
+        let (node, address, timeout) =
+            (introduction.node, introduction.socket(), cx.config.timing.connect);
         if introduction.initiator
-            && !(std::mem::take(&mut self.peer(connection).awaits_introduction) && self.has_slot_to_punch(cx, peers, discovery))
+            && !(std::mem::take(&mut self.peer(connection).awaits_introduction)
+                && self.has_slot_to_punch(cx, peers, discovery))
         {
             return;
         }
         // A peer on the Internet must not direct this node to its own network.
         let may_dial = discovery.is_wanted(cx, &address) && via.range().carries(address.ip());
-        let is_banned = peers.is_banned(&node, cx.now) || peers.is_address_banned(&address.ip(), cx.now);
-        if !may_dial || is_banned || node == cx.id || peers.values().any(|peer| peer.id == node && peer.is_known_permanent()) {
+        let is_banned =
+            peers.is_banned(&node, cx.now) || peers.is_address_banned(&address.ip(), cx.now);
+        if !may_dial
+            || is_banned
+            || node == cx.id
+            || peers.values().any(|peer| peer.id == node && peer.is_known_permanent())
+        {
             return;
         }
 
-        let is_same = |attempt: &Attempt| attempt.introduction.node == node || attempt.introduction.socket() == address;
+        let is_same = |attempt: &Attempt| {
+            attempt.introduction.node == node || attempt.introduction.socket() == address
+        };
         // The initiator learns sooner that a dial has failed, and may try again already.
-        let is_over =
-            |attempt: &Attempt| !attempt.introduction.initiator && attempt.dialed.is_some_and(|at| at + timeout <= cx.now);
+        let is_over = |attempt: &Attempt| {
+            !attempt.introduction.initiator
+                && attempt.dialed.is_some_and(|at| at + timeout <= cx.now)
+        };
         if let Some(number) = self.punching.find(|attempt| is_same(attempt) && is_over(attempt)) {
             self.on_punch_failed(cx, number, DialError::TimedOut);
         }
@@ -148,13 +194,20 @@ impl Traversal {
         self.charge(cx, connection);
         cx.dials.reserved_slots += usize::from(introduction.initiator);
         let number = cx.next_request();
-        self.punching.attempts.insert(number, Attempt { introduction, via: (connection, via.id), dialed: None });
-        cx.set_timer(Duration::from_millis(introduction.delay.into()).min(timeout), Timer::Punch(number));
+        self.punching
+            .attempts
+            .insert(number, Attempt { introduction, via: (connection, via.id), dialed: None });
+        cx.set_timer(
+            Duration::from_millis(introduction.delay.into()).min(timeout),
+            Timer::Punch(number),
+        );
     }
 
     /// The moment of an attempt has come, or its deadline.
     pub(crate) fn on_punch_timer(&mut self, cx: &mut Context, number: u64) {
-        let Some(attempt) = self.punching.attempts.get_mut(&number).filter(|_| !cx.stopping) else { return };
+        let Some(attempt) = self.punching.attempts.get_mut(&number).filter(|_| !cx.stopping) else {
+            return;
+        };
         if attempt.dialed.replace(cx.now).is_some() {
             return self.on_punch_failed(cx, number, DialError::TimedOut);
         }
@@ -168,10 +221,17 @@ impl Traversal {
     }
 
     /// Ends the attempt that a new inbound connection belongs to, if there is one.
-    pub(super) fn on_punch_accepted(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
+    pub(super) fn on_punch_accepted(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+    ) {
         let Some(peer) = peers.get(&connection) else { return };
         let number = self.punching.find(|Attempt { introduction, .. }| {
-            !introduction.initiator && introduction.node == peer.id && introduction.socket() == peer.address
+            !introduction.initiator
+                && introduction.node == peer.id
+                && introduction.socket() == peer.address
         });
         if let Some(number) = number {
             self.on_punch_connected(cx, peers, connection, number);
@@ -189,8 +249,17 @@ impl Traversal {
         let Some(peer) = peers.get_mut(&connection) else { return false };
         self.peer(connection).is_punched = true;
         peer.listens = None;
-        if self.punching.attempts.get(&number).is_none_or(|attempt| attempt.introduction.node != peer.id) {
-            self.on_punch_failed(cx, number, DialError::Failed("another node answers at this address".to_owned()));
+        if self
+            .punching
+            .attempts
+            .get(&number)
+            .is_none_or(|attempt| attempt.introduction.node != peer.id)
+        {
+            self.on_punch_failed(
+                cx,
+                number,
+                DialError::Failed("another node answers at this address".to_owned()),
+            );
             return false;
         }
         if let Some(Attempt { via: (common, via), .. }) = self.punching.end(cx, number) {

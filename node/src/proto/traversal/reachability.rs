@@ -1,7 +1,7 @@
 //! Finds out whether others can dial this node: it asks peers to try, as in libp2p's AutoNAT.
 //!
-//! A connection that arrives is a proof, and a reported failure is only a claim. So one success outweighs any number of failures, and
-//! a peer cannot hide a node that others reach.
+//! A connection that arrives is a proof, and a reported failure is only a claim. So one success
+//! outweighs any number of failures, and a peer cannot hide a node that others reach.
 
 use super::{Traversal, local_network};
 use crate::chain::NodeId;
@@ -34,26 +34,34 @@ pub(super) enum Check {
 /// The result of a check. Of several results the greatest one counts.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Verdict {
-    /// Where the peer is. That a neighbor in the same network can dial this node says nothing about the Internet.
+    /// Where the peer is. That a neighbor in the same network can dial this node says nothing about
+    /// the Internet.
     pub(super) range: Range,
     pub(super) is_reachable: bool,
     /// Whether `address` has the port that this node names to its peers.
     pub(super) keeps_port: bool,
     /// Where the peer dialed this node, or else where it sees this node's connection come from.
     pub(super) address: SocketAddr,
-    /// Whether that is not the address of this machine, so that a router is in between. If the driver does not tell, one is assumed.
+    /// Whether that is not the address of this machine, so that a router is in between. If the
+    /// driver does not tell, one is assumed.
     pub(super) is_translated: bool,
 }
 
-/// Whether this node listens far enough out for a peer: on loopback, it does so only for peers on its machine.
+/// Whether this node listens far enough out for a peer: on loopback, it does so only for peers on
+/// its machine.
 fn listens_in_range(cx: &Context, peer: &Peer) -> bool {
-    let is_on_loopback = cx.config.listen.or(cx.config.address.map(|address| address.ip())).is_some_and(|ip| ip.is_loopback());
+    let is_on_loopback = cx
+        .config
+        .listen
+        .or(cx.config.address.map(|address| address.ip()))
+        .is_some_and(|ip| ip.is_loopback());
     cx.config.port != 0 && (!is_on_loopback || peer.range() == Range::Machine)
 }
 
 /// Whether this node listens where a peer could dial it, unless something is in between.
 fn listens_for(cx: &Context, peer: &Peer) -> bool {
-    listens_in_range(cx, peer) && cx.config.listen.is_none_or(|listen| accepts_family(listen, peer.address.ip()))
+    listens_in_range(cx, peer)
+        && cx.config.listen.is_none_or(|listen| accepts_family(listen, peer.address.ip()))
 }
 
 impl Traversal {
@@ -71,7 +79,8 @@ impl Traversal {
         deadlines.max().unwrap_or(Time(0))
     }
 
-    /// What discovery has to know of the checks. If no peer can check the address, the node signs it on trust.
+    /// What discovery has to know of the checks. If no peer can check the address, the node signs
+    /// it on trust.
     pub(super) fn exposure(&self) -> Exposure {
         match self.verdict {
             None => Exposure { reachable_from: None, hidden_until: self.checks_deadline() },
@@ -89,16 +98,25 @@ impl Traversal {
 
     pub(crate) fn reachability(&self) -> Reachability {
         match self.verdict {
-            None => self.wrong_family.map_or(Reachability::Unknown, |address| Reachability::WrongFamily { address }),
-            Some(Verdict { is_reachable: true, address, .. }) => Reachability::Reachable { address },
-            Some(Verdict { is_translated: true, address, keeps_port, .. }) => Reachability::BehindRouter { address, keeps_port },
+            None => self
+                .wrong_family
+                .map_or(Reachability::Unknown, |address| Reachability::WrongFamily { address }),
+            Some(Verdict { is_reachable: true, address, .. }) => {
+                Reachability::Reachable { address }
+            }
+            Some(Verdict { is_translated: true, address, keeps_port, .. }) => {
+                Reachability::BehindRouter { address, keeps_port }
+            }
             Some(Verdict { address, .. }) => Reachability::Blocked { address },
         }
     }
 
-    /// Reports that a new peer cannot dial this node for its address family, unless other peers have checked the node.
+    /// Reports that a new peer cannot dial this node for its address family, unless other peers
+    /// have checked the node.
     pub(super) fn note_family(&mut self, cx: &mut Context, peer: &Peer) {
-        let is_wrong = cx.config.traversal != NatTraversal::Off && listens_in_range(cx, peer) && !listens_for(cx, peer);
+        let is_wrong = cx.config.traversal != NatTraversal::Off
+            && listens_in_range(cx, peer)
+            && !listens_for(cx, peer);
         if is_wrong && self.reachability() == Reachability::Unknown {
             self.wrong_family = cx.config.listen.map(|ip| SocketAddr::new(ip, cx.config.port));
             cx.event(Event::Reachability { reachability: self.reachability() });
@@ -140,34 +158,51 @@ impl Traversal {
         discovery: &mut Discovery,
         connection: ConnectionId,
     ) {
-        let Some(peer) = peers.get(&connection).filter(|peer| peer.capabilities.has(Capabilities::ADDRESS_CHECKS)) else {
+        let Some(peer) = peers
+            .get(&connection)
+            .filter(|peer| peer.capabilities.has(Capabilities::ADDRESS_CHECKS))
+        else {
             return;
         };
         let timing = &cx.config.timing;
         let deadline = cx.now + timing.connect + timing.handshake * 2;
         self.next_checks = deadline + timing.check_retry();
-        self.peer(connection).check = Check::Requested { has_dialed: peer.direction == Direction::Inbound, deadline };
+        self.peer(connection).check =
+            Check::Requested { has_dialed: peer.direction == Direction::Inbound, deadline };
         discovery.exposure = self.exposure();
         let port = discovery.port(cx, peer.range());
         peers.send(cx, connection, Message::CheckAddress { port });
     }
 
     /// Repeats the checks at long intervals, because a user can forward the port at any time.
-    pub(super) fn renew_checks(&mut self, cx: &mut Context, peers: &mut Peers, discovery: &mut Discovery) {
+    pub(super) fn renew_checks(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        discovery: &mut Discovery,
+    ) {
         // A peer may have missed its deadline.
         self.update_verdict(cx, peers, discovery);
         if cx.now < self.next_checks {
             return;
         }
-        self.peers.values_mut().filter(|peer| peer.check != Check::Due).for_each(|peer| peer.check = Check::None);
+        self.peers
+            .values_mut()
+            .filter(|peer| peer.check != Check::Due)
+            .for_each(|peer| peer.check = Check::None);
         discovery.exposure = self.exposure();
         let can_check = |connection: ConnectionId, peer: &Peer| {
-            peer.capabilities.has(Capabilities::ADDRESS_CHECKS) && listens_for(cx, peer) && !self.is_punched(connection)
+            peer.capabilities.has(Capabilities::ADDRESS_CHECKS)
+                && listens_for(cx, peer)
+                && !self.is_punched(connection)
         };
         let able = peers.ready().filter(|(connection, peer)| can_check(**connection, peer));
         // Only a peer that this node dialed makes a new connection for the check.
-        let mut ranked: Vec<_> =
-            able.map(|(connection, peer)| (Reverse(peer.range()), peer.direction == Direction::Inbound, *connection)).collect();
+        let mut ranked: Vec<_> = able
+            .map(|(connection, peer)| {
+                (Reverse(peer.range()), peer.direction == Direction::Inbound, *connection)
+            })
+            .collect();
         ranked.shared_sort();
         for (.., connection) in ranked.into_iter().take(CHECKING_PEERS) {
             self.request_check(cx, peers, discovery, connection);
@@ -193,11 +228,16 @@ impl Traversal {
         address: SocketAddr,
         is_reachable: bool,
     ) {
-        let (Some(peer), Some(state)) = (peers.get(&connection), self.peers.get_mut(&connection)) else { return };
+        let (Some(peer), Some(state)) = (peers.get(&connection), self.peers.get_mut(&connection))
+        else {
+            return;
+        };
         let Check::Requested { has_dialed, .. } = state.check else { return };
-        let keeps_port = address.port() == if is_reachable { discovery.port(cx, peer.range()) } else { cx.config.port };
+        let keeps_port = address.port()
+            == if is_reachable { discovery.port(cx, peer.range()) } else { cx.config.port };
         let is_translated = state.local_ip != Some(address.ip());
-        let verdict = Verdict { range: peer.range(), is_reachable, keeps_port, address, is_translated };
+        let verdict =
+            Verdict { range: peer.range(), is_reachable, keeps_port, address, is_translated };
         state.check = if is_reachable == has_dialed { Check::Done(verdict) } else { Check::None };
         if is_reachable == has_dialed {
             self.next_checks = cx.now + cx.config.timing.check_interval();
@@ -207,7 +247,8 @@ impl Traversal {
 
     fn update_verdict(&mut self, cx: &mut Context, peers: &Peers, discovery: &mut Discovery) {
         // A router with random ports shows each peer another one, which is no news.
-        let news = |verdict: Verdict| (verdict.is_reachable, verdict.keeps_port, verdict.address.ip());
+        let news =
+            |verdict: Verdict| (verdict.is_reachable, verdict.keeps_port, verdict.address.ip());
         if let Some(best) = self.conclude(cx, peers)
             && self.verdict.replace(best).map(news) != Some(news(best))
         {
@@ -221,12 +262,17 @@ impl Traversal {
 
     /// The verdict that the current results support, if they support one.
     fn conclude(&self, cx: &Context, peers: &Peers) -> Option<Verdict> {
-        let results =
-            self.peers.values().filter_map(|peer| if let Check::Done(verdict) = peer.check { Some(verdict) } else { None });
-        let best = results.max().filter(|best| self.verdict.is_none_or(|old| best.range >= old.range))?;
+        let results = self.peers.values().filter_map(|peer| {
+            if let Check::Done(verdict) = peer.check { Some(verdict) } else { None }
+        });
+        let best =
+            results.max().filter(|best| self.verdict.is_none_or(|old| best.range >= old.range))?;
         let was_dialed = |(connection, peer): (&ConnectionId, &Peer)| {
-            peer.direction == Direction::Inbound && peer.range() >= best.range && !self.is_punched(*connection)
+            peer.direction == Direction::Inbound
+                && peer.range() >= best.range
+                && !self.is_punched(*connection)
         };
-        (best.is_reachable || (self.checks_deadline() <= cx.now && !peers.ready().any(was_dialed))).then_some(best)
+        (best.is_reachable || (self.checks_deadline() <= cx.now && !peers.ready().any(was_dialed)))
+            .then_some(best)
     }
 }

@@ -15,7 +15,12 @@ fn nodes_on_different_chains_disconnect_with_a_reason() {
     let sink = Arc::clone(&events);
     sim.set_events(Arc::new(move |event| sink.lock().unwrap().push(event)));
     let add = |sim: &mut Simulation, seed, bootstrap| {
-        sim.add(Config { bootstrap, ..Config::default() }, KeyPair::from_seed([seed; 32]), Box::new(MemoryStore::new())).unwrap()
+        sim.add(
+            Config { bootstrap, ..Config::default() },
+            KeyPair::from_seed([seed; 32]),
+            Box::new(MemoryStore::new()),
+        )
+        .unwrap()
     };
     let first = add(&mut sim, 1, Vec::new());
     let other = Genesis::new(Arc::new(ChainSpec { reward: 7, ..ChainSpec::lab() }));
@@ -32,10 +37,18 @@ fn nodes_on_different_chains_disconnect_with_a_reason() {
     let reasons: Vec<_> = reasons.collect();
     assert_eq!(reasons.len(), 2, "both sides, once, and no immediate redial: {reasons:?}");
     let is_wrong_chain = |reason: &DisconnectReason| {
-        matches!(reason, DisconnectReason::WrongChain { .. } | DisconnectReason::Refused { code: ErrorCode::WrongChain, .. })
+        matches!(
+            reason,
+            DisconnectReason::WrongChain { .. }
+                | DisconnectReason::Refused { code: ErrorCode::WrongChain, .. }
+        )
     };
     assert!(reasons.iter().all(is_wrong_chain), "{reasons:?}");
-    assert!(!events.iter().any(|event| matches!(event.event, Event::Banned { .. } | Event::NewPeer { .. })));
+    assert!(
+        !events
+            .iter()
+            .any(|event| matches!(event.event, Event::Banned { .. } | Event::NewPeer { .. }))
+    );
 }
 
 #[test]
@@ -44,12 +57,16 @@ fn nodes_connect_only_within_their_realm() {
         let mut sim = Simulation::new(Arc::new(ChainSpec::lab()), 11);
         let has_peer = Arc::new(Mutex::new(false));
         let sink = Arc::clone(&has_peer);
-        sim.set_events(Arc::new(move |event| *sink.lock().unwrap() |= matches!(event.event, Event::NewPeer { .. })));
+        sim.set_events(Arc::new(move |event| {
+            *sink.lock().unwrap() |= matches!(event.event, Event::NewPeer { .. })
+        }));
 
         let mut bootstrap = Vec::new();
         for (seed, realm) in (1..).zip(realms) {
             let config = Config { bootstrap, realm: realm.map(str::to_owned), ..Config::default() };
-            let node = sim.add(config, KeyPair::from_seed([seed; 32]), Box::new(MemoryStore::new())).unwrap();
+            let node = sim
+                .add(config, KeyPair::from_seed([seed; 32]), Box::new(MemoryStore::new()))
+                .unwrap();
             bootstrap = vec![Simulation::address(node)];
         }
         sim.run_for(Duration::from_secs(12));
@@ -65,8 +82,12 @@ fn the_trace_does_not_depend_on_the_version_of_the_crate() {
     let trace = |config: Config| {
         let mut sim = Simulation::new(Arc::new(ChainSpec::lab()), 11);
         for (seed, bootstrap) in [(1, Vec::new()), (2, vec![Simulation::address(0)])] {
-            sim.add(Config { bootstrap, ..config.clone() }, KeyPair::from_seed([seed; 32]), Box::new(MemoryStore::new()))
-                .unwrap();
+            sim.add(
+                Config { bootstrap, ..config.clone() },
+                KeyPair::from_seed([seed; 32]),
+                Box::new(MemoryStore::new()),
+            )
+            .unwrap();
         }
         sim.run_for(Duration::from_secs(1));
         sim.trace_hash()
@@ -100,16 +121,25 @@ impl Store for CountingStore {
 
 #[test]
 fn restart_reads_the_whole_chain_only_if_the_store_has_missed_blocks() {
-    let (mut sim, loads) = (Simulation::new(Arc::new(ChainSpec::lab().with_miners(1_000, 50)), 11), Arc::default());
+    let (mut sim, loads) =
+        (Simulation::new(Arc::new(ChainSpec::lab().with_miners(1_000, 50)), 11), Arc::default());
     let config = Config { mining: Some(Mining { tries_per_second: 50 }), ..Config::default() };
-    sim.add(config, KeyPair::from_seed([1; 32]), Box::new(CountingStore(MemoryStore::new(), Arc::clone(&loads)))).unwrap();
+    sim.add(
+        config,
+        KeyPair::from_seed([1; 32]),
+        Box::new(CountingStore(MemoryStore::new(), Arc::clone(&loads))),
+    )
+    .unwrap();
     let restart_later = |sim: &mut Simulation| {
         sim.run_for(Duration::from_secs(20));
         let before = sim.node(0).unwrap().ledger().tip();
         sim.kill(0);
         sim.restart(0).unwrap();
         let ledger = sim.node(0).unwrap().ledger();
-        assert_eq!(ledger.bodies_in_memory() as u64, 1 + ledger.tip().height.min(crate::chain::limits::BODIES_AT_START));
+        assert_eq!(
+            ledger.bodies_in_memory() as u64,
+            1 + ledger.tip().height.min(crate::chain::limits::BODIES_AT_START)
+        );
         (before, ledger.tip(), *loads.lock().unwrap())
     };
     let (stored, restored, loads) = restart_later(&mut sim);

@@ -1,4 +1,5 @@
-//! How priorities share a limited bandwidth, and what becomes of dropped messages. A script takes the place of the state machine.
+//! How priorities share a limited bandwidth, and what becomes of dropped messages. A script takes
+//! the place of the state machine.
 
 use crate::chain::TxId;
 use crate::proto::Priority::{Low, Normal};
@@ -42,7 +43,9 @@ impl NodeBehavior for Script {
         let mut log = self.log.lock().unwrap();
         match input {
             Input::Connected { connection, .. } => log.connections.push(connection),
-            Input::Received { message, .. } if message.kind().priority() == Low => log.received_low += encoded_len(&message),
+            Input::Received { message, .. } if message.kind().priority() == Low => {
+                log.received_low += encoded_len(&message)
+            }
             Input::Received { message, .. } => log.received += encoded_len(&message),
             Input::Deadline => {
                 log.deadlines += 1;
@@ -92,20 +95,31 @@ struct Star {
 
 impl Star {
     fn new(peers: usize, uplink: Option<u64>, downlink: Option<u64>) -> Self {
-        let mut star = Self { sim: Simulation::new(Arc::new(ChainSpec::lab()), 1), logs: Vec::new() };
+        let mut star =
+            Self { sim: Simulation::new(Arc::new(ChainSpec::lab()), 1), logs: Vec::new() };
         for index in 0..=peers {
             let log = Arc::<Mutex<Log>>::default();
             star.logs.push(Arc::clone(&log));
-            let wrap: BehaviorWrapper = Arc::new(move |state| Box::new(Script { state, log: log.clone(), deadline: Time::MAX }));
+            let wrap: BehaviorWrapper = Arc::new(move |state| {
+                Box::new(Script { state, log: log.clone(), deadline: Time::MAX })
+            });
 
-            let config = Config { bandwidth: Bandwidth { peer: None, total: uplink }, ..Config::default() };
-            star.sim.add_stopped(config, KeyPair::from_seed([index as u8; 32]), Box::new(MemoryStore::new()));
+            let config =
+                Config { bandwidth: Bandwidth { peer: None, total: uplink }, ..Config::default() };
+            star.sim.add_stopped(
+                config,
+                KeyPair::from_seed([index as u8; 32]),
+                Box::new(MemoryStore::new()),
+            );
             star.sim.set_behavior(index, Some(wrap));
             star.sim.set_download_bandwidth(index, downlink);
             star.sim.restart(index).unwrap();
 
             if index != SENDER {
-                star.sim.order(index, Order::Wrapper(Box::new(Output::Dial(Simulation::address(SENDER)))));
+                star.sim.order(
+                    index,
+                    Order::Wrapper(Box::new(Output::Dial(Simulation::address(SENDER)))),
+                );
                 star.sim.run_for(SECOND);
             }
         }
@@ -123,7 +137,11 @@ impl Star {
     fn send(&mut self, peer: usize, priority: Priority, bytes: usize, count: usize) {
         let message = Arc::new(message(priority, bytes));
         for _ in 0..count {
-            let output = Output::Send { to: vec![self.connection(peer)], message: Arc::clone(&message), priority };
+            let output = Output::Send {
+                to: vec![self.connection(peer)],
+                message: Arc::clone(&message),
+                priority,
+            };
             self.sim.order(SENDER, Order::Wrapper(Box::new(output)));
         }
     }

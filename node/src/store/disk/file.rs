@@ -1,4 +1,5 @@
-//! Opens the file of the database, also on a file system that lacks the full sync which redb asks for on macOS.
+//! Opens the file of the database, also on a file system that lacks the full sync which redb asks
+//! for on macOS.
 
 use crate::store::directory::{is_unsupported, sync_file};
 use crate::store::limits::CACHE_BYTES;
@@ -8,12 +9,16 @@ use std::fs::File;
 use std::ops::Bound;
 use std::path::Path;
 
-/// Opens a database. With `may_create`, a missing or empty file becomes a new one; otherwise it is an error.
+/// Opens a database. With `may_create`, a missing or empty file becomes a new one; otherwise it is
+/// an error.
 pub(super) fn open(path: &Path, may_create: bool) -> Result<Database, DatabaseError> {
     let mut builder = Builder::new();
     builder.set_cache_size(CACHE_BYTES);
-    let file = File::options().read(true).write(true).create(may_create).truncate(false).open(path)?;
-    if file.sync_data().is_err_and(|error| is_unsupported(&error)) && (may_create || file.metadata()?.len() > 0) {
+    let file =
+        File::options().read(true).write(true).create(may_create).truncate(false).open(path)?;
+    if file.sync_data().is_err_and(|error| is_unsupported(&error))
+        && (may_create || file.metadata()?.len() > 0)
+    {
         return builder.create_with_backend(WithoutFullSync::new(file)?);
     }
     if may_create { builder.create(path) } else { builder.open(path) }

@@ -10,12 +10,14 @@ use super::directory::{create_private, lock_holder, sync_directory};
 use super::layout::{self, ACCOUNTS, BLOCKS, HEADERS, META, SNAPSHOT_ACCOUNTS};
 use super::limits::{CHAIN_FILE, FORMAT};
 use super::{Batch, ChainMark, Store, StoreError};
-use crate::chain::{AccountId, Block, BlockId, ChainId, ChainSpec, Hash256, Header, Snapshot, State, Stored};
+use crate::chain::{
+    AccountId, Block, BlockId, ChainId, ChainSpec, Hash256, Header, Snapshot, State, Stored,
+};
 use crate::shared_sort::SharedSort;
 use crate::util::catch_panic;
 use redb::{
-    CompactionMode, Database, DatabaseError, ReadableDatabase, ReadableTable, ReadableTableMetadata, Table, TableDefinition,
-    TableError,
+    CompactionMode, Database, DatabaseError, ReadableDatabase, ReadableTable,
+    ReadableTableMetadata, Table, TableDefinition, TableError,
 };
 use std::cell::{Cell, RefCell};
 use std::io::ErrorKind;
@@ -27,14 +29,15 @@ pub(super) type Opener = Box<dyn FnMut() -> Result<Database, DatabaseError> + Se
 
 /// A store on disk. Uses less than 2 MiB of memory.
 pub struct DiskStore {
-    /// The database is `None` after an error and reopened when it is needed, also by [`Store::block`]. That needs the cell.
+    /// The database is `None` after an error and reopened when it is needed, also by
+    /// [`Store::block`]. That needs the cell.
     database: RefCell<(Opener, Option<Database>)>,
     path: PathBuf,
     mark: ChainMark,
     /// `None` if only the file tells which chain it has.
     genesis_root: Option<Hash256>,
-    /// What the file contains, to which the next batch is written as the difference. `None` if it must be read first: it was not
-    /// loaded yet, or a commit failed and may have been written.
+    /// What the file contains, to which the next batch is written as the difference. `None` if it
+    /// must be read first: it was not loaded yet, or a commit failed and may have been written.
     committed: Option<Committed>,
     /// The format in which an earlier version wrote the file.
     upgraded_from: Cell<Option<u32>>,
@@ -47,7 +50,8 @@ pub struct Checked {
     pub height: u64,
     /// Intact blocks.
     pub blocks: u64,
-    /// Blocks that are not stored, because the node started from a snapshot or keeps only the last ones.
+    /// Blocks that are not stored, because the node started from a snapshot or keeps only the last
+    /// ones.
     pub missing: u64,
     /// Whether the database had damage that it could repair.
     pub was_repaired: bool,
@@ -67,7 +71,8 @@ impl DiskStore {
         create_private(directory).map_err(io_error)?;
         let file = directory.join(CHAIN_FILE);
         if !file.try_exists().map_err(io_error)? {
-            // redb cannot open a file whose creation was interrupted, so the file gets its name when it is complete.
+            // redb cannot open a file whose creation was interrupted, so the file gets its name
+            // when it is complete.
             let temporary = directory.join(format!("{CHAIN_FILE}.new"));
             match std::fs::remove_file(&temporary) {
                 Err(error) if error.kind() != ErrorKind::NotFound => return Err(io_error(error)),
@@ -85,7 +90,8 @@ impl DiskStore {
     pub fn open_existing(directory: &Path) -> Result<Self, StoreError> {
         let file = directory.join(CHAIN_FILE);
         let unknown = ChainMark { chain: ChainId(0), genesis: BlockId::default() };
-        let mut store = Self::unopened(Box::new(move || file::open(&file, false)), directory, unknown);
+        let mut store =
+            Self::unopened(Box::new(move || file::open(&file, false)), directory, unknown);
 
         let mark = store.run(|store, database| store.read_mark(database))?;
         store.mark = mark.ok_or_else(|| StoreError::Damaged("it names no chain".to_owned()))?;
@@ -96,8 +102,9 @@ impl DiskStore {
     pub fn upgrade_notice(&self) -> Option<String> {
         let from = self.upgraded_from.get()?;
         Some(format!(
-            "the chain in {} has format {from}. The next block changes it to {FORMAT}, which the earlier version cannot read: to go back \
-             to it later, stop the node now and copy the directory",
+            "the chain in {} has format {from}. The next block changes it to {FORMAT}, which the \
+             earlier version cannot read: to go back to it later, stop the node now and copy the \
+             directory",
             self.path.display()
         ))
     }
@@ -115,17 +122,22 @@ impl DiskStore {
         match self.check_and_count_holes(&mut progress)? {
             (checked, 0) => Ok(checked),
             (_, holes) => Err(StoreError::Damaged(format!(
-                "it is missing {holes} of its blocks, which the node fetches again once it runs with a peer that has them"
+                "it is missing {holes} of its blocks, which the node fetches again once it runs \
+                 with a peer that has them"
             ))),
         }
     }
 
-    /// [`DiskStore::check`], except that it counts the blocks that the main chain has lost, which the node can fetch again.
+    /// [`DiskStore::check`], except that it counts the blocks that the main chain has lost, which
+    /// the node can fetch again.
     ///
     /// # Errors
     /// [`StoreError::Damaged`] with the first other mistake.
     #[doc(hidden)]
-    pub fn check_and_count_holes(&mut self, progress: &mut dyn FnMut(usize, usize)) -> Result<(Checked, u64), StoreError> {
+    pub fn check_and_count_holes(
+        &mut self,
+        progress: &mut dyn FnMut(usize, usize),
+    ) -> Result<(Checked, u64), StoreError> {
         // Ordinary reads do not verify the checksums of pages.
         let was_intact = self.run(|_, database| Ok(database.check_integrity()?))?;
         let mut checked = Checked { was_repaired: !was_intact, ..Checked::default() };
@@ -144,11 +156,15 @@ impl DiskStore {
 
             match self.block(&id)? {
                 Some(block) if !block.body_matches() => {
-                    return Err(StoreError::Damaged(format!("the transactions of block {} do not match its header", id.short())));
+                    return Err(StoreError::Damaged(format!(
+                        "the transactions of block {} do not match its header",
+                        id.short()
+                    )));
                 }
                 Some(_) => checked.blocks += 1,
                 None if header.height < stored.first_block => checked.missing += 1,
-                // Pruning removes the blocks of all branches, but only the main chain is fetched again.
+                // Pruning removes the blocks of all branches, but only the main chain is fetched
+                // again.
                 None if !is_on_main => {}
                 None => holes += 1,
             }
@@ -157,7 +173,8 @@ impl DiskStore {
         Ok((checked, holes))
     }
 
-    /// Forgets the final block, so that the node may choose any branch again. Returns that block, if there was one.
+    /// Forgets the final block, so that the node may choose any branch again. Returns that block,
+    /// if there was one.
     ///
     /// # Errors
     /// Those of the disk.
@@ -171,7 +188,8 @@ impl DiskStore {
         })
     }
 
-    /// Returns unused space to the file system. Returns the size of the file in bytes before and after.
+    /// Returns unused space to the file system. Returns the size of the file in bytes before and
+    /// after.
     ///
     /// # Errors
     /// Those of the disk. The chain stays intact.
@@ -189,14 +207,22 @@ impl DiskStore {
         match catch_panic(compact) {
             Some(Ok(())) => Ok((before, size())),
             Some(Err(error)) => Err(self.convert_error(error)),
-            None => Err(StoreError::Damaged(format!("the file in {} cannot be read", self.path.display()))),
+            None => Err(StoreError::Damaged(format!(
+                "the file in {} cannot be read",
+                self.path.display()
+            ))),
         }
     }
 
     /// Uses the database of `opener`. `path` appears in errors.
-    pub(super) fn with_opener(opener: Opener, path: &Path, spec: &ChainSpec) -> Result<Self, StoreError> {
+    pub(super) fn with_opener(
+        opener: Opener,
+        path: &Path,
+        spec: &ChainSpec,
+    ) -> Result<Self, StoreError> {
         let (genesis, state) = spec.genesis();
-        let mut store = Self::unopened(opener, path, ChainMark { chain: spec.chain, genesis: genesis.id() });
+        let mut store =
+            Self::unopened(opener, path, ChainMark { chain: spec.chain, genesis: genesis.id() });
         store.genesis_root = Some(state.root());
         store.run(|store, database| store.check_mark(database))?;
         Ok(store)
@@ -213,9 +239,12 @@ impl DiskStore {
         }
     }
 
-    /// Runs `work` on the database, which it opens first if necessary. Closes the database after an error, since redb rejects all
-    /// further operations then.
-    fn run<T>(&self, work: impl FnOnce(&Self, &mut Database) -> Result<T, DatabaseFailure>) -> Result<T, StoreError> {
+    /// Runs `work` on the database, which it opens first if necessary. Closes the database after an
+    /// error, since redb rejects all further operations then.
+    fn run<T>(
+        &self,
+        work: impl FnOnce(&Self, &mut Database) -> Result<T, DatabaseFailure>,
+    ) -> Result<T, StoreError> {
         let mut cell = self.database.borrow_mut();
         let (opener, database) = &mut *cell;
         // redb reports most kinds of damage as errors, but panics for some.
@@ -227,7 +256,9 @@ impl DiskStore {
             Some(Ok(value)) => return Ok(value),
             Some(Err(DatabaseFailure::Store(error))) => return Err(error),
             Some(Err(DatabaseFailure::Redb(error))) => self.convert_error(error),
-            None => StoreError::Damaged(format!("the file in {} cannot be read", self.path.display())),
+            None => {
+                StoreError::Damaged(format!("the file in {} cannot be read", self.path.display()))
+            }
         };
         let failed = database.take();
         let _ = catch_panic(move || drop(failed));
@@ -239,7 +270,10 @@ impl DiskStore {
         match self.read_mark(database)? {
             None => self.write_mark(database),
             Some(found) if found == self.mark => Ok(()),
-            Some(found) => Err(StoreError::OtherChain { path: self.path.clone(), found, expected: self.mark }.into()),
+            Some(found) => {
+                Err(StoreError::OtherChain { path: self.path.clone(), found, expected: self.mark }
+                    .into())
+            }
         }
     }
 
@@ -261,7 +295,8 @@ impl DiskStore {
         }
         self.upgraded_from.set(Some(format).filter(|format| *format < FORMAT));
         let chain = ChainId(read_u32(&meta, "chain")?);
-        let genesis = read_id(&meta, "genesis")?.ok_or_else(|| damaged("the genesis id is missing".to_owned()))?;
+        let genesis = read_id(&meta, "genesis")?
+            .ok_or_else(|| damaged("the genesis id is missing".to_owned()))?;
         Ok(Some(ChainMark { chain, genesis }))
     }
 
@@ -286,7 +321,8 @@ impl DiskStore {
         };
         let Committed { state, first_block, mut snapshot } = read_committed(database)?;
         let mut headers: Vec<Header> = Vec::new();
-        let mut root = (tip == self.mark.genesis).then(|| self.genesis_root.unwrap_or_else(|| state.root()));
+        let mut root =
+            (tip == self.mark.genesis).then(|| self.genesis_root.unwrap_or_else(|| state.root()));
         for entry in read.open_table(HEADERS)?.iter()? {
             let (key, value) = entry?;
             let (id, header) = layout::decode_header(key.value(), value.value())?;
@@ -294,22 +330,41 @@ impl DiskStore {
                 root = Some(header.state_root);
             }
             // Without a snapshot, the node only cannot offer one for a while.
-            snapshot = snapshot.filter(|snapshot| snapshot.id != id || snapshot.state.root() == header.state_root);
+            snapshot = snapshot
+                .filter(|snapshot| snapshot.id != id || snapshot.state.root() == header.state_root);
             headers.push(header);
         }
-        let root = root.ok_or_else(|| damaged(format!("the header of the tip {} is missing", tip.short())))?;
+        let root = root
+            .ok_or_else(|| damaged(format!("the header of the tip {} is missing", tip.short())))?;
         if state.root() != root {
             return Err(damaged(format!("the accounts do not match the tip {}", tip.short())));
         }
-        let (payments, finalized) = (payments::read(&read)?, read_id(&read.open_table(META)?, "final")?);
-        Ok(Some(Stored { headers, tip, state, first_block, snapshot, payments, finalized, protocols: protocols::read(&read)? }))
+        let (payments, finalized) =
+            (payments::read(&read)?, read_id(&read.open_table(META)?, "final")?);
+        Ok(Some(Stored {
+            headers,
+            tip,
+            state,
+            first_block,
+            snapshot,
+            payments,
+            finalized,
+            protocols: protocols::read(&read)?,
+        }))
     }
 
-    fn write_batch(&self, database: &Database, batch: &Batch, committed: &Committed) -> Result<(), DatabaseFailure> {
+    fn write_batch(
+        &self,
+        database: &Database,
+        batch: &Batch,
+        committed: &Committed,
+    ) -> Result<(), DatabaseFailure> {
         let mut write = database.begin_write()?;
-        // After a crash, redb silently rolls back a damaged last commit, unless a second sync has proved that it was complete. Blocks
-        // can be downloaded again, but nothing else can.
-        write.set_two_phase_commit(batch.finalized.is_some() || !batch.protocols.is_empty() || !batch.payments.is_empty());
+        // After a crash, redb silently rolls back a damaged last commit, unless a second sync has
+        // proved that it was complete. Blocks can be downloaded again, but nothing else can.
+        write.set_two_phase_commit(
+            batch.finalized.is_some() || !batch.protocols.is_empty() || !batch.payments.is_empty(),
+        );
         {
             let mut headers = write.open_table(HEADERS)?;
             let mut blocks = write.open_table(BLOCKS)?;
@@ -320,7 +375,8 @@ impl DiskStore {
             for (id, block) in &by_id {
                 self.write_header(&mut headers, id, &block.header)?;
             }
-            // The cache is small. In any other order, a page would be written out and read back for each of its blocks.
+            // The cache is small. In any other order, a page would be written out and read back for
+            // each of its blocks.
             by_id.shared_sort_by_key(|(id, _)| *id);
             for (id, block) in by_id {
                 blocks.insert(&id.0, layout::encode_block(block).as_slice())?;
@@ -338,11 +394,20 @@ impl DiskStore {
             protocols::write(&write, &batch.protocols)?;
             let mut meta = write.open_table(META)?;
             write_accounts(&mut write.open_table(ACCOUNTS)?, &committed.state, &batch.state)?;
-            if let Some(snapshot) =
-                batch.snapshot.as_ref().filter(|new| committed.snapshot.as_ref().is_none_or(|old| old.id != new.id))
+            if let Some(snapshot) = batch
+                .snapshot
+                .as_ref()
+                .filter(|new| committed.snapshot.as_ref().is_none_or(|old| old.id != new.id))
             {
-                let before = committed.snapshot.as_ref().map_or_else(|| State::from_accounts([]), |old| old.state.clone());
-                write_accounts(&mut write.open_table(SNAPSHOT_ACCOUNTS)?, &before, &snapshot.state)?;
+                let before = committed
+                    .snapshot
+                    .as_ref()
+                    .map_or_else(|| State::from_accounts([]), |old| old.state.clone());
+                write_accounts(
+                    &mut write.open_table(SNAPSHOT_ACCOUNTS)?,
+                    &before,
+                    &snapshot.state,
+                )?;
                 meta.insert("snapshot", snapshot.id.0.as_slice())?;
             }
             meta.insert("format", FORMAT.to_le_bytes().as_slice())?;
@@ -363,22 +428,33 @@ impl DiskStore {
     ) -> Result<(), DatabaseFailure> {
         let parent_key = layout::header_key(header.height.saturating_sub(1), &header.parent);
         if header.parent != self.mark.genesis && headers.get(&parent_key)?.is_none() {
-            return Err(StoreError::InvalidBatch(format!("the parent of block {} is not stored", id.short())).into());
+            return Err(StoreError::InvalidBatch(format!(
+                "the parent of block {} is not stored",
+                id.short()
+            ))
+            .into());
         }
-        headers.insert(&layout::header_key(header.height, id), layout::encode(header).as_slice())?;
+        headers
+            .insert(&layout::header_key(header.height, id), layout::encode(header).as_slice())?;
         Ok(())
     }
 
     fn convert_error(&self, error: redb::Error) -> StoreError {
         let path = self.path.display();
         match error {
-            redb::Error::Io(error) if error.kind() == ErrorKind::InvalidData => StoreError::Damaged(format!("{error} in {path}")),
+            redb::Error::Io(error) if error.kind() == ErrorKind::InvalidData => {
+                StoreError::Damaged(format!("{error} in {path}"))
+            }
             redb::Error::Io(error) if error.kind() == ErrorKind::UnexpectedEof => {
                 StoreError::Damaged(format!("the file in {path} is truncated"))
             }
             redb::Error::Io(error) => io_error(&self.path, &error),
-            redb::Error::DatabaseAlreadyOpen => StoreError::Locked { path: self.path.clone(), pid: lock_holder(&self.path) },
-            redb::Error::UpgradeRequired(found) => StoreError::Damaged(format!("the file format {found} is too old")),
+            redb::Error::DatabaseAlreadyOpen => {
+                StoreError::Locked { path: self.path.clone(), pid: lock_holder(&self.path) }
+            }
+            redb::Error::UpgradeRequired(found) => {
+                StoreError::Damaged(format!("the file format {found} is too old"))
+            }
             other => StoreError::Damaged(format!("{other} ({path})")),
         }
     }
@@ -394,11 +470,12 @@ impl Drop for DiskStore {
 impl Store for DiskStore {
     fn load(&mut self) -> Result<Option<Stored>, StoreError> {
         let stored = self.run(|store, database| store.read_stored(database))?;
-        self.committed = stored.as_ref().map(|Stored { state, first_block, snapshot, .. }| Committed {
-            state: state.clone(),
-            first_block: *first_block,
-            snapshot: snapshot.clone(),
-        });
+        self.committed =
+            stored.as_ref().map(|Stored { state, first_block, snapshot, .. }| Committed {
+                state: state.clone(),
+                first_block: *first_block,
+                snapshot: snapshot.clone(),
+            });
         Ok(stored)
     }
 
@@ -438,7 +515,10 @@ impl Store for DiskStore {
     fn commit(&mut self, batch: &Batch) -> Result<(), StoreError> {
         let tip = batch.blocks.iter().rev().find(|block| block.id() == batch.tip);
         if tip.is_some_and(|tip| tip.header.state_root != batch.state.root()) {
-            return Err(StoreError::InvalidBatch(format!("the state does not match the tip {}", batch.tip.short())));
+            return Err(StoreError::InvalidBatch(format!(
+                "the state does not match the tip {}",
+                batch.tip.short()
+            )));
         }
         let committed = match self.committed.take() {
             Some(committed) => committed,
@@ -454,7 +534,8 @@ impl Store for DiskStore {
     }
 }
 
-/// An error of redb, after which the database must be closed, or another one, after which it stays open.
+/// An error of redb, after which the database must be closed, or another one, after which it stays
+/// open.
 pub(super) enum DatabaseFailure {
     Redb(redb::Error),
     Store(StoreError),
@@ -480,16 +561,26 @@ type Accounts = TableDefinition<'static, &'static [u8; 32], &'static [u8; 16]>;
 
 fn read_committed(database: &Database) -> Result<Committed, DatabaseFailure> {
     let meta = database.begin_read()?.open_table(META)?;
-    let first_block = meta.get("first-block")?.and_then(|bytes| Some(u64::from_le_bytes(bytes.value().try_into().ok()?)));
+    let first_block = meta
+        .get("first-block")?
+        .and_then(|bytes| Some(u64::from_le_bytes(bytes.value().try_into().ok()?)));
     let snapshot = match read_id(&meta, "snapshot")? {
         Some(id) => Some(Snapshot { id, state: read_state(database, SNAPSHOT_ACCOUNTS)? }),
         None => None,
     };
-    Ok(Committed { state: read_state(database, ACCOUNTS)?, first_block: first_block.unwrap_or(1), snapshot })
+    Ok(Committed {
+        state: read_state(database, ACCOUNTS)?,
+        first_block: first_block.unwrap_or(1),
+        snapshot,
+    })
 }
 
 /// Writes the difference between two states.
-fn write_accounts(accounts: &mut Table<'_, &[u8; 32], &[u8; 16]>, before: &State, after: &State) -> Result<(), DatabaseFailure> {
+fn write_accounts(
+    accounts: &mut Table<'_, &[u8; 32], &[u8; 16]>,
+    before: &State,
+    after: &State,
+) -> Result<(), DatabaseFailure> {
     for (id, account) in after.changes_since(before) {
         match account {
             Some(account) => {
@@ -534,9 +625,10 @@ fn io_error(path: &Path, error: &std::io::Error) -> StoreError {
     let path = path.to_owned();
     match error.kind() {
         ErrorKind::StorageFull | ErrorKind::QuotaExceeded => StoreError::Full { path },
-        ErrorKind::PermissionDenied | ErrorKind::ReadOnlyFilesystem | ErrorKind::NotADirectory | ErrorKind::AlreadyExists => {
-            StoreError::NotWritable { path, reason: error.to_string() }
-        }
+        ErrorKind::PermissionDenied
+        | ErrorKind::ReadOnlyFilesystem
+        | ErrorKind::NotADirectory
+        | ErrorKind::AlreadyExists => StoreError::NotWritable { path, reason: error.to_string() },
         _ => StoreError::Io(format!("disk error in {}: {error}. Check the disk", path.display())),
     }
 }

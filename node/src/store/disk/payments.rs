@@ -23,7 +23,10 @@ pub(super) fn read(read: &ReadTransaction) -> Result<StoredPayments, DatabaseFai
     Ok(stored)
 }
 
-pub(super) fn write(write: &WriteTransaction, changes: &PaymentChanges) -> Result<(), DatabaseFailure> {
+pub(super) fn write(
+    write: &WriteTransaction,
+    changes: &PaymentChanges,
+) -> Result<(), DatabaseFailure> {
     if changes.is_empty() {
         return Ok(());
     }

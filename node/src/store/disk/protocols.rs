@@ -15,12 +15,18 @@ pub(super) fn read(read: &ReadTransaction) -> Result<ProtocolData, DatabaseFailu
     for entry in table.iter()? {
         let (key, value) = entry?;
         let (protocol, key) = key.value();
-        data.insert((protocol.to_owned(), key.to_owned()), decode_protocol_value(protocol, value.value())?);
+        data.insert(
+            (protocol.to_owned(), key.to_owned()),
+            decode_protocol_value(protocol, value.value())?,
+        );
     }
     Ok(data)
 }
 
-pub(super) fn write(write: &WriteTransaction, changes: &ProtocolChanges) -> Result<(), DatabaseFailure> {
+pub(super) fn write(
+    write: &WriteTransaction,
+    changes: &ProtocolChanges,
+) -> Result<(), DatabaseFailure> {
     if changes.is_empty() {
         return Ok(());
     }

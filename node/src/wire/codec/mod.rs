@@ -1,12 +1,14 @@
 //! The encoding of messages, and of blocks in the chain database: bincode with its `legacy` layout.
 //!
-//! Integers have a fixed width and are little-endian. An enum is its number as u32; an option, a byte and the value; a list or
-//! text, its length as u64 and its elements. The fields of a struct follow each other in the order of their declaration. Each
-//! value has exactly one encoding. `values` has the sizes and limits of the types.
+//! Integers have a fixed width and are little-endian. An enum is its number as u32; an option, a
+//! byte and the value; a list or text, its length as u64 and its elements. The fields of a struct
+//! follow each other in the order of their declaration. Each value has exactly one encoding.
+//! `values` has the sizes and limits of the types.
 //!
-//! Decoding handles untrusted bytes, and bincode allocates as much as a length announces. So the length of a list is first checked
-//! against the limit of its element type, and against the bytes that are there. Elements have a fixed size and contain no lists,
-//! so a decoded message takes at most [`MEMORY_FACTOR`] times the memory of its payload.
+//! Decoding handles untrusted bytes, and bincode allocates as much as a length announces. So the
+//! length of a list is first checked against the limit of its element type, and against the bytes
+//! that are there. Elements have a fixed size and contain no lists, so a decoded message takes at
+//! most [`MEMORY_FACTOR`] times the memory of its payload.
 
 mod values;
 
@@ -21,8 +23,8 @@ use bincode::de::DecoderImpl;
 use bincode::de::read::SliceReader;
 use bytes::Bytes;
 
-/// A decoded message takes at most this many times the memory of its payload, besides the message itself: fields are padded in
-/// memory.
+/// A decoded message takes at most this many times the memory of its payload, besides the message
+/// itself: fields are padded in memory.
 const MEMORY_FACTOR: usize = 2;
 
 /// The limit of bincode counts bytes in memory, not those of the payload.
@@ -83,8 +85,9 @@ pub enum DecodeError {
     InvalidUtf8,
 }
 
-/// Encodes a message as a frame. Truncates texts to [`MAX_TEXT`](super::limits::MAX_TEXT) bytes. The caller must keep lists within their
-/// [limits](super::limits), or the peer rejects the message.
+/// Encodes a message as a frame. Truncates texts to [`MAX_TEXT`](super::limits::MAX_TEXT) bytes.
+/// The caller must keep lists within their [limits](super::limits), or the peer rejects the
+/// message.
 pub fn encode(message: &Message) -> Bytes {
     let mut frame = Vec::with_capacity(encoded_len(message));
     append(message, &mut frame);
@@ -99,7 +102,11 @@ pub fn append(message: &Message, out: &mut Vec<u8>) -> usize {
     u32::try_from(size - LENGTH_BYTES).unwrap_or(u32::MAX).write(out);
     (message.kind() as u8).write(out);
     message.write_payload(out);
-    debug_assert_eq!(out.len() - start, size, "Encoding::encoded_size and Encoding::write disagree");
+    debug_assert_eq!(
+        out.len() - start,
+        size,
+        "Encoding::encoded_size and Encoding::write disagree"
+    );
     size
 }
 
@@ -110,22 +117,31 @@ pub fn encoded_len(message: &Message) -> usize {
 
 /// Largest payload of a block on a chain that allows this many transactions in a block.
 pub fn block_payload(max_transactions: usize) -> usize {
-    let bytes = max_transactions.saturating_mul(Transaction::MAX_SIZE).saturating_add(Block::MAX_SIZE);
+    let bytes =
+        max_transactions.saturating_mul(Transaction::MAX_SIZE).saturating_add(Block::MAX_SIZE);
     bytes.min(MessageKind::Block.max_payload())
 }
 
-/// Decodes a payload, which may be [compressed](super::compress). Returns `None` if the message code is unknown.
+/// Decodes a payload, which may be [compressed](super::compress). Returns `None` if the message
+/// code is unknown.
 ///
 /// # Errors
-/// [`WireError::TooLong`] if the payload exceeds the size cap, [`WireError::Malformed`] if it cannot be decoded.
+/// [`WireError::TooLong`] if the payload exceeds the size cap, [`WireError::Malformed`] if it
+/// cannot be decoded.
 pub fn decode(code: u8, payload: &[u8]) -> Result<Option<Message>, WireError> {
     let Some((kind, is_compressed)) = message_kind(code) else { return Ok(None) };
     let max = kind.max_payload();
     if payload.len() > max {
         return Err(WireError::TooLong { length: payload.len(), max });
     }
-    let read = |payload: &[u8]| read_all(payload, |decoder| Message::read_payload(kind, decoder), Message::payload_size);
-    let message = if is_compressed { decompress(payload, max).and_then(|payload| read(&payload)) } else { read(payload) };
+    let read = |payload: &[u8]| {
+        read_all(payload, |decoder| Message::read_payload(kind, decoder), Message::payload_size)
+    };
+    let message = if is_compressed {
+        decompress(payload, max).and_then(|payload| read(&payload))
+    } else {
+        read(payload)
+    };
     message.map(Some).map_err(|error| WireError::Malformed { kind, error })
 }
 
@@ -140,7 +156,8 @@ pub(super) fn decode_start<T: Encoding>(input: &[u8]) -> Result<T, DecodeError> 
     T::read(&mut Decoder::new(SliceReader::new(input), LAYOUT, ()))
 }
 
-/// Reads a value that must take up all of `input`. It has only one encoding, so its `size` is the number of bytes that were read.
+/// Reads a value that must take up all of `input`. It has only one encoding, so its `size` is the
+/// number of bytes that were read.
 fn read_all<T>(
     input: &[u8],
     read: impl FnOnce(&mut Decoder<'_>) -> Result<T, DecodeError>,

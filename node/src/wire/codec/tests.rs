@@ -1,7 +1,10 @@
 use super::*;
-use crate::chain::{AccountId, BlockId, ChainId, Hash256, Header, NodeId, Seal, Signature, Transfer, TxId};
+use crate::chain::{
+    AccountId, BlockId, ChainId, Hash256, Header, NodeId, Seal, Signature, Transfer, TxId,
+};
 use crate::wire::limits::{
-    MAX_BLOCK_TRANSACTIONS, MAX_DATA, MAX_HEADERS, MAX_IDS, MAX_LOCATOR, MAX_PEERS, MAX_RECORDS, MAX_TEXT,
+    MAX_BLOCK_TRANSACTIONS, MAX_DATA, MAX_HEADERS, MAX_IDS, MAX_LOCATOR, MAX_PEERS, MAX_RECORDS,
+    MAX_TEXT,
 };
 use crate::wire::{Capabilities, ErrorCode, GoodbyeReason, Hello, NodeRecord, PeerAddress};
 use proptest::collection::vec;
@@ -44,7 +47,14 @@ fn header() -> Header {
 
 fn transaction() -> Transaction {
     Transaction {
-        transfer: Transfer { chain: ChainId(1), from: AccountId([2; 32]), to: AccountId([3; 32]), amount: 4, fee: 5, nonce: 6 },
+        transfer: Transfer {
+            chain: ChainId(1),
+            from: AccountId([2; 32]),
+            to: AccountId([3; 32]),
+            amount: 4,
+            fee: 5,
+            nonce: 6,
+        },
         signature: Signature([7; 64]),
     }
 }
@@ -103,10 +113,13 @@ fn messages_above_their_limits_are_rejected() {
 
 #[test]
 fn long_text_is_truncated_at_a_character_boundary() {
-    let message = Message::Error { code: ErrorCode::BadMessage, text: format!("x{}", "ä".repeat(MAX_TEXT)) };
+    let message =
+        Message::Error { code: ErrorCode::BadMessage, text: format!("x{}", "ä".repeat(MAX_TEXT)) };
     let frame = encode(&message);
     assert_eq!(frame.len(), encoded_len(&message));
-    let Ok(Some(Message::Error { text, .. })) = decode(frame[4], &frame[5..]) else { panic!("cannot be decoded") };
+    let Ok(Some(Message::Error { text, .. })) = decode(frame[4], &frame[5..]) else {
+        panic!("cannot be decoded")
+    };
     assert_eq!(text.len(), MAX_TEXT - 1);
     // Peers that do not truncate are rejected.
     let mut long = vec![3, 0, 0, 0, 1, 1, 0, 0, 0, 0, 0, 0];
@@ -131,7 +144,10 @@ fn list_longer_than_its_bytes_is_rejected() {
             let before = usize::from(matches!(kind, MessageKind::Peers | MessageKind::Headers));
             let mut payload = [&vec![0; before][..], &length.to_le_bytes()].concat();
             payload.push(0);
-            assert!(matches!(decode(kind as u8, &payload), Err(WireError::Malformed { .. })), "{kind:?} {length}");
+            assert!(
+                matches!(decode(kind as u8, &payload), Err(WireError::Malformed { .. })),
+                "{kind:?} {length}"
+            );
         }
     }
     for kind in [MessageKind::Block, MessageKind::NewBlock] {
@@ -144,12 +160,16 @@ fn list_longer_than_its_bytes_is_rejected() {
 
 #[test]
 fn malformed_payloads_name_their_fault_and_allocate_nothing_for_missing_bytes() {
-    let list = |before: &[u8], length: usize, content: &[u8]| [before, &(length as u64).to_le_bytes(), content].concat();
+    let list = |before: &[u8], length: usize, content: &[u8]| {
+        [before, &(length as u64).to_le_bytes(), content].concat()
+    };
     let too_long = |max: usize| DecodeError::TooLong { length: max as u64 + 1, max };
     let mut header_bytes = Vec::new();
     header().write(&mut header_bytes);
-    let with_seal =
-        |code: u32, number: u64| [&header_bytes[..Header::MAX_SIZE - 12], &code.to_le_bytes(), &number.to_le_bytes()].concat();
+    let with_seal = |code: u32, number: u64| {
+        [&header_bytes[..Header::MAX_SIZE - 12], &code.to_le_bytes(), &number.to_le_bytes()]
+            .concat()
+    };
     for (kind, payload, error) in [
         (MessageKind::Ping, vec![0; 15], DecodeError::Truncated),
         (MessageKind::Goodbye, vec![0; 7], DecodeError::TrailingBytes(3)),
@@ -169,7 +189,8 @@ fn malformed_payloads_name_their_fault_and_allocate_nothing_for_missing_bytes() 
         (MessageKind::Custom, list(&[0; 24], MAX_DATA + 1, &[]), too_long(MAX_DATA)),
     ] {
         let mut decoded = Ok(None);
-        let allocated = allocation_counter::measure(|| decoded = decode(kind as u8, &payload)).bytes_total;
+        let allocated =
+            allocation_counter::measure(|| decoded = decode(kind as u8, &payload)).bytes_total;
         assert_eq!(decoded, Err(WireError::Malformed { kind, error }));
         assert!(allocated <= payload.len() as u64, "{kind:?}: {allocated} bytes");
     }
@@ -180,7 +201,10 @@ fn unknown_codes_are_ignored_and_size_caps_enforced() {
     assert_eq!(decode(0xee, b"anything"), Ok(None));
     for &kind in MessageKind::ALL {
         let max = kind.max_payload();
-        assert_eq!(decode(kind as u8, &vec![0; max + 1]), Err(WireError::TooLong { length: max + 1, max }));
+        assert_eq!(
+            decode(kind as u8, &vec![0; max + 1]),
+            Err(WireError::TooLong { length: max + 1, max })
+        );
     }
 }
 
@@ -242,17 +266,14 @@ fn inner(transactions: Vec<Opaque<Transaction>>) -> Vec<Transaction> {
 }
 
 fn blocks() -> impl Strategy<Value = Opaque<Arc<Block>>> {
-    (headers(), vec(transactions(), 0..8))
-        .prop_map(|(header, transactions)| Opaque(Arc::new(Block { header, transactions: inner(transactions) })))
+    (headers(), vec(transactions(), 0..8)).prop_map(|(header, transactions)| {
+        Opaque(Arc::new(Block { header, transactions: inner(transactions) }))
+    })
 }
 
 fn addresses() -> impl Strategy<Value = PeerAddress> {
-    (any::<[u8; 16]>(), any::<u16>(), ids(), any::<u32>()).prop_map(|(ip, port, node, age)| PeerAddress {
-        ip,
-        port,
-        node: NodeId(node),
-        age,
-    })
+    (any::<[u8; 16]>(), any::<u16>(), ids(), any::<u32>())
+        .prop_map(|(ip, port, node, age)| PeerAddress { ip, port, node: NodeId(node), age })
 }
 
 prop_compose! {
@@ -268,37 +289,36 @@ prop_compose! {
 
 fn messages() -> impl Strategy<Value = Message> {
     let tx_ids = || vec(ids().prop_map(TxId), 0..20);
-    let reason = prop_oneof![Just(GoodbyeReason::ShuttingDown), Just(GoodbyeReason::Banned), Just(GoodbyeReason::Idle)];
+    let reason = prop_oneof![
+        Just(GoodbyeReason::ShuttingDown),
+        Just(GoodbyeReason::Banned),
+        Just(GoodbyeReason::Idle)
+    ];
     let code = prop_oneof![Just(ErrorCode::WrongChain), Just(ErrorCode::BadMessage)];
     prop_oneof![
         hellos().prop_map(|hello| Message::Handshake { hello }),
-        (hellos(), any::<u16>(), any::<[u8; 16]>()).prop_map(|(hello, version, seen)| Message::HandshakeAck {
-            hello,
-            version,
-            seen
-        }),
+        (hellos(), any::<u16>(), any::<[u8; 16]>())
+            .prop_map(|(hello, version, seen)| Message::HandshakeAck { hello, version, seen }),
         Just(Message::Heartbeat),
         any::<(u64, u64)>().prop_map(|(nonce, time)| Message::Ping { nonce, time }),
         any::<(u64, u64)>().prop_map(|(nonce, time)| Message::Pong { nonce, time }),
         any::<(u64, u64)>().prop_map(|(nonce, height)| Message::TipPong { nonce, height }),
         Just(Message::GetPeers),
-        (any::<bool>(), vec(addresses(), 0..20)).prop_map(|(answer, addresses)| Message::Peers { answer, addresses }),
+        (any::<bool>(), vec(addresses(), 0..20))
+            .prop_map(|(answer, addresses)| Message::Peers { answer, addresses }),
         vec(ids().prop_map(BlockId), 0..20).prop_map(|locator| Message::GetHeaders { locator }),
-        (any::<u64>(), ids(), option::of(records())).prop_map(|(nonce, target, own)| Message::FindNode {
-            nonce,
-            target: NodeId(target),
-            own
+        (any::<u64>(), ids(), option::of(records())).prop_map(|(nonce, target, own)| {
+            Message::FindNode { nonce, target: NodeId(target), own }
         }),
-        (any::<u64>(), option::of(records()), vec(records(), 0..=MAX_RECORDS)).prop_map(|(nonce, own, records)| Message::Nodes {
-            nonce,
-            own,
-            records
-        }),
-        (any::<bool>(), vec(headers(), 0..8)).prop_map(|(answer, headers)| Message::Headers { answer, headers }),
+        (any::<u64>(), option::of(records()), vec(records(), 0..=MAX_RECORDS))
+            .prop_map(|(nonce, own, records)| Message::Nodes { nonce, own, records }),
+        (any::<bool>(), vec(headers(), 0..8))
+            .prop_map(|(answer, headers)| Message::Headers { answer, headers }),
         ids().prop_map(|id| Message::GetBlock { id: BlockId(id) }),
         blocks().prop_map(|Opaque(block)| Message::Block { block }),
         vec(ids().prop_map(Hash256), 0..20).prop_map(|ids| Message::NotFound { ids }),
-        vec(transactions(), 0..8).prop_map(|transactions| Message::Transactions { transactions: inner(transactions) }),
+        vec(transactions(), 0..8)
+            .prop_map(|transactions| Message::Transactions { transactions: inner(transactions) }),
         blocks().prop_map(|Opaque(block)| Message::NewBlock { block }),
         tx_ids().prop_map(|ids| Message::Announce { ids }),
         tx_ids().prop_map(|ids| Message::GetData { ids }),
@@ -310,14 +330,20 @@ fn messages() -> impl Strategy<Value = Message> {
 /// Memory of a message's lists and texts in bytes.
 fn memory(message: &Message) -> usize {
     match message {
-        Message::Handshake { hello } | Message::HandshakeAck { hello, .. } => hello.agent.capacity(),
+        Message::Handshake { hello } | Message::HandshakeAck { hello, .. } => {
+            hello.agent.capacity()
+        }
         Message::Peers { addresses, .. } => addresses.capacity() * size_of::<PeerAddress>(),
         Message::Nodes { records, .. } => records.capacity() * size_of::<NodeRecord>(),
         Message::GetHeaders { locator } => locator.capacity() * 32,
         Message::Headers { headers, .. } => headers.capacity() * size_of::<Header>(),
-        Message::Block { block } | Message::NewBlock { block } => block.transactions.capacity() * size_of::<Transaction>(),
+        Message::Block { block } | Message::NewBlock { block } => {
+            block.transactions.capacity() * size_of::<Transaction>()
+        }
         Message::NotFound { ids } => ids.capacity() * 32,
-        Message::Transactions { transactions } => transactions.capacity() * size_of::<Transaction>(),
+        Message::Transactions { transactions } => {
+            transactions.capacity() * size_of::<Transaction>()
+        }
         Message::Announce { ids } | Message::GetData { ids } => ids.capacity() * 32,
         Message::Error { text, .. } => text.capacity(),
         _ => 0,

@@ -1,16 +1,20 @@
-//! The values that messages consist of: the sizes of their encodings, and the limits of lists and texts.
+//! The values that messages consist of: the sizes of their encodings, and the limits of lists and
+//! texts.
 
 use super::{DecodeError, Decoder, LAYOUT, MEMORY_FACTOR};
 use crate::chain::limits::MAX_BLOCK_BYTES;
 use crate::chain::{
-    Account, AccountId, Block, BlockId, ChainId, Hash256, Header, NodeId, Prefix, Seal, Signature, Transaction, Transfer, TxId,
+    Account, AccountId, Block, BlockId, ChainId, Hash256, Header, NodeId, Prefix, Seal, Signature,
+    Transaction, Transfer, TxId,
 };
 use crate::wire::dissection::{Dissect, Dissector, Value};
 use crate::wire::limits::{
-    MAX_ACCOUNTS, MAX_BLOCK_TRANSACTIONS, MAX_DATA, MAX_HEADERS, MAX_IDS, MAX_LOCATOR, MAX_PEERS, MAX_RECORDS, MAX_TEXT,
+    MAX_ACCOUNTS, MAX_BLOCK_TRANSACTIONS, MAX_DATA, MAX_HEADERS, MAX_IDS, MAX_LOCATOR, MAX_PEERS,
+    MAX_RECORDS, MAX_TEXT,
 };
 use crate::wire::{
-    Capabilities, ErrorCode, GoodbyeReason, Hello, Introduction, MessageKind, NodeRecord, PeerAddress, StateEntry,
+    Capabilities, ErrorCode, GoodbyeReason, Hello, Introduction, MessageKind, NodeRecord,
+    PeerAddress, StateEntry,
 };
 use bincode::de::Decoder as _;
 use bincode::de::read::Reader;
@@ -39,7 +43,8 @@ fn write(value: impl Encode, out: &mut Vec<u8>) {
     debug_assert!(written.is_ok(), "a vector accepts all bytes, and every value has an encoding");
 }
 
-/// Reads a value without checking it first: it contains no list, or [`check_length`] has accepted the list.
+/// Reads a value without checking it first: it contains no list, or [`check_length`] has accepted
+/// the list.
 #[inline]
 fn read<T: Decode<()>>(decoder: &mut Decoder<'_>) -> Result<T, DecodeError> {
     T::decode(decoder).map_err(|error| match error {
@@ -71,7 +76,8 @@ impl<T: Fixed> Encoding for T {
     }
 }
 
-/// Implements [`Fixed`] for types with the size of the given type, and for structs with the sizes of their fields.
+/// Implements [`Fixed`] for types with the size of the given type, and for structs with the sizes
+/// of their fields.
 macro_rules! fixed {
     ($($type:ty as $encoded:ty,)*) => {
         $(impl Fixed for $type {
@@ -165,7 +171,9 @@ impl Encode for Seal {
 }
 
 impl<Context> Decode<Context> for Seal {
-    fn decode<D: bincode::de::Decoder<Context = Context>>(decoder: &mut D) -> Result<Self, BincodeError> {
+    fn decode<D: bincode::de::Decoder<Context = Context>>(
+        decoder: &mut D,
+    ) -> Result<Self, BincodeError> {
         let (code, number) = Decode::decode(decoder)?;
         Self::from_code(code, number).ok_or(BincodeError::Other("invalid seal"))
     }
@@ -192,13 +200,19 @@ impl<T: Fixed> Encoding for Option<T> {
 /// Size of the length before a list or text in bytes.
 const LIST_HEADER: usize = u64::ENCODED_SIZE;
 
-/// Checks that the next list has at most `max` elements, and that the bytes of all of them are there. Consumes nothing.
+/// Checks that the next list has at most `max` elements, and that the bytes of all of them are
+/// there. Consumes nothing.
 fn check_length<T: Fixed>(decoder: &mut Decoder<'_>, max: usize) -> Result<(), DecodeError> {
     const { assert!(T::ENCODED_SIZE > 0 && size_of::<T>() <= MEMORY_FACTOR * T::ENCODED_SIZE) };
     let input = decoder.reader();
-    let header = input.peek_read(LIST_HEADER).and_then(|bytes| bincode::decode_from_slice(bytes, LAYOUT).ok());
+    let header = input
+        .peek_read(LIST_HEADER)
+        .and_then(|bytes| bincode::decode_from_slice(bytes, LAYOUT).ok());
     let (length, _): (u64, _) = header.ok_or(DecodeError::Truncated)?;
-    let count = usize::try_from(length).ok().filter(|count| *count <= max).ok_or(DecodeError::TooLong { length, max })?;
+    let count = usize::try_from(length)
+        .ok()
+        .filter(|count| *count <= max)
+        .ok_or(DecodeError::TooLong { length, max })?;
     let size = count.saturating_mul(T::ENCODED_SIZE).saturating_add(LIST_HEADER);
     input.peek_read(size).map(drop).ok_or(DecodeError::Truncated)
 }
@@ -325,7 +339,8 @@ impl<T: Encoding> Encoding for Arc<T> {
     }
 }
 
-/// Implements [`Encoding`] for a struct with a text, whose limit a derived implementation would ignore: the fields in this order.
+/// Implements [`Encoding`] for a struct with a text, whose limit a derived implementation would
+/// ignore: the fields in this order.
 macro_rules! field_by_field {
     ($type:ident { $($field:ident),* }) => {
         impl Encoding for $type {

@@ -1,18 +1,20 @@
-//! Splits a byte stream into frames: length of the rest (u32, little-endian), message code, payload.
+//! Splits a byte stream into frames: length of the rest (u32, little-endian), message code,
+//! payload.
 //!
-//! The length is checked as soon as its four bytes have arrived, and the size cap of the message with the fifth. Memory grows
-//! with the bytes received, not with the announced length. A frame that arrives in one piece is not copied.
+//! The length is checked as soon as its four bytes have arrived, and the size cap of the message
+//! with the fifth. Memory grows with the bytes received, not with the announced length. A frame
+//! that arrives in one piece is not copied.
 
 use super::codec::{DecodeError, Encoding};
 use super::limits::{
-    FRAME_BUFFER_KEPT, FRAME_HEADER, LENGTH_BYTES, MAX_CHUNK, MAX_HANDSHAKE_PAYLOAD, MAX_PAYLOAD, MAX_UNREQUESTED_BLOCK,
-    MIN_COMPRESSED,
+    FRAME_BUFFER_KEPT, FRAME_HEADER, LENGTH_BYTES, MAX_CHUNK, MAX_HANDSHAKE_PAYLOAD, MAX_PAYLOAD,
+    MAX_UNREQUESTED_BLOCK, MIN_COMPRESSED,
 };
 use super::{MessageKind, Priority, WireError};
 use bytes::Bytes;
 
-/// The first of four codes for chunks, one for each priority. A chunk contains bytes of a longer frame, so that more urgent messages
-/// can be sent before the frame is complete.
+/// The first of four codes for chunks, one for each priority. A chunk contains bytes of a longer
+/// frame, so that more urgent messages can be sent before the frame is complete.
 const CHUNK: u8 = 0x60;
 
 /// The header of a chunk with this many bytes of a longer frame.
@@ -88,8 +90,9 @@ impl Default for FrameReader {
 }
 
 impl FrameReader {
-    /// Creates the reader of a new connection. `largest_block` is the largest payload of a block on this chain
-    /// ([`block_payload`](super::block_payload)). Payloads are limited to 1 KiB until [`FrameReader::set_established`].
+    /// Creates the reader of a new connection. `largest_block` is the largest payload of a block on
+    /// this chain ([`block_payload`](super::block_payload)). Payloads are limited to 1 KiB until
+    /// [`FrameReader::set_established`].
     pub fn new(largest_block: usize) -> Self {
         Self {
             buffer: Vec::new(),
@@ -107,8 +110,8 @@ impl FrameReader {
         self.established = true;
     }
 
-    /// Sets whether a requested block is due. If not, blocks of more than 128 KiB are skipped, so that peers cannot make the node
-    /// buffer them.
+    /// Sets whether a requested block is due. If not, blocks of more than 128 KiB are skipped, so
+    /// that peers cannot make the node buffer them.
     pub fn set_block_requested(&mut self, requested: bool) {
         self.block_requested = requested;
     }
@@ -121,12 +124,16 @@ impl FrameReader {
         }
     }
 
-    /// Removes the next frame from `input`, the next bytes of the stream. Returns `None` if the frame is incomplete; then `input`
-    /// is empty.
+    /// Removes the next frame from `input`, the next bytes of the stream. Returns `None` if the
+    /// frame is incomplete; then `input` is empty.
     ///
     /// # Errors
-    /// [`WireError::TooLong`] and [`WireError::Empty`]. The rest of the stream cannot be read after an error.
-    pub fn next<'a, 'i: 'a>(&'a mut self, input: &mut &'i [u8]) -> Result<Option<Frame<'a>>, WireError> {
+    /// [`WireError::TooLong`] and [`WireError::Empty`]. The rest of the stream cannot be read after
+    /// an error.
+    pub fn next<'a, 'i: 'a>(
+        &'a mut self,
+        input: &mut &'i [u8],
+    ) -> Result<Option<Frame<'a>>, WireError> {
         self.release();
         if let Some(skip) = self.skip.take() {
             return Ok(self.skip(skip, input));
@@ -186,7 +193,10 @@ impl FrameReader {
         match (&self.skip, self.delivered || self.buffer.is_empty()) {
             (Some(skip), _) => Some(skip.bytes),
             (None, true) => None,
-            (None, false) => Some(length(&self.buffer).map_or(FRAME_HEADER, |length| length.saturating_add(LENGTH_BYTES))),
+            (None, false) => Some(
+                length(&self.buffer)
+                    .map_or(FRAME_HEADER, |length| length.saturating_add(LENGTH_BYTES)),
+            ),
         }
     }
 
@@ -219,7 +229,8 @@ impl FrameReader {
         let size = FRAME_HEADER + payload;
         let Some((kind, _)) = message_kind(code) else { return Ok(Header::Unknown(code, size)) };
         let is_block = kind == MessageKind::Block;
-        let max = max.min(kind.max_payload()).min(if is_block { self.largest_block } else { usize::MAX });
+        let max =
+            max.min(kind.max_payload()).min(if is_block { self.largest_block } else { usize::MAX });
         if payload > max {
             return Err(WireError::TooLong { length: payload, max });
         }
@@ -238,13 +249,20 @@ impl FrameReader {
         Some(Frame::Unknown { code: skip.code, bytes: skip.bytes })
     }
 
-    fn chunk<'a>(&mut self, priority: usize, left: usize, bytes: usize, input: &mut &'a [u8]) -> Option<Frame<'a>> {
+    fn chunk<'a>(
+        &mut self,
+        priority: usize,
+        left: usize,
+        bytes: usize,
+        input: &mut &'a [u8],
+    ) -> Option<Frame<'a>> {
         let data = take(input, left);
         self.chunk = (data.len() < left).then_some((priority, left - data.len(), bytes));
         (!data.is_empty()).then_some(Frame::Chunk { priority, data })
     }
 
-    /// Buffers the next bytes of a frame of size `bytes`. The capacity at most doubles, and never exceeds the frame.
+    /// Buffers the next bytes of a frame of size `bytes`. The capacity at most doubles, and never
+    /// exceeds the frame.
     fn fill(&mut self, bytes: usize, input: &mut &[u8]) {
         let piece = take(input, bytes.saturating_sub(self.buffer.len()));
         let needed = self.buffer.len() + piece.len();
@@ -268,19 +286,22 @@ fn take<'a>(input: &mut &'a [u8], count: usize) -> &'a [u8] {
     taken
 }
 
-/// Bit of the code of a compressed message. Its payload is the size of the original payload (u32) and an LZ4 block.
+/// Bit of the code of a compressed message. Its payload is the size of the original payload (u32)
+/// and an LZ4 block.
 const COMPRESSED: u8 = 0x80;
 /// LZ4 cannot expand data by more than this factor.
 const MAX_EXPANSION: usize = 255;
 
 /// The kind of message that a code stands for, and whether the payload is compressed.
 pub(super) fn message_kind(code: u8) -> Option<(MessageKind, bool)> {
-    let (kind, is_compressed) = (MessageKind::from_code(code & !COMPRESSED)?, code & COMPRESSED != 0);
+    let (kind, is_compressed) =
+        (MessageKind::from_code(code & !COMPRESSED)?, code & COMPRESSED != 0);
     // A small frame must not expand to a large block that was not requested.
     (kind != MessageKind::Block || !is_compressed).then_some((kind, is_compressed))
 }
 
-/// Compresses a frame of at least 1 KiB. Returns `None` if that does not make it at least an eighth smaller.
+/// Compresses a frame of at least 1 KiB. Returns `None` if that does not make it at least an eighth
+/// smaller.
 pub fn compress(frame: &[u8]) -> Option<Bytes> {
     let (header, payload) = frame.split_at_checked(FRAME_HEADER)?;
     let code = header[LENGTH_BYTES] | COMPRESSED;
@@ -314,7 +335,8 @@ pub(super) fn decompress(compressed: &[u8], max: usize) -> Result<Vec<u8>, Decod
     if length as usize > max {
         return Err(DecodeError::TooLong { length: length.into(), max });
     }
-    let payload = lz4_flex::block::decompress(data, length as usize).map_err(|_| DecodeError::InvalidValue)?;
+    let payload = lz4_flex::block::decompress(data, length as usize)
+        .map_err(|_| DecodeError::InvalidValue)?;
     if payload.len() == length as usize { Ok(payload) } else { Err(DecodeError::InvalidValue) }
 }
 

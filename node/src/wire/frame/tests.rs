@@ -19,17 +19,27 @@ fn no_message_has_the_code_of_a_chunk() {
 }
 
 /// The frames in these pieces of a stream, and the error that ended it.
-fn read<'a>(reader: &mut FrameReader, pieces: impl IntoIterator<Item = &'a [u8]>) -> (Vec<Owned>, Option<WireError>) {
+fn read<'a>(
+    reader: &mut FrameReader,
+    pieces: impl IntoIterator<Item = &'a [u8]>,
+) -> (Vec<Owned>, Option<WireError>) {
     let mut frames = Vec::new();
     for mut piece in pieces {
         loop {
             match reader.next(&mut piece) {
                 Ok(Some(Frame::Known { code, payload, bytes })) => {
                     assert_eq!(bytes, payload.len() + FRAME_HEADER);
-                    frames.push(Owned::Known(MessageKind::from_code(code).unwrap(), payload.to_vec()));
+                    frames.push(Owned::Known(
+                        MessageKind::from_code(code).unwrap(),
+                        payload.to_vec(),
+                    ));
                 }
-                Ok(Some(Frame::Unknown { code, bytes })) => frames.push(Owned::Unknown(code, bytes)),
-                Ok(Some(Frame::Chunk { priority, data })) => frames.push(Owned::Chunk(priority, data.to_vec())),
+                Ok(Some(Frame::Unknown { code, bytes })) => {
+                    frames.push(Owned::Unknown(code, bytes))
+                }
+                Ok(Some(Frame::Chunk { priority, data })) => {
+                    frames.push(Owned::Chunk(priority, data.to_vec()))
+                }
                 Ok(None) => {
                     assert!(piece.is_empty());
                     break;
@@ -71,7 +81,10 @@ fn payload_is_limited_to_one_kib_before_the_handshake_completes() {
     let error = |length| Some(WireError::TooLong { length, max: MAX_HANDSHAKE_PAYLOAD });
     assert_eq!(read(&mut FrameReader::default(), [&frame(handshake, 1_024)[..]]).1, None);
     assert_eq!(read(&mut FrameReader::default(), [&frame(handshake, 1_025)[..]]).1, error(1_025));
-    assert_eq!(read(&mut FrameReader::default(), [&frame(MessageKind::Block as u8, 1_025)[..]]).1, error(1_025));
+    assert_eq!(
+        read(&mut FrameReader::default(), [&frame(MessageKind::Block as u8, 1_025)[..]]).1,
+        error(1_025)
+    );
     assert_eq!(read(&mut FrameReader::default(), [&frame(0xee, 1_025)[..]]).1, error(1_025));
     assert_eq!(read(&mut established(), [&frame(MessageKind::Block as u8, 1_025)[..]]).1, None);
 }
@@ -79,11 +92,16 @@ fn payload_is_limited_to_one_kib_before_the_handshake_completes() {
 #[test]
 fn size_cap_of_a_message_is_checked_with_the_fifth_byte() {
     for &kind in MessageKind::ALL {
-        let (frames, error) = read(&mut established(), [&frame(kind as u8, kind.max_payload())[..]]);
+        let (frames, error) =
+            read(&mut established(), [&frame(kind as u8, kind.max_payload())[..]]);
         assert_eq!((frames.len(), error), (1, None), "{kind:?}");
         let over = frame(kind as u8, kind.max_payload() + 1);
         let (_, error) = read(&mut established(), [&over[..FRAME_HEADER]]);
-        assert_eq!(error, Some(WireError::TooLong { length: kind.max_payload() + 1, max: kind.max_payload() }), "{kind:?}");
+        assert_eq!(
+            error,
+            Some(WireError::TooLong { length: kind.max_payload() + 1, max: kind.max_payload() }),
+            "{kind:?}"
+        );
     }
     assert_eq!(read(&mut established(), [&[0u8; 4][..]]).1, Some(WireError::Empty));
 }
@@ -94,7 +112,10 @@ fn frame_with_unknown_code_is_skipped_without_buffering() {
     let mut stream = frame(0xee, 1 << 20);
     stream.extend_from_slice(&encode(&Message::Heartbeat));
     let (frames, error) = read(&mut reader, stream.chunks(10_000));
-    assert_eq!(frames, [Owned::Unknown(0xee, (1 << 20) + 5), Owned::Known(MessageKind::Heartbeat, vec![])]);
+    assert_eq!(
+        frames,
+        [Owned::Unknown(0xee, (1 << 20) + 5), Owned::Known(MessageKind::Heartbeat, vec![])]
+    );
     assert_eq!(error, None);
     assert!(reader.capacity() < 64);
 }
@@ -109,7 +130,11 @@ fn memory_grows_with_received_bytes_and_is_freed() {
         let mut piece = piece;
         let cut = reader.next(&mut piece).unwrap().is_some();
         assert_eq!(cut, received == stream.len());
-        assert!(reader.capacity() <= (2 * received).min(stream.len()), "{} for {received}", reader.capacity());
+        assert!(
+            reader.capacity() <= (2 * received).min(stream.len()),
+            "{} for {received}",
+            reader.capacity()
+        );
     }
     assert_eq!(reader.partial(), None);
     assert_eq!(reader.next(&mut &[][..]), Ok(None));
@@ -151,7 +176,9 @@ fn partial_returns_the_size_of_the_incomplete_frame() {
     let mut reader = established();
     let stream = frame(MessageKind::Block as u8, 1_000);
     assert_eq!(reader.partial(), None);
-    for (piece, partial) in [(0..2, Some(5)), (2..4, Some(1_005)), (4..1_004, Some(1_005)), (1_004..1_005, None)] {
+    for (piece, partial) in
+        [(0..2, Some(5)), (2..4, Some(1_005)), (4..1_004, Some(1_005)), (1_004..1_005, None)]
+    {
         let _ = reader.next(&mut &stream[piece]);
         assert_eq!(reader.partial(), partial);
     }
@@ -220,7 +247,10 @@ fn chunk_is_limited_and_needs_a_completed_handshake() {
     let header = chunk_header(Priority::Low, MAX_CHUNK + 1);
     let error = WireError::TooLong { length: MAX_CHUNK + 1, max: MAX_CHUNK };
     assert_eq!(read(&mut established(), [&header[..]]).1, Some(error));
-    assert_eq!(read(&mut established(), [&chunk_header(Priority::Low, 0)[..]]).1, Some(WireError::Empty));
+    assert_eq!(
+        read(&mut established(), [&chunk_header(Priority::Low, 0)[..]]).1,
+        Some(WireError::Empty)
+    );
     let mut early = chunk_header(Priority::Low, 1).to_vec();
     early.push(0);
     assert_eq!(read(&mut FrameReader::default(), [&early[..]]).0, [Owned::Unknown(CHUNK + 3, 6)]);
@@ -228,7 +258,13 @@ fn chunk_is_limited_and_needs_a_completed_handshake() {
 
 fn text_message(bytes: usize) -> Message {
     let data: Vec<u8> = b"the same words again ".iter().copied().cycle().take(bytes).collect();
-    Message::Publish { origin: NodeId([7; 32]), nonce: 1, topic: "chat".to_owned(), kind: "line".to_owned(), data: data.into() }
+    Message::Publish {
+        origin: NodeId([7; 32]),
+        nonce: 1,
+        topic: "chat".to_owned(),
+        kind: "line".to_owned(),
+        data: data.into(),
+    }
 }
 
 /// The payload of a compressed frame, with this claimed size.
@@ -244,24 +280,36 @@ fn compressed_message_is_restored() {
     let mut reader = FrameReader::default();
     reader.set_established();
     let mut input = &frame[..];
-    let Ok(Some(Frame::Known { code, payload, bytes })) = reader.next(&mut input) else { panic!("not a known frame") };
+    let Ok(Some(Frame::Known { code, payload, bytes })) = reader.next(&mut input) else {
+        panic!("not a known frame")
+    };
     assert_eq!((decode(code, payload), bytes), (Ok(Some(message)), frame.len()));
 }
 
 #[test]
 fn small_random_and_large_messages_are_not_compressed() {
     assert_eq!(compress(&encode(&text_message(900))), None);
-    let random: Vec<u8> = (0..5_000_u32).flat_map(|number| number.wrapping_mul(0x9e37_79b9).to_le_bytes()).collect();
+    let random: Vec<u8> =
+        (0..5_000_u32).flat_map(|number| number.wrapping_mul(0x9e37_79b9).to_le_bytes()).collect();
     assert_eq!(compress(&[&[0, 0, 0, 0, MessageKind::Publish as u8], &random[..]].concat()), None);
-    assert_eq!(compress(&[&[0, 0, 0, 0, MessageKind::Block as u8], &[0; 5_000][..]].concat()), None);
+    assert_eq!(
+        compress(&[&[0, 0, 0, 0, MessageKind::Block as u8], &[0; 5_000][..]].concat()),
+        None
+    );
     assert_eq!(compress(&[]), None);
 }
 
 #[test]
 fn decompressed_size_is_limited() {
     let zeros = lz4_flex::block::compress(&[0; 100_000]);
-    assert_eq!(decompress(&claim(100_000, &zeros), 100_000).map(|payload| payload.len()), Ok(100_000));
-    assert!(matches!(decompress(&claim(100_000, &zeros), 99_999), Err(DecodeError::TooLong { max: 99_999, .. })));
+    assert_eq!(
+        decompress(&claim(100_000, &zeros), 100_000).map(|payload| payload.len()),
+        Ok(100_000)
+    );
+    assert!(matches!(
+        decompress(&claim(100_000, &zeros), 99_999),
+        Err(DecodeError::TooLong { max: 99_999, .. })
+    ));
     // The claim does not match the data.
     assert_eq!(decompress(&claim(99_999, &zeros), 100_000), Err(DecodeError::InvalidValue));
     assert_eq!(decompress(&claim(100_001, &zeros), 200_000), Err(DecodeError::InvalidValue));
@@ -272,7 +320,10 @@ fn decompressed_size_is_limited() {
             let _ = decompress(&claim(u32::MAX, &[0; 10]), usize::MAX);
         }),
     );
-    assert!(matches!(error, Err(DecodeError::TooLong { max: 2_550, .. })) && info.bytes_max < 100, "{info:?}");
+    assert!(
+        matches!(error, Err(DecodeError::TooLong { max: 2_550, .. })) && info.bytes_max < 100,
+        "{info:?}"
+    );
 }
 
 #[test]
@@ -281,7 +332,10 @@ fn damaged_data_is_an_error() {
     let frame = compress(&encode(&message)).unwrap();
     let (code, payload) = (frame[LENGTH_BYTES], &frame[FRAME_HEADER..]);
     for length in 0..payload.len() {
-        assert!(matches!(decode(code, &payload[..length]), Err(WireError::Malformed { .. })), "{length}");
+        assert!(
+            matches!(decode(code, &payload[..length]), Err(WireError::Malformed { .. })),
+            "{length}"
+        );
     }
     for position in 0..payload.len() {
         let mut damaged = payload.to_vec();

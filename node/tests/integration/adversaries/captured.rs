@@ -21,7 +21,9 @@ fn every_kind_has_a_purpose_and_fields_that_cover_its_frame() {
 
     for message in samples {
         let purpose = message.kind().purpose();
-        let is_sentence = purpose.starts_with(char::is_uppercase) && purpose.ends_with('.') && !purpose.contains(". ");
+        let is_sentence = purpose.starts_with(char::is_uppercase)
+            && purpose.ends_with('.')
+            && !purpose.contains(". ");
         assert!(is_sentence && !purpose.contains(['`', '[']), "{purpose}");
 
         let frame = encode(&message);
@@ -38,7 +40,10 @@ fn every_kind_has_a_purpose_and_fields_that_cover_its_frame() {
             assert_ne!(field.value, Value::Word("invalid".to_owned()), "{message:?}");
             if let (2.., 0, Value::Number(number)) = (position, field.depth, &field.value) {
                 let expected = format!("{}: {number}", field.name);
-                debug = debug.split_once(&expected).unwrap_or_else(|| panic!("{expected} in {message:?}")).1;
+                debug = debug
+                    .split_once(&expected)
+                    .unwrap_or_else(|| panic!("{expected} in {message:?}"))
+                    .1;
             }
         }
         assert_eq!(end, frame.len(), "{message:?}");
@@ -47,7 +52,9 @@ fn every_kind_has_a_purpose_and_fields_that_cover_its_frame() {
 
 #[test]
 fn nested_fields_have_the_values_that_were_encoded() {
-    let Some(Message::Block { block }) = samples().into_iter().find(|message| message.kind() == MessageKind::Block) else {
+    let Some(Message::Block { block }) =
+        samples().into_iter().find(|message| message.kind() == MessageKind::Block)
+    else {
         panic!("no block")
     };
     let fields = dissect(&encode(&Message::Block { block: block.clone() })).fields;
@@ -68,7 +75,10 @@ fn cut_and_changed_frames_are_explained_as_far_as_they_go() {
             let mut changed = frame.to_vec();
             changed[position] = 0xff;
             for bytes in [&frame[..position], &changed[..]] {
-                assert!(dissect(bytes).fields.iter().all(|field| field.bytes.end <= bytes.len()), "{message:?} at {position}");
+                assert!(
+                    dissect(bytes).fields.iter().all(|field| field.bytes.end <= bytes.len()),
+                    "{message:?} at {position}"
+                );
             }
         }
     }
@@ -84,15 +94,34 @@ async fn frame_that_ends_a_connection_is_kept_with_its_consequences() {
         session.receive_all().await;
         fixture.disconnect_reason(session.id()).await;
 
-        let entries =
-            fixture.victim.captured(Query { remote: Some(Remote::Node(session.id())), after: 0 }).await.unwrap().unwrap();
+        let entries = fixture
+            .victim
+            .captured(Query { remote: Some(Remote::Node(session.id())), after: 0 })
+            .await
+            .unwrap()
+            .unwrap();
         let mut contents = entries.iter().map(|entry| &entry.content);
-        assert!(contents.any(|content| matches!(content, Content::Frame(frame) if *frame.start == bad[..])), "{entries:?}");
-
-        let notes: Vec<&Note> =
-            contents.filter_map(|content| if let Content::Note(note) = content { Some(&**note) } else { None }).collect();
         assert!(
-            matches!(notes[..], [Note::Malformed { .. }, Note::Penalized { points: 2_000, .. }, .., Note::Closed { .. }]),
+            contents
+                .any(|content| matches!(content, Content::Frame(frame) if *frame.start == bad[..])),
+            "{entries:?}"
+        );
+
+        let notes: Vec<&Note> = contents
+            .filter_map(
+                |content| if let Content::Note(note) = content { Some(&**note) } else { None },
+            )
+            .collect();
+        assert!(
+            matches!(
+                notes[..],
+                [
+                    Note::Malformed { .. },
+                    Note::Penalized { points: 2_000, .. },
+                    ..,
+                    Note::Closed { .. }
+                ]
+            ),
             "{notes:?}"
         );
     }

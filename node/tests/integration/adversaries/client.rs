@@ -1,4 +1,5 @@
-//! A raw client: a socket, its own encryption, and any bytes that an attack needs. It can stop at any step.
+//! A raw client: a socket, its own encryption, and any bytes that an attack needs. It can stop at
+//! any step.
 
 use super::noise::{Cipher, Handshake, Identity, TAG};
 use rumormill_node::chain::{ChainSpec, NodeId};
@@ -12,14 +13,18 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpSocket, TcpStream};
 use tokio::time::timeout;
 
-/// Connects from an address that only this number uses, where the system has several on loopback. A ban of the address affects no
-/// other client.
+/// Connects from an address that only this number uses, where the system has several on loopback. A
+/// ban of the address affects no other client.
 pub(crate) async fn connect(to: SocketAddr, number: u32) -> TcpStream {
     connect_with(to, number, None).await
 }
 
 /// Like [`connect`], with a receive buffer of this size.
-pub(crate) async fn connect_with(to: SocketAddr, number: u32, receive_buffer: Option<u32>) -> TcpStream {
+pub(crate) async fn connect_with(
+    to: SocketAddr,
+    number: u32,
+    receive_buffer: Option<u32>,
+) -> TcpStream {
     let socket = if to.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }.unwrap();
     if cfg!(target_os = "linux") && to.is_ipv4() {
         let [_, high, middle, low] = number.to_be_bytes();
@@ -51,7 +56,8 @@ pub(crate) async fn read_prefixed(stream: &mut TcpStream) -> Option<Vec<u8>> {
 
 /// Reads until the node closes the connection.
 pub(crate) async fn closed(stream: &mut TcpStream) {
-    let reading = async { while stream.read(&mut [0; 4_096]).await.is_ok_and(|count| count > 0) {} };
+    let reading =
+        async { while stream.read(&mut [0; 4_096]).await.is_ok_and(|count| count > 0) {} };
     timeout(TIMEOUT, reading).await.expect("the connection stays open");
 }
 
@@ -105,7 +111,16 @@ impl Session {
         stream.write_all(&last).await.ok()?;
         written.extend(last);
         let (sealing, opening) = handshake.finish();
-        Some(Self { stream, identity: identity.clone(), peer, written, sealing, opening, plain: Vec::new(), last_code: 0 })
+        Some(Self {
+            stream,
+            identity: identity.clone(),
+            peer,
+            written,
+            sealing,
+            opening,
+            plain: Vec::new(),
+            last_code: 0,
+        })
     }
 
     /// Performs the transport's handshake as the listener.
@@ -118,7 +133,16 @@ impl Session {
         let last = read_prefixed(&mut stream).await.expect("no last message");
         let peer = handshake.read(2, &last).flatten().expect("an invalid last message");
         let (sealing, opening) = handshake.finish();
-        Self { stream, identity: identity.clone(), peer, written, sealing, opening, plain: Vec::new(), last_code: 0 }
+        Self {
+            stream,
+            identity: identity.clone(),
+            peer,
+            written,
+            sealing,
+            opening,
+            plain: Vec::new(),
+            last_code: 0,
+        }
     }
 
     /// The client's node id.
@@ -133,7 +157,10 @@ impl Session {
 
     /// Writes bytes without encryption. Returns false if the connection is closed.
     pub(crate) async fn write_raw(&mut self, bytes: &[u8]) -> bool {
-        let written = timeout(TIMEOUT, self.stream.write_all(bytes)).await.expect("the node does not read").is_ok();
+        let written = timeout(TIMEOUT, self.stream.write_all(bytes))
+            .await
+            .expect("the node does not read")
+            .is_ok();
         self.written.extend_from_slice(bytes);
         written
     }
@@ -163,7 +190,8 @@ impl Session {
                 let length = u32::from_le_bytes(*length) as usize;
                 if rest.len() >= length {
                     self.last_code = rest[0];
-                    let message = decode(rest[0], &rest[1..length]).expect("nodes send no malformed messages");
+                    let message = decode(rest[0], &rest[1..length])
+                        .expect("nodes send no malformed messages");
                     self.plain.drain(..4 + length);
                     match message.expect("nodes send no unknown messages") {
                         Message::Ping { nonce, time } => {
@@ -180,7 +208,8 @@ impl Session {
         }
     }
 
-    /// Receives all messages until the node closes its side, and closes the other. A node waits for that for a moment.
+    /// Receives all messages until the node closes its side, and closes the other. A node waits for
+    /// that for a moment.
     pub(crate) async fn receive_all(&mut self) -> Vec<Message> {
         let (mut messages, deadline) = (Vec::new(), Instant::now() + TIMEOUT);
         while let Some(message) = self.receive().await {
@@ -192,7 +221,11 @@ impl Session {
     }
 
     /// Receives messages until `find` returns a result.
-    pub(crate) async fn find<T>(&mut self, what: &str, mut find: impl FnMut(Message) -> Option<T>) -> T {
+    pub(crate) async fn find<T>(
+        &mut self,
+        what: &str,
+        mut find: impl FnMut(Message) -> Option<T>,
+    ) -> T {
         let deadline = Instant::now() + TIMEOUT;
         loop {
             assert!(Instant::now() < deadline, "not within {TIMEOUT:?}: {what}");
@@ -211,8 +244,15 @@ impl Session {
     /// Sends a ping and waits for its pong, by which the node has handled everything sent before.
     pub(crate) async fn ping(&mut self) {
         let sent = u64::from_be_bytes(unique()[..8].try_into().unwrap());
-        assert!(self.send(&Message::Ping { nonce: sent, time: 0 }).await, "the connection is closed");
-        self.wait_for("a pong", |message| matches!(message, Message::Pong { nonce, .. } if *nonce == sent)).await;
+        assert!(
+            self.send(&Message::Ping { nonce: sent, time: 0 }).await,
+            "the connection is closed"
+        );
+        self.wait_for(
+            "a pong",
+            |message| matches!(message, Message::Pong { nonce, .. } if *nonce == sent),
+        )
+        .await;
     }
 
     /// Returns the hello of an honest node.

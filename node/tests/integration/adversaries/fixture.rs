@@ -21,10 +21,9 @@ fn record_panics() {
     ONCE.call_once(|| {
         let previous = std::panic::take_hook();
         std::panic::set_hook(Box::new(move |info| {
-            if info
-                .location()
-                .is_some_and(|location| !["tests/", "testing/"].iter().any(|folder| location.file().contains(folder)))
-            {
+            if info.location().is_some_and(|location| {
+                !["tests/", "testing/"].iter().any(|folder| location.file().contains(folder))
+            }) {
                 PANICS.lock().unwrap().push(info.to_string());
             }
             previous(info);
@@ -50,11 +49,24 @@ impl Lab {
     }
 
     /// Starts a node that dials no addresses it learns, so that no attacker decides where it dials.
-    pub(super) async fn node(&self, number: u32, listen: &str, configure: impl FnOnce(&mut Config)) -> (Node, EventLog) {
+    pub(super) async fn node(
+        &self,
+        number: u32,
+        listen: &str,
+        configure: impl FnOnce(&mut Config),
+    ) -> (Node, EventLog) {
         let mut config = Config { max_outbound: 0, max_inbound: 100, ..Config::default() };
         configure(&mut config);
         let (builder, events) = self.nodes.node(number, config);
-        (builder.capture(Scope::All).listen(listen.parse::<SocketAddr>().unwrap()).spawn().await.unwrap(), events)
+        (
+            builder
+                .capture(Scope::All)
+                .listen(listen.parse::<SocketAddr>().unwrap())
+                .spawn()
+                .await
+                .unwrap(),
+            events,
+        )
     }
 
     /// Starts an honest miner that connects to `address`.
@@ -123,7 +135,9 @@ impl Fixture {
     pub(super) async fn disconnect_reason(&self, attacker: NodeId) -> DisconnectReason {
         self.events
             .find("the end of the attacker's connection", |event| match event {
-                Event::Disconnected { peer, reason, .. } if *peer == attacker => Some(reason.clone()),
+                Event::Disconnected { peer, reason, .. } if *peer == attacker => {
+                    Some(reason.clone())
+                }
                 _ => None,
             })
             .await
@@ -140,11 +154,16 @@ impl Fixture {
 
     /// How many connections the victim had with an attacker.
     pub(super) fn connection_count(&self, attacker: NodeId) -> usize {
-        self.events.collect(0, |event| matches!(event, Event::Connected { peer, .. } if *peer == attacker).then_some(())).len()
+        self.events
+            .collect(0, |event| {
+                matches!(event, Event::Connected { peer, .. } if *peer == attacker).then_some(())
+            })
+            .len()
     }
 
     pub(super) fn is_banned(&self, attacker: NodeId) -> bool {
-        self.events.contains(0, |event| matches!(event, Event::Banned { peer, .. } if *peer == attacker))
+        self.events
+            .contains(0, |event| matches!(event, Event::Banned { peer, .. } if *peer == attacker))
     }
 
     /// Waits for a new block over the honest connection, and checks the connection.
@@ -153,8 +172,8 @@ impl Fixture {
         self.check();
     }
 
-    /// Checks that since the last check the honest connection never ended, neither node lowered the other's reputation, and
-    /// nothing panicked.
+    /// Checks that since the last check the honest connection never ended, neither node lowered the
+    /// other's reputation, and nothing panicked.
     pub(super) fn check(&self) {
         let mut checked = self.checked.lock().unwrap();
         let ends = [(&self.events, self.honest.id()), (&self.honest_events, self.victim.id())];

@@ -5,7 +5,9 @@ use super::fixture::Fixture;
 use super::noise::{Handshake, Identity};
 use rumormill_node::chain::{ChainSpec, Hash256, Transaction, Transfer, TxId};
 use rumormill_node::net::limits::PENDING_INBOUND;
-use rumormill_node::proto::limits::{OUTBOX_BYTES, OUTBOX_MESSAGES, TRANSACTIONS_CHECKING, TRANSACTIONS_IN_FLIGHT};
+use rumormill_node::proto::limits::{
+    OUTBOX_BYTES, OUTBOX_MESSAGES, TRANSACTIONS_CHECKING, TRANSACTIONS_IN_FLIGHT,
+};
 use rumormill_node::proto::{Config, DisconnectReason, DropReason, Event};
 use rumormill_node::testing::nodes::{TIMEOUT, keys};
 use rumormill_node::wire::limits::MAX_IDS;
@@ -16,15 +18,24 @@ use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 
-/// The connections of a flood that find no free slot. They fit into the queue of a listener, which has room for 128 on macOS.
+/// The connections of a flood that find no free slot. They fit into the queue of a listener, which
+/// has room for 128 on macOS.
 const EXCESS: u32 = 64;
 const FLOOD: u32 = PENDING_INBOUND as u32 + EXCESS;
 
 /// Stops after this step of both handshakes. Returns the open connection.
-async fn stop_after(step: u32, mut stream: TcpStream, number: u32, spec: Arc<ChainSpec>) -> Option<TcpStream> {
+async fn stop_after(
+    step: u32,
+    mut stream: TcpStream,
+    number: u32,
+    spec: Arc<ChainSpec>,
+) -> Option<TcpStream> {
     let identity = Identity::new(number);
     if step == 1 {
-        stream.write_all(&prefixed(&Handshake::new(&identity, true, unique()).write(0))).await.ok()?;
+        stream
+            .write_all(&prefixed(&Handshake::new(&identity, true, unique()).write(0)))
+            .await
+            .ok()?;
     }
     if step < 2 {
         return Some(stream);
@@ -111,8 +122,15 @@ fn fake_ids(from: u32, count: u32) -> Vec<TxId> {
 
 fn payment(spec: &ChainSpec, nonce: u64) -> Transaction {
     let faucet = ChainSpec::lab_faucet();
-    Transfer { chain: spec.chain, from: faucet.account_id(), to: Identity::new(9).id().account(), amount: 5, fee: 1, nonce }
-        .sign(&faucet)
+    Transfer {
+        chain: spec.chain,
+        from: faucet.account_id(),
+        to: Identity::new(9).id().account(),
+        amount: 5,
+        fee: 1,
+        nonce,
+    }
+    .sign(&faucet)
 }
 
 /// Returns the transactions that the victim has requested so far.
@@ -133,7 +151,12 @@ async fn requested(session: &mut Session) -> Vec<TxId> {
 }
 
 async fn wait_for_request(session: &mut Session, id: TxId) {
-    session.wait_for("a request", |message| matches!(message, Message::GetData { ids } if ids.contains(&id))).await;
+    session
+        .wait_for(
+            "a request",
+            |message| matches!(message, Message::GetData { ids } if ids.contains(&id)),
+        )
+        .await;
 }
 
 #[tokio::test]
@@ -146,7 +169,11 @@ async fn undelivered_transactions_are_requested_from_other_peers() {
         attacker.send(&Message::Announce { ids: fake_ids(batch * 1_000, 1_000) }).await;
     }
     let in_flight = requested(&mut attacker).await;
-    assert!(!in_flight.is_empty() && in_flight.len() <= TRANSACTIONS_IN_FLIGHT, "{} requests", in_flight.len());
+    assert!(
+        !in_flight.is_empty() && in_flight.len() <= TRANSACTIONS_IN_FLIGHT,
+        "{} requests",
+        in_flight.len()
+    );
 
     // What was not requested from the attacker is requested from the next peer that announces it.
     let ignored = fake_ids(49_000, 1)[0];
@@ -160,7 +187,8 @@ async fn undelivered_transactions_are_requested_from_other_peers() {
     other.send(&Message::Announce { ids: vec![real.id()] }).await;
     wait_for_request(&mut other, real.id()).await;
     other.send(&Message::Transactions { transactions: vec![real] }).await;
-    let accepted = |event: &Event| matches!(event, Event::TransactionAccepted { id, .. } if *id == real.id());
+    let accepted =
+        |event: &Event| matches!(event, Event::TransactionAccepted { id, .. } if *id == real.id());
     fixture.events.wait_for("the transaction", accepted).await;
 
     // What the attacker does not deliver in time is requested from the other.
@@ -180,9 +208,17 @@ async fn one_peer_cannot_use_up_the_signature_checks() {
     // The payer has no coins, so the victim checks each transaction and then rejects it.
     let payer = keys(77);
     let account = payer.account_id();
-    let unaffordable = |amount| Transfer { chain: fixture.lab.spec.chain, from: account, to: account, amount, fee: 1, nonce: 0 };
+    let unaffordable = |amount| Transfer {
+        chain: fixture.lab.spec.chain,
+        from: account,
+        to: account,
+        amount,
+        fee: 1,
+        nonce: 0,
+    };
     let count = TRANSACTIONS_CHECKING + 10 * MAX_IDS;
-    let transactions: Vec<_> = (1..=count as u64).map(|amount| unaffordable(amount).sign(&payer)).collect();
+    let transactions: Vec<_> =
+        (1..=count as u64).map(|amount| unaffordable(amount).sign(&payer)).collect();
 
     let mut attacker = fixture.connect_peer(1).await;
     for batch in transactions.chunks(MAX_IDS) {
@@ -193,7 +229,8 @@ async fn one_peer_cannot_use_up_the_signature_checks() {
     let is_last = |event: &Event| matches!(event, Event::Dropped { id, .. } if id.0 == last.0);
     fixture.events.wait_for("the last transaction", is_last).await;
 
-    let is_overloaded = |event: &Event| matches!(event, Event::Dropped { reason: DropReason::Overloaded, .. });
+    let is_overloaded =
+        |event: &Event| matches!(event, Event::Dropped { reason: DropReason::Overloaded, .. });
     assert!(!fixture.events.contains(0, is_overloaded), "the victim had no room for a check");
     fixture.finish().await;
 }
@@ -213,7 +250,8 @@ impl Readers {
             session.handshake(&fixture.lab.spec).await;
             sessions.push(session);
         }
-        // The first nonce is missing, so these transactions cannot be mined and stay in the mempool.
+        // The first nonce is missing, so these transactions cannot be mined and stay in the
+        // mempool.
         let transactions: Vec<_> = (1..64).map(|nonce| payment(&fixture.lab.spec, nonce)).collect();
         let ids: Vec<_> = transactions.iter().map(Transaction::id).collect();
         sessions[0].send(&Message::Transactions { transactions }).await;
@@ -259,7 +297,9 @@ async fn peers_that_do_not_read_do_not_delay_blocks_to_others() {
     let mut readers = Readers::connect(&fixture, READERS).await;
     let full_outboxes = || {
         let mut connections = fixture.events.collect(0, |event| match event {
-            Event::Outbox { connection, stats } => (stats.bytes > OUTBOX_BYTES / 2).then_some(*connection),
+            Event::Outbox { connection, stats } => {
+                (stats.bytes > OUTBOX_BYTES / 2).then_some(*connection)
+            }
             _ => None,
         });
         connections.sort();
@@ -271,7 +311,10 @@ async fn peers_that_do_not_read_do_not_delay_blocks_to_others() {
     follower_events.reaches_height(height + 10).await;
 
     let disconnected = |event: &Event| matches!(event, Event::Disconnected { .. });
-    assert!(!fixture.events.contains(0, disconnected), "the readers were disconnected before the blocks arrived");
+    assert!(
+        !fixture.events.contains(0, disconnected),
+        "the readers were disconnected before the blocks arrived"
+    );
     let is_exceeded = |event: &Event| matches!(event, Event::Outbox { stats, .. } if stats.messages > OUTBOX_MESSAGES || stats.bytes > OUTBOX_BYTES);
     assert!(!fixture.events.contains(0, is_exceeded), "an outbox exceeds its limits");
     follower.stop().await.unwrap();
@@ -287,6 +330,9 @@ async fn peer_that_does_not_read_is_disconnected() {
     let is_end = |event: &Event| matches!(event, Event::Disconnected { peer, .. } if *peer == id);
     readers.flood(|| fixture.events.contains(0, is_end)).await;
     let reason = fixture.disconnect_reason(id).await;
-    assert!(matches!(reason, DisconnectReason::NotReading | DisconnectReason::ReadsTooSlowly), "{reason}");
+    assert!(
+        matches!(reason, DisconnectReason::NotReading | DisconnectReason::ReadsTooSlowly),
+        "{reason}"
+    );
     fixture.finish().await;
 }

@@ -15,7 +15,9 @@ const PENALTY: i32 = -2_000;
 /// Checks that the victim reports a malformed frame, disconnects, and lowers the reputation.
 async fn check_malformed(fixture: &Fixture, mut session: Session, what: &str) {
     let received = session.receive_all().await;
-    let is_reported = received.iter().any(|message| matches!(message, Message::Error { code: ErrorCode::BadMessage, .. }));
+    let is_reported = received
+        .iter()
+        .any(|message| matches!(message, Message::Error { code: ErrorCode::BadMessage, .. }));
     assert!(is_reported, "{what}: {received:?}");
     let reason = fixture.disconnect_reason(session.id()).await;
     assert_eq!(reason.misbehavior(), Some(Misbehavior::MalformedFrame), "{what}");
@@ -98,7 +100,8 @@ async fn unknown_messages_are_skipped_up_to_a_limit() {
     fixture.finish().await;
 }
 
-/// In each byte of a record, including its length. Valid records follow, which the victim must not handle.
+/// In each byte of a record, including its length. Valid records follow, which the victim must not
+/// handle.
 #[tokio::test]
 async fn flipped_bit_in_a_record_ends_the_connection() {
     let fixture = Fixture::new().await;
@@ -117,7 +120,10 @@ async fn flipped_bit_in_a_record_ends_the_connection() {
             session.write_raw(&more).await;
         }
         let received = session.receive_all().await;
-        assert!(!received.iter().any(|message| matches!(message, Message::Pong { nonce: 7, .. })), "byte {at}: {received:?}");
+        assert!(
+            !received.iter().any(|message| matches!(message, Message::Pong { nonce: 7, .. })),
+            "byte {at}: {received:?}"
+        );
         let reason = fixture.disconnect_reason(session.id()).await;
         assert!(matches!(reason, DisconnectReason::Encryption(_)), "byte {at}: {reason}");
     }
@@ -128,7 +134,12 @@ async fn flipped_bit_in_a_record_ends_the_connection() {
 async fn incomplete_frames_are_ignored_when_the_stream_ends() {
     let fixture = Fixture::new().await;
     let mut number = 0;
-    for kind in [MessageKind::Ping, MessageKind::GetHeaders, MessageKind::Announce, MessageKind::Transactions] {
+    for kind in [
+        MessageKind::Ping,
+        MessageKind::GetHeaders,
+        MessageKind::Announce,
+        MessageKind::Transactions,
+    ] {
         let session = fixture.connect(0).await;
         let all = messages(&fixture.lab.spec, &session.hello(&fixture.lab.spec), 0, 1);
         let complete = encode(all.iter().find(|message| message.kind() == kind).unwrap());
@@ -138,7 +149,10 @@ async fn incomplete_frames_are_ignored_when_the_stream_ends() {
             session.write(&complete[..end]).await;
             session.stream.shutdown().await.unwrap();
             session.receive_all().await;
-            assert_eq!(fixture.disconnect_reason(session.id()).await, DisconnectReason::ClosedByPeer);
+            assert_eq!(
+                fixture.disconnect_reason(session.id()).await,
+                DisconnectReason::ClosedByPeer
+            );
             assert_eq!(fixture.reputation_change(session.id()), 0);
         }
     }
@@ -153,9 +167,15 @@ async fn messages_are_compressed_if_bandwidth_is_limited_and_the_client_supports
         let mut session = fixture.connect(number).await;
         let hello = Hello { capabilities, ..session.hello(&fixture.lab.spec) };
         session.send(&Message::Handshake { hello }).await;
-        session.wait_for("an acknowledgment", |message| matches!(message, Message::HandshakeAck { .. })).await;
+        session
+            .wait_for("an acknowledgment", |message| {
+                matches!(message, Message::HandshakeAck { .. })
+            })
+            .await;
         session.send(&Message::GetHeaders { locator: vec![fixture.lab.spec.genesis_id()] }).await;
-        session.wait_for("headers", |message| matches!(message, Message::Headers { answer: true, .. })).await;
+        session
+            .wait_for("headers", |message| matches!(message, Message::Headers { answer: true, .. }))
+            .await;
         let expected = if capabilities == Capabilities::COMPRESSION { 0x21 | 0x80 } else { 0x21 };
         assert_eq!(session.last_code, expected);
     }

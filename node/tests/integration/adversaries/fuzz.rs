@@ -40,14 +40,23 @@ async fn largest_numbers_in_every_field_are_harmless() {
     for change in [
         |hello| Hello { height: u64::MAX, ..hello },
         |hello| Hello { work: u128::MAX, ..hello },
-        |hello| Hello { height: u64::MAX, work: u128::MAX, time: u64::MAX, nonce: u64::MAX, port: u16::MAX, ..hello },
+        |hello| Hello {
+            height: u64::MAX,
+            work: u128::MAX,
+            time: u64::MAX,
+            nonce: u64::MAX,
+            port: u16::MAX,
+            ..hello
+        },
         |hello| Hello { version_highest: u16::MAX, time: 0, ..hello },
     ] {
         number += 1;
         let mut session = fixture.connect(number).await;
         let hello = change(session.hello(spec));
         session.send(&Message::Handshake { hello }).await;
-        session.wait_for("an answer", |message| matches!(message, Message::HandshakeAck { .. })).await;
+        session
+            .wait_for("an answer", |message| matches!(message, Message::HandshakeAck { .. }))
+            .await;
         // The victim requests the claimed headers, and gets none.
         session.send(&Message::Headers { answer: true, headers: Vec::new() }).await;
         session.ping().await;
@@ -57,7 +66,10 @@ async fn largest_numbers_in_every_field_are_harmless() {
         Event::PeerHeight { height, .. } | Event::TipChanged { height, .. } => Some(*height),
         _ => None,
     });
-    assert!(heights.into_iter().all(|height| height < 1 << 32), "the victim believes an unproven height");
+    assert!(
+        heights.into_iter().all(|height| height < 1 << 32),
+        "the victim believes an unproven height"
+    );
     fixture.finish().await;
 }
 
@@ -85,7 +97,8 @@ fn mutate(bytes: &mut Vec<u8>, random: &mut ChaCha8Rng) {
             bytes.splice(at..at, piece);
         }
         _ => {
-            let value = [u64::MAX, 0, 1 << 31, u64::from(u32::MAX), 1 << 63][random.random_range(0..5)];
+            let value =
+                [u64::MAX, 0, 1 << 31, u64::from(u32::MAX), 1 << 63][random.random_range(0..5)];
             let end = (at + [1, 2, 4, 8][random.random_range(0..4)]).min(bytes.len());
             bytes[at..end].copy_from_slice(&value.to_le_bytes()[..end - at]);
         }
@@ -126,7 +139,8 @@ async fn mutated_session(fixture: &Fixture, number: u32, random: &mut ChaCha8Rng
     }
     let value = [0, 1, u64::MAX][random.random_range(0..3)];
     let all = messages(&fixture.lab.spec, &hello, value, random.random_range(0..6));
-    let chosen = (0..random.random_range(1..5)).map(|_| encode(&all[random.random_range(0..all.len())]).to_vec());
+    let chosen = (0..random.random_range(1..5))
+        .map(|_| encode(&all[random.random_range(0..all.len())]).to_vec());
     let plain: Vec<u8> = chosen.flatten().collect();
     if random.random_ratio(1, 6) {
         let record = session.seal(&plain);

@@ -43,10 +43,15 @@ async fn replayed_handshakes_fail() {
     replay.write_all(&recorded).await.unwrap();
     closed(&mut replay).await;
     let reason = fixture.events.find("a failed dial", |event| match event {
-        Event::DialFailed { address: failed, reason, .. } if *failed == address => Some(reason.clone()),
+        Event::DialFailed { address: failed, reason, .. } if *failed == address => {
+            Some(reason.clone())
+        }
         _ => None,
     });
-    assert_eq!(reason.await, DialError::Failed(SecureError::Noise(snow::Error::Decrypt).to_string()));
+    assert_eq!(
+        reason.await,
+        DialError::Failed(SecureError::Noise(snow::Error::Decrypt).to_string())
+    );
     assert_eq!(fixture.connection_count(Identity::new(2).id()), 1);
     fixture.finish().await;
 }
@@ -65,8 +70,16 @@ async fn wrong_chain_or_version_is_refused_with_the_reason() {
     let changes: [(ErrorCode, Change); 4] = [
         (ErrorCode::WrongChain, |hello| Hello { genesis: BlockId([9; 32]), ..hello }),
         (ErrorCode::WrongChain, |hello| Hello { chain: ChainId(77), ..hello }),
-        (ErrorCode::NoCommonVersion, |hello| Hello { version_lowest: 2, version_highest: u16::MAX, ..hello }),
-        (ErrorCode::NoCommonVersion, |hello| Hello { version_lowest: u16::MAX, version_highest: 0, ..hello }),
+        (ErrorCode::NoCommonVersion, |hello| Hello {
+            version_lowest: 2,
+            version_highest: u16::MAX,
+            ..hello
+        }),
+        (ErrorCode::NoCommonVersion, |hello| Hello {
+            version_lowest: u16::MAX,
+            version_highest: 0,
+            ..hello
+        }),
     ];
     for (number, (expected, change)) in changes.into_iter().enumerate() {
         let number = number as u32 + 1;
@@ -74,8 +87,7 @@ async fn wrong_chain_or_version_is_refused_with_the_reason() {
         let hello = change(session.hello(spec));
         session.send(&Message::Handshake { hello }).await;
         let received = session.receive_all().await;
-        let is_expected =
-            |message: &Message| matches!(message, Message::Error { code, text } if *code == expected && !text.is_empty());
+        let is_expected = |message: &Message| matches!(message, Message::Error { code, text } if *code == expected && !text.is_empty());
         assert!(received.len() == 1 && is_expected(&received[0]), "{received:?}");
         fixture.disconnect_reason(session.id()).await;
         assert!(fixture.reputation_change(session.id()) == 0 && !fixture.is_banned(session.id()));
@@ -91,12 +103,17 @@ async fn wrong_chain_or_version_is_refused_with_the_reason() {
     let hello = Hello { genesis: BlockId([9; 32]), ..session.hello(spec) };
     session.send(&Message::HandshakeAck { hello, version: 1, seen: [0; 16] }).await;
     let received = session.receive_all().await;
-    assert!(matches!(&received[..], [Message::Error { code: ErrorCode::WrongChain, .. }]), "{received:?}");
+    assert!(
+        matches!(&received[..], [Message::Error { code: ErrorCode::WrongChain, .. }]),
+        "{received:?}"
+    );
     fixture.disconnect_reason(session.id()).await;
     for _ in 0..5 {
         fixture.check_with_new_block().await;
     }
-    let dials = |event: &Event| matches!(event, Event::Connecting { address: dialed } if *dialed == address).then_some(());
+    let dials = |event: &Event| {
+        matches!(event, Event::Connecting { address: dialed } if *dialed == address).then_some(())
+    };
     assert_eq!(fixture.events.collect(0, dials).len(), 1, "it was dialed again");
     assert!(!fixture.is_banned(session.id()));
     fixture.finish().await;
@@ -116,7 +133,9 @@ async fn unexpected_messages_end_the_connection() {
     let spec = &fixture.lab.spec;
     // Before the handshake. An acknowledgment is unexpected from the side that dialed.
     let allowed = [MessageKind::Handshake, MessageKind::Goodbye, MessageKind::Error];
-    for (number, _) in MessageKind::ALL.iter().enumerate().filter(|(_, kind)| !allowed.contains(kind)) {
+    for (number, _) in
+        MessageKind::ALL.iter().enumerate().filter(|(_, kind)| !allowed.contains(kind))
+    {
         let session = fixture.connect(number as u32).await;
         let message = messages(spec, &session.hello(spec), 0, 1).swap_remove(number);
         check_unexpected(&fixture, session, &message).await;
@@ -140,7 +159,8 @@ async fn other_protocols_and_invalid_transport_handshakes_are_closed() {
         // The beginning of a TLS hello.
         &[22, 3, 1, 2, 0, 1, 0, 1, 252, 3, 3],
         b"SSH-2.0-OpenSSH_9.6\r\n",
-        // Noise: the length of the third message, of the second, none, the longest, and a low-order point.
+        // Noise: the length of the third message, of the second, none, the longest, and a low-order
+        // point.
         &prefixed(&[7; 160]),
         &prefixed(&[7; 192]),
         &prefixed(&[]),
@@ -167,7 +187,10 @@ async fn other_protocols_and_invalid_transport_handshakes_are_closed() {
     let hello = Hello { node: fixture.honest.id(), ..session.hello(&fixture.lab.spec) };
     session.send(&Message::Handshake { hello }).await;
     let received = session.receive_all().await;
-    assert!(matches!(&received[..], [Message::Error { code: ErrorCode::WrongIdentity, .. }]), "{received:?}");
+    assert!(
+        matches!(&received[..], [Message::Error { code: ErrorCode::WrongIdentity, .. }]),
+        "{received:?}"
+    );
     // Unencrypted frames after the handshake.
     let mut session = fixture.connect_peer(3).await;
     session.write_raw(&encode(&Message::Heartbeat)).await;
@@ -181,23 +204,38 @@ async fn other_protocols_and_invalid_transport_handshakes_are_closed() {
 #[tokio::test]
 async fn floods_of_goodbyes_and_errors_end_the_connection() {
     let fixture = Fixture::new().await;
-    let reasons = [GoodbyeReason::ShuttingDown, GoodbyeReason::Full, GoodbyeReason::Banned, GoodbyeReason::Duplicate];
+    let reasons = [
+        GoodbyeReason::ShuttingDown,
+        GoodbyeReason::Full,
+        GoodbyeReason::Banned,
+        GoodbyeReason::Duplicate,
+    ];
     for (number, goodbye) in reasons.into_iter().enumerate() {
         let mut session = fixture.connect_peer(number as u32).await;
         let flood = encode(&Message::Goodbye { reason: goodbye }).repeat(5_000);
         session.write(&flood).await;
         session.receive_all().await;
-        assert_eq!(fixture.disconnect_reason(session.id()).await, DisconnectReason::Goodbye(goodbye));
+        assert_eq!(
+            fixture.disconnect_reason(session.id()).await,
+            DisconnectReason::Goodbye(goodbye)
+        );
     }
     for number in 100..103 {
-        let mut session = if number == 100 { fixture.connect(number).await } else { fixture.connect_peer(number).await };
+        let mut session = if number == 100 {
+            fixture.connect(number).await
+        } else {
+            fixture.connect_peer(number).await
+        };
         let text = "\u{1b}[2J\u{7}\u{202e}".repeat(20);
         let flood = encode(&Message::Error { code: ErrorCode::BadMessage, text }).repeat(1_000);
         session.write(&flood).await;
         session.receive_all().await;
         let reason = fixture.disconnect_reason(session.id()).await;
         let is_clean = |text: &str| !text.contains(char::is_control);
-        assert!(matches!(&reason, DisconnectReason::Refused { text, .. } if is_clean(text)), "{reason:?}");
+        assert!(
+            matches!(&reason, DisconnectReason::Refused { text, .. } if is_clean(text)),
+            "{reason:?}"
+        );
     }
     // An unknown reason.
     let mut session = fixture.connect_peer(200).await;

@@ -43,9 +43,13 @@ async fn one_connection(one: &EventLog, two: &EventLog) -> [ConnectionId; 2] {
     let deadline = Instant::now() + TIMEOUT;
     loop {
         assert!(Instant::now() < deadline, "the connections keep changing");
-        let connections =
-            [one.wait_until("one connection", only_connection).await, two.wait_until("one connection", only_connection).await];
-        if one.read(only_connection) == Some(connections[0]) && two.read(only_connection) == Some(connections[1]) {
+        let connections = [
+            one.wait_until("one connection", only_connection).await,
+            two.wait_until("one connection", only_connection).await,
+        ];
+        if one.read(only_connection) == Some(connections[0])
+            && two.read(only_connection) == Some(connections[1])
+        {
             return connections;
         }
     }
@@ -57,8 +61,9 @@ async fn nodes_that_dial_each_other_keep_one_connection() {
     let lab = Lab::new();
     let configure = |config: &mut Config| {
         config.max_outbound = 1;
-        // On a busy machine, a node would dial again before the connection that stays is complete, or replace that connection because
-        // its pong takes longer than the interval of pings. Without another dial, closing both connections fails the test.
+        // On a busy machine, a node would dial again before the connection that stays is complete,
+        // or replace that connection because its pong takes longer than the interval of pings.
+        // Without another dial, closing both connections fails the test.
         config.timing = Timing { ping: NEVER, redial: (NEVER, NEVER), ..PATIENT };
     };
     for round in 0..20 {
@@ -73,9 +78,14 @@ async fn nodes_that_dial_each_other_keep_one_connection() {
         }
         assert_eq!(one_connection(&one, &two).await, connections);
         for events in [&one, &two] {
-            let ended = events.collect(0, |event| matches!(event, Event::Disconnected { .. }).then(|| event.clone()));
+            let ended = events.collect(0, |event| {
+                matches!(event, Event::Disconnected { .. }).then(|| event.clone())
+            });
             assert!(ended.len() <= 1, "round {round}: {ended:#?}");
-            assert!(!events.contains(0, |event| matches!(event, Event::Reputation { delta: ..0, .. } | Event::Banned { .. })));
+            assert!(!events.contains(0, |event| matches!(
+                event,
+                Event::Reputation { delta: ..0, .. } | Event::Banned { .. }
+            )));
         }
         first.stop().await.unwrap();
         second.stop().await.unwrap();
@@ -88,17 +98,27 @@ async fn check_duplicate(fixture: &Fixture, stream: TcpStream, identity: &Identi
     let hello = second.hello(&fixture.lab.spec);
     second.send(&Message::Handshake { hello }).await;
     let received = second.receive_all().await;
-    assert!(matches!(&received[..], [Message::Goodbye { reason: GoodbyeReason::Duplicate }]), "{received:?}");
+    assert!(
+        matches!(&received[..], [Message::Goodbye { reason: GoodbyeReason::Duplicate }]),
+        "{received:?}"
+    );
 }
 
 /// How often a node became a peer.
 fn handshakes(fixture: &Fixture, with: NodeId) -> usize {
-    fixture.events.collect(0, |event| matches!(event, Event::NewPeer { peer, .. } if *peer == with).then_some(())).len()
+    fixture
+        .events
+        .collect(0, |event| {
+            matches!(event, Event::NewPeer { peer, .. } if *peer == with).then_some(())
+        })
+        .len()
 }
 
 /// How often one of these addresses was dialed.
 fn dials(fixture: &Fixture, to: &[SocketAddr]) -> usize {
-    let dials = |event: &Event| matches!(event, Event::Connecting { address } if to.contains(address)).then_some(());
+    let dials = |event: &Event| {
+        matches!(event, Event::Connecting { address } if to.contains(address)).then_some(())
+    };
     fixture.events.collect(0, dials).len()
 }
 
@@ -120,7 +140,10 @@ async fn node_with_several_addresses_has_one_connection() {
 
     // The victim dials the same node at two addresses. It does not dial the second one again.
     let identity = Identity::new(50);
-    let listeners = [TcpListener::bind("127.0.0.1:0").await.unwrap(), TcpListener::bind("127.0.0.1:0").await.unwrap()];
+    let listeners = [
+        TcpListener::bind("127.0.0.1:0").await.unwrap(),
+        TcpListener::bind("127.0.0.1:0").await.unwrap(),
+    ];
     let addresses = listeners.each_ref().map(|listener| listener.local_addr().unwrap());
     fixture.victim.command(Command::Connect(addresses[0]));
     let mut first = Session::accept(listeners[0].accept().await.unwrap().0, &identity).await;
@@ -129,7 +152,10 @@ async fn node_with_several_addresses_has_one_connection() {
     fixture.victim.command(Command::Connect(addresses[1]));
     let mut second = Session::accept(listeners[1].accept().await.unwrap().0, &identity).await;
     let received = second.receive_all().await;
-    assert!(matches!(&received[..], [Message::Goodbye { reason: GoodbyeReason::Duplicate }]), "{received:?}");
+    assert!(
+        matches!(&received[..], [Message::Goodbye { reason: GoodbyeReason::Duplicate }]),
+        "{received:?}"
+    );
     for _ in 0..3 {
         fixture.check_with_new_block().await;
         first.ping().await;
@@ -148,7 +174,9 @@ async fn ipv4_address_and_its_mapped_form_are_one_address() {
     }
     let fixture = Fixture::listening("[::]:0", |config| config.max_outbound = 4).await;
     let plain = fixture.address();
-    let mapped = |address: SocketAddr| SocketAddr::new(Ipv4Addr::LOCALHOST.to_ipv6_mapped().into(), address.port());
+    let mapped = |address: SocketAddr| {
+        SocketAddr::new(Ipv4Addr::LOCALHOST.to_ipv6_mapped().into(), address.port())
+    };
     let identity = Identity::new(1);
     let mut first = Session::dial(connect(plain, 1).await, &identity).await;
     first.handshake(&fixture.lab.spec).await;
@@ -158,7 +186,9 @@ async fn ipv4_address_and_its_mapped_form_are_one_address() {
     }
     assert_eq!(handshakes(&fixture, identity.id()), 1);
     let ipv6 = fixture.events.collect(0, |event| match event {
-        Event::Connected { address, .. } | Event::NewPeer { address, .. } if address.is_ipv6() => Some(*address),
+        Event::Connected { address, .. } | Event::NewPeer { address, .. } if address.is_ipv6() => {
+            Some(*address)
+        }
         _ => None,
     });
     assert!(ipv6.is_empty(), "mapped addresses: {ipv6:?}");

@@ -1,6 +1,7 @@
 //! Messages that claim more than they contain must not cost memory.
 //!
-//! The tests measure the allocations of both nodes and the client, which run on the test's own thread.
+//! The tests measure the allocations of both nodes and the client, which run on the test's own
+//! thread.
 
 use super::client::{Session, frame, header};
 use super::fixture::Fixture;
@@ -11,10 +12,12 @@ use rumormill_node::wire::{Message, MessageKind, WireError, block_payload, decod
 use std::time::{Duration, Instant};
 use tokio::runtime::{Builder, Runtime};
 
-/// More than the nodes and the client allocate without an attack, and a sixteenth of the smallest claim.
+/// More than the nodes and the client allocate without an attack, and a sixteenth of the smallest
+/// claim.
 const BASELINE: u64 = 1 << 20;
 
-/// A decoded message takes at most twice the bytes of its payload (`MEMORY_FACTOR` in `src/wire/codec.rs`).
+/// A decoded message takes at most twice the bytes of its payload (`MEMORY_FACTOR` in
+/// `src/wire/codec.rs`).
 const MEMORY_FACTOR: u64 = 2;
 
 fn runtime() -> Runtime {
@@ -59,7 +62,13 @@ fn announced_frame_length_is_not_allocated() {
     for claim in [u32::MAX, 1 << 31, MAX_PAYLOAD as u32 + 2] {
         for is_peer in [false, true] {
             number += 1;
-            let connect = async { if is_peer { fixture.connect_peer(number).await } else { fixture.connect(number).await } };
+            let connect = async {
+                if is_peer {
+                    fixture.connect_peer(number).await
+                } else {
+                    fixture.connect(number).await
+                }
+            };
             let mut session = runtime.block_on(connect);
             let used = measure(|| {
                 runtime.block_on(async {
@@ -74,7 +83,9 @@ fn announced_frame_length_is_not_allocated() {
     let mut session = runtime.block_on(fixture.connect_peer(100));
     let used = measure(|| {
         runtime.block_on(async {
-            session.write(&header(MessageKind::NewBlock as u8, MessageKind::NewBlock.max_payload())).await;
+            session
+                .write(&header(MessageKind::NewBlock as u8, MessageKind::NewBlock.max_payload()))
+                .await;
             session.write(&[0; 1_000]).await;
             fixture.check_with_new_block().await;
         });
@@ -120,7 +131,10 @@ fn claimed_list_length_costs_neither_time_nor_memory() {
             let used = measure(|| {
                 for _ in 0..20 {
                     let began = Instant::now();
-                    assert!(matches!(decode(kind as u8, &payload), Err(WireError::Malformed { .. })), "{kind:?} {claim}");
+                    assert!(
+                        matches!(decode(kind as u8, &payload), Err(WireError::Malformed { .. })),
+                        "{kind:?} {claim}"
+                    );
                     fastest = fastest.min(began.elapsed());
                 }
             });
@@ -176,7 +190,9 @@ fn decoded_messages_stay_within_their_memory_budget() {
             MessageKind::Nodes => 20,
             MessageKind::Publish | MessageKind::Custom => 1 << 16,
             MessageKind::Headers => 2_000,
-            MessageKind::Block | MessageKind::NewBlock => (kind.max_payload() - offset - 8) / element,
+            MessageKind::Block | MessageKind::NewBlock => {
+                (kind.max_payload() - offset - 8) / element
+            }
             _ => 1_000,
         };
         let mut payload = vec![0; offset];
@@ -197,7 +213,8 @@ fn lists_without_their_elements_are_rejected() {
         for claim in [1u64, 2, 100, 1_000, 2_000, 100_000, u64::from(u32::MAX)] {
             let mut payload = vec![0; offset];
             payload.extend(claim.to_le_bytes());
-            let used = measure(|| assert!(decode(kind as u8, &payload).is_err(), "{kind:?} {claim}"));
+            let used =
+                measure(|| assert!(decode(kind as u8, &payload).is_err(), "{kind:?} {claim}"));
             assert!(used.bytes_max < 4_096, "{kind:?} {claim}: {used:?}");
         }
     }

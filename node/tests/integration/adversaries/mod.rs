@@ -1,8 +1,9 @@
 //! Attacks on a node over TCP.
 //!
-//! Each test starts a victim and an honest miner connected to it, attacks the victim with a raw client, and checks that the
-//! honest connection is unaffected. The client shares no code with the node's connections. Attacks that take hours, and exact
-//! deadlines, are tested in virtual time in the modules themselves.
+//! Each test starts a victim and an honest miner connected to it, attacks the victim with a raw
+//! client, and checks that the honest connection is unaffected. The client shares no code with the
+//! node's connections. Attacks that take hours, and exact deadlines, are tested in virtual time in
+//! the modules themselves.
 //!
 //! | Module | Content |
 //! |---|---|

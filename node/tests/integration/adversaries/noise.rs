@@ -1,4 +1,5 @@
-//! Noise, implemented from `docs/internals/protocol.md`: attacks change single steps, keys and bytes.
+//! Noise, implemented from `docs/internals/protocol.md`: attacks change single steps, keys and
+//! bytes.
 
 use ring::{aead, digest, hmac};
 use rumormill_node::chain::{KeyPair, NodeId, Signature};
@@ -163,7 +164,8 @@ impl Handshake {
         message
     }
 
-    /// Reads the other side's message of this turn. Returns `None` if it is invalid, and the node id once it is proven.
+    /// Reads the other side's message of this turn. Returns `None` if it is invalid, and the node
+    /// id once it is proven.
     pub(crate) fn read(&mut self, turn: usize, message: &[u8]) -> Option<Option<NodeId>> {
         let mut rest = message;
         if turn < 2 {

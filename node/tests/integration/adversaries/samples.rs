@@ -1,12 +1,13 @@
 //! One message of each kind.
 
 use rumormill_node::chain::{
-    Account, AccountId, Block, BlockId, ChainId, ChainSpec, Hash256, Header, NodeId, Prefix, Seal, Signature, Transaction,
-    Transfer, TxId,
+    Account, AccountId, Block, BlockId, ChainId, ChainSpec, Hash256, Header, NodeId, Prefix, Seal,
+    Signature, Transaction, Transfer, TxId,
 };
 use rumormill_node::wire::limits::MAX_RECORDS;
 use rumormill_node::wire::{
-    Capabilities, ErrorCode, GoodbyeReason, Hello, Introduction, Message, MessageKind, NodeRecord, PeerAddress, StateEntry,
+    Capabilities, ErrorCode, GoodbyeReason, Hello, Introduction, Message, MessageKind, NodeRecord,
+    PeerAddress, StateEntry,
 };
 use std::sync::Arc;
 
@@ -41,9 +42,14 @@ fn header(spec: &ChainSpec, number: u64) -> Header {
     }
 }
 
-/// Returns a message of each kind, in the order of their codes. All numbers in them are `number`, and all lists have this many
-/// elements. Their blocks are invalid.
-pub(super) fn messages(spec: &ChainSpec, hello: &Hello, number: u64, elements: usize) -> Vec<Message> {
+/// Returns a message of each kind, in the order of their codes. All numbers in them are `number`,
+/// and all lists have this many elements. Their blocks are invalid.
+pub(super) fn messages(
+    spec: &ChainSpec,
+    hello: &Hello,
+    number: u64,
+    elements: usize,
+) -> Vec<Message> {
     let hello = match number {
         0 => hello.clone(),
         number => Hello {
@@ -56,16 +62,21 @@ pub(super) fn messages(spec: &ChainSpec, hello: &Hello, number: u64, elements: u
             ..hello.clone()
         },
     };
-    let block = Arc::new(Block { header: header(spec, number), transactions: vec![transaction(number); elements] });
+    let block = Arc::new(Block {
+        header: header(spec, number),
+        transactions: vec![transaction(number); elements],
+    });
     let id = [number as u8; 32];
     // Loopback, in case a node dials it.
     let mut ip = [0; 16];
     (ip[10], ip[11], ip[12], ip[15]) = (0xff, 0xff, 127, 1);
     let address = PeerAddress { ip, port: number as u16, node: NodeId(id), age: number as u32 };
     let signature = Signature([number as u8; 64]);
-    let record = NodeRecord { node: NodeId(id), ip, port: number as u16, sequence: number, signature };
+    let record =
+        NodeRecord { node: NodeId(id), ip, port: number as u16, sequence: number, signature };
     let prefix = Prefix { digits: number as u8, key: Hash256(id) };
-    let entry = StateEntry { id: AccountId(id), account: Account { balance: number, nonce: number } };
+    let entry =
+        StateEntry { id: AccountId(id), account: Account { balance: number, nonce: number } };
     let (text, data) = ("x".repeat(elements), bytes::Bytes::from(vec![number as u8; elements]));
     let all = vec![
         Message::Handshake { hello: hello.clone() },
@@ -76,7 +87,11 @@ pub(super) fn messages(spec: &ChainSpec, hello: &Hello, number: u64, elements: u
         Message::GetPeers,
         Message::Peers { answer: true, addresses: vec![address; elements] },
         Message::FindNode { nonce: number, target: NodeId(id), own: Some(record) },
-        Message::Nodes { nonce: number, own: Some(record), records: vec![record; elements.min(MAX_RECORDS)] },
+        Message::Nodes {
+            nonce: number,
+            own: Some(record),
+            records: vec![record; elements.min(MAX_RECORDS)],
+        },
         Message::GetPeersExcept { limit: number as u32, known: vec![address; elements] },
         Message::GetHeaders { locator: vec![BlockId(id); elements] },
         Message::Headers { answer: true, headers: vec![header(spec, number); elements] },
@@ -84,22 +99,45 @@ pub(super) fn messages(spec: &ChainSpec, hello: &Hello, number: u64, elements: u
         Message::Block { block: Arc::clone(&block) },
         Message::GetBlocks { height: number, count: number as u32 },
         Message::NotFound { ids: vec![Hash256(id); elements] },
-        Message::GetHeadersUntil { locator: vec![BlockId(id); elements], last: BlockId(id), limit: number as u32 },
+        Message::GetHeadersUntil {
+            locator: vec![BlockId(id); elements],
+            last: BlockId(id),
+            limit: number as u32,
+        },
         Message::GetStatePart { block: BlockId(id), prefix },
-        Message::StatePart { block: BlockId(id), prefix, children: vec![Hash256(id); elements], accounts: vec![entry; elements] },
+        Message::StatePart {
+            block: BlockId(id),
+            prefix,
+            children: vec![Hash256(id); elements],
+            accounts: vec![entry; elements],
+        },
         Message::Transactions { transactions: vec![transaction(number); elements] },
         Message::NewBlock { block },
         Message::GetMempool { limit: number as u32 },
         Message::Announce { ids: vec![TxId(id); elements] },
         Message::GetData { ids: vec![TxId(id); elements] },
-        Message::CompactBlock { answer: true, header: header(spec, number), key: number, ids: vec![number as u32; elements] },
+        Message::CompactBlock {
+            answer: true,
+            header: header(spec, number),
+            key: number,
+            ids: vec![number as u32; elements],
+        },
         Message::GetBlockTransactions { id: BlockId(id), indexes: vec![number as u32; elements] },
-        Message::BlockTransactions { id: BlockId(id), transactions: vec![transaction(number); elements] },
+        Message::BlockTransactions {
+            id: BlockId(id),
+            transactions: vec![transaction(number); elements],
+        },
         Message::GetCompactBlock { id: BlockId(id) },
         Message::AnnounceOnly,
         Message::ProofSubmission { header: header(spec, number) },
         Message::BlockAccepted { id: BlockId(id), height: number },
-        Message::Publish { origin: NodeId(id), nonce: number, topic: text.clone(), kind: text.clone(), data: data.clone() },
+        Message::Publish {
+            origin: NodeId(id),
+            nonce: number,
+            topic: text.clone(),
+            kind: text.clone(),
+            data: data.clone(),
+        },
         Message::Custom { receipt: number, protocol: text.clone(), kind: text, data },
         Message::Receipt { number },
         Message::AnnouncePublished { ids: vec![Hash256(id); elements] },

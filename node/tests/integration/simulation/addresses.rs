@@ -2,7 +2,9 @@
 
 use super::*;
 use rumormill_node::chain::NodeId;
-use rumormill_node::proto::{ConnectionId, Direction, Input, NodeBehavior, Output, State, Time, Timing};
+use rumormill_node::proto::{
+    ConnectionId, Direction, Input, NodeBehavior, Output, State, Time, Timing,
+};
 use rumormill_node::store::{AddressSource, SavedAddress};
 use rumormill_node::wire::{Message, PeerAddress};
 use std::collections::{BTreeMap, BTreeSet};
@@ -40,19 +42,31 @@ impl Net {
             }
             seen.events.push(event);
         }));
-        sim.set_links(LinkConditions { latency: Duration::from_millis(20), ..LinkConditions::default() });
+        sim.set_links(LinkConditions {
+            latency: Duration::from_millis(20),
+            ..LinkConditions::default()
+        });
         Self { sim, seen }
     }
 
     fn add(&mut self, bootstrap: &[usize], timing: Timing) -> usize {
         let bootstrap = bootstrap.iter().map(|peer| Simulation::address(*peer)).collect();
         let keys = keys(self.sim.len());
-        self.sim.add(Config { bootstrap, timing, ..Config::default() }, keys, Box::new(MemoryStore::new())).unwrap()
+        self.sim
+            .add(
+                Config { bootstrap, timing, ..Config::default() },
+                keys,
+                Box::new(MemoryStore::new()),
+            )
+            .unwrap()
     }
 
     fn count(&self, node: usize, wanted: impl Fn(&Event) -> bool) -> usize {
         let seen = self.seen.lock().unwrap();
-        seen.events.iter().filter(|event| event.node as usize == node && wanted(&event.event)).count()
+        seen.events
+            .iter()
+            .filter(|event| event.node as usize == node && wanted(&event.event))
+            .count()
     }
 
     fn anchors(&mut self, node: usize) -> Vec<SocketAddr> {
@@ -68,7 +82,8 @@ impl Net {
 fn is_linked(seen: &Seen, node: usize, others: usize) -> bool {
     let Some(links) = seen.links.get(&node) else { return false };
     let peers: BTreeSet<_> = links.values().map(|(peer, _)| *peer).collect();
-    let outbound: BTreeSet<_> = links.values().filter(|(_, outbound)| *outbound).map(|(peer, _)| *peer).collect();
+    let outbound: BTreeSet<_> =
+        links.values().filter(|(_, outbound)| *outbound).map(|(peer, _)| *peer).collect();
     outbound.len() >= Config::default().max_outbound || peers.len() >= others
 }
 
@@ -81,13 +96,18 @@ fn thirty_nodes_connect_through_one_and_do_not_need_it_later() {
             net.add(&[0], Timing::LAB);
         }
         let seen = Arc::clone(&net.seen);
-        let linked = |_: &Simulation| (0..30).all(|node| is_linked(&seen.lock().unwrap(), node, 29));
-        assert!(net.sim.run_until(15 * SECOND, SECOND / 10, linked), "seed {seed}: not all are connected");
+        let linked =
+            |_: &Simulation| (0..30).all(|node| is_linked(&seen.lock().unwrap(), node, 29));
+        assert!(
+            net.sim.run_until(15 * SECOND, SECOND / 10, linked),
+            "seed {seed}: not all are connected"
+        );
         net.sim.run_for(30 * SECOND);
         net.assert_within_limits();
 
         net.sim.kill(0);
-        let few = |sim: &Simulation| sim.nodes().map(|node| node.ready_peers().len()).min().unwrap_or(0);
+        let few =
+            |sim: &Simulation| sim.nodes().map(|node| node.ready_peers().len()).min().unwrap_or(0);
         let seen = Arc::clone(&net.seen);
         let linked = |sim: &Simulation| {
             assert!(few(sim) >= Config::default().min_peers, "a connection was closed");
@@ -95,11 +115,15 @@ fn thirty_nodes_connect_through_one_and_do_not_need_it_later() {
         };
         // The others first have to notice that it stopped.
         net.sim.run_for(SECOND / 5);
-        assert!(net.sim.run_until(20 * SECOND, SECOND / 10, linked), "seed {seed}: connections were lost");
+        assert!(
+            net.sim.run_until(20 * SECOND, SECOND / 10, linked),
+            "seed {seed}: connections were lost"
+        );
         net.sim.run_for(10 * SECOND);
-        // The stopped node is dialed at most once per longest pause, less up to half of it by jitter, and only by nodes that
-        // need peers.
-        let dials = |net: &Net, node| net.count(node, |event| matches!(event, Event::Connecting { .. }));
+        // The stopped node is dialed at most once per longest pause, less up to half of it by
+        // jitter, and only by nodes that need peers.
+        let dials =
+            |net: &Net, node| net.count(node, |event| matches!(event, Event::Connecting { .. }));
         let before: Vec<_> = (0..30).map(|node| dials(&net, node)).collect();
         net.sim.run_for(60 * SECOND);
         for (node, before) in before.iter().enumerate().skip(1) {
@@ -116,7 +140,8 @@ fn anchors_survive_a_poisoned_address_book() {
     let timing = Timing { anchors: true, ..Timing::LAB };
     for seed in 0..10 {
         let mut net = Net::new(seed);
-        let honest: Vec<_> = (0..12).map(|index| net.add(if index == 0 { &[] } else { &[0] }, timing)).collect();
+        let honest: Vec<_> =
+            (0..12).map(|index| net.add(if index == 0 { &[] } else { &[0] }, timing)).collect();
         let victim = net.add(&[0], timing);
         net.sim.run_for(120 * SECOND);
         let graceful = seed % 2 == 0;
@@ -126,11 +151,13 @@ fn anchors_survive_a_poisoned_address_book() {
         }
         net.sim.kill(victim);
         let anchors = net.anchors(victim);
-        let is_honest = |address: &SocketAddr| honest.iter().any(|index| Simulation::address(*index) == *address);
+        let is_honest = |address: &SocketAddr| {
+            honest.iter().any(|index| Simulation::address(*index) == *address)
+        };
         assert!(anchors.len() == 2 && anchors.iter().all(is_honest), "{anchors:?}");
 
-        // Forty hostile nodes hold every connection, and the address book contains only them and dead addresses with excellent
-        // records.
+        // Forty hostile nodes hold every connection, and the address book contains only them and
+        // dead addresses with excellent records.
         net.sim.kill(0);
         let first = net.sim.len();
         for _ in 0..40 {
@@ -147,13 +174,17 @@ fn anchors_survive_a_poisoned_address_book() {
             attempts: 9,
             successes: 9,
         };
-        net.sim.saved_addresses_mut(victim).unwrap().addresses = (first..first + 5_000).map(poison).collect();
+        net.sim.saved_addresses_mut(victim).unwrap().addresses =
+            (first..first + 5_000).map(poison).collect();
 
         net.sim.restart(victim).unwrap();
         assert_eq!(net.anchors(victim), [], "deleted when read");
         net.sim.run_for(5 * SECOND);
         let peers = net.sim.node(victim).unwrap().ready_peers();
-        assert!(honest.iter().any(|index| peers.contains(&keys(*index).node_id())), "seed {seed}: the victim is eclipsed");
+        assert!(
+            honest.iter().any(|index| peers.contains(&keys(*index).node_id())),
+            "seed {seed}: the victim is eclipsed"
+        );
         net.assert_within_limits();
     }
 }
@@ -194,7 +225,13 @@ fn feelers_take_no_slots_and_cost_no_reputation() {
     let ended: usize = (0..20).map(|node| net.count(node, feelers)).sum();
     assert!(ended > 20, "{ended} feelers ended");
     for node in 0..20 {
-        assert_eq!(net.count(node, |event| matches!(event, Event::DialFailed { .. } | Event::Reputation { .. })), 0);
+        assert_eq!(
+            net.count(node, |event| matches!(
+                event,
+                Event::DialFailed { .. } | Event::Reputation { .. }
+            )),
+            0
+        );
         assert!(net.sim.node(node).unwrap().ready_peers().len() >= 8);
     }
     net.assert_within_limits();
@@ -211,8 +248,11 @@ impl Flooder {
         for output in &mut out[from..] {
             let Output::Send { message, .. } = output else { continue };
             if let Message::Peers { answer, .. } = **message {
-                let place = |n: u32| SocketAddr::from((Ipv4Addr::from((81 << 24 | 2 << 16) + n % 65_536), 8_080));
-                let sent = (0..1_000).map(|n| PeerAddress::new(place(self.sent + n * 61), NodeId([n as u8; 32]), 0));
+                let place = |n: u32| {
+                    SocketAddr::from((Ipv4Addr::from((81 << 24 | 2 << 16) + n % 65_536), 8_080))
+                };
+                let sent = (0..1_000)
+                    .map(|n| PeerAddress::new(place(self.sent + n * 61), NodeId([n as u8; 32]), 0));
                 *message = Arc::new(Message::Peers { answer, addresses: sent.collect() });
                 self.sent += 1_000;
             }
@@ -251,7 +291,9 @@ fn flood_of_addresses_from_one_network_is_limited_to_its_share() {
     net.sim.set_behavior(flooder, Some(Arc::new(|node| Box::new(Flooder { node, sent: 0 }))));
     net.sim.restart(flooder).unwrap();
     let floods = |net: &Net| {
-        let count = |node| net.count(node, |event| matches!(event, Event::AddressesReceived { count: 1_000, .. }));
+        let count = |node| {
+            net.count(node, |event| matches!(event, Event::AddressesReceived { count: 1_000, .. }))
+        };
         (0..6).map(count).sum::<usize>()
     };
     while floods(&net) < 100 {

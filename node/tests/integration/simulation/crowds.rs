@@ -55,7 +55,10 @@ fn newcomers_download_through_each_other() {
             net.sim.run_for(interval);
         }
 
-        assert!(net.sim.run_until(UPLOAD * 2, SECOND, Simulation::agrees), "they joined {interval:?} apart");
+        assert!(
+            net.sim.run_until(UPLOAD * 2, SECOND, Simulation::agrees),
+            "they joined {interval:?} apart"
+        );
         net.assert_no_penalties();
     }
 }
@@ -98,8 +101,11 @@ fn guide_with_a_slow_uplink_costs_only_seconds() {
 
 #[test]
 fn guide_that_stops_is_replaced() {
-    let stops: [fn(&mut Simulation, usize); 3] =
-        [Simulation::kill, |sim, node| sim.set_paused(node, true), |sim, node| sim.command(node, Command::PauseSync(true))];
+    let stops: [fn(&mut Simulation, usize); 3] = [
+        Simulation::kill,
+        |sim, node| sim.set_paused(node, true),
+        |sim, node| sim.command(node, Command::PauseSync(true)),
+    ];
     let [guide, follower] = guide_and_follower();
 
     for (number, stop) in stops.into_iter().enumerate() {
@@ -111,6 +117,9 @@ fn guide_that_stops_is_replaced() {
         assert!(from_guide > 100, "{from_guide} blocks");
 
         stop(&mut net.sim, guide);
-        assert!(net.sim.run_until(UPLOAD + 5 * SECOND, SECOND, |sim| has_chain(sim, follower)), "case {number}");
+        assert!(
+            net.sim.run_until(UPLOAD + 5 * SECOND, SECOND, |sim| has_chain(sim, follower)),
+            "case {number}"
+        );
     }
 }

@@ -5,7 +5,8 @@ use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{HostPeer, LookedUp};
 use std::collections::BTreeMap;
 
-const KADEMLIA: Discovery = Discovery { bootstrap: true, dns_seeds: Vec::new(), exchange: false, kademlia: true };
+const KADEMLIA: Discovery =
+    Discovery { bootstrap: true, dns_seeds: Vec::new(), exchange: false, kademlia: true };
 
 fn add(sim: &mut Simulation, discovery: Discovery, bootstrap: &[usize]) -> usize {
     let index = sim.len();
@@ -17,9 +18,13 @@ fn add(sim: &mut Simulation, discovery: Discovery, bootstrap: &[usize]) -> usize
 /// A network whose nodes join one after the other. Each knows two earlier ones.
 fn joined(count: usize, seed: u64) -> Simulation {
     let mut sim = Simulation::new(Arc::new(ChainSpec::lab()), seed);
-    sim.set_links(LinkConditions { latency: Duration::from_millis(20), ..LinkConditions::default() });
+    sim.set_links(LinkConditions {
+        latency: Duration::from_millis(20),
+        ..LinkConditions::default()
+    });
     for index in 0..count {
-        let known: Vec<usize> = if index == 0 { vec![] } else { vec![index / 2, (index * 7 + 3) % index] };
+        let known: Vec<usize> =
+            if index == 0 { vec![] } else { vec![index / 2, (index * 7 + 3) % index] };
         add(&mut sim, KADEMLIA, &known);
         sim.run_for(Duration::from_millis(50));
     }
@@ -28,8 +33,13 @@ fn joined(count: usize, seed: u64) -> Simulation {
 
 fn look_up(sim: &mut Simulation, from: usize, target: NodeId) -> LookedUp {
     sim.command(from, Command::LookUp(target));
-    let ended = |sim: &Simulation| sim.node(from).unwrap().looked_up().is_some_and(|ended| ended.target == target);
-    assert!(sim.run_until(Duration::from_secs(60), Duration::from_millis(50), ended), "a lookup did not end");
+    let ended = |sim: &Simulation| {
+        sim.node(from).unwrap().looked_up().is_some_and(|ended| ended.target == target)
+    };
+    assert!(
+        sim.run_until(Duration::from_secs(60), Duration::from_millis(50), ended),
+        "a lookup did not end"
+    );
     sim.node(from).unwrap().looked_up().unwrap()
 }
 
@@ -42,11 +52,16 @@ fn lookup_among_a_hundred_nodes_takes_at_most_four_rounds() {
         let (from, to) = (turn * 37 % 100, (turn * 101 + 13) % 100);
         if from != to {
             let found = look_up(&mut sim, from, keys(to).node_id());
-            assert_eq!(found.found, Some(Simulation::address(to)), "{from} looks up {to}: {found:?}");
+            assert_eq!(
+                found.found,
+                Some(Simulation::address(to)),
+                "{from} looks up {to}: {found:?}"
+            );
             *rounds.entry(found.rounds).or_insert(0) += 1;
         }
     }
-    let late: usize = rounds.iter().filter(|(rounds, _)| **rounds > 4).map(|(_, count)| count).sum();
+    let late: usize =
+        rounds.iter().filter(|(rounds, _)| **rounds > 4).map(|(_, count)| count).sum();
     assert!(late <= 1, "rounds: {rounds:?}");
     assert!(rounds.keys().any(|rounds| *rounds > 0), "no lookup sent a query: {rounds:?}");
     for node in sim.nodes() {
@@ -60,8 +75,15 @@ fn nodes_connect_through_a_dns_seed() {
     let mut sim = Simulation::new(Arc::new(ChainSpec::lab()), 1);
     let warnings = Arc::new(Mutex::new(0));
     let count = Arc::clone(&warnings);
-    sim.set_events(Arc::new(move |event| *count.lock().unwrap() += usize::from(matches!(event.event, Event::Warning { .. }))));
-    let seeds = Discovery { dns_seeds: vec!["seed.test".to_owned()], exchange: false, kademlia: false, ..Discovery::default() };
+    sim.set_events(Arc::new(move |event| {
+        *count.lock().unwrap() += usize::from(matches!(event.event, Event::Warning { .. }))
+    }));
+    let seeds = Discovery {
+        dns_seeds: vec!["seed.test".to_owned()],
+        exchange: false,
+        kademlia: false,
+        ..Discovery::default()
+    };
     for _ in 0..3 {
         add(&mut sim, seeds.clone(), &[]);
     }
@@ -71,7 +93,10 @@ fn nodes_connect_through_a_dns_seed() {
     sim.name("seed.test", vec![Simulation::address(0).ip(), Simulation::address(1).ip()]);
     let together = |sim: &Simulation| sim.nodes().all(|node| node.ready_peers().len() == 2);
     let linked = |sim: &Simulation| sim.node(2).is_some_and(|node| node.ready_peers().len() == 2);
-    assert!(sim.run_until(Duration::from_secs(60), Duration::from_secs(1), linked), "pauses grow up to a limit");
+    assert!(
+        sim.run_until(Duration::from_secs(60), Duration::from_secs(1), linked),
+        "pauses grow up to a limit"
+    );
     assert!(sim.run_until(Duration::from_secs(60), Duration::from_secs(1), together));
 }
 
@@ -87,12 +112,18 @@ fn network_survives_without_its_bootstrap_node() {
     sim.kill(0);
     sim.run_for(Duration::from_secs(20));
     for node in sim.nodes() {
-        assert!(node.ready_peers().len() >= 3, "{} has {} peers", node.id().short(), node.ready_peers().len());
+        assert!(
+            node.ready_peers().len() >= 3,
+            "{} has {} peers",
+            node.id().short(),
+            node.ready_peers().len()
+        );
         assert_eq!(node.exceeded_limit(), None);
     }
 }
 
-/// With Kademlia alone, a new node becomes known to its neighbors, and lookups fill its address book.
+/// With Kademlia alone, a new node becomes known to its neighbors, and lookups fill its address
+/// book.
 #[test]
 fn restarted_node_is_found_again() {
     let mut sim = joined(30, 5);
@@ -103,7 +134,11 @@ fn restarted_node_is_found_again() {
     sim.run_for(Duration::from_secs(20));
     let found = look_up(&mut sim, 22, keys(7).node_id());
     assert_eq!(found.found, Some(Simulation::address(7)));
-    assert_eq!(look_up(&mut sim, 22, keys(999).node_id()).found, None, "a lookup of a missing node ends");
+    assert_eq!(
+        look_up(&mut sim, 22, keys(999).node_id()).found,
+        None,
+        "a lookup of a missing node ends"
+    );
 }
 
 #[test]
@@ -136,7 +171,11 @@ fn nodes_follow_a_name_to_new_addresses() {
     add(&mut sim, Discovery::FIXED, &[]);
     add(&mut sim, Discovery::FIXED, &[]);
     sim.name("peers.test", vec![Simulation::address(0).ip()]);
-    let hosts = vec![HostPeer { host: "peers.test".to_owned(), port: Simulation::address(0).port(), node: None }];
+    let hosts = vec![HostPeer {
+        host: "peers.test".to_owned(),
+        port: Simulation::address(0).port(),
+        node: None,
+    }];
     let config = Config { hosts, discovery: Discovery::FIXED, ..Config::default() };
     let node = sim.add(config, keys(2), Box::new(MemoryStore::new())).unwrap();
     let peers = |sim: &Simulation| sim.node(node).unwrap().ready_peers();

@@ -38,12 +38,18 @@ impl Dishonest {
                 let message = Arc::make_mut(message);
                 match (self.kind, &mut *message) {
                     (Kind::WrongBodies, Message::Block { block }) => {
-                        Arc::make_mut(block).transactions.push(rumormill_node::testing::chain::pay(1, 0, 1, 1));
+                        Arc::make_mut(block)
+                            .transactions
+                            .push(rumormill_node::testing::chain::pay(1, 0, 1, 1));
                     }
                     (Kind::MissingBodies, Message::Block { block }) => {
-                        *message = Message::NotFound { ids: vec![rumormill_node::chain::Hash256(block.id().0)] };
+                        *message = Message::NotFound {
+                            ids: vec![rumormill_node::chain::Hash256(block.id().0)],
+                        };
                     }
-                    (Kind::FewHeaders, Message::Headers { answer: true, headers }) => headers.truncate(10),
+                    (Kind::FewHeaders, Message::Headers { answer: true, headers }) => {
+                        headers.truncate(10)
+                    }
                     (Kind::Slow, Message::Block { .. } | Message::Headers { answer: true, .. }) => {
                         self.delayed.push_back((now + DELAY, output));
                         continue;
@@ -88,16 +94,26 @@ fn join(seed: u64, chain: &Builder, has_dishonest: bool) -> (Duration, Vec<usize
         net.sim.add_stopped(config(&[], false), keys(index), stored(chain));
         if index >= PEERS {
             let kind = KINDS[(index + seed as usize) % KINDS.len()];
-            let wrap = move |node| -> Box<dyn NodeBehavior> { Box::new(Dishonest { node, kind, delayed: VecDeque::new() }) };
+            let wrap = move |node| -> Box<dyn NodeBehavior> {
+                Box::new(Dishonest { node, kind, delayed: VecDeque::new() })
+            };
             net.sim.set_behavior(index, Some(Arc::new(wrap)));
         }
         net.sim.restart(index).unwrap();
     }
     let peers: Vec<_> = (0..count).collect();
     let start = net.sim.now();
-    let node = net.add(Config { max_outbound: count, min_peers: count, discovery: Discovery::FIXED, ..config(&peers, false) });
+    let node = net.add(Config {
+        max_outbound: count,
+        min_peers: count,
+        discovery: Discovery::FIXED,
+        ..config(&peers, false)
+    });
     let done = |sim: &Simulation| sim.node(node).unwrap().ledger().tip().height == BLOCKS as u64;
-    assert!(net.sim.run_until(120 * SECOND, SECOND / 100, done), "seed {seed}: not complete after two minutes");
+    assert!(
+        net.sim.run_until(120 * SECOND, SECOND / 100, done),
+        "seed {seed}: not complete after two minutes"
+    );
     let time = net.sim.now().since(start);
     // Late answers are counted too.
     net.sim.run_for(30 * SECOND);
@@ -116,7 +132,10 @@ fn check(seeds: std::ops::Range<u64>) {
     for seed in seeds {
         let (honest, _) = join(seed, &chain, false);
         let (mixed, penalized) = join(seed, &chain, true);
-        assert!(penalized.iter().all(|peer| *peer >= PEERS), "seed {seed}: honest peers were penalized: {penalized:?}");
+        assert!(
+            penalized.iter().all(|peer| *peer >= PEERS),
+            "seed {seed}: honest peers were penalized: {penalized:?}"
+        );
         assert!(mixed <= honest + DELAY / 2, "seed {seed}: {mixed:?} instead of {honest:?}");
     }
 }

@@ -25,7 +25,15 @@ fn joining_node(blocks: usize, seed: u64) -> (Net, usize) {
 fn peers_share_the_line_of_the_receiver() {
     let (mut net, node) = joining_node(3, 61);
     let start = net.sim.now();
-    assert!(net.sim.run_until(SECOND * 60, SECOND / 10, |sim| sim.node(node).unwrap().ledger().tip().height == 3));
+    assert!(
+        net.sim.run_until(SECOND * 60, SECOND / 10, |sim| sim
+            .node(node)
+            .unwrap()
+            .ledger()
+            .tip()
+            .height
+            == 3)
+    );
     let time = net.sim.now().since(start);
     assert!((24..27).contains(&time.as_secs()), "{time:?}");
     net.assert_no_penalties();

@@ -11,7 +11,10 @@ fn counts(net: &Net) -> BTreeMap<ConnectionId, Packets> {
     for event in net.events.lock().unwrap().iter() {
         if let Event::Loss { connection, sent, lost } = event.event {
             let before = last.insert(connection, Packets { sent, lost }).unwrap_or_default();
-            assert!(sent > before.sent && lost >= before.lost && lost <= sent, "counts grow: {before:?}, {event:?}");
+            assert!(
+                sent > before.sent && lost >= before.lost && lost <= sent,
+                "counts grow: {before:?}, {event:?}"
+            );
         }
     }
     last
@@ -20,15 +23,24 @@ fn counts(net: &Net) -> BTreeMap<ConnectionId, Packets> {
 #[test]
 fn reported_loss_matches_the_link() {
     let mut net = Net::ring(8, 4, 41);
-    net.sim.set_links(LinkConditions { latency: Duration::from_millis(20), loss: 200_000, ..LinkConditions::default() });
+    net.sim.set_links(LinkConditions {
+        latency: Duration::from_millis(20),
+        loss: 200_000,
+        ..LinkConditions::default()
+    });
     // One link loses nothing.
     for (from, to) in [(0, 1), (1, 0)] {
-        net.sim.set_link(from, to, LinkConditions { latency: Duration::from_millis(20), ..LinkConditions::default() });
+        net.sim.set_link(
+            from,
+            to,
+            LinkConditions { latency: Duration::from_millis(20), ..LinkConditions::default() },
+        );
     }
     net.sim.run_for(300 * SECOND);
     let counts = counts(&net);
     assert!(counts.len() >= 14, "both directions of seven links: {counts:?}");
-    let sum = counts.values().fold((0, 0), |sum, counts| (sum.0 + counts.sent, sum.1 + counts.lost));
+    let sum =
+        counts.values().fold((0, 0), |sum, counts| (sum.0 + counts.sent, sum.1 + counts.lost));
     assert!(sum.0 > 3_000, "{sum:?}");
     let measured = sum.1 * u64::from(MILLION) / sum.0;
     assert!((180_000..220_000).contains(&measured), "{sum:?} at 20 %");
@@ -44,7 +56,10 @@ fn reported_loss_matches_the_link() {
             _ => None,
         })
         .collect();
-    assert!(pure.len() >= 2 && pure.iter().all(|connection| !counts.contains_key(connection)), "{pure:?} in {counts:?}");
+    assert!(
+        pure.len() >= 2 && pure.iter().all(|connection| !counts.contains_key(connection)),
+        "{pure:?} in {counts:?}"
+    );
 }
 
 #[test]
@@ -65,7 +80,11 @@ fn outbox_of_a_slow_link_is_reported_until_it_is_empty() {
     // No node mines: a block with all these transfers would take minutes on the slow link.
     let mut net = Net::ring(2, 0, 43);
     net.sim.run_for(30 * SECOND);
-    assert_eq!(net.count(|event| matches!(event, Event::Outbox { .. })), 0, "no message waits on fast links");
+    assert_eq!(
+        net.count(|event| matches!(event, Event::Outbox { .. })),
+        0,
+        "no message waits on fast links"
+    );
     net.sim.set_link(0, 1, LinkConditions { bandwidth: Some(100), ..LinkConditions::default() });
     let transfer = || Command::Transfer { to: keys(5).account_id(), amount: 1, fee: 1 };
     for _ in 0..200 {
@@ -73,8 +92,12 @@ fn outbox_of_a_slow_link_is_reported_until_it_is_empty() {
         net.sim.run_for(SECOND / 100);
     }
     net.sim.run_for(3 * SECOND);
-    let waiting =
-        |event: &Event| matches!(event, Event::Outbox { stats: OutboxStats { messages: 1.., bytes: 1.., dropped: 0, .. }, .. });
+    let waiting = |event: &Event| {
+        matches!(
+            event,
+            Event::Outbox { stats: OutboxStats { messages: 1.., bytes: 1.., dropped: 0, .. }, .. }
+        )
+    };
     assert!(net.count(waiting) > 0);
     net.sim.set_link(0, 1, LinkConditions::default());
     net.sim.run_for(5 * SECOND);

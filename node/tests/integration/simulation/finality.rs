@@ -2,7 +2,9 @@
 
 use super::*;
 use rumormill_node::chain::{BlockId, RefusalReason, SealKind, Tip};
-use rumormill_node::proto::{self, Protocol, ProtocolContext, ProtocolFactories, Requested, SyncMode, SyncPhase};
+use rumormill_node::proto::{
+    self, Protocol, ProtocolContext, ProtocolFactories, Requested, SyncMode, SyncPhase,
+};
 use rumormill_node::testing::chain::{easy_spec, with_header};
 
 /// Two chains with `common` blocks in common, and then these numbers of their own.
@@ -24,7 +26,8 @@ impl Net {
     /// A network whose clock is after the blocks of a chain.
     fn after(chain: &Builder) -> Self {
         let mut net = Self::new(easy_spec(), 1);
-        net.sim.start_at(proto::Time::from_millis(chain.blocks.last().unwrap().header.time) + SECOND);
+        net.sim
+            .start_at(proto::Time::from_millis(chain.blocks.last().unwrap().header.time) + SECOND);
         net
     }
 
@@ -32,7 +35,9 @@ impl Net {
     fn add_with(&mut self, config: Config, chains: &[&Builder]) -> usize {
         let mut store = MemoryStore::new();
         for chain in chains {
-            store.commit(&Batch::new(chain.blocks[1..].to_vec(), chain.tip(), chain.state.clone())).unwrap();
+            store
+                .commit(&Batch::new(chain.blocks[1..].to_vec(), chain.tip(), chain.state.clone()))
+                .unwrap();
         }
         self.sim.add(config, keys(self.sim.len()), Box::new(store)).unwrap()
     }
@@ -51,14 +56,23 @@ impl Net {
     }
 
     fn last<T>(&self, index: usize, find: impl Fn(&Event) -> Option<T>) -> Option<T> {
-        self.events.lock().unwrap().iter().rev().filter(|event| event.node as usize == index).find_map(|event| find(&event.event))
+        self.events
+            .lock()
+            .unwrap()
+            .iter()
+            .rev()
+            .filter(|event| event.node as usize == index)
+            .find_map(|event| find(&event.event))
     }
 
     fn refusal(&self, index: usize) -> Option<(BlockId, RefusalReason)> {
-        self.last(
-            index,
-            |event| if let Event::DecisionRefused { refusal } = event { Some((refusal.id, refusal.reason)) } else { None },
-        )
+        self.last(index, |event| {
+            if let Event::DecisionRefused { refusal } = event {
+                Some((refusal.id, refusal.reason))
+            } else {
+                None
+            }
+        })
     }
 }
 
@@ -74,7 +88,10 @@ fn node_moves_to_a_lighter_final_block_and_stays_there_after_a_restart() {
     // The first has validated the branch. The second has never seen it, and no peer announces it.
     let id = light.blocks[6].id();
     net.order(0, Command::Finalize(id));
-    assert_eq!((net.tip(0).id, net.final_id(0), net.tip(1).id), (light.tip(), Some(id), heavy.tip()));
+    assert_eq!(
+        (net.tip(0).id, net.final_id(0), net.tip(1).id),
+        (light.tip(), Some(id), heavy.tip())
+    );
     net.sim.kill(0);
     net.sim.restart(0).unwrap();
     net.sim.run_for(30 * SECOND);
@@ -128,7 +145,11 @@ fn rival_of_a_final_block_is_refused() {
     net.order(0, Command::RequestBlock(Some(light.blocks[3].id())));
     assert_eq!(net.refusal(0), Some((light.blocks[3].id(), RefusalReason::Rival)));
     net.order(0, Command::Finalize(light.blocks[2].id()));
-    assert_eq!((net.tip(0).id, net.final_id(0)), (light.tip(), Some(light.blocks[4].id())), "an earlier block is final already");
+    assert_eq!(
+        (net.tip(0).id, net.final_id(0)),
+        (light.tip(), Some(light.blocks[4].id())),
+        "an earlier block is final already"
+    );
     assert_eq!(net.count(|event| matches!(event, Event::Finalized { .. })), 1);
 }
 
@@ -140,7 +161,10 @@ fn invalid_block_is_refused() {
     let mut net = Net::after(&heavy);
     net.add_with(fixed(&[]), &[&light, &heavy]);
     net.order(0, Command::Finalize(invalid.id()));
-    assert_eq!((net.refusal(0), net.tip(0).id), (Some((invalid.id(), RefusalReason::Invalid)), heavy.tip()));
+    assert_eq!(
+        (net.refusal(0), net.tip(0).id),
+        (Some((invalid.id(), RefusalReason::Invalid)), heavy.tip())
+    );
 }
 
 #[test]
@@ -153,14 +177,28 @@ fn rival_branch_is_not_downloaded_again_and_again() {
     let received = |net: &mut Net| {
         net.sim.run_for(60 * SECOND);
         net.sim.read(0, proto::Counters::Traffic);
-        net.last(0, |event| if let Event::TrafficStats { peers, .. } = event { Some(peers[0].bytes_in) } else { None }).unwrap()
+        net.last(0, |event| {
+            if let Event::TrafficStats { peers, .. } = event {
+                Some(peers[0].bytes_in)
+            } else {
+                None
+            }
+        })
+        .unwrap()
     };
     let (first, height) = (received(&mut net), net.tip(1).height);
     let (more, blocks) = (received(&mut net) - first, net.tip(1).height - height);
     assert!(blocks >= 5 && more < 5_000 + blocks * 1_000, "{more} bytes for {blocks} blocks");
-    assert_eq!(net.count(|event| matches!(event, Event::RequestSent { request: Requested::Block(_), .. })), 0);
     assert_eq!(
-        net.last(0, |event| if let Event::Sync { phase, .. } = event { Some(*phase) } else { None }),
+        net.count(|event| matches!(event, Event::RequestSent { request: Requested::Block(_), .. })),
+        0
+    );
+    assert_eq!(
+        net.last(0, |event| if let Event::Sync { phase, .. } = event {
+            Some(*phase)
+        } else {
+            None
+        }),
         Some(SyncPhase::Synced)
     );
     assert_eq!(net.sim.node(0).unwrap().ledger().headers(), light.blocks.len());
@@ -199,7 +237,10 @@ fn snapshot_does_not_skip_a_block_that_is_to_become_final() {
         settle(&mut net);
         assert_eq!(net.final_id(new), Some(chain.blocks[height].id()));
         assert_eq!(
-            net.count(|event| matches!(event, Event::RequestSent { request: Requested::State(_), .. })) > 0,
+            net.count(|event| matches!(
+                event,
+                Event::RequestSent { request: Requested::State(_), .. }
+            )) > 0,
             uses_snapshot
         );
     }
@@ -209,24 +250,48 @@ fn snapshot_does_not_skip_a_block_that_is_to_become_final() {
 fn requested_block_has_the_named_parent_and_any_kind_of_seal() {
     for seal in [SealKind::Work, SealKind::Space, SealKind::Clock] {
         let initial_difficulty = if seal == SealKind::Space { Mining::DEFAULT_TRIES } else { 1 };
-        let mut net = Net::new(Arc::new(ChainSpec { seal, initial_difficulty, block_time_ms: 500, ..ChainSpec::lab() }), 1);
+        let mut net = Net::new(
+            Arc::new(ChainSpec {
+                seal,
+                initial_difficulty,
+                block_time_ms: 500,
+                ..ChainSpec::lab()
+            }),
+            1,
+        );
         net.add(fixed(&[]));
         net.add(fixed(&[0]));
-        let built =
-            |net: &Net, index| net.last(index, |event| if let Event::BlockBuilt { id, .. } = event { Some(*id) } else { None });
+        let built = |net: &Net, index| {
+            net.last(
+                index,
+                |event| if let Event::BlockBuilt { id, .. } = event { Some(*id) } else { None },
+            )
+        };
         net.order(0, Command::RequestBlock(None));
         let first = built(&net, 0).unwrap();
         (0..2).for_each(|_| net.order(0, Command::RequestBlock(None)));
         net.order(0, Command::RequestBlock(Some(first)));
         let beside = built(&net, 0).unwrap();
-        assert_eq!((net.tip(1).height, net.sim.block(0, &beside).unwrap().header.parent), (3, first), "{seal:?}");
-        let mined = net.last(0, |event| if let Event::BlockMined { id, .. } = event { Some(*id) } else { None });
+        assert_eq!(
+            (net.tip(1).height, net.sim.block(0, &beside).unwrap().header.parent),
+            (3, first),
+            "{seal:?}"
+        );
+        let mined =
+            net.last(
+                0,
+                |event| if let Event::BlockMined { id, .. } = event { Some(*id) } else { None },
+            );
         assert_eq!(mined, Some(beside), "it is reported before others can fetch it");
         // The other node has to fetch this parent.
         net.order(1, Command::RequestBlock(Some(beside)));
         let last = built(&net, 1).unwrap();
         net.order(0, Command::Finalize(last));
-        assert_eq!((net.tip(0).id, net.sim.block(0, &last).unwrap().header.parent), (last, beside), "{seal:?}");
+        assert_eq!(
+            (net.tip(0).id, net.sim.block(0, &last).unwrap().header.parent),
+            (last, beside),
+            "{seal:?}"
+        );
         net.assert_no_penalties();
     }
 }
@@ -239,7 +304,14 @@ fn fetched_block_is_validated_and_changes_nothing() {
     net.add_with(fixed(&[0]), &[&heavy]);
     for id in [light.tip(), heavy.blocks[1].id()] {
         net.order(1, Command::FetchBlock(id));
-        assert_eq!(net.last(1, |event| if let Event::BlockFetched { id, .. } = event { Some(*id) } else { None }), Some(id));
+        assert_eq!(
+            net.last(1, |event| if let Event::BlockFetched { id, .. } = event {
+                Some(*id)
+            } else {
+                None
+            }),
+            Some(id)
+        );
     }
     assert_eq!((net.tip(1).id, net.final_id(1)), (heavy.tip(), None));
     net.order(1, Command::Finalize(heavy.tip()));
@@ -247,7 +319,8 @@ fn fetched_block_is_validated_and_changes_nothing() {
     assert_eq!(net.refusal(1), Some((light.tip(), RefusalReason::Rival)));
 }
 
-/// The nodes take turns: each builds on the last final block, and tells all to make its block final.
+/// The nodes take turns: each builds on the last final block, and tells all to make its block
+/// final.
 struct RoundRobin {
     position: u64,
 }
@@ -277,7 +350,13 @@ impl Protocol for RoundRobin {
         cx.finalize(id);
     }
 
-    fn on_published(&mut self, cx: &mut ProtocolContext<'_>, _: rumormill_node::chain::NodeId, _: &str, data: &[u8]) {
+    fn on_published(
+        &mut self,
+        cx: &mut ProtocolContext<'_>,
+        _: rumormill_node::chain::NodeId,
+        _: &str,
+        data: &[u8],
+    ) {
         cx.finalize(BlockId(data.try_into().unwrap()));
     }
 
@@ -292,9 +371,17 @@ impl Protocol for RoundRobin {
 fn chain_runs_on_requested_blocks_alone() {
     let mut net = Net::new(spec(1), 1);
     for index in 0..RoundRobin::NODES as usize {
-        net.sim.add_stopped(fixed(&[index.saturating_sub(1)][..index.min(1)]), keys(index), Box::new(MemoryStore::new()));
-        net.sim
-            .set_behavior(index, ProtocolFactories::default().with(move || RoundRobin { position: index as u64 }).behavior(None));
+        net.sim.add_stopped(
+            fixed(&[index.saturating_sub(1)][..index.min(1)]),
+            keys(index),
+            Box::new(MemoryStore::new()),
+        );
+        net.sim.set_behavior(
+            index,
+            ProtocolFactories::default()
+                .with(move || RoundRobin { position: index as u64 })
+                .behavior(None),
+        );
         net.sim.restart(index).unwrap();
     }
     net.sim.run_for(20 * SECOND);
@@ -305,8 +392,15 @@ fn chain_runs_on_requested_blocks_alone() {
         let ledger = node.ledger();
         assert!(ledger.final_block().unwrap().height > 400, "{:?}", ledger.final_block());
         assert_eq!(ledger.state().get(&to).map(|account| account.balance), Some(5));
-        assert!(ledger.difficulty() < 10 * ledger.spec().initial_difficulty, "{}", ledger.difficulty());
+        assert!(
+            ledger.difficulty() < 10 * ledger.spec().initial_difficulty,
+            "{}",
+            ledger.difficulty()
+        );
     }
-    assert_eq!(net.count(|event| matches!(event, Event::Reorg { .. } | Event::DecisionRefused { .. })), 0);
+    assert_eq!(
+        net.count(|event| matches!(event, Event::Reorg { .. } | Event::DecisionRefused { .. })),
+        0
+    );
     net.assert_no_penalties();
 }

@@ -44,7 +44,9 @@ fn assert_within(outcome: &Outcome, longest: Duration) {
 #[test]
 fn messages_nearly_take_the_shortest_paths_with_three_copies() {
     for config in [Config::default(), public()] {
-        for load in [MESSAGES, Load { per_second: 2, ..MESSAGES }, Load { sender: Some(25), ..MESSAGES }] {
+        for load in
+            [MESSAGES, Load { per_second: 2, ..MESSAGES }, Load { sender: Some(25), ..MESSAGES }]
+        {
             let outcome = warmed_up(50, &config, load).measure(load, 50);
             assert_stretch(&outcome, 1.15);
             assert!(outcome.bytes_per_delivery <= 3 * 1_024, "{load:?}: {outcome:?}");
@@ -62,7 +64,8 @@ fn payments_nearly_take_the_shortest_paths() {
 #[test]
 fn explicit_settings_still_batch_payments() {
     let delayed = Config { has_explicit_delay: true, ..public() };
-    let pushed = Config { relay: Relay { push_transactions: true, ..Relay::default() }, ..public() };
+    let pushed =
+        Config { relay: Relay { push_transactions: true, ..Relay::default() }, ..public() };
     let custom = Config { timing: Timing { announce: 3 * SECOND, ..Timing::PUBLIC }, ..public() };
     for config in [delayed, pushed, custom] {
         let outcome = warmed_up(12, &config, PAYMENTS).measure(PAYMENTS, 30);
@@ -85,7 +88,9 @@ fn dead_pushers_are_replaced_at_once() {
 fn pushers_change_when_the_fastest_links_become_the_slowest() {
     for load in [MESSAGES, PAYMENTS] {
         let mut network = warmed_up(50, &public(), load);
-        network.change_links(|delay| with_latency(if delay < 40 * MILLISECOND { delay + 150 * MILLISECOND } else { delay }));
+        network.change_links(|delay| {
+            with_latency(if delay < 40 * MILLISECOND { delay + 150 * MILLISECOND } else { delay })
+        });
         let at_first = network.measure(load, 10);
         assert!(at_first.stretch() > 1.5, "{at_first:?}");
 
@@ -127,7 +132,10 @@ fn large_messages_cross_slow_links_once() {
     for sender in [None, Some(12)] {
         let load = Load { per_second: 8, sender, ..LARGE_MESSAGES };
         let mut network = Network::new(random_links(16, 4, 10..=110), &Config::default());
-        network.change_links(|delay| LinkConditions { bandwidth: Some(MEGABIT), ..with_latency(delay) });
+        network.change_links(|delay| LinkConditions {
+            bandwidth: Some(MEGABIT),
+            ..with_latency(delay)
+        });
 
         let outcome = network.measure(load, 160);
         assert_within(&outcome, 3 * SECOND);
@@ -138,14 +146,19 @@ fn large_messages_cross_slow_links_once() {
 #[test]
 fn large_messages_fill_a_long_slow_line() {
     let mut network = Network::new(random_links(2, 1, 300..=300), &public());
-    network.change_links(|delay| LinkConditions { bandwidth: Some(MEGABIT), ..with_latency(delay) });
-    assert_within(&network.measure(Load { per_second: 6, sender: Some(0), ..LARGE_MESSAGES }, 180), 2 * SECOND);
+    network
+        .change_links(|delay| LinkConditions { bandwidth: Some(MEGABIT), ..with_latency(delay) });
+    assert_within(
+        &network.measure(Load { per_second: 6, sender: Some(0), ..LARGE_MESSAGES }, 180),
+        2 * SECOND,
+    );
 }
 
 /// The uplinks of the nodes with the most peers have no room for three copies of everything.
 #[test]
 fn congested_links_get_ids_instead_of_copies() {
-    let config = Config { bandwidth: Bandwidth { total: Some(MEGABIT / 10), peer: None }, ..public() };
+    let config =
+        Config { bandwidth: Bandwidth { total: Some(MEGABIT / 10), peer: None }, ..public() };
     let load = Load { per_second: 3, ..MESSAGES };
     assert_within(&warmed_up(25, &config, load).measure(load, 180), 6 * SECOND);
 }
@@ -161,7 +174,10 @@ fn slow_downlink_keeps_up_with_what_fits_only_once() {
 #[test]
 fn pushing_resumes_after_congestion() {
     let mut network = warmed_up(12, &public(), MESSAGES);
-    network.change_links(|delay| LinkConditions { bandwidth: Some(MEGABIT / 25), ..with_latency(delay) });
+    network.change_links(|delay| LinkConditions {
+        bandwidth: Some(MEGABIT / 25),
+        ..with_latency(delay)
+    });
     network.send(MESSAGES, 100);
 
     network.change_links(with_latency);
@@ -172,7 +188,8 @@ fn pushing_resumes_after_congestion() {
 #[test]
 fn very_long_link_is_not_taken_for_a_congested_one() {
     let timing = Timing { connect: 20 * SECOND, handshake: 20 * SECOND, ..Timing::PUBLIC };
-    let mut network = Network::new(random_links(2, 1, 1_500..=1_500), &Config { timing, ..public() });
+    let mut network =
+        Network::new(random_links(2, 1, 1_500..=1_500), &Config { timing, ..public() });
     network.sim.run_for(20 * SECOND);
     assert_stretch(&network.measure(MESSAGES, 300), 1.15);
 }

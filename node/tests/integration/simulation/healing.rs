@@ -64,9 +64,15 @@ fn drain_backlog(payments_per_account: u64) {
     assert_eq!(net.sim.node(holder).unwrap().mempool().len() as u64, backlog);
 
     net.sim.command(holder, Command::Connect(Simulation::address(relay)));
-    let mined = |sim: &Simulation| sim.node(0).unwrap().ledger().state().get(&to).unwrap_or_default().balance;
+    let mined = |sim: &Simulation| {
+        sim.node(0).unwrap().ledger().state().get(&to).unwrap_or_default().balance
+    };
     let limit = Duration::from_secs(60 + backlog / 100);
-    assert!(net.sim.run_until(limit, SECOND, |sim| mined(sim) == backlog), "{} are mined", mined(&net.sim));
+    assert!(
+        net.sim.run_until(limit, SECOND, |sim| mined(sim) == backlog),
+        "{} are mined",
+        mined(&net.sim)
+    );
     net.assert_no_penalties();
 }
 
@@ -101,7 +107,11 @@ fn better_chain_of_any_height_arrives_without_an_announcement() {
         net.sim.command(0, Command::Ignore([keys(1).node_id()].into()));
         add_with(&mut net, fixed(&[1], false), Some(batch_of(&heavy)));
         net.sim.run_for(120 * SECOND);
-        assert_eq!(net.sim.node(0).unwrap().ledger().tip().id, light.tip(), "an ignored peer isn't asked");
+        assert_eq!(
+            net.sim.node(0).unwrap().ledger().tip().id,
+            light.tip(),
+            "an ignored peer isn't asked"
+        );
 
         net.sim.command(0, Command::Ignore([].into()));
         settle(&mut net);
@@ -116,7 +126,11 @@ fn history_stays_stored_if_the_snapshot_waits_for_the_disk() {
     let snapshot = Snapshot { id: chain.blocks[128].id(), state: chain.fork_at(128).state };
     for is_full in [false, true] {
         let mut net = net_after(&chain);
-        add_with(&mut net, fixed(&[], false), Some(Batch { snapshot: Some(snapshot.clone()), ..batch_of(&chain) }));
+        add_with(
+            &mut net,
+            fixed(&[], false),
+            Some(Batch { snapshot: Some(snapshot.clone()), ..batch_of(&chain) }),
+        );
         let store = add_with(&mut net, joining(&[0]), None);
         net.sim.set_disk_latency(1, 2 * SECOND);
         net.sim.set_disk_full(1, is_full);
@@ -135,9 +149,11 @@ fn holes_are_fetched_but_pruned_blocks_are_not() {
     add_with(&mut net, fixed(&[], false), Some(batch_of(&chain)));
 
     let mut damaged = batch_of(&chain);
-    let holes = damaged.blocks.extract_if(.., |block| [7, 300, 301, 499].contains(&block.header.height));
+    let holes =
+        damaged.blocks.extract_if(.., |block| [7, 300, 301, 499].contains(&block.header.height));
     damaged.headers = holes.map(|block| block.header).collect();
-    let pruning = Config { sync: Sync { keep_blocks: Some(100), ..Sync::default() }, ..fixed(&[0], false) };
+    let pruning =
+        Config { sync: Sync { keep_blocks: Some(100), ..Sync::default() }, ..fixed(&[0], false) };
     let whole = add_with(&mut net, fixed(&[0], false), Some(damaged.clone()));
     let pruned = add_with(&mut net, pruning, Some(damaged));
     assert_eq!(net.sim.node(1).unwrap().ledger().first_block(), 500);
@@ -168,7 +184,8 @@ fn block_that_is_lost_while_the_node_runs_is_fetched_once_it_is_missed() {
 
 const PAYMENTS: u64 = 6;
 
-/// A branch of 126 blocks after `common`. Most of its payments are too deep to be in memory after a start.
+/// A branch of 126 blocks after `common`. Most of its payments are too deep to be in memory after a
+/// start.
 fn branch_with_payments(common: &Builder) -> Builder {
     let mut branch = common.clone();
     for nonce in 0..PAYMENTS {
@@ -195,7 +212,11 @@ impl<F: Fn(&BlockId) -> bool + Send> Store for Unreliable<F> {
     }
 
     fn block(&self, id: &BlockId) -> Result<Option<Arc<Block>>, StoreError> {
-        if (self.fails)(id) { Err(StoreError::Io("the disk doesn't answer".to_owned())) } else { self.inner.block(id) }
+        if (self.fails)(id) {
+            Err(StoreError::Io("the disk doesn't answer".to_owned()))
+        } else {
+            self.inner.block(id)
+        }
     }
 
     fn commit(&mut self, batch: &Batch) -> Result<(), StoreError> {
@@ -211,7 +232,9 @@ fn add_unreliable(
 ) -> SharedStore {
     let mut inner = SharedStore::new(Box::new(MemoryStore::new()));
     inner.commit(batch).unwrap();
-    net.sim.add(config, keys(net.sim.len()), Box::new(Unreliable { inner: inner.clone(), fails })).unwrap();
+    net.sim
+        .add(config, keys(net.sim.len()), Box::new(Unreliable { inner: inner.clone(), fails }))
+        .unwrap();
     inner
 }
 
@@ -229,7 +252,8 @@ fn payments_of_a_reorg_return_once_their_blocks_can_be_read() {
     let mut net = net_after(&better);
     add_with(&mut net, fixed(&[], false), Some(batch_of(&better)));
 
-    let pruning = Config { sync: Sync { keep_blocks: Some(100), ..Sync::default() }, ..fixed(&[0], false) };
+    let pruning =
+        Config { sync: Sync { keep_blocks: Some(100), ..Sync::default() }, ..fixed(&[0], false) };
     let (mut store, fails) = add_failing(&mut net, pruning, &batch_of(&dropped));
     net.sim.run_for(600 * SECOND);
     assert_eq!(height(&net.sim, 1), 300);
@@ -276,7 +300,8 @@ fn only_holder_of_a_chain_serves_it_once_its_disk_works_again() {
     assert_eq!(net.sim.node(0).unwrap().ledger().first_block(), 1);
 }
 
-/// A network whose only node has pruned the blocks up to its snapshot at 256, and a store with another branch after block 10.
+/// A network whose only node has pruned the blocks up to its snapshot at 256, and a store with
+/// another branch after block 10.
 fn pruned_peer_and_own_branch() -> (Net, Batch) {
     let mut better = chain_of(10);
     let own = batch_of(&branch_with_payments(&better));
@@ -285,7 +310,8 @@ fn pruned_peer_and_own_branch() -> (Net, Batch) {
     let mut pruned = batch_of(&better);
     pruned.headers = pruned.blocks.drain(..256).map(|block| block.header).collect();
     pruned.first_block = 257;
-    pruned.snapshot = Some(Snapshot { id: better.blocks[256].id(), state: better.fork_at(256).state });
+    pruned.snapshot =
+        Some(Snapshot { id: better.blocks[256].id(), state: better.fork_at(256).state });
 
     let mut net = net_after(&better);
     add_with(&mut net, fixed(&[], false), Some(pruned));
@@ -298,7 +324,10 @@ fn jump_to_a_snapshot_is_a_reorg_that_returns_its_payments() {
     let first_payment = own.blocks[10].id();
     let (mut store, fails) = add_failing(&mut net, joining(&[0]), &own);
     assert!(net.sim.run_until(300 * SECOND, SECOND, |sim| height(sim, 1) == 340));
-    assert_eq!(net.count(|event| matches!(event, Event::Reorg { depth: 126, fork_height: 10, .. })), 1);
+    assert_eq!(
+        net.count(|event| matches!(event, Event::Reorg { depth: 126, fork_height: 10, .. })),
+        1
+    );
 
     fails.store(false, Ordering::Relaxed);
     net.sim.run_for(30 * SECOND);

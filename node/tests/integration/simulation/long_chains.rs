@@ -3,7 +3,9 @@
 use super::snapshot::{height, joining, warnings};
 use super::*;
 use rumormill_node::chain::Snapshot;
-use rumormill_node::chain::limits::{MAX_BODIES, SNAPSHOT_DEPTH, SNAPSHOT_INTERVAL, UNVALIDATED_HEADERS};
+use rumormill_node::chain::limits::{
+    MAX_BODIES, SNAPSHOT_DEPTH, SNAPSHOT_INTERVAL, UNVALIDATED_HEADERS,
+};
 use rumormill_node::proto::limits::LOW_WORK_HEADERS;
 use rumormill_node::proto::{Misbehavior, ReputationReason, Sync};
 use rumormill_node::wire::limits::MAX_HEADERS;
@@ -52,7 +54,8 @@ fn rivals(length: usize, fork: usize) -> (Builder, Builder) {
 }
 
 fn reaches(net: &mut Net, node: usize, chain: &Builder) -> bool {
-    net.sim.run_until(TIMEOUT, SECOND, |sim| sim.node(node).unwrap().ledger().tip().id == chain.tip())
+    net.sim
+        .run_until(TIMEOUT, SECOND, |sim| sim.node(node).unwrap().ledger().tip().id == chain.tip())
 }
 
 #[test]
@@ -64,8 +67,10 @@ fn snapshot_join_survives_peers_that_come_and_go() {
     for step in 0..24 {
         let mut net = network_after(&chain, step.into());
         let node = net.add(joining(&[]));
-        let first = net.sim.add(config(&[node], false), keys(1), stored_with(&chain, &snapshot)).unwrap();
-        let second = net.sim.add_stopped(config(&[node], false), keys(2), stored_with(&chain, &snapshot));
+        let first =
+            net.sim.add(config(&[node], false), keys(1), stored_with(&chain, &snapshot)).unwrap();
+        let second =
+            net.sim.add_stopped(config(&[node], false), keys(2), stored_with(&chain, &snapshot));
 
         // The headers and the state take about ten round trips.
         net.sim.run_for(Duration::from_millis(50) * (step / 4));
@@ -75,8 +80,14 @@ fn snapshot_join_survives_peers_that_come_and_go() {
             net.sim.kill(first);
         }
 
-        assert!(net.sim.run_until(TIMEOUT, SECOND / 100, |sim| height(sim, node) > 0), "step {step}");
-        assert!(net.sim.node(node).unwrap().ledger().first_block() > 1, "step {step}: it has begun at genesis");
+        assert!(
+            net.sim.run_until(TIMEOUT, SECOND / 100, |sim| height(sim, node) > 0),
+            "step {step}"
+        );
+        assert!(
+            net.sim.node(node).unwrap().ledger().first_block() > 1,
+            "step {step}: it has begun at genesis"
+        );
         assert!(reaches(&mut net, node, &chain), "step {step}");
         net.assert_no_penalties();
     }
@@ -95,7 +106,8 @@ fn blocks_follow_more_headers_than_the_limit_if_no_peer_offers_a_snapshot() {
     // Headers from a second peer make the node check its limit.
     net.sim.add(config(&[node], false), keys(2), stored(&chain)).unwrap();
     let headers = |sim: &Simulation| sim.node(node).unwrap().ledger().headers();
-    net.sim.run_until(TIMEOUT, SECOND / 10, |sim| sim.agrees() || headers(sim) < chain.blocks.len());
+    net.sim
+        .run_until(TIMEOUT, SECOND / 10, |sim| sim.agrees() || headers(sim) < chain.blocks.len());
     assert_eq!(height(&net.sim, node), length(&chain));
 }
 
@@ -126,10 +138,12 @@ fn reorg_may_be_deeper_than_the_limit_of_headers() {
     follow_reorg_of(UNVALIDATED_HEADERS + 100);
 }
 
-/// A short chain of a fast miner, and one that outweighs it only after more headers than a chain of low work may have.
+/// A short chain of a fast miner, and one that outweighs it only after more headers than a chain of
+/// low work may have.
 fn heavy_and_long() -> (Builder, Builder) {
     let length = LOW_WORK_HEADERS as usize + 2 * MAX_HEADERS;
-    let work = |chain: &Builder| chain.blocks.iter().map(|block| block.header.difficulty).sum::<u64>();
+    let work =
+        |chain: &Builder| chain.blocks.iter().map(|block| block.header.difficulty).sum::<u64>();
 
     let (_, mut heavy) = long_chain(0);
     while work(&heavy) < length as u64 {
@@ -146,8 +160,12 @@ fn heavy_and_long() -> (Builder, Builder) {
 #[ignore = "slow: .ci/run runs it"]
 fn only_a_peer_that_the_node_has_dialed_may_outweigh_heavy_blocks_with_many_light_ones() {
     let (heavy, long) = heavy_and_long();
-    let is_penalty =
-        |event: &Event| matches!(event, Event::Reputation { reason: ReputationReason::Misbehavior(Misbehavior::LowWork), .. });
+    let is_penalty = |event: &Event| {
+        matches!(
+            event,
+            Event::Reputation { reason: ReputationReason::Misbehavior(Misbehavior::LowWork), .. }
+        )
+    };
     let fixed = |peers: &[usize]| Config { discovery: Discovery::FIXED, ..config(peers, false) };
 
     let mut net = network_after(&long, 6);
@@ -163,7 +181,8 @@ fn only_a_peer_that_the_node_has_dialed_may_outweigh_heavy_blocks_with_many_ligh
     assert!(net.count(is_penalty) > 0);
 }
 
-/// Starts a node that lacks the first 200 blocks of the longer chain, and one that keeps 500 of its own. Returns the latter.
+/// Starts a node that lacks the first 200 blocks of the longer chain, and one that keeps 500 of its
+/// own. Returns the latter.
 fn pruned_rivals(net: &mut Net, config: Config, own: &Builder, longer: &Builder) -> usize {
     add_with(net, pruning(longer.blocks.len() as u64 - 200, self::config(&[], false)), longer);
     add_with(net, pruning(500, config), own)
@@ -186,7 +205,10 @@ fn peer_with_all_blocks_helps_a_pruned_node_through_a_deeper_reorg() {
     let node = pruned_rivals(&mut net, config(&[0], false), &own, &longer);
     net.sim.run_for(60 * SECOND);
     assert_eq!(height(&net.sim, node), 800);
-    assert_eq!(warnings(&net, "Add a peer that keeps all blocks, or restart with --sync snapshot"), 1);
+    assert_eq!(
+        warnings(&net, "Add a peer that keeps all blocks, or restart with --sync snapshot"),
+        1
+    );
 
     add_with(&mut net, config(&[node], false), &longer);
     assert!(reaches(&mut net, node, &longer));

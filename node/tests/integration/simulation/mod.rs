@@ -2,7 +2,9 @@
 
 use rumormill_node::chain::{AccountId, ChainSpec, KeyPair};
 use rumormill_node::link::LinkConditions;
-use rumormill_node::proto::{Command, Config, DisconnectReason, Discovery, Event, Mining, NodeEvent, Relay};
+use rumormill_node::proto::{
+    Command, Config, DisconnectReason, Discovery, Event, Mining, NodeEvent, Relay,
+};
 use rumormill_node::sim::Simulation;
 use rumormill_node::store::{Batch, MemoryStore, Store};
 use rumormill_node::testing::chain::Builder;
@@ -44,9 +46,11 @@ fn keys(index: usize) -> KeyPair {
     KeyPair::from_seed(seed)
 }
 
-/// A chain for this many miners with 100 hashes per second each and one block every 4 s. Every node has some coins.
+/// A chain for this many miners with 100 hashes per second each and one block every 4 s. Every node
+/// has some coins.
 fn spec(miners: usize) -> Arc<ChainSpec> {
-    let mut allocation: Vec<_> = (0..64).map(|index| (keys(index).account_id(), 1_000_000)).collect();
+    let mut allocation: Vec<_> =
+        (0..64).map(|index| (keys(index).account_id(), 1_000_000)).collect();
     allocation.sort_unstable();
     let initial_difficulty = (miners as u64 * 400).max(1);
     Arc::new(ChainSpec { initial_difficulty, allocation, ..ChainSpec::lab() })
@@ -71,7 +75,10 @@ impl Net {
         let events = Arc::new(Mutex::new(Vec::new()));
         let sink = Arc::clone(&events);
         sim.set_events(Arc::new(move |event| sink.lock().unwrap().push(event)));
-        sim.set_links(LinkConditions { latency: Duration::from_millis(20), ..LinkConditions::default() });
+        sim.set_links(LinkConditions {
+            latency: Duration::from_millis(20),
+            ..LinkConditions::default()
+        });
         Self { sim, events }
     }
 
@@ -117,7 +124,10 @@ fn add_ring(sim: &mut Simulation, count: usize, miners: usize) {
 
 /// Runs until all tips are equal.
 fn settle(net: &mut Net) {
-    assert!(net.sim.run_until(60 * SECOND, SECOND / 10, Simulation::agrees), "the tips do not agree");
+    assert!(
+        net.sim.run_until(60 * SECOND, SECOND / 10, Simulation::agrees),
+        "the tips do not agree"
+    );
 }
 
 #[test]
@@ -199,8 +209,11 @@ fn transfers_are_relayed_mined_and_paid() {
             net.sim.command(index, Command::Transfer { to, amount: 100, fee: 1 + round });
         }
     }
-    let paid =
-        |sim: &Simulation| sim.nodes().all(|node| node.ledger().state().get(&to).is_some_and(|account| account.balance == 6_000));
+    let paid = |sim: &Simulation| {
+        sim.nodes().all(|node| {
+            node.ledger().state().get(&to).is_some_and(|account| account.balance == 6_000)
+        })
+    };
     assert!(net.sim.run_until(120 * SECOND, SECOND, paid));
     assert!(net.sim.nodes().all(|node| node.mempool().is_empty()));
     net.assert_no_penalties();
@@ -309,7 +322,10 @@ fn killed_node_restarts_from_its_store_and_synchronizes() {
     net.sim.run_for(30 * SECOND);
     assert!(net.sim.node(0).unwrap().ready_peers().len() == 1, "its peers noticed");
     net.sim.restart(3).unwrap();
-    assert!(net.sim.node(3).unwrap().ledger().tip().height >= height, "it continues from its stored tip");
+    assert!(
+        net.sim.node(3).unwrap().ledger().tip().height >= height,
+        "it continues from its stored tip"
+    );
     net.sim.run_for(10 * SECOND);
     settle(&mut net);
     assert_eq!(net.sim.node(0).unwrap().ready_peers().len(), 2, "its connections are restored");
@@ -353,11 +369,16 @@ fn simultaneous_dials_leave_one_connection() {
         net.add(config(&[0], false));
         net.sim.run_for(2 * SECOND);
         for index in 0..2 {
-            assert_eq!(net.sim.node(index).unwrap().ready_peers(), vec![keys(1 - index).node_id()], "seed {seed}");
+            assert_eq!(
+                net.sim.node(index).unwrap().ready_peers(),
+                vec![keys(1 - index).node_id()],
+                "seed {seed}"
+            );
         }
         net.events.lock().unwrap().clear();
         net.sim.run_for(60 * SECOND);
-        let changes = net.count(|event| matches!(event, Event::Connected { .. } | Event::Disconnected { .. }));
+        let changes = net
+            .count(|event| matches!(event, Event::Connected { .. } | Event::Disconnected { .. }));
         assert_eq!(changes, 0, "seed {seed}: the connection is replaced repeatedly");
     }
 }
@@ -368,7 +389,10 @@ fn cut_link_is_detected_and_redialed_after_healing() {
     net.sim.run_for(5 * SECOND);
     net.sim.set_cut(0, 1, true);
     net.sim.run_for(15 * SECOND);
-    assert!(net.sim.nodes().all(|node| node.ready_peers().is_empty()), "a connection without a pong for 6 s is closed");
+    assert!(
+        net.sim.nodes().all(|node| node.ready_peers().is_empty()),
+        "a connection without a pong for 6 s is closed"
+    );
     net.sim.set_cut(0, 1, false);
     net.sim.run_for(15 * SECOND);
     assert!(net.sim.nodes().all(|node| node.ready_peers().len() == 1));
@@ -403,7 +427,13 @@ fn shutdown_says_goodbye_and_stores_everything() {
     net.sim.run_for(SECOND);
     assert!(net.count(|event| matches!(event, Event::Stopped)) == 1);
     let goodbyes = net.count(|event| {
-        matches!(event, Event::Disconnected { reason: DisconnectReason::Goodbye(GoodbyeReason::ShuttingDown), .. })
+        matches!(
+            event,
+            Event::Disconnected {
+                reason: DisconnectReason::Goodbye(GoodbyeReason::ShuttingDown),
+                ..
+            }
+        )
     });
     assert_eq!(goodbyes, 2, "both peers received a goodbye");
     assert!(net.sim.node(1).is_none());
@@ -462,7 +492,10 @@ fn pings_overtake_bodies_on_a_slow_link() {
     net.sim.set_link(0, 1, LinkConditions { bandwidth: Some(30_000), ..LinkConditions::default() });
     net.add(config(&[0], false));
     net.sim.run_for(5 * SECOND);
-    assert!(net.sim.node(1).unwrap().ledger().tip().height < 2_000, "800 KB do not pass at 30 KB/s in 5 s");
+    assert!(
+        net.sim.node(1).unwrap().ledger().tip().height < 2_000,
+        "800 KB do not pass at 30 KB/s in 5 s"
+    );
     net.sim.run_for(60 * SECOND);
     assert_eq!(net.sim.node(1).unwrap().ledger().tip().height, 2_000);
     net.assert_no_penalties();
@@ -473,7 +506,9 @@ fn corrupted_record_closes_the_connection_and_a_new_one_works() {
     let mut net = Net::ring(2, 1, 17);
     net.sim.set_links(LinkConditions { corrupt: 50_000, ..LinkConditions::default() });
     net.sim.run_for(60 * SECOND);
-    let broken = net.count(|event| matches!(event, Event::Disconnected { reason: DisconnectReason::Encryption(_), .. }));
+    let broken = net.count(|event| {
+        matches!(event, Event::Disconnected { reason: DisconnectReason::Encryption(_), .. })
+    });
     assert!(broken > 0);
     net.sim.set_links(LinkConditions::default());
     net.sim.run_for(20 * SECOND);
@@ -489,7 +524,10 @@ fn paused_node_resumes_without_penalizing_peers() {
     net.sim.set_paused(3, true);
     net.sim.run_for(4 * SECOND);
     let still = net.sim.node(3).unwrap().ledger().tip();
-    assert!(net.sim.node(0).unwrap().ready_peers().len() == 2, "four seconds are within the pong timeout");
+    assert!(
+        net.sim.node(0).unwrap().ready_peers().len() == 2,
+        "four seconds are within the pong timeout"
+    );
     net.sim.run_for(30 * SECOND);
     assert_eq!(net.sim.node(3).unwrap().ledger().tip(), still);
     assert!(net.sim.node(0).unwrap().ready_peers().len() == 1, "half a minute is not");
@@ -505,7 +543,10 @@ fn full_disk_is_reported_and_blocks_are_stored_later() {
     let mut net = Net::ring(3, 3, 19);
     net.sim.set_disk_full(1, true);
     net.sim.run_for(30 * SECOND);
-    assert!(net.count(|event| matches!(event, Event::Warning { text } if text.contains("not stored"))) > 0);
+    assert!(
+        net.count(|event| matches!(event, Event::Warning { text } if text.contains("not stored")))
+            > 0
+    );
     let recovered = |event: &Event| matches!(event, Event::Warning { text } if text.contains("the store works again"));
     assert_eq!(net.count(recovered), 0);
     net.sim.set_disk_full(1, false);
@@ -526,8 +567,11 @@ fn wrong_clock_is_reported_and_the_chain_grows() {
     net.sim.kill(1);
     net.sim.restart(1).unwrap();
     net.sim.run_for(60 * SECOND);
-    assert!(net.count(|event| matches!(event, Event::Warning { text } if text.contains("clock"))) > 0);
-    // Blocks of the node with the fast clock are from the future for the others. They continue without them and ban no node.
+    assert!(
+        net.count(|event| matches!(event, Event::Warning { text } if text.contains("clock"))) > 0
+    );
+    // Blocks of the node with the fast clock are from the future for the others. They continue
+    // without them and ban no node.
     let tip = |index| net.sim.node(index).unwrap().ledger().tip();
     assert!(tip(2).height > 3);
     assert_eq!(net.count(|event| matches!(event, Event::Banned { .. })), 0);
@@ -549,7 +593,10 @@ fn stopped_node_starts_on_restart() {
 fn dial_interrupted_by_a_kill_is_repeated() {
     for after in [500, 700, 900] {
         let mut net = Net::new(spec(1), 30);
-        net.sim.set_links(LinkConditions { latency: Duration::from_millis(250), ..LinkConditions::default() });
+        net.sim.set_links(LinkConditions {
+            latency: Duration::from_millis(250),
+            ..LinkConditions::default()
+        });
         net.add(config(&[], false));
         net.add(config(&[0], false));
         net.sim.run_for(Duration::from_millis(after));
@@ -557,7 +604,10 @@ fn dial_interrupted_by_a_kill_is_repeated() {
         net.sim.run_for(SECOND);
         net.sim.restart(0).unwrap();
         net.sim.run_for(20 * SECOND);
-        assert!(net.sim.nodes().all(|node| node.ready_peers().len() == 1), "killed after {after} ms");
+        assert!(
+            net.sim.nodes().all(|node| node.ready_peers().len() == 1),
+            "killed after {after} ms"
+        );
     }
 }
 
@@ -568,7 +618,11 @@ fn isolated_miner_switches_to_the_heavier_branch() {
     for index in 0..4 {
         net.add(Config { discovery: Discovery::FIXED, ..config(&[(index + 3) % 4], true) });
     }
-    net.sim.set_links(LinkConditions { latency: Duration::from_millis(20), loss: 10_000, ..LinkConditions::default() });
+    net.sim.set_links(LinkConditions {
+        latency: Duration::from_millis(20),
+        loss: 10_000,
+        ..LinkConditions::default()
+    });
     net.sim.run_for(5 * SECOND);
     (1..4).for_each(|other| net.sim.set_cut(0, other, true));
     net.sim.run_for(300 * SECOND);
@@ -576,6 +630,9 @@ fn isolated_miner_switches_to_the_heavier_branch() {
     (1..4).for_each(|other| net.sim.set_cut(0, other, false));
     net.sim.run_for(30 * SECOND);
     settle(&mut net);
-    assert!(isolated.height > 100, "long enough that the fork lies far below what new headers need: {isolated:?}");
+    assert!(
+        isolated.height > 100,
+        "long enough that the fork lies far below what new headers need: {isolated:?}"
+    );
     net.assert_no_penalties();
 }

@@ -61,9 +61,15 @@ impl Trial {
             ..config(&peers.collect::<Vec<_>>(), false)
         };
         for index in 0..self.peers {
-            net.sim.add(dialing(index.saturating_sub(2)..index), keys(index), stored(&chain)).unwrap();
+            net.sim
+                .add(dialing(index.saturating_sub(2)..index), keys(index), stored(&chain))
+                .unwrap();
         }
-        let node = net.sim.add_stopped(dialing(0..self.peers), keys(self.peers), Box::new(MemoryStore::new()));
+        let node = net.sim.add_stopped(
+            dialing(0..self.peers),
+            keys(self.peers),
+            Box::new(MemoryStore::new()),
+        );
         net.sim.set_download_bandwidth(node, Some(self.line));
         net.sim.restart(node).unwrap();
         net
@@ -76,7 +82,8 @@ impl Trial {
         let trips = self.links.latency * 6 * (self.blocks / 16 / self.peers as u64 + 10) as u32;
         let limit = needed * 3 / 2 + trips + self.restart_after.unwrap_or_default() + 15 * SECOND;
         // The new blocks take at most a tenth of the line.
-        let new_bytes = EMPTY_BLOCK + self.padding + 4 * self.payments_per_second * Transaction::SIZE as u64;
+        let new_bytes =
+            EMPTY_BLOCK + self.padding + 4 * self.payments_per_second * Transaction::SIZE as u64;
         let block_seconds = self.time_for(10 * new_bytes).as_secs().max(4);
 
         let mut payments = 0;
@@ -89,8 +96,13 @@ impl Trial {
                 net.sim.command(0, Command::MineBlock);
             }
             // As many for each block as in four seconds.
-            for _ in 0..if u64::from(second) % block_seconds < 4 { self.payments_per_second } else { 0 } {
-                net.sim.command(0, Command::Submit(Box::new(pay((payments % 20) as u8, payments / 20, 1, 1))));
+            for _ in
+                0..if u64::from(second) % block_seconds < 4 { self.payments_per_second } else { 0 }
+            {
+                net.sim.command(
+                    0,
+                    Command::Submit(Box::new(pay((payments % 20) as u8, payments / 20, 1, 1))),
+                );
                 payments += 1;
             }
             net.sim.run_for(SECOND);
@@ -99,7 +111,10 @@ impl Trial {
             if height >= self.blocks {
                 break;
             }
-            assert!(SECOND * second < limit, "at block {height} after {second} s, where {needed:?} are needed: {self:?}");
+            assert!(
+                SECOND * second < limit,
+                "at block {height} after {second} s, where {needed:?} are needed: {self:?}"
+            );
         }
         self.check(&net);
     }
@@ -145,7 +160,17 @@ fn by_hand_newcomer_catches_up_on_many_more_lines() {
 
 fn eleven_peers(blocks: u64, padding: u64) -> Net {
     let links = LinkConditions { latency: Duration::from_millis(20), ..LinkConditions::default() };
-    Trial { seed: 1, line: 32_000, links, peers: 11, blocks, padding, payments_per_second: 0, restart_after: None }.start()
+    Trial {
+        seed: 1,
+        line: 32_000,
+        links,
+        peers: 11,
+        blocks,
+        padding,
+        payments_per_second: 0,
+        restart_after: None,
+    }
+    .start()
 }
 
 #[test]
@@ -174,10 +199,15 @@ fn bytes_count_as_they_arrive() {
         net.sim.read(11, Counters::Traffic);
         let events = net.events.lock().unwrap();
         let total = events.iter().rev().find_map(|event| match &event.event {
-            Event::TrafficStats { peers, .. } if event.node == 11 => Some(peers.iter().map(|peer| peer.bytes_in).sum::<u64>()),
+            Event::TrafficStats { peers, .. } if event.node == 11 => {
+                Some(peers.iter().map(|peer| peer.bytes_in).sum::<u64>())
+            }
             _ => None,
         });
         totals.push(total.unwrap());
     }
-    assert!(totals.windows(2).all(|pair| (29_000..35_000).contains(&(pair[1] - pair[0]))), "{totals:?}");
+    assert!(
+        totals.windows(2).all(|pair| (29_000..35_000).contains(&(pair[1] - pair[0]))),
+        "{totals:?}"
+    );
 }

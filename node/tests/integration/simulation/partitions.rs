@@ -17,7 +17,12 @@ fn height(net: &Net, node: usize) -> u64 {
 
 fn reorg_depths(net: &Net) -> Vec<u64> {
     let events = net.events.lock().unwrap();
-    events.iter().filter_map(|event| if let Event::Reorg { depth, .. } = event.event { Some(depth) } else { None }).collect()
+    events
+        .iter()
+        .filter_map(
+            |event| if let Event::Reorg { depth, .. } = event.event { Some(depth) } else { None },
+        )
+        .collect()
 }
 
 #[test]
@@ -26,7 +31,8 @@ fn halves_agree_after_a_partition_of_60_blocks() {
     net.sim.run_for(10 * SECOND);
     let before = height(&net, 0);
     set_cut(&mut net, true);
-    let have_grown = |sim: &Simulation| sim.nodes().all(|node| node.ledger().tip().height >= before + 60);
+    let have_grown =
+        |sim: &Simulation| sim.nodes().all(|node| node.ledger().tip().height >= before + 60);
     assert!(net.sim.run_until(3_600 * SECOND, SECOND, have_grown));
     let tips = [0, 4].map(|node| net.sim.node(node).unwrap().ledger().tip());
     assert_ne!(tips[0].id, tips[1].id, "the halves have the same tip");
@@ -54,7 +60,9 @@ fn transactions_survive_repeated_reorgs() {
         net.sim.run_for(20 * SECOND);
     }
     let is_paid = |sim: &Simulation| {
-        sim.nodes().all(|node| node.ledger().state().get(&to).is_some_and(|account| account.balance == 6 * rounds))
+        sim.nodes().all(|node| {
+            node.ledger().state().get(&to).is_some_and(|account| account.balance == 6 * rounds)
+        })
     };
     assert!(net.sim.run_until(120 * SECOND, SECOND, is_paid), "a transaction was lost");
     let replaced: u64 = reorg_depths(&net).iter().sum();

@@ -2,7 +2,9 @@
 
 use super::*;
 use rumormill_node::chain::limits::MAX_BODIES;
-use rumormill_node::chain::{Payment, PaymentChanges, PaymentStatus, Rival, Snapshot, Transaction, Transfer};
+use rumormill_node::chain::{
+    Payment, PaymentChanges, PaymentStatus, Rival, Snapshot, Transaction, Transfer,
+};
 use rumormill_node::proto::{Sync, SyncMode};
 use rumormill_node::testing::chain::{easy_spec, pay};
 
@@ -61,7 +63,8 @@ fn payment_that_met_a_full_disk_is_stored_later() {
     assert_eq!(mempool(&net, 0), 1);
 }
 
-/// Node 1 mines the payment of node 2, which then leaves for good. The miner, node 0, has never seen it.
+/// Node 1 mines the payment of node 2, which then leaves for good. The miner, node 0, has never
+/// seen it.
 #[test]
 fn reorg_sends_a_payment_to_the_miners_also_after_a_restart() {
     for restarts in [false, true] {
@@ -98,20 +101,30 @@ fn kept_payment_is_announced_again_at_growing_intervals() {
     let payer = keys(100);
     run(&mut net, 1, Command::Transfer { to: payer.account_id(), amount: 100, fee: 1 });
     run(&mut net, 1, Command::MineBlock);
-    let transfer = Transfer { chain: spec(0).chain, from: payer.account_id(), to: SHOP, amount: 7, fee: 1, nonce: 0 };
+    let transfer = Transfer {
+        chain: spec(0).chain,
+        from: payer.account_id(),
+        to: SHOP,
+        amount: 7,
+        fee: 1,
+        nonce: 0,
+    };
     run(&mut net, 0, Command::Ignore([].into()));
     let payment = transfer.sign(&payer);
     run(&mut net, 1, Command::Submit(Box::new(payment)));
     assert_eq!((mempool(&net, 0), mempool(&net, 1)), (0, 1));
     net.sim.run_for(300 * SECOND);
     let is_announcement = |event: &&NodeEvent| matches!(event.event, Event::Relayed { id, .. } if id.0 == payment.id().0);
-    let times: Vec<_> = net.events.lock().unwrap().iter().filter(is_announcement).map(|event| event.at).collect();
+    let times: Vec<_> =
+        net.events.lock().unwrap().iter().filter(is_announcement).map(|event| event.at).collect();
     let gaps: Vec<_> = times.windows(2).map(|pair| pair[1].since(pair[0]).as_secs()).collect();
     assert!(gaps.len() >= 3 && gaps.is_sorted_by(|one, next| one < next), "{gaps:?}");
 
     net.sim.kill(0);
     net.sim.restart(0).unwrap();
-    assert!(net.sim.run_until(700 * SECOND, SECOND, |sim| sim.node(0).unwrap().mempool().len() == 1));
+    assert!(
+        net.sim.run_until(700 * SECOND, SECOND, |sim| sim.node(0).unwrap().mempool().len() == 1)
+    );
 }
 
 /// Each status that node 0 has reported for a payment.
@@ -123,7 +136,8 @@ fn life(net: &Net, payment: &Transaction) -> Vec<PaymentStatus> {
     net.events.lock().unwrap().iter().filter_map(status).collect()
 }
 
-/// A chain with some payments in its first block, a network at the time of its tip, and the status of those payments.
+/// A chain with some payments in its first block, a network at the time of its tip, and the status
+/// of those payments.
 fn chain_with(payments: &[Transaction], blocks: usize) -> (Builder, Net, PaymentStatus) {
     let mut chain = Builder::new(easy_spec());
     let block = chain.mine(payments.to_vec(), 1).id();
@@ -137,14 +151,25 @@ fn chain_with(payments: &[Transaction], blocks: usize) -> (Builder, Net, Payment
 fn blocks_before_a_snapshot_decide_an_unknown_payment() {
     let (mined, lost, winner) = (pay(0, 0, 5, 1), pay(1, 0, 5, 1), pay(1, 0, 6, 1));
     let (chain, mut net, confirmed) = chain_with(&[mined, winner], 700);
-    net.add(Config { sync: Sync { mode: SyncMode::Snapshot, ..Sync::default() }, ..config(&[1], false) });
-    [mined, lost].into_iter().for_each(|payment| run(&mut net, 0, Command::Submit(Box::new(payment))));
+    net.add(Config {
+        sync: Sync { mode: SyncMode::Snapshot, ..Sync::default() },
+        ..config(&[1], false)
+    });
+    [mined, lost]
+        .into_iter()
+        .for_each(|payment| run(&mut net, 0, Command::Submit(Box::new(payment))));
     let snapshot = Some(Snapshot { id: chain.blocks[512].id(), state: chain.fork_at(512).state });
     let mut store = Box::new(MemoryStore::new());
-    store.commit(&Batch { snapshot, ..Batch::new(chain.blocks[1..].to_vec(), chain.tip(), chain.state.clone()) }).unwrap();
+    store
+        .commit(&Batch {
+            snapshot,
+            ..Batch::new(chain.blocks[1..].to_vec(), chain.tip(), chain.state.clone())
+        })
+        .unwrap();
     net.sim.add(config(&[0], false), keys(1), store).unwrap();
     net.sim.run_for(120 * SECOND);
-    let conflict = PaymentStatus::Conflict { by: Rival { id: winner.id(), to: winner.transfer.to } };
+    let conflict =
+        PaymentStatus::Conflict { by: Rival { id: winner.id(), to: winner.transfer.to } };
     assert_eq!(life(&net, &mined), [PaymentStatus::Pending, PaymentStatus::Unknown, confirmed]);
     assert_eq!(life(&net, &lost), [PaymentStatus::Pending, PaymentStatus::Unknown, conflict]);
 }
@@ -153,10 +178,22 @@ fn blocks_before_a_snapshot_decide_an_unknown_payment() {
 fn stored_blocks_decide_a_payment_that_was_unknown_at_the_start() {
     let transaction = pay(0, 0, 5, 1);
     let (chain, mut net, confirmed) = chain_with(&[transaction], 50);
-    let unknown = Payment { transaction, status: PaymentStatus::Unknown, since: 0, is_kept: true, dropped_at: None };
-    let payments = PaymentChanges { payments: [(transaction.id(), Some(unknown))].into(), mempool: None };
+    let unknown = Payment {
+        transaction,
+        status: PaymentStatus::Unknown,
+        since: 0,
+        is_kept: true,
+        dropped_at: None,
+    };
+    let payments =
+        PaymentChanges { payments: [(transaction.id(), Some(unknown))].into(), mempool: None };
     let mut store = Box::new(MemoryStore::new());
-    store.commit(&Batch { payments, ..Batch::new(chain.blocks[1..].to_vec(), chain.tip(), chain.state.clone()) }).unwrap();
+    store
+        .commit(&Batch {
+            payments,
+            ..Batch::new(chain.blocks[1..].to_vec(), chain.tip(), chain.state.clone())
+        })
+        .unwrap();
     net.sim.add(config(&[], false), keys(0), store).unwrap();
     net.sim.run_for(SECOND);
     assert_eq!(life(&net, &transaction), [confirmed]);

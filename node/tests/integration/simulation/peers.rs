@@ -9,7 +9,11 @@ impl Net {
     /// The events of one node, in order.
     fn events_of(&self, node: usize) -> Vec<Event> {
         let events = self.events.lock().unwrap();
-        events.iter().filter(|event| event.node as usize == node).map(|event| event.event.clone()).collect()
+        events
+            .iter()
+            .filter(|event| event.node as usize == node)
+            .map(|event| event.event.clone())
+            .collect()
     }
 
     fn clear_events(&self) {
@@ -32,7 +36,11 @@ impl Net {
 
     fn counted(&self, node: usize, name: &str) -> u64 {
         let counts = self.connectivity(node);
-        counts.iter().find(|count| count.name == name).unwrap_or_else(|| panic!("{name} in {counts:?}")).count
+        counts
+            .iter()
+            .find(|count| count.name == name)
+            .unwrap_or_else(|| panic!("{name} in {counts:?}"))
+            .count
     }
 
     /// The connection that a node has, or had, with a peer.
@@ -61,8 +69,13 @@ fn simultaneous_dials_are_resolved_within_a_second() {
         for node in 0..2 {
             let events = net.events_of(node);
             let up = events.iter().filter(|event| matches!(event, Event::Connected { .. })).count();
-            let down = events.iter().filter(|event| matches!(event, Event::Disconnected { .. })).count();
-            assert_eq!((up - down, net.ready(node)), (1, vec![keys(1 - node).node_id()]), "seed {seed}");
+            let down =
+                events.iter().filter(|event| matches!(event, Event::Disconnected { .. })).count();
+            assert_eq!(
+                (up - down, net.ready(node)),
+                (1, vec![keys(1 - node).node_id()]),
+                "seed {seed}"
+            );
         }
     }
 }
@@ -82,11 +95,14 @@ fn one_node_id_at_two_addresses_keeps_one_stable_connection() {
     let events = net.events_of(0);
     let dials = events.iter().filter(|event| matches!(event, Event::Connected { .. })).count();
     assert!((3..80).contains(&dials), "the copy backs off: {dials} dials in two minutes");
-    assert!(!events.iter().any(|event| matches!(event, Event::Disconnected { connection, .. } if *connection == link)));
+    assert!(!events.iter().any(
+        |event| matches!(event, Event::Disconnected { connection, .. } if *connection == link)
+    ));
     net.assert_no_penalties();
 }
 
-/// 200 nodes in the same network as the honest ones (a simulation's addresses are private) take slots and contribute nothing.
+/// 200 nodes in the same network as the honest ones (a simulation's addresses are private) take
+/// slots and contribute nothing.
 #[test]
 fn flood_of_connections_does_not_evict_useful_peers() {
     let mut net = Net::new(spec(8), 41);
@@ -120,7 +136,11 @@ fn slow_peer_has_lower_health_and_gets_fewer_requests() {
     for index in 0..3 {
         net.sim.add(fixed(&[], false), keys(index), stored(&chain)).unwrap();
     }
-    let slow = LinkConditions { latency: Duration::from_millis(600), loss: 100_000, ..LinkConditions::default() };
+    let slow = LinkConditions {
+        latency: Duration::from_millis(600),
+        loss: 100_000,
+        ..LinkConditions::default()
+    };
     for (from, to) in [(0, 3), (3, 0)] {
         net.sim.set_link(from, to, slow);
     }
@@ -134,11 +154,30 @@ fn slow_peer_has_lower_health_and_gets_fewer_requests() {
     };
     let score = |peer| {
         let link = net.connection(joiner, peer);
-        let scores = events.iter().filter_map(|event| if let Event::Health { scores } = event { Some(scores) } else { None });
-        scores.flatten().filter(|(connection, _)| *connection == link).map(|(_, score)| *score).next_back().unwrap()
+        let scores = events.iter().filter_map(|event| {
+            if let Event::Health { scores } = event { Some(scores) } else { None }
+        });
+        scores
+            .flatten()
+            .filter(|(connection, _)| *connection == link)
+            .map(|(_, score)| *score)
+            .next_back()
+            .unwrap()
     };
-    assert!(score(0) + 15 <= score(1).min(score(2)), "{} beside {} and {}", score(0), score(1), score(2));
-    assert!(asked(0) * 4 < asked(1).min(asked(2)), "{} beside {} and {}", asked(0), asked(1), asked(2));
+    assert!(
+        score(0) + 15 <= score(1).min(score(2)),
+        "{} beside {} and {}",
+        score(0),
+        score(1),
+        score(2)
+    );
+    assert!(
+        asked(0) * 4 < asked(1).min(asked(2)),
+        "{} beside {} and {}",
+        asked(0),
+        asked(1),
+        asked(2)
+    );
 }
 
 #[test]
@@ -158,7 +197,10 @@ fn peer_that_never_reads_is_disconnected_without_delaying_others() {
         }
         for round in 0..200 {
             for node in 2..6 {
-                net.sim.command(node, Command::Transfer { to: keys(60).account_id(), amount: 1, fee: 1 + round % 5 });
+                net.sim.command(
+                    node,
+                    Command::Transfer { to: keys(60).account_id(), amount: 1, fee: 1 + round % 5 },
+                );
             }
             net.sim.run_for(SECOND / 10);
         }
@@ -170,7 +212,9 @@ fn peer_that_never_reads_is_disconnected_without_delaying_others() {
         let mut times: Vec<_> = net
             .events_of(0)
             .iter()
-            .filter_map(|event| if let Event::RoundTrip { time, .. } = event { Some(*time) } else { None })
+            .filter_map(
+                |event| if let Event::RoundTrip { time, .. } = event { Some(*time) } else { None },
+            )
             .collect();
         times.sort_unstable();
         assert!(times.len() > 400);
@@ -180,7 +224,8 @@ fn peer_that_never_reads_is_disconnected_without_delaying_others() {
     assert!(stalled <= quiet * 6 / 5, "99 % within {stalled:?} beside {quiet:?}");
 }
 
-/// All peers seem slow, so this node itself is slow. No connection or reputation is lost, and the node synchronizes.
+/// All peers seem slow, so this node itself is slow. No connection or reputation is lost, and the
+/// node synchronizes.
 #[test]
 fn no_peer_is_dropped_when_all_are_slow() {
     let (spec, chain) = long_chain(1_500);
@@ -190,7 +235,11 @@ fn no_peer_is_dropped_when_all_are_slow() {
         net.sim.add(fixed(&[], false), keys(index), stored(&chain)).unwrap();
     }
     // This node's links are slow in both directions, with all peers.
-    let thin = LinkConditions { latency: Duration::from_millis(900), bandwidth: Some(10_000), ..LinkConditions::default() };
+    let thin = LinkConditions {
+        latency: Duration::from_millis(900),
+        bandwidth: Some(10_000),
+        ..LinkConditions::default()
+    };
     for peer in 0..4 {
         net.sim.set_link(peer, 4, thin);
         net.sim.set_link(4, peer, thin);
@@ -200,7 +249,11 @@ fn no_peer_is_dropped_when_all_are_slow() {
     assert_eq!(net.ready(slow).len(), 4);
     net.clear_events();
     let done = |sim: &Simulation| sim.node(slow).unwrap().ledger().tip().height == 1_500;
-    assert!(net.sim.run_until(600 * SECOND, SECOND, done), "{}", net.sim.node(slow).unwrap().ledger().tip().height);
+    assert!(
+        net.sim.run_until(600 * SECOND, SECOND, done),
+        "{}",
+        net.sim.node(slow).unwrap().ledger().tip().height
+    );
     assert_eq!(net.count(|event| matches!(event, Event::Disconnected { .. })), 0, "no churn");
     net.assert_no_penalties();
 }
@@ -240,7 +293,8 @@ fn shortages_of_peers_are_counted_with_their_duration() {
     net.sim.run_for(10 * SECOND);
     net.sim.restart(1).unwrap();
     net.sim.run_for(20 * SECOND);
-    let times = ["peer shortages", "peer shortages ended", "peers recovered"].map(|name| net.counted(0, name));
+    let times = ["peer shortages", "peer shortages ended", "peers recovered"]
+        .map(|name| net.counted(0, name));
     assert_eq!(times, [1, 1, 1]);
     let time = net.counted(0, "peer shortage in ms");
     assert!((9_000..17_000).contains(&time), "{time} ms");
@@ -252,7 +306,8 @@ fn shortages_of_peers_are_counted_with_their_duration() {
 fn four_slow_links_are_faster_than_one() {
     let mut chain = Builder::new(easy_spec());
     for first in (0..120).step_by(3) {
-        let transactions = (0..20).flat_map(|from| (first..first + 3).map(move |nonce| pay(from, nonce, 1, 1)));
+        let transactions =
+            (0..20).flat_map(|from| (first..first + 3).map(move |nonce| pay(from, nonce, 1, 1)));
         chain.mine(transactions.collect(), 1);
     }
     let download_time = |sources: usize| {
@@ -260,7 +315,11 @@ fn four_slow_links_are_faster_than_one() {
         net.sim.run_for(after(&chain));
         for index in 0..sources {
             net.sim.add(fixed(&[], false), keys(index), stored(&chain)).unwrap();
-            net.sim.set_link(index, sources, LinkConditions { bandwidth: Some(8_000), ..LinkConditions::default() });
+            net.sim.set_link(
+                index,
+                sources,
+                LinkConditions { bandwidth: Some(8_000), ..LinkConditions::default() },
+            );
         }
         let (joined, sources) = (net.sim.now(), (0..sources).collect::<Vec<_>>());
         let joiner = net.add(fixed(&sources, false));
@@ -293,7 +352,10 @@ fn dead_nodes_are_dialed_less_and_less_often_and_are_welcome_back() {
         per_minute.push(net.count(|event| matches!(event, Event::DialFailed { .. })));
     }
     // By now, each of eleven nodes tries each of the two addresses about once a minute.
-    assert!(per_minute[0] > 0 && per_minute[25..].iter().sum::<usize>() <= 5 * 11 * 2 * 5 / 4, "{per_minute:?}");
+    assert!(
+        per_minute[0] > 0 && per_minute[25..].iter().sum::<usize>() <= 5 * 11 * 2 * 5 / 4,
+        "{per_minute:?}"
+    );
 
     net.sim.restart(5).unwrap();
     net.sim.run_for(2 * SECOND);

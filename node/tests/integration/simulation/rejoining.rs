@@ -9,7 +9,9 @@ const MINUTE: Duration = Duration::from_secs(60);
 /// The nodes have met through node 0, which has left.
 fn network(count: usize, max_outbound: usize, mines: bool, seed: u64) -> Net {
     let mut net = Net::new(spec(count), seed);
-    net.sim.set_event_filter(Arc::new(|event| matches!(event.event, Event::Reputation { .. } | Event::NewPeer { .. })));
+    net.sim.set_event_filter(Arc::new(|event| {
+        matches!(event.event, Event::Reputation { .. } | Event::NewPeer { .. })
+    }));
     net.add(config(&[], false));
     for _ in 0..count {
         net.add(Config { max_outbound, ..config(&[0], mines) });

@@ -7,16 +7,27 @@ const MEGABYTE: usize = 1_000_000;
 /// A block of one megabyte over a line of 1 Mbit/s.
 const BLOCK: Duration = SECOND.saturating_mul(8);
 
-/// A node downloads `blocks` blocks of 1 MB from `sources` peers, over a line of 1 Mbit/s from each. Returns how long that takes.
+/// A node downloads `blocks` blocks of 1 MB from `sources` peers, over a line of 1 Mbit/s from
+/// each. Returns how long that takes.
 fn download(sources: usize, blocks: usize) -> Duration {
     let (spec, chain) = long_chain(blocks);
     let mut net = Net::new(spec, 50 + sources as u64);
     net.sim.set_block_padding(MEGABYTE);
-    let line = LinkConditions { latency: Duration::from_millis(50), bandwidth: Some(125_000), ..LinkConditions::default() };
+    let line = LinkConditions {
+        latency: Duration::from_millis(50),
+        bandwidth: Some(125_000),
+        ..LinkConditions::default()
+    };
     net.sim.set_links(line);
     net.sim.run_for(after(&chain));
     for index in 0..sources {
-        net.sim.add(Config { discovery: Discovery::FIXED, ..config(&[], false) }, keys(index), stored(&chain)).unwrap();
+        net.sim
+            .add(
+                Config { discovery: Discovery::FIXED, ..config(&[], false) },
+                keys(index),
+                stored(&chain),
+            )
+            .unwrap();
     }
     let (start, peers) = (net.sim.now(), (0..sources).collect::<Vec<_>>());
     let node = net.add(Config { discovery: Discovery::FIXED, ..config(&peers, false) });
@@ -24,13 +35,16 @@ fn download(sources: usize, blocks: usize) -> Duration {
     assert!(net.sim.run_until(BLOCK * blocks as u32 * 4, SECOND / 10, done), "{sources} sources");
     let time = net.sim.now().since(start);
     net.sim.run_for(SECOND);
-    let requests = |event: &Event| matches!(event, Event::RequestSent { request: Requested::Block(_), .. });
+    let requests =
+        |event: &Event| matches!(event, Event::RequestSent { request: Requested::Block(_), .. });
     assert_eq!(net.count(requests), blocks, "each block is sent once");
     assert_eq!(net.count(|event| matches!(event, Event::Disconnected { .. })), 0);
     net.assert_no_penalties();
     let events = net.events.lock().unwrap();
     let synced = events.iter().find_map(|event| match event.event {
-        Event::Sync { phase: SyncPhase::Synced, height, .. } if event.node as usize == node => Some(height),
+        Event::Sync { phase: SyncPhase::Synced, height, .. } if event.node as usize == node => {
+            Some(height)
+        }
         _ => None,
     });
     assert_eq!(synced, Some(blocks as u64), "the node is not at the tip before");
@@ -54,17 +68,26 @@ fn all_slow_peers_are_used() {
         let mut net = Net::new(spec, peers as u64);
         net.sim.set_block_padding(100_000);
         let latency = Duration::from_millis(50);
-        net.sim.set_links(LinkConditions { latency, bandwidth: Some(bandwidth), ..LinkConditions::default() });
+        net.sim.set_links(LinkConditions {
+            latency,
+            bandwidth: Some(bandwidth),
+            ..LinkConditions::default()
+        });
         net.sim.run_for(after(&chain));
-        let fixed = |peers: &[usize]| Config { discovery: Discovery::FIXED, ..config(peers, false) };
+        let fixed =
+            |peers: &[usize]| Config { discovery: Discovery::FIXED, ..config(peers, false) };
         for index in 0..peers {
             net.sim.add(fixed(&[]), keys(index), stored(&chain)).unwrap();
         }
         let (start, sources) = (net.sim.now(), (0..peers).collect::<Vec<_>>());
         let node = net.add(fixed(&sources));
         let ideal = SECOND * (100_000 * blocks as u32) / (bandwidth as u32 * peers as u32);
-        let done = |sim: &Simulation| sim.node(node).unwrap().ledger().tip().height == blocks as u64;
-        assert!(net.sim.run_until(ideal * 5, SECOND, done), "{peers} peers: {ideal:?} would be enough");
+        let done =
+            |sim: &Simulation| sim.node(node).unwrap().ledger().tip().height == blocks as u64;
+        assert!(
+            net.sim.run_until(ideal * 5, SECOND, done),
+            "{peers} peers: {ideal:?} would be enough"
+        );
         let time = net.sim.now().since(start);
         assert!(time < ideal * 3 / 2, "{peers} peers: {time:?} instead of {ideal:?}");
         net.assert_no_penalties();
@@ -82,7 +105,11 @@ fn large_new_blocks_arrive_once() {
 fn new_blocks_arrive_once(seed: u64, padding: usize) {
     let mut net = Net::new(spec(0), seed);
     net.sim.set_block_padding(padding);
-    let line = LinkConditions { latency: Duration::from_millis(50), bandwidth: Some(125_000), ..LinkConditions::default() };
+    let line = LinkConditions {
+        latency: Duration::from_millis(50),
+        bandwidth: Some(125_000),
+        ..LinkConditions::default()
+    };
     net.sim.set_links(line);
     for index in 0..8 {
         let peers: Vec<_> = (0..index).collect();
@@ -96,7 +123,11 @@ fn new_blocks_arrive_once(seed: u64, padding: usize) {
     }
     net.sim.run_for(BLOCK * 8);
     assert_eq!(net.count(|event| matches!(event, Event::BlockReceived { .. })), 3 * 7);
-    assert_eq!(net.count(|event| matches!(event, Event::Dropped { .. })), 0, "no node receives a block again");
+    assert_eq!(
+        net.count(|event| matches!(event, Event::Dropped { .. })),
+        0,
+        "no node receives a block again"
+    );
     net.assert_no_penalties();
 }
 
@@ -109,7 +140,11 @@ fn busy_uplinks_cost_no_reputation() {
         let mut net = Net::new(spec, seed);
         net.sim.set_block_padding(300_000);
         let latency = Duration::from_millis(50);
-        net.sim.set_links(LinkConditions { latency, bandwidth: Some(BANDWIDTH), ..LinkConditions::default() });
+        net.sim.set_links(LinkConditions {
+            latency,
+            bandwidth: Some(BANDWIDTH),
+            ..LinkConditions::default()
+        });
         net.sim.run_for(after(&chain));
         let limited = |peers: &[usize]| Config {
             bandwidth: Bandwidth { total: Some(BANDWIDTH), ..Bandwidth::default() },
@@ -126,7 +161,11 @@ fn busy_uplinks_cost_no_reputation() {
             net.sim.run_for(60 * SECOND);
         }
         net.assert_no_penalties();
-        assert_eq!(net.count(|event| matches!(event, Event::Disconnected { .. })), 0, "seed {seed}");
+        assert_eq!(
+            net.count(|event| matches!(event, Event::Disconnected { .. })),
+            0,
+            "seed {seed}"
+        );
     }
 }
 
@@ -146,7 +185,9 @@ fn blocks_that_were_not_sent_are_not_counted() {
     net.sim.read(0, Counters::Traffic);
     let events = net.events.lock().unwrap();
     let mut sent = events.iter().filter_map(|event| match &event.event {
-        Event::TrafficStats { peers, .. } if event.node == 0 => Some(peers.iter().map(|peer| peer.bytes_out).sum::<u64>()),
+        Event::TrafficStats { peers, .. } if event.node == 0 => {
+            Some(peers.iter().map(|peer| peer.bytes_out).sum::<u64>())
+        }
         _ => None,
     });
     let sent = sent.next_back().unwrap();
@@ -184,7 +225,8 @@ fn lines_that_become_slow_cost_no_reputation() {
     net.sim.run_for(60 * SECOND);
     assert_eq!(height(&net), 60);
     net.assert_no_penalties();
-    let requests = |event: &Event| matches!(event, Event::RequestSent { request: Requested::Block(_), .. });
+    let requests =
+        |event: &Event| matches!(event, Event::RequestSent { request: Requested::Block(_), .. });
     assert!(net.count(requests) < 80, "{} requests for 60 blocks", net.count(requests));
 }
 
@@ -200,11 +242,13 @@ fn headers_are_requested_once() {
     net.add(config(&[0, 1, 2, 3, 4, 5], false));
     net.sim.run_for(10 * SECOND);
     assert_eq!(net.sim.node(6).unwrap().ledger().tip().height, 300);
-    let requests = |event: &Event| matches!(event, Event::RequestSent { request: Requested::Headers, .. });
+    let requests =
+        |event: &Event| matches!(event, Event::RequestSent { request: Requested::Headers, .. });
     assert_eq!(net.count(requests), 1);
 }
 
-/// Connections end because pongs are late. The peer notices it later, and refuses new ones until then.
+/// Connections end because pongs are late. The peer notices it later, and refuses new ones until
+/// then.
 #[test]
 fn long_delays_are_no_sign_of_a_duplicate_key() {
     let mut net = Net::new(spec(0), 63);
@@ -217,5 +261,10 @@ fn long_delays_are_no_sign_of_a_duplicate_key() {
     net.sim.run_for(10 * SECOND);
     net.sim.set_links(delay(5 * SECOND));
     net.sim.run_for(1_200 * SECOND);
-    assert_eq!(net.count(|event| matches!(event, Event::Warning { text } if text.contains("duplicate node key"))), 0);
+    assert_eq!(
+        net.count(
+            |event| matches!(event, Event::Warning { text } if text.contains("duplicate node key"))
+        ),
+        0
+    );
 }

@@ -2,7 +2,10 @@
 
 use super::*;
 use rumormill_node::chain::{KeyPair, Snapshot};
-use rumormill_node::proto::{Input, Misbehavior, NodeBehavior, Output, ReputationReason, State, Sync, SyncMode, SyncPhase, Time};
+use rumormill_node::proto::{
+    Input, Misbehavior, NodeBehavior, Output, ReputationReason, State, Sync, SyncMode, SyncPhase,
+    Time,
+};
 use rumormill_node::store::SharedStore;
 use rumormill_node::wire::Message;
 
@@ -17,10 +20,14 @@ fn network(count: usize, seed: u64) -> (Net, Builder, Box<MemoryStore>) {
         id[..4].copy_from_slice(&number.to_be_bytes());
         (AccountId(id), 1_000)
     });
-    let spec = Arc::new(ChainSpec { allocation: allocation.collect(), ..(*rumormill_node::testing::chain::easy_spec()).clone() });
+    let spec = Arc::new(ChainSpec {
+        allocation: allocation.collect(),
+        ..(*rumormill_node::testing::chain::easy_spec()).clone()
+    });
     let mut chain = Builder::new(Arc::clone(&spec));
     chain.grow(BLOCKS, 1);
-    let snapshot = Snapshot { id: chain.blocks[SNAPSHOT].id(), state: chain.fork_at(SNAPSHOT).state };
+    let snapshot =
+        Snapshot { id: chain.blocks[SNAPSHOT].id(), state: chain.fork_at(SNAPSHOT).state };
     let mut net = Net::new(spec, seed);
     net.sim.run_for(after(&chain));
     let store = || {
@@ -51,7 +58,10 @@ fn node_starts_from_a_snapshot_and_downloads_the_history_later() {
     assert!(net.sim.run_until(20 * SECOND, SECOND / 100, |sim| height(sim, node) > 0));
     assert_eq!(height(&net.sim, node), SNAPSHOT as u64, "the first tip is the snapshot's block");
     let ledger = net.sim.node(node).unwrap().ledger();
-    assert_eq!((ledger.first_block(), ledger.has_body(&chain.blocks[1].id())), (SNAPSHOT as u64 + 1, false));
+    assert_eq!(
+        (ledger.first_block(), ledger.has_body(&chain.blocks[1].id())),
+        (SNAPSHOT as u64 + 1, false)
+    );
     assert!(net.sim.run_until(20 * SECOND, SECOND / 100, Simulation::agrees));
     assert_eq!(net.sim.node(node).unwrap().ledger().state().root(), chain.state.root());
     let has_history = |sim: &Simulation| sim.node(node).unwrap().ledger().first_block() == 1;
@@ -88,7 +98,8 @@ fn interrupted_start_continues_after_a_restart() {
         net.sim.run_for(SECOND / 50);
         net.sim.restart(node).unwrap();
     }
-    let complete = |sim: &Simulation| sim.agrees() && sim.node(node).unwrap().ledger().first_block() == 1;
+    let complete =
+        |sim: &Simulation| sim.agrees() && sim.node(node).unwrap().ledger().first_block() == 1;
     assert!(net.sim.run_until(120 * SECOND, SECOND, complete), "height {}", height(&net.sim, node));
 }
 
@@ -128,7 +139,8 @@ impl NodeBehavior for WithoutState {
     }
 
     fn handle(&mut self, now: Time, input: Input, out: &mut Vec<Output>) {
-        if !matches!(&input, Input::Received { message, .. } if matches!(**message, Message::GetStatePart { .. })) {
+        if !matches!(&input, Input::Received { message, .. } if matches!(**message, Message::GetStatePart { .. }))
+        {
             self.0.handle(now, input, out);
         }
     }
@@ -164,15 +176,18 @@ impl NodeBehavior for Boaster {
     }
 
     fn handle(&mut self, now: Time, input: Input, out: &mut Vec<Output>) {
-        if matches!(&input, Input::Received { message, .. } if matches!(**message, Message::GetHeaders { .. })) {
+        if matches!(&input, Input::Received { message, .. } if matches!(**message, Message::GetHeaders { .. }))
+        {
             return;
         }
         self.0.handle(now, input, out);
         for output in out {
             if let Output::Send { message, .. } = output
-                && let Message::Handshake { hello } | Message::HandshakeAck { hello, .. } = Arc::make_mut(message)
+                && let Message::Handshake { hello } | Message::HandshakeAck { hello, .. } =
+                    Arc::make_mut(message)
             {
-                (hello.height, hello.work, hello.tip) = (1_000_000_000, u128::MAX, rumormill_node::chain::BlockId([9; 32]));
+                (hello.height, hello.work, hello.tip) =
+                    (1_000_000_000, u128::MAX, rumormill_node::chain::BlockId([9; 32]));
             }
         }
     }
@@ -194,7 +209,8 @@ fn node_starts_from_a_snapshot_although_a_peer_claims_more_work() {
         net.sim.set_behavior(boaster, Some(Arc::new(|state| Box::new(Boaster(state)))));
     }
     let node = net.add(joining(&[0, 1, 2, 3]));
-    // One of them is always connected, and renews its claim before the request for headers times out.
+    // One of them is always connected, and renews its claim before the request for headers times
+    // out.
     for round in 0..8 {
         net.sim.restart(2 + round % 2).unwrap();
         net.sim.run_for(5 * SECOND);
@@ -233,7 +249,12 @@ impl NodeBehavior for Forger {
 }
 
 /// Starts a node that changes its messages with `forge`. Returns its index.
-fn add_forger(net: &mut Net, keys: KeyPair, store: Box<MemoryStore>, forge: fn(&mut Message)) -> usize {
+fn add_forger(
+    net: &mut Net,
+    keys: KeyPair,
+    store: Box<MemoryStore>,
+    forge: fn(&mut Message),
+) -> usize {
     let forger = net.sim.add_stopped(config(&[], false), keys, store);
     net.sim.set_behavior(forger, Some(Arc::new(move |state| Box::new(Forger(state, forge)))));
     net.sim.restart(forger).unwrap();
@@ -262,14 +283,18 @@ fn forged_history_is_rejected_and_downloaded_from_another_peer() {
     let (mut net, chain, store) = network(1, 5);
     let forger = add_forger(&mut net, keys(1), store, add_payment_to_old_blocks);
     let node = net.add(joining(&[0, forger]));
-    let has_history = |sim: &Simulation| height(sim, node) > 0 && sim.node(node).unwrap().ledger().first_block() == 1;
+    let has_history = |sim: &Simulation| {
+        height(sim, node) > 0 && sim.node(node).unwrap().ledger().first_block() == 1
+    };
     assert!(net.sim.run_until(120 * SECOND, SECOND, has_history));
 
     for block in &chain.blocks[1..] {
         assert_eq!(net.sim.block(node, &block.id()).as_ref(), Some(block));
     }
     let events = net.events.lock().unwrap();
-    assert!(events.iter().any(|event| matches!(event.event, Event::Banned { peer, .. } if peer == keys(1).node_id())));
+    assert!(events.iter().any(
+        |event| matches!(event.event, Event::Banned { peer, .. } if peer == keys(1).node_id())
+    ));
 }
 
 #[test]
@@ -285,7 +310,9 @@ fn forged_parts_are_rejected_and_their_sender_banned() {
         .unwrap()
         .iter()
         .filter_map(|event| match event.event {
-            Event::Reputation { peer, reason: ReputationReason::Misbehavior(reason), .. } => Some((peer, reason)),
+            Event::Reputation { peer, reason: ReputationReason::Misbehavior(reason), .. } => {
+                Some((peer, reason))
+            }
             _ => None,
         })
         .collect();
@@ -295,10 +322,15 @@ fn forged_parts_are_rejected_and_their_sender_banned() {
 #[test]
 fn node_starts_from_the_snapshot_of_a_pruned_peer() {
     let (mut net, _, store) = network(0, 1);
-    let pruned = Config { sync: Sync { keep_blocks: Some(100), ..Sync::default() }, ..config(&[], false) };
+    let pruned =
+        Config { sync: Sync { keep_blocks: Some(100), ..Sync::default() }, ..config(&[], false) };
     net.sim.add(pruned, keys(0), store).unwrap();
     let node = net.add(joining(&[0]));
-    assert!(net.sim.run_until(60 * SECOND, SECOND, |sim| height(sim, node) == BLOCKS as u64), "{}", height(&net.sim, node));
+    assert!(
+        net.sim.run_until(60 * SECOND, SECOND, |sim| height(sim, node) == BLOCKS as u64),
+        "{}",
+        height(&net.sim, node)
+    );
     assert_eq!(net.sim.node(0).unwrap().ledger().first_block(), SNAPSHOT as u64 - 128 + 1);
 }
 
@@ -306,14 +338,18 @@ fn node_starts_from_the_snapshot_of_a_pruned_peer() {
 fn pruned_network(chain: &Builder, spec: &Arc<ChainSpec>, length: usize, keep: u64) -> Net {
     let mut net = Net::new(Arc::clone(spec), 9);
     net.sim.run_for(after(chain));
-    net.add(Config { sync: Sync { keep_blocks: Some(keep), ..Sync::default() }, ..config(&[], false) });
+    net.add(Config {
+        sync: Sync { keep_blocks: Some(keep), ..Sync::default() },
+        ..config(&[], false)
+    });
     let source = net.sim.add(config(&[0], false), keys(1), stored(&chain.fork_at(length))).unwrap();
     assert!(net.sim.run_until(60 * SECOND, SECOND, |sim| height(sim, 0) == length as u64));
     net.sim.kill(source);
     net
 }
 
-/// The limit changes nothing once it is above the blocks after two snapshots, and these depend on the height modulo 128.
+/// The limit changes nothing once it is above the blocks after two snapshots, and these depend on
+/// the height modulo 128.
 #[test]
 fn snapshot_is_usable_whatever_a_peer_keeps() {
     let (spec, chain) = long_chain(BLOCKS + 4);
@@ -321,8 +357,14 @@ fn snapshot_is_usable_whatever_a_peer_keeps() {
         for keep in [100, 191, 192, 319, 320] {
             let mut net = pruned_network(&chain, &spec, length, keep);
             let node = net.add(joining(&[0]));
-            let has_joined = net.sim.run_until(30 * SECOND, SECOND / 2, |sim| height(sim, node) == length as u64);
-            assert!(has_joined, "at {} of {length} blocks, of which the peer keeps {keep}", height(&net.sim, node));
+            let has_joined = net
+                .sim
+                .run_until(30 * SECOND, SECOND / 2, |sim| height(sim, node) == length as u64);
+            assert!(
+                has_joined,
+                "at {} of {length} blocks, of which the peer keeps {keep}",
+                height(&net.sim, node)
+            );
         }
     }
 }
@@ -338,7 +380,10 @@ fn node_says_that_its_peers_have_dropped_the_next_block() {
     let node = net.sim.add(config(&[0], false), keys(2), stored(&chain.fork_at(200))).unwrap();
     net.sim.run_for(150 * SECOND);
     assert_eq!(height(&net.sim, node), 200, "it may not take a snapshot");
-    assert_eq!((warnings(&net, "no peer has block 201"), warnings(&net, "--sync snapshot")), (1, 1));
+    assert_eq!(
+        (warnings(&net, "no peer has block 201"), warnings(&net, "--sync snapshot")),
+        (1, 1)
+    );
     net.sim.add(config(&[node], false), keys(3), stored(&chain)).unwrap();
     assert!(net.sim.run_until(60 * SECOND, SECOND, |sim| height(sim, node) == BLOCKS as u64));
     assert_eq!(warnings(&net, "the synchronization continues"), 1);
@@ -352,22 +397,40 @@ fn node_takes_a_newer_snapshot_if_its_peers_have_dropped_the_next_block() {
     own.grow(3, 2);
     let mut net = pruned_network(&chain, &spec, 2_700, 100);
     let node = net.sim.add(joining(&[0]), keys(2), stored(&own)).unwrap();
-    assert!(net.sim.run_until(30 * SECOND, SECOND, |sim| height(sim, node) == 2_700), "{}", height(&net.sim, node));
+    assert!(
+        net.sim.run_until(30 * SECOND, SECOND, |sim| height(sim, node) == 2_700),
+        "{}",
+        height(&net.sim, node)
+    );
     assert_eq!(net.sim.node(node).unwrap().ledger().state().root(), chain.state.root());
     // The store has dropped the blocks before the gap, so they are downloaded again as well.
     net.sim.add(config(&[node], false), keys(3), stored(&chain)).unwrap();
-    assert!(net.sim.run_until(600 * SECOND, SECOND, |sim| sim.node(node).unwrap().ledger().first_block() == 1));
+    assert!(
+        net.sim.run_until(600 * SECOND, SECOND, |sim| sim
+            .node(node)
+            .unwrap()
+            .ledger()
+            .first_block()
+            == 1)
+    );
     [0, 3].into_iter().for_each(|other| net.sim.kill(other));
     net.sim.kill(node);
     net.sim.restart(node).unwrap();
     let next = net.add(config(&[node], false));
-    assert!(net.sim.run_until(120 * SECOND, SECOND, |sim| height(sim, next) == 2_700), "{}", height(&net.sim, next));
+    assert!(
+        net.sim.run_until(120 * SECOND, SECOND, |sim| height(sim, next) == 2_700),
+        "{}",
+        height(&net.sim, next)
+    );
 }
 
 #[test]
 fn pruned_node_keeps_the_last_blocks() {
     let mut net = Net::new(spec(1), 6);
-    net.add(Config { sync: Sync { keep_blocks: Some(10), ..Sync::default() }, ..config(&[], true) });
+    net.add(Config {
+        sync: Sync { keep_blocks: Some(10), ..Sync::default() },
+        ..config(&[], true)
+    });
     net.sim.run_for(200 * SECOND);
     let check = |sim: &Simulation| {
         let ledger = sim.node(0).unwrap().ledger();

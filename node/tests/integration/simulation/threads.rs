@@ -9,7 +9,11 @@ fn eventful_run(threads: usize) -> (Hash256, String) {
     let mut net = Net::new(spec(4), 45);
     net.sim.set_threads(threads);
     for index in 0..10 {
-        let bandwidth = if index == 2 { Bandwidth { peer: Some(50_000), total: Some(100_000) } } else { Bandwidth::default() };
+        let bandwidth = if index == 2 {
+            Bandwidth { peer: Some(50_000), total: Some(100_000) }
+        } else {
+            Bandwidth::default()
+        };
         net.add(Config { bandwidth, ..config(&[(index + 9) % 10, (index + 5) % 10], index < 4) });
     }
     net.sim.set_link(3, 4, SLOW);

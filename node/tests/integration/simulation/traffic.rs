@@ -1,7 +1,9 @@
 //! What nodes send: limited bandwidth, compact blocks.
 
 use super::*;
-use rumormill_node::proto::{Bandwidth, Counters, Input, NodeBehavior, Output, Relay, State, Time, Timing};
+use rumormill_node::proto::{
+    Bandwidth, Counters, Input, NodeBehavior, Output, Relay, State, Time, Timing,
+};
 
 type Arrivals = Arc<Mutex<Vec<(Time, usize)>>>;
 
@@ -46,15 +48,21 @@ fn node_never_exceeds_its_bandwidth_and_its_pongs_arrive() {
         let node = Config { discovery: Discovery::FIXED, ..config(&[0], false) };
         net.sim.add_stopped(node, keys, Box::new(MemoryStore::new()));
         let arrivals = Arc::clone(&arrivals);
-        let record = move |state| Box::new(Recorder { state, arrivals: Arc::clone(&arrivals) }) as Box<dyn NodeBehavior>;
+        let record = move |state| {
+            Box::new(Recorder { state, arrivals: Arc::clone(&arrivals) }) as Box<dyn NodeBehavior>
+        };
         net.sim.set_behavior(index, Some(Arc::new(record)));
         net.sim.restart(index).unwrap();
     }
     net.sim.run_for(SECOND);
     // Three times as much as fits. Compression does not make it smaller.
-    let data: Vec<u8> = (0..1_500_u32).flat_map(|number| number.wrapping_mul(0x9e37_79b9).to_le_bytes()).collect();
+    let data: Vec<u8> =
+        (0..1_500_u32).flat_map(|number| number.wrapping_mul(0x9e37_79b9).to_le_bytes()).collect();
     for _ in 0..200 {
-        net.sim.command(0, Command::Publish { topic: "t".into(), kind: "k".into(), data: data.clone() });
+        net.sim.command(
+            0,
+            Command::Publish { topic: "t".into(), kind: "k".into(), data: data.clone() },
+        );
         net.sim.run_for(Duration::from_millis(50));
     }
     let mut arrivals = arrivals.lock().unwrap();
@@ -90,7 +98,10 @@ fn compressed_message_needs_little_bandwidth() {
     net.add(Config { bandwidth, discovery: Discovery::FIXED, ..config(&[], false) });
     net.add(Config { discovery: Discovery::FIXED, ..config(&[0], false) });
     net.sim.run_for(SECOND);
-    net.sim.command(0, Command::Publish { topic: "t".into(), kind: "k".into(), data: vec![0; 60_000] });
+    net.sim.command(
+        0,
+        Command::Publish { topic: "t".into(), kind: "k".into(), data: vec![0; 60_000] },
+    );
     net.sim.run_for(SECOND / 5);
     assert_eq!(net.count(|event| matches!(event, Event::Published { from: Some(_), .. })), 1);
 }
@@ -105,13 +116,17 @@ fn every_transaction_is_mined_and_large_blocks_travel_in_the_compact_form() {
     }
     net.sim.run_for(60 * SECOND);
     for node in net.sim.nodes() {
-        let sent = (0..6).filter_map(|n| node.ledger().state().get(&keys(n).account_id())).map(|account| account.nonce);
+        let sent = (0..6)
+            .filter_map(|n| node.ledger().state().get(&keys(n).account_id()))
+            .map(|account| account.nonce);
         assert_eq!((node.mempool().len(), sent.sum::<u64>()), (0, 360));
     }
     let received = |name: &str| {
         let events = net.events.lock().unwrap();
         let counts = events.iter().filter_map(|event| match &event.event {
-            Event::TrafficStats { messages, .. } => messages.iter().find(|kind| kind.kind == name).map(|kind| kind.count),
+            Event::TrafficStats { messages, .. } => {
+                messages.iter().find(|kind| kind.kind == name).map(|kind| kind.count)
+            }
             _ => None,
         });
         counts.max().unwrap_or(0)
@@ -134,10 +149,19 @@ fn traffic_contains_the_padding_of_blocks() {
     let events = net.events.lock().unwrap();
     let traffic = |node: u32| {
         let mut reports = events.iter().rev().filter(|event| event.node == node);
-        reports.find_map(|event| if let Event::TrafficStats { peers, .. } = &event.event { peers.first().copied() } else { None })
+        reports.find_map(|event| {
+            if let Event::TrafficStats { peers, .. } = &event.event {
+                peers.first().copied()
+            } else {
+                None
+            }
+        })
     };
     let (sent, received) = (traffic(0).unwrap().bytes_out, traffic(1).unwrap().bytes_in);
-    assert!(sent >= blocks * PADDING && received >= blocks * PADDING, "{sent} and {received} bytes for {blocks} blocks");
+    assert!(
+        sent >= blocks * PADDING && received >= blocks * PADDING,
+        "{sent} and {received} bytes for {blocks} blocks"
+    );
 }
 
 #[test]
@@ -166,7 +190,8 @@ fn reading_counters_does_not_change_what_happens() {
 fn end_of_a_connection_reports_all_its_traffic() {
     let mut net = Net::new(spec(1), 5);
     let timing = Timing { report: (Duration::ZERO, Duration::ZERO), ..Timing::LAB };
-    let config = |peers: &[usize]| Config { discovery: Discovery::FIXED, timing, ..config(peers, false) };
+    let config =
+        |peers: &[usize]| Config { discovery: Discovery::FIXED, timing, ..config(peers, false) };
     net.add(config(&[]));
     net.add(config(&[0]));
     net.sim.run_for(20 * SECOND);

@@ -20,7 +20,10 @@ fn network(announce_transactions: bool) -> Net {
 /// Some nodes submit transactions, ten per second.
 fn submit(net: &mut Net, count: usize) {
     for number in 0..count {
-        net.sim.command(number * 7 % 40, Command::Transfer { to: AccountId([9; 32]), amount: 1, fee: 1 });
+        net.sim.command(
+            number * 7 % 40,
+            Command::Transfer { to: AccountId([9; 32]), amount: 1, fee: 1 },
+        );
         net.sim.run_for(SECOND / 10);
     }
 }

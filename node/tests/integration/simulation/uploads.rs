@@ -22,7 +22,9 @@ fn arrivals(sequential: bool) -> Vec<f64> {
         net.add(Config { discovery: Discovery::FIXED, ..config(&[0], false) });
     }
     let start = net.sim.now();
-    assert!(net.sim.run_until(SECOND * 60, SECOND / 10, |sim| sim.nodes().all(|node| node.ledger().tip().height == 1)));
+    assert!(net.sim.run_until(SECOND * 60, SECOND / 10, |sim| {
+        sim.nodes().all(|node| node.ledger().tip().height == 1)
+    }));
     net.assert_no_penalties();
     let events = net.events.lock().unwrap();
     assert!(!events.iter().any(|event| matches!(event.event, Event::Disconnected { .. })));
@@ -33,7 +35,10 @@ fn arrivals(sequential: bool) -> Vec<f64> {
 #[test]
 fn uploads_share_the_bandwidth_or_follow_each_other() {
     let (shared, sequential) = (arrivals(false), arrivals(true));
-    assert!(shared.len() == 3 && shared.iter().all(|time| (23.0..28.0).contains(time)), "{shared:?}");
+    assert!(
+        shared.len() == 3 && shared.iter().all(|time| (23.0..28.0).contains(time)),
+        "{shared:?}"
+    );
     for (number, time) in (1..).zip(&sequential) {
         let expected = f64::from(number) * 8.0;
         assert!((expected..expected * 1.1 + 1.0).contains(time), "{sequential:?}");

@@ -9,10 +9,17 @@ fn chain(seal: SealKind) -> Arc<ChainSpec> {
         SealKind::Work | SealKind::Space => 500,
         SealKind::Clock => 5,
     };
-    Arc::new(ChainSpec { seal, block_time_ms: 1_000, initial_difficulty, constant_difficulty: true, ..(*spec(0)).clone() })
+    Arc::new(ChainSpec {
+        seal,
+        block_time_ms: 1_000,
+        initial_difficulty,
+        constant_difficulty: true,
+        ..(*spec(0)).clone()
+    })
 }
 
-/// A miner that learns of a block late has lost time, as in a search. Payments renew the templates, which must not matter.
+/// A miner that learns of a block late has lost time, as in a search. Payments renew the templates,
+/// which must not matter.
 #[test]
 #[ignore = "slow: .ci/run runs it"]
 fn chain_grows_under_delay_as_with_proof_of_work() {
@@ -28,7 +35,8 @@ fn chain_grows_under_delay_as_with_proof_of_work() {
         }
         net.sim.node(0).unwrap().ledger().tip().height
     });
-    // Four of five miners learn of a block half a second late: 900 / (1 + 4/5 · 1/2). Without that loss there would be 840.
+    // Four of five miners learn of a block half a second late: 900 / (1 + 4/5 · 1/2). Without that
+    // loss there would be 840.
     assert!(heights.iter().all(|height| height.abs_diff(643) < 80), "{heights:?}");
 }
 
@@ -43,7 +51,9 @@ fn paused_miner_has_not_waited() {
             net.sim.run_for(pause);
             net.sim.set_paused(0, false);
         }
-        assert!(net.sim.run_until(600 * SECOND, SECOND / 10, |sim| sim.node(0).unwrap().ledger().tip().height > 0));
+        assert!(net.sim.run_until(600 * SECOND, SECOND / 10, |sim| {
+            sim.node(0).unwrap().ledger().tip().height > 0
+        }));
         let ledger = net.sim.node(0).unwrap().ledger();
         ledger.header(&ledger.at_height(1).unwrap()).unwrap().time
     };
@@ -57,7 +67,11 @@ fn paused_miner_has_not_waited() {
 fn chain_without_new_blocks_is_reported_once() {
     let mut net = Net::new(spec(1), 33);
     net.add(config(&[], false));
-    let stalls = |net: &Net| net.count(|event| matches!(event, Event::ChainStalled { hashes: Some(400), ahead: None, .. }));
+    let stalls = |net: &Net| {
+        net.count(|event| {
+            matches!(event, Event::ChainStalled { hashes: Some(400), ahead: None, .. })
+        })
+    };
     // Twelve block times.
     net.sim.run_for(47 * SECOND);
     assert_eq!(stalls(&net), 0);
@@ -68,7 +82,8 @@ fn chain_without_new_blocks_is_reported_once() {
     assert_eq!(stalls(&net), 2, "there was a block in between");
 }
 
-/// A clock that was ahead left blocks from the future. Mining goes on by itself as soon as a valid block can follow.
+/// A clock that was ahead left blocks from the future. Mining goes on by itself as soon as a valid
+/// block can follow.
 #[test]
 fn miner_waits_until_the_clock_reaches_the_chain() {
     let mut net = Net::new(spec(1), 34);
@@ -112,13 +127,22 @@ fn chain_goes_on_after_requests_to(asked: Option<Mining>) {
         net.sim.run_for(SECOND / 10);
     }
     let height = |net: &Net| net.sim.node(1).unwrap().ledger().tip().height;
-    let warnings =
-        |net: &Net| net.count(|event| matches!(event, Event::Warning { text } if text.contains("raised the difficulty")));
+    let warnings = |net: &Net| {
+        net.count(|event| matches!(event, Event::Warning { text } if text.contains("raised the difficulty")))
+    };
     assert!(height(&net) >= 100);
     assert_eq!(warnings(&net), 1);
     for _ in 0..20 {
         let before = height(&net);
-        assert!(net.sim.run_until(3 * block_time, SECOND, |sim| sim.node(1).unwrap().ledger().tip().height > before));
+        assert!(
+            net.sim.run_until(3 * block_time, SECOND, |sim| sim
+                .node(1)
+                .unwrap()
+                .ledger()
+                .tip()
+                .height
+                > before)
+        );
     }
     net.sim.run_for(250 * block_time);
     assert_eq!(warnings(&net), 2, "it is resolved");
@@ -165,7 +189,8 @@ fn each_request_for_a_block_gives_one() {
     assert_eq!(net.sim.node(0).unwrap().ledger().tip().height, 10);
 }
 
-/// The work of a chain is the number of hashes that it took. Payments renew the template each second, which must not cost hashes.
+/// The work of a chain is the number of hashes that it took. Payments renew the template each
+/// second, which must not cost hashes.
 #[test]
 #[ignore = "slow: .ci/run runs it"]
 fn miners_make_the_configured_number_of_tries() {
@@ -182,6 +207,9 @@ fn miners_make_the_configured_number_of_tries() {
             net.sim.run_for(SECOND);
         }
         let measured = (work(&net) - begun) as f64 / seconds as f64;
-        assert!((measured / rate as f64 - 1.0).abs() < 0.2, "{measured} tries per second instead of {rate}");
+        assert!(
+            (measured / rate as f64 - 1.0).abs() < 0.2,
+            "{measured} tries per second instead of {rate}"
+        );
     }
 }

@@ -30,7 +30,11 @@ fn height(sim: &Simulation) -> u64 {
 
 #[track_caller]
 fn assert_synced_within(net: &mut Net, time: Duration) {
-    assert!(net.sim.run_until(time, SECOND / 10, Simulation::agrees), "at block {}", height(&net.sim));
+    assert!(
+        net.sim.run_until(time, SECOND / 10, Simulation::agrees),
+        "at block {}",
+        height(&net.sim)
+    );
     assert_eq!(net.sim.nodes().find_map(|node| node.exceeded_limit()), None);
 }
 
@@ -53,7 +57,8 @@ fn tiny_blocks_take_few_round_trips_and_keep_their_events() {
 fn larger_setting_is_never_slower() {
     let (_, chain) = long_chain(BLOCKS);
     for (parallel_downloads, trips) in [(16, 270), (33, 140), (1_000, 20)] {
-        let mut net = distant(&chain, 1, |config| config.sync = Sync { parallel_downloads, ..config.sync });
+        let mut net =
+            distant(&chain, 1, |config| config.sync = Sync { parallel_downloads, ..config.sync });
         assert_synced_within(&mut net, TRIP * trips);
         assert_eq!(requests(&net), BLOCKS, "{parallel_downloads} at a time");
     }
@@ -114,16 +119,24 @@ fn huge_blocks_after_tiny_ones_arrive_at_the_speed_of_the_line() {
     const PAYMENTS: u64 = 1_000;
     let (_, mut chain) = long_chain(2_000);
     for block in 0..100 {
-        chain.mine((0..PAYMENTS).map(|number| pay(0, block * PAYMENTS + number, 1, 1)).collect(), 1);
+        chain
+            .mine((0..PAYMENTS).map(|number| pay(0, block * PAYMENTS + number, 1, 1)).collect(), 1);
     }
     chain.grow(2_000, 1);
 
     // Their 16 MB are twice what an outbox holds, and take 7 s unless they are compressed.
     let mut net = distant(&chain, 1, |config| config.bandwidth = Bandwidth::default());
-    net.sim.set_links(LinkConditions { latency: TRIP / 2, bandwidth: Some(2_500_000), ..LinkConditions::default() });
+    net.sim.set_links(LinkConditions {
+        latency: TRIP / 2,
+        bandwidth: Some(2_500_000),
+        ..LinkConditions::default()
+    });
     assert_synced_within(&mut net, 15 * SECOND);
 
-    assert_eq!(net.count(|event| matches!(event, Event::Outbox { stats, .. } if stats.dropped > 0)), 0);
+    assert_eq!(
+        net.count(|event| matches!(event, Event::Outbox { stats, .. } if stats.dropped > 0)),
+        0
+    );
     net.assert_no_penalties();
 }
 
@@ -137,7 +150,9 @@ fn strict_message_limit_does_not_slow_large_blocks() {
     let mut strict = Config { discovery: Discovery::FIXED, ..config(&[0], false) };
     strict.limits.message_rate = 1;
     strict.limits.message_burst = 5;
-    net.sim.add(Config { bootstrap: Vec::new(), ..strict.clone() }, keys(0), stored(&chain)).unwrap();
+    net.sim
+        .add(Config { bootstrap: Vec::new(), ..strict.clone() }, keys(0), stored(&chain))
+        .unwrap();
     net.add(strict);
 
     assert_synced_within(&mut net, 3 * SECOND);

@@ -27,10 +27,13 @@ impl Follower {
         for peer in before.links.keys().filter(|peer| !now.links.contains_key(peer)) {
             node.set_link(*peer, LinkConditions::default());
         }
-        for (peer, conditions) in now.links.iter().filter(|(peer, conditions)| before.links.get(peer) != Some(conditions)) {
+        for (peer, conditions) in
+            now.links.iter().filter(|(peer, conditions)| before.links.get(peer) != Some(conditions))
+        {
             node.set_link(*peer, *conditions);
         }
-        added(&now.banned, &before.banned).for_each(|(peer, _)| node.command(Command::Unban(*peer)));
+        added(&now.banned, &before.banned)
+            .for_each(|(peer, _)| node.command(Command::Unban(*peer)));
         for (peer, time) in now.new_bans(&before) {
             node.command(Command::Ban { peer, time: Some(time) });
         }

@@ -1,4 +1,5 @@
-//! The side of a member: the [`Reporter`] talks to the dashboard, and the follower applies its orders to the node.
+//! The side of a member: the [`Reporter`] talks to the dashboard, and the follower applies its
+//! orders to the node.
 
 #[cfg(feature = "tcp")]
 mod follower;

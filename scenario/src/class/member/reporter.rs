@@ -1,7 +1,9 @@
 //! Sends the events of a member to the dashboard, and receives names and orders.
 
 use crate::class::orders::{LEASE, Orders};
-use crate::class::protocol::{EVENTS, FOLLOWS, FULL, INTERVAL, MAX_MEMBERS, NAMES, ORDERS, PROTOCOL, READS, REQUEST, WAITING};
+use crate::class::protocol::{
+    EVENTS, FOLLOWS, FULL, INTERVAL, MAX_MEMBERS, NAMES, ORDERS, PROTOCOL, READS, REQUEST, WAITING,
+};
 use crate::state::RunEvent;
 use crate::state::model::LogLevel;
 use crate::values::PeerAddress;
@@ -39,7 +41,8 @@ pub struct Reporter {
     follows: bool,
     /// Where the user joined the dashboard; `None`: at any given peer.
     joined: Option<PeerAddress>,
-    /// Connected nodes that ask for events. Anybody can ask, but only the dashboard that the user joined gets an answer.
+    /// Connected nodes that ask for events. Anybody can ask, but only the dashboard that the user
+    /// joined gets an answer.
     asking: BTreeSet<NodeId>,
     dashboard: Option<Subscription>,
     names: SmallMap<NodeId, String>,
@@ -63,13 +66,18 @@ pub type NextLine = Box<dyn FnMut() -> Result<Option<Arc<RawValue>>, Missed> + S
 
 /// Where the lines for the dashboard come from.
 pub trait Feed: Send + Sync {
-    /// The lines that describe the current state, the header of a recording first, and those that follow.
+    /// The lines that describe the current state, the header of a recording first, and those that
+    /// follow.
     fn subscribe(&self) -> (Vec<Arc<RawValue>>, NextLine);
 }
 
 impl Reporter {
     /// `joined` is where the user joined the dashboard.
-    pub fn new(feed: Arc<dyn Feed>, joined: Option<PeerAddress>, instruct: impl Fn(Instruction) + Send + 'static) -> Self {
+    pub fn new(
+        feed: Arc<dyn Feed>,
+        joined: Option<PeerAddress>,
+        instruct: impl Fn(Instruction) + Send + 'static,
+    ) -> Self {
         let instruct = Box::new(instruct);
         let (asking, names) = Default::default();
         Self { feed, follows: true, joined, asking, dashboard: None, names, orders: None, instruct }
@@ -91,7 +99,9 @@ impl Reporter {
         let Some(joined) = &self.joined else { return cx.is_given(peer) };
         match joined.socket_address() {
             Some(address) => cx.given_address(peer) == Some(canonical(address)),
-            None => cx.given_hosts(peer).any(|given| given.host == joined.host && given.port == joined.port),
+            None => cx
+                .given_hosts(peer)
+                .any(|given| given.host == joined.host && given.port == joined.port),
         }
     }
 
@@ -105,7 +115,8 @@ impl Reporter {
         let Ok(new) = serde_json::from_slice::<Vec<(NodeId, String)>>(data) else { return };
         for (id, name) in new {
             let name: String = sanitize(&name).chars().take(LONGEST_NAME).collect();
-            if name.is_empty() || (self.names.len() >= KNOWN_NAMES && !self.names.contains_key(&id)) {
+            if name.is_empty() || (self.names.len() >= KNOWN_NAMES && !self.names.contains_key(&id))
+            {
                 continue;
             }
             if id == own && self.names.get(&own) != Some(&name) {
@@ -173,9 +184,10 @@ impl Protocol for Reporter {
             REQUEST => drop(self.asking.insert(from)),
             NAMES if is_dashboard => self.on_names(cx.id(), data),
             ORDERS if is_dashboard && self.follows => self.on_orders(cx.now(), from, data),
-            FULL if is_dashboard => {
-                self.log("the class is full: the dashboard shows this node when another one has left".to_owned())
-            }
+            FULL if is_dashboard => self.log(
+                "the class is full: the dashboard shows this node when another one has left"
+                    .to_owned(),
+            ),
             _ => {}
         }
     }
@@ -199,7 +211,9 @@ impl Protocol for Reporter {
         };
         for _ in 0..MESSAGES {
             let mut data = Vec::new();
-            while let Some(line) = waiting.pop_front_if(|line| data.is_empty() || data.len() + line.get().len() < MAX_DATA) {
+            while let Some(line) = waiting
+                .pop_front_if(|line| data.is_empty() || data.len() + line.get().len() < MAX_DATA)
+            {
                 // Longer lines do not fit into a message and are dropped.
                 if line.get().len() < MAX_DATA {
                     data.extend_from_slice(line.get().as_bytes());

@@ -1,4 +1,5 @@
-//! Puts the events of runs on other machines on one dashboard: gives their nodes numbers and names, and corrects their clocks.
+//! Puts the events of runs on other machines on one dashboard: gives their nodes numbers and names,
+//! and corrects their clocks.
 
 use crate::state::limits::NODES;
 use crate::state::model::LogLevel;
@@ -14,13 +15,15 @@ use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-/// Interval at which the difference between two clocks is measured again, because each of them can be changed.
+/// Interval at which the difference between two clocks is measured again, because each of them can
+/// be changed.
 const CLOCK_INTERVAL: Duration = Duration::from_secs(10);
 
 /// A server on this machine has its clock if events arrive within this time. A simulation has not.
 const SAME_CLOCK: Duration = Duration::from_secs(3);
 
-/// The same for a single node, which is never simulated. On a busy machine, its history can take many seconds to arrive.
+/// The same for a single node, which is never simulated. On a busy machine, its history can take
+/// many seconds to arrive.
 const SAME_CLOCK_OF_NODE: Duration = Duration::from_secs(60);
 
 /// Where events come from.
@@ -60,8 +63,8 @@ struct Source {
     names: Vec<String>,
     /// The numbers of its nodes on this dashboard.
     nodes: SmallMap<u32, u32>,
-    /// The least differences between the arrival of an event and its time, in microseconds: in this [`CLOCK_INTERVAL`] and in the one
-    /// before. They correct clocks that are wrong.
+    /// The least differences between the arrival of an event and its time, in microseconds: in this
+    /// [`CLOCK_INTERVAL`] and in the one before. They correct clocks that are wrong.
     offsets: [Option<i64>; 2],
     /// The number of this interval.
     interval: u128,
@@ -77,9 +80,14 @@ impl Source {
     /// How far its clock is behind that of this machine, in microseconds.
     fn offset(&self) -> i64 {
         let offset = self.offsets.into_iter().flatten().min().unwrap_or(0);
-        // A measured offset contains the way of the events, which would distort the times from node to node.
+        // A measured offset contains the way of the events, which would distort the times from node
+        // to node.
         let longest_way = if self.has_history { SAME_CLOCK_OF_NODE } else { SAME_CLOCK };
-        if self.is_local && (0..longest_way.as_micros() as i64).contains(&offset) { 0 } else { offset }
+        if self.is_local && (0..longest_way.as_micros() as i64).contains(&offset) {
+            0
+        } else {
+            offset
+        }
     }
 }
 
@@ -94,7 +102,8 @@ pub struct OfflineNode {
     pub log: Vec<(Time, LogLevel, String)>,
 }
 
-/// The name of a source's network. Each cluster is one, and the members of a class all share their teacher's.
+/// The name of a source's network. Each cluster is one, and the members of a class all share their
+/// teacher's.
 fn network_of(source: &SourceName, run: &RunInfo) -> Option<String> {
     let SourceName::Server(server) = source else { return None };
     match (&run.chain, &run.network) {
@@ -112,7 +121,8 @@ struct SourceTable {
 }
 
 impl SourceTable {
-    /// The name of a node on this dashboard. The source is added if another one has a node with this name.
+    /// The name of a node on this dashboard. The source is added if another one has a node with
+    /// this name.
     fn name(&self, source: &SourceName, node: u32) -> String {
         let name = |entry: &Source| entry.names.get(node as usize).cloned();
         let name = match self.sources.get(source).and_then(name) {
@@ -121,7 +131,10 @@ impl SourceTable {
             // It was added to its cluster after the header.
             None => format!("n{node}"),
         };
-        let is_taken = self.sources.iter().any(|(other, entry)| other != source && entry.names.contains(&name));
+        let is_taken = self
+            .sources
+            .iter()
+            .any(|(other, entry)| other != source && entry.names.contains(&name));
         if is_taken { format!("{name}#{source}") } else { name }
     }
 }
@@ -137,7 +150,11 @@ pub struct Aggregator {
 
 impl Aggregator {
     /// `first` is the number of nodes that the dashboard shows already.
-    pub fn new(output: impl Fn(Record) + Send + Sync + 'static, first: u32, now: fn() -> Time) -> Self {
+    pub fn new(
+        output: impl Fn(Record) + Send + Sync + 'static,
+        first: u32,
+        now: fn() -> Time,
+    ) -> Self {
         let state = SourceTable { sources: SmallMap::new(), count: first };
         Self { state: Arc::new(Mutex::new(state)), output: Arc::new(output), now }
     }
@@ -172,8 +189,9 @@ impl Aggregator {
         }
     }
 
-    /// Handles the lines with which a subscription begins: the header, the current state, and the history if there is one. The
-    /// events keep their age. `is_local`: the source runs on this machine.
+    /// Handles the lines with which a subscription begins: the header, the current state, and the
+    /// history if there is one. The events keep their age. `is_local`: the source runs on this
+    /// machine.
     pub fn attach(&self, source: &SourceName, lines: &[&str], is_local: bool) {
         let Some((header, lines)) = lines.split_first() else { return };
         self.on_line(source, header);
@@ -182,7 +200,9 @@ impl Aggregator {
         for record in lines.iter().filter_map(|line| self.read(source, line)) {
             latest = latest.max(record.at());
             match record {
-                Record::Control { at, control: RunEvent::History { history: content, .. } } => history = Some((at, content)),
+                Record::Control { at, control: RunEvent::History { history: content, .. } } => {
+                    history = Some((at, content))
+                }
                 Record::Event(NodeEvent { node, .. }) => {
                     nodes.insert(node);
                     records.push(record);
@@ -198,19 +218,27 @@ impl Aggregator {
         }
         // The latest line is the best measure of the source's clock.
         let now = self.local_time(source, latest);
-        let nodes: Vec<u32> = nodes.into_iter().filter_map(|node| self.node(source, node)).collect();
+        let nodes: Vec<u32> =
+            nodes.into_iter().filter_map(|node| self.node(source, node)).collect();
         nodes.iter().for_each(|node| self.control(RunEvent::Attached { node: *node }));
         records.into_iter().for_each(|record| self.on_record(source, record));
         for node in nodes {
-            let (at, history) = history.take().map_or((now, Value::Null), |(at, history)| (self.local_time(source, at), history));
+            let (at, history) = history
+                .take()
+                .map_or((now, Value::Null), |(at, history)| (self.local_time(source, at), history));
             (self.output)(Record::Control { at, control: RunEvent::History { node, history } });
         }
     }
 
-    /// [`Aggregator::add`] expects node 0, but that may have been removed from its cluster, or the user may have named another.
+    /// [`Aggregator::add`] expects node 0, but that may have been removed from its cluster, or the
+    /// user may have named another.
     fn give_first_row_to(&self, source: &SourceName, node: u32) {
         let mut state = lock(&self.state);
-        let Some(entry) = state.sources.get_mut(source).filter(|entry| node > 0 && entry.nodes.len() == 1) else { return };
+        let Some(entry) =
+            state.sources.get_mut(source).filter(|entry| node > 0 && entry.nodes.len() == 1)
+        else {
+            return;
+        };
         let Some(row) = entry.nodes.remove(&0) else { return };
         entry.nodes.insert(node, row);
 
@@ -225,7 +253,8 @@ impl Aggregator {
     }
 
     fn on_record(&self, source: &SourceName, record: Record) {
-        let has_history = || lock(&self.state).sources.get(source).is_some_and(|source| source.has_history);
+        let has_history =
+            || lock(&self.state).sources.get(source).is_some_and(|source| source.has_history);
         match record {
             // Otherwise a member could take the place of another one.
             Record::Event(NodeEvent { event: Event::Started { id, .. }, .. }) if matches!(source, SourceName::Member(member) if *member != id) =>
@@ -241,14 +270,18 @@ impl Aggregator {
                     self.control(RunEvent::Down { node, reason: sanitize(&reason) });
                 }
             }
-            Record::Control { at, control: RunEvent::Incidents { mut incidents, .. } } if has_history() => {
+            Record::Control { at, control: RunEvent::Incidents { mut incidents, .. } }
+                if has_history() =>
+            {
                 let now = self.local_time(source, at);
                 incidents.iter_mut().for_each(|incident| incident.move_clock(at, now));
-                self.node(source, 0)
-                    .into_iter()
-                    .for_each(|node| self.control(RunEvent::Incidents { node, incidents: incidents.clone() }));
+                self.node(source, 0).into_iter().for_each(|node| {
+                    self.control(RunEvent::Incidents { node, incidents: incidents.clone() })
+                });
             }
-            Record::Control { control: RunEvent::Log { level, target, text, .. }, .. } if has_history() => {
+            Record::Control { control: RunEvent::Log { level, target, text, .. }, .. }
+                if has_history() =>
+            {
                 self.control(RunEvent::Log {
                     level,
                     node: self.node(source, 0),
@@ -269,7 +302,9 @@ impl Aggregator {
         entry.names = run.nodes.iter().map(|name| sanitize(name)).collect();
         entry.network = network_of(source, &run);
         let network = entry.network.clone();
-        for (node, index) in state.sources.get(source).map(|entry| entry.nodes.clone()).into_iter().flatten() {
+        for (node, index) in
+            state.sources.get(source).map(|entry| entry.nodes.clone()).into_iter().flatten()
+        {
             names.push((index, state.name(source, node)));
         }
         drop(state);
@@ -285,14 +320,20 @@ impl Aggregator {
         }
     }
 
-    /// Shows a single node that cannot be reached by what it has left on this machine. `run` describes its last run.
+    /// Shows a single node that cannot be reached by what it has left on this machine. `run`
+    /// describes its last run.
     pub fn on_offline(&self, source: &SourceName, run: RunInfo, offline: OfflineNode) {
         self.on_header(source, run);
         let Some(node) = self.node(source, 0) else { return };
 
         let OfflineNode { id, address, incidents, log } = offline;
         for (at, level, text) in log {
-            let control = RunEvent::Log { level, node: Some(node), target: "log file".to_owned(), text: sanitize(&text) };
+            let control = RunEvent::Log {
+                level,
+                node: Some(node),
+                target: "log file".to_owned(),
+                text: sanitize(&text),
+            };
             (self.output)(Record::Control { at: at.min((self.now)()), control });
         }
         self.control(RunEvent::Offline { node, id, address, incidents });
@@ -301,21 +342,33 @@ impl Aggregator {
     /// Shows a log line about the first node of a source.
     pub(super) fn log(&self, source: &SourceName, level: LogLevel, text: &str) {
         let node = self.node(source, 0);
-        self.control(RunEvent::Log { level, node, target: "class".to_owned(), text: text.to_owned() });
+        self.control(RunEvent::Log {
+            level,
+            node,
+            target: "class".to_owned(),
+            text: text.to_owned(),
+        });
     }
 
     /// The nodes of a source have ended.
     pub fn on_lost(&self, source: &SourceName, reason: &str) {
-        self.nodes_of(source).into_iter().for_each(|node| self.control(RunEvent::Down { node, reason: reason.to_owned() }));
+        self.nodes_of(source)
+            .into_iter()
+            .for_each(|node| self.control(RunEvent::Down { node, reason: reason.to_owned() }));
     }
 
     /// A source does not answer, but may still run.
     pub fn on_silent(&self, source: &SourceName, reason: &str) {
-        self.nodes_of(source).into_iter().for_each(|node| self.control(RunEvent::Silent { node, reason: reason.to_owned() }));
+        self.nodes_of(source)
+            .into_iter()
+            .for_each(|node| self.control(RunEvent::Silent { node, reason: reason.to_owned() }));
     }
 
     fn nodes_of(&self, source: &SourceName) -> Vec<u32> {
-        lock(&self.state).sources.get(source).map_or_else(Vec::new, |source| source.nodes.values().copied().collect())
+        lock(&self.state)
+            .sources
+            .get(source)
+            .map_or_else(Vec::new, |source| source.nodes.values().copied().collect())
     }
 
     /// The source of a node on this dashboard, and its number there.
@@ -358,11 +411,13 @@ impl Aggregator {
         if std::mem::replace(&mut source.interval, interval) != interval {
             source.offsets = [None, source.offsets[0]];
         }
-        source.offsets[0] = Some(source.offsets[0].map_or(difference, |least| least.min(difference)));
+        source.offsets[0] =
+            Some(source.offsets[0].map_or(difference, |least| least.min(difference)));
         Time(at.0.saturating_add_signed(source.offset()).min(now.0))
     }
 
-    /// The same for a past moment that a source has been asked about, which says nothing about its clock.
+    /// The same for a past moment that a source has been asked about, which says nothing about its
+    /// clock.
     pub fn past_time(&self, source: &SourceName, at: Time) -> Time {
         let offset = lock(&self.state).sources.get(source).map_or(0, Source::offset);
         Time(at.0.saturating_add_signed(offset))
@@ -398,12 +453,16 @@ mod tests {
     fn nodes_of_all_sources_get_numbers_and_names() {
         let (aggregator, events, controls) = aggregator();
         aggregator.add(&server("one:8080"));
-        let run = |name: &str| RunInfo { nodes: vec![name.to_owned(), "second\u{1b}[2J".to_owned()], ..RunInfo::default() };
+        let run = |name: &str| RunInfo {
+            nodes: vec![name.to_owned(), "second\u{1b}[2J".to_owned()],
+            ..RunInfo::default()
+        };
         aggregator.on_line(&server("one:8080"), run("alice").to_json().get());
         aggregator.on_line(&server("two:8080"), run("bob").to_json().get());
         for (source, node) in [("one:8080", 0), ("two:8080", 0), ("one:8080", 1)] {
             // Its clock is an hour ahead.
-            let event = NodeEvent { at: Time(now().0 + 3_600_000_000), node, event: Event::Stopped };
+            let event =
+                NodeEvent { at: Time(now().0 + 3_600_000_000), node, event: Event::Stopped };
             aggregator.on_line(&server(source), Record::Event(event).to_json(Time(0)).get());
         }
         aggregator.on_line(&server("two:8080"), "no JSON");
@@ -414,11 +473,19 @@ mod tests {
         assert!(names.iter().any(|name| name.contains("node: 1, name: \"alice\"")), "{names:?}");
         aggregator.on_line(&server("three:8080"), run("alice").to_json().get());
         aggregator.add(&server("three:8080"));
-        assert!(matches!(&lock(&controls)[..], [.., RunEvent::Named { node: 4, name }] if name == "alice#three:8080"));
-        assert!(!names.concat().contains('\u{1b}') && !names.concat().contains("\\u{1b}"), "{names:?}");
+        assert!(
+            matches!(&lock(&controls)[..], [.., RunEvent::Named { node: 4, name }] if name == "alice#three:8080")
+        );
+        assert!(
+            !names.concat().contains('\u{1b}') && !names.concat().contains("\\u{1b}"),
+            "{names:?}"
+        );
         assert_eq!(aggregator.find(2), Some((server("two:8080"), 0)));
         aggregator.on_lost(&server("one:8080"), "gone");
-        assert!(matches!(&lock(&controls)[..], [.., RunEvent::Down { node: 1, .. }, RunEvent::Down { node: 3, .. }]));
+        assert!(matches!(
+            &lock(&controls)[..],
+            [.., RunEvent::Down { node: 1, .. }, RunEvent::Down { node: 3, .. }]
+        ));
     }
 
     #[test]
@@ -426,10 +493,19 @@ mod tests {
         let (aggregator, events, _) = aggregator();
         let [greedy, later] = [1, 2].map(|byte| SourceName::Member(NodeId([byte; 32])));
         for node in 0..70_000 {
-            aggregator
-                .on_line(&greedy, Record::Event(NodeEvent { at: now(), node, event: Event::Stopped }).to_json(Time(0)).get());
+            aggregator.on_line(
+                &greedy,
+                Record::Event(NodeEvent { at: now(), node, event: Event::Stopped })
+                    .to_json(Time(0))
+                    .get(),
+            );
         }
-        aggregator.on_line(&later, Record::Event(NodeEvent { at: now(), node: 0, event: Event::Stopped }).to_json(Time(0)).get());
+        aggregator.on_line(
+            &later,
+            Record::Event(NodeEvent { at: now(), node: 0, event: Event::Stopped })
+                .to_json(Time(0))
+                .get(),
+        );
         let received = std::mem::take(&mut *lock(&events));
         assert_eq!(received.iter().map(|event| event.node).collect::<Vec<_>>(), [1, 2]);
     }
@@ -440,9 +516,12 @@ mod tests {
         let [gone, new] = [1, 2].map(|byte| SourceName::Member(NodeId([byte; 32])));
         let number = aggregator.node(&gone, 0);
         aggregator.replace(&gone, new.clone());
-        aggregator.on_header(&new, RunInfo { nodes: vec!["late".to_owned()], ..RunInfo::default() });
+        aggregator
+            .on_header(&new, RunInfo { nodes: vec!["late".to_owned()], ..RunInfo::default() });
         assert_eq!(aggregator.node(&new, 0), number);
-        assert!(matches!(lock(&controls).last(), Some(RunEvent::Named { name, .. }) if name == "late"));
+        assert!(
+            matches!(lock(&controls).last(), Some(RunEvent::Named { name, .. }) if name == "late")
+        );
     }
 
     #[test]
@@ -452,11 +531,16 @@ mod tests {
         for at in [0, i64::MAX as u64 + 1, u64::MAX] {
             aggregator.on_line(
                 &member,
-                Record::Event(NodeEvent { at: Time(at), node: 0, event: Event::Stopped }).to_json(Time(0)).get(),
+                Record::Event(NodeEvent { at: Time(at), node: 0, event: Event::Stopped })
+                    .to_json(Time(0))
+                    .get(),
             );
         }
         let received = std::mem::take(&mut *lock(&events));
-        assert!(received.len() == 3 && received.iter().all(|event| event.at <= now()), "{received:?}");
+        assert!(
+            received.len() == 3 && received.iter().all(|event| event.at <= now()),
+            "{received:?}"
+        );
     }
 
     #[test]
@@ -469,8 +553,15 @@ mod tests {
             aggregator.on_line(&source, run.to_json().get());
             aggregator.add(&source);
         }
-        let names = lock(&controls).iter().map(|control| format!("{control:?}")).collect::<Vec<_>>().join("\n");
-        assert!(names.contains(&format!("\"alice#{path}\"")) && names.contains("\"alice#abababab\""), "{names}");
+        let names = lock(&controls)
+            .iter()
+            .map(|control| format!("{control:?}"))
+            .collect::<Vec<_>>()
+            .join("\n");
+        assert!(
+            names.contains(&format!("\"alice#{path}\"")) && names.contains("\"alice#abababab\""),
+            "{names}"
+        );
     }
 
     #[test]
@@ -479,14 +570,33 @@ mod tests {
         for (is_local, ahead) in [(true, 0), (false, 90 * MINUTE)] {
             let (aggregator, events, controls) = aggregator();
             let start = Time(now().0 + ahead - 10 * MINUTE);
-            let line = |minute| Record::Event(NodeEvent { at: Time(start.0 + minute * MINUTE), node: 0, event: Event::Stopped });
-            let lines = [RunInfo { start, ..RunInfo::default() }.to_json(), line(0).to_json(start), line(10).to_json(start)];
-            aggregator.attach(&server("one:8080"), &lines.each_ref().map(|line| line.get()), is_local);
-            let ages: Vec<_> = lock(&events).iter().map(|event| now().since(event.at).as_secs() / 60).collect();
+            let line = |minute| {
+                Record::Event(NodeEvent {
+                    at: Time(start.0 + minute * MINUTE),
+                    node: 0,
+                    event: Event::Stopped,
+                })
+            };
+            let lines = [
+                RunInfo { start, ..RunInfo::default() }.to_json(),
+                line(0).to_json(start),
+                line(10).to_json(start),
+            ];
+            aggregator.attach(
+                &server("one:8080"),
+                &lines.each_ref().map(|line| line.get()),
+                is_local,
+            );
+            let ages: Vec<_> =
+                lock(&events).iter().map(|event| now().since(event.at).as_secs() / 60).collect();
             assert_eq!(ages, [10, 0]);
             assert!(matches!(
                 lock(&controls)[..],
-                [.., RunEvent::Attached { node: 1 }, RunEvent::History { node: 1, history: Value::Null }]
+                [
+                    ..,
+                    RunEvent::Attached { node: 1 },
+                    RunEvent::History { node: 1, history: Value::Null }
+                ]
             ));
         }
     }
@@ -507,9 +617,17 @@ mod tests {
             let lines = [
                 RunInfo::default().to_json(),
                 Record::Event(NodeEvent { at, node: 0, event: Event::Stopped }).to_json(Time(0)),
-                Record::Control { at, control: RunEvent::History { node: 0, history: Value::Null } }.to_json(Time(0)),
+                Record::Control {
+                    at,
+                    control: RunEvent::History { node: 0, history: Value::Null },
+                }
+                .to_json(Time(0)),
             ];
-            Aggregator::new(output, 0, || NOW).attach(&server("8080"), &lines.each_ref().map(|line| line.get()), true);
+            Aggregator::new(output, 0, || NOW).attach(
+                &server("8080"),
+                &lines.each_ref().map(|line| line.get()),
+                true,
+            );
 
             assert_eq!(NOW.since(lock(&events)[0].at).as_secs(), expected_age);
         }

@@ -1,7 +1,10 @@
 //! Asks the members for their events, and sends them names and orders.
 
 use super::{Aggregator, Members, SourceName};
-use crate::class::{EVENTS, FOLLOWS, FULL, INTERVAL, NAMES, ORDERS, Orders, PROTOCOL, READS, RENEWAL, REQUEST, WAITING};
+use crate::class::{
+    EVENTS, FOLLOWS, FULL, INTERVAL, NAMES, ORDERS, Orders, PROTOCOL, READS, RENEWAL, REQUEST,
+    WAITING,
+};
 use crate::state::RunInfo;
 use crate::state::model::LogLevel;
 use rumormill_node::chain::NodeId;
@@ -12,8 +15,8 @@ use std::time::Duration;
 
 /// Names in a message. They take less than 100 bytes each.
 const NAMES_SENT: usize = 500;
-/// Lines that the dashboard takes from a member. A new member sends its state, and a busy one a few hundred
-/// lines per second.
+/// Lines that the dashboard takes from a member. A new member sends its state, and a busy one a few
+/// hundred lines per second.
 const LINES: Rate = Rate { burst: 3 * WAITING as u64, count: 2_000, per: Duration::from_secs(1) };
 
 /// Runs on the node of the dashboard: asks all peers for their events.
@@ -66,13 +69,17 @@ impl Collector {
             if let Some(gone) = self.members.replace(&from) {
                 self.aggregator.replace(&SourceName::Member(gone), source.clone());
             }
-            if let Some(name) = self.members.join(from, run.nodes.first().map_or("", String::as_str)) {
+            if let Some(name) =
+                self.members.join(from, run.nodes.first().map_or("", String::as_str))
+            {
                 connected.is_member = true;
                 self.members.set_follows(&from, connected.follows);
                 self.aggregator.on_header(&source, RunInfo { nodes: vec![name], ..run });
             } else if !std::mem::replace(&mut connected.waits, true) {
                 cx.send(from, FULL, Vec::new());
-                cx.report("the class is full: a node that wants to join waits until another one leaves");
+                cx.report(
+                    "the class is full: a node that wants to join waits until another one leaves",
+                );
             }
         } else if connected.is_member {
             self.aggregator.on_line(&source, line);
@@ -104,7 +111,9 @@ impl Protocol for Collector {
 
     fn on_message(&mut self, cx: &mut ProtocolContext<'_>, from: NodeId, kind: &str, data: &[u8]) {
         match kind {
-            EVENTS => String::from_utf8_lossy(data).lines().for_each(|line| self.on_line(cx, from, line)),
+            EVENTS => {
+                String::from_utf8_lossy(data).lines().for_each(|line| self.on_line(cx, from, line))
+            }
             FOLLOWS => {
                 self.members.set_follows(&from, true);
                 // Its first events may follow later.
@@ -139,7 +148,10 @@ impl Protocol for Collector {
             }
             let orders = self.members.orders(id);
             let is_current = match &connected.orders {
-                Some((last, at)) => *last == orders && (orders == Orders::default() || cx.now().since(*at) < RENEWAL),
+                Some((last, at)) => {
+                    *last == orders
+                        && (orders == Orders::default() || cx.now().since(*at) < RENEWAL)
+                }
                 None => orders == Orders::default(),
             };
             if !is_current {

@@ -30,7 +30,8 @@ pub(super) fn edges(topology: ClassTopology, members: &[NodeId]) -> Option<Vec<(
     Some(regular.edges(count, 0).into_iter().map(|(a, b)| (a as usize, b as usize)).collect())
 }
 
-/// Each member is linked with those that a hash of both ids selects. So the other links stay when a member comes or goes.
+/// Each member is linked with those that a hash of both ids selects. So the other links stay when a
+/// member comes or goes.
 fn random(members: &[NodeId]) -> Vec<(usize, usize)> {
     let mut edges = BTreeSet::new();
     for (position, id) in members.iter().enumerate() {
@@ -41,15 +42,21 @@ fn random(members: &[NodeId]) -> Vec<(usize, usize)> {
         };
         let mut others: Vec<_> = (0..members.len()).filter(|other| *other != position).collect();
         others.shared_sort_by_key(rank);
-        edges.extend(others.into_iter().take(RANDOM).map(|other| (position.min(other), position.max(other))));
+        edges.extend(
+            others.into_iter().take(RANDOM).map(|other| (position.min(other), position.max(other))),
+        );
     }
     edges.into_iter().collect()
 }
 
-/// The members that take blocks from the dashboard, although it would be a shortcut: one in each group of linked members, as far as
-/// no fault separates the groups. Members whose network allows no connections between them, or with an older program, are groups of
-/// their own.
-pub(super) fn relays(members: &BTreeSet<u32>, links: &BTreeSet<(u32, u32)>, is_cut: impl Fn(u32, u32) -> bool) -> BTreeSet<u32> {
+/// The members that take blocks from the dashboard, although it would be a shortcut: one in each
+/// group of linked members, as far as no fault separates the groups. Members whose network allows
+/// no connections between them, or with an older program, are groups of their own.
+pub(super) fn relays(
+    members: &BTreeSet<u32>,
+    links: &BTreeSet<(u32, u32)>,
+    is_cut: impl Fn(u32, u32) -> bool,
+) -> BTreeSet<u32> {
     let mut groups: SmallMap<u32, BTreeSet<u32>> = SmallMap::new();
     let mut left = members.clone();
     while let Some(first) = left.pop_first() {
@@ -64,10 +71,14 @@ pub(super) fn relays(members: &BTreeSet<u32>, links: &BTreeSet<(u32, u32)>, is_c
         }
         groups.insert(first, group);
     }
-    let Some((largest, base)) = groups.iter().max_by_key(|(first, group)| (group.len(), u32::MAX - **first)) else {
+    let Some((largest, base)) =
+        groups.iter().max_by_key(|(first, group)| (group.len(), u32::MAX - **first))
+    else {
         return BTreeSet::new();
     };
-    let is_separated = |group: &BTreeSet<u32>| group.iter().any(|member| base.iter().any(|other| is_cut(*member, *other)));
+    let is_separated = |group: &BTreeSet<u32>| {
+        group.iter().any(|member| base.iter().any(|other| is_cut(*member, *other)))
+    };
     let others = groups.iter().filter(|(first, group)| *first != largest && !is_separated(group));
     let mut relays: BTreeSet<u32> = others.map(|(first, _)| *first).collect();
     if !relays.is_empty() {
@@ -91,7 +102,8 @@ mod tests {
             let edges = edges(ClassTopology::Random, members).unwrap();
             edges.into_iter().map(|(a, b)| (members[a], members[b])).collect()
         };
-        let edges: BTreeSet<_> = random(&all).into_iter().map(|(a, b)| (a as u32, b as u32)).collect();
+        let edges: BTreeSet<_> =
+            random(&all).into_iter().map(|(a, b)| (a as u32, b as u32)).collect();
         assert!(relays(&(0..60).collect(), &edges, |_, _| false).is_empty(), "one group");
         let (before, after) = (links(&all), links(&all[1..]));
         let kept = before.intersection(&after).count();
@@ -104,15 +116,27 @@ mod tests {
         let links = BTreeSet::from([(1, 2), (2, 3), (4, 5)]);
         assert_eq!(relays(&members, &links, |_, _| false), BTreeSet::from([1, 4, 6]));
         let is_cut = |a: u32, b: u32| (a.min(b) <= 3) != (a.max(b) <= 3) && a.max(b) <= 5;
-        assert_eq!(relays(&members, &links, is_cut), BTreeSet::from([1, 6]), "4 and 5 are separated");
-        assert!(relays(&members, &(1..6).map(|member| (member, member + 1)).collect(), |_, _| false).is_empty());
+        assert_eq!(
+            relays(&members, &links, is_cut),
+            BTreeSet::from([1, 6]),
+            "4 and 5 are separated"
+        );
+        assert!(
+            relays(&members, &(1..6).map(|member| (member, member + 1)).collect(), |_, _| false)
+                .is_empty()
+        );
         assert!(relays(&BTreeSet::new(), &links, |_, _| false).is_empty());
     }
 
     #[test]
     fn large_mesh_has_a_limit() {
-        let degree =
-            |count: u8| edges(ClassTopology::Mesh, &members(count)).unwrap().iter().filter(|(a, b)| *a == 0 || *b == 0).count();
+        let degree = |count: u8| {
+            edges(ClassTopology::Mesh, &members(count))
+                .unwrap()
+                .iter()
+                .filter(|(a, b)| *a == 0 || *b == 0)
+                .count()
+        };
         assert_eq!((degree(33), degree(120)), (32, 32));
     }
 }

@@ -41,29 +41,38 @@ impl Members {
     pub fn reserve(&self, id: NodeId, name: &str) {
         let state = &mut *lock(&self.0);
         state.version += 1;
-        let member = Member { requested: name.to_owned(), name: name.to_owned(), version: state.version, ..Member::default() };
+        let member = Member {
+            requested: name.to_owned(),
+            name: name.to_owned(),
+            version: state.version,
+            ..Member::default()
+        };
         state.members.insert(id, member);
     }
 
     /// Whether a node could become a member now.
     pub fn has_room(&self) -> bool {
         let state = lock(&self.0);
-        state.members.len() < MAX_MEMBERS || state.members.values().any(|member| member.left.is_some())
+        state.members.len() < MAX_MEMBERS
+            || state.members.values().any(|member| member.left.is_some())
     }
 
-    /// Makes room for a new member, if there is none. Returns the one whose place it gets: the first that left.
+    /// Makes room for a new member, if there is none. Returns the one whose place it gets: the
+    /// first that left.
     pub fn replace(&self, new: &NodeId) -> Option<NodeId> {
         let members = &mut lock(&self.0).members;
         if members.len() < MAX_MEMBERS || members.contains_key(new) {
             return None;
         }
-        let (_, gone) = members.iter().filter_map(|(id, member)| Some((member.left?, *id))).min()?;
+        let (_, gone) =
+            members.iter().filter_map(|(id, member)| Some((member.left?, *id))).min()?;
         members.remove(&gone);
         Some(gone)
     }
 
-    /// A member reports the name that it would like. A name belongs to the first member that uses it, also after that has
-    /// disconnected, until another one gets its place; others get a number behind it. Returns the name, or `None` if there are too many members.
+    /// A member reports the name that it would like. A name belongs to the first member that uses
+    /// it, also after that has disconnected, until another one gets its place; others get a number
+    /// behind it. Returns the name, or `None` if there are too many members.
     pub fn join(&self, id: NodeId, requested: &str) -> Option<String> {
         let state = &mut *lock(&self.0);
         if state.members.len() >= MAX_MEMBERS && !state.members.contains_key(&id) {
@@ -73,7 +82,8 @@ impl Members {
             let name = state.free_name(id, requested);
             state.version += 1;
             let member = state.members.get_or_default(id);
-            (member.requested, member.name, member.version) = (requested.to_owned(), name, state.version);
+            (member.requested, member.name, member.version) =
+                (requested.to_owned(), name, state.version);
         }
         let member = state.members.get_mut(&id)?;
         (member.is_connected, member.left) = (true, None);
@@ -129,12 +139,16 @@ impl Members {
 
 impl Roster {
     fn free_name(&self, id: NodeId, requested: &str) -> String {
-        let requested: String = requested.chars().filter(|character| is_in_name(*character)).take(MAX_NAME).collect();
+        let requested: String =
+            requested.chars().filter(|character| is_in_name(*character)).take(MAX_NAME).collect();
         let wanted = if requested.is_empty() { default_name(&id) } else { requested };
         // A name must not look like the id or the number of another node.
-        let is_number = wanted.strip_prefix('n').is_some_and(|rest| rest.bytes().all(|byte| byte.is_ascii_digit()));
+        let is_number = wanted
+            .strip_prefix('n')
+            .is_some_and(|rest| rest.bytes().all(|byte| byte.is_ascii_digit()));
         let is_own_id = wanted == default_name(&id) || wanted == id.short();
-        let is_id = wanted.len() >= 8 && wanted.bytes().all(|byte| byte.is_ascii_hexdigit()) && !is_own_id;
+        let is_id =
+            wanted.len() >= 8 && wanted.bytes().all(|byte| byte.is_ascii_hexdigit()) && !is_own_id;
         let is_free = |name: &str| {
             let mut others = self.members.iter().filter(|(other, _)| **other != id);
             others.all(|(_, other)| other.name.to_lowercase() != name.to_lowercase())
@@ -157,10 +171,16 @@ mod tests {
         let members = Members::default();
         let id = |number: u8| NodeId([number; 32]);
         let join = |number: u8, name: &str| members.join(id(number), name).unwrap();
-        assert_eq!([join(1, "anna"), join(2, "ANNA"), join(3, "a\u{1b}nna")], ["anna", "ANNA-2", "anna-3"]);
+        assert_eq!(
+            [join(1, "anna"), join(2, "ANNA"), join(3, "a\u{1b}nna")],
+            ["anna", "ANNA-2", "anna-3"]
+        );
         members.leave(&id(1));
         assert_eq!([join(4, "anna"), join(1, "anna")], ["anna-4", "anna"]);
-        assert_eq!([join(5, "n3"), join(6, &id(1).short()), join(7, "")], ["n3-2", "01010101-2", "70707070"]);
+        assert_eq!(
+            [join(5, "n3"), join(6, &id(1).short()), join(7, "")],
+            ["n3-2", "01010101-2", "70707070"]
+        );
         assert_eq!(join(8, "a-very-long-name-indeed"), "a-very-long-name");
         assert_eq!(join(9, "a-very-long-name"), "a-very-long-na-2");
         let (names, version) = members.names_after(0);
@@ -171,18 +191,30 @@ mod tests {
     fn names_can_have_accents() {
         let members = Members::default();
         let join = |number: u8, name: &str| members.join(NodeId([number; 32]), name).unwrap();
-        assert_eq!([join(1, "Zoë"), join(2, "ZOË"), join(3, "Łucja×\u{430}\u{202e}")], ["Zoë", "ZOË-2", "Łucja"]);
+        assert_eq!(
+            [join(1, "Zoë"), join(2, "ZOË"), join(3, "Łucja×\u{430}\u{202e}")],
+            ["Zoë", "ZOË-2", "Łucja"]
+        );
         let long = format!("a{}", "é".repeat(MAX_NAME));
-        assert_eq!([join(4, &long), join(5, &long)].map(|name| name.chars().count()), [MAX_NAME; 2]);
+        assert_eq!(
+            [join(4, &long), join(5, &long)].map(|name| name.chars().count()),
+            [MAX_NAME; 2]
+        );
     }
 
     #[test]
     fn new_members_take_the_places_of_those_that_left() {
-        let (members, id) = (Members::default(), |n: u16| NodeId([&n.to_le_bytes()[..], &[7; 30]].concat().try_into().unwrap()));
+        let (members, id) = (Members::default(), |n: u16| {
+            NodeId([&n.to_le_bytes()[..], &[7; 30]].concat().try_into().unwrap())
+        });
         members.reserve(id(0), "dashboard");
         let all = 1..u16::try_from(MAX_MEMBERS).unwrap();
         assert!(all.clone().all(|n| members.join(id(n), "").is_some()));
-        assert!(!members.has_room() && members.replace(&id(1_000)).is_none() && members.join(id(1_000), "late").is_none());
+        assert!(
+            !members.has_room()
+                && members.replace(&id(1_000)).is_none()
+                && members.join(id(1_000), "late").is_none()
+        );
         assert!(members.leave(&id(7)) && members.leave(&id(3)));
         members.join(id(7), "");
         assert_eq!((members.replace(&id(7)), members.replace(&id(1_000))), (None, Some(id(3))));

@@ -1,5 +1,6 @@
-//! The side of the teacher. The [`Collector`] runs on the dashboard's node and passes the events of the [`Members`] to the
-//! [`Aggregator`]. The [`Class`] turns the topology, the faults and the bans that the teacher chooses into orders for the members.
+//! The side of the teacher. The [`Collector`] runs on the dashboard's node and passes the events of
+//! the [`Members`] to the [`Aggregator`]. The [`Class`] turns the topology, the faults and the bans
+//! that the teacher chooses into orders for the members.
 
 mod aggregator;
 mod collector;
@@ -16,8 +17,8 @@ use crate::preset::{Fault, Plan, TimedFault};
 use crate::run::{Action, FaultScheduler, NodeAction};
 use crate::state::RunEvent;
 use crate::state::model::{
-    Answer, Capability, ClassTopology, FaultRequest, Host, HostCommand, LinkEnd, NodeRequest, Receipt, Refusal, RunRequest,
-    Snapshot, Standing, Undoable,
+    Answer, Capability, ClassTopology, FaultRequest, Host, HostCommand, LinkEnd, NodeRequest,
+    Receipt, Refusal, RunRequest, Snapshot, Standing, Undoable,
 };
 use crate::values::{NameTable, Selection, format_duration};
 use links::{edges, relays};
@@ -49,7 +50,8 @@ struct Ban {
     until: Time,
 }
 
-/// The state of a class that the teacher has chosen. Nodes have the numbers that they have on the dashboard.
+/// The state of a class that the teacher has chosen. Nodes have the numbers that they have on the
+/// dashboard.
 pub struct Class {
     members: Members,
     topology: ClassTopology,
@@ -71,28 +73,53 @@ impl Class {
     pub fn new(members: Members, topology: ClassTopology, start: Time) -> Self {
         let faults = FaultScheduler::new(&Plan::default());
         let (links, paused, bans, published, ranking) = Default::default();
-        Self { members, topology, faults, links, paused, bans, last_ban: 0, start, published, ranking }
+        Self {
+            members,
+            topology,
+            faults,
+            links,
+            paused,
+            bans,
+            last_ban: 0,
+            start,
+            published,
+            ranking,
+        }
     }
 
     /// Carries out a command; `None` if it does not concern the members.
     #[doc(hidden)]
-    pub fn perform(&mut self, command: &HostCommand, snapshot: &Snapshot, now: Time) -> Option<Answer> {
+    pub fn perform(
+        &mut self,
+        command: &HostCommand,
+        snapshot: &Snapshot,
+        now: Time,
+    ) -> Option<Answer> {
         let elapsed = now.since(self.start);
         self.faults.names = names(snapshot);
         match command {
             HostCommand::Playback(_) => None,
-            HostCommand::Node(node, request) => self.perform_on_member(*node, request, snapshot, now),
+            HostCommand::Node(node, request) => {
+                self.perform_on_member(*node, request, snapshot, now)
+            }
             HostCommand::Fault(request) => Some(self.perform_fault(request, snapshot, elapsed)),
             HostCommand::Run(request) => self.perform_on_run(request),
         }
     }
 
-    fn perform_fault(&mut self, request: &FaultRequest, snapshot: &Snapshot, elapsed: Duration) -> Answer {
+    fn perform_fault(
+        &mut self,
+        request: &FaultRequest,
+        snapshot: &Snapshot,
+        elapsed: Duration,
+    ) -> Answer {
         match request {
             FaultRequest::Inject(fault) => self.inject(fault, snapshot, elapsed),
             FaultRequest::Undo(_) => self.faults.perform(elapsed, request),
             FaultRequest::Misbehave { .. } => Err(Host::class().refusal(Capability::Misbehavior)),
-            FaultRequest::Add { .. } | FaultRequest::DoubleSpend { .. } => Err(Host::class().refusal(Capability::ClusterFaults)),
+            FaultRequest::Add { .. } | FaultRequest::DoubleSpend { .. } => {
+                Err(Host::class().refusal(Capability::ClusterFaults))
+            }
         }
     }
 
@@ -103,9 +130,16 @@ impl Class {
                 self.topology = topology;
                 Some(Ok(Receipt::plain(describe(topology))))
             }
-            RunRequest::SavePreset(_) => Some(Err(Refusal::Unsupported("a preset cannot contain a class"))),
-            RunRequest::AllMining { .. } | RunRequest::HashRate { .. } => Some(Err(Host::class().refusal(Capability::Mining))),
-            RunRequest::ToggleTraffic | RunRequest::SaveChains | RunRequest::RestoreChains(_) | RunRequest::Dismiss(_) => None,
+            RunRequest::SavePreset(_) => {
+                Some(Err(Refusal::Unsupported("a preset cannot contain a class")))
+            }
+            RunRequest::AllMining { .. } | RunRequest::HashRate { .. } => {
+                Some(Err(Host::class().refusal(Capability::Mining)))
+            }
+            RunRequest::ToggleTraffic
+            | RunRequest::SaveChains
+            | RunRequest::RestoreChains(_)
+            | RunRequest::Dismiss(_) => None,
         }
     }
 
@@ -124,24 +158,50 @@ impl Class {
     }
 
     /// Returns `None` if the request is for another node.
-    fn perform_on_member(&mut self, node: u32, request: &NodeRequest, snapshot: &Snapshot, now: Time) -> Option<Answer> {
+    fn perform_on_member(
+        &mut self,
+        node: u32,
+        request: &NodeRequest,
+        snapshot: &Snapshot,
+        now: Time,
+    ) -> Option<Answer> {
         let result = match request {
-            NodeRequest::Mining { .. } => return Some(Err(Host::class().refusal(Capability::Mining))),
+            NodeRequest::Mining { .. } => {
+                return Some(Err(Host::class().refusal(Capability::Mining)));
+            }
             NodeRequest::Ban { id, duration, .. } => {
                 let by = self.member(node, snapshot);
-                let (Ok(peer), true) = (id.parse::<NodeId>(), by.is_some() || node == DASHBOARD) else { return None };
-                if !self.members.contains(&peer) || snapshot.node(DASHBOARD).is_some_and(|dashboard| dashboard.id == *id) {
-                    return by.map(|_| Err("only members can be banned from other members".to_owned().into()));
+                let (Ok(peer), true) = (id.parse::<NodeId>(), by.is_some() || node == DASHBOARD)
+                else {
+                    return None;
+                };
+                if !self.members.contains(&peer)
+                    || snapshot.node(DASHBOARD).is_some_and(|dashboard| dashboard.id == *id)
+                {
+                    return by.map(|_| {
+                        Err("only members can be banned from other members".to_owned().into())
+                    });
                 }
                 let duration = duration.unwrap_or(BAN).min(MAX_FAULT);
                 // As on a single node, the latest ban replaces an earlier one.
                 self.bans.retain(|ban| ban.by != by || ban.peer != peer);
                 self.last_ban += 1;
-                self.bans.push(Ban { number: self.last_ban, by, peer, duration, until: now + duration });
+                self.bans.push(Ban {
+                    number: self.last_ban,
+                    by,
+                    peer,
+                    duration,
+                    until: now + duration,
+                });
                 self.bans.shared_sort_by_key(|ban| ban.until);
                 // The dashboard's own node bans it too.
                 by?;
-                Ok(format!("{} bans {} for {}", snapshot.node_name(node), name(&peer, snapshot), format_duration(duration)))
+                Ok(format!(
+                    "{} bans {} for {}",
+                    snapshot.node_name(node),
+                    name(&peer, snapshot),
+                    format_duration(duration)
+                ))
             }
             NodeRequest::Unban { id, .. } => {
                 let by = self.member(node, snapshot);
@@ -154,12 +214,25 @@ impl Class {
                 self.bans.retain(|ban| ban.by != by || ban.peer != peer);
                 let ended = self.bans.len() < before;
                 by?;
-                let own = || format!("{} has banned it itself: only its user can end that", snapshot.node_name(node));
-                if ended { Ok(format!("{} unbans {}", snapshot.node_name(node), name(&peer, snapshot))) } else { Err(own()) }
+                let own = || {
+                    format!(
+                        "{} has banned it itself: only its user can end that",
+                        snapshot.node_name(node)
+                    )
+                };
+                if ended {
+                    Ok(format!("{} unbans {}", snapshot.node_name(node), name(&peer, snapshot)))
+                } else {
+                    Err(own())
+                }
             }
-            NodeRequest::Connect { .. } | NodeRequest::Forget { .. } | NodeRequest::Disconnect { .. } => {
+            NodeRequest::Connect { .. }
+            | NodeRequest::Forget { .. }
+            | NodeRequest::Disconnect { .. } => {
                 self.member(node, snapshot)?;
-                Err("the topology decides how members are linked: type :topology ring, or cut a link with c".to_owned())
+                Err("the topology decides how members are linked: type :topology ring, or cut a \
+                     link with c"
+                    .to_owned())
             }
             NodeRequest::Pay { .. }
             | NodeRequest::Replace { .. }
@@ -167,7 +240,10 @@ impl Class {
             | NodeRequest::Rumor { .. }
             | NodeRequest::Publish => {
                 self.member(node, snapshot)?;
-                Err(format!("only its user can do that: {} runs on another machine", snapshot.node_name(node)))
+                Err(format!(
+                    "only its user can do that: {} runs on another machine",
+                    snapshot.node_name(node)
+                ))
             }
         };
         Some(result.map(Receipt::plain).map_err(Refusal::Impossible))
@@ -191,7 +267,9 @@ impl Class {
     fn check(&self, fault: &Fault, snapshot: &Snapshot) -> Result<(), String> {
         let nodes = match fault {
             Fault::Kill(_) | Fault::Restart(_) | Fault::Join(_) | Fault::Leave(_) => {
-                return Err("members run on other machines: only their users can end or start them".to_owned());
+                return Err("members run on other machines: only their users can end or start \
+                            them"
+                    .to_owned());
             }
             Fault::Pause(nodes) => vec![nodes],
             Fault::Partition { groups } => groups.iter().collect(),
@@ -201,8 +279,12 @@ impl Class {
         let connected = self.members.connected();
         let count = snapshot.nodes.last().map_or(0, |node| node.index + 1);
         for nodes in nodes.into_iter().filter(|nodes| **nodes != Selection::All) {
-            let members: Vec<_> = nodes.iter(count).filter_map(|node| self.member(node, snapshot)).collect();
-            let name = nodes.iter(count).next().map_or_else(String::new, |node| snapshot.node_name(node).into_owned());
+            let members: Vec<_> =
+                nodes.iter(count).filter_map(|node| self.member(node, snapshot)).collect();
+            let name = nodes
+                .iter(count)
+                .next()
+                .map_or_else(String::new, |node| snapshot.node_name(node).into_owned());
             if members.is_empty() {
                 return Err(format!("{name} is no member of the class: select one that joined"));
             }
@@ -216,8 +298,8 @@ impl Class {
         Ok(())
     }
 
-    /// Ends faults whose time is over, and gives the members their orders. Returns what has changed for the dashboard. Call it every
-    /// second, and after a command.
+    /// Ends faults whose time is over, and gives the members their orders. Returns what has changed
+    /// for the dashboard. Call it every second, and after a command.
     pub fn update(&mut self, snapshot: &Snapshot, now: Time) -> Vec<RunEvent> {
         let elapsed = now.since(self.start);
         self.faults.names = names(snapshot);
@@ -230,10 +312,14 @@ impl Class {
         controls.extend(self.faults.messages.drain(..).map(RunEvent::fault));
         for action in std::mem::take(&mut self.faults.actions) {
             match action {
-                Action::Control(from, NodeAction::SetLink { to, conditions }) if conditions.is_clear() => {
+                Action::Control(from, NodeAction::SetLink { to, conditions })
+                    if conditions.is_clear() =>
+                {
                     self.links.remove(&(from, to));
                 }
-                Action::Control(from, NodeAction::SetLink { to, conditions }) => drop(self.links.insert((from, to), conditions)),
+                Action::Control(from, NodeAction::SetLink { to, conditions }) => {
+                    drop(self.links.insert((from, to), conditions))
+                }
                 Action::Control(node, NodeAction::Pause(paused)) => {
                     if paused {
                         self.paused.insert(node)
@@ -253,7 +339,8 @@ impl Class {
             RunEvent::Timeline { lines: self.faults.timeline_lines(elapsed) },
             RunEvent::Links { links: self.faults.link_lines() },
         ];
-        controls.extend(current.iter().filter(|control| !self.published.contains(control)).cloned());
+        controls
+            .extend(current.iter().filter(|control| !self.published.contains(control)).cloned());
         self.published = current;
         controls
     }
@@ -261,33 +348,52 @@ impl Class {
     /// What each member has to do now.
     fn orders(&self, snapshot: &Snapshot) -> BTreeMap<NodeId, Orders> {
         let connected = self.members.connected();
-        let ids: SmallMap<u32, NodeId> =
-            snapshot.nodes.iter().filter_map(|node| Some((node.index, self.member(node.index, snapshot)?))).collect();
-        let present: SmallMap<u32, NodeId> = ids.into_iter().filter(|(_, id)| connected.contains_key(id)).collect();
-        let (numbers, followers): (Vec<u32>, Vec<NodeId>) =
-            present.iter().filter(|(_, id)| connected.get(id) == Some(&true)).map(|(node, id)| (*node, *id)).unzip();
-        let mut orders: BTreeMap<NodeId, Orders> = followers.iter().map(|id| (*id, Orders::default())).collect();
+        let ids: SmallMap<u32, NodeId> = snapshot
+            .nodes
+            .iter()
+            .filter_map(|node| Some((node.index, self.member(node.index, snapshot)?)))
+            .collect();
+        let present: SmallMap<u32, NodeId> =
+            ids.into_iter().filter(|(_, id)| connected.contains_key(id)).collect();
+        let (numbers, followers): (Vec<u32>, Vec<NodeId>) = present
+            .iter()
+            .filter(|(_, id)| connected.get(id) == Some(&true))
+            .map(|(node, id)| (*node, *id))
+            .unzip();
+        let mut orders: BTreeMap<NodeId, Orders> =
+            followers.iter().map(|id| (*id, Orders::default())).collect();
 
         // Where the dashboard's node sees them.
         let peers = snapshot.node(DASHBOARD).into_iter().flat_map(|dashboard| &dashboard.peers);
-        let addresses: SmallMap<&str, _> = peers.filter_map(|peer| Some((&*peer.id, peer.address.parse().ok()?))).collect();
+        let addresses: SmallMap<&str, _> =
+            peers.filter_map(|peer| Some((&*peer.id, peer.address.parse().ok()?))).collect();
         if let Some(edges) = edges(self.topology, &followers) {
             orders.values_mut().for_each(|orders| orders.neighbors = Some(BTreeMap::new()));
             for (a, b) in edges.into_iter().flat_map(|(a, b)| [(a, b), (b, a)]) {
                 let (member, other) = (followers[a], followers[b]);
-                let neighbors = orders.get_mut(&member).and_then(|orders| orders.neighbors.as_mut());
-                neighbors.map(|neighbors| neighbors.insert(other, addresses.get(&*other.to_string()).copied()));
+                let neighbors =
+                    orders.get_mut(&member).and_then(|orders| orders.neighbors.as_mut());
+                neighbors.map(|neighbors| {
+                    neighbors.insert(other, addresses.get(&*other.to_string()).copied())
+                });
             }
         }
-        let is_cut =
-            |a: u32, b: u32| [(a, b), (b, a)].iter().any(|pair| self.links.get(pair).is_some_and(|conditions| conditions.cut));
-        let is_restricted = self.topology != ClassTopology::Free || self.links.values().any(|conditions| conditions.cut);
+        let is_cut = |a: u32, b: u32| {
+            [(a, b), (b, a)]
+                .iter()
+                .any(|pair| self.links.get(pair).is_some_and(|conditions| conditions.cut))
+        };
+        let is_restricted = self.topology != ClassTopology::Free
+            || self.links.values().any(|conditions| conditions.cut);
         let relays = relays(&present.keys().copied().collect(), &links(snapshot).collect(), is_cut);
         for (number, id) in numbers.iter().zip(&followers) {
             let Some(orders) = orders.get_mut(id) else { continue };
             let links = self.links.range((*number, 0)..=(*number, u32::MAX));
-            orders.links = links.filter_map(|((_, to), conditions)| Some((*present.get(to)?, *conditions))).collect();
-            let bans = self.bans.iter().filter(|ban| ban.peer != *id && ban.by.is_none_or(|by| by == *id));
+            orders.links = links
+                .filter_map(|((_, to), conditions)| Some((*present.get(to)?, *conditions)))
+                .collect();
+            let bans =
+                self.bans.iter().filter(|ban| ban.peer != *id && ban.by.is_none_or(|by| by == *id));
             // Of its own ban and one by all members, the one that ends later counts.
             for ban in bans {
                 orders.banned.insert(ban.peer, ban.duration.as_secs());
@@ -300,9 +406,17 @@ impl Class {
     }
 
     /// The ranking on the chain of the dashboard's node; `None` if that has stopped.
-    pub fn ranking(&self, snapshot: &Snapshot, node: &NodeClient) -> impl Future<Output = Option<Vec<Standing>>> + use<> {
-        let ids = snapshot.nodes.iter().filter_map(|node| Some((self.member(node.index, snapshot)?, node.index)));
-        let (ids, ranking, node): (Vec<_>, _, _) = (ids.collect(), Arc::clone(&self.ranking), node.clone());
+    pub fn ranking(
+        &self,
+        snapshot: &Snapshot,
+        node: &NodeClient,
+    ) -> impl Future<Output = Option<Vec<Standing>>> + use<> {
+        let ids = snapshot
+            .nodes
+            .iter()
+            .filter_map(|node| Some((self.member(node.index, snapshot)?, node.index)));
+        let (ids, ranking, node): (Vec<_>, _, _) =
+            (ids.collect(), Arc::clone(&self.ranking), node.clone());
         async move { node.query(move |state| lock(&ranking).places(state, &ids)).await.ok() }
     }
 }
@@ -311,7 +425,9 @@ fn describe(topology: ClassTopology) -> &'static str {
     match topology {
         ClassTopology::Free => "members find their peers themselves",
         ClassTopology::Line => "topology line: each member is linked to the next one",
-        ClassTopology::Ring => "topology ring: each member is linked to the next one, and the last one to the first",
+        ClassTopology::Ring => {
+            "topology ring: each member is linked to the next one, and the last one to the first"
+        }
         ClassTopology::Star => "topology star: all members are linked to the first one",
         ClassTopology::Mesh => "topology mesh: all members are linked to each other",
         ClassTopology::Random => "topology random: each member is linked to a few others",
@@ -321,12 +437,18 @@ fn describe(topology: ClassTopology) -> &'static str {
 /// The links between nodes other than the dashboard's own that work, the smaller number first.
 fn links(snapshot: &Snapshot) -> impl Iterator<Item = (u32, u32)> {
     let links = snapshot.links.iter().filter(|link| !link.cut && link.from != DASHBOARD);
-    links.filter_map(|link| if let LinkEnd::Node(to) = link.to { Some((link.from, to)) } else { None })
+    links.filter_map(
+        |link| if let LinkEnd::Node(to) = link.to { Some((link.from, to)) } else { None },
+    )
 }
 
 fn name(id: &NodeId, snapshot: &Snapshot) -> String {
     let text = id.to_string();
-    snapshot.nodes.iter().find(|node| node.id == text).map_or_else(|| id.short(), |node| node.name.clone())
+    snapshot
+        .nodes
+        .iter()
+        .find(|node| node.id == text)
+        .map_or_else(|| id.short(), |node| node.name.clone())
 }
 
 /// What the nodes are called on the dashboard.
@@ -354,9 +476,14 @@ mod tests {
             members.join(id(node), name);
             members.set_follows(&id(node), true);
         }
-        let node =
-            |(index, name): (u32, &str)| Node { index, id: id(index).to_string(), name: name.to_owned(), ..Node::default() };
-        let snapshot = Snapshot { nodes: (0..).zip(names).map(node).collect(), ..Snapshot::default() };
+        let node = |(index, name): (u32, &str)| Node {
+            index,
+            id: id(index).to_string(),
+            name: name.to_owned(),
+            ..Node::default()
+        };
+        let snapshot =
+            Snapshot { nodes: (0..).zip(names).map(node).collect(), ..Snapshot::default() };
         (Class::new(members, ClassTopology::Free, START), snapshot)
     }
 
@@ -366,15 +493,25 @@ mod tests {
         let mut orders_at = |second, ban: Option<u64>| {
             let now = START + Duration::from_secs(second);
             if let Some(duration) = ban.map(Duration::from_secs) {
-                let ban = UserCommand::Ban { node: 1, id: id(2).to_string(), name: "ben".to_owned(), duration: Some(duration) };
+                let ban = UserCommand::Ban {
+                    node: 1,
+                    id: id(2).to_string(),
+                    name: "ben".to_owned(),
+                    duration: Some(duration),
+                };
                 class.run(&ban, &snapshot, now).unwrap().unwrap();
             }
             class.update(&snapshot, now);
             // As the member gets them.
-            serde_json::from_str::<Orders>(&serde_json::to_string(&class.members.orders(&id(1))).unwrap()).unwrap()
+            serde_json::from_str::<Orders>(
+                &serde_json::to_string(&class.members.orders(&id(1))).unwrap(),
+            )
+            .unwrap()
         };
         let mut before = Orders::default();
-        for (second, ban) in [(0, Some(30)), (10, None), (20, Some(30)), (40, None), (45, Some(300)), (50, Some(10))] {
+        for (second, ban) in
+            [(0, Some(30)), (10, None), (20, Some(30)), (40, None), (45, Some(300)), (50, Some(10))]
+        {
             let orders = orders_at(second, ban);
             let expected = Vec::from_iter(ban.map(|seconds| (id(2), Duration::from_secs(seconds))));
             assert_eq!(orders.new_bans(&before).collect::<Vec<_>>(), expected, "at {second} s");
@@ -388,20 +525,39 @@ mod tests {
     fn sentences_about_faults_name_the_members() {
         let (mut class, snapshot) = class(["dashboard", "anna", "ben"]);
         let pause = UserCommand::inject(Fault::Pause(2.into()), Some(Duration::from_secs(5)));
-        assert_eq!(class.run(&pause, &snapshot, START), Some(Ok("fault #1: pause ben for 5s".to_owned())));
-        assert_eq!(class.run(&UserCommand::Resume(1), &snapshot, START), Some(Err("anna is not paused".to_owned())));
+        assert_eq!(
+            class.run(&pause, &snapshot, START),
+            Some(Ok("fault #1: pause ben for 5s".to_owned()))
+        );
+        assert_eq!(
+            class.run(&UserCommand::Resume(1), &snapshot, START),
+            Some(Err("anna is not paused".to_owned()))
+        );
         let mut texts = Vec::new();
-        for event in [0, 5].into_iter().flat_map(|second| class.update(&snapshot, START + Duration::from_secs(second))) {
+        for event in [0, 5]
+            .into_iter()
+            .flat_map(|second| class.update(&snapshot, START + Duration::from_secs(second)))
+        {
             match event {
-                RunEvent::Faults { faults } => texts.extend(faults.into_iter().map(|fault| fault.text)),
-                RunEvent::Timeline { lines } => texts.extend(lines.into_iter().map(|line| line.text)),
+                RunEvent::Faults { faults } => {
+                    texts.extend(faults.into_iter().map(|fault| fault.text))
+                }
+                RunEvent::Timeline { lines } => {
+                    texts.extend(lines.into_iter().map(|line| line.text))
+                }
                 RunEvent::Log { text, .. } => texts.push(text),
                 _ => {}
             }
         }
         assert_eq!(
             texts,
-            ["You paused ben", "pause ben", "pause ben for 5s, manual", "ben is back", "fault #1 ended: pause ben"]
+            [
+                "You paused ben",
+                "pause ben",
+                "pause ben for 5s, manual",
+                "ben is back",
+                "fault #1 ended: pause ben"
+            ]
         );
     }
 }

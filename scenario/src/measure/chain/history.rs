@@ -1,7 +1,7 @@
 //! The index of the blocks that a run has mined.
 //!
-//! Its size is limited. A block that is dropped passes its credits on to its children, so the totals of a chain stay exact however
-//! long ago it has forked.
+//! Its size is limited. A block that is dropped passes its credits on to its children, so the
+//! totals of a chain stay exact however long ago it has forked.
 
 use super::miners::Credits;
 use rumormill_node::chain::BlockId;
@@ -15,7 +15,8 @@ use std::time::Duration;
 
 /// Blocks that are kept. If there are more, those far from a fork are dropped first.
 pub(super) const BLOCKS: usize = 8_192;
-/// Heights below the highest block that are always kept, since a branch may still begin there. No reorg is deeper.
+/// Heights below the highest block that are always kept, since a branch may still begin there. No
+/// reorg is deeper.
 const RECENT: u64 = 1_024;
 
 /// Height and id of a block.
@@ -31,7 +32,8 @@ pub struct Block {
     pub arrivals: Vec<Arrival>,
 }
 
-/// A block or transaction reached a node. Reports have many, and write each as `[node, delay, from]`.
+/// A block or transaction reached a node. Reports have many, and write each as
+/// `[node, delay, from]`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "ShortArrival", into = "ShortArrival")]
 pub struct Arrival {
@@ -65,7 +67,8 @@ pub(super) struct Entry {
     pub credits: Credits,
 }
 
-/// The blocks that a run has mined. In a long run, only the latest ones and those around its forks are kept.
+/// The blocks that a run has mined. In a long run, only the latest ones and those around its forks
+/// are kept.
 #[derive(Clone, Default)]
 pub struct BlockHistory {
     pub(super) blocks: BTreeMap<BlockKey, Entry>,
@@ -119,7 +122,14 @@ impl BlockHistory {
         true
     }
 
-    pub(crate) fn on_received(&mut self, id: BlockId, height: u64, node: u32, from: Option<u32>, at: Duration) {
+    pub(crate) fn on_received(
+        &mut self,
+        id: BlockId,
+        height: u64,
+        node: u32,
+        from: Option<u32>,
+        at: Duration,
+    ) {
         if self.keeps_arrivals
             && let Some(Entry { block, .. }) = self.blocks.get_mut(&(height, id))
         {
@@ -164,24 +174,30 @@ impl BlockHistory {
 
     fn recent_or_near_forks(&self) -> Vec<BlockKey> {
         let keys = self.blocks.keys().copied();
-        keys.filter(|(height, _)| self.longest_tip.0 - height < RECENT || self.is_near_fork(*height)).collect()
+        keys.filter(|(height, _)| {
+            self.longest_tip.0 - height < RECENT || self.is_near_fork(*height)
+        })
+        .collect()
     }
 
     /// The blocks before and after a branch show where it is.
     fn is_near_fork(&self, height: u64) -> bool {
-        (height.saturating_sub(1)..=height.saturating_add(1)).any(|near| self.at(near).nth(1).is_some())
+        (height.saturating_sub(1)..=height.saturating_add(1))
+            .any(|near| self.at(near).nth(1).is_some())
     }
 
-    /// The tip of the main chain, given the number of running honest nodes on each tip. Of equally high ones, that with the most nodes
-    /// wins, and then the oldest.
+    /// The tip of the main chain, given the number of running honest nodes on each tip. Of equally
+    /// high ones, that with the most nodes wins, and then the oldest.
     pub(super) fn main_tip(&self, followers: &SmallMap<BlockKey, usize>) -> BlockKey {
         let top = followers.iter().next_back().map(|((height, _), _)| *height);
         let highest = followers.iter().rev().take_while(|((height, _), _)| Some(*height) == top);
-        let best = highest.max_by_key(|(tip, count)| (**count, self.block(**tip).map(|block| Reverse(block.at))));
+        let best = highest
+            .max_by_key(|(tip, count)| (**count, self.block(**tip).map(|block| Reverse(block.at))));
         best.map_or(self.longest_tip, |(tip, _)| *tip)
     }
 
-    /// This block if the index has it. Otherwise it is presumed to descend from the highest block below it.
+    /// This block if the index has it. Otherwise it is presumed to descend from the highest block
+    /// below it.
     pub(super) fn nearest(&self, key: BlockKey) -> Option<BlockKey> {
         if self.blocks.contains_key(&key) {
             return Some(key);
@@ -199,7 +215,9 @@ impl BlockHistory {
 
     pub(super) fn at(&self, height: u64) -> impl Iterator<Item = (&BlockKey, &Block)> {
         let onward = self.blocks.range((height, BlockId::default())..);
-        onward.take_while(move |((other, _), _)| *other == height).map(|(key, entry)| (key, &entry.block))
+        onward
+            .take_while(move |((other, _), _)| *other == height)
+            .map(|(key, entry)| (key, &entry.block))
     }
 
     fn block(&self, key: BlockKey) -> Option<&Block> {
@@ -208,7 +226,9 @@ impl BlockHistory {
 
     fn children(&self, (height, id): BlockKey) -> impl Iterator<Item = BlockKey> {
         // No block has the height 0.
-        self.at(height.wrapping_add(1)).filter(move |(_, block)| block.parent == id).map(|(key, _)| *key)
+        self.at(height.wrapping_add(1))
+            .filter(move |(_, block)| block.parent == id)
+            .map(|(key, _)| *key)
     }
 
     /// Whether a block was mined on top of the one with this height and id.
@@ -220,7 +240,8 @@ impl BlockHistory {
         self.block((height, id)).map(|block| block.parent)
     }
 
-    /// The height of the last block that two chains have in common, each given by the height and id of its tip.
+    /// The height of the last block that two chains have in common, each given by the height and id
+    /// of its tip.
     pub(crate) fn common_height(&self, mut first: BlockKey, mut second: BlockKey) -> Option<u64> {
         while first != second {
             let higher = if first.0 >= second.0 { &mut first } else { &mut second };
@@ -232,7 +253,10 @@ impl BlockHistory {
     /// Who mined the first block after the height `fork` in the chain that ends with `tip`.
     pub(crate) fn first_miner_above(&self, fork: u64, tip: BlockId) -> Option<u32> {
         let first_height = fork.checked_add(1)?;
-        let (tip, _) = self.blocks.range((first_height, BlockId::default())..).find(|((_, id), _)| *id == tip)?;
+        let (tip, _) = self
+            .blocks
+            .range((first_height, BlockId::default())..)
+            .find(|((_, id), _)| *id == tip)?;
         let first = self.chain(*tip).find(|(height, _)| *height == first_height)?;
         Some(self.block(first)?.miner)
     }

@@ -111,6 +111,8 @@ impl Miners {
     pub fn share(&self, includes: impl Fn(u32) -> bool) -> Option<f64> {
         let length = self.chain_length();
         let counts = self.counts.iter().filter(|(node, _)| includes(**node));
-        (length > 0).then(|| counts.map(|(_, count)| count.on_main_chain).sum::<u64>() as f64 / length as f64)
+        (length > 0).then(|| {
+            counts.map(|(_, count)| count.on_main_chain).sum::<u64>() as f64 / length as f64
+        })
     }
 }

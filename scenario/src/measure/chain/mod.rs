@@ -2,11 +2,13 @@
 //!
 //! [`BlockHistory`] is the index of the blocks that the run has mined. Two chains lead through it:
 //!
-//! - The *main* chain is the longest one that a running honest node has accepted. Miners' shares, stale blocks, growth, confirmed
-//!   payments and the block tree all refer to it. While no honest node runs, the longest mined chain takes its place.
+//! - The *main* chain is the longest one that a running honest node has accepted. Miners' shares,
+//!   stale blocks, growth, confirmed payments and the block tree all refer to it. While no honest
+//!   node runs, the longest mined chain takes its place.
 //! - The *longest mined* chain may be secret, or known only to a node that is down.
 //!
-//! Each keeps running totals. When its tip moves, only the blocks between the old and the new tip are visited.
+//! Each keeps running totals. When its tip moves, only the blocks between the old and the new tip
+//! are visited.
 
 mod history;
 mod miners;
@@ -113,7 +115,8 @@ impl Chains {
         }
     }
 
-    /// Catches up with the index and the followers, and credits the miners with their blocks of the main chain.
+    /// Catches up with the index and the followers, and credits the miners with their blocks of the
+    /// main chain.
     pub(super) fn update(&mut self, history: &BlockHistory, miners: &mut Miners) {
         let is_outdated = self.revision != history.revision;
         if is_outdated {

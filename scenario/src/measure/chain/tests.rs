@@ -24,7 +24,14 @@ impl Run {
         for node in 0..4 {
             run.event(
                 node,
-                Event::Started { id: NodeId([node; 32]), height: 0, tip: id(0, 0), balance: 0, max_peers: 8, mining: None },
+                Event::Started {
+                    id: NodeId([node; 32]),
+                    height: 0,
+                    tip: id(0, 0),
+                    balance: 0,
+                    max_peers: 8,
+                    mining: None,
+                },
             );
         }
         run
@@ -35,7 +42,10 @@ impl Run {
     }
 
     fn adopt(&mut self, node: u8, branch: u8, height: u64) {
-        self.event(node, Event::TipChanged { id: id(branch, height), height, balance: 0, transactions: 0 });
+        self.event(
+            node,
+            Event::TipChanged { id: id(branch, height), height, balance: 0, transactions: 0 },
+        );
     }
 
     /// A node extends its tip.
@@ -63,10 +73,12 @@ impl Run {
         }
     }
 
-    /// Checks how many blocks of the main chain each node has, according to both the miners and the tree.
+    /// Checks how many blocks of the main chain each node has, according to both the miners and the
+    /// tree.
     #[track_caller]
     fn assert_main_chain(&self, expected: [u64; 4]) {
-        let credited = [0, 1, 2, 3].map(|node| self.0.miners.counts.get(&node).map_or(0, |count| count.on_main_chain));
+        let credited = [0, 1, 2, 3]
+            .map(|node| self.0.miners.counts.get(&node).map_or(0, |count| count.on_main_chain));
         assert_eq!(credited, expected);
 
         let mut in_tree = [0; 4];
@@ -87,7 +99,10 @@ fn longer_branch_replaces_the_main_chain() {
     run.assert_main_chain([1, 3, 0, 0]);
     assert_eq!(run.0.miners.counts[&0], MinedBlocks { all: 2, on_main_chain: 1, revenue: REWARD });
     assert_eq!(run.0.miners.stale_rate(), Some(0.2));
-    assert_eq!([1, 0].map(|fork| run.0.block_history.first_miner_above(fork, id(1, 4))), [Some(1), Some(0)]);
+    assert_eq!(
+        [1, 0].map(|fork| run.0.block_history.first_miner_above(fork, id(1, 4))),
+        [Some(1), Some(0)]
+    );
 }
 
 #[test]
@@ -175,7 +190,10 @@ fn dead_miner_loses_a_branch_that_is_longer_than_the_index() {
     assert_eq!(run.0.miners.counts[&0].on_main_chain, 2 * rounds + 1);
 
     run.0.set_down(0);
-    assert_eq!(run.0.miners.counts[&0], MinedBlocks { all: 2 * rounds + 1, on_main_chain: 1, revenue: REWARD });
+    assert_eq!(
+        run.0.miners.counts[&0],
+        MinedBlocks { all: 2 * rounds + 1, on_main_chain: 1, revenue: REWARD }
+    );
     assert_eq!(run.0.miners.counts[&1].on_main_chain, rounds);
     assert_eq!(run.0.chain_growth(), rounds + 1);
 }

@@ -36,25 +36,33 @@ pub enum Branch {
 pub enum TreeRow {
     /// A block with its short id and that of its parent.
     Block { height: u64, id: String, parent: String, miner: u32, at_ms: u64, place: Branch },
-    /// Heights that are left out, and the number of blocks beside the main chain there, if it is still known.
+    /// Heights that are left out, and the number of blocks beside the main chain there, if it is
+    /// still known.
     Gap { first: u64, last: u64, lost: Option<usize> },
 }
 
 impl BlockHistory {
-    /// All blocks with their heights, ids, and places in the tree: `main`, `open` for another branch with a tip, or `lost`.
-    pub fn blocks(&self, tips: &TipStatus) -> impl Iterator<Item = (u64, BlockId, &'static str, &Block)> {
+    /// All blocks with their heights, ids, and places in the tree: `main`, `open` for another
+    /// branch with a tip, or `lost`.
+    pub fn blocks(
+        &self,
+        tips: &TipStatus,
+    ) -> impl Iterator<Item = (u64, BlockId, &'static str, &Block)> {
         let places = self.places(tips);
-        self.blocks
-            .iter()
-            .map(move |(key, Entry { block, .. })| (key.0, key.1, places.get(key).unwrap_or(&Branch::Lost).into_str(), block))
+        self.blocks.iter().map(move |(key, Entry { block, .. })| {
+            (key.0, key.1, places.get(key).unwrap_or(&Branch::Lost).into_str(), block)
+        })
     }
 
     /// Blocks on the main chain, and on other branches that end in a tip.
     fn places(&self, tips: &TipStatus) -> SmallMap<BlockKey, Branch> {
-        let followers = tips.groups.iter().map(|(id, height, nodes)| ((*height, *id), nodes.len())).collect();
-        let mut places: SmallMap<_, _> = self.chain(self.main_tip(&followers)).map(|key| (key, Branch::Main)).collect();
+        let followers =
+            tips.groups.iter().map(|(id, height, nodes)| ((*height, *id), nodes.len())).collect();
+        let mut places: SmallMap<_, _> =
+            self.chain(self.main_tip(&followers)).map(|key| (key, Branch::Main)).collect();
         for tip in followers.keys() {
-            let branch: Vec<_> = self.chain(*tip).take_while(|key| !places.contains_key(key)).collect();
+            let branch: Vec<_> =
+                self.chain(*tip).take_while(|key| !places.contains_key(key)).collect();
             places.extend(branch.into_iter().map(|key| (key, Branch::Open)));
         }
         places
@@ -65,24 +73,33 @@ impl BlockHistory {
         if self.blocks.len() <= SHORT || self.is_whole {
             return self.blocks.keys().map(|(height, _)| *height).collect();
         }
-        // The first block of the branch that each block is on, and for each branch its number of blocks and last height.
+        // The first block of the branch that each block is on, and for each branch its number of
+        // blocks and last height.
         let (mut firsts, mut branches) = (SmallMap::new(), SmallMap::new());
-        for (key, Entry { block, .. }) in self.blocks.iter().filter(|(key, _)| places.get(key) != Some(&Branch::Main)) {
-            let first: BlockKey = firsts.get(&(key.0.saturating_sub(1), block.parent)).copied().unwrap_or(*key);
+        for (key, Entry { block, .. }) in
+            self.blocks.iter().filter(|(key, _)| places.get(key) != Some(&Branch::Main))
+        {
+            let first: BlockKey =
+                firsts.get(&(key.0.saturating_sub(1), block.parent)).copied().unwrap_or(*key);
             firsts.insert(*key, first);
             let branch = branches.get_or_insert_with(first, || (0_usize, 0));
             *branch = (branch.0 + 1, key.0);
         }
-        let mut branches: Vec<_> =
-            branches.into_iter().map(|((first, _), (count, last))| (Reverse(count), first, last)).collect();
+        let mut branches: Vec<_> = branches
+            .into_iter()
+            .map(|((first, _), (count, last))| (Reverse(count), first, last))
+            .collect();
         branches.shared_sort();
         let (mut heights, mut room) = (BTreeSet::new(), SHOWN);
         for (_, first, last) in branches {
             let (first, last) = (first.saturating_sub(1), last + 1);
-            let ends = (first..=last).filter(|height| height - first <= ENDS || last - height <= ENDS);
+            let ends =
+                (first..=last).filter(|height| height - first <= ENDS || last - height <= ENDS);
             let added: Vec<_> = ends.filter(|height| !heights.contains(height)).collect();
             // Only the longest branch may be incomplete: it can be one of many at the same heights.
-            if !heights.is_empty() && added.iter().map(|height| self.at(*height).count()).sum::<usize>() > room {
+            if !heights.is_empty()
+                && added.iter().map(|height| self.at(*height).count()).sum::<usize>() > room
+            {
                 break;
             }
             for height in added {
@@ -94,8 +111,9 @@ impl BlockHistory {
         heights
     }
 
-    /// The block tree, from the lowest block to the highest. In a long run, it has only the blocks around the longest branches, and
-    /// says in their place which heights are left out, and how many blocks beside the main chain.
+    /// The block tree, from the lowest block to the highest. In a long run, it has only the blocks
+    /// around the longest branches, and says in their place which heights are left out, and how
+    /// many blocks beside the main chain.
     pub fn tree(&self, tips: &TipStatus) -> Vec<TreeRow> {
         let Some(mut next) = self.first else { return Vec::new() };
         let places = self.places(tips);
@@ -140,11 +158,17 @@ mod tests {
     use rumormill_node::small_set::SmallSet;
     use std::time::Duration;
 
-    /// Mines the blocks after `from` up to `to`. Branch 1 is the main chain, and others begin on it. The miner has the number of the branch.
+    /// Mines the blocks after `from` up to `to`. Branch 1 is the main chain, and others begin on
+    /// it. The miner has the number of the branch.
     fn mine(history: &mut BlockHistory, branch: u8, from: u64, to: u64) {
         for height in from + 1..=to {
             let parent = id(if height == from + 1 { 1 } else { branch }, height - 1);
-            let block = Block { parent, miner: branch.into(), at: Duration::from_secs(height), arrivals: Vec::new() };
+            let block = Block {
+                parent,
+                miner: branch.into(),
+                at: Duration::from_secs(height),
+                arrivals: Vec::new(),
+            };
             history.insert((height, id(branch, height)), block, 0);
             if history.is_full() {
                 history.shrink(&SmallSet::default());
@@ -153,11 +177,15 @@ mod tests {
     }
 
     fn tips(tips: &[(u8, u64)]) -> TipStatus {
-        let nodes = tips.iter().enumerate().map(|(node, (branch, height))| (node as u32, Some((id(*branch, *height), *height))));
+        let nodes = tips
+            .iter()
+            .enumerate()
+            .map(|(node, (branch, height))| (node as u32, Some((id(*branch, *height), *height))));
         TipStatus::new(nodes)
     }
 
-    /// `1` for a block of the main chain, `2 lost` for others, and `3-9:1` for heights that are left out with a block beside the main chain.
+    /// `1` for a block of the main chain, `2 lost` for others, and `3-9:1` for heights that are
+    /// left out with a block beside the main chain.
     fn show(rows: &[TreeRow]) -> String {
         let row = |row: &TreeRow| match row {
             TreeRow::Block { height, place: Branch::Main, .. } => height.to_string(),
@@ -176,12 +204,19 @@ mod tests {
         mine(&mut history, 1, 0, 5);
         mine(&mut history, 2, 2, 4);
         let rows = history.tree(&tips(&[(1, 4), (1, 4), (1, 5)]));
-        assert_eq!(show(&rows), "1, 2, 3, 3 lost, 4, 4 lost, 5", "one node already has the last block");
+        assert_eq!(
+            show(&rows),
+            "1, 2, 3, 3 lost, 4, 4 lost, 5",
+            "one node already has the last block"
+        );
         let first = serde_json::json!({
             "height": 3, "id": id(2, 3).short(), "parent": id(1, 2).short(), "miner": 2, "at_ms": 3_000, "place": "lost",
         });
         assert_eq!(serde_json::to_value(&rows[3]).unwrap(), first);
-        assert_eq!(show(&history.tree(&tips(&[(1, 5), (1, 5), (2, 4)]))), "1, 2, 3, 3 open, 4, 4 open, 5");
+        assert_eq!(
+            show(&history.tree(&tips(&[(1, 5), (1, 5), (2, 4)]))),
+            "1, 2, 3, 3 open, 4, 4 open, 5"
+        );
         // The longest chain is not always the one that the nodes follow.
         assert_eq!(show(&history.tree(&tips(&[(2, 4)]))), "1, 2, 3, 3 lost, 4, 4 lost, 5 lost");
     }
@@ -192,11 +227,17 @@ mod tests {
         mine(&mut history, 1, 0, 500);
         assert_eq!(show(&history.tree(&tips(&[(1, 500)]))), "1-500:0");
         mine(&mut history, 2, 100, 102);
-        assert_eq!(show(&history.tree(&tips(&[(1, 500)]))), "1-99:0, 100, 101, 101 lost, 102, 102 lost, 103, 104-500:0");
+        assert_eq!(
+            show(&history.tree(&tips(&[(1, 500)]))),
+            "1-99:0, 100, 101, 101 lost, 102, 102 lost, 103, 104-500:0"
+        );
         mine(&mut history, 3, 200, 400);
         let rows = history.tree(&tips(&[(1, 500)]));
         let text = show(&rows);
-        assert!(text.starts_with("1-99:0, 100, ") && text.contains("210, 210 lost, 211-390:180, "), "{text}");
+        assert!(
+            text.starts_with("1-99:0, 100, ") && text.contains("210, 210 lost, 211-390:180, "),
+            "{text}"
+        );
     }
 
     #[test]
@@ -220,6 +261,10 @@ mod tests {
         }
         assert!(history.blocks.len() <= BLOCKS);
         let rows = history.tree(&tips(&[(1, last)]));
-        assert!(rows.len() > SHOWN / 2 && matches!(rows[0], TreeRow::Gap { first: 1, lost: None, .. }), "{}", show(&rows));
+        assert!(
+            rows.len() > SHOWN / 2 && matches!(rows[0], TreeRow::Gap { first: 1, lost: None, .. }),
+            "{}",
+            show(&rows)
+        );
     }
 }

@@ -2,10 +2,11 @@
 //!
 //! - At the end: the probe decides when the run ends.
 //! - By a time: it decides at that time, or as soon as it holds for good.
-//! - From a time: the expectation is missed as soon as the probe fails, and otherwise met when the run ends.
+//! - From a time: the expectation is missed as soon as the probe fails, and otherwise met when the
+//!   run ends.
 //!
-//! An expectation stays pending if the run ends before its window, or if it may fail only because the run is shorter or longer than
-//! its preset says.
+//! An expectation stays pending if the run ends before its window, or if it may fail only because
+//! the run is shorter or longer than its preset says.
 
 use super::window::{Streak, Window};
 use crate::measure::probe::{Probe, Subject};
@@ -76,12 +77,19 @@ impl Check {
         self.probe.end_warm_up();
     }
 
-    pub(super) fn on_event(&mut self, event: &NodeEvent, traffic: Traffic, now: Duration, facts: &RunFacts) {
+    pub(super) fn on_event(
+        &mut self,
+        event: &NodeEvent,
+        traffic: Traffic,
+        now: Duration,
+        facts: &RunFacts,
+    ) {
         if self.probe.on_event(event, traffic, Subject { facts, members: &self.members }) {
             self.update(now, facts);
         }
 
-        if matches!(event.event, Event::Started { .. }) && self.subject(facts).includes(event.node) {
+        if matches!(event.event, Event::Started { .. }) && self.subject(facts).includes(event.node)
+        {
             // An earlier agreement did not include this node.
             self.streak.forget_if_ended();
             self.update(now, facts);
@@ -103,8 +111,12 @@ impl Check {
         self.observe(now, facts);
         let holds = self.streak.covers(now, self.tolerance);
         match self.window {
-            Window::By(_) if holds && self.probe.is_irreversible() => self.decide(Verdict::Met, now, facts),
-            Window::From(start) if !holds && start <= now => self.decide(Verdict::Missed, now, facts),
+            Window::By(_) if holds && self.probe.is_irreversible() => {
+                self.decide(Verdict::Met, now, facts)
+            }
+            Window::From(start) if !holds && start <= now => {
+                self.decide(Verdict::Missed, now, facts)
+            }
             _ => {}
         }
     }
@@ -120,7 +132,11 @@ impl Check {
             Window::By(deadline) if deadline < then => self.close_deadline(deadline, facts),
             Window::From(start) => {
                 let expiry = self.streak.expiry(self.tolerance).filter(|expiry| *expiry > start);
-                for moment in [Some(start), expiry].into_iter().flatten().filter(|at| now < *at && *at <= then) {
+                for moment in [Some(start), expiry]
+                    .into_iter()
+                    .flatten()
+                    .filter(|at| now < *at && *at <= then)
+                {
                     self.observe(moment, facts);
                     if !self.is_met(moment, facts) {
                         return self.decide(Verdict::Missed, moment, facts);
@@ -160,7 +176,9 @@ impl Check {
     fn excuse(&self, now: Duration, planned: Duration, facts: &RunFacts) -> Option<Status> {
         let subject = self.subject(facts);
         let is_shortened = now < planned;
-        let Probe::Quantity(quantity) = &self.probe else { return is_shortened.then_some(Status::Open) };
+        let Probe::Quantity(quantity) = &self.probe else {
+            return is_shortened.then_some(Status::Open);
+        };
 
         let has_held_as_planned = matches!(self.streak, Streak::Until(end) if end > planned);
         let reason = if has_held_as_planned && quantity.limits_count() {
@@ -186,11 +204,16 @@ impl Check {
         let seen = self.probe.describe(subject);
         let measured = match (self.window, verdict, self.streak) {
             (Window::AtEnd, ..) => seen,
-            (Window::By(_), Verdict::Met, Streak::Since(start)) => format!("{seen}, since {}", format_duration(start)),
-            (_, Verdict::Met, Streak::Until(end)) => format!("{seen}; one tip until {}", format_duration(end)),
+            (Window::By(_), Verdict::Met, Streak::Since(start)) => {
+                format!("{seen}, since {}", format_duration(start))
+            }
+            (_, Verdict::Met, Streak::Until(end)) => {
+                format!("{seen}; one tip until {}", format_duration(end))
+            }
             _ => format!("{seen}, at {}", format_duration(at)),
         };
-        self.status = Status::Decided { verdict, at, measured, is_unmeasured: self.probe.is_empty(subject) };
+        self.status =
+            Status::Decided { verdict, at, measured, is_unmeasured: self.probe.is_empty(subject) };
     }
 
     fn subject<'a>(&'a self, facts: &'a RunFacts) -> Subject<'a> {
@@ -236,10 +259,17 @@ impl Check {
     }
 
     pub(super) fn failure(&self, facts: &RunFacts) -> Option<RunFailure> {
-        let Status::Decided { verdict: Verdict::Missed, at, ref measured, is_unmeasured } = self.status else { return None };
+        let Status::Decided { verdict: Verdict::Missed, at, ref measured, is_unmeasured } =
+            self.status
+        else {
+            return None;
+        };
         // The kind identifies the failure across runs, whatever their nodes are called.
         let kind = FailureKind::Expectation(self.expectation.to_string());
         let text = format!("missed: {} ({measured})", self.expectation.named(&facts.network.names));
-        Some(RunFailure { is_unmeasured, ..RunFailure::new(at, kind, "an expectation is missed".to_owned(), text) })
+        Some(RunFailure {
+            is_unmeasured,
+            ..RunFailure::new(at, kind, "an expectation is missed".to_owned(), text)
+        })
     }
 }

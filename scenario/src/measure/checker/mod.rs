@@ -1,7 +1,8 @@
 //! Checks a scenario's expectations against the events of its nodes.
 //!
-//! Probes are updated with each event, so a thousand nodes cost little more than ten, and the result does not depend on
-//! when it is read. `docs/reference/presets.md` describes when each expectation is evaluated.
+//! Probes are updated with each event, so a thousand nodes cost little more than ten, and the
+//! result does not depend on when it is read. `docs/reference/presets.md` describes when each
+//! expectation is evaluated.
 
 mod check;
 mod window;
@@ -32,7 +33,11 @@ impl ExpectationChecker {
     /// For a run that starts at `start`.
     pub fn new(plan: &Plan, start: Time) -> Self {
         let facts = RunFacts::new(plan, start);
-        let checks = plan.expectations.iter().map(|expectation| Check::new(expectation, plan, &facts)).collect();
+        let checks = plan
+            .expectations
+            .iter()
+            .map(|expectation| Check::new(expectation, plan, &facts))
+            .collect();
         let Plan { duration, measure_from, .. } = *plan;
         Self { facts, checks, duration, measure_from, now: Duration::ZERO, finished: false }
     }
@@ -162,8 +167,8 @@ impl ExpectationChecker {
         self.facts.update(|facts| facts.fee_waits.now = facts.start + now);
     }
 
-    /// All events up to and including `now` have been processed: evaluates deadlines at `now`, before the timeline acts at the
-    /// same time.
+    /// All events up to and including `now` have been processed: evaluates deadlines at `now`,
+    /// before the timeline acts at the same time.
     pub fn close_deadlines(&mut self, now: Duration) {
         self.advance(now);
         for check in &mut self.checks {
@@ -188,7 +193,8 @@ impl ExpectationChecker {
         }
     }
 
-    /// Whether the expectations for the end of the run hold now, as far as a little more time could still help.
+    /// Whether the expectations for the end of the run hold now, as far as a little more time could
+    /// still help.
     pub fn is_settled(&self) -> bool {
         !self.checks.iter().any(|check| check.is_settling(&self.facts))
     }
@@ -209,16 +215,20 @@ impl ExpectationChecker {
     }
 
     pub(crate) fn failure_count(&self) -> usize {
-        self.facts.verdicts.failures().count() + self.checks.iter().filter(|check| check.is_missed()).count()
+        self.facts.verdicts.failures().count()
+            + self.checks.iter().filter(|check| check.is_missed()).count()
     }
 
-    /// The lines that custom protocols add to those of the expectations, each with the time at which it was missed.
-    pub(crate) fn protocol_lines(&self) -> impl Iterator<Item = (ExpectationLine, Option<Duration>)> {
+    /// The lines that custom protocols add to those of the expectations, each with the time at
+    /// which it was missed.
+    pub(crate) fn protocol_lines(
+        &self,
+    ) -> impl Iterator<Item = (ExpectationLine, Option<Duration>)> {
         self.facts.verdicts.lines(self.finished, !self.checks.is_empty())
     }
 
-    /// Counts frequent events on the threads of the nodes: [`on_event`](Self::on_event) does not need those that it counted. `None` if an
-    /// expectation is about them.
+    /// Counts frequent events on the threads of the nodes: [`on_event`](Self::on_event) does not
+    /// need those that it counted. `None` if an expectation is about them.
     pub fn tallies(&self) -> Option<Arc<Tallies>> {
         let is_expected = self.checks.iter().any(|check| match &check.expectation.what {
             What::Events { kind } => Tallies::includes(kind),

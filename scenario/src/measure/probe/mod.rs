@@ -1,6 +1,7 @@
 //! What an expectation looks at.
 //!
-//! A probe follows the events that concern it, and says whether its condition holds right now. When it has to hold is up to the checker.
+//! A probe follows the events that concern it, and says whether its condition holds right now. When
+//! it has to hold is up to the checker.
 
 mod quantity;
 mod sorted_values;
@@ -55,7 +56,8 @@ impl Bounds {
     }
 
     fn contain(self, value: f64) -> bool {
-        self.at_least.is_none_or(|least| value >= least) && self.at_most.is_none_or(|most| value <= most)
+        self.at_least.is_none_or(|least| value >= least)
+            && self.at_most.is_none_or(|most| value <= most)
     }
 }
 
@@ -72,21 +74,36 @@ impl Probe {
         match &expectation.what {
             What::SameTip => Self::SameTip(SameTip::new(plan)),
             What::Synced => Self::Synced(Synced::default()),
-            What::TransactionsMined => Self::TransfersMined(RequiredTransfers::new(expectation.by, plan)),
-            What::SameValue { name } | What::Value { name } => Self::Value(NamedValue::new(name, expectation)),
+            What::TransactionsMined => {
+                Self::TransfersMined(RequiredTransfers::new(expectation.by, plan))
+            }
+            What::SameValue { name } | What::Value { name } => {
+                Self::Value(NamedValue::new(name, expectation))
+            }
             _ => Self::Quantity(Quantity::new(expectation)),
         }
     }
 
     /// Processes an event that reported `traffic`. Returns whether the result may have changed.
-    pub(super) fn on_event(&mut self, event: &NodeEvent, traffic: Traffic, subject: Subject<'_>) -> bool {
+    pub(super) fn on_event(
+        &mut self,
+        event: &NodeEvent,
+        traffic: Traffic,
+        subject: Subject<'_>,
+    ) -> bool {
         let is_affected = match (&mut *self, &event.event) {
             (Self::Quantity(quantity), _) => quantity.on_event(event, traffic, subject),
-            (Self::Value(value), Event::Value { name, .. }) => subject.includes(event.node) && value.name == *name,
-            (Self::TransfersMined(_), Event::TransactionAccepted { from: None, .. } | Event::TipChanged { .. }) => true,
+            (Self::Value(value), Event::Value { name, .. }) => {
+                subject.includes(event.node) && value.name == *name
+            }
+            (
+                Self::TransfersMined(_),
+                Event::TransactionAccepted { from: None, .. } | Event::TipChanged { .. },
+            ) => true,
             _ => false,
         };
-        let has_node_changed = changes_node(&event.event) && self.on_node_changed(event.node, subject);
+        let has_node_changed =
+            changes_node(&event.event) && self.on_node_changed(event.node, subject);
         is_affected || has_node_changed
     }
 
@@ -125,7 +142,8 @@ impl Probe {
         }
     }
 
-    /// Whether there is nothing to judge: no node runs, none has set the value, or nothing was there to measure.
+    /// Whether there is nothing to judge: no node runs, none has set the value, or nothing was
+    /// there to measure.
     pub(super) fn is_empty(&self, subject: Subject<'_>) -> bool {
         match self {
             Self::SameTip(_) | Self::Synced(_) => subject.running_members().next().is_none(),
@@ -135,7 +153,8 @@ impl Probe {
         }
     }
 
-    /// Whether it is about a value of a protocol that a running node has never set, or that no node has.
+    /// Whether it is about a value of a protocol that a running node has never set, or that no node
+    /// has.
     pub(super) fn lacks_value(&self, subject: Subject<'_>) -> bool {
         matches!(self, Self::Value(value) if value.is_lacking(subject))
     }
@@ -164,5 +183,13 @@ impl Probe {
 
 const fn changes_node(event: &Event) -> bool {
     use Event::{Disconnected, NewPeer, Started, Stopped, Sync, TipChanged};
-    matches!(event, Started { .. } | Stopped | TipChanged { .. } | Sync { .. } | NewPeer { .. } | Disconnected { .. })
+    matches!(
+        event,
+        Started { .. }
+            | Stopped
+            | TipChanged { .. }
+            | Sync { .. }
+            | NewPeer { .. }
+            | Disconnected { .. }
+    )
 }

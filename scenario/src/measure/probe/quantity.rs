@@ -37,8 +37,12 @@ impl Source {
         match (what, what.measure()) {
             (What::ReorgDepth, _) => Self::DeepestReorg(0),
             (What::MainChainShare | What::StaleRate, Some(measure)) => Self::BlockShare(measure),
-            (_, Some(measure)) if what.is_per_node() => Self::EachNode(measure, SortedValues::default()),
-            (_, Some(measure)) if what.counts_traffic() => Self::Traffic(measure, Traffic::default()),
+            (_, Some(measure)) if what.is_per_node() => {
+                Self::EachNode(measure, SortedValues::default())
+            }
+            (_, Some(measure)) if what.counts_traffic() => {
+                Self::Traffic(measure, Traffic::default())
+            }
             (_, Some(measure)) => Self::Run(measure),
             (What::Bans, None) => Self::Events { kind: "banned".to_owned(), count: 0 },
             (What::BansOf, None) => Self::Banned(0),
@@ -51,7 +55,8 @@ impl Source {
         matches!(self, Self::Banned(_) | Self::Events { .. } | Self::Run(Measure::Successes))
     }
 
-    /// The lowest and the highest value, in the unit of the bounds. They are equal where there is only one.
+    /// The lowest and the highest value, in the unit of the bounds. They are equal where there is
+    /// only one.
     fn range(&self, subject: Subject<'_>) -> Option<(f64, f64)> {
         let scope = Scope { members: Some(subject.members), ..Scope::new(subject.facts) };
         let value = match self {
@@ -64,8 +69,12 @@ impl Source {
                 return Some((lowest as f64 / 100.0, highest as f64 / 100.0));
             }
             Self::Run(measure) | Self::BlockShare(measure) => scope.value(*measure)?,
-            Self::Traffic(measure, traffic) => Scope { traffic: *traffic, ..scope }.value(*measure)?,
-            Self::DeepestReorg(count) | Self::Banned(count) | Self::Events { count, .. } => Value::Count(*count),
+            Self::Traffic(measure, traffic) => {
+                Scope { traffic: *traffic, ..scope }.value(*measure)?
+            }
+            Self::DeepestReorg(count) | Self::Banned(count) | Self::Events { count, .. } => {
+                Value::Count(*count)
+            }
         };
 
         let number = match value {
@@ -85,7 +94,11 @@ pub(in crate::measure) struct Quantity {
 
 impl Quantity {
     pub(super) fn new(expectation: &Expectation) -> Self {
-        Self { what: expectation.what.clone(), source: Source::new(&expectation.what), bounds: Bounds::of(expectation) }
+        Self {
+            what: expectation.what.clone(),
+            source: Source::new(&expectation.what),
+            bounds: Bounds::of(expectation),
+        }
     }
 
     pub(super) fn on_event(
@@ -99,16 +112,28 @@ impl Quantity {
             (Source::Run(measure), _) => return affects(event, *measure),
             // A new block would count as stale until its miner has reported it as its tip.
             (Source::BlockShare(_), Event::TipChanged { .. }) => {}
-            (Source::Traffic(_, total), _) if is_member && traffic != Traffic::default() => total.add(traffic),
-            (Source::Reputations(values), Event::Reputation { peer, value, .. }) if judges_member(node, peer, subject) => {
+            (Source::Traffic(_, total), _) if is_member && traffic != Traffic::default() => {
+                total.add(traffic)
+            }
+            (Source::Reputations(values), Event::Reputation { peer, value, .. })
+                if judges_member(node, peer, subject) =>
+            {
                 return values.set((node, *peer), Some((*value).into()));
             }
-            (Source::Reputations(values), Event::NewPeer { peer, .. }) if judges_member(node, peer, subject) => {
+            (Source::Reputations(values), Event::NewPeer { peer, .. })
+                if judges_member(node, peer, subject) =>
+            {
                 let value = values.values.get(&(node, *peer)).copied().unwrap_or_default();
                 return values.set((node, *peer), Some(value));
             }
-            (Source::DeepestReorg(deepest), Event::Reorg { depth, .. }) if is_member => *deepest = (*deepest).max(*depth),
-            (Source::Banned(count), Event::Banned { peer, .. }) if judges_member(node, peer, subject) => *count += 1,
+            (Source::DeepestReorg(deepest), Event::Reorg { depth, .. }) if is_member => {
+                *deepest = (*deepest).max(*depth)
+            }
+            (Source::Banned(count), Event::Banned { peer, .. })
+                if judges_member(node, peer, subject) =>
+            {
+                *count += 1
+            }
             (Source::Events { kind, count }, _) if is_member && event.name() == kind => *count += 1,
             _ => return false,
         }
@@ -144,7 +169,8 @@ impl Quantity {
     }
 
     pub(super) const fn is_irreversible(&self) -> bool {
-        let only_rises = self.source.counts_events() || matches!(self.source, Source::DeepestReorg(_));
+        let only_rises =
+            self.source.counts_events() || matches!(self.source, Source::DeepestReorg(_));
         only_rises && self.bounds.at_most.is_none()
     }
 
@@ -158,24 +184,32 @@ impl Quantity {
         matches!(self.source, Source::BlockShare(_))
     }
 
-    /// Whether more time could bring it within its bounds: a count is too low, or nothing was measured yet.
+    /// Whether more time could bring it within its bounds: a count is too low, or nothing was
+    /// measured yet.
     pub(in crate::measure) fn may_still_hold(&self, subject: Subject<'_>) -> bool {
         let Some((_, highest)) = self.source.range(subject) else { return true };
-        self.what.unit() == Some(Unit::Count) && self.bounds.at_most.is_none_or(|most| highest <= most)
+        self.what.unit() == Some(Unit::Count)
+            && self.bounds.at_most.is_none_or(|most| highest <= most)
     }
 
     pub(super) fn describe(&self, subject: Subject<'_>) -> String {
         let text = match self.source.range(subject) {
             Some((lowest, highest)) if lowest == highest => format_measured(&self.what, lowest),
             Some((lowest, highest)) => {
-                format!("{} to {}", format_measured(&self.what, lowest), format_measured(&self.what, highest))
+                format!(
+                    "{} to {}",
+                    format_measured(&self.what, lowest),
+                    format_measured(&self.what, highest)
+                )
             }
             None => "nothing measured".to_owned(),
         };
 
         let (items, noun) = match self.source {
             Source::Run(Measure::BlockP50 | Measure::BlockP95) => (&subject.facts.blocks, "blocks"),
-            Source::Run(Measure::PaymentP50 | Measure::PaymentP95) => (&subject.facts.transactions, "transactions"),
+            Source::Run(Measure::PaymentP50 | Measure::PaymentP95) => {
+                (&subject.facts.transactions, "transactions")
+            }
             _ => return text,
         };
         format!("{text} (median of {} {noun})", items.timed())
@@ -185,14 +219,21 @@ impl Quantity {
 /// Whether an event can change a measure of the whole run.
 const fn affects(event: &Event, measure: Measure) -> bool {
     match measure {
-        Measure::BlockP50 | Measure::BlockP95 => matches!(event, Event::BlockMined { .. } | Event::BlockReceived { .. }),
-        Measure::PaymentP50 | Measure::PaymentP95 => matches!(event, Event::TransactionAccepted { .. }),
-        Measure::Successes | Measure::HighFeeWait | Measure::LowFeeWait => matches!(event, Event::Payment { .. }),
+        Measure::BlockP50 | Measure::BlockP95 => {
+            matches!(event, Event::BlockMined { .. } | Event::BlockReceived { .. })
+        }
+        Measure::PaymentP50 | Measure::PaymentP95 => {
+            matches!(event, Event::TransactionAccepted { .. })
+        }
+        Measure::Successes | Measure::HighFeeWait | Measure::LowFeeWait => {
+            matches!(event, Event::Payment { .. })
+        }
         _ => false,
     }
 }
 
 /// Bans and reputations of members count only if they come from honest nodes.
 fn judges_member(node: u32, peer: &NodeId, subject: Subject<'_>) -> bool {
-    subject.facts.network.is_honest(node) && subject.facts.index(peer).is_some_and(|peer| subject.includes(peer))
+    subject.facts.network.is_honest(node)
+        && subject.facts.index(peer).is_some_and(|peer| subject.includes(peer))
 }

@@ -2,7 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Values by their keys, and in order, so that finding the lowest and the highest takes no time in large networks.
+/// Values by their keys, and in order, so that finding the lowest and the highest takes no time in
+/// large networks.
 #[derive(Default)]
 pub(super) struct SortedValues<K, V> {
     pub(super) values: BTreeMap<K, V>,

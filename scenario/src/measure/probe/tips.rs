@@ -29,18 +29,26 @@ impl SameTip {
 
     pub(super) fn holds(&self, facts: &RunFacts) -> bool {
         let min_height = facts.block_history.preloaded_height + self.min_growth;
-        let is_same = self.tips.range().is_some_and(|(first, last)| first == last && first.1 >= min_height);
-        // Nodes that cannot reach each other have the same tip only until one of them finds a block.
+        let is_same =
+            self.tips.range().is_some_and(|(first, last)| first == last && first.1 >= min_height);
+        // Nodes that cannot reach each other have the same tip only until one of them finds a
+        // block.
         is_same && self.partitions(facts) == 1
     }
 
     /// In how many groups that cannot reach each other the nodes with a tip are.
     pub(super) fn partitions(&self, facts: &RunFacts) -> usize {
-        self.tips.values.keys().filter_map(|node| facts.network.groups.get(*node as usize)).collect::<SmallSet<_>>().len()
+        self.tips
+            .values
+            .keys()
+            .filter_map(|node| facts.network.groups.get(*node as usize))
+            .collect::<SmallSet<_>>()
+            .len()
     }
 
     pub(super) fn describe(&self, facts: &RunFacts) -> String {
-        let groups = TipStatus::new(self.tips.values.iter().map(|(node, tip)| (*node, Some(*tip)))).groups;
+        let groups =
+            TipStatus::new(self.tips.values.iter().map(|(node, tip)| (*node, Some(*tip)))).groups;
         let all = self.tips.values.len();
         let partitions = self.partitions(facts);
         match groups.as_slice() {
@@ -49,7 +57,9 @@ impl SameTip {
                 format!("one tip, block {height}, on {all} nodes in {partitions} partitions")
             }
             [(_, height, _)] => format!("one tip, block {height}, on {all} nodes"),
-            [(.., most), ..] => format!("{} tips, {} of {all} nodes agree", groups.len(), most.len()),
+            [(.., most), ..] => {
+                format!("{} tips, {} of {all} nodes agree", groups.len(), most.len())
+            }
         }
     }
 }
@@ -62,7 +72,9 @@ pub(in crate::measure) struct Synced {
 
 impl Synced {
     pub(super) fn on_node_changed(&mut self, index: u32, subject: Subject<'_>) -> bool {
-        let height = subject.running_member(index).map(|node| (node.phase == SyncPhase::Synced).then_some(node.height));
+        let height = subject
+            .running_member(index)
+            .map(|node| (node.phase == SyncPhase::Synced).then_some(node.height));
         self.heights.set(index, height)
     }
 
@@ -74,7 +86,14 @@ impl Synced {
     pub(super) fn describe(&self, facts: &RunFacts) -> String {
         let all = self.heights.values.len();
         let best = facts.network.common_height();
-        match self.heights.values.values().flatten().filter(|height| has_caught_up(**height, best)).count() {
+        match self
+            .heights
+            .values
+            .values()
+            .flatten()
+            .filter(|height| has_caught_up(**height, best))
+            .count()
+        {
             _ if all == 0 => "no node runs".to_owned(),
             count if all == count => format!("all {all} synced"),
             count => format!("{count} of {all} synced"),
@@ -82,8 +101,8 @@ impl Synced {
     }
 }
 
-/// Whether a node has the blocks of the others, except for the newest ones. What a node says may be out of date: it does not know what
-/// its peers cannot tell it.
+/// Whether a node has the blocks of the others, except for the newest ones. What a node says may be
+/// out of date: it does not know what its peers cannot tell it.
 pub(crate) fn has_caught_up(height: u64, best: u64) -> bool {
     height.saturating_add(NEWEST_BLOCKS) >= best
 }

@@ -47,7 +47,11 @@ impl RequiredTransfers {
         let (submitted, mined) = facts.transfers();
         match *self {
             Self::Count(required) if required <= mined && mined < submitted => {
-                format!("{mined} of {submitted} on the main chain; the last {} were too recent to count", submitted - required)
+                format!(
+                    "{mined} of {submitted} on the main chain; the last {} were too recent to \
+                     count",
+                    submitted - required
+                )
             }
             _ => format!("{mined} of {submitted} on the main chain"),
         }

@@ -13,8 +13,8 @@ enum Requirement {
 pub(in crate::measure) struct NamedValue {
     pub(super) name: String,
     requirement: Requirement,
-    /// A node that has just started has no value yet, which is no violation where every moment counts. [`Self::is_lacking`] finds one
-    /// that never gets it.
+    /// A node that has just started has no value yet, which is no violation where every moment
+    /// counts. [`Self::is_lacking`] finds one that never gets it.
     allows_unset: bool,
 }
 
@@ -28,16 +28,22 @@ impl NamedValue {
     }
 
     /// The value on each running member; `None` where it is not set.
-    fn values<'a>(&'a self, subject: Subject<'a>) -> impl Iterator<Item = Option<&'a ProtocolValue>> + Clone {
+    fn values<'a>(
+        &'a self,
+        subject: Subject<'a>,
+    ) -> impl Iterator<Item = Option<&'a ProtocolValue>> + Clone {
         subject.running_members().map(move |node| subject.facts.values.get(node, &self.name))
     }
 
     pub(super) fn holds(&self, subject: Subject<'_>) -> bool {
-        let mut values = self.values(subject).filter(|value| value.is_some() || !self.allows_unset).peekable();
+        let mut values =
+            self.values(subject).filter(|value| value.is_some() || !self.allows_unset).peekable();
         let Some(&first) = values.peek() else { return self.allows_unset };
         values.all(|value| match self.requirement {
             Requirement::Same => value.is_some() && value == first,
-            Requirement::Within(bounds) => value.and_then(ProtocolValue::number).is_some_and(|number| bounds.contain(number)),
+            Requirement::Within(bounds) => {
+                value.and_then(ProtocolValue::number).is_some_and(|number| bounds.contain(number))
+            }
         })
     }
 
@@ -46,7 +52,11 @@ impl NamedValue {
     }
 
     pub(super) fn is_lacking(&self, subject: Subject<'_>) -> bool {
-        subject.facts.values.setters(&self.name).is_none_or(|has_set| !subject.running_members().all(has_set))
+        subject
+            .facts
+            .values
+            .setters(&self.name)
+            .is_none_or(|has_set| !subject.running_members().all(has_set))
     }
 
     pub(super) fn describe(&self, subject: Subject<'_>) -> String {
@@ -56,11 +66,19 @@ impl NamedValue {
             return "no protocol has set it".to_owned();
         };
 
-        let values = match totals.min.zip(totals.max).map(|(min, max)| [min, max].map(ProtocolValue::from)) {
+        let values = match totals
+            .min
+            .zip(totals.max)
+            .map(|(min, max)| [min, max].map(ProtocolValue::from))
+        {
             _ if totals.distinct == 1 => subject.facts.format_value(first),
             Some([min, max]) => format!("{min} to {max}"),
             None => format!("{} different ones", totals.distinct),
         };
-        if totals.nodes == all { values } else { format!("{values}, and not set on {} of {all} nodes", all - totals.nodes) }
+        if totals.nodes == all {
+            values
+        } else {
+            format!("{values}, and not set on {} of {all} nodes", all - totals.nodes)
+        }
     }
 }

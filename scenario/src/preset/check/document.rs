@@ -1,11 +1,14 @@
-//! Checks a TOML document against the schema and converts it to the JSON that serde reads. A mistake does not end the check: a
-//! misspelled name is taken for the nearest one, and a wrong value is left out.
+//! Checks a TOML document against the schema and converts it to the JSON that serde reads. A
+//! mistake does not end the check: a misspelled name is taken for the nearest one, and a wrong
+//! value is left out.
 
 use super::names::NodeNames;
 use crate::preset::format::schema::{Variant, is_free_table, keys, names, schema};
 use crate::preset::renamed::current_value;
 use crate::values::format::plural;
-use crate::values::toml_errors::{Diagnostic, Report, Span, TYPOGRAPHIC_QUOTES, describe, nearest, number, whole};
+use crate::values::toml_errors::{
+    Diagnostic, Report, Span, TYPOGRAPHIC_QUOTES, describe, nearest, number, whole,
+};
 use crate::values::units::Unit;
 use rumormill_node::shared_sort::SharedSort;
 use serde_json::{Map, Value, json};
@@ -52,7 +55,8 @@ impl<'a> Checker<'a> {
             let (key_span, found) = (written.span(), written.get_ref().as_ref());
             let key = known.iter().copied().find(|key| *key == found).or_else(|| {
                 let what = format!("unknown key `{found}` in {path}");
-                let mut unknown = Diagnostic::unknown(key_span.clone(), what, found, known.iter().copied());
+                let mut unknown =
+                    Diagnostic::unknown(key_span.clone(), what, found, known.iter().copied());
                 let meant = nearest(found, known.iter().copied());
                 if meant.is_none()
                     && let Some(advice) = right_place(found, path, variants)
@@ -69,30 +73,54 @@ impl<'a> Checker<'a> {
     }
 
     /// Reports the keys of `variant` that must be present but are not.
-    pub(super) fn check_required(&self, variant: Variant<'static>, path: &str, span: &Span, entries: &[KeyValue<'_, '_>]) {
+    pub(super) fn check_required(
+        &self,
+        variant: Variant<'static>,
+        path: &str,
+        span: &Span,
+        entries: &[KeyValue<'_, '_>],
+    ) {
         for key in variant.required().filter(|key| !entries.iter().any(|entry| entry.key == *key)) {
             let tag = variant.tag().filter(|(tag, _)| *tag != key);
             let tag_entry = tag.and_then(|(tag, _)| entries.iter().find(|entry| entry.key == tag));
             let (span, what) = match (tag, tag_entry) {
-                (Some((tag, name)), Some(entry)) => (entry.value.span(), format!("{tag} = {name:?} needs `{key}`")),
+                (Some((tag, name)), Some(entry)) => {
+                    (entry.value.span(), format!("{tag} = {name:?} needs `{key}`"))
+                }
                 _ => (span.clone(), format!("`{key}` is missing in {path}")),
             };
-            let wanted = variant.property(key).map_or_else(String::new, |schema| format!("{key}: {}", wanted(schema)));
+            let wanted = variant
+                .property(key)
+                .map_or_else(String::new, |schema| format!("{key}: {}", wanted(schema)));
             self.report.add(Diagnostic::new(span, what).note(wanted).follows());
         }
     }
 
     /// Checks a table and converts what is right in it.
-    pub(super) fn table(&self, schema: &'static Value, path: &str, span: &Span, table: &DeTable<'_>) -> Map<String, Value> {
+    pub(super) fn table(
+        &self,
+        schema: &'static Value,
+        path: &str,
+        span: &Span,
+        table: &DeTable<'_>,
+    ) -> Map<String, Value> {
         let variants = Variant::all(schema);
         let entries = self.entries(&variants, path, table);
         let Some(variant) = self.variant(&variants, &entries) else { return Map::new() };
         let mut converted = Map::new();
         if let Some((tag, name)) = variant.tag() {
             converted.insert(tag.to_owned(), json!(name));
-            if variants.len() > 1 && variant.required().any(|key| key == tag) && !entries.iter().any(|entry| entry.key == tag) {
-                let names = variants.iter().filter_map(|variant| Some(variant.tag()?.1)).collect::<Vec<_>>().join(", ");
-                let missing = Diagnostic::new(span.clone(), format!("`{tag}` is missing in {path}"));
+            if variants.len() > 1
+                && variant.required().any(|key| key == tag)
+                && !entries.iter().any(|entry| entry.key == tag)
+            {
+                let names = variants
+                    .iter()
+                    .filter_map(|variant| Some(variant.tag()?.1))
+                    .collect::<Vec<_>>()
+                    .join(", ");
+                let missing =
+                    Diagnostic::new(span.clone(), format!("`{tag}` is missing in {path}"));
                 self.report.add(missing.note(format!("{tag}: one of {names}")).follows());
                 return converted;
             }
@@ -112,8 +140,13 @@ impl<'a> Checker<'a> {
         converted
     }
 
-    /// The variant that a table is meant to be: the one with its tag, or else the one that has most of its keys.
-    fn variant(&self, variants: &[Variant<'static>], entries: &[KeyValue<'_, '_>]) -> Option<Variant<'static>> {
+    /// The variant that a table is meant to be: the one with its tag, or else the one that has most
+    /// of its keys.
+    fn variant(
+        &self,
+        variants: &[Variant<'static>],
+        entries: &[KeyValue<'_, '_>],
+    ) -> Option<Variant<'static>> {
         let tag = variants.iter().find_map(|variant| Some(variant.tag()?.0));
         let written = tag.and_then(|tag| entries.iter().find(|entry| entry.key == tag));
         let name = match written {
@@ -123,30 +156,55 @@ impl<'a> Checker<'a> {
             }
             None => None,
         };
-        let candidates = variants.iter().filter(|variant| name.is_none() || variant.tag().map(|(_, name)| name) == name);
+        let candidates = variants
+            .iter()
+            .filter(|variant| name.is_none() || variant.tag().map(|(_, name)| name) == name);
         candidates.copied().min_by_key(|variant| {
-            let present = entries.iter().filter(|entry| variant.property(entry.key).is_some()).count();
-            let missing = variant.required().filter(|key| !entries.iter().any(|entry| entry.key == *key)).count();
+            let present =
+                entries.iter().filter(|entry| variant.property(entry.key).is_some()).count();
+            let missing = variant
+                .required()
+                .filter(|key| !entries.iter().any(|entry| entry.key == *key))
+                .count();
             (Reverse(present), missing)
         })
     }
 
     /// One of several names, or the nearest one after a report.
-    fn name<'s>(&self, names: Vec<&'s str>, key: &str, value: &SpannedValue<'_>) -> Option<&'s str> {
+    fn name<'s>(
+        &self,
+        names: Vec<&'s str>,
+        key: &str,
+        value: &SpannedValue<'_>,
+    ) -> Option<&'s str> {
         let Some(found) = value.get_ref().as_str() else {
             let what = format!("`{key}` is {}", describe(value.get_ref()));
-            self.report.add(Diagnostic::new(value.span(), what).label(format!("wanted: one of {}", names.join(", "))));
+            self.report.add(
+                Diagnostic::new(value.span(), what)
+                    .label(format!("wanted: one of {}", names.join(", "))),
+            );
             return None;
         };
         if let Some(name) = names.iter().find(|name| **name == current_value(found)) {
             return Some(name);
         }
-        self.report.add(Diagnostic::unknown(value.span(), format!("unknown `{key}` {found:?}"), found, names.iter().copied()));
+        self.report.add(Diagnostic::unknown(
+            value.span(),
+            format!("unknown `{key}` {found:?}"),
+            found,
+            names.iter().copied(),
+        ));
         nearest(found, names)
     }
 
     /// Checks a value and converts it; `None` after a report.
-    pub(super) fn value(&self, schema: &'static Value, key: &str, path: &str, value: &SpannedValue<'_>) -> Option<Value> {
+    pub(super) fn value(
+        &self,
+        schema: &'static Value,
+        key: &str,
+        path: &str,
+        value: &SpannedValue<'_>,
+    ) -> Option<Value> {
         if let Some(names) = names(schema) {
             return self.name(names, key, value).map(|name| json!(name));
         }
@@ -155,7 +213,11 @@ impl<'a> Checker<'a> {
             schema["minimum"].as_f64().is_none_or(|minimum| magnitude >= minimum)
                 && schema["maximum"].as_f64().is_none_or(|maximum| magnitude <= maximum)
         };
-        let path = if path.starts_with('[') { format!("{}.{key}", path.trim_matches(['[', ']'])) } else { key.to_owned() };
+        let path = if path.starts_with('[') {
+            format!("{}.{key}", path.trim_matches(['[', ']']))
+        } else {
+            key.to_owned()
+        };
         let converted = match (Unit::of(schema), found) {
             (Some(Unit::Nodes), DeValue::String(_) | DeValue::Array(_)) => {
                 let nodes = self.names.resolve(self.report, value, schema["x-empty"] == true);
@@ -167,16 +229,27 @@ impl<'a> Checker<'a> {
                 self.unresolved.set(self.unresolved.get() || node.is_none());
                 return node.map(|node| json!(node));
             }
-            (Some(unit), found) => unit.parse(found).filter(|(_, magnitude)| in_range(*magnitude)).map(|(plain, _)| plain),
-            (None, DeValue::Table(_)) if is_free_table(schema) => return self.free_value(key, value),
-            (None, DeValue::Table(table)) if schema["type"] == "object" || schema.get("oneOf").is_some() => {
+            (Some(unit), found) => unit
+                .parse(found)
+                .filter(|(_, magnitude)| in_range(*magnitude))
+                .map(|(plain, _)| plain),
+            (None, DeValue::Table(_)) if is_free_table(schema) => {
+                return self.free_value(key, value);
+            }
+            (None, DeValue::Table(table))
+                if schema["type"] == "object" || schema.get("oneOf").is_some() =>
+            {
                 Some(Value::Object(self.table(schema, &format!("[{path}]"), &value.span(), table)))
             }
             (None, DeValue::Array(list)) if schema["type"] == "array" => {
                 let length = |bound: &str| schema[bound].as_u64().map(|length| length as usize);
                 let fits = length("minItems").is_none_or(|least| list.len() >= least)
                     && length("maxItems").is_none_or(|most| list.len() <= most);
-                fits.then(|| list.iter().filter_map(|item| self.item(&schema["items"], key, &path, item)).collect())
+                fits.then(|| {
+                    list.iter()
+                        .filter_map(|item| self.item(&schema["items"], key, &path, item))
+                        .collect()
+                })
             }
             (None, DeValue::String(text)) if schema["type"] == "string" => Some(json!(text)),
             (None, DeValue::Boolean(flag)) if schema["type"] == "boolean" => Some(json!(flag)),
@@ -195,7 +268,8 @@ impl<'a> Checker<'a> {
                 }
                 _ => format!("`{key}` is {}", describe(found)),
             };
-            let diagnostic = Diagnostic::new(value.span(), what).label(format!("wanted: {}", wanted(schema)));
+            let diagnostic =
+                Diagnostic::new(value.span(), what).label(format!("wanted: {}", wanted(schema)));
             self.report.add(diagnostic.note(advice(schema, &path, found).unwrap_or_default()));
         }
         converted
@@ -206,25 +280,47 @@ impl<'a> Checker<'a> {
         let converted = match value.get_ref() {
             DeValue::String(text) => Some(json!(text)),
             DeValue::Boolean(flag) => Some(json!(flag)),
-            DeValue::Integer(whole) => i64::from_str_radix(whole.as_str(), whole.radix()).ok().map(Value::from),
+            DeValue::Integer(whole) => {
+                i64::from_str_radix(whole.as_str(), whole.radix()).ok().map(Value::from)
+            }
             found @ DeValue::Float(_) => number(found).map(Value::from),
-            DeValue::Array(list) => Some(list.iter().filter_map(|item| self.free_value(key, item)).collect()),
+            DeValue::Array(list) => {
+                Some(list.iter().filter_map(|item| self.free_value(key, item)).collect())
+            }
             DeValue::Table(table) => {
                 let entries = table.iter().map(|(key, value)| (key.get_ref().as_ref(), value));
-                Some(entries.filter_map(|(key, value)| Some((key, self.free_value(key, value)?))).collect())
+                Some(
+                    entries
+                        .filter_map(|(key, value)| Some((key, self.free_value(key, value)?)))
+                        .collect(),
+                )
             }
             DeValue::Datetime(_) => None,
         };
         if converted.is_none() {
-            let diagnostic = Diagnostic::new(value.span(), format!("`{key}` is {}", describe(value.get_ref())));
-            self.report.add(diagnostic.label("wanted: a string, a number of 64 bits, true, false, an array or a table"));
+            let diagnostic =
+                Diagnostic::new(value.span(), format!("`{key}` is {}", describe(value.get_ref())));
+            self.report.add(
+                diagnostic.label(
+                    "wanted: a string, a number of 64 bits, true, false, an array or a table",
+                ),
+            );
         }
         converted
     }
 
-    pub(super) fn item(&self, schema: &'static Value, key: &str, path: &str, item: &SpannedValue<'_>) -> Option<Value> {
+    pub(super) fn item(
+        &self,
+        schema: &'static Value,
+        key: &str,
+        path: &str,
+        item: &SpannedValue<'_>,
+    ) -> Option<Value> {
         match item.get_ref() {
-            DeValue::Table(table) if schema.get("type") == Some(&json!("object")) || schema.get("oneOf").is_some() => {
+            DeValue::Table(table)
+                if schema.get("type") == Some(&json!("object"))
+                    || schema.get("oneOf").is_some() =>
+            {
                 Some(Value::Object(self.table(schema, &format!("[[{path}]]"), &item.span(), table)))
             }
             _ => self.value(schema, key, "", item),
@@ -232,7 +328,8 @@ impl<'a> Checker<'a> {
     }
 }
 
-/// Where a key belongs that its table doesn't have: in a table inside that one, or at the top of the file.
+/// Where a key belongs that its table doesn't have: in a table inside that one, or at the top of
+/// the file.
 fn right_place(key: &str, path: &str, variants: &[Variant<'static>]) -> Option<String> {
     if key == "duration" && path.contains("timeline") {
         return Some(format!("`for` says how long a fault lasts, as in {FAULT_EXAMPLE}"));
@@ -250,7 +347,8 @@ fn right_place(key: &str, path: &str, variants: &[Variant<'static>]) -> Option<S
     }
 
     // TOML puts a key that follows a table into that table.
-    let is_top_level = schema()["properties"].get(key).is_some_and(|property| !wanted(property).contains("table"));
+    let is_top_level =
+        schema()["properties"].get(key).is_some_and(|property| !wanted(property).contains("table"));
     is_top_level.then(|| "a top-level key must come before the first [table]".to_owned())
 }
 
@@ -268,7 +366,9 @@ fn advice(schema: &Value, path: &str, found: &DeValue<'_>) -> Option<String> {
 
     let text = found.as_str()?;
     let with_point = DeValue::String(text.replace(',', ".").into());
-    let advice = if text.contains(',') && Unit::of(schema).is_some_and(|unit| unit.parse(&with_point).is_some()) {
+    let advice = if text.contains(',')
+        && Unit::of(schema).is_some_and(|unit| unit.parse(&with_point).is_some())
+    {
         "write decimals with a point, not with a comma"
     } else if text.contains(TYPOGRAPHIC_QUOTES) {
         "remove the typographic quotes"
@@ -289,26 +389,39 @@ fn misplaced(
 ) -> Diagnostic {
     let properties = variant.properties().filter(|(_, property)| property.get("const").is_none());
     let allowed: Vec<_> = properties.map(|(key, _)| key).collect();
-    let owners: Vec<_> = variants.iter().filter(|other| other.property(entry.key).is_some()).collect();
+    let owners: Vec<_> =
+        variants.iter().filter(|other| other.property(entry.key).is_some()).collect();
     let beside = match variant.tag() {
         Some((tag, name)) => format!("{tag} = {name:?}"),
         None => {
             let is_own = |own: &&KeyValue<'_, '_>| variant.property(own.key).is_some();
-            let conflicts = |own: &&KeyValue<'_, '_>| is_own(own) && owners.iter().all(|owner| owner.property(own.key).is_none());
+            let conflicts = |own: &&KeyValue<'_, '_>| {
+                is_own(own) && owners.iter().all(|owner| owner.property(own.key).is_none())
+            };
             let own = entries.iter().find(conflicts).or_else(|| entries.iter().find(is_own));
             own.map_or_else(String::new, |own| format!("`{}`", own.key))
         }
     };
-    let diagnostic = Diagnostic::new(entry.key_span.clone(), format!("`{}` cannot be used with {beside}", entry.key));
+    let diagnostic = Diagnostic::new(
+        entry.key_span.clone(),
+        format!("`{}` cannot be used with {beside}", entry.key),
+    );
     let diagnostic = match variants.iter().any(|other| other.required().next() == Some(entry.key)) {
-        true if variant.tag().is_none() => diagnostic.label("use a separate entry; several can have the same time"),
+        true if variant.tag().is_none() => {
+            diagnostic.label("use a separate entry; several can have the same time")
+        }
         _ => diagnostic,
     };
     let diagnostic = match owners[..] {
-        [owner] if let Some((tag, name)) = owner.tag() => diagnostic.label(format!("remove it, or set {tag} = {name:?} too")),
+        [owner] if let Some((tag, name)) = owner.tag() => {
+            diagnostic.label(format!("remove it, or set {tag} = {name:?} too"))
+        }
         _ => diagnostic,
     };
-    diagnostic.note(format!("allowed: {}", if allowed.is_empty() { "no other key".to_owned() } else { allowed.join(", ") }))
+    diagnostic.note(format!(
+        "allowed: {}",
+        if allowed.is_empty() { "no other key".to_owned() } else { allowed.join(", ") }
+    ))
 }
 
 /// What a schema allows, in words.
@@ -333,16 +446,27 @@ pub(crate) fn wanted(schema: &Value) -> String {
         (None, Some("boolean")) => "true or false".to_owned(),
         (None, Some("string")) => "a string".to_owned(),
         (None, Some("array")) => match &schema["items"] {
-            items if items["type"] == "array" => "pairs of nodes such as [[\"n0\", \"n1\"], [\"n1\", \"n2\"]]".to_owned(),
-            items if Unit::of(items) == Some(Unit::Node) => "a pair of nodes such as [\"n0\", \"n1\"]".to_owned(),
-            items if let (Some(names), Some(most)) = (names(items), schema["maxItems"].as_u64()) => {
+            items if items["type"] == "array" => {
+                "pairs of nodes such as [[\"n0\", \"n1\"], [\"n1\", \"n2\"]]".to_owned()
+            }
+            items if Unit::of(items) == Some(Unit::Node) => {
+                "a pair of nodes such as [\"n0\", \"n1\"]".to_owned()
+            }
+            items
+                if let (Some(names), Some(most)) = (names(items), schema["maxItems"].as_u64()) =>
+            {
                 format!("an array with up to {most} of {}", names.join(", "))
             }
-            items if items["type"] == "string" && Unit::of(items).is_none() => "an array of strings".to_owned(),
-            items if Unit::of(items).is_some() => "an array of groups such as [[\"n0..n5\"], [\"n6\", \"n8\"]]".to_owned(),
-            _ => schema["maxItems"]
-                .as_u64()
-                .map_or_else(|| "an array of tables".to_owned(), |most| format!("an array of at most {most} tables")),
+            items if items["type"] == "string" && Unit::of(items).is_none() => {
+                "an array of strings".to_owned()
+            }
+            items if Unit::of(items).is_some() => {
+                "an array of groups such as [[\"n0..n5\"], [\"n6\", \"n8\"]]".to_owned()
+            }
+            _ => schema["maxItems"].as_u64().map_or_else(
+                || "an array of tables".to_owned(),
+                |most| format!("an array of at most {most} tables"),
+            ),
         },
         _ => "a table".to_owned(),
     };

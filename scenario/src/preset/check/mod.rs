@@ -1,9 +1,12 @@
-//! Turns a TOML document into a [`Preset`]. The tables are read one by one, so that one run reports all mistakes.
+//! Turns a TOML document into a [`Preset`]. The tables are read one by one, so that one run reports
+//! all mistakes.
 //!
-//! Each table is first checked against the schema and converted for serde (`document`). Then come the rules that a schema cannot
-//! express (`nodes`, `topology`, `timeline` and `rules`). A table with a mistake is left out, and so are the rules that need it.
+//! Each table is first checked against the schema and converted for serde (`document`). Then come
+//! the rules that a schema cannot express (`nodes`, `topology`, `timeline` and `rules`). A table
+//! with a mistake is left out, and so are the rules that need it.
 //!
-//! No entry's check goes through all other entries, nodes or links: what it needs of them is indexed once.
+//! No entry's check goes through all other entries, nodes or links: what it needs of them is
+//! indexed once.
 
 pub(super) mod document;
 mod names;
@@ -22,7 +25,10 @@ pub(super) use single_values::suits;
 pub use single_values::{read_fault, read_param};
 
 use super::format::schema::{Variant, schema};
-use super::{Adversaries, Chain, Draws, EngineKind, Expectation, Nodes, Preset, StagePanel, TrafficRate, Tuning};
+use super::{
+    Adversaries, Chain, Draws, EngineKind, Expectation, Nodes, Preset, StagePanel, TrafficRate,
+    Tuning,
+};
 use crate::topology::NetworkFile;
 use crate::values::Selection;
 use crate::values::toml_errors::{Diagnostic, Report, Span};
@@ -33,7 +39,8 @@ use serde_json::Value;
 use std::time::Duration;
 use toml::de::DeTable;
 
-/// Returns the preset without its name, unless mistakes leave too little of it. A network file is found relative to `file_name`.
+/// Returns the preset without its name, unless mistakes leave too little of it. A network file is
+/// found relative to `file_name`.
 pub(super) fn check(document: &DeTable<'_>, file_name: &str, report: &Report) -> Option<Preset> {
     let mut reader = Reader::new(report, document);
     let preset = reader.read_preset(file_name)?;
@@ -61,7 +68,15 @@ impl<'d, 'i> Reader<'d, 'i> {
         let checker = Checker::new(report, &names);
         let entries = checker.entries(&[schema], "the preset", document);
         checker.check_required(schema, "the preset", &(0..0), &entries);
-        Self { report, schema, entries, names, engine: EngineKind::default(), duration: None, network: None }
+        Self {
+            report,
+            schema,
+            entries,
+            names,
+            engine: EngineKind::default(),
+            duration: None,
+            network: None,
+        }
     }
 
     fn read_preset(&mut self, file_name: &str) -> Option<Preset> {
@@ -78,7 +93,8 @@ impl<'d, 'i> Reader<'d, 'i> {
 
         let (nodes, joins) = self.read_nodes().unzip();
         let seek_peers = nodes.as_ref().is_some_and(Nodes::seek_peers);
-        let edges = topology.as_ref().and_then(|topology| self.check_topology(topology, seed, seek_peers));
+        let edges =
+            topology.as_ref().and_then(|topology| self.check_topology(topology, seed, seek_peers));
         let links = self.read_links(edges.as_deref(), seek_peers);
         let timeline = self.read_timeline(nodes.as_ref(), joins.unwrap_or_default(), edges);
         let expectations = self.read_expectations(measure_from, &adversaries);
@@ -86,7 +102,8 @@ impl<'d, 'i> Reader<'d, 'i> {
         let stem = std::path::Path::new(file_name).file_stem().unwrap_or_default();
         let title = self.read("title").unwrap_or_else(|| stem.to_string_lossy().into_owned());
         let about = self.read("about").unwrap_or_default();
-        let (topology, additional_links) = topology.map(|table| (table.topology, table.links)).unzip();
+        let (topology, additional_links) =
+            topology.map(|table| (table.topology, table.links)).unzip();
 
         Some(Preset {
             title,
@@ -122,7 +139,8 @@ impl<'d, 'i> Reader<'d, 'i> {
             warnings: Vec::new(),
             skipped_expectations: Vec::new(),
             draws: Draws::default(),
-            // The required values come last, so that the others are checked even if one of these is missing.
+            // The required values come last, so that the others are checked even if one of these is
+            // missing.
             seed: seed?,
             nodes: nodes?,
             topology: topology?,
@@ -143,7 +161,11 @@ impl<'d, 'i> Reader<'d, 'i> {
         Selection::union(&selections, self.count())
     }
 
-    fn read_expectations(&mut self, measure_from: Option<Duration>, adversaries: &[Adversaries]) -> Vec<Expectation> {
+    fn read_expectations(
+        &mut self,
+        measure_from: Option<Duration>,
+        adversaries: &[Adversaries],
+    ) -> Vec<Expectation> {
         let written = self.read_list_with_added_nodes("expect");
         self.check_measure_from(measure_from, &written);
         let adversaries = self.nodes_of(adversaries);
@@ -186,7 +208,8 @@ impl<'d, 'i> Reader<'d, 'i> {
         tuning
     }
 
-    /// The number of nodes. It is 0 if a mistake leaves it unknown, so that no rule finds a node to complain about.
+    /// The number of nodes. It is 0 if a mistake leaves it unknown, so that no rule finds a node to
+    /// complain about.
     fn count(&self) -> u32 {
         self.names.count.unwrap_or_default()
     }
@@ -217,7 +240,10 @@ impl<'d, 'i> Reader<'d, 'i> {
     }
 
     /// The same for tables that can also name the nodes which the timeline adds.
-    fn read_list_with_added_nodes<T: DeserializeOwned>(&mut self, key: &'static str) -> Vec<(T, &'d SpannedValue<'i>)> {
+    fn read_list_with_added_nodes<T: DeserializeOwned>(
+        &mut self,
+        key: &'static str,
+    ) -> Vec<(T, &'d SpannedValue<'i>)> {
         let faults = self.timeline_tables().filter_map(|entry| entry.get_ref().get("fault"));
         let added = faults.filter(|fault| fault.get_ref().get("add").is_some()).count();
 
@@ -230,7 +256,10 @@ impl<'d, 'i> Reader<'d, 'i> {
 
     /// All entries of the timeline, including those with mistakes.
     fn timeline_tables(&self) -> impl Iterator<Item = &'d SpannedValue<'i>> {
-        self.node("timeline").and_then(|list| list.get_ref().as_array()).into_iter().flat_map(|list| list.iter())
+        self.node("timeline")
+            .and_then(|list| list.get_ref().as_array())
+            .into_iter()
+            .flat_map(|list| list.iter())
     }
 
     fn convert<T: DeserializeOwned>(
@@ -244,7 +273,9 @@ impl<'d, 'i> Reader<'d, 'i> {
         if self.report.len() > mistakes || checker.unresolved.get() {
             return None;
         }
-        T::deserialize(value).map_err(|error| self.report.add(Diagnostic::new(node.span(), error.to_string()))).ok()
+        T::deserialize(value)
+            .map_err(|error| self.report.add(Diagnostic::new(node.span(), error.to_string())))
+            .ok()
     }
 }
 
@@ -253,8 +284,14 @@ fn without_tables<T>(written: Vec<(T, &SpannedValue<'_>)>) -> Vec<T> {
 }
 
 /// The items of a list in a table.
-pub(super) fn items<'d, 'i>(table: Option<&'d SpannedValue<'i>>, key: &str) -> impl Iterator<Item = &'d SpannedValue<'i>> {
-    table.and_then(|table| table.get_ref().get(key)?.get_ref().as_array()).into_iter().flat_map(|list| list.iter())
+pub(super) fn items<'d, 'i>(
+    table: Option<&'d SpannedValue<'i>>,
+    key: &str,
+) -> impl Iterator<Item = &'d SpannedValue<'i>> {
+    table
+        .and_then(|table| table.get_ref().get(key)?.get_ref().as_array())
+        .into_iter()
+        .flat_map(|list| list.iter())
 }
 
 /// Where the value of a key is written; the whole table if it is not.

@@ -1,4 +1,5 @@
-//! Names of nodes in a preset: `all`, `none`, `n2`, `n0..n3`, groups, regions, `honest` and `adversaries`.
+//! Names of nodes in a preset: `all`, `none`, `n2`, `n0..n3`, groups, regions, `honest` and
+//! `adversaries`.
 
 use super::document::SpannedValue;
 use crate::topology::NetworkFile;
@@ -12,8 +13,8 @@ use std::collections::BTreeMap;
 pub(super) struct NodeNames {
     /// Number of nodes; `None` if it cannot be determined.
     pub count: Option<u32>,
-    /// Whether all names are known. Otherwise the table that defines a name may have a mistake, and unknown names are not
-    /// reported.
+    /// Whether all names are known. Otherwise the table that defines a name may have a mistake, and
+    /// unknown names are not reported.
     pub complete: bool,
     /// The file that names the nodes, if there is one.
     pub network: Option<NetworkFile>,
@@ -31,8 +32,10 @@ impl NodeNames {
 
     /// Defines a name. Returns false if it is invalid, taken, or the name of a node.
     pub(super) fn add(&mut self, name: &str, nodes: Selection) -> bool {
-        let valid = !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_'));
-        let free = valid && name.parse::<Selection>().is_err() && !self.positions.contains_key(name);
+        let valid = !name.is_empty()
+            && name.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_'));
+        let free =
+            valid && name.parse::<Selection>().is_err() && !self.positions.contains_key(name);
         if free {
             self.positions.insert(name.to_owned(), self.named.len());
             self.named.push((name.to_owned(), nodes));
@@ -47,9 +50,16 @@ impl NodeNames {
         self.add("honest", honest);
     }
 
-    /// The nodes that a string or an array of strings selects; `None` after a report, or if they cannot be determined.
-    pub(super) fn resolve(&self, report: &Report, value: &SpannedValue<'_>, may_be_empty: bool) -> Option<Selection> {
-        let texts: Vec<_> = value.get_ref().as_array().map_or_else(|| vec![value], |list| list.iter().collect());
+    /// The nodes that a string or an array of strings selects; `None` after a report, or if they
+    /// cannot be determined.
+    pub(super) fn resolve(
+        &self,
+        report: &Report,
+        value: &SpannedValue<'_>,
+        may_be_empty: bool,
+    ) -> Option<Selection> {
+        let texts: Vec<_> =
+            value.get_ref().as_array().map_or_else(|| vec![value], |list| list.iter().collect());
         let mut selected = Some(Vec::new());
         for text in texts {
             let Some(names) = text.get_ref().as_str() else {
@@ -70,8 +80,11 @@ impl NodeNames {
             }
         }
         let selection = Selection::of(selected?);
-        if let Some(count) = self.count.filter(|count| !may_be_empty && self.complete && selection.size(*count) == 0) {
-            let empty = Diagnostic::new(value.span(), format!("none of the {count} nodes is selected"));
+        if let Some(count) =
+            self.count.filter(|count| !may_be_empty && self.complete && selection.size(*count) == 0)
+        {
+            let empty =
+                Diagnostic::new(value.span(), format!("none of the {count} nodes is selected"));
             report.add(empty.label("select at least one"));
         }
         Some(selection)
@@ -87,7 +100,8 @@ impl NodeNames {
         selection.single()
     }
 
-    /// The nodes of one `name` in `text`. All its names share `clamped`, which is the text without the nodes that don't exist.
+    /// The nodes of one `name` in `text`. All its names share `clamped`, which is the text without
+    /// the nodes that don't exist.
     fn ranges(
         &self,
         report: &Report,
@@ -120,7 +134,9 @@ impl NodeNames {
             if let Some(clamped) = clamped.get_or_init(|| clamp(text, count)) {
                 missing = missing.clamped(clamped.clone());
             }
-            report.add(missing.label(format!("the last node is n{}", count.saturating_sub(1))).follows());
+            report.add(
+                missing.label(format!("the last node is n{}", count.saturating_sub(1))).follows(),
+            );
             return None;
         }
         Some(selection)

@@ -11,42 +11,68 @@ use crate::values::toml_errors::Diagnostic;
 /// Pairs of similar names that get a warning each. More would hide the other warnings.
 const SIMILAR_PAIRS: usize = 5;
 
-/// Warnings about values that only some nodes or links have. The others fall back to a default, which is easy to miss.
+/// Warnings about values that only some nodes or links have. The others fall back to a default,
+/// which is easy to miss.
 fn missing_values(topology: &Topology, file: &NetworkFile) -> Vec<(String, &'static str)> {
     let Network { nodes, links, .. } = file.network();
     let name = |node: u32| &nodes[node as usize].name;
-    let describe = |what: &str, noun: &str, all: usize, mut missing: Box<dyn Iterator<Item = String> + '_>| {
-        let example = missing.next()?;
-        let count = 1 + missing.count();
-        let have = if count == 1 { "has" } else { "have" };
-        (count < all).then(|| {
-            format!("{} of {} {noun} {have} no {what}, such as {example}", format::exact(count as u64), format::exact(all as u64))
-        })
-    };
+    let describe =
+        |what: &str, noun: &str, all: usize, mut missing: Box<dyn Iterator<Item = String> + '_>| {
+            let example = missing.next()?;
+            let count = 1 + missing.count();
+            let have = if count == 1 { "has" } else { "have" };
+            (count < all).then(|| {
+                format!(
+                    "{} of {} {noun} {have} no {what}, such as {example}",
+                    format::exact(count as u64),
+                    format::exact(all as u64)
+                )
+            })
+        };
     let of_links = |what, has: &dyn Fn(&Link, Conditions) -> bool| {
         let missing = links.iter().filter(|link| !has(link, link.there) || !has(link, link.back));
-        let examples = missing.map(|link| format!("{} to {}", name(link.ends.0), name(link.ends.1)));
-        Some((describe(what, "links", links.len(), Box::new(examples))?, "they get the value in [links], or else none"))
+        let examples =
+            missing.map(|link| format!("{} to {}", name(link.ends.0), name(link.ends.1)));
+        Some((
+            describe(what, "links", links.len(), Box::new(examples))?,
+            "they get the value in [links], or else none",
+        ))
     };
     let of_nodes = |what, has: fn(&formats::Node) -> bool, default| {
         let examples = nodes.iter().filter(|node| !has(node)).map(|node| node.name.clone());
         Some((describe(what, "nodes", nodes.len(), Box::new(examples))?, default))
     };
     let warnings = [
-        of_links("latency", &|link, way| way.latency.is_some() || topology.latency(link.ends.0, link.ends.1).is_some()),
+        of_links("latency", &|link, way| {
+            way.latency.is_some() || topology.latency(link.ends.0, link.ends.1).is_some()
+        }),
         of_links("jitter", &|_, way| way.jitter.is_some()),
         of_links("loss", &|_, way| way.loss.is_some()),
         of_links("bandwidth", &|_, way| way.bandwidth.is_some()),
         of_nodes("hash power", |node| node.hash_power.is_some(), "they do not mine"),
-        of_nodes("upload", |node| node.upload.is_some(), "they get `bandwidth` in [nodes], or else no limit"),
-        of_nodes("download", |node| node.download.is_some(), "they get `download` in [nodes], or else no limit"),
+        of_nodes(
+            "upload",
+            |node| node.upload.is_some(),
+            "they get `bandwidth` in [nodes], or else no limit",
+        ),
+        of_nodes(
+            "download",
+            |node| node.download.is_some(),
+            "they get `download` in [nodes], or else no limit",
+        ),
     ];
     warnings.into_iter().flatten().collect()
 }
 
 impl Reader<'_, '_> {
     /// Warns of what a file contains without an effect, and of what it lacks.
-    pub(super) fn check_network_file(&self, topology: &Topology, file: &NetworkFile, seek_peers: bool, table: &SpannedValue<'_>) {
+    pub(super) fn check_network_file(
+        &self,
+        topology: &Topology,
+        file: &NetworkFile,
+        seek_peers: bool,
+        table: &SpannedValue<'_>,
+    ) {
         let warn = |what: String, label: &str| {
             self.report.add(Diagnostic::new(key_span(table, "file"), what).label(label).warning());
         };
@@ -54,24 +80,36 @@ impl Reader<'_, '_> {
         if !unused.is_empty() {
             warn(
                 format!("the file has values that are not used: {}", unused.join(", ")),
-                "links can have latency, rtt, jitter, loss and bandwidth, and nodes name, region, lat, lon, hash_power, upload and download",
+                "links can have latency, rtt, jitter, loss and bandwidth, and nodes name, region, \
+                 lat, lon, hash_power, upload and download",
             );
         }
-        file.warnings().iter().cloned().chain(missing_values(topology, file)).for_each(|(what, label)| warn(what, label));
+        file.warnings()
+            .iter()
+            .cloned()
+            .chain(missing_values(topology, file))
+            .for_each(|(what, label)| warn(what, label));
         let Network { nodes, links, .. } = file.network();
-        let has_latency = |link: &Link| link.there.latency.or(topology.latency(link.ends.0, link.ends.1)).is_some();
-        let has_default =
-            ["latency", "profile"].iter().any(|key| self.node("links").is_some_and(|all| all.get_ref().get(key).is_some()));
+        let has_latency = |link: &Link| {
+            link.there.latency.or(topology.latency(link.ends.0, link.ends.1)).is_some()
+        };
+        let has_default = ["latency", "profile"]
+            .iter()
+            .any(|key| self.node("links").is_some_and(|all| all.get_ref().get(key).is_some()));
         if !links.iter().any(has_latency) && !has_default {
             let fix = match nodes.iter().any(|node| node.place.is_some()) {
-                true => "for latencies from the coordinates, set latency_per_km = \"5us\" in [topology]",
+                true => {
+                    "for latencies from the coordinates, set latency_per_km = \"5us\" in [topology]"
+                }
                 false => "add a column latency_ms, or set `latency` in [links]",
             };
             warn("no link of the file has a latency, so messages arrive at once".to_owned(), fix);
         }
         let regions = nodes.iter().filter_map(|node| node.region.as_deref());
-        for (pairs, what) in [(similar_names(nodes.iter().map(|node| &*node.name)), "nodes"), (similar_names(regions), "regions")]
-        {
+        for (pairs, what) in [
+            (similar_names(nodes.iter().map(|node| &*node.name)), "nodes"),
+            (similar_names(regions), "regions"),
+        ] {
             for (number, ([first, other], difference)) in (1..).zip(&pairs).take(SIMILAR_PAIRS) {
                 let more = if number == SIMILAR_PAIRS && pairs.len() > number {
                     format!(" ({} pairs are similar)", pairs.len())
@@ -86,7 +124,10 @@ impl Reader<'_, '_> {
         }
         if let Some(node) = components(&file.edges(), file.count()).get(1).filter(|_| !seek_peers) {
             let [first, other] = [0, *node].map(|node| file.name(node).unwrap_or_default());
-            warn(format!("no path leads from {first} to {other}"), "add links, or set peer_exchange in [nodes]");
+            warn(
+                format!("no path leads from {first} to {other}"),
+                "add links, or set peer_exchange in [nodes]",
+            );
         }
     }
 }
@@ -103,7 +144,8 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         std::fs::write(directory.path().join("network.csv"), network).unwrap();
         let preset = directory.path().join("mine.toml");
-        let start = "title = \"T\"\nabout = \"A\"\nseed = 1\nengine = \"simulation\"\ntopology = { file = \"network.csv\" }\n";
+        let start = "title = \"T\"\nabout = \"A\"\nseed = 1\nengine = \"simulation\"\ntopology = \
+                     { file = \"network.csv\" }\n";
         std::fs::write(&preset, format!("{start}{more}")).unwrap();
         Preset::find(&preset.to_string_lossy())
     }
@@ -111,26 +153,46 @@ mod tests {
     #[test]
     fn mistakes_in_the_file_are_reported_once() {
         for (network, more, expected) in [
-            ("source,target,delay\na,b,x", "[nodes]", "network.csv:2:5: \"x\" is not a number: write a time such as 20 or 20ms"),
-            ("source,target\na,b", "nodes = { count = 3 }", "the file of the topology has 2 nodes: remove `count`"),
+            (
+                "source,target,delay\na,b,x",
+                "[nodes]",
+                "network.csv:2:5: \"x\" is not a number: write a time such as 20 or 20ms",
+            ),
+            (
+                "source,target\na,b",
+                "nodes = { count = 3 }",
+                "the file of the topology has 2 nodes: remove `count`",
+            ),
             ("source,target\na,b", "nodes = { starts = \"c\" }", "\"c\" names no nodes"),
             ("source,target\na,b", "seed = 2", "invalid TOML"),
         ] {
             let error = read(network, more).unwrap_err().to_string();
             assert!(error.contains("has a mistake:") && error.contains(expected), "{error}");
         }
-        let missing = Preset::parse("x", "title = \"T\"\nabout = \"A\"\nseed = 1\ntopology = { file = \"none.csv\" }\n[nodes]\n");
+        let missing = Preset::parse(
+            "x",
+            "title = \"T\"\nabout = \"A\"\nseed = 1\ntopology = { file = \"none.csv\" }\n[nodes]\n",
+        );
         assert!(missing.unwrap_err().to_string().contains("none.csv: cannot read the network"));
     }
 
     #[test]
     fn nodes_have_what_the_file_says() {
-        let network = "id,name,region,hash_power,upload,download,color\n1,ana,europe,30,8,80\n2,bob,us-east,10,,\n3,eve,us-east,,,\n\
-                       source,target,latency,weight,bandwidth\n1,2,,1,800\n2,3,7,,800";
-        let mining = "mining = { nodes = \"all\", block_time = \"1s\", tries_per_second = 100 }\nbandwidth = \"5 MB/s\"\n";
-        let mut preset = read(network, &format!("[nodes]\n{mining}[links]\nlatency = \"20ms\"\nloss = \"1%\"\n")).unwrap();
+        let network = "id,name,region,hash_power,upload,download,color\n1,ana,europe,30,8,80\n2,\
+                       bob,us-east,10,,\n3,eve,us-east,,,\nsource,target,latency,weight,\
+                       bandwidth\n1,2,,1,800\n2,3,7,,800";
+        let mining = "mining = { nodes = \"all\", block_time = \"1s\", tries_per_second = 100 \
+                      }\nbandwidth = \"5 MB/s\"\n";
+        let mut preset = read(
+            network,
+            &format!("[nodes]\n{mining}[links]\nlatency = \"20ms\"\nloss = \"1%\"\n"),
+        )
+        .unwrap();
         assert_eq!([0, 1, 2].map(|node| preset.hash_rate(node)), [Some(225), Some(75), None]);
-        assert_eq!([0, 1].map(|node| preset.settings(node).bandwidth), [Some(1_000_000), Some(5_000_000)]);
+        assert_eq!(
+            [0, 1].map(|node| preset.settings(node).bandwidth),
+            [Some(1_000_000), Some(5_000_000)]
+        );
         // The latency of the first link is that between the regions.
         let expected = LinkConditions {
             latency: Duration::from_micros(47_500),
@@ -142,7 +204,11 @@ mod tests {
         assert_eq!(preset.link(2, 1).latency, Duration::from_millis(7));
         assert_eq!(preset.longest_round_trip(), Duration::from_millis(40));
         let warnings = preset.warnings.join("\n");
-        assert!(warnings.contains("1 of 3 nodes has no hash power, such as eve") && !warnings.contains("links ha"), "{warnings}");
+        assert!(
+            warnings.contains("1 of 3 nodes has no hash power, such as eve")
+                && !warnings.contains("links ha"),
+            "{warnings}"
+        );
         // Only in a simulation, all peers together have the bandwidth of a download.
         let towards_ana = |preset: &Preset| preset.link(1, 0).bandwidth;
         assert_eq!(towards_ana(&preset), Some(100_000_000));
@@ -164,15 +230,25 @@ mod tests {
     fn parts_and_unused_values_are_warnings() {
         let preset = read("source,target,latancy\na,b,5\nc,d,5", "[nodes]").unwrap();
         let warnings = preset.warnings.join("\n");
-        assert!(warnings.contains("not used: latancy") && warnings.contains("no path leads from a to c"), "{warnings}");
+        assert!(
+            warnings.contains("not used: latancy")
+                && warnings.contains("no path leads from a to c"),
+            "{warnings}"
+        );
     }
 
     #[test]
     fn missing_latencies_and_names_that_differ_in_case_are_warnings() {
         let warnings = |network| read(network, "[nodes]").unwrap().warnings.join("\n");
         for (network, expected) in [
-            ("source,target,latency_ms\na,b,11\na,c,n/a\nb,c,118", "1 of 3 links has no latency, such as a to c"),
-            ("source,target,latency_ms\nnew-york,b,5\nb,New York,5", "new-york and New York are two nodes"),
+            (
+                "source,target,latency_ms\na,b,11\na,c,n/a\nb,c,118",
+                "1 of 3 links has no latency, such as a to c",
+            ),
+            (
+                "source,target,latency_ms\nnew-york,b,5\nb,New York,5",
+                "new-york and New York are two nodes",
+            ),
             ("source,target\na,b", "no link of the file has a latency"),
             ("name,lat,lon\na,1,1\nb,2,2\nsource,target\na,b", "set latency_per_km"),
             (
@@ -189,13 +265,26 @@ mod tests {
     fn links_without_a_latency_get_one_from_their_length() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("network.csv");
-        let nodes = "name,latitude,longitude\nlondon,51.5074,-0.1278\nnew-york,40.7128,-74.006\nparis,48.8566,2.3522\n";
-        std::fs::write(&path, format!("{nodes}source,target,latency_ms\nlondon,new-york,\nlondon,paris,4")).unwrap();
-        let start = "title = \"T\"\nabout = \"A\"\nseed = 1\n[nodes]\n[topology]\nlatency_per_km = \"5us\"\n";
-        let preset = Preset::parse("mine", &format!("{start}file = {:?}", path.to_string_lossy())).unwrap();
+        let nodes = "name,latitude,longitude\nlondon,51.5074,-0.1278\nnew-york,40.7128,-74.\
+                     006\nparis,48.8566,2.3522\n";
+        std::fs::write(
+            &path,
+            format!("{nodes}source,target,latency_ms\nlondon,new-york,\nlondon,paris,4"),
+        )
+        .unwrap();
+        let start = "title = \"T\"\nabout = \"A\"\nseed = 1\n[nodes]\n[topology]\nlatency_per_km \
+                     = \"5us\"\n";
+        let preset =
+            Preset::parse("mine", &format!("{start}file = {:?}", path.to_string_lossy())).unwrap();
         // 5,570 km.
-        assert_eq!([preset.link(0, 1).latency, preset.link(0, 2).latency], [27_850, 4_000].map(Duration::from_micros));
-        assert_eq!((preset.longest_round_trip(), preset.warnings.len()), (Duration::from_micros(55_700), 0));
+        assert_eq!(
+            [preset.link(0, 1).latency, preset.link(0, 2).latency],
+            [27_850, 4_000].map(Duration::from_micros)
+        );
+        assert_eq!(
+            (preset.longest_round_trip(), preset.warnings.len()),
+            (Duration::from_micros(55_700), 0)
+        );
         assert_eq!(Preset::parse("mine", &preset.to_toml()).unwrap(), preset);
     }
 
@@ -209,13 +298,24 @@ mod tests {
     #[test]
     fn names_in_two_unicode_forms_are_a_warning() {
         let warnings = |other: &str| {
-            read(&format!("source,target\ncaf\u{e9},b\nb,{other}"), "[nodes]\n[links]\nlatency = \"5ms\"")
-                .unwrap()
-                .warnings
-                .join("\n")
+            read(
+                &format!("source,target\ncaf\u{e9},b\nb,{other}"),
+                "[nodes]\n[links]\nlatency = \"5ms\"",
+            )
+            .unwrap()
+            .warnings
+            .join("\n")
         };
-        assert!(warnings("cafe\u{301}").contains("two Unicode forms"), "{}", warnings("cafe\u{301}"));
-        assert!(["cafe", "c\u{301}afe"].into_iter().all(|other| warnings(other).contains("differ only in")));
+        assert!(
+            warnings("cafe\u{301}").contains("two Unicode forms"),
+            "{}",
+            warnings("cafe\u{301}")
+        );
+        assert!(
+            ["cafe", "c\u{301}afe"]
+                .into_iter()
+                .all(|other| warnings(other).contains("differ only in"))
+        );
     }
 
     #[test]
@@ -224,13 +324,22 @@ mod tests {
         let path = directory.path().join("network.csv");
         let warnings = |network: &str, hash: &str| {
             std::fs::write(&path, network).unwrap();
-            let start = "title = \"T\"\nabout = \"A\"\nseed = 1\nengine = \"simulation\"\n[nodes]\n[links]\nprofile = \"lab\"\n[topology]\n";
-            let preset = Preset::parse("mine", &format!("{start}file = {:?}\n{hash}", path.to_string_lossy())).unwrap();
-            let saved = preset.to_toml().lines().find(|line| line.contains("sha256")).unwrap().to_owned();
+            let start = "title = \"T\"\nabout = \"A\"\nseed = 1\nengine = \
+                         \"simulation\"\n[nodes]\n[links]\nprofile = \"lab\"\n[topology]\n";
+            let preset = Preset::parse(
+                "mine",
+                &format!("{start}file = {:?}\n{hash}", path.to_string_lossy()),
+            )
+            .unwrap();
+            let saved =
+                preset.to_toml().lines().find(|line| line.contains("sha256")).unwrap().to_owned();
             (preset.warnings.join("\n"), saved)
         };
         let (_, saved) = warnings("source,target\na,b", "");
-        let hash = format!("sha256 = {}", saved.split("sha256 = ").nth(1).unwrap().trim_end_matches([' ', '}']));
+        let hash = format!(
+            "sha256 = {}",
+            saved.split("sha256 = ").nth(1).unwrap().trim_end_matches([' ', '}'])
+        );
         assert_eq!(warnings("source,target\na,b", &hash).0, "");
         assert!(warnings("source,target\na,b\n", &hash).0.contains("has changed since"));
     }
@@ -238,10 +347,20 @@ mod tests {
     #[test]
     fn rounded_hash_power_is_a_warning() {
         let warnings = |tries: u32| {
-            let mining = format!("[nodes]\nmining = {{ nodes = \"all\", block_time = \"1s\", tries_per_second = {tries} }}\n");
-            read("id,name,hash_power\n1,ana,999\n2,bob,1\nsource,target,latency\n1,2,5", &mining).unwrap().warnings.join("\n")
+            let mining = format!(
+                "[nodes]\nmining = {{ nodes = \"all\", block_time = \"1s\", tries_per_second = \
+                 {tries} }}\n"
+            );
+            read("id,name,hash_power\n1,ana,999\n2,bob,1\nsource,target,latency\n1,2,5", &mining)
+                .unwrap()
+                .warnings
+                .join("\n")
         };
-        assert!(warnings(50).contains("bob should make 0.10 hashes per second, and makes 1"), "{}", warnings(50));
+        assert!(
+            warnings(50).contains("bob should make 0.10 hashes per second, and makes 1"),
+            "{}",
+            warnings(50)
+        );
         assert!(warnings(50).contains("set tries_per_second = 5000"), "{}", warnings(50));
         assert_eq!(warnings(5_000), "");
     }

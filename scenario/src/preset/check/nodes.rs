@@ -19,10 +19,15 @@ impl Reader<'_, '_> {
     /// Counts the nodes and defines the names of groups.
     pub(super) fn name_groups(&mut self) {
         let Some(node) = self.node("nodes") else { return };
-        // Other names are not defined yet: what is wrong with this table is reported when it is read.
+        // Other names are not defined yet: what is wrong with this table is reported when it is
+        // read.
         let (ignored, names) = (Report::default(), NodeNames::default());
         let checker = Checker::new(&ignored, &names);
-        let nodes = self.schema.property("nodes").and_then(|schema| checker.value(schema, "nodes", "", node)).unwrap_or_default();
+        let nodes = self
+            .schema
+            .property("nodes")
+            .and_then(|schema| checker.value(schema, "nodes", "", node))
+            .unwrap_or_default();
         let groups = nodes["group"].as_array().map(Vec::as_slice).unwrap_or_default();
         self.names.complete = ignored.is_empty();
         if !self.names.complete && (nodes.get("count").is_none() || !groups.is_empty()) {
@@ -32,7 +37,10 @@ impl Reader<'_, '_> {
         let mut total = count(&nodes);
         if let Some(network) = &self.network {
             if total > 0 && total != network.count() {
-                let label = format!("the file of the topology has {} nodes: remove `count`", network.count());
+                let label = format!(
+                    "the file of the topology has {} nodes: remove `count`",
+                    network.count()
+                );
                 self.mistake(value_span(node, "count"), "`count` does not fit the topology", label);
             }
             total = network.count();
@@ -44,18 +52,31 @@ impl Reader<'_, '_> {
         for (group, table) in groups.iter().zip(items(Some(node), "group")) {
             let (first, name) = (total, group["name"].as_str().unwrap_or_default());
             total = total.saturating_add(count(group));
-            if matches!(name, "honest" | "adversaries") || !self.names.add(name, Selection::of_range(first..total)) {
-                let label =
-                    "wanted: letters, digits, - and _; not the name of a node or another group, nor `honest` or `adversaries`";
-                self.mistake(value_span(table, "name"), format!("a group cannot be named {name:?}"), label);
+            if matches!(name, "honest" | "adversaries")
+                || !self.names.add(name, Selection::of_range(first..total))
+            {
+                let label = "wanted: letters, digits, - and _; not the name of a node or another \
+                             group, nor `honest` or `adversaries`";
+                self.mistake(
+                    value_span(table, "name"),
+                    format!("a group cannot be named {name:?}"),
+                    label,
+                );
             }
         }
         self.name_nodes(groups, node, total);
         let (maximum, reason) = self.engine.max_nodes();
         if total == 0 {
-            self.mistake(value_span(node, "count"), "there are no nodes", "`count` must be at least 1");
+            self.mistake(
+                value_span(node, "count"),
+                "there are no nodes",
+                "`count` must be at least 1",
+            );
         } else if total > maximum {
-            let what = format!("{total} nodes, but engine = \"{}\" runs {maximum} at most", self.engine.into_str());
+            let what = format!(
+                "{total} nodes, but engine = \"{}\" runs {maximum} at most",
+                self.engine.into_str()
+            );
             self.mistake(value_span(node, "count"), what, reason);
         }
         // Later checks take time and memory for each node.
@@ -71,11 +92,17 @@ impl Reader<'_, '_> {
                 let name = written.get_ref().as_str().unwrap_or_default();
                 let is_group = count(group) == 1 && group["name"] == name;
                 if position >= count(group) {
-                    self.mistake(written.span(), "the group has more names than nodes", "remove this name, or raise `count`");
-                } else if name.len() > MAX_NODE_NAME || !is_group && !self.names.add(name, first.saturating_add(position).into())
+                    self.mistake(
+                        written.span(),
+                        "the group has more names than nodes",
+                        "remove this name, or raise `count`",
+                    );
+                } else if name.len() > MAX_NODE_NAME
+                    || !is_group && !self.names.add(name, first.saturating_add(position).into())
                 {
                     let label = format!(
-                        "wanted: up to {MAX_NODE_NAME} letters, digits, - and _; not the name of another node or a group"
+                        "wanted: up to {MAX_NODE_NAME} letters, digits, - and _; not the name of \
+                         another node or a group"
                     );
                     self.mistake(written.span(), format!("a node cannot be named {name:?}"), label);
                 }
@@ -93,7 +120,8 @@ impl Reader<'_, '_> {
         self.check_groups(&nodes);
 
         // `name_groups` has reported this. What follows takes time and memory for each node.
-        let total = nodes.groups.iter().map(|group| group.count).fold(nodes.count, u32::saturating_add);
+        let total =
+            nodes.groups.iter().map(|group| group.count).fold(nodes.count, u32::saturating_add);
         if total > MAX_SIMULATED_NODES {
             return None;
         }
@@ -107,11 +135,18 @@ impl Reader<'_, '_> {
             if let Some(at) = group.joins {
                 self.check_within_run(table, "joins", at);
             }
-            let mines =
-                if group.hash_power.is_some() { Some("hash_power") } else { (group.mining == Some(true)).then_some("mining") };
+            let mines = if group.hash_power.is_some() {
+                Some("hash_power")
+            } else {
+                (group.mining == Some(true)).then_some("mining")
+            };
             if let Some(key) = mines.filter(|_| nodes.mining.is_none()) {
                 let label = "add mining = { nodes = \"none\", block_time = \"5s\" } to [nodes]";
-                self.mistake(key_span(table, key), "a group mines, but `mining` is missing in [nodes]", label);
+                self.mistake(
+                    key_span(table, key),
+                    "a group mines, but `mining` is missing in [nodes]",
+                    label,
+                );
             }
         }
     }
@@ -123,8 +158,14 @@ impl Reader<'_, '_> {
             let label = "select nodes, add a group with mining = true, or remove it";
             self.mistake(key_span(table, "mining"), "no node mines", label);
         }
-        let with_power = |(group, table): (&Group, _)| group.hash_power.map(|power| (u64::from(power), table));
-        let groups: Vec<_> = nodes.groups.iter().zip(items(self.node("nodes"), "group")).filter_map(with_power).collect();
+        let with_power =
+            |(group, table): (&Group, _)| group.hash_power.map(|power| (u64::from(power), table));
+        let groups: Vec<_> = nodes
+            .groups
+            .iter()
+            .zip(items(self.node("nodes"), "group"))
+            .filter_map(with_power)
+            .collect();
         let (sum, others) = nodes.hash_power();
         if others == 0 && is_whole(sum, groups.len()) {
             return;
@@ -148,12 +189,19 @@ impl Reader<'_, '_> {
     pub(super) fn check_hash_rates(&self, preset: &Preset) {
         let Some((node, rate)) = preset.weakest_miner() else { return };
         let rounded = preset.hash_rate(node).unwrap_or_default() as f64;
-        if let (true, Some(mining), Some(table)) = ((rounded / rate - 1.0).abs() > 0.1, &preset.nodes.mining, self.node("nodes"))
+        if let (true, Some(mining), Some(table)) =
+            ((rounded / rate - 1.0).abs() > 0.1, &preset.nodes.mining, self.node("nodes"))
         {
             let needed = (mining.tries_per_second as f64 * TRIES_OF_WEAKEST / rate).ceil();
-            let what = format!("{} should make {rate:.2} hashes per second, and makes {rounded}", preset.node_name(node));
-            let label = format!("set tries_per_second = {needed}, so that all shares of the hash power are right");
-            self.report.add(Diagnostic::new(key_span(table, "mining"), what).label(label).warning());
+            let what = format!(
+                "{} should make {rate:.2} hashes per second, and makes {rounded}",
+                preset.node_name(node)
+            );
+            let label = format!(
+                "set tries_per_second = {needed}, so that all shares of the hash power are right"
+            );
+            self.report
+                .add(Diagnostic::new(key_span(table, "mining"), what).label(label).warning());
         }
     }
 }

@@ -1,9 +1,12 @@
-//! Rules that a schema cannot express, for the smaller tables. Each mistake is reported where its value is written.
+//! Rules that a schema cannot express, for the smaller tables. Each mistake is reported where its
+//! value is written.
 
 use super::document::SpannedValue;
 use super::{Reader, items, key_span, value_span};
 use crate::preset::model::strategy;
-use crate::preset::{Adversaries, AttackKind, Chain, Expectation, Nodes, Preset, Seal, TrafficRate, Tuning, What};
+use crate::preset::{
+    Adversaries, AttackKind, Chain, Expectation, Nodes, Preset, Seal, TrafficRate, Tuning, What,
+};
 use crate::values::toml_errors::{Diagnostic, Span};
 use crate::values::{Overlap, Selection, exact, format};
 use rumormill_node::link::MILLION;
@@ -11,13 +14,15 @@ use rumormill_node::proto::Config;
 use rumormill_node::proto::limits::{PUBLISH_RATE, publish_cost};
 use std::time::Duration;
 
-/// Whether shares in parts per million add up to 100%, apart from the rounding of each to a whole percentage.
+/// Whether shares in parts per million add up to 100%, apart from the rounding of each to a whole
+/// percentage.
 pub(super) fn is_whole(sum: u64, count: usize) -> bool {
     sum.abs_diff(MILLION.into()) <= count as u64 * u64::from(MILLION) / 200
 }
 
 impl Reader<'_, '_> {
-    /// Reports a mistake. With syntax errors in the file it is not shown, since it may follow from them.
+    /// Reports a mistake. With syntax errors in the file it is not shown, since it may follow from
+    /// them.
     pub(super) fn mistake(&self, span: Span, what: impl Into<String>, label: impl Into<String>) {
         self.report.add(Diagnostic::new(span, what).label(label).follows());
     }
@@ -25,8 +30,12 @@ impl Reader<'_, '_> {
     pub(super) fn check_within_run(&self, table: &SpannedValue<'_>, key: &str, time: Duration) {
         if let Some(end) = self.duration.filter(|end| time > *end) {
             let label = format!("the run ends at {}", exact::duration(end));
-            let late =
-                Diagnostic::new(value_span(table, key), format!("`{key}` is after the end of the run")).label(label).follows();
+            let late = Diagnostic::new(
+                value_span(table, key),
+                format!("`{key}` is after the end of the run"),
+            )
+            .label(label)
+            .follows();
             // Nothing is left of a period that begins after the end.
             let is_beginning = matches!(key, "at" | "from");
             self.report.add(if is_beginning { late } else { late.clamped(exact::duration(end)) });
@@ -38,10 +47,18 @@ impl Reader<'_, '_> {
         if let (Some(chain), Some(table)) = (chain, self.node("chain")) {
             if chain.blocks > 0 && seal.is_some_and(|seal| seal != Seal::Work) {
                 let label = "remove it, or use seal = \"work\"";
-                self.mistake(key_span(table, "blocks"), "only blocks with proof of work can be created before the run", label);
+                self.mistake(
+                    key_span(table, "blocks"),
+                    "only blocks with proof of work can be created before the run",
+                    label,
+                );
             }
             if !chain.streams.is_empty() && seal.is_none() {
-                self.mistake(key_span(table, "stream"), "a stream needs miners", "`mining` is missing in [nodes]");
+                self.mistake(
+                    key_span(table, "stream"),
+                    "a stream needs miners",
+                    "`mining` is missing in [nodes]",
+                );
             }
         }
         if let Some(chain) = self.node("chain")
@@ -57,7 +74,11 @@ impl Reader<'_, '_> {
         for (table, [low, high]) in tuning.wrong_orders() {
             if let Some(table) = self.node(table) {
                 let label = format!("wanted: at least the value of `{low}`");
-                self.mistake(value_span(table, high), format!("`{high}` is less than `{low}`"), label);
+                self.mistake(
+                    value_span(table, high),
+                    format!("`{high}` is less than `{low}`"),
+                    label,
+                );
             }
         }
     }
@@ -66,13 +87,22 @@ impl Reader<'_, '_> {
     pub(super) fn check_message_limits(&self, preset: &Preset) {
         let Some(table) = self.node("relay") else { return };
         let first_stream = preset.nodes.mining.iter().map(|mining| mining.block_time);
-        let block_times = first_stream.chain(preset.chain.streams.iter().map(|stream| stream.block_time));
+        let block_times =
+            first_stream.chain(preset.chain.streams.iter().map(|stream| stream.block_time));
         let blocks = block_times.map(|time| time.as_secs_f64().recip()).sum();
 
-        if let Some(limit) = preset.tuning().tight_limit(Config::default(), blocks, preset.traffic.transactions_per_second) {
+        if let Some(limit) = preset.tuning().tight_limit(
+            Config::default(),
+            blocks,
+            preset.traffic.transactions_per_second,
+        ) {
             let what = format!("`{}` is so low that honest nodes may ban each other", limit.key);
-            let label = format!("the blocks, payments and pings of this network need at least {}", limit.needed);
-            self.report.add(Diagnostic::new(value_span(table, limit.key), what).label(label).warning());
+            let label = format!(
+                "the blocks, payments and pings of this network need at least {}",
+                limit.needed
+            );
+            self.report
+                .add(Diagnostic::new(value_span(table, limit.key), what).label(label).warning());
         }
     }
 
@@ -93,17 +123,31 @@ impl Reader<'_, '_> {
         let most = PUBLISH_RATE as f64 / publish_cost(traffic.message_size as usize) as f64;
         if traffic.messages_per_second > most {
             let what = format!("nodes pass on at most {most:.0} messages of this size per second");
-            self.mistake(value_span(table, "messages_per_second"), what, "use fewer messages, or smaller ones");
+            self.mistake(
+                value_span(table, "messages_per_second"),
+                what,
+                "use fewer messages, or smaller ones",
+            );
         }
     }
 
     /// Checks that something can be measured.
-    pub(super) fn check_measure_from(&self, from: Option<Duration>, expectations: &[(Expectation, &SpannedValue<'_>)]) {
+    pub(super) fn check_measure_from(
+        &self,
+        from: Option<Duration>,
+        expectations: &[(Expectation, &SpannedValue<'_>)],
+    ) {
         let (Some(from), Some(node)) = (from, self.node("measure_from")) else { return };
         if let Some(end) = self.duration.filter(|end| from >= *end) {
-            self.mistake(node.span(), "nothing is measured", format!("the run ends at {}", exact::duration(end)));
+            self.mistake(
+                node.span(),
+                "nothing is measured",
+                format!("the run ends at {}", exact::duration(end)),
+            );
         }
-        for (expectation, table) in expectations.iter().filter(|(expectation, _)| expectation.what.has_warm_up()) {
+        for (expectation, table) in
+            expectations.iter().filter(|(expectation, _)| expectation.what.has_warm_up())
+        {
             if expectation.time().is_some_and(|time| time <= from) {
                 let key = if expectation.by.is_some() { "by" } else { "from" };
                 let label = format!("`measure_from` is {}", exact::duration(from));
@@ -116,14 +160,22 @@ impl Reader<'_, '_> {
         let selections: Vec<_> = adversaries.iter().map(|(some, _)| &some.nodes).collect();
         for Overlap { node, later, .. } in Selection::overlaps(&selections, self.count()) {
             let what = format!("n{node} is an adversary twice");
-            self.mistake(value_span(adversaries[later].1, "nodes"), what, "a node has one behavior");
+            self.mistake(
+                value_span(adversaries[later].1, "nodes"),
+                what,
+                "a node has one behavior",
+            );
         }
 
         for (some, table) in adversaries {
             if let AttackKind::DoubleSpend { attempt, .. } = &some.attack
                 && some.nodes.contains(attempt.victim)
             {
-                self.mistake(value_span(table, "victim"), "the attacker is its own victim", "choose another node");
+                self.mistake(
+                    value_span(table, "victim"),
+                    "the attacker is its own victim",
+                    "choose another node",
+                );
             }
             let AttackKind::SelfishMining { strategy, .. } = &some.attack else { continue };
             for (private, (row, text)) in items(Some(table), "strategy").zip(strategy).enumerate() {
@@ -136,17 +188,27 @@ impl Reader<'_, '_> {
         }
     }
 
-    pub(super) fn check_expectation(&self, expectation: &Expectation, table: &SpannedValue<'_>, adversaries: &Selection) {
+    pub(super) fn check_expectation(
+        &self,
+        expectation: &Expectation,
+        table: &SpannedValue<'_>,
+        adversaries: &Selection,
+    ) {
         let Expectation { what, at_least, at_most, nodes, by, from } = expectation;
         by.iter().for_each(|time| self.check_within_run(table, "by", *time));
         from.iter().for_each(|time| self.check_within_run(table, "from", *time));
         if by.is_some() && from.is_some() {
-            let label = "`by`: evaluated once, at that time; `from`: at every moment from that time";
+            let label =
+                "`by`: evaluated once, at that time; `from`: at every moment from that time";
             self.mistake(key_span(table, "from"), "`by` and `from` cannot be used together", label);
         }
         if by.is_none() && self.node("duration").is_none() {
             let label = "add a `duration` to the preset, or a `by` to this expectation";
-            self.mistake(table.span(), "this is evaluated at the end of the run, but the run has no end", label);
+            self.mistake(
+                table.span(),
+                "this is evaluated at the end of the run, but the run has no end",
+                label,
+            );
         }
         match (at_least, at_most, what.unit()) {
             (None, None, Some(unit)) => {
@@ -162,12 +224,22 @@ impl Reader<'_, '_> {
             }
             _ => {}
         }
-        if let Some(Err(error)) = what.value_name().map(|name| rumormill_node::proto::ProtocolValue::from(0).check(name)) {
-            self.mistake(value_span(table, "name"), "no protocol can set this value", error.to_string());
+        if let Some(Err(error)) =
+            what.value_name().map(|name| rumormill_node::proto::ProtocolValue::from(0).check(name))
+        {
+            self.mistake(
+                value_span(table, "name"),
+                "no protocol can set this value",
+                error.to_string(),
+            );
         }
         if *nodes != Selection::All && what.is_global() {
             let label = "it covers the whole network: remove `nodes`";
-            self.mistake(key_span(table, "nodes"), "`nodes` has no effect on this measurement", label);
+            self.mistake(
+                key_span(table, "nodes"),
+                "`nodes` has no effect on this measurement",
+                label,
+            );
         }
         if *nodes != Selection::All
             && matches!(what, What::SameTip | What::Synced)
@@ -175,7 +247,8 @@ impl Reader<'_, '_> {
         {
             let what = format!("n{node} is an adversary, so it need not agree with the others");
             let honest = nodes.without(adversaries, self.count());
-            let mistake = Diagnostic::new(value_span(table, "nodes"), what).label("leave it out, or select \"honest\"");
+            let mistake = Diagnostic::new(value_span(table, "nodes"), what)
+                .label("leave it out, or select \"honest\"");
             self.report.add(mistake.follows().clamped(honest.to_string()));
         }
     }

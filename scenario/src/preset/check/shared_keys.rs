@@ -1,5 +1,5 @@
-//! The keys that presets, `node.toml`, variables and arguments have in common. All of them follow from the tables in
-//! [`tuning`](crate::preset::model::tuning).
+//! The keys that presets, `node.toml`, variables and arguments have in common. All of them follow
+//! from the tables in [`tuning`](crate::preset::model::tuning).
 
 use super::document::{Checker, SpannedValue};
 use super::names::NodeNames;
@@ -26,7 +26,11 @@ pub struct SharedKey {
 impl SharedKey {
     pub fn all() -> impl Iterator<Item = Self> {
         SHARED_TABLES.into_iter().flat_map(|table| {
-            let properties = tuning_schema()["properties"].get(table).map(Variant).into_iter().flat_map(Variant::properties);
+            let properties = tuning_schema()["properties"]
+                .get(table)
+                .map(Variant)
+                .into_iter()
+                .flat_map(Variant::properties);
             properties.map(move |(key, schema)| Self { table, key, schema })
         })
     }
@@ -36,7 +40,8 @@ impl SharedKey {
         Self::name_of(self.table, self.key)
     }
 
-    /// `relay_fan_out` for `fan_out` in the table `relay`. The mode of the synchronization is just `sync`.
+    /// `relay_fan_out` for `fan_out` in the table `relay`. The mode of the synchronization is just
+    /// `sync`.
     pub fn name_of(table: &str, key: &str) -> String {
         if key == "mode" { table.to_owned() } else { format!("{table}_{key}") }
     }
@@ -44,7 +49,10 @@ impl SharedKey {
     /// What the key means, and its default in words.
     pub fn help(&self) -> (String, String) {
         let text = self.schema["description"].as_str().unwrap_or_default().replace('\n', " ");
-        let default = self.schema[DEFAULT_IN_WORDS].as_str().map(str::to_owned).or_else(|| self.written_default());
+        let default = self.schema[DEFAULT_IN_WORDS]
+            .as_str()
+            .map(str::to_owned)
+            .or_else(|| self.written_default());
         (text.trim_end_matches('.').to_owned(), default.unwrap_or_else(|| "none".to_owned()))
     }
 
@@ -79,7 +87,8 @@ impl SharedKey {
     /// What is wanted.
     pub fn parse(&self, text: &str) -> Result<Value, String> {
         let number = DeValue::parse(text).ok().filter(|value| value.get_ref().as_str().is_none());
-        let value = number.unwrap_or_else(|| Spanned::new(0..text.len(), DeValue::String(text.into())));
+        let value =
+            number.unwrap_or_else(|| Spanned::new(0..text.len(), DeValue::String(text.into())));
         let report = Report::default();
         self.read(&report, &value).ok_or_else(|| report.labels())
     }
@@ -91,7 +100,8 @@ impl SharedKey {
 
     /// A value as files have it.
     pub fn to_toml(&self, value: &Value) -> String {
-        Unit::of(self.schema).map_or_else(|| value.to_string(), |unit| format!("{:?}", unit.text(value)))
+        Unit::of(self.schema)
+            .map_or_else(|| value.to_string(), |unit| format!("{:?}", unit.text(value)))
     }
 }
 
@@ -100,7 +110,9 @@ impl Tuning {
     ///
     /// # Errors
     /// If a value was not made by [`SharedKey`].
-    pub fn from_values(values: impl Iterator<Item = (SharedKey, Value)>) -> Result<Self, serde_json::Error> {
+    pub fn from_values(
+        values: impl Iterator<Item = (SharedKey, Value)>,
+    ) -> Result<Self, serde_json::Error> {
         let mut tables = Map::new();
         for (key, value) in values {
             let table = tables.entry(key.table).or_insert_with(|| Map::new().into());

@@ -1,8 +1,10 @@
-//! Finds names that are nearly equal. In a list of links, a name that is written in two ways silently becomes two nodes.
+//! Finds names that are nearly equal. In a list of links, a name that is written in two ways
+//! silently becomes two nodes.
 
 use std::collections::{HashMap, HashSet};
 
-/// Letters of a word from which one wrong letter is a typing error. Shorter words, such as the codes of airports, often differ in one.
+/// Letters of a word from which one wrong letter is a typing error. Shorter words, such as the
+/// codes of airports, often differ in one.
 const MIN_WORD: usize = 5;
 /// Characters of a name that are compared for typing errors. The memory grows with their square.
 const MAX_COMPARED: usize = 32;
@@ -29,7 +31,8 @@ const ACCENTED: [&str; 15] = [
 /// Two names, and what they have in common or differ in.
 pub(super) type Pair<'n> = ([&'n str; 2], &'static str);
 
-/// The pairs of similar names, in the order of their later one. The time is linear in the number of names.
+/// The pairs of similar names, in the order of their later one. The time is linear in the number of
+/// names.
 pub(super) fn similar_names<'n>(names: impl Iterator<Item = &'n str>) -> Vec<Pair<'n>> {
     let mut names: Vec<_> = names.collect();
     let mut seen = HashSet::new();
@@ -46,13 +49,17 @@ pub(super) fn similar_names<'n>(names: impl Iterator<Item = &'n str>) -> Vec<Pai
             pairs.push(([other, name], difference(other, name)));
             continue;
         }
-        // Two names that differ in one letter are equal without it. This is the symmetric delete algorithm.
+        // Two names that differ in one letter are equal without it. This is the symmetric delete
+        // algorithm.
         let mut similar = None;
         for (variant, is_last) in deletions(&words).chain([(key.clone(), false)]) {
             let (other, other_is_last) = *variants.entry(variant).or_insert((name, is_last));
             // `relaya` and `relayb` belong to a series.
             let is_series = is_last && other_is_last;
-            if other != name && !is_series && strsim::osa_distance(&self::words(other).concat(), &key) == 1 {
+            if other != name
+                && !is_series
+                && strsim::osa_distance(&self::words(other).concat(), &key) == 1
+            {
                 similar.get_or_insert(other);
             }
         }
@@ -76,18 +83,20 @@ fn difference(first: &str, other: &str) -> &'static str {
     };
     if first.to_lowercase() == other.to_lowercase() {
         "differ only in case"
-    } else if first.contains(is_accent) != other.contains(is_accent) && shape(first) == shape(other) {
+    } else if first.contains(is_accent) != other.contains(is_accent) && shape(first) == shape(other)
+    {
         "look the same, but have their accents in two Unicode forms"
     } else {
         "differ only in spaces, punctuation, accents, width or zeros"
     }
 }
 
-/// The words and numbers of a name, in lower case and without accents and leading zeros. A number ends with a point, so that `1-11` and
-/// `11-1` stay different.
+/// The words and numbers of a name, in lower case and without accents and leading zeros. A number
+/// ends with a point, so that `1-11` and `11-1` stay different.
 fn words(name: &str) -> Vec<String> {
     // pandas writes 7.0 in a column of numbers that has an empty cell.
-    let name = name.strip_suffix(".0").filter(|number| number.parse::<u64>().is_ok()).unwrap_or(name);
+    let name =
+        name.strip_suffix(".0").filter(|number| number.parse::<u64>().is_ok()).unwrap_or(name);
     let characters: Vec<_> = name.chars().map(narrow).collect();
     let is_one_word = |a: &char, b: &char| {
         a.is_ascii_digit() && b.is_ascii_digit()
@@ -109,7 +118,11 @@ fn words(name: &str) -> Vec<String> {
 
 /// The ASCII character for its fullwidth form, which East Asian keyboards type.
 fn narrow(c: char) -> char {
-    if ('\u{ff01}'..='\u{ff5e}').contains(&c) { char::from_u32(u32::from(c) - 0xfee0).unwrap_or(c) } else { c }
+    if ('\u{ff01}'..='\u{ff5e}').contains(&c) {
+        char::from_u32(u32::from(c) - 0xfee0).unwrap_or(c)
+    } else {
+        c
+    }
 }
 
 /// The name without each letter of its long words, and whether that letter is the last of its word.
@@ -117,7 +130,10 @@ fn deletions(words: &[String]) -> impl Iterator<Item = (String, bool)> {
     let (key, mut start, mut positions) = (words.concat(), 0, Vec::new());
     for word in words {
         if word.chars().count() >= MIN_WORD && !word.ends_with('.') {
-            positions.extend(word.char_indices().map(|(at, letter)| (start + at, at + letter.len_utf8() == word.len())));
+            positions.extend(
+                word.char_indices()
+                    .map(|(at, letter)| (start + at, at + letter.len_utf8() == word.len())),
+            );
         }
         start += word.len();
     }
@@ -160,8 +176,9 @@ mod tests {
 
     #[test]
     fn names_of_a_series_are_not_similar() {
-        let names = "a b n1 n10 n11 server-1 server-2 server-12 relaya relayb minerA1 minerB1 rack-a-1 rack-b-1 fra fro us-east us-west \
-                     10.0.1.11 10.0.11.1 100001 100002 + *";
+        let names = "a b n1 n10 n11 server-1 server-2 server-12 relaya relayb minerA1 minerB1 \
+                     rack-a-1 rack-b-1 fra fro us-east us-west 10.0.1.11 10.0.11.1 100001 100002 \
+                     + *";
         assert_eq!(similar_names(names.split(' ')), []);
     }
 }

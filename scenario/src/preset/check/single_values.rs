@@ -12,7 +12,8 @@ use serde::Deserialize;
 use serde_json::Value;
 use toml::de::{DeTable, DeValue};
 
-/// Reads a fault as the timeline of a preset has it: `kill = "n3", for = "20s"`, or in words: `kill=n3 for=20s`.
+/// Reads a fault as the timeline of a preset has it: `kill = "n3", for = "20s"`, or in words:
+/// `kill=n3 for=20s`.
 ///
 /// # Errors
 /// What is wrong with it.
@@ -22,20 +23,34 @@ pub fn read_fault(text: &str, nodes: u32) -> Result<TimedFault, String> {
         line
     } else {
         let pair = |word: &str| {
-            let (key, value) = word.split_once('=').ok_or_else(|| format!("{word:?}: write KEY=VALUE, as in kill=n3 for=20s"))?;
-            let is_plain = matches!(key, "confirmations" | "give_up" | "one_way" | "cut" | "random_partition" | "mine");
-            Ok(format!("{key} = {}", if is_plain { value.to_owned() } else { toml::Value::from(value).to_string() }))
+            let (key, value) = word
+                .split_once('=')
+                .ok_or_else(|| format!("{word:?}: write KEY=VALUE, as in kill=n3 for=20s"))?;
+            let is_plain = matches!(
+                key,
+                "confirmations" | "give_up" | "one_way" | "cut" | "random_partition" | "mine"
+            );
+            Ok(format!(
+                "{key} = {}",
+                if is_plain { value.to_owned() } else { toml::Value::from(value).to_string() }
+            ))
         };
         let pairs = text.split_whitespace().map(pair).collect::<Result<Vec<_>, String>>()?;
         format!("fault = {{ {} }}", pairs.join(", "))
     };
     let document = DeTable::parse(&line).map_err(|error| error.message().to_owned())?;
-    let is_added = document.get_ref().get("fault").is_some_and(|fault| fault.get_ref().get("add").is_some());
-    let (report, names) = (Report::default(), NodeNames::of_run(nodes.saturating_add(is_added.into())));
-    let fault =
-        document.get_ref().get("fault").and_then(|fault| Checker::new(&report, &names).value(fault_schema(), "fault", "", fault));
+    let is_added =
+        document.get_ref().get("fault").is_some_and(|fault| fault.get_ref().get("add").is_some());
+    let (report, names) =
+        (Report::default(), NodeNames::of_run(nodes.saturating_add(is_added.into())));
+    let fault = document
+        .get_ref()
+        .get("fault")
+        .and_then(|fault| Checker::new(&report, &names).value(fault_schema(), "fault", "", fault));
     let fault: TimedFault = match fault {
-        Some(fault) if report.is_empty() => TimedFault::deserialize(fault).map_err(|error| error.to_string())?,
+        Some(fault) if report.is_empty() => {
+            TimedFault::deserialize(fault).map_err(|error| error.to_string())?
+        }
         _ => return Err(report.sentences()),
     };
     match fault.kind {
@@ -51,20 +66,25 @@ pub fn read_fault(text: &str, nodes: u32) -> Result<TimedFault, String> {
 /// # Errors
 /// What is wrong with it.
 pub fn read_param(text: &str) -> Result<serde_json::Map<String, Value>, String> {
-    let line = preset_change(&format!("params.{text}")).map_err(|_| "write NAME=VALUE, as in batch=2")?;
+    let line =
+        preset_change(&format!("params.{text}")).map_err(|_| "write NAME=VALUE, as in batch=2")?;
     let document = DeTable::parse(&line).map_err(|error| error.message().to_owned())?;
     let (report, names) = (Report::default(), NodeNames::default());
-    let check = |table| Checker::new(&report, &names).value(&schema()["properties"]["params"], "params", "", table);
+    let check = |table| {
+        Checker::new(&report, &names).value(&schema()["properties"]["params"], "params", "", table)
+    };
     match document.get_ref().get("params").and_then(check) {
         Some(Value::Object(params)) if report.is_empty() => Ok(params),
         _ => Err(report.sentences()),
     }
 }
 
-/// Whether a value has the type and the range that some variant allows at this place. A table needs only some of its keys, as in a change.
+/// Whether a value has the type and the range that some variant allows at this place. A table needs
+/// only some of its keys, as in a change.
 pub(crate) fn suits(place: &Place, value: &SpannedValue<'_>) -> bool {
     if let DeValue::Table(table) = value.get_ref() {
-        return place.exists() && table.iter().all(|(key, inner)| suits(&place.step(key.get_ref()), inner));
+        return place.exists()
+            && table.iter().all(|(key, inner)| suits(&place.step(key.get_ref()), inner));
     }
 
     place.schemas().iter().any(|schema| {

@@ -1,4 +1,5 @@
-//! Reads the timeline: faults at fixed and at random times, scenes, and entries that wait for an event.
+//! Reads the timeline: faults at fixed and at random times, scenes, and entries that wait for an
+//! event.
 
 use super::document::SpannedValue;
 use super::{Reader, items, key_span, value_span, without_tables};
@@ -8,8 +9,8 @@ use crate::preset::model::claim::Claim;
 use crate::preset::model::timeline::TimelineItem;
 use crate::preset::model::variable::{Variable, doubled_unit, fill};
 use crate::preset::{
-    FaultContext, FaultRate, Moment, Nodes, Objection, RandomFault, Scene, StagePanel, Storyline, TimedFault, TimelineEntry,
-    Trigger, When,
+    FaultContext, FaultRate, Moment, Nodes, Objection, RandomFault, Scene, StagePanel, Storyline,
+    TimedFault, TimelineEntry, Trigger, When,
 };
 use crate::values::exact;
 use crate::values::toml_errors::{Diagnostic, Span, nearest};
@@ -35,7 +36,8 @@ struct WrittenTimeline<'d, 'i> {
 }
 
 impl<'d, 'i> Reader<'d, 'i> {
-    /// `joins` are the entries with which groups join. `edges` are the links of the topology, if they are known.
+    /// `joins` are the entries with which groups join. `edges` are the links of the topology, if
+    /// they are known.
     pub(super) fn read_timeline(
         &mut self,
         nodes: Option<&Nodes>,
@@ -54,7 +56,12 @@ impl<'d, 'i> Reader<'d, 'i> {
         let mut faults = [joins, without_tables(faults)].concat();
         faults.shared_sort_by_key(|entry| entry.at);
         story.shared_sort_by_key(|moment| moment.at);
-        Timeline { faults, random_faults: without_tables(random), story, triggers: without_tables(triggers) }
+        Timeline {
+            faults,
+            random_faults: without_tables(random),
+            story,
+            triggers: without_tables(triggers),
+        }
     }
 
     pub(super) fn read_headline(&self) -> Option<String> {
@@ -64,14 +71,22 @@ impl<'d, 'i> Reader<'d, 'i> {
     }
 
     /// Separates the faults, the random ones, and the scenes of the story.
-    fn split_timeline(&self, items: Vec<(TimelineItem, &'d SpannedValue<'i>)>) -> WrittenTimeline<'d, 'i> {
+    fn split_timeline(
+        &self,
+        items: Vec<(TimelineItem, &'d SpannedValue<'i>)>,
+    ) -> WrittenTimeline<'d, 'i> {
         let mut parts = WrittenTimeline::default();
         for (item, table) in items {
             let (TimelineItem::When(Trigger { scene, .. })
             | TimelineItem::Random { scene, .. }
             | TimelineItem::Once { scene, .. }) = &item;
-            table.get_ref().get("stage").into_iter().for_each(|written| self.check_stage(&scene.stage, written));
-            let when = if let TimelineItem::When(trigger) = &item { trigger.when } else { When::Time };
+            table
+                .get_ref()
+                .get("stage")
+                .into_iter()
+                .for_each(|written| self.check_stage(&scene.stage, written));
+            let when =
+                if let TimelineItem::When(trigger) = &item { trigger.when } else { When::Time };
             self.check_claims("if", &scene.claims, when, table);
             let (at, fault, name, scene) = match item {
                 TimelineItem::Random { enabled: false, .. } => continue,
@@ -84,8 +99,14 @@ impl<'d, 'i> Reader<'d, 'i> {
                     parts.triggers.push((trigger, table));
                     continue;
                 }
-                TimelineItem::Once { fault: None, name: None, scene, .. } if scene == Scene::default() => {
-                    self.mistake(table.span(), "nothing happens in this entry", "add a `fault` or a `note`");
+                TimelineItem::Once { fault: None, name: None, scene, .. }
+                    if scene == Scene::default() =>
+                {
+                    self.mistake(
+                        table.span(),
+                        "nothing happens in this entry",
+                        "add a `fault` or a `note`",
+                    );
                     continue;
                 }
                 TimelineItem::Once { at, fault, name, scene } => (at, fault, name, scene),
@@ -101,10 +122,22 @@ impl<'d, 'i> Reader<'d, 'i> {
     }
 
     /// Checks the faults of all kinds of entries.
-    fn check_faults(&self, written: &WrittenTimeline<'_, '_>, nodes: &Nodes, mut edges: Option<Vec<(u32, u32)>>) {
-        let triggered = written.triggers.iter().filter_map(|(trigger, table)| Some((trigger.fault.as_ref()?, *table)));
+    fn check_faults(
+        &self,
+        written: &WrittenTimeline<'_, '_>,
+        nodes: &Nodes,
+        mut edges: Option<Vec<(u32, u32)>>,
+    ) {
+        let triggered = written
+            .triggers
+            .iter()
+            .filter_map(|(trigger, table)| Some((trigger.fault.as_ref()?, *table)));
         if let Some(edges) = &mut edges {
-            let faults = written.faults.iter().map(|(entry, _)| &entry.fault).chain(triggered.clone().map(|(fault, _)| fault));
+            let faults = written
+                .faults
+                .iter()
+                .map(|(entry, _)| &entry.fault)
+                .chain(triggered.clone().map(|(fault, _)| fault));
             edges.extend(faults.flat_map(|fault| fault.kind.new_links(nodes.count)));
         }
 
@@ -124,25 +157,49 @@ impl<'d, 'i> Reader<'d, 'i> {
                 first_named.entry(name).or_insert(position);
             }
         }
-        let awaited: Vec<_> = triggers.iter().map(|(trigger, _)| first_named.get(trigger.after.as_deref()?).copied()).collect();
+        let awaited: Vec<_> = triggers
+            .iter()
+            .map(|(trigger, _)| first_named.get(trigger.after.as_deref()?).copied())
+            .collect();
         let is_in_cycle = find_cycles(&awaited);
 
         // An entry with a mistake is missing among `triggers`, but its name is no further mistake.
-        let written: SmallSet<_> =
-            self.timeline_tables().filter_map(|entry| entry.get_ref().get("name")?.get_ref().as_str()).collect();
-        let names: Vec<_> = triggers.iter().filter_map(|(trigger, _)| trigger.name.as_deref()).collect();
+        let written: SmallSet<_> = self
+            .timeline_tables()
+            .filter_map(|entry| entry.get_ref().get("name")?.get_ref().as_str())
+            .collect();
+        let names: Vec<_> =
+            triggers.iter().filter_map(|(trigger, _)| trigger.name.as_deref()).collect();
         for (position, (trigger, table)) in triggers.iter().enumerate() {
             for (key, other) in [("after", &trigger.after), ("before", &trigger.before)] {
                 if let Some(other) = other.as_deref().filter(|other| !written.contains(other)) {
                     let what = format!("no entry is named {other:?}");
-                    self.report.add(Diagnostic::unknown(value_span(table, key), what, other, names.iter().copied()).follows());
+                    self.report.add(
+                        Diagnostic::unknown(
+                            value_span(table, key),
+                            what,
+                            other,
+                            names.iter().copied(),
+                        )
+                        .follows(),
+                    );
                 }
             }
             if is_in_cycle[position] {
-                self.mistake(value_span(table, "after"), "this entry never occurs", "`after` leads back to it");
+                self.mistake(
+                    value_span(table, "after"),
+                    "this entry never occurs",
+                    "`after` leads back to it",
+                );
             }
-            if let Some(name) = trigger.name.as_deref().filter(|name| first_named.get(name) != Some(&position)) {
-                self.mistake(value_span(table, "name"), format!("two entries are named {name:?}"), "choose another name");
+            if let Some(name) =
+                trigger.name.as_deref().filter(|name| first_named.get(name) != Some(&position))
+            {
+                self.mistake(
+                    value_span(table, "name"),
+                    format!("two entries are named {name:?}"),
+                    "choose another name",
+                );
             }
             self.check_trigger(trigger, table);
         }
@@ -150,13 +207,25 @@ impl<'d, 'i> Reader<'d, 'i> {
 
     fn check_trigger(&self, trigger: &Trigger, table: &SpannedValue<'_>) {
         if trigger.before.is_some() && trigger.before == trigger.after {
-            self.mistake(value_span(table, "before"), "this entry never occurs", "`after` names the same entry");
+            self.mistake(
+                value_span(table, "before"),
+                "this entry never occurs",
+                "`after` names the same entry",
+            );
         }
         if trigger.fault.is_none() && trigger.name.is_none() && trigger.scene == Scene::default() {
-            self.mistake(table.span(), "nothing happens in this entry", "add a `fault` or a `note`");
+            self.mistake(
+                table.span(),
+                "nothing happens in this entry",
+                "add a `fault` or a `note`",
+            );
         }
         if trigger.repeat && trigger.when == When::Time {
-            self.mistake(key_span(table, "repeat"), "a time does not repeat", "use `every` for a fault at random times");
+            self.mistake(
+                key_span(table, "repeat"),
+                "a time does not repeat",
+                "use `every` for a fault at random times",
+            );
         }
         if let Some(note) = &trigger.scene.note {
             self.check_variables(note, Some(trigger.when), &value_span(table, "note"));
@@ -180,16 +249,32 @@ impl<'d, 'i> Reader<'d, 'i> {
     }
 
     pub(super) fn check_stage(&self, panels: &[StagePanel], written: &SpannedValue<'_>) {
-        for (panel, table) in panels.iter().zip(written.get_ref().as_array().into_iter().flat_map(|list| list.iter())) {
+        for (panel, table) in
+            panels.iter().zip(written.get_ref().as_array().into_iter().flat_map(|list| list.iter()))
+        {
             if matches!(panel, StagePanel::Conversation { node, peer } if node == peer) {
-                self.mistake(value_span(table, "peer"), "a node has no connection with itself", "name another node");
+                self.mistake(
+                    value_span(table, "peer"),
+                    "a node has no connection with itself",
+                    "name another node",
+                );
             }
 
             let &StagePanel::Curve { figure, beside } = panel else { continue };
             if !figure.is_number() {
-                self.mistake(value_span(table, "figure"), "this figure is not one number", "show it in a panel \"figures\"");
-            } else if beside.is_some_and(|beside| !beside.is_number() || beside.unit() != figure.unit()) {
-                self.mistake(value_span(table, "beside"), "these figures have different units", "a curve has one axis");
+                self.mistake(
+                    value_span(table, "figure"),
+                    "this figure is not one number",
+                    "show it in a panel \"figures\"",
+                );
+            } else if beside
+                .is_some_and(|beside| !beside.is_number() || beside.unit() != figure.unit())
+            {
+                self.mistake(
+                    value_span(table, "beside"),
+                    "these figures have different units",
+                    "a curve has one axis",
+                );
             }
         }
     }
@@ -204,35 +289,57 @@ impl<'d, 'i> Reader<'d, 'i> {
                     continue;
                 }
             };
-            for variable in claim.variables().filter(|variable| !variable.is_available(when.variables())) {
+            for variable in
+                claim.variables().filter(|variable| !variable.is_available(when.variables()))
+            {
                 let name = variable.name();
-                self.mistake(written.span(), format!("there is no value `{name}` here"), "it belongs to another `when`");
+                self.mistake(
+                    written.span(),
+                    format!("there is no value `{name}` here"),
+                    "it belongs to another `when`",
+                );
             }
         }
     }
 
-    /// Checks the placeholders in a text. `when` is `None` for a note at a fixed time, where releases have accepted any braces.
+    /// Checks the placeholders in a text. `when` is `None` for a note at a fixed time, where
+    /// releases have accepted any braces.
     fn check_variables(&self, text: &str, when: Option<When>, span: &Span) {
         let of_event = when.unwrap_or_default().variables();
-        let is_known = |name: &&str| Variable::named(name).is_some_and(|known| known.is_available(of_event));
+        let is_known =
+            |name: &&str| Variable::named(name).is_some_and(|known| known.is_available(of_event));
         let known = Variable::names().filter(is_known);
         fill(text, |name| {
-            let is_word = !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_');
+            let is_word = !name.is_empty()
+                && name.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_');
             if !is_known(&name) && (is_word || nearest(name.trim(), known.clone()).is_some()) {
                 let what = format!("there is no value `{name}` here");
-                let unknown = Diagnostic::unknown(span.clone(), what, name.trim(), known.clone()).follows();
-                self.report.add(if is_word && when.is_some() { unknown } else { unknown.warning() });
+                let unknown =
+                    Diagnostic::unknown(span.clone(), what, name.trim(), known.clone()).follows();
+                self.report.add(if is_word && when.is_some() {
+                    unknown
+                } else {
+                    unknown.warning()
+                });
             }
             None
         });
 
         if let Some((variable, word)) = doubled_unit(text) {
             let what = format!("`{{{}}}` brings its own noun or unit", variable.name());
-            self.report.add(Diagnostic::new(span.clone(), what).label(format!("remove the {word:?} after it")).warning());
+            self.report.add(
+                Diagnostic::new(span.clone(), what)
+                    .label(format!("remove the {word:?} after it"))
+                    .warning(),
+            );
         }
     }
 
-    fn check_timed_faults(&self, entries: &[(TimelineEntry, &SpannedValue<'_>)], context: &FaultContext<'_>) {
+    fn check_timed_faults(
+        &self,
+        entries: &[(TimelineEntry, &SpannedValue<'_>)],
+        context: &FaultContext<'_>,
+    ) {
         for (TimelineEntry { at, fault }, table) in entries {
             self.check_within_run(table, "at", *at);
             let Some(table) = table.get_ref().get("fault") else { continue };
@@ -243,13 +350,20 @@ impl<'d, 'i> Reader<'d, 'i> {
                 && at.saturating_add(duration) > end
             {
                 let label = format!("the run ends {} after it begins", exact::duration(end - *at));
-                let mistake = Diagnostic::new(value_span(table, "for"), "this fault is undone after the end of the run");
+                let mistake = Diagnostic::new(
+                    value_span(table, "for"),
+                    "this fault is undone after the end of the run",
+                );
                 self.report.add(mistake.label(label).follows().clamped(exact::duration(end - *at)));
             }
         }
     }
 
-    fn check_random_faults(&self, faults: &[(RandomFault, &SpannedValue<'_>)], context: &FaultContext<'_>) {
+    fn check_random_faults(
+        &self,
+        faults: &[(RandomFault, &SpannedValue<'_>)],
+        context: &FaultContext<'_>,
+    ) {
         for (RandomFault { at, rate, until, fault }, table) in faults {
             self.check_within_run(table, "at", *at);
             until.iter().for_each(|until| self.check_within_run(table, "until", *until));
@@ -261,11 +375,19 @@ impl<'d, 'i> Reader<'d, 'i> {
                 );
             }
             if fault.kind.is_edit() {
-                self.mistake(key_span(table, "fault"), "this fault cannot occur at random", "use `at` or `when`");
+                self.mistake(
+                    key_span(table, "fault"),
+                    "this fault cannot occur at random",
+                    "use `at` or `when`",
+                );
             }
             if matches!(rate, FaultRate::Session { .. }) && fault.kind.is_partition() {
                 let label = "use `every`: a partition is not a fault of one node";
-                self.mistake(key_span(table, "session"), "`session` cannot be used with `partition`", label);
+                self.mistake(
+                    key_span(table, "session"),
+                    "`session` cannot be used with `partition`",
+                    label,
+                );
             }
             if let Some(table) = table.get_ref().get("fault") {
                 self.check_fault(fault, table, context);
@@ -273,39 +395,73 @@ impl<'d, 'i> Reader<'d, 'i> {
         }
     }
 
-    fn check_fault(&self, fault: &TimedFault, table: &SpannedValue<'_>, context: &FaultContext<'_>) {
+    fn check_fault(
+        &self,
+        fault: &TimedFault,
+        table: &SpannedValue<'_>,
+        context: &FaultContext<'_>,
+    ) {
         for objection in fault.objections(context) {
             match objection {
                 Objection::CannotBeUndone => {
-                    let label = if fault.kind.is_edit() { "remove `for`" } else { "remove `for`, and add a `kill` or a `leave`" };
+                    let label = if fault.kind.is_edit() {
+                        "remove `for`"
+                    } else {
+                        "remove `for`, and add a `kill` or a `leave`"
+                    };
                     self.mistake(key_span(table, "for"), "this fault cannot be undone", label);
                 }
                 Objection::RunsFromStart(node) => {
                     let label = "leave it out of `starts` in [nodes], or use `restart`";
-                    self.mistake(value_span(table, "join"), format!("n{node} runs from the start and cannot join"), label);
+                    self.mistake(
+                        value_span(table, "join"),
+                        format!("n{node} runs from the start and cannot join"),
+                        label,
+                    );
                 }
                 Objection::ChangesNothing => {
-                    let label = format!("wanted: one of {}", keys(&Variant::all(fault_schema())).join(", "));
+                    let label = format!(
+                        "wanted: one of {}",
+                        keys(&Variant::all(fault_schema())).join(", ")
+                    );
                     self.mistake(table.span(), "this entry has no fault", label);
                 }
                 Objection::NoLink { from, to } => {
                     let key = if table.get_ref().get("to").is_some() { "to" } else { "from" };
                     let label = "wanted: nodes that the topology links";
-                    self.mistake(value_span(table, key), format!("no link goes from {from} to {to}"), label);
+                    self.mistake(
+                        value_span(table, key),
+                        format!("no link goes from {from} to {to}"),
+                        label,
+                    );
                 }
                 Objection::CanBeBypassed => {
                     let what = "nodes that look for peers would connect around this partition";
-                    let label = format!("remove peer_exchange and kademlia, or use at most {MAX_MESHED} nodes");
+                    let label = format!(
+                        "remove peer_exchange and kademlia, or use at most {MAX_MESHED} nodes"
+                    );
                     self.mistake(key_span(table, "partition"), what, label);
                 }
                 Objection::InTwoGroups { node, group } => {
-                    let span = items(Some(table), "partition").nth(group).map_or(table.span(), |group| group.span());
-                    self.mistake(span, format!("n{node} is in two groups of the partition"), "a node can be in one group");
+                    let span = items(Some(table), "partition")
+                        .nth(group)
+                        .map_or(table.span(), |group| group.span());
+                    self.mistake(
+                        span,
+                        format!("n{node} is in two groups of the partition"),
+                        "a node can be in one group",
+                    );
                 }
-                Objection::Value(key, what, label) => self.mistake(value_span(table, key), what, label),
+                Objection::Value(key, what, label) => {
+                    self.mistake(value_span(table, key), what, label)
+                }
                 Objection::SeparatesNothing => {
                     let label = "wanted: two groups, or one without all nodes";
-                    self.mistake(value_span(table, "partition"), "this partition separates no nodes", label);
+                    self.mistake(
+                        value_span(table, "partition"),
+                        "this partition separates no nodes",
+                        label,
+                    );
                 }
             }
         }
@@ -314,7 +470,8 @@ impl<'d, 'i> Reader<'d, 'i> {
 
 /// Which entries wait for themselves, if each waits for the one at the position in `awaited`.
 ///
-/// A walk from each entry ends at the first one that any walk has visited. If that was the same walk, it has gone around a cycle.
+/// A walk from each entry ends at the first one that any walk has visited. If that was the same
+/// walk, it has gone around a cycle.
 fn find_cycles(awaited: &[Option<usize>]) -> Vec<bool> {
     let mut visited_by = vec![None; awaited.len()];
     let mut is_in_cycle = vec![false; awaited.len()];

@@ -1,4 +1,5 @@
-//! Reads `[topology]` and `[links]`: which nodes are linked, in which regions they are, and the conditions of the links.
+//! Reads `[topology]` and `[links]`: which nodes are linked, in which regions they are, and the
+//! conditions of the links.
 
 use super::document::SpannedValue;
 use super::rules::is_whole;
@@ -6,7 +7,8 @@ use super::{Reader, items, key_span, value_span};
 use crate::limits::{MAX_LATENCY, MAX_LINK_LATENCY, MAX_LINKS};
 use crate::preset::{LinkRule, Links};
 use crate::topology::{
-    KnownLatencies, Neighbors, NetworkFile, REGIONS, Region, RegionLatency, Topology, TopologyTable, add_links, components,
+    KnownLatencies, Neighbors, NetworkFile, REGIONS, Region, RegionLatency, Topology,
+    TopologyTable, add_links, components,
 };
 use crate::values::toml_errors::Diagnostic;
 use crate::values::{LinkChange, Overlap, Selection, exact};
@@ -15,7 +17,9 @@ use rumormill_node::small_set::SmallSet;
 impl Reader<'_, '_> {
     /// Reads the file of the topology. The number of nodes follows from it.
     pub(super) fn read_network_file(&mut self, file_name: &str) {
-        let Some(file) = self.node("topology").and_then(|table| table.get_ref().get("file")) else { return };
+        let Some(file) = self.node("topology").and_then(|table| table.get_ref().get("file")) else {
+            return;
+        };
         let Some(path) = file.get_ref().as_str() else { return };
         match NetworkFile::read(file_name, path) {
             Ok(network) => self.network = Some(network),
@@ -36,14 +40,20 @@ impl Reader<'_, '_> {
 
     /// Gives a topology the content and the hash of the file that it names.
     fn attach_network(&self, topology: &mut Topology) {
-        let (Topology::File { file, sha256, .. }, Some(network)) = (topology, &self.network) else { return };
+        let (Topology::File { file, sha256, .. }, Some(network)) = (topology, &self.network) else {
+            return;
+        };
         file.clone_from(network);
         let hash = network.hash().to_string();
         if let (Some(expected), Some(table)) = (sha256.replace(hash.clone()), self.node("topology"))
             && !expected.eq_ignore_ascii_case(&hash)
         {
             let what = "the network has changed since this preset was written";
-            self.report.add(Diagnostic::new(value_span(table, "sha256"), what).label("remove this hash").warning());
+            self.report.add(
+                Diagnostic::new(value_span(table, "sha256"), what)
+                    .label("remove this hash")
+                    .warning(),
+            );
         }
     }
 
@@ -59,25 +69,41 @@ impl Reader<'_, '_> {
         let Some(Topology::Regions { regions, latency, .. }) = topology else { return };
         let known = KnownLatencies::new(latency);
         self.names.complete &= regions.iter().all(|region| known.has_region(&region.name));
-        for (Region { name, nodes }, table) in regions.iter().zip(items(self.node("topology"), "region")) {
+        for (Region { name, nodes }, table) in
+            regions.iter().zip(items(self.node("topology"), "region"))
+        {
             let nodes = Selection::union(&[nodes], self.count());
             if !self.names.add(name, nodes) {
-                self.mistake(value_span(table, "name"), format!("the name {name:?} is taken"), "by another region or a group");
+                self.mistake(
+                    value_span(table, "name"),
+                    format!("the name {name:?} is taken"),
+                    "by another region or a group",
+                );
             }
         }
     }
 
     /// Returns the links, if they can be determined.
-    pub(super) fn check_topology(&self, written: &TopologyTable, seed: Option<u64>, seek_peers: bool) -> Option<Vec<(u32, u32)>> {
+    pub(super) fn check_topology(
+        &self,
+        written: &TopologyTable,
+        seed: Option<u64>,
+        seek_peers: bool,
+    ) -> Option<Vec<(u32, u32)>> {
         let TopologyTable { topology, links: additional } = written;
         let table = self.node("topology")?;
         let count = self.names.count?;
 
         // This comes first, because what follows takes time for each link.
-        let max_links = topology.max_links(count) + additional.iter().map(|links| links.max_links(count)).sum::<u64>();
+        let max_links = topology.max_links(count)
+            + additional.iter().map(|links| links.max_links(count)).sum::<u64>();
         if max_links > MAX_LINKS {
             let what = format!("this topology of {count} nodes has up to {max_links} links");
-            self.mistake(table.span(), what, format!("at most {MAX_LINKS} are possible: use fewer nodes or a lower degree"));
+            self.mistake(
+                table.span(),
+                what,
+                format!("at most {MAX_LINKS} are possible: use fewer nodes or a lower degree"),
+            );
             return None;
         }
         self.check_kind(topology, seek_peers, table);
@@ -85,10 +111,16 @@ impl Reader<'_, '_> {
         let seed = seed?;
         let mut edges = topology.edges(count, seed);
         let added = add_links(&mut edges, additional, count, seed);
-        for ((links, table), added) in additional.iter().zip(items(Some(table), "link")).zip(added) {
+        for ((links, table), added) in additional.iter().zip(items(Some(table), "link")).zip(added)
+        {
             if added == 0 {
-                let what = format!("this entry adds no link between {} and {}", links.from, links.to);
-                self.report.add(Diagnostic::new(value_span(table, "to"), what).label("they are linked already").warning());
+                let what =
+                    format!("this entry adds no link between {} and {}", links.from, links.to);
+                self.report.add(
+                    Diagnostic::new(value_span(table, "to"), what)
+                        .label("they are linked already")
+                        .warning(),
+                );
             }
         }
 
@@ -104,7 +136,9 @@ impl Reader<'_, '_> {
             Topology::Mesh { degree: Some(degree) }
             | Topology::Random { degree }
             | Topology::SmallWorld { degree, .. }
-            | Topology::ScaleFree { degree } => self.check_degree(topology, *degree, self.count(), table),
+            | Topology::ScaleFree { degree } => {
+                self.check_degree(topology, *degree, self.count(), table)
+            }
             Topology::Regions { regions, latency, .. } => {
                 self.check_region_nodes(regions, table);
                 self.check_region_latencies(regions, latency, table);
@@ -118,22 +152,35 @@ impl Reader<'_, '_> {
             }
             Topology::Edges { edges } => {
                 if let Some(position) = edges.iter().position(|(a, b)| a == b) {
-                    let span = items(Some(table), "edges").nth(position).map_or(table.span(), |pair| pair.span());
+                    let span = items(Some(table), "edges")
+                        .nth(position)
+                        .map_or(table.span(), |pair| pair.span());
                     let label = "wanted: two different nodes such as [\"n0\", \"n1\"]";
                     self.mistake(span, "a node cannot be linked to itself", label);
                 }
             }
-            Topology::File { file, .. } => self.check_network_file(topology, file, seek_peers, table),
+            Topology::File { file, .. } => {
+                self.check_network_file(topology, file, seek_peers, table)
+            }
             _ => {}
         }
     }
 
-    fn warn_of_separate_parts(&self, edges: &[(u32, u32)], seek_peers: bool, table: &SpannedValue<'_>) {
+    fn warn_of_separate_parts(
+        &self,
+        edges: &[(u32, u32)],
+        seek_peers: bool,
+        table: &SpannedValue<'_>,
+    ) {
         let Some(&node) = components(edges, self.count()).get(1) else { return };
         let label = if seek_peers {
-            format!("n{node} gets the address of n0, so that the parts of the network can find each other")
+            format!(
+                "n{node} gets the address of n0, so that the parts of the network can find each \
+                 other"
+            )
         } else {
-            "the parts of the network stay separate: add links, or set peer_exchange in [nodes]".to_owned()
+            "the parts of the network stay separate: add links, or set peer_exchange in [nodes]"
+                .to_owned()
         };
         let what = format!("no path leads from n0 to n{node}");
         self.report.add(Diagnostic::new(key_span(table, "edges"), what).label(label).warning());
@@ -146,7 +193,11 @@ impl Reader<'_, '_> {
         let tables: Vec<_> = items(Some(table), "region").collect();
         for Overlap { node, earlier, later } in Selection::overlaps(&selections, count) {
             let label = format!("it is in {} already", regions[earlier].name);
-            self.mistake(value_span(tables[later], "nodes"), format!("n{node} is in two regions"), label);
+            self.mistake(
+                value_span(tables[later], "nodes"),
+                format!("n{node} is in two regions"),
+                label,
+            );
         }
 
         let homeless = Selection::All.without(&Selection::union(&selections, count), count);
@@ -156,29 +207,46 @@ impl Reader<'_, '_> {
         }
     }
 
-    /// Known regions have latencies. Others need one to each region, and within the region if it has several nodes.
-    fn check_region_latencies(&self, regions: &[Region], latencies: &[RegionLatency], table: &SpannedValue<'_>) {
+    /// Known regions have latencies. Others need one to each region, and within the region if it
+    /// has several nodes.
+    fn check_region_latencies(
+        &self,
+        regions: &[Region],
+        latencies: &[RegionLatency],
+        table: &SpannedValue<'_>,
+    ) {
         let names: Vec<&str> = regions.iter().map(|region| &*region.name).collect();
         let existing: SmallSet<&str> = names.iter().copied().collect();
         for (entry, table) in latencies.iter().zip(items(Some(table), "latency")) {
-            if let Some(name) = entry.between.iter().find(|name| !existing.contains(&name.as_str())) {
+            if let Some(name) = entry.between.iter().find(|name| !existing.contains(&name.as_str()))
+            {
                 let label = format!("regions: {}", names.join(", "));
-                self.mistake(value_span(table, "between"), format!("there is no region {name:?}"), label);
+                self.mistake(
+                    value_span(table, "between"),
+                    format!("there is no region {name:?}"),
+                    label,
+                );
             }
         }
 
         let known = KnownLatencies::new(latencies);
-        for (position, (region, table)) in regions.iter().zip(items(Some(table), "region")).enumerate() {
+        for (position, (region, table)) in
+            regions.iter().zip(items(Some(table), "region")).enumerate()
+        {
             let name = &region.name;
             if !known.has_region(name) {
                 let what = format!("there is no region {name:?}");
-                self.report.add(Diagnostic::unknown(value_span(table, "name"), what, name, REGIONS).follows());
+                self.report.add(
+                    Diagnostic::unknown(value_span(table, "name"), what, name, REGIONS).follows(),
+                );
                 continue;
             }
 
             let has_pairs = region.nodes.size(self.count()) > 1;
             let mut others = regions[..position].iter().chain(has_pairs.then_some(region));
-            if let Some(other) = others.find(|other| known.has_region(&other.name) && !known.has_pair(name, &other.name)) {
+            if let Some(other) = others
+                .find(|other| known.has_region(&other.name) && !known.has_pair(name, &other.name))
+            {
                 let what = format!("the latency between {name:?} and {:?} is missing", other.name);
                 self.mistake(value_span(table, "name"), what, "add a [[topology.latency]]");
             }
@@ -198,12 +266,18 @@ impl Reader<'_, '_> {
         } else {
             return;
         };
-        self.mistake(value_span(table, "degree"), format!("a `degree` of {degree} is impossible with {count} nodes"), label);
+        self.mistake(
+            value_span(table, "degree"),
+            format!("a `degree` of {degree} is impossible with {count} nodes"),
+            label,
+        );
     }
 
     /// `edges` are the links of the topology, if they are known.
     pub(super) fn read_links(&self, edges: Option<&[(u32, u32)]>, seek_peers: bool) -> Links {
-        let Some((links, table)) = self.read::<Links>("links").zip(self.node("links")) else { return Links::default() };
+        let Some((links, table)) = self.read::<Links>("links").zip(self.node("links")) else {
+            return Links::default();
+        };
         self.check_links(&links, table);
         // Nodes that look for peers can get any link.
         if !seek_peers && let Some(edges) = edges {
@@ -227,12 +301,19 @@ impl Reader<'_, '_> {
         }
     }
 
-    fn warn_of_unused_rules(&self, rules: &[LinkRule], neighbors: &Neighbors, table: &SpannedValue<'_>) {
+    fn warn_of_unused_rules(
+        &self,
+        rules: &[LinkRule],
+        neighbors: &Neighbors,
+        table: &SpannedValue<'_>,
+    ) {
         let written = rules.iter().zip(items(Some(table), "between"));
         let mut unused = written.filter(|(rule, _)| !neighbors.has_link(&rule.from, &rule.to));
         if let Some((LinkRule { from, to, .. }, table)) = unused.next() {
             let what = format!("this entry has no effect: no link goes from {from} to {to}");
-            let warning = Diagnostic::new(value_span(table, "to"), what).label("select nodes that the topology links").warning();
+            let warning = Diagnostic::new(value_span(table, "to"), what)
+                .label("select nodes that the topology links")
+                .warning();
             self.report.add(match unused.count() {
                 0 => warning,
                 more => warning.note(format!("{more} more entries have no effect for this reason")),
@@ -244,8 +325,15 @@ impl Reader<'_, '_> {
         for (key, time) in [("latency", change.latency), ("jitter", change.jitter)] {
             if time.is_some_and(|time| time > MAX_LINK_LATENCY) {
                 let limit = exact::duration(MAX_LINK_LATENCY);
-                let label = format!("wanted: at most {limit}; a fault can set up to {}", exact::duration(MAX_LATENCY));
-                self.mistake(value_span(table, key), format!("with a `{key}` above {limit} nodes cannot connect"), label);
+                let label = format!(
+                    "wanted: at most {limit}; a fault can set up to {}",
+                    exact::duration(MAX_LATENCY)
+                );
+                self.mistake(
+                    value_span(table, key),
+                    format!("with a `{key}` above {limit} nodes cannot connect"),
+                    label,
+                );
             }
         }
     }

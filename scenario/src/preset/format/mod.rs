@@ -1,4 +1,5 @@
-//! The file format as data: the JSON schema that is derived from the model, and the writer that follows it.
+//! The file format as data: the JSON schema that is derived from the model, and the writer that
+//! follows it.
 
 pub(super) mod place;
 pub(crate) mod schema;

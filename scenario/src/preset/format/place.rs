@@ -11,7 +11,8 @@ impl Place {
         Self(vec![schema()])
     }
 
-    /// Where the next part of a path leads. In an array, that is the number of an entry, or a key of all entries.
+    /// Where the next part of a path leads. In an array, that is the number of an entry, or a key
+    /// of all entries.
     pub(crate) fn step(&self, part: &str) -> Self {
         let mut next = Vec::new();
         for &schema in &self.0 {
@@ -20,7 +21,9 @@ impl Place {
             } else if is_array(schema) && part.parse::<usize>().is_ok() {
                 next.push(&schema["items"]);
             } else {
-                next.extend(variants(schema).into_iter().filter_map(|variant| variant.property(part)));
+                next.extend(
+                    variants(schema).into_iter().filter_map(|variant| variant.property(part)),
+                );
             }
         }
         Self(next)

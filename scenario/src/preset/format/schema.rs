@@ -1,4 +1,5 @@
-//! The JSON schema of preset files, derived from the types in [`file_format`](crate::preset::model::file_format). Editors complete and check with it, and so
+//! The JSON schema of preset files, derived from the types in
+//! [`file_format`](crate::preset::model::file_format). Editors complete and check with it, and so
 //! do [`check`](crate::preset::check) and [`write`](super::write).
 
 use crate::preset::model::tuning::Tuning;
@@ -40,16 +41,19 @@ fn mention_defaults(schema: &mut Value) {
     object.values_mut().for_each(mention_defaults);
 }
 
-/// The schema of the tables that presets share with single nodes. The meaning of each key and its default are still apart.
+/// The schema of the tables that presets share with single nodes. The meaning of each key and its
+/// default are still apart.
 ///
-/// Every start of the program needs it for its options, and deriving the schema of a whole preset would take most of that start.
+/// Every start of the program needs it for its options, and deriving the schema of a whole preset
+/// would take most of that start.
 pub(crate) fn tuning_schema() -> &'static Value {
     static SCHEMA: LazyLock<Value> = LazyLock::new(derive::<Tuning>);
     &SCHEMA
 }
 
 fn derive<T: JsonSchema>() -> Value {
-    let settings = SchemaSettings::draft2020_12().with(|settings| settings.inline_subschemas = true);
+    let settings =
+        SchemaSettings::draft2020_12().with(|settings| settings.inline_subschemas = true);
     let mut schema = settings.into_generator().into_root_schema_for::<T>().to_value();
     simplify(&mut schema);
     schema
@@ -60,8 +64,8 @@ pub(crate) fn fault_schema() -> &'static Value {
     &schema()["properties"]["timeline"]["items"]["oneOf"][0]["properties"]["fault"]
 }
 
-/// Simplifies a schema from schemars. Optional values are omitted instead of null, and a table is either an object without
-/// further keys or a choice (`oneOf`) between such objects.
+/// Simplifies a schema from schemars. Optional values are omitted instead of null, and a table is
+/// either an object without further keys or a choice (`oneOf`) between such objects.
 fn simplify(schema: &mut Value) {
     let Some(object) = schema.as_object_mut() else { return };
     object.shift_remove("format");
@@ -84,10 +88,14 @@ fn simplify(schema: &mut Value) {
     if let Some(Value::Array(names)) = object.get_mut("enum") {
         names.retain(|name| !name.is_null());
     }
-    let is_plain = |default: &Value| !default.is_null() && !default.is_object() && !default.is_array();
+    let is_plain =
+        |default: &Value| !default.is_null() && !default.is_object() && !default.is_array();
     if let Some(default) = object.shift_remove("default").filter(is_plain) {
         let unit = Unit::of(&Value::Object(object.clone()));
-        object.insert("default".to_owned(), unit.map_or(default.clone(), |unit| json!(unit.text(&default))));
+        object.insert(
+            "default".to_owned(),
+            unit.map_or(default.clone(), |unit| json!(unit.text(&default))),
+        );
     }
     if let Some(items) = object.get_mut("items") {
         simplify(items);
@@ -98,7 +106,8 @@ fn simplify(schema: &mut Value) {
 }
 
 fn is_table(schema: &Map<String, Value>) -> bool {
-    let options = ["oneOf", "anyOf"].into_iter().filter_map(|key| schema.get(key)?.as_array()).flatten();
+    let options =
+        ["oneOf", "anyOf"].into_iter().filter_map(|key| schema.get(key)?.as_array()).flatten();
     schema.contains_key("properties") || options.filter_map(Value::as_object).any(is_table)
 }
 
@@ -108,11 +117,14 @@ fn simplify_table(schema: &mut Map<String, Value>) {
     for variant in &mut variants {
         variant.insert("additionalProperties".to_owned(), json!(false));
         let description = variant.get("description").cloned();
-        let properties = variant.get_mut("properties").and_then(Value::as_object_mut).into_iter().flatten();
+        let properties =
+            variant.get_mut("properties").and_then(Value::as_object_mut).into_iter().flatten();
         for (position, (_, property)) in properties.enumerate() {
             simplify(property);
             // A variant such as `kill = "n3"` is described by its key.
-            if let (0, None, Some(description)) = (position, property.get("description"), &description) {
+            if let (0, None, Some(description)) =
+                (position, property.get("description"), &description)
+            {
                 property["description"] = description.clone();
             }
         }
@@ -139,7 +151,9 @@ fn variants(mut table: Map<String, Value>) -> Vec<Map<String, Value>> {
         }
         variant
     };
-    let options = options.into_iter().filter_map(|option| if let Value::Object(option) = option { Some(option) } else { None });
+    let options = options
+        .into_iter()
+        .filter_map(|option| if let Value::Object(option) = option { Some(option) } else { None });
     options.flat_map(variants).map(with_shared).collect()
 }
 
@@ -157,7 +171,11 @@ impl<'s> Variant<'s> {
     }
 
     pub(crate) fn properties(self) -> impl Iterator<Item = (&'s str, &'s Value)> {
-        self.0["properties"].as_object().into_iter().flatten().map(|(key, property)| (key.as_str(), property))
+        self.0["properties"]
+            .as_object()
+            .into_iter()
+            .flatten()
+            .map(|(key, property)| (key.as_str(), property))
     }
 
     pub(crate) fn property(self, key: &str) -> Option<&'s Value> {
@@ -192,8 +210,11 @@ pub(crate) fn is_free_table(schema: &Value) -> bool {
 
 /// The names that a value can have, if it is one of several.
 pub(crate) fn names(schema: &Value) -> Option<Vec<&str>> {
-    let names = schema["enum"].as_array().map(|names| names.iter().filter_map(Value::as_str).collect());
-    names.or_else(|| schema["oneOf"].as_array()?.iter().map(|option| option["const"].as_str()).collect())
+    let names =
+        schema["enum"].as_array().map(|names| names.iter().filter_map(Value::as_str).collect());
+    names.or_else(|| {
+        schema["oneOf"].as_array()?.iter().map(|option| option["const"].as_str()).collect()
+    })
 }
 
 #[cfg(test)]
@@ -216,7 +237,10 @@ pub(crate) mod tests {
     fn matches(pattern: &str, text: &str) -> bool {
         static COMPILED: Mutex<BTreeMap<String, Regex>> = Mutex::new(BTreeMap::new());
         let mut compiled = COMPILED.lock().unwrap();
-        compiled.entry(pattern.to_owned()).or_insert_with(|| Regex::new(pattern).unwrap()).is_match(text)
+        compiled
+            .entry(pattern.to_owned())
+            .or_insert_with(|| Regex::new(pattern).unwrap())
+            .is_match(text)
     }
 
     fn check(schema: &Value, value: &Value, at: &str, found: &mut Vec<String>) {
@@ -250,7 +274,9 @@ pub(crate) mod tests {
                     }
                     continue;
                 }
-                "required" => list(rule).iter().all(|key| value.get(key.as_str().unwrap()).is_some()),
+                "required" => {
+                    list(rule).iter().all(|key| value.get(key.as_str().unwrap()).is_some())
+                }
                 "items" => {
                     for (place, item) in value.as_array().into_iter().flatten().enumerate() {
                         check(rule, item, &format!("{at}/{place}"), found);
@@ -261,11 +287,19 @@ pub(crate) mod tests {
                 "const" => rule == value,
                 "minimum" => value.as_f64().is_none_or(|number| number >= rule.as_f64().unwrap()),
                 "maximum" => value.as_f64().is_none_or(|number| number <= rule.as_f64().unwrap()),
-                "minLength" => value.as_str().is_none_or(|text| text.chars().count() as u64 >= rule.as_u64().unwrap()),
-                "minItems" => value.as_array().is_none_or(|items| items.len() as u64 >= rule.as_u64().unwrap()),
-                "maxItems" => value.as_array().is_none_or(|items| items.len() as u64 <= rule.as_u64().unwrap()),
+                "minLength" => value
+                    .as_str()
+                    .is_none_or(|text| text.chars().count() as u64 >= rule.as_u64().unwrap()),
+                "minItems" => value
+                    .as_array()
+                    .is_none_or(|items| items.len() as u64 >= rule.as_u64().unwrap()),
+                "maxItems" => value
+                    .as_array()
+                    .is_none_or(|items| items.len() as u64 <= rule.as_u64().unwrap()),
                 "oneOf" => list(rule).iter().filter(|schema| is(schema)).count() == 1,
-                "pattern" => value.as_str().is_none_or(|text| matches(rule.as_str().unwrap(), text)),
+                "pattern" => {
+                    value.as_str().is_none_or(|text| matches(rule.as_str().unwrap(), text))
+                }
                 other => panic!("unknown keyword: {other}"),
             };
             if !holds {
@@ -321,10 +355,13 @@ pub(crate) mod tests {
     fn list_names(table: &Value, path: &str, found: &mut BTreeSet<String>) {
         for (key, schema) in Variant::all(table).iter().flat_map(|variant| variant.properties()) {
             let key = if path.is_empty() { key.to_owned() } else { format!("{path}.{key}") };
-            let values = names(schema).unwrap_or_default().into_iter().chain(schema["const"].as_str());
+            let values =
+                names(schema).unwrap_or_default().into_iter().chain(schema["const"].as_str());
             found.extend(values.map(|value| format!("{key} = {value}")));
             let table = if schema["type"] == "array" { &schema["items"] } else { schema };
-            if table.get("properties").is_some() || names(table).is_none() && table.get("oneOf").is_some() {
+            if table.get("properties").is_some()
+                || names(table).is_none() && table.get("oneOf").is_some()
+            {
                 list_names(table, &key, found);
             }
             found.insert(key);
@@ -337,16 +374,30 @@ pub(crate) mod tests {
         let mut known = BTreeSet::new();
         list_names(schema(), "", &mut known);
         let read = |path: &str| {
-            std::fs::read_to_string(format!("{}/../tests/fixtures/released/{path}", env!("CARGO_MANIFEST_DIR"))).unwrap()
+            std::fs::read_to_string(format!(
+                "{}/../tests/fixtures/released/{path}",
+                env!("CARGO_MANIFEST_DIR")
+            ))
+            .unwrap()
         };
-        let released: String = read("releases.txt").lines().map(|release| read(&format!("{release}/preset-names.txt"))).collect();
+        let released: String = read("releases.txt")
+            .lines()
+            .map(|release| read(&format!("{release}/preset-names.txt")))
+            .collect();
         for line in released.lines() {
-            let (path, value) = line.split_once(" = ").map_or((line, None), |(path, value)| (path, Some(value)));
+            let (path, value) =
+                line.split_once(" = ").map_or((line, None), |(path, value)| (path, Some(value)));
             let tables = std::iter::once("").chain(path.split('.'));
-            let path = tables.zip(path.split('.')).map(|(table, key)| current_key(table, key)).collect::<Vec<_>>().join(".");
+            let path = tables
+                .zip(path.split('.'))
+                .map(|(table, key)| current_key(table, key))
+                .collect::<Vec<_>>()
+                .join(".");
             let is_any_text = !known.iter().any(|name| name.starts_with(&format!("{path} = ")));
             let is_known = match value {
-                Some(value) => is_any_text || known.contains(&format!("{path} = {}", current_value(value))),
+                Some(value) => {
+                    is_any_text || known.contains(&format!("{path} = {}", current_value(value)))
+                }
                 None => known.contains(&path),
             };
             assert!(is_known, "{line}");

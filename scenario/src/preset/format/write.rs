@@ -10,7 +10,8 @@ use serde_json::{Map, Value, json};
 use std::time::Duration;
 
 impl Preset {
-    /// The preset as a TOML file. Parsing it gives the same preset, except for its name. Drawn values become fixed ones.
+    /// The preset as a TOML file. Parsing it gives the same preset, except for its name. Drawn
+    /// values become fixed ones.
     pub fn to_toml(&self) -> String {
         let mut preset = self.clone();
         preset.nodes.count -= preset.nodes.groups.iter().map(|group| group.count).sum::<u32>();
@@ -19,7 +20,9 @@ impl Preset {
             if let Some(Value::Array(timeline)) = table.get_mut("timeline") {
                 timeline.extend(preset.random_faults.iter().map(|fault| json!(fault)));
                 timeline.extend(preset.story.iter().map(|moment| json!(moment)));
-                timeline.shared_sort_by_key(|item| Duration::deserialize(&item["at"]).unwrap_or_default());
+                timeline.shared_sort_by_key(|item| {
+                    Duration::deserialize(&item["at"]).unwrap_or_default()
+                });
                 timeline.extend(preset.triggers.iter().map(|trigger| json!(trigger)));
             }
             table["topology"]["link"] = json!(preset.additional_links);
@@ -33,26 +36,32 @@ impl Tuning {
     /// The tables as they are written in a file.
     pub fn to_toml(&self) -> String {
         let mut text = String::new();
-        json!(self).as_object().into_iter().for_each(|tables| write_table(&mut text, "", schema(), tables));
+        json!(self)
+            .as_object()
+            .into_iter()
+            .for_each(|tables| write_table(&mut text, "", schema(), tables));
         text
     }
 }
 
 impl TimelineEntry {
-    /// The entry as it is written in the list `timeline` of a preset file: `{ at = "5s", fault = { kill = "n2", for = "3s" } }`.
+    /// The entry as it is written in the list `timeline` of a preset file:
+    /// `{ at = "5s", fault = { kill = "n2", for = "3s" } }`.
     pub fn to_toml(&self) -> String {
         let entry = serde_json::to_value(self).unwrap_or_default();
         inline(&property(schema(), &Map::new(), "timeline")["items"], &entry).unwrap_or_default()
     }
 }
 
-/// Writes the keys of a table, then the tables in it. Lists of tables have a header each, as have the tables at the top; others
-/// are written inline.
+/// Writes the keys of a table, then the tables in it. Lists of tables have a header each, as have
+/// the tables at the top; others are written inline.
 fn write_table(text: &mut String, path: &str, schema: &Value, table: &Map<String, Value>) {
     let has_header = |key: &str, value: &Value| match value {
         Value::Array(list) => list.first().is_some_and(Value::is_object),
         _ if is_free_table(property(schema, table, key)) => false,
-        value => value.is_object() && path.is_empty() && Unit::of(property(schema, table, key)).is_none(),
+        value => {
+            value.is_object() && path.is_empty() && Unit::of(property(schema, table, key)).is_none()
+        }
     };
     for (key, value) in table.iter().filter(|(key, value)| !has_header(key, value)) {
         if let Some(value) = inline(property(schema, table, key), value) {
@@ -83,11 +92,18 @@ fn property<'s>(schema: &'s Value, table: &Map<String, Value>, key: &str) -> &'s
         return only.property(key).unwrap_or(&Value::Null);
     }
 
-    let is_variant =
-        |variant: &Variant<'_>| variant.tag().is_none_or(|(tag, name)| table.get(tag).is_some_and(|value| value == name));
-    let unknown =
-        |variant: &Variant<'_>| table.iter().filter(|(key, value)| !value.is_null() && variant.property(key).is_none()).count();
-    let variants = variants.into_iter().filter(|variant| is_variant(variant) && variant.property(key).is_some());
+    let is_variant = |variant: &Variant<'_>| {
+        variant.tag().is_none_or(|(tag, name)| table.get(tag).is_some_and(|value| value == name))
+    };
+    let unknown = |variant: &Variant<'_>| {
+        table
+            .iter()
+            .filter(|(key, value)| !value.is_null() && variant.property(key).is_none())
+            .count()
+    };
+    let variants = variants
+        .into_iter()
+        .filter(|variant| is_variant(variant) && variant.property(key).is_some());
     variants.min_by_key(unknown).and_then(|variant| variant.property(key)).unwrap_or(&Value::Null)
 }
 
@@ -104,15 +120,19 @@ fn inline(schema: &Value, value: &Value) -> Option<String> {
         (None, Value::String(text)) => quoted(text.clone()),
         (None, Value::Array(list)) if list.is_empty() => return None,
         (None, Value::Array(list)) => {
-            let items: Vec<_> = list.iter().filter_map(|item| inline(&schema["items"], item)).collect();
+            let items: Vec<_> =
+                list.iter().filter_map(|item| inline(&schema["items"], item)).collect();
             format!("[{}]", items.join(", "))
         }
         (None, Value::Object(table)) => {
-            let pairs =
-                table.iter().filter_map(|(key, value)| Some(format!("{key} = {}", inline(property(schema, table, key), value)?)));
+            let pairs = table.iter().filter_map(|(key, value)| {
+                Some(format!("{key} = {}", inline(property(schema, table, key), value)?))
+            });
             format!("{{ {} }}", pairs.collect::<Vec<_>>().join(", "))
         }
-        (None, Value::Number(number)) if schema["type"] == "integer" && number.is_f64() => format!("{:.0}", number.as_f64()?),
+        (None, Value::Number(number)) if schema["type"] == "integer" && number.is_f64() => {
+            format!("{:.0}", number.as_f64()?)
+        }
         (None, value) => value.to_string(),
     };
     (schema.get("default") != Some(value)).then_some(written)
@@ -123,13 +143,17 @@ mod tests {
     use super::*;
     use crate::preset::model::file_format::{Distribution, Stream, Uploads};
     use crate::preset::{
-        Adversaries, AttackKind, BUILT_IN, EngineKind, Expectation, Fault, FaultRate, Moment, Profile, RandomFault, Scene,
-        Settings, TimedFault, TimelineEntry, TrafficRate, What, tuning,
+        Adversaries, AttackKind, BUILT_IN, EngineKind, Expectation, Fault, FaultRate, Moment,
+        Profile, RandomFault, Scene, Settings, TimedFault, TimelineEntry, TrafficRate, What,
+        tuning,
     };
     use crate::preset::{StageFigure, StagePanel};
     use crate::topology::{AdditionalLinks, DegreeShare, Region, RegionLatency, Topology};
     use crate::values::{LinkChange, Selection, Speed};
-    use crate::{Chain, Group, LinkRule, Links, Mining, NetworkProfile, Nodes, Relay, Seal, SyncMode, TransactionRelay};
+    use crate::{
+        Chain, Group, LinkRule, Links, Mining, NetworkProfile, Nodes, Relay, Seal, SyncMode,
+        TransactionRelay,
+    };
     use proptest::option;
     use proptest::prelude::*;
     use proptest::sample::select;
@@ -151,8 +175,15 @@ mod tests {
     }
 
     fn stage() -> Vec<StagePanel> {
-        let figures = StagePanel::Figures { title: None, show: vec![StageFigure::BlockP95, StageFigure::Waits] };
-        vec![StagePanel::Network, figures, StagePanel::Curve { figure: StageFigure::Mined, beside: Some(StageFigure::Stale) }]
+        let figures = StagePanel::Figures {
+            title: None,
+            show: vec![StageFigure::BlockP95, StageFigure::Waits],
+        };
+        vec![
+            StagePanel::Network,
+            figures,
+            StagePanel::Curve { figure: StageFigure::Mined, beside: Some(StageFigure::Stale) },
+        ]
     }
 
     fn text() -> impl Strategy<Value = String> {
@@ -175,27 +206,43 @@ mod tests {
     fn change(seconds: u64) -> impl Strategy<Value = LinkChange> {
         let share = || option::of(0_u32..=1_000_000);
         let latency = move || option::of((0..seconds * 1_000_000).prop_map(Duration::from_micros));
-        (latency(), latency(), share(), option::of(125_u64..12_500_000_000), share(), share(), share()).prop_map(
-            |(latency, jitter, loss, bandwidth, reorder, duplicate, corrupt)| LinkChange {
-                latency,
-                jitter,
-                loss,
-                bandwidth,
-                reorder,
-                duplicate,
-                corrupt,
-                cut: None,
-            },
+        (
+            latency(),
+            latency(),
+            share(),
+            option::of(125_u64..12_500_000_000),
+            share(),
+            share(),
+            share(),
         )
+            .prop_map(|(latency, jitter, loss, bandwidth, reorder, duplicate, corrupt)| {
+                LinkChange {
+                    latency,
+                    jitter,
+                    loss,
+                    bandwidth,
+                    reorder,
+                    duplicate,
+                    corrupt,
+                    cut: None,
+                }
+            })
     }
 
     /// A change that is not empty.
     fn cutting(seconds: u64) -> impl Strategy<Value = LinkChange> {
-        (change(seconds), any::<bool>()).prop_map(|(change, cut)| LinkChange { cut: Some(cut), ..change })
+        (change(seconds), any::<bool>())
+            .prop_map(|(change, cut)| LinkChange { cut: Some(cut), ..change })
     }
 
     fn profiles() -> impl Strategy<Value = Option<Profile>> {
-        option::of(select(vec![Profile::Lab, Profile::Home, Profile::Laggy, Profile::Constrained, Profile::Bad]))
+        option::of(select(vec![
+            Profile::Lab,
+            Profile::Home,
+            Profile::Laggy,
+            Profile::Constrained,
+            Profile::Bad,
+        ]))
     }
 
     fn topology() -> impl Strategy<Value = Topology> {
@@ -208,23 +255,37 @@ mod tests {
             (1_u32..9).prop_map(|arity| Topology::Tree { arity }),
             option::of(1_u32..9).prop_map(|width| Topology::Grid { width }),
             (2_u32..COUNT).prop_map(|degree| Topology::Random { degree }),
-            (even(), 0_u32..=1_000_000).prop_map(|(degree, rewire)| Topology::SmallWorld { degree, rewire }),
+            (even(), 0_u32..=1_000_000)
+                .prop_map(|(degree, rewire)| Topology::SmallWorld { degree, rewire }),
             (1_u32..COUNT).prop_map(|degree| Topology::ScaleFree { degree }),
             (1..COUNT, 1_u32..9, 1_u32..9).prop_map(|(first, degree, bridges)| {
-                let region = |name: &str, nodes| Region { name: name.to_owned(), nodes: Selection::of([nodes]) };
-                let regions = vec![region("europe", 0..=first - 1), region("moon", first..=COUNT - 1)];
+                let region = |name: &str, nodes| Region {
+                    name: name.to_owned(),
+                    nodes: Selection::of([nodes]),
+                };
+                let regions =
+                    vec![region("europe", 0..=first - 1), region("moon", first..=COUNT - 1)];
                 let entry = |other: &str, millis| RegionLatency {
                     between: vec!["moon".to_owned(), other.to_owned()],
                     latency: Duration::from_millis(millis),
                 };
-                Topology::Regions { regions, degree, bridges, latency: vec![entry("europe", 1_300), entry("moon", 3)] }
+                Topology::Regions {
+                    regions,
+                    degree,
+                    bridges,
+                    latency: vec![entry("europe", 1_300), entry("moon", 3)],
+                }
             }),
             (1_u32..9, 0_u32..=1_000_000).prop_map(|(degree, share)| {
-                let degrees = vec![DegreeShare { degree, share }, DegreeShare { degree: 3, share: 1_000_000 - share }];
+                let degrees = vec![
+                    DegreeShare { degree, share },
+                    DegreeShare { degree: 3, share: 1_000_000 - share },
+                ];
                 Topology::Degrees { degrees }
             }),
             (1..COUNT).prop_map(|last| {
-                let mut edges: Vec<_> = (1..COUNT).map(|node| (node - 1, node)).chain([(0, last)]).collect();
+                let mut edges: Vec<_> =
+                    (1..COUNT).map(|node| (node - 1, node)).chain([(0, last)]).collect();
                 edges.sort_unstable();
                 edges.dedup();
                 Topology::Edges { edges }
@@ -235,12 +296,8 @@ mod tests {
     /// `late` nodes do not run from the start. Returns whether the fault can be undone.
     fn fault(late: Selection) -> impl Strategy<Value = (Fault, bool)> {
         let undone = prop_oneof![
-            (selection(), selection(), any::<bool>(), cutting(60)).prop_map(|(from, to, one_way, change)| Fault::Link {
-                from,
-                to,
-                one_way,
-                change
-            }),
+            (selection(), selection(), any::<bool>(), cutting(60))
+                .prop_map(|(from, to, one_way, change)| Fault::Link { from, to, one_way, change }),
             (1..COUNT).prop_map(|cut| Fault::Partition {
                 groups: vec![Selection::of([0..=cut - 1]), Selection::of([cut..=COUNT - 1])]
             }),
@@ -248,8 +305,9 @@ mod tests {
             selection().prop_map(Fault::Kill),
             selection().prop_map(Fault::Leave),
             selection().prop_map(Fault::DiskFull),
-            (selection(), 1_i64..86_400_000, any::<bool>())
-                .prop_map(|(nodes, millis, behind)| Fault::ClockSkew { nodes, millis: if behind { -millis } else { millis } }),
+            (selection(), 1_i64..86_400_000, any::<bool>()).prop_map(|(nodes, millis, behind)| {
+                Fault::ClockSkew { nodes, millis: if behind { -millis } else { millis } }
+            }),
         ];
         prop_oneof![
             7 => undone.prop_map(|fault| (fault, true)),
@@ -260,9 +318,12 @@ mod tests {
 
     fn timeline() -> impl Strategy<Value = Vec<TimelineEntry>> {
         let late = Selection::of([PLAIN..=COUNT - 1]);
-        let entry = (time(0, RUN / 2), fault(late), option::of(time(1, RUN / 2))).prop_map(|(at, (fault, undone), duration)| {
-            TimelineEntry { at, fault: TimedFault { kind: fault, duration: duration.filter(|_| undone) } }
-        });
+        let entry = (time(0, RUN / 2), fault(late), option::of(time(1, RUN / 2))).prop_map(
+            |(at, (fault, undone), duration)| TimelineEntry {
+                at,
+                fault: TimedFault { kind: fault, duration: duration.filter(|_| undone) },
+            },
+        );
         proptest::collection::vec(entry, 0..6).prop_map(|mut entries| {
             entries.sort_by_key(|entry| entry.at);
             entries
@@ -271,18 +332,33 @@ mod tests {
 
     fn random_fault() -> impl Strategy<Value = RandomFault> {
         let rate = (any::<bool>(), time(1_000, 7 * 86_400_000)).prop_map(|(session, mean)| {
-            if session { FaultRate::Session { session: mean } } else { FaultRate::Every { every: mean } }
+            if session {
+                FaultRate::Session { session: mean }
+            } else {
+                FaultRate::Every { every: mean }
+            }
         });
         let kind = prop_oneof![
             selection().prop_map(Fault::Leave),
-            cutting(60).prop_map(|change| Fault::Link { change, from: Selection::All, to: Selection::All, one_way: false }),
+            cutting(60).prop_map(|change| Fault::Link {
+                change,
+                from: Selection::All,
+                to: Selection::All,
+                one_way: false
+            }),
         ];
         (time(0, RUN / 2), rate, option::of(time(RUN / 2 + 1, RUN)), kind, option::of(time(1, RUN)))
-            .prop_map(|(at, rate, until, kind, duration)| RandomFault { at, rate, until, fault: TimedFault { kind, duration } })
+            .prop_map(|(at, rate, until, kind, duration)| RandomFault {
+                at,
+                rate,
+                until,
+                fault: TimedFault { kind, duration },
+            })
     }
 
     fn additional_links() -> impl Strategy<Value = AdditionalLinks> {
-        (selection(), selection(), option::of(1_u32..9)).prop_map(|(from, to, degree)| AdditionalLinks { from, to, degree })
+        (selection(), selection(), option::of(1_u32..9))
+            .prop_map(|(from, to, degree)| AdditionalLinks { from, to, degree })
     }
 
     fn traffic() -> impl Strategy<Value = TrafficRate> {
@@ -291,10 +367,22 @@ mod tests {
             |(transactions_per_second, messages_per_second, message_size, nodes)| {
                 // A table without traffic is not written.
                 let has_traffic = transactions_per_second + messages_per_second > 0.0;
-                let message_size = if messages_per_second > 0.0 { message_size } else { TrafficRate::default().message_size };
+                let message_size = if messages_per_second > 0.0 {
+                    message_size
+                } else {
+                    TrafficRate::default().message_size
+                };
                 let nodes = if has_traffic { nodes } else { Selection::All };
-                let (min_fee, max_fee) = if transactions_per_second > 0.0 { (5, 1_250) } else { (1, 10) };
-                TrafficRate { min_fee, max_fee, transactions_per_second, messages_per_second, message_size, nodes }
+                let (min_fee, max_fee) =
+                    if transactions_per_second > 0.0 { (5, 1_250) } else { (1, 10) };
+                TrafficRate {
+                    min_fee,
+                    max_fee,
+                    transactions_per_second,
+                    messages_per_second,
+                    message_size,
+                    nodes,
+                }
             },
         )
     }
@@ -302,7 +390,8 @@ mod tests {
     fn attack() -> impl Strategy<Value = AttackKind> {
         prop_oneof![
             time(1, 60_000).prop_map(|delay| AttackKind::Slow { delay }),
-            (1_u32..100_000).prop_map(|messages_per_second| AttackKind::Spam { messages_per_second }),
+            (1_u32..100_000)
+                .prop_map(|messages_per_second| AttackKind::Spam { messages_per_second }),
             select(vec![
                 AttackKind::Silent,
                 AttackKind::InvalidBlocks,
@@ -349,7 +438,8 @@ mod tests {
                     Unit::Seconds => Some(Duration::from_millis(number).as_secs_f64()),
                     _ => Some(number as f64),
                 };
-                let (at_least, at_most) = (number(least), more.and_then(|more| number(least + more)));
+                let (at_least, at_most) =
+                    (number(least), more.and_then(|more| number(least + more)));
                 let selectable = !what.is_global() && !matches!(what, What::SameTip | What::Synced);
                 let nodes = if selectable { nodes } else { Selection::All };
                 Expectation { what, nodes, at_least, at_most, by, from }
@@ -498,14 +588,22 @@ mod tests {
                 ..Preset::find(name).unwrap()
             };
             let text = preset.to_toml();
-            assert_eq!(Preset::parse(name, &text).unwrap_or_else(|error| panic!("{error}\n{text}")), preset);
+            assert_eq!(
+                Preset::parse(name, &text).unwrap_or_else(|error| panic!("{error}\n{text}")),
+                preset
+            );
         }
     }
 
     #[test]
     fn every_fault_is_written_as_an_entry_of_a_timeline() {
         let nodes = || Selection::of_nodes([1, 2, 3, 7]);
-        let change = LinkChange { loss: Some(200_000), bandwidth: Some(10_000), cut: Some(true), ..LinkChange::default() };
+        let change = LinkChange {
+            loss: Some(200_000),
+            bandwidth: Some(10_000),
+            cut: Some(true),
+            ..LinkChange::default()
+        };
         let faults = [
             Fault::Pause(nodes()),
             Fault::Kill(nodes()),
@@ -530,12 +628,16 @@ mod tests {
         assert_eq!(faults.len(), variants.len(), "a fault is missing in the list above");
         for fault in faults {
             let duration = fault.can_be_undone().then_some(Duration::from_millis(2_500));
-            let entry = TimelineEntry { at: Duration::from_secs(65), fault: TimedFault { kind: fault, duration } };
+            let entry = TimelineEntry {
+                at: Duration::from_secs(65),
+                fault: TimedFault { kind: fault, duration },
+            };
             let line = entry.to_toml();
             assert!(!line.contains('\n'), "{line}");
             let text = format!(
-                "title = \"\"\nabout = \"\"\nseed = 1\ntimeline = [{line}]\ntopology = {{ kind = \"mesh\" }}\n\
-                 nodes = {{ count = 12, starts = \"n0..n10\", mining = {{ nodes = \"all\", block_time = \"5s\" }} }}\n"
+                "title = \"\"\nabout = \"\"\nseed = 1\ntimeline = [{line}]\ntopology = {{ kind = \
+                 \"mesh\" }}\nnodes = {{ count = 12, starts = \"n0..n10\", mining = {{ nodes = \
+                 \"all\", block_time = \"5s\" }} }}\n"
             );
             let preset = Preset::parse("fault", &text).unwrap_or_else(|error| panic!("{error}"));
             assert_eq!(preset.timeline, [entry], "{line}");
@@ -575,7 +677,8 @@ at = "1s"
 note = ""#;
         let text = Preset::find("partition-heal").unwrap().to_toml();
         assert!(text.starts_with(wanted), "{text}");
-        let fault = "\n[[timeline]]\nat = \"30s\"\nfault = { partition = [\"n0..n5\", \"n6..n11\"], for = \"1m\" }\n";
+        let fault = "\n[[timeline]]\nat = \"30s\"\nfault = { partition = [\"n0..n5\", \
+                     \"n6..n11\"], for = \"1m\" }\n";
         assert!(text.contains(fault), "{text}");
     }
 }

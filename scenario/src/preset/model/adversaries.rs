@@ -34,11 +34,13 @@ pub enum AttackKind {
     InvalidTransactions,
     /// Floods its peers with low-work headers.
     HeaderFlood,
-    /// Announces 30 valid headers that outweigh the main chain every 10 s, but never delivers the blocks.
+    /// Announces 30 valid headers that outweigh the main chain every 10 s, but never delivers the
+    /// blocks.
     WithheldBodies,
     /// Mines in secret and publishes late. Linked nodes form a pool.
     SelfishMining {
-        /// The share of honest miners that build on the pool's block in a tie. By default, each picks the block it saw first.
+        /// The share of honest miners that build on the pool's block in a tie. By default, each
+        /// picks the block it saw first.
         #[serde(default)]
         #[schemars(schema_with = "share")]
         followers: Option<u32>,
@@ -66,7 +68,8 @@ pub enum AttackKind {
     StaleAnnouncer,
     /// Sends its frames one byte at a time.
     SlowLoris,
-    /// Tries to get honest peers banned, by relaying invalid data and claiming work that it can't prove.
+    /// Tries to get honest peers banned, by relaying invalid data and claiming work that it can't
+    /// prove.
     BanBaiting,
     /// Advertises only other eclipse nodes, and can starve a victim.
     Eclipse {

@@ -6,7 +6,8 @@ use crate::values::{parse_bandwidth, parse_duration, parse_share, parse_size};
 use std::cmp::Ordering::{self, Equal, Greater, Less};
 use std::str::FromStr;
 
-/// Each with the results of a comparison that satisfy it. One that begins with another comes before it.
+/// Each with the results of a comparison that satisfy it. One that begins with another comes before
+/// it.
 const OPERATORS: [(&str, &[Ordering]); 6] = [
     ("!=", &[Less, Greater]),
     ("<=", &[Less, Equal]),
@@ -62,31 +63,43 @@ impl FromStr for Claim {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let split = |&(symbol, accepted): &(&'static str, _)| Some((symbol, accepted, text.split_once(symbol)?));
+        let split = |&(symbol, accepted): &(&'static str, _)| {
+            Some((symbol, accepted, text.split_once(symbol)?))
+        };
         let Some((symbol, accepted, (left, right))) = OPERATORS.iter().find_map(split) else {
-            return Err("compare two values with =, !=, <, <=, > or >=, as in \"stale > 0\"".to_owned());
+            return Err(
+                "compare two values with =, !=, <, <=, > or >=, as in \"stale > 0\"".to_owned()
+            );
         };
 
         let sides = [left.trim(), right.trim()];
-        let has_ratio = sides.into_iter().filter_map(Variable::named).any(|variable| unit_of(variable) == Some(Unit::Ratio));
+        let has_ratio = sides
+            .into_iter()
+            .filter_map(Variable::named)
+            .any(|variable| unit_of(variable) == Some(Unit::Ratio));
         let left = Operand::parse(sides[0], has_ratio)?;
         let right = Operand::parse(sides[1], has_ratio)?;
         if left.unit() != right.unit() {
             return Err("its two sides have different units".to_owned());
         }
         if left.unit().is_none() && !matches!(symbol, "=" | "!=") {
-            return Err("names and the values of an event can only be compared with = and !=".to_owned());
+            return Err(
+                "names and the values of an event can only be compared with = and !=".to_owned()
+            );
         }
         Ok(Self { operands: [left, right], accepted })
     }
 }
 
 impl Operand {
-    /// Beside a ratio, a bare number is one too. Otherwise it is a count, or a share if it has a fraction.
+    /// Beside a ratio, a bare number is one too. Otherwise it is a count, or a share if it has a
+    /// fraction.
     fn parse(text: &str, is_beside_ratio: bool) -> Result<Self, String> {
         if let Some(variable) = Variable::named(text) {
             Ok(Self::Variable(variable))
-        } else if is_beside_ratio && let Some(ratio) = text.parse::<f64>().ok().filter(|ratio| ratio.is_finite()) {
+        } else if is_beside_ratio
+            && let Some(ratio) = text.parse::<f64>().ok().filter(|ratio| ratio.is_finite())
+        {
             Ok(Self::Number(ratio, Unit::Ratio))
         } else if let Ok(count) = text.parse::<u64>() {
             Ok(Self::Number(count as f64, Unit::Count))
@@ -99,7 +112,10 @@ impl Operand {
         } else if let Some(rate) = parse_bandwidth(text) {
             Ok(Self::Number(rate as f64, Unit::ByteRate))
         } else {
-            Err(format!("{text:?} is neither a value of the run nor a number, a percentage, a duration or a size"))
+            Err(format!(
+                "{text:?} is neither a value of the run nor a number, a percentage, a duration or \
+                 a size"
+            ))
         }
     }
 
@@ -136,19 +152,37 @@ mod tests {
 
     #[test]
     fn claims_compare_numbers_and_names() {
-        for claim in
-            ["stale = 2", "stale != 3", "stale<=2", "3 > stale", "adversary_power >= 50%", "latency < 1s", "winner = attacker"]
-        {
+        for claim in [
+            "stale = 2",
+            "stale != 3",
+            "stale<=2",
+            "3 > stale",
+            "adversary_power >= 50%",
+            "latency < 1s",
+            "winner = attacker",
+        ] {
             assert!(holds(claim), "{claim}");
         }
-        for claim in ["stale < 2", "stale != 2", "adversary_power > 50%", "latency = 201ms", "winner != attacker", NEVER] {
+        for claim in [
+            "stale < 2",
+            "stale != 2",
+            "adversary_power > 50%",
+            "latency = 201ms",
+            "winner != attacker",
+            NEVER,
+        ] {
             assert!(!holds(claim), "{claim}");
         }
     }
 
     #[test]
     fn claims_compare_sizes_rates_and_ratios() {
-        for claim in ["bytes = 200kB", "byte_rate < 1MB/s", "duplicates_per_delivery > 0.5", "1 > duplicates_per_delivery"] {
+        for claim in [
+            "bytes = 200kB",
+            "byte_rate < 1MB/s",
+            "duplicates_per_delivery > 0.5",
+            "1 > duplicates_per_delivery",
+        ] {
             assert!(holds(claim), "{claim}");
         }
         assert!(!holds("bytes > 1MB") && !holds("duplicates_per_delivery >= 0.8"));

@@ -48,7 +48,13 @@ fn give_up() -> u32 {
 impl DoubleSpend {
     /// An attempt with the default values.
     pub fn against(victim: u32) -> Self {
-        Self { victim, amount: amount(), confirmations: confirmations(), wait: Duration::ZERO, give_up: give_up() }
+        Self {
+            victim,
+            amount: amount(),
+            confirmations: confirmations(),
+            wait: Duration::ZERO,
+            give_up: give_up(),
+        }
     }
 
     /// The same as a node takes it, with the id of the victim.

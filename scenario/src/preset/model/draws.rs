@@ -27,6 +27,10 @@ impl Draws {
 
     /// The table with the lists that no change has pinned; empty if there are none.
     pub fn to_toml(&self) -> String {
-        if self.lists.is_empty() { String::new() } else { format!("\n[{DRAW_TABLE}]\n{}\n", self.lists.join("\n")) }
+        if self.lists.is_empty() {
+            String::new()
+        } else {
+            format!("\n[{DRAW_TABLE}]\n{}\n", self.lists.join("\n"))
+        }
     }
 }

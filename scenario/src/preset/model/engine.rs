@@ -6,7 +6,19 @@ use serde::{Deserialize, Serialize};
 use strum::{EnumString, IntoStaticStr};
 
 /// What runs the nodes.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema, EnumString, IntoStaticStr)]
+#[derive(
+    Clone,
+    Copy,
+    Debug,
+    Default,
+    PartialEq,
+    Eq,
+    Serialize,
+    Deserialize,
+    JsonSchema,
+    EnumString,
+    IntoStaticStr,
+)]
 #[serde(rename_all = "kebab-case")]
 #[strum(serialize_all = "kebab-case", const_into_str)]
 pub enum EngineKind {
@@ -22,7 +34,10 @@ impl EngineKind {
     pub(crate) fn max_nodes(self) -> (u32, &'static str) {
         match self {
             Self::Simulation => (MAX_SIMULATED_NODES, "all nodes share the memory of one process"),
-            Self::Sockets => (MAX_NODES, "each node has its own sockets and tasks; engine = \"simulation\" runs more"),
+            Self::Sockets => (
+                MAX_NODES,
+                "each node has its own sockets and tasks; engine = \"simulation\" runs more",
+            ),
         }
     }
 }

@@ -54,21 +54,68 @@ pub struct CopiedBlock {
 impl CopiedBlock {
     /// `None` if the block has another kind of seal.
     pub(crate) fn new(block: &Block) -> Option<Self> {
-        let Header { version, height, parent, tx_root, state_root, time, stream, difficulty, miner, seal } = block.header;
+        let Header {
+            version,
+            height,
+            parent,
+            tx_root,
+            state_root,
+            time,
+            stream,
+            difficulty,
+            miner,
+            seal,
+        } = block.header;
         let Seal::Work { nonce } = seal else { return None };
         let transactions = block.transactions.clone();
-        Some(Self { version, height, parent, tx_root, state_root, time, stream, difficulty, miner, nonce, transactions })
+        Some(Self {
+            version,
+            height,
+            parent,
+            tx_root,
+            state_root,
+            time,
+            stream,
+            difficulty,
+            miner,
+            nonce,
+            transactions,
+        })
     }
 
     pub fn to_block(&self) -> Block {
-        let &Self { version, height, parent, tx_root, state_root, time, stream, difficulty, miner, nonce, .. } = self;
+        let &Self {
+            version,
+            height,
+            parent,
+            tx_root,
+            state_root,
+            time,
+            stream,
+            difficulty,
+            miner,
+            nonce,
+            ..
+        } = self;
         let seal = Seal::Work { nonce };
-        let header = Header { version, height, parent, tx_root, state_root, time, stream, difficulty, miner, seal };
+        let header = Header {
+            version,
+            height,
+            parent,
+            tx_root,
+            state_root,
+            time,
+            stream,
+            difficulty,
+            miner,
+            seal,
+        };
         Block { header, transactions: self.transactions.clone() }
     }
 }
 
-/// What the panel `hash` shows for a text: its plain SHA-256, which anyone can check with another program.
+/// What the panel `hash` shows for a text: its plain SHA-256, which anyone can check with another
+/// program.
 pub fn hash_of_text(text: &str) -> Hash256 {
     Hash256(Sha256::digest(text).into())
 }
@@ -79,7 +126,8 @@ pub fn hash_of_text(text: &str) -> Hash256 {
 pub struct Comparison {
     /// The settings in which the second run differs from the first.
     pub change: String,
-    /// Each figure with its value before and after the change, where it was measured. The first is the one that the answer is about.
+    /// Each figure with its value before and after the change, where it was measured. The first is
+    /// the one that the answer is about.
     pub figures: Vec<(StageFigure, [Option<u64>; 2])>,
     /// What the student has expected, in their own words.
     #[serde(default, skip_serializing_if = "String::is_empty")]

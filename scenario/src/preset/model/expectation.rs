@@ -15,7 +15,8 @@ use std::time::Duration;
 pub enum What {
     /// The running honest nodes have the same tip.
     SameTip,
-    /// The nodes have caught up with their peers, and are within three blocks of every node they can reach.
+    /// The nodes have caught up with their peers, and are within three blocks of every node they
+    /// can reach.
     Synced,
     /// Every submitted payment is on the main chain.
     TransactionsMined,
@@ -51,7 +52,8 @@ pub enum What {
     StaleRate,
     /// Successful double spends.
     DoubleSpends,
-    /// Median wait for a block in the top quarter of the fee range. Pending payments count with their wait so far.
+    /// Median wait for a block in the top quarter of the fee range. Pending payments count with
+    /// their wait so far.
     HighFeeWait,
     /// The same for the lowest quarter.
     LowFeeWait,
@@ -82,7 +84,8 @@ pub enum What {
 }
 
 impl What {
-    /// Its entry in the catalogue; `None` for a condition, and for what an expectation tallies about nodes or names of its own choice.
+    /// Its entry in the catalogue; `None` for a condition, and for what an expectation tallies
+    /// about nodes or names of its own choice.
     pub(crate) const fn measure(&self) -> Option<Measure> {
         Some(match self {
             Self::Height => Measure::SelectedHeight,
@@ -102,8 +105,14 @@ impl What {
             Self::MessagesPerBlock => Measure::MessagesPerBlock,
             Self::BytesPerBlock => Measure::BytesPerBlock,
             Self::Memory => Measure::Memory,
-            Self::SameTip | Self::Synced | Self::TransactionsMined | Self::SameValue { .. } => return None,
-            Self::Bans | Self::BansOf | Self::Reputation | Self::Events { .. } | Self::Value { .. } => return None,
+            Self::SameTip | Self::Synced | Self::TransactionsMined | Self::SameValue { .. } => {
+                return None;
+            }
+            Self::Bans
+            | Self::BansOf
+            | Self::Reputation
+            | Self::Events { .. }
+            | Self::Value { .. } => return None,
         })
     }
 
@@ -136,8 +145,13 @@ impl What {
 
     /// Whether it leaves out what happened before `measure_from` of the preset.
     pub fn has_warm_up(&self) -> bool {
-        let is_counted = matches!(self, Self::ReorgDepth | Self::MainChainShare | Self::StaleRate | Self::DoubleSpends);
-        is_counted || self.unit() == Some(Unit::Seconds) || (self.counts_traffic() && !matches!(self, Self::Events { .. }))
+        let is_counted = matches!(
+            self,
+            Self::ReorgDepth | Self::MainChainShare | Self::StaleRate | Self::DoubleSpends
+        );
+        is_counted
+            || self.unit() == Some(Unit::Seconds)
+            || (self.counts_traffic() && !matches!(self, Self::Events { .. }))
     }
 
     /// Whether it depends on the counters of the nodes.
@@ -150,13 +164,20 @@ impl What {
 
     /// The percentage of the nodes that a propagation time refers to.
     pub fn percentile(&self) -> u8 {
-        if matches!(self, Self::BlockPropagationP50 | Self::TransactionPropagationP50) { 50 } else { 95 }
+        if matches!(self, Self::BlockPropagationP50 | Self::TransactionPropagationP50) {
+            50
+        } else {
+            95
+        }
     }
 
     /// Whether it is measured over the whole network, so that no nodes can be selected.
     pub fn is_global(&self) -> bool {
         self.unit() == Some(Unit::Seconds)
-            || matches!(self, Self::Memory | Self::TransactionsMined | Self::StaleRate | Self::DoubleSpends)
+            || matches!(
+                self,
+                Self::Memory | Self::TransactionsMined | Self::StaleRate | Self::DoubleSpends
+            )
     }
 }
 
@@ -185,11 +206,21 @@ pub struct Expectation {
 
 /// Gives the bounds of each variant the unit of what it measures.
 fn set_bound_units(schema: &mut schemars::Schema) {
-    let Some(properties) = schema.get_mut("properties").and_then(|properties| properties.as_object_mut()) else { return };
-    let bounds = ["at_least", "at_most"].map(|bound| (bound, properties.shift_remove(bound).unwrap_or_default()));
-    for variant in schema.get_mut("oneOf").and_then(|variants| variants.as_array_mut()).into_iter().flatten() {
+    let Some(properties) =
+        schema.get_mut("properties").and_then(|properties| properties.as_object_mut())
+    else {
+        return;
+    };
+    let bounds = ["at_least", "at_most"]
+        .map(|bound| (bound, properties.shift_remove(bound).unwrap_or_default()));
+    for variant in
+        schema.get_mut("oneOf").and_then(|variants| variants.as_array_mut()).into_iter().flatten()
+    {
         let measured = serde_json::json!({ "what": variant["properties"]["what"]["const"], "kind": "", "name": "" });
-        let Some(unit) = serde_json::from_value::<What>(measured).ok().and_then(|what| what.unit()) else { continue };
+        let Some(unit) = serde_json::from_value::<What>(measured).ok().and_then(|what| what.unit())
+        else {
+            continue;
+        };
         for (bound, property) in &bounds {
             variant["properties"][bound] = unit.schema().to_value();
             variant["properties"][bound]["description"] = property["description"].clone();
@@ -214,30 +245,48 @@ impl Expectation {
     }
 
     fn write(&self, f: &mut dyn fmt::Write, names: &NameTable) -> fmt::Result {
-        let nodes = if self.nodes == Selection::All { "all nodes".to_owned() } else { self.nodes.named(names) };
+        let nodes = if self.nodes == Selection::All {
+            "all nodes".to_owned()
+        } else {
+            self.nodes.named(names)
+        };
         let bounds = self.format_bounds();
         match &self.what {
             What::SameTip => write!(f, "{nodes} have the same tip"),
             What::Synced => write!(f, "{nodes} are synced"),
             What::Height => write!(f, "the height of {nodes} is {bounds}"),
             What::Connected => write!(f, "{nodes} have {bounds} peers each"),
-            What::HonestOutbound => write!(f, "{nodes} have {bounds} outbound connections to honest peers each"),
+            What::HonestOutbound => {
+                write!(f, "{nodes} have {bounds} outbound connections to honest peers each")
+            }
             What::Bans => write!(f, "bans made by {nodes}: {bounds}"),
             What::BansOf => write!(f, "bans of {nodes}: {bounds}"),
             What::Reputation => write!(f, "the reputation of {nodes} is {bounds}"),
             What::BlockPropagationP50 | What::BlockPropagationP95 => {
-                write!(f, "a block reaches {}% of the nodes within {bounds}", self.what.percentile())
+                write!(
+                    f,
+                    "a block reaches {}% of the nodes within {bounds}",
+                    self.what.percentile()
+                )
             }
             What::TransactionPropagationP50 | What::TransactionPropagationP95 => {
-                write!(f, "a transaction reaches {}% of the nodes within {bounds}", self.what.percentile())
+                write!(
+                    f,
+                    "a transaction reaches {}% of the nodes within {bounds}",
+                    self.what.percentile()
+                )
             }
             What::ReorgDepth => write!(f, "the deepest reorg on {nodes} is {bounds}"),
-            What::MainChainShare => write!(f, "the share of the main chain mined by {nodes} is {bounds}"),
+            What::MainChainShare => {
+                write!(f, "the share of the main chain mined by {nodes} is {bounds}")
+            }
             What::StaleRate => write!(f, "{bounds} of all blocks are not on the main chain"),
             What::DoubleSpends => write!(f, "successful double spends: {bounds}"),
             What::HighFeeWait => write!(f, "payments with high fees wait {bounds}"),
             What::LowFeeWait => write!(f, "payments with low fees wait {bounds}"),
-            What::DuplicatesPerDelivery => write!(f, "duplicates per delivery to {nodes}: {bounds}"),
+            What::DuplicatesPerDelivery => {
+                write!(f, "duplicates per delivery to {nodes}: {bounds}")
+            }
             What::MessagesPerBlock => write!(f, "messages sent by {nodes} per block: {bounds}"),
             What::BytesPerBlock => write!(f, "bytes sent by {nodes} per block: {bounds}"),
             What::Memory => write!(f, "the process uses {bounds} of memory"),
@@ -274,17 +323,22 @@ impl Expectation {
 
 /// The same as [`format_value`] for a measured value, whose last digits mean nothing.
 pub(crate) fn format_measured(what: &What, value: f64) -> String {
-    let time = Duration::try_from_secs_f64(value).ok().filter(|_| what.unit() == Some(Unit::Seconds));
+    let time =
+        Duration::try_from_secs_f64(value).ok().filter(|_| what.unit() == Some(Unit::Seconds));
     time.map_or_else(|| format_value(what, value), crate::values::format::measured)
 }
 
 /// Formats a bound or measured value with its unit.
 pub(crate) fn format_value(what: &What, value: f64) -> String {
     match what {
-        _ if what.unit() == Some(Unit::Seconds) => format_duration(Duration::try_from_secs_f64(value).unwrap_or(Duration::MAX)),
+        _ if what.unit() == Some(Unit::Seconds) => {
+            format_duration(Duration::try_from_secs_f64(value).unwrap_or(Duration::MAX))
+        }
         What::Memory => format!("{:.1} MB", value / 1e6),
         // A tenth of a percent is enough.
-        What::MainChainShare | What::StaleRate => exact::share((value / 1e3).round() as u32 * 1_000),
+        What::MainChainShare | What::StaleRate => {
+            exact::share((value / 1e3).round() as u32 * 1_000)
+        }
         What::DuplicatesPerDelivery => format!("{value:.2}"),
         What::Value { .. } => ProtocolValue::from(value).to_string(),
         _ if value.fract() == 0.0 => format!("{value}"),
@@ -300,15 +354,24 @@ mod tests {
 
     #[test]
     fn expectations_are_described_with_nodes_bounds_and_time() {
-        let expectation = |what| Expectation { what, nodes: Selection::All, at_least: None, at_most: None, by: None, from: None };
+        let expectation = |what| Expectation {
+            what,
+            nodes: Selection::All,
+            at_least: None,
+            at_most: None,
+            by: None,
+            from: None,
+        };
         let text = Expectation { by: Some(120 * SECOND), ..expectation(What::SameTip) }.to_string();
         assert_eq!(text, "all nodes have the same tip by 2m");
         let text = Expectation { at_most: Some(0.0), ..expectation(What::Bans) }.to_string();
         assert_eq!(text, "bans made by all nodes: none at the end");
-        let text = Expectation { at_most: Some(1.5), ..expectation(What::BlockPropagationP95) }.to_string();
+        let text = Expectation { at_most: Some(1.5), ..expectation(What::BlockPropagationP95) }
+            .to_string();
         assert_eq!(text, "a block reaches 95% of the nodes within at most 1s 500ms at the end");
         let (nodes, from) = (Selection::of_nodes([1, 2]), Some(5 * SECOND));
-        let text = Expectation { nodes, at_least: Some(2.0), from, ..expectation(What::Connected) }.to_string();
+        let text = Expectation { nodes, at_least: Some(2.0), from, ..expectation(What::Connected) }
+            .to_string();
         assert_eq!(text, "n1..n2 have at least 2 peers each from 5s on");
     }
 }

@@ -15,7 +15,8 @@ use std::time::Duration;
 pub enum Fault {
     /// The nodes freeze, but their connections stay open.
     Pause(Selection),
-    /// The nodes crash, as with `kill -9`. When the fault ends, they restart with their stored chains.
+    /// The nodes crash, as with `kill -9`. When the fault ends, they restart with their stored
+    /// chains.
     Kill(Selection),
     /// The nodes restart with their stored chains. Running ones are killed first.
     Restart(Selection),
@@ -62,7 +63,8 @@ pub enum Fault {
     /// A node mines at another speed. Cannot be undone.
     #[serde(untagged)]
     HashPower {
-        /// Gives `node` this share of all hash power. The others keep their hash rates. Needs proof of work.
+        /// Gives `node` this share of all hash power. The others keep their hash rates. Needs proof
+        /// of work.
         #[serde(rename = "hash_power")]
         #[schemars(schema_with = "share", extend("maximum" = f64::from(MAX_HASH_POWER) / 1e6))]
         share: u32,
@@ -163,12 +165,24 @@ impl Fault {
 
     /// Changes the link between two nodes in both directions, or all links of one.
     pub fn link(from: u32, to: Option<u32>, change: LinkChange) -> Self {
-        Self::Link { change, from: from.into(), to: to.map_or(Selection::All, Selection::from), one_way: false }
+        Self::Link {
+            change,
+            from: from.into(),
+            to: to.map_or(Selection::All, Selection::from),
+            one_way: false,
+        }
     }
 
     /// Whether it changes conditions of links, and not nodes.
     pub(crate) fn changes_links(&self) -> bool {
-        matches!(self, Self::Link { .. } | Self::Partition { .. } | Self::Add { .. } | Self::Connect { .. } | Self::Unlink { .. })
+        matches!(
+            self,
+            Self::Link { .. }
+                | Self::Partition { .. }
+                | Self::Add { .. }
+                | Self::Connect { .. }
+                | Self::Unlink { .. }
+        )
     }
 
     pub(crate) fn is_partition(&self) -> bool {
@@ -178,7 +192,9 @@ impl Fault {
     /// The two nodes of a fault between single nodes.
     pub(crate) fn pair(&self) -> Option<(u32, u32)> {
         match *self {
-            Self::Connect { from, to } | Self::Unlink { from, to } | Self::Pay { from, to, .. } => Some((from, to)),
+            Self::Connect { from, to } | Self::Unlink { from, to } | Self::Pay { from, to, .. } => {
+                Some((from, to))
+            }
             Self::DoubleSpend { attacker, attempt } => Some((attacker, attempt.victim)),
             _ => None,
         }
@@ -186,15 +202,22 @@ impl Fault {
 
     /// The highest index among the nodes that must exist for it.
     pub(crate) fn highest_node(&self) -> Option<u32> {
-        let miner = if let Self::HashPower { node, .. } | Self::Mine { node, .. } = self { Some(*node) } else { None };
-        let selected = self.clone().selections_mut().into_iter().filter_map(|nodes| nodes.highest()).max();
+        let miner = if let Self::HashPower { node, .. } | Self::Mine { node, .. } = self {
+            Some(*node)
+        } else {
+            None
+        };
+        let selected =
+            self.clone().selections_mut().into_iter().filter_map(|nodes| nodes.highest()).max();
         selected.max(miner).max(self.pair().map(|(first, second)| first.max(second)))
     }
 
     /// The links that it adds to a run of this many nodes, each with the node that dials first.
     pub(crate) fn new_links(&self, count: u32) -> Vec<(u32, u32)> {
         match self {
-            Self::Add { node, to } => to.iter(count).filter(|peer| peer != node).map(|peer| (*node, peer)).collect(),
+            Self::Add { node, to } => {
+                to.iter(count).filter(|peer| peer != node).map(|peer| (*node, peer)).collect()
+            }
             Self::Connect { from, to } => vec![(*from, *to)],
             _ => Vec::new(),
         }
@@ -230,10 +253,16 @@ impl Fault {
     pub(crate) fn named(&self, names: &NameTable) -> String {
         match self {
             Self::Link { from, to, one_way, change } => {
-                format!("{change} {} {} {}", from.named(names), if *one_way { "->" } else { "<->" }, to.named(names))
+                format!(
+                    "{change} {} {} {}",
+                    from.named(names),
+                    if *one_way { "->" } else { "<->" },
+                    to.named(names)
+                )
             }
             Self::Partition { groups } => {
-                let mut sides: Vec<String> = groups.iter().map(|group| group.named(names)).collect();
+                let mut sides: Vec<String> =
+                    groups.iter().map(|group| group.named(names)).collect();
                 if groups.len() == 1 {
                     sides.push("rest".to_owned());
                 }
@@ -247,22 +276,46 @@ impl Fault {
             Self::Leave(nodes) => format!("leave {}", nodes.named(names)),
             Self::ClockSkew { nodes, millis } => {
                 let skew = format_duration(Duration::from_millis(millis.unsigned_abs()));
-                format!("clock of {} {skew} {}", nodes.named(names), if *millis < 0 { "behind" } else { "ahead" })
+                format!(
+                    "clock of {} {skew} {}",
+                    nodes.named(names),
+                    if *millis < 0 { "behind" } else { "ahead" }
+                )
             }
             Self::DiskFull(nodes) => format!("disk full on {}", nodes.named(names)),
             Self::Remove(nodes) => format!("remove {}", nodes.named(names)),
-            Self::Add { node, to } => format!("add {}, linked to {}", names.of(*node), to.named(names)),
+            Self::Add { node, to } => {
+                format!("add {}, linked to {}", names.of(*node), to.named(names))
+            }
             Self::Connect { from, to } => format!("link {} and {}", names.of(*from), names.of(*to)),
-            Self::Unlink { from, to } => format!("unlink {} and {}", names.of(*from), names.of(*to)),
-            Self::HashPower { share, node } => format!("{} gets {} of the hash power", names.of(*node), exact::share(*share)),
+            Self::Unlink { from, to } => {
+                format!("unlink {} and {}", names.of(*from), names.of(*to))
+            }
+            Self::HashPower { share, node } => {
+                format!("{} gets {} of the hash power", names.of(*node), exact::share(*share))
+            }
             Self::Mine { blocks, node } => {
-                format!("{} mines {}", names.of(*node), format::plural((*blocks).into(), "block", "blocks"))
+                format!(
+                    "{} mines {}",
+                    names.of(*node),
+                    format::plural((*blocks).into(), "block", "blocks")
+                )
             }
             Self::Pay { amount, from, to, fee } => {
-                format!("{} pays {} {}, fee {}", names.of(*from), names.of(*to), format::coins(*amount), format::coins(*fee))
+                format!(
+                    "{} pays {} {}, fee {}",
+                    names.of(*from),
+                    names.of(*to),
+                    format::coins(*amount),
+                    format::coins(*fee)
+                )
             }
             Self::DoubleSpend { attacker, attempt } => {
-                format!("double spend of {} against {}", names.of(*attacker), names.of(attempt.victim))
+                format!(
+                    "double spend of {} against {}",
+                    names.of(*attacker),
+                    names.of(attempt.victim)
+                )
             }
         }
     }
@@ -287,8 +340,16 @@ mod tests {
             bandwidth: Some(1_500_000),
             ..LinkChange::default()
         };
-        let fault = Fault::Link { from: Selection::of_nodes([5]), to: Selection::All, one_way: false, change };
-        assert_eq!(fault.to_string(), "latency 80ms, jitter 1s 500ms, loss 0.5%, bandwidth 1500 kB/s n5 <-> all");
+        let fault = Fault::Link {
+            from: Selection::of_nodes([5]),
+            to: Selection::All,
+            one_way: false,
+            change,
+        };
+        assert_eq!(
+            fault.to_string(),
+            "latency 80ms, jitter 1s 500ms, loss 0.5%, bandwidth 1500 kB/s n5 <-> all"
+        );
         let skew = Fault::ClockSkew { nodes: Selection::of_nodes([1, 2, 3, 7]), millis: 90_000 };
         assert_eq!(skew.to_string(), "clock of n1..n3, n7 1m 30s ahead");
     }

@@ -1,12 +1,12 @@
 //! The limits of a fault's values, and the rules for the faults of a timeline.
 //!
-//! A file with a value beyond a limit is rejected by the schema, which has the same constants. A run caps such a value instead, so
-//! that it can save every fault as a preset.
+//! A file with a value beyond a limit is rejected by the schema, which has the same constants. A
+//! run caps such a value instead, so that it can save every fault as a preset.
 
 use super::{Fault, Nodes, Seal, TimedFault};
 use crate::limits::{
-    MAX_BANDWIDTH, MAX_CLOCK_SKEW, MAX_DURATION, MAX_HASH_POWER, MAX_LATENCY, MAX_MESHED, MAX_MINED_BLOCKS, MAX_RACE_BLOCKS,
-    MIN_BANDWIDTH, MIN_CLOCK_SKEW, MIN_FAULT_DURATION,
+    MAX_BANDWIDTH, MAX_CLOCK_SKEW, MAX_DURATION, MAX_HASH_POWER, MAX_LATENCY, MAX_MESHED,
+    MAX_MINED_BLOCKS, MAX_RACE_BLOCKS, MIN_BANDWIDTH, MIN_CLOCK_SKEW, MIN_FAULT_DURATION,
 };
 use crate::topology::Neighbors;
 use crate::values::{LinkChange, Overlap, Selection, exact};
@@ -61,10 +61,20 @@ impl<'p> FaultContext<'p> {
 struct Caps(Vec<String>);
 
 impl Caps {
-    fn apply<T: Copy + Ord>(&mut self, name: &str, value: T, allowed: RangeInclusive<T>, print: fn(T) -> String) -> T {
+    fn apply<T: Copy + Ord>(
+        &mut self,
+        name: &str,
+        value: T,
+        allowed: RangeInclusive<T>,
+        print: fn(T) -> String,
+    ) -> T {
         let capped = value.clamp(*allowed.start(), *allowed.end());
         if capped != value {
-            self.0.push(format!("{name} is at {} {}", if capped < value { "most" } else { "least" }, print(capped)));
+            self.0.push(format!(
+                "{name} is at {} {}",
+                if capped < value { "most" } else { "least" },
+                print(capped)
+            ));
         }
         capped
     }
@@ -76,9 +86,13 @@ impl Fault {
         !matches!(self, Self::Restart(_) | Self::Join(_)) && !self.is_edit()
     }
 
-    /// Whether it changes the run for good, as a change of its preset would, or is a single act of a node.
+    /// Whether it changes the run for good, as a change of its preset would, or is a single act of
+    /// a node.
     pub fn is_edit(&self) -> bool {
-        matches!(self, Self::Remove(_) | Self::Add { .. } | Self::HashPower { .. } | Self::Mine { .. }) || self.pair().is_some()
+        matches!(
+            self,
+            Self::Remove(_) | Self::Add { .. } | Self::HashPower { .. } | Self::Mine { .. }
+        ) || self.pair().is_some()
     }
 }
 
@@ -88,33 +102,62 @@ impl TimedFault {
         let mut caps = Caps::default();
         match &mut self.kind {
             Fault::Link { change, .. } => {
-                let LinkChange { latency, jitter, loss, bandwidth, reorder, duplicate, corrupt, cut: _ } = change;
+                let LinkChange {
+                    latency,
+                    jitter,
+                    loss,
+                    bandwidth,
+                    reorder,
+                    duplicate,
+                    corrupt,
+                    cut: _,
+                } = change;
                 for (name, delay) in [("latency", latency), ("jitter", jitter)] {
-                    *delay = delay.map(|delay| caps.apply(name, delay, Duration::ZERO..=MAX_LATENCY, exact::duration));
+                    *delay = delay.map(|delay| {
+                        caps.apply(name, delay, Duration::ZERO..=MAX_LATENCY, exact::duration)
+                    });
                 }
-                for (name, share) in [("loss", loss), ("reorder", reorder), ("duplicate", duplicate), ("corrupt", corrupt)] {
+                for (name, share) in [
+                    ("loss", loss),
+                    ("reorder", reorder),
+                    ("duplicate", duplicate),
+                    ("corrupt", corrupt),
+                ] {
                     *share = share.map(|share| caps.apply(name, share, 0..=MILLION, exact::share));
                 }
-                *bandwidth = bandwidth.map(|rate| caps.apply("bandwidth", rate, MIN_BANDWIDTH..=MAX_BANDWIDTH, exact::bandwidth));
+                *bandwidth = bandwidth.map(|rate| {
+                    caps.apply("bandwidth", rate, MIN_BANDWIDTH..=MAX_BANDWIDTH, exact::bandwidth)
+                });
             }
             Fault::ClockSkew { millis, .. } => {
                 let skew = Duration::from_millis(millis.unsigned_abs());
-                let skew = caps.apply("clock skew", skew, MIN_CLOCK_SKEW..=MAX_CLOCK_SKEW, exact::duration).as_millis() as i64;
+                let skew = caps
+                    .apply("clock skew", skew, MIN_CLOCK_SKEW..=MAX_CLOCK_SKEW, exact::duration)
+                    .as_millis() as i64;
                 *millis = if *millis < 0 { -skew } else { skew };
             }
-            Fault::HashPower { share, .. } => *share = caps.apply("hash power", *share, 0..=MAX_HASH_POWER, exact::share),
+            Fault::HashPower { share, .. } => {
+                *share = caps.apply("hash power", *share, 0..=MAX_HASH_POWER, exact::share)
+            }
             Fault::Mine { blocks, .. } => {
-                *blocks = caps.apply("mine", *blocks, 1..=MAX_MINED_BLOCKS, |blocks| blocks.to_string())
+                *blocks =
+                    caps.apply("mine", *blocks, 1..=MAX_MINED_BLOCKS, |blocks| blocks.to_string())
             }
             Fault::DoubleSpend { attempt, .. } => {
-                for (name, blocks) in [("confirmations", &mut attempt.confirmations), ("give_up", &mut attempt.give_up)] {
-                    *blocks = caps.apply(name, *blocks, 1..=MAX_RACE_BLOCKS, |blocks| blocks.to_string());
+                for (name, blocks) in [
+                    ("confirmations", &mut attempt.confirmations),
+                    ("give_up", &mut attempt.give_up),
+                ] {
+                    *blocks =
+                        caps.apply(name, *blocks, 1..=MAX_RACE_BLOCKS, |blocks| blocks.to_string());
                 }
             }
             _ => {}
         }
         let allowed = MIN_FAULT_DURATION..=MAX_DURATION;
-        self.duration = self.duration.map(|duration| caps.apply("duration", duration, allowed, exact::duration));
+        self.duration = self
+            .duration
+            .map(|duration| caps.apply("duration", duration, allowed, exact::duration));
         caps.0
     }
 
@@ -127,42 +170,71 @@ impl TimedFault {
         }
         if let Some((node, _)) = self.kind.pair().filter(|(first, second)| first == second) {
             let key = if matches!(self.kind, Fault::DoubleSpend { .. }) { "victim" } else { "to" };
-            objections.push(Objection::Value(key, format!("n{node} is named twice"), "wanted: two different nodes"));
+            objections.push(Objection::Value(
+                key,
+                format!("n{node} is named twice"),
+                "wanted: two different nodes",
+            ));
         }
         if self.kind.is_partition() && nodes.count > MAX_MESHED && context.seek_peers {
             objections.push(Objection::CanBeBypassed);
         }
         match &self.kind {
-            Fault::HashPower { .. } if nodes.mining.as_ref().is_none_or(|mining| mining.seal != Seal::Work) => {
+            Fault::HashPower { .. }
+                if nodes.mining.as_ref().is_none_or(|mining| mining.seal != Seal::Work) =>
+            {
                 let what = "only miners with proof of work can change their speed".to_owned();
-                objections.push(Objection::Value("hash_power", what, "use seal = \"work\" in `mining` of [nodes]"));
+                objections.push(Objection::Value(
+                    "hash_power",
+                    what,
+                    "use seal = \"work\" in `mining` of [nodes]",
+                ));
             }
-            Fault::Mine { .. } if nodes.mining.as_ref().is_some_and(|mining| mining.seal != Seal::Work) => {
+            Fault::Mine { .. }
+                if nodes.mining.as_ref().is_some_and(|mining| mining.seal != Seal::Work) =>
+            {
                 let what = "only a block with proof of work can be mined on request".to_owned();
-                objections.push(Objection::Value("mine", what, "use seal = \"work\" in `mining` of [nodes]"));
+                objections.push(Objection::Value(
+                    "mine",
+                    what,
+                    "use seal = \"work\" in `mining` of [nodes]",
+                ));
             }
             Fault::DoubleSpend { .. } if nodes.mining.is_none() => {
-                objections.push(Objection::Value("double_spend", "no node mines".to_owned(), "add `mining` to [nodes]"));
+                objections.push(Objection::Value(
+                    "double_spend",
+                    "no node mines".to_owned(),
+                    "add `mining` to [nodes]",
+                ));
             }
             Fault::Join(joining) => {
                 let running = joining.first_common(&nodes.starts, nodes.count);
                 objections.extend(running.map(Objection::RunsFromStart));
             }
-            Fault::Link { change, .. } if *change == LinkChange::default() => objections.push(Objection::ChangesNothing),
+            Fault::Link { change, .. } if *change == LinkChange::default() => {
+                objections.push(Objection::ChangesNothing)
+            }
             Fault::Link { from, to, .. } if !context.seek_peers => {
-                let has_link = context.neighbors.as_ref().is_none_or(|neighbors| neighbors.has_link(from, to));
+                let has_link =
+                    context.neighbors.as_ref().is_none_or(|neighbors| neighbors.has_link(from, to));
                 objections.extend((!has_link).then_some(Objection::NoLink { from, to }));
             }
             Fault::RandomPartition { groups } if *groups > nodes.count => {
                 let what = format!("{} nodes cannot form {groups} groups", nodes.count);
-                objections.push(Objection::Value("random_partition", what, "wanted: at most the number of nodes"));
+                objections.push(Objection::Value(
+                    "random_partition",
+                    what,
+                    "wanted: at most the number of nodes",
+                ));
             }
             Fault::Partition { groups } => {
                 let selections: Vec<_> = groups.iter().collect();
                 for Overlap { node, later, .. } in Selection::overlaps(&selections, nodes.count) {
                     objections.push(Objection::InTwoGroups { node, group: later });
                 }
-                if groups.is_empty() || groups.iter().any(|group| group.size(nodes.count) == nodes.count) {
+                if groups.is_empty()
+                    || groups.iter().any(|group| group.size(nodes.count) == nodes.count)
+                {
                     objections.push(Objection::SeparatesNothing);
                 }
             }

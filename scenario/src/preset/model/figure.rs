@@ -2,7 +2,8 @@
 
 use crate::catalogue::Measure;
 
-/// A figure of a run, in the order of a table. [`Figures::get`](crate::report::Figures::get) returns its value.
+/// A figure of a run, in the order of a table. [`Figures::get`](crate::report::Figures::get)
+/// returns its value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::VariantArray)]
 pub enum Figure {
     /// Blocks that were mined.

@@ -1,5 +1,6 @@
-//! The preset file format. Parsing, writing, the JSON schema and the tables in `docs/reference/presets.md` derive from these types; the doc
-//! comments of fields and variants are the reference.
+//! The preset file format. Parsing, writing, the JSON schema and the tables in
+//! `docs/reference/presets.md` derive from these types; the doc comments of fields and variants are
+//! the reference.
 
 use super::expectation::Expectation;
 use super::link_rules::LinkRules;
@@ -7,8 +8,8 @@ use super::timeline::TimelineItem;
 use super::traffic::TrafficRate;
 use super::tuning::{self, SyncMode, Tuning};
 use super::{
-    Adversaries, AttackKind, EngineKind, Fault, Moment, NodeRole, Profile, RandomFault, Scene, TimedFault, TimelineEntry,
-    TransportKind, Trigger,
+    Adversaries, AttackKind, EngineKind, Fault, Moment, NodeRole, Profile, RandomFault, Scene,
+    TimedFault, TimelineEntry, TransportKind, Trigger,
 };
 use crate::limits::*;
 use crate::topology::{AdditionalLinks, Topology, TopologyTable, add_links};
@@ -124,12 +125,14 @@ pub struct Preset {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 3))]
     pub stage: Vec<super::StagePanel>,
-    /// The expectations of a built-in preset that its changes have left without any nodes or time to check.
+    /// The expectations of a built-in preset that its changes have left without any nodes or time
+    /// to check.
     #[serde(skip)]
     pub skipped_expectations: Vec<String>,
     /// The custom protocol that the preset is written for. The preset then won't run without one.
     pub needs_protocol: Option<String>,
-    /// What its seed has drawn. The other fields have these values, so change the seed with [`Self::with_seed`].
+    /// What its seed has drawn. The other fields have these values, so change the seed with
+    /// [`Self::with_seed`].
     #[serde(skip)]
     pub draws: super::Draws,
     /// The panel of the stage that a small screen keeps. Default: the last one.
@@ -176,14 +179,19 @@ impl Nodes {
 
     /// The `hash_power` of all groups, in parts per million, and the number of miners without one.
     pub(crate) fn hash_power(&self) -> (u64, u64) {
-        let groups = self.groups.iter().filter_map(|group| Some((u64::from(group.hash_power?), u64::from(group.count))));
-        let (power, nodes) = groups.fold((0, 0), |(power, nodes), group| (power + group.0, nodes + group.1));
-        let miners = self.mining.as_ref().map_or(0, |mining| u64::from(mining.nodes.size(self.count)));
+        let groups = self
+            .groups
+            .iter()
+            .filter_map(|group| Some((u64::from(group.hash_power?), u64::from(group.count))));
+        let (power, nodes) =
+            groups.fold((0, 0), |(power, nodes), group| (power + group.0, nodes + group.1));
+        let miners =
+            self.mining.as_ref().map_or(0, |mining| u64::from(mining.nodes.size(self.count)));
         (power, miners.saturating_sub(nodes))
     }
 
-    /// Resolves what a file leaves implicit: the nodes of groups, the miners among them, default values, and the nodes that join
-    /// later, for which it returns timeline entries.
+    /// Resolves what a file leaves implicit: the nodes of groups, the miners among them, default
+    /// values, and the nodes that join later, for which it returns timeline entries.
     pub(crate) fn expand(&mut self, engine: EngineKind) -> Vec<TimelineEntry> {
         for group in &mut self.groups {
             group.first = self.count;
@@ -234,7 +242,8 @@ pub struct Settings {
     pub kademlia: Option<bool>,
     /// Short intervals and timeouts for experiments (the default), or ones that suit the Internet.
     pub profile: Option<NetworkProfile>,
-    /// How many /16 networks the addresses are spread over. Simulation only. Default: one private network.
+    /// How many /16 networks the addresses are spread over. Simulation only. Default: one private
+    /// network.
     #[schemars(range(min = 1, max = MAX_NETWORKS))]
     pub networks: Option<u32>,
     /// How these nodes join a long chain. Default: `sync.mode`.
@@ -245,9 +254,11 @@ pub struct Settings {
     /// Each node's total download rate. Simulation only. Default: unlimited.
     #[schemars(schema_with = "bandwidth_limit", extend("minimum" = MIN_SEND_BANDWIDTH))]
     pub download: Option<u64>,
-    /// Whether a node sends long messages to several peers at once (the default) or in turn. Simulation only.
+    /// Whether a node sends long messages to several peers at once (the default) or in turn.
+    /// Simulation only.
     pub uploads: Option<Uploads>,
-    /// Puts each node behind a NAT router, which preserves ports ("home") or picks random ones ("strict"). Simulation only.
+    /// Puts each node behind a NAT router, which preserves ports ("home") or picks random ones
+    /// ("strict"). Simulation only.
     pub nat: Option<Nat>,
     /// Nodes behind routers reach each other by hole punching. Default: true.
     pub hole_punching: Option<bool>,
@@ -338,7 +349,8 @@ pub struct Mining {
     /// The target time between blocks, which sets the difficulty.
     #[schemars(schema_with = "duration", extend("minimum" = MIN_BLOCK_TIME.as_secs_f64(), "maximum" = MAX_BLOCK_TIME.as_secs()))]
     pub block_time: Duration,
-    /// Each miner's hash rate, plot size or lottery weight. Plots are scaled down to at most 100000 entries. Default: 2000 on sockets, 50 in simulation.
+    /// Each miner's hash rate, plot size or lottery weight. Plots are scaled down to at most 100000
+    /// entries. Default: 2000 on sockets, 50 in simulation.
     #[serde(default)]
     #[schemars(range(min = 1, max = MAX_TRIES), extend("default" = null))]
     pub tries_per_second: u64,
@@ -431,7 +443,8 @@ pub struct Links {
     /// Changes to the profile.
     #[serde(flatten)]
     pub change: LinkChange,
-    /// How much latency varies from link to link: the standard deviation ("normal"), largest difference ("uniform") or mean addition ("exponential").
+    /// How much latency varies from link to link: the standard deviation ("normal"), largest
+    /// difference ("uniform") or mean addition ("exponential").
     #[schemars(schema_with = "duration", extend("maximum" = MAX_LINK_LATENCY.as_secs()))]
     pub spread: Option<Duration>,
     /// The distribution for `spread`.
@@ -452,19 +465,30 @@ pub enum Distribution {
 
 impl Distribution {
     /// The latency of a link between two nodes.
-    pub(crate) fn draw(self, latency: Duration, spread: Duration, link: (u32, u32), seed: u64) -> Duration {
-        let mut random =
-            ChaCha8Rng::seed_from_u64(seed ^ u64::from_le_bytes(*b"latency ") ^ (u64::from(link.0) << 32 | u64::from(link.1)));
+    pub(crate) fn draw(
+        self,
+        latency: Duration,
+        spread: Duration,
+        link: (u32, u32),
+        seed: u64,
+    ) -> Duration {
+        let mut random = ChaCha8Rng::seed_from_u64(
+            seed ^ u64::from_le_bytes(*b"latency ") ^ (u64::from(link.0) << 32 | u64::from(link.1)),
+        );
         let (first, second): (f64, f64) = (random.random(), random.random());
         // `first` is below 1, so the logarithm is finite.
         let logarithm = -(1.0 - first).ln();
         let deviation = match self {
             // Box and Muller. Three standard deviations keep the longest latency known.
-            Self::Normal => ((2.0 * logarithm).sqrt() * (second * std::f64::consts::TAU).cos()).clamp(-3.0, 3.0),
+            Self::Normal => {
+                ((2.0 * logarithm).sqrt() * (second * std::f64::consts::TAU).cos()).clamp(-3.0, 3.0)
+            }
             Self::Uniform => 2.0 * first - 1.0,
             Self::Exponential => logarithm.min(10.0),
         };
-        Duration::from_micros((latency.as_micros() as f64 + spread.as_micros() as f64 * deviation).max(0.0) as u64)
+        Duration::from_micros(
+            (latency.as_micros() as f64 + spread.as_micros() as f64 * deviation).max(0.0) as u64,
+        )
     }
 
     /// The largest deviation, in units of the spread.
@@ -514,7 +538,10 @@ impl Preset {
 
     /// The scenes of all entries of the timeline.
     pub fn scenes(&self) -> impl Iterator<Item = &Scene> {
-        self.story.iter().map(|moment| &moment.scene).chain(self.triggers.iter().map(|trigger| &trigger.scene))
+        self.story
+            .iter()
+            .map(|moment| &moment.scene)
+            .chain(self.triggers.iter().map(|trigger| &trigger.scene))
     }
 
     /// The links of the topology, and the additional ones.
@@ -524,19 +551,27 @@ impl Preset {
         edges
     }
 
-    /// Conditions of what `from` sends to `to` while no fault is active. To look up many links, use a `LinkRules`.
+    /// Conditions of what `from` sends to `to` while no fault is active. To look up many links, use
+    /// a `LinkRules`.
     pub fn link(&self, from: u32, to: u32) -> LinkConditions {
         LinkRules::new(self).conditions(from, to)
     }
 
-    /// An upper bound of the round trip time of all links while no fault is active, including jitter.
+    /// An upper bound of the round trip time of all links while no fault is active, including
+    /// jitter.
     pub fn longest_round_trip(&self) -> Duration {
         let all = self.links.conditions();
-        let rules = self.links.between.iter().map(|rule| rule.change.apply(rule.profile.map_or(all, Profile::conditions)));
+        let rules = self
+            .links
+            .between
+            .iter()
+            .map(|rule| rule.change.apply(rule.profile.map_or(all, Profile::conditions)));
         let all_links: Vec<_> = rules.chain([all]).collect();
-        let latency = all_links.iter().map(|conditions| conditions.latency).max().unwrap_or_default();
+        let latency =
+            all_links.iter().map(|conditions| conditions.latency).max().unwrap_or_default();
         let jitter = all_links.iter().map(|conditions| conditions.jitter).max().unwrap_or_default();
-        let spread = self.links.spread.unwrap_or_default().saturating_mul(self.links.distribution.largest());
+        let spread =
+            self.links.spread.unwrap_or_default().saturating_mul(self.links.distribution.largest());
         let measured = self.topology.longest_delay();
         latency.saturating_add(jitter).saturating_add(spread).max(measured).saturating_mul(2)
     }
@@ -557,29 +592,41 @@ impl Preset {
             profile: own.profile.or(all.profile),
             networks: own.networks.or(all.networks),
             sync: own.sync.or(all.sync),
-            bandwidth: own.bandwidth.or_else(|| self.topology.file()?.node(node)?.upload).or(all.bandwidth),
-            download: own.download.or_else(|| self.topology.file()?.node(node)?.download).or(all.download),
+            bandwidth: own
+                .bandwidth
+                .or_else(|| self.topology.file()?.node(node)?.upload)
+                .or(all.bandwidth),
+            download: own
+                .download
+                .or_else(|| self.topology.file()?.node(node)?.download)
+                .or(all.download),
             uploads: own.uploads.or(all.uploads),
             nat: own.nat.or(all.nat),
             hole_punching: own.hole_punching.or(all.hole_punching),
         }
     }
 
-    /// The network of a node's address in simulation; `None` for the private one. A group with its own `networks` does not share
-    /// them.
+    /// The network of a node's address in simulation; `None` for the private one. A group with its
+    /// own `networks` does not share them.
     pub fn network(&self, node: u32) -> Option<u32> {
         let all = self.nodes.settings.networks;
-        let Some((first, own)) = self.group(node).and_then(|group| Some((group.first, group.settings.networks?))) else {
+        let Some((first, own)) =
+            self.group(node).and_then(|group| Some((group.first, group.settings.networks?)))
+        else {
             return Some(node % all?.max(1));
         };
         let earlier = self.nodes.groups.iter().take_while(|group| group.first < first);
-        let taken: u32 = all.into_iter().chain(earlier.filter_map(|group| group.settings.networks)).sum();
+        let taken: u32 =
+            all.into_iter().chain(earlier.filter_map(|group| group.settings.networks)).sum();
         Some(taken + (node - first) % own.max(1))
     }
 
     /// The attack of a node, if it is an adversary.
     pub fn attack(&self, node: u32) -> Option<&AttackKind> {
-        self.adversaries.iter().find(|adversaries| adversaries.nodes.contains(node)).map(|adversaries| &adversaries.attack)
+        self.adversaries
+            .iter()
+            .find(|adversaries| adversaries.nodes.contains(node))
+            .map(|adversaries| &adversaries.attack)
     }
 
     /// The nodes that are in a group or region, or misbehave.
@@ -587,33 +634,58 @@ impl Preset {
         let role = |node| {
             let region = || self.topology.region(node).map(|region| region.name.clone());
             let group = self.group(node).map(|group| group.name.clone()).or_else(region);
-            NodeRole { node, group, adversary: self.attack(node).map(|attack| attack.into_str().to_owned()) }
+            NodeRole {
+                node,
+                group,
+                adversary: self.attack(node).map(|attack| attack.into_str().to_owned()),
+            }
         };
-        (0..self.nodes.count).map(role).filter(|role| role.group.is_some() || role.adversary.is_some()).collect()
+        (0..self.nodes.count)
+            .map(role)
+            .filter(|role| role.group.is_some() || role.adversary.is_some())
+            .collect()
     }
 
     /// Why this preset cannot run on `engine`, if it cannot.
     pub fn rejected_by(&self, engine: EngineKind) -> Option<String> {
         let spread = |settings: &Settings| settings.networks.is_some();
         if engine == EngineKind::Sockets && self.nodes.have_routers() {
-            return Some(format!("{} puts nodes behind routers (`nat`), which only the simulation has", self.name));
-        }
-        if engine == EngineKind::Sockets && self.nodes.all_settings().any(spread) {
             return Some(format!(
-                "{} spreads its nodes over several networks, which only the simulation has: on sockets all nodes are on loopback",
+                "{} puts nodes behind routers (`nat`), which only the simulation has",
                 self.name
             ));
         }
-        if engine == EngineKind::Sockets && (self.chain.padding.is_some() || self.chain.validation_time.is_some()) {
-            return Some(format!("{} sets `padding` or `validation_time`, which only the simulation has", self.name));
+        if engine == EngineKind::Sockets && self.nodes.all_settings().any(spread) {
+            return Some(format!(
+                "{} spreads its nodes over several networks, which only the simulation has: on \
+                 sockets all nodes are on loopback",
+                self.name
+            ));
+        }
+        if engine == EngineKind::Sockets
+            && (self.chain.padding.is_some() || self.chain.validation_time.is_some())
+        {
+            return Some(format!(
+                "{} sets `padding` or `validation_time`, which only the simulation has",
+                self.name
+            ));
         }
         let is_simulated = |settings: &Settings| {
-            settings.uploads == Some(Uploads::Sequential) || settings.download.is_some_and(|rate| rate != UNLIMITED)
+            settings.uploads == Some(Uploads::Sequential)
+                || settings.download.is_some_and(|rate| rate != UNLIMITED)
         };
         if engine == EngineKind::Sockets && self.nodes.all_settings().any(is_simulated) {
-            return Some(format!("{} sets `uploads` or `download`, which only the simulation has", self.name));
+            return Some(format!(
+                "{} sets `uploads` or `download`, which only the simulation has",
+                self.name
+            ));
         }
-        let (name, count, engine, (most, reason)) = (&self.name, self.nodes.count, engine.into_str(), engine.max_nodes());
-        (count > most).then(|| format!("{name} has {count} nodes, and engine = \"{engine}\" runs {most} at most: {reason}"))
+        let (name, count, engine, (most, reason)) =
+            (&self.name, self.nodes.count, engine.into_str(), engine.max_nodes());
+        (count > most).then(|| {
+            format!(
+                "{name} has {count} nodes, and engine = \"{engine}\" runs {most} at most: {reason}"
+            )
+        })
     }
 }

@@ -1,7 +1,7 @@
 //! Divides the hash power of a preset among its miners.
 //!
-//! A network file can give each node a share. Otherwise a group with a `hash_power` divides it among its nodes, and the other miners
-//! divide the rest.
+//! A network file can give each node a share. Otherwise a group with a `hash_power` divides it
+//! among its nodes, and the other miners divide the rest.
 
 use super::{Group, Mining, Preset};
 use crate::topology::NetworkFile;
@@ -45,7 +45,12 @@ impl<'p> HashPower<'p> {
     fn new(preset: &'p Preset, mining: &Mining) -> Self {
         let miners = u64::from(mining.nodes.size(preset.nodes.count));
         let (of_groups, others) = preset.nodes.hash_power();
-        Self { file: preset.topology.file(), total: miners.saturating_mul(mining.tries_per_second), of_groups, others }
+        Self {
+            file: preset.topology.file(),
+            total: miners.saturating_mul(mining.tries_per_second),
+            of_groups,
+            others,
+        }
     }
 
     fn rate(&self, miner: u32, group: Option<&Group>) -> Option<f64> {
@@ -56,7 +61,9 @@ impl<'p> HashPower<'p> {
         // Shares that were rounded are scaled.
         let whole = if self.others == 0 { self.of_groups } else { u64::from(MILLION) };
         let (power, nodes) = match group {
-            Some(Group { hash_power: Some(power), count, .. }) => (u64::from(*power), u64::from(*count)),
+            Some(Group { hash_power: Some(power), count, .. }) => {
+                (u64::from(*power), u64::from(*count))
+            }
             _ => (whole.saturating_sub(self.of_groups), self.others),
         };
         Some(self.total.saturating_mul(power) as f64 / (nodes * whole).max(1) as f64)

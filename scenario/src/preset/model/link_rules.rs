@@ -9,7 +9,8 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// Finds the conditions of a link without trying every rule: presets of measured networks have one for each link.
+/// Finds the conditions of a link without trying every rule: presets of measured networks have one
+/// for each link.
 pub(crate) struct LinkRules<'p> {
     preset: &'p Preset,
     /// Positions of the rules between two nodes, by these nodes, the lower one first.
@@ -30,8 +31,9 @@ impl<'p> LinkRules<'p> {
         table
     }
 
-    /// Conditions of what `from` sends to `to`. Applies, in order: the profile, its changes, the latency between regions, and each
-    /// matching rule. Conditions in a network file count more than all but the rules.
+    /// Conditions of what `from` sends to `to`. Applies, in order: the profile, its changes, the
+    /// latency between regions, and each matching rule. Conditions in a network file count more
+    /// than all but the rules.
     pub(crate) fn conditions(&self, from: u32, to: u32) -> LinkConditions {
         let Preset { links, topology, seed, engine, .. } = self.preset;
         let (mut conditions, pair) = (links.conditions(), (from.min(to), from.max(to)));
@@ -44,12 +46,17 @@ impl<'p> LinkRules<'p> {
         if let Some(file) = topology.file() {
             conditions = file.apply(conditions, from, to);
             // In a simulation, all peers of the receiver share its download.
-            let download = file.node(to).and_then(|node| node.download).filter(|_| *engine == EngineKind::Sockets);
+            let download = file
+                .node(to)
+                .and_then(|node| node.download)
+                .filter(|_| *engine == EngineKind::Sockets);
             conditions.bandwidth = conditions.bandwidth.into_iter().chain(download).min();
         }
-        let mut rules: Vec<_> = self.pairs.get(&pair).into_iter().flatten().chain(&self.general).collect();
+        let mut rules: Vec<_> =
+            self.pairs.get(&pair).into_iter().flatten().chain(&self.general).collect();
         rules.sort_unstable();
-        for LinkRule { from: senders, to: receivers, one_way, profile, change } in rules.iter().map(|rule| &links.between[**rule])
+        for LinkRule { from: senders, to: receivers, one_way, profile, change } in
+            rules.iter().map(|rule| &links.between[**rule])
         {
             if connects(senders, receivers, *one_way, (from, to)) {
                 conditions = change.apply(profile.map_or(conditions, Profile::conditions));
@@ -78,7 +85,8 @@ pub enum Profile {
     Laggy,
     /// Slow 3G: 200 ms ± 50 ms, 0.5% loss, 400 kbit/s.
     Constrained,
-    /// Wireless at the edge of its range: 150 ms ± 150 ms, 5% loss, 2% reordered, 1% duplicated, 1 Mbit/s.
+    /// Wireless at the edge of its range: 150 ms ± 150 ms, 5% loss, 2% reordered, 1% duplicated, 1
+    /// Mbit/s.
     Bad,
 }
 
@@ -89,9 +97,11 @@ impl Profile {
         let (latency, jitter, bandwidth, loss, reorder, duplicate) = match self {
             // Switched Ethernet: a round trip takes a few tenths of a millisecond.
             Self::Lab => (200, 50, 125_000_000, 0, 0, 0),
-            // Cable or fiber within a country: public speed tests show round trips of 20 to 40 ms and uploads of 20 Mbit/s.
+            // Cable or fiber within a country: public speed tests show round trips of 20 to 40 ms
+            // and uploads of 20 Mbit/s.
             Self::Home => (15_000, 5_000, 2_500_000, 1_000, 0, 0),
-            // The way to a geostationary satellite and back down takes 239 ms (2 x 35,786 km at the speed of light).
+            // The way to a geostationary satellite and back down takes 239 ms (2 x 35,786 km at the
+            // speed of light).
             Self::Laggy => (250_000, 30_000, 1_250_000, 2_000, 0, 0),
             // "Slow 3G" in the developer tools of browsers: 400 kbit/s, a round trip of 400 ms.
             Self::Constrained => (200_000, 50_000, 50_000, 5_000, 0, 0),
@@ -99,6 +109,14 @@ impl Profile {
             Self::Bad => (150_000, 150_000, 125_000, 50_000, 20_000, 10_000),
         };
         let (latency, jitter) = (Duration::from_micros(latency), Duration::from_micros(jitter));
-        LinkConditions { latency, jitter, loss, bandwidth: Some(bandwidth), reorder, duplicate, ..LinkConditions::default() }
+        LinkConditions {
+            latency,
+            jitter,
+            loss,
+            bandwidth: Some(bandwidth),
+            reorder,
+            duplicate,
+            ..LinkConditions::default()
+        }
     }
 }

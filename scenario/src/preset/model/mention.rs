@@ -31,10 +31,13 @@ pub enum Subject {
 }
 
 impl Subject {
-    /// What a figure with this value is about. A height stands for a block, which the chain can show too.
+    /// What a figure with this value is about. A height stands for a block, which the chain can
+    /// show too.
     pub const fn of_figure(figure: StageFigure, value: u64) -> Self {
         match figure {
-            StageFigure::Height | StageFigure::LowestHeight | StageFigure::NodeHeight => Self::Block(value),
+            StageFigure::Height | StageFigure::LowestHeight | StageFigure::NodeHeight => {
+                Self::Block(value)
+            }
             _ => Self::Figure(figure),
         }
     }

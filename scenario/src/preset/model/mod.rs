@@ -1,6 +1,7 @@
 //! What a preset describes: nodes, links, faults, adversaries, its story and its expectations.
 //!
-//! These are the serde types of the file format, with what can be computed from them. `file_format` has the top level.
+//! These are the serde types of the file format, with what can be computed from them. `file_format`
+//! has the top level.
 
 mod adversaries;
 pub(crate) mod claim;
@@ -37,7 +38,10 @@ pub use expectation::{Expectation, What};
 pub use fault::Fault;
 pub(crate) use fault_rules::{FaultContext, Objection};
 pub use figure::Figure;
-pub use file_format::{Chain, Group, LinkRule, Links, Mining, Nat, NetworkProfile, Nodes, Preset, Seal, Settings, Uploads};
+pub use file_format::{
+    Chain, Group, LinkRule, Links, Mining, Nat, NetworkProfile, Nodes, Preset, Seal, Settings,
+    Uploads,
+};
 pub use link_rules::Profile;
 pub use mention::{Mention, Subject};
 pub use stage::{BlockPart, PanelKind, PunchPhase, Stage, StageFigure, StagePanel};

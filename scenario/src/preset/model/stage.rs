@@ -1,4 +1,5 @@
-//! The stage of a preset: the few large panels that the dashboard opens with, and the figures that they can show.
+//! The stage of a preset: the few large panels that the dashboard opens with, and the figures that
+//! they can show.
 
 use super::variable::fill;
 use super::{Comparison, CopiedBlock, Fault, HolePunch, Mention, Preset};
@@ -27,7 +28,8 @@ pub struct Stage {
     pub steps: (u32, u32),
     /// When the story reached the last of them.
     pub end: Option<Duration>,
-    /// The figures of all scenes, as far as they are measured. A curve begins before its scene does.
+    /// The figures of all scenes, as far as they are measured. A curve begins before its scene
+    /// does.
     pub numbers: BTreeMap<StageFigure, u64>,
     /// The same for figures with several values, each with its label.
     pub bars: BTreeMap<StageFigure, Vec<(String, u64)>>,
@@ -38,14 +40,16 @@ pub struct Stage {
     /// The panel that a small screen keeps; `None` for the last one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub main_panel: Option<PanelKind>,
-    /// A claim of the story hasn't held, or what it waited for hasn't happened. No more notes follow.
+    /// A claim of the story hasn't held, or what it waited for hasn't happened. No more notes
+    /// follow.
     pub is_off_script: bool,
     /// The story has turned to an entry with `what_if`.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_alternative: bool,
     /// The story opens with a note, so the description of the run needn't fill in for one.
     pub has_introduction: bool,
-    /// The nodes on each side of the story's partition. They are drawn apart from the start, so that they never move.
+    /// The nodes on each side of the story's partition. They are drawn apart from the start, so
+    /// that they never move.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub sides: Vec<Vec<u32>>,
     /// For the panel `punch`.
@@ -75,7 +79,10 @@ impl Stage {
             panels: preset.stage.clone(),
             main_panel: preset.main_panel,
             steps: (0, preset.steps().len() as u32),
-            has_introduction: preset.story.iter().any(|moment| moment.scene.note.is_some() && moment.at <= INTRODUCTION),
+            has_introduction: preset
+                .story
+                .iter()
+                .any(|moment| moment.scene.note.is_some() && moment.at <= INTRODUCTION),
             sequel: Sequel::of_demo(&preset.name),
             block_capacity: preset.chain.max_transactions.into(),
             streams: stream_times(preset),
@@ -84,8 +91,8 @@ impl Stage {
         })
     }
 
-    /// What stands in for a note until there is one. The lines that a run adds to its description, such as its drawn settings, aren't
-    /// for an audience.
+    /// What stands in for a note until there is one. The lines that a run adds to its description,
+    /// such as its drawn settings, aren't for an audience.
     pub fn first_words<'a>(&self, about: &'a str) -> &'a str {
         if self.has_introduction {
             return "";
@@ -93,7 +100,8 @@ impl Stage {
         about.find(".\n").map_or(about, |end| &about[..=end])
     }
 
-    /// Whether there is a story to step through. Otherwise the panels are all there is, under the description of the run.
+    /// Whether there is a story to step through. Otherwise the panels are all there is, under the
+    /// description of the run.
     pub const fn has_steps(&self) -> bool {
         self.steps.1 > 0
     }
@@ -109,7 +117,9 @@ fn stream_times(preset: &Preset) -> Vec<Duration> {
     if preset.chain.streams.is_empty() {
         return Vec::new();
     }
-    std::iter::once(mining.block_time).chain(preset.chain.streams.iter().map(|stream| stream.block_time)).collect()
+    std::iter::once(mining.block_time)
+        .chain(preset.chain.streams.iter().map(|stream| stream.block_time))
+        .collect()
 }
 
 /// The groups of the first partition at a fixed time.
@@ -208,7 +218,9 @@ pub enum PanelKind {
 }
 
 /// The parts of a hole punch, in their order.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum PunchPhase {
@@ -230,7 +242,19 @@ pub enum BlockPart {
 }
 
 /// What a stage can show of its run. `docs/reference/stage.md` describes them.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema, VariantArray)]
+#[derive(
+    Clone,
+    Copy,
+    Debug,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Serialize,
+    Deserialize,
+    JsonSchema,
+    VariantArray,
+)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum StageFigure {
@@ -306,7 +330,8 @@ impl StagePanel {
 /// What a figure shows.
 enum Content {
     Number(Measure),
-    /// Several values, or a text. The catalogue has only single numbers, so this has the label and the unit.
+    /// Several values, or a text. The catalogue has only single numbers, so this has the label and
+    /// the unit.
     Several(&'static str, Unit),
 }
 

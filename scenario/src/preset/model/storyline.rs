@@ -37,7 +37,8 @@ impl Storyline {
 }
 
 impl Preset {
-    /// The scenes that are the steps of its script: those with a note, unless they repeat or belong to an alternative.
+    /// The scenes that are the steps of its script: those with a note, unless they repeat or belong
+    /// to an alternative.
     pub fn steps(&self) -> Vec<&Scene> {
         let mut scenes: Vec<_> = self.story.iter().map(|moment| &moment.scene).collect();
         let triggers: Vec<_> = self.triggers.iter().collect();

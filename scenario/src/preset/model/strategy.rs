@@ -1,4 +1,5 @@
-//! The strategy of a selfish mining pool: a table with an action for each state of the race between the two branches.
+//! The strategy of a selfish mining pool: a table with an action for each state of the race between
+//! the two branches.
 
 use std::cmp::Ordering;
 use std::ops::Range;
@@ -10,7 +11,8 @@ pub(crate) enum Action {
     Adopt,
     /// Publishes one block more than the public branch has.
     Override,
-    /// Publishes as many blocks as the public branch has. Possible only in [`Fork::Relevant`]; otherwise the pool waits.
+    /// Publishes as many blocks as the public branch has. Possible only in [`Fork::Relevant`];
+    /// otherwise the pool waits.
     Match,
     Wait,
 }
@@ -27,14 +29,18 @@ pub(crate) enum Fork {
     Active,
 }
 
-/// The action in a state. `table` has a row for each length of the private branch, with a cell for each length of the public one.
-/// What it does not list follows Eyal and Sirer, "Majority is not Enough" (2014).
+/// The action in a state. `table` has a row for each length of the private branch, with a cell for
+/// each length of the public one. What it does not list follows Eyal and Sirer, "Majority is not
+/// Enough" (2014).
 ///
-/// States and actions are those of Sapirshtein, Sompolinsky and Zohar, "Optimal Selfish Mining Strategies in Bitcoin" (2016).
+/// States and actions are those of Sapirshtein, Sompolinsky and Zohar, "Optimal Selfish Mining
+/// Strategies in Bitcoin" (2016).
 pub(crate) fn action(table: &[String], private: u64, public: u64, fork: Fork) -> Action {
     let position = |length: u64| usize::try_from(length).unwrap_or(usize::MAX);
-    let cell = table.get(position(private)).and_then(|row| row.split_whitespace().nth(position(public)));
-    let letter = cell.and_then(|cell| cell.as_bytes().get(if cell.len() == 1 { 0 } else { fork as usize }));
+    let cell =
+        table.get(position(private)).and_then(|row| row.split_whitespace().nth(position(public)));
+    let letter =
+        cell.and_then(|cell| cell.as_bytes().get(if cell.len() == 1 { 0 } else { fork as usize }));
     match (letter, private.cmp(&public)) {
         (Some(b'a'), _) => Action::Adopt,
         (Some(b'o'), _) => Action::Override,
@@ -47,22 +53,31 @@ pub(crate) fn action(table: &[String], private: u64, public: u64, fork: Fork) ->
     }
 }
 
-/// The cells of a row that have a mistake: where they are in its text, what is wrong, and what would be right.
-pub(crate) fn mistakes(private: usize, row: &str) -> impl Iterator<Item = (Range<usize>, String, &'static str)> {
+/// The cells of a row that have a mistake: where they are in its text, what is wrong, and what
+/// would be right.
+pub(crate) fn mistakes(
+    private: usize,
+    row: &str,
+) -> impl Iterator<Item = (Range<usize>, String, &'static str)> {
     let cells = row.split_whitespace().enumerate();
     cells.filter_map(move |(public, cell)| {
         let problem = |letter| match letter {
             '*' | 'w' => None,
             'a' => (private >= public).then_some("`a` (adopt) needs a longer public branch"),
             'o' => (private <= public).then_some("`o` (override) needs a longer private branch"),
-            'm' => (private < public || public == 0).then_some("`m` (match) needs a private branch that is not shorter"),
+            'm' => (private < public || public == 0)
+                .then_some("`m` (match) needs a private branch that is not shorter"),
             _ => Some("wanted: a (adopt), o (override), m (match), w (wait) or * (default)"),
         };
         let wrong_length = !matches!(cell.chars().count(), 1 | 3);
-        let length = wrong_length.then_some("wanted: a, o, m, w or *, or three of them for irrelevant, relevant and active");
+        let length = wrong_length.then_some(
+            "wanted: a, o, m, w or *, or three of them for irrelevant, relevant and active",
+        );
         let label = length.or_else(|| cell.chars().find_map(problem))?;
         let start = cell.as_ptr() as usize - row.as_ptr() as usize;
-        let what = format!("wrong action {cell:?} for a private branch of {private} and a public one of {public}");
+        let what = format!(
+            "wrong action {cell:?} for a private branch of {private} and a public one of {public}"
+        );
         Some((start..start + cell.len(), what, label))
     })
 }
@@ -79,9 +94,15 @@ mod tests {
 
     const START: Race = (0, 0, Fork::Irrelevant);
 
-    /// The possible states after an action and the next block: their probabilities, and how many blocks of the pool and of others become
-    /// final. A pool with a share `a` of the hash power has a share `g` of the others as followers.
-    fn next((private, public, fork): Race, action: Action, a: f64, g: f64) -> [(f64, Race, f64, f64); 3] {
+    /// The possible states after an action and the next block: their probabilities, and how many
+    /// blocks of the pool and of others become final. A pool with a share `a` of the hash power has
+    /// a share `g` of the others as followers.
+    fn next(
+        (private, public, fork): Race,
+        action: Action,
+        a: f64,
+        g: f64,
+    ) -> [(f64, Race, f64, f64); 3] {
         let (none, length) = ((0.0, START, 0.0, 0.0), public as f64);
         match action {
             Action::Adopt => [(1.0, START, 0.0, length), none, none],
@@ -90,11 +111,13 @@ mod tests {
                 (1.0 - a, (private - public - 1, 1, Fork::Relevant), length + 1.0, 0.0),
                 none,
             ],
-            action if fork == Fork::Active || action == Action::Match && fork == Fork::Relevant => [
-                (a, (private + 1, public, Fork::Active), 0.0, 0.0),
-                ((1.0 - a) * g, (private - public, 1, Fork::Relevant), length, 0.0),
-                ((1.0 - a) * (1.0 - g), (private, public + 1, Fork::Relevant), 0.0, 0.0),
-            ],
+            action if fork == Fork::Active || action == Action::Match && fork == Fork::Relevant => {
+                [
+                    (a, (private + 1, public, Fork::Active), 0.0, 0.0),
+                    ((1.0 - a) * g, (private - public, 1, Fork::Relevant), length, 0.0),
+                    ((1.0 - a) * (1.0 - g), (private, public + 1, Fork::Relevant), 0.0, 0.0),
+                ]
+            }
             _ => [
                 (a, (private + 1, public, Fork::Irrelevant), 0.0, 0.0),
                 (1.0 - a, (private, public + 1, Fork::Relevant), 0.0, 0.0),
@@ -111,7 +134,9 @@ mod tests {
             let mut following = BTreeMap::new();
             for (state, probability) in current {
                 *visits.entry(state).or_insert(0.0) += probability;
-                for (part, state, pool, public) in next(state, action(table, state.0, state.1, state.2), a, g) {
+                for (part, state, pool, public) in
+                    next(state, action(table, state.0, state.1, state.2), a, g)
+                {
                     let part = part * probability;
                     (own, others) = (own + part * pool, others + part * public);
                     if state != START && part > 1e-12 {
@@ -135,14 +160,15 @@ mod tests {
     #[ignore = "slow: .ci/run runs it"]
     fn default_strategy_earns_what_eyal_and_sirer_derived() {
         for (a, g) in [(0.25, 0.5), (0.35, 0.0), (0.4, 0.0), (0.4, 1.0)] {
-            let formula =
-                (a * (1.0 - a) * (1.0 - a) * (4.0 * a + g * (1.0 - 2.0 * a)) - a * a * a) / (1.0 - a * (1.0 + (2.0 - a) * a));
+            let formula = (a * (1.0 - a) * (1.0 - a) * (4.0 * a + g * (1.0 - 2.0 * a)) - a * a * a)
+                / (1.0 - a * (1.0 + (2.0 - a) * a));
             let (share, _) = revenue(&[], a, g);
             assert!((share - formula).abs() < 1e-5, "{share} instead of {formula}");
         }
     }
 
-    /// Sapirshtein, Sompolinsky and Zohar give a revenue of 0.37077 for 35% of the hash power without followers.
+    /// Sapirshtein, Sompolinsky and Zohar give a revenue of 0.37077 for 35% of the hash power
+    /// without followers.
     #[test]
     fn strategy_of_the_preset_earns_the_published_optimum() {
         let (share, _) = revenue(&optimal_table(), 0.35, 0.0);
@@ -160,25 +186,35 @@ mod tests {
         let value = |values: &BTreeMap<Race, f64>, state: Race, action| -> f64 {
             let outcomes = next(state, action, A, 0.0).into_iter().filter(|(part, ..)| *part > 0.0);
             // In a state that the strategy never reaches, the pool can at least adopt.
-            let worth = |state: Race| values.get(&state).copied().unwrap_or(-share * state.1 as f64);
-            outcomes.map(|(part, state, own, others)| part * ((1.0 - share) * own - share * others + worth(state))).sum()
+            let worth =
+                |state: Race| values.get(&state).copied().unwrap_or(-share * state.1 as f64);
+            outcomes
+                .map(|(part, state, own, others)| {
+                    part * ((1.0 - share) * own - share * others + worth(state))
+                })
+                .sum()
         };
         let mut change = f64::MAX;
         while change > 1e-7 {
             change = 0.0;
-            // The start has no value: each round between two of them is on its own. Values flow from long branches to
-            // short ones, so this order needs few passes.
+            // The start has no value: each round between two of them is on its own. Values flow
+            // from long branches to short ones, so this order needs few passes.
             for state in visits.keys().rev().filter(|state| **state != START) {
                 let new = value(&values, *state, action(&table, state.0, state.1, state.2));
                 change = change.max((new - values.insert(*state, new).unwrap()).abs());
             }
         }
         let mut checked = 0;
-        for state in visits.keys().filter(|state| state.0 + 1 < table.len() as u64 && **state != START) {
-            let others = [Action::Adopt, Action::Override, Action::Wait].into_iter().filter(|other| match other {
-                Action::Override => state.0 > state.1,
-                _ => true,
-            });
+        for state in
+            visits.keys().filter(|state| state.0 + 1 < table.len() as u64 && **state != START)
+        {
+            let others =
+                [Action::Adopt, Action::Override, Action::Wait].into_iter().filter(|other| {
+                    match other {
+                        Action::Override => state.0 > state.1,
+                        _ => true,
+                    }
+                });
             for other in others {
                 let (new, old) = (value(&values, *state, other), values[state]);
                 assert!(new < old + 1e-5, "{other:?} in {state:?}: {new} instead of {old}");
@@ -194,16 +230,27 @@ mod tests {
         let at = |private, public, fork| action(&table, private, public, fork);
         let forks = [Fork::Irrelevant, Fork::Relevant, Fork::Active];
         assert_eq!(forks.map(|fork| at(1, 0, fork)), [Action::Wait; 3]);
-        assert_eq!(forks.map(|fork| at(1, 1, fork)), [Action::Wait, Action::Match, Action::Override]);
+        assert_eq!(
+            forks.map(|fork| at(1, 1, fork)),
+            [Action::Wait, Action::Match, Action::Override]
+        );
         // Not listed.
         assert_eq!(at(2, 1, Fork::Relevant), Action::Override);
-        assert_eq!((at(1, 2, Fork::Relevant), at(7, u64::MAX, Fork::Relevant)), (Action::Adopt, Action::Adopt));
-        assert_eq!((at(0, 0, Fork::Relevant), at(9, 3, Fork::Relevant)), (Action::Wait, Action::Match));
+        assert_eq!(
+            (at(1, 2, Fork::Relevant), at(7, u64::MAX, Fork::Relevant)),
+            (Action::Adopt, Action::Adopt)
+        );
+        assert_eq!(
+            (at(0, 0, Fork::Relevant), at(9, 3, Fork::Relevant)),
+            (Action::Wait, Action::Match)
+        );
     }
 
     #[test]
     fn impossible_actions_are_mistakes() {
-        let found = |private, row: &str| mistakes(private, row).map(|(cell, ..)| row[cell].to_owned()).collect::<Vec<_>>();
+        let found = |private, row: &str| {
+            mistakes(private, row).map(|(cell, ..)| row[cell].to_owned()).collect::<Vec<_>>()
+        };
         assert_eq!(found(0, "* a a"), Vec::<String>::new());
         assert_eq!(found(2, "w o  wmw w *a*"), Vec::<String>::new());
         assert_eq!(found(2, "m a o é ww waitw oow"), ["m", "a", "o", "é", "ww", "waitw", "oow"]);
@@ -211,14 +258,23 @@ mod tests {
 
     #[test]
     fn mistakes_are_reported_where_they_are() {
-        let text = "title = \"T\"\nabout = \"A\"\nseed = 1\nnodes.count = 3\ntopology.kind = \"ring\"\n[[adversary]]\nnodes = \"n0\"\n\
-                    behavior = \"selfish-mining\"\nstrategy = [\n    \"* a\",\n    \"w  x\",\n    \"w o o\",\n]\n";
+        let text = "title = \"T\"\nabout = \"A\"\nseed = 1\nnodes.count = 3\ntopology.kind = \
+                    \"ring\"\n[[adversary]]\nnodes = \"n0\"\nbehavior = \
+                    \"selfish-mining\"\nstrategy = [\n    \"* a\",\n    \"w  x\",\n    \"w o \
+                    o\",\n]\n";
         let report = Preset::parse("mine.toml", text).unwrap_err().to_string();
         assert!(report.contains("2 mistakes"), "{report}");
         assert!(
-            report.contains("wrong action \"x\" for a private branch of 1 and a public one of 1\n  --> mine.toml:11:9"),
+            report.contains(
+                "wrong action \"x\" for a private branch of 1 and a public one of 1\n  --> \
+                 mine.toml:11:9"
+            ),
             "{report}"
         );
-        assert!(report.contains("--> mine.toml:12:10") && report.contains("needs a longer private branch"), "{report}");
+        assert!(
+            report.contains("--> mine.toml:12:10")
+                && report.contains("needs a longer private branch"),
+            "{report}"
+        );
     }
 }

@@ -1,4 +1,5 @@
-//! Estimates how many unrequested messages honest nodes send, to warn about limits under which they would ban each other.
+//! Estimates how many unrequested messages honest nodes send, to warn about limits under which they
+//! would ban each other.
 
 use super::tuning::Tuning;
 use rumormill_node::proto::Config;
@@ -16,21 +17,37 @@ pub struct TightLimit {
 }
 
 impl Tuning {
-    /// The limit that honest peers would exceed, if one of those that are set is that low. `config` has the defaults of the profile.
-    pub fn tight_limit(&self, mut config: Config, blocks_per_second: f64, payments_per_second: f64) -> Option<TightLimit> {
+    /// The limit that honest peers would exceed, if one of those that are set is that low. `config`
+    /// has the defaults of the profile.
+    pub fn tight_limit(
+        &self,
+        mut config: Config,
+        blocks_per_second: f64,
+        payments_per_second: f64,
+    ) -> Option<TightLimit> {
         self.apply(&mut config);
         let timing = config.timing;
 
         let intervals = [timing.ping, timing.peer_exchange, timing.gossip.0, timing.lookup];
         let periodic: f64 = intervals.iter().map(|interval| interval.as_secs_f64().recip()).sum();
-        // A peer either announces a batch of transactions or requests it. Those that it sends in full have a limit of their own.
-        let most_batches = if config.relay.push_transactions { 0.0 } else { timing.announce.as_secs_f64().recip() };
+        // A peer either announces a batch of transactions or requests it. Those that it sends in
+        // full have a limit of their own.
+        let most_batches = if config.relay.push_transactions {
+            0.0
+        } else {
+            timing.announce.as_secs_f64().recip()
+        };
         let batches = payments_per_second.min(most_batches);
         let needed = (periodic + blocks_per_second * MESSAGES_PER_BLOCK + batches).ceil() as u64;
 
         // A second's worth of messages can arrive at once.
-        let limits = [("message_rate", self.relay.message_rate), ("message_burst", self.relay.message_burst)];
-        let (key, _) = limits.into_iter().find(|(_, limit)| limit.is_some_and(|limit| u64::from(limit) < needed))?;
+        let limits = [
+            ("message_rate", self.relay.message_rate),
+            ("message_burst", self.relay.message_burst),
+        ];
+        let (key, _) = limits
+            .into_iter()
+            .find(|(_, limit)| limit.is_some_and(|limit| u64::from(limit) < needed))?;
         Some(TightLimit { key, needed })
     }
 }
@@ -50,15 +67,25 @@ mod tests {
 
         for key in ["message_rate", "message_burst"] {
             let warning = warnings(&[&format!("relay.{key} = 3")]);
-            assert!(warning.contains(&format!("`{key}` is so low")) && warning.contains("at least 4"), "{warning}");
+            assert!(
+                warning.contains(&format!("`{key}` is so low")) && warning.contains("at least 4"),
+                "{warning}"
+            );
         }
     }
 
     #[test]
     fn busier_network_needs_higher_limits() {
         assert_eq!(warnings(&["relay.message_rate = 10"]), "");
-        for change in ["traffic.transactions_per_second = 50", "nodes.mining.block_time = '200ms'", "timing.ping = '100ms'"] {
-            assert!(warnings(&["relay.message_rate = 10", change]).contains("ban each other"), "{change}");
+        for change in [
+            "traffic.transactions_per_second = 50",
+            "nodes.mining.block_time = '200ms'",
+            "timing.ping = '100ms'",
+        ] {
+            assert!(
+                warnings(&["relay.message_rate = 10", change]).contains("ban each other"),
+                "{change}"
+            );
         }
     }
 }

@@ -30,7 +30,8 @@ pub struct TimedFault {
     pub duration: Option<Duration>,
 }
 
-/// A fault that repeats at random times, each time on one node. The seed of the run determines times and nodes.
+/// A fault that repeats at random times, each time on one node. The seed of the run determines
+/// times and nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct RandomFault {
     /// When the faults begin.
@@ -43,7 +44,8 @@ pub struct RandomFault {
     #[serde(default)]
     #[schemars(schema_with = "duration", extend("minimum" = 0.001))]
     pub until: Option<Duration>,
-    /// The fault. It hits one of its nodes each time, or that node's links. A partition affects all nodes.
+    /// The fault. It hits one of its nodes each time, or that node's links. A partition affects all
+    /// nodes.
     pub fault: TimedFault,
 }
 
@@ -74,8 +76,12 @@ impl fmt::Display for RandomFault {
             FaultRate::Every { every } if self.fault.kind.is_partition() => {
                 write!(f, ", about every {}", format_duration(every))
             }
-            FaultRate::Every { every } => write!(f, ", one of them about every {}", format_duration(every)),
-            FaultRate::Session { session } => write!(f, ", each after about {}", format_duration(session)),
+            FaultRate::Every { every } => {
+                write!(f, ", one of them about every {}", format_duration(every))
+            }
+            FaultRate::Session { session } => {
+                write!(f, ", each after about {}", format_duration(session))
+            }
         }
     }
 }
@@ -91,7 +97,8 @@ impl TimelineEntry {
 
     /// The entry with rounded times, as a preset contains it.
     pub fn rounded(&self) -> Self {
-        let round = |time: Duration| truncate(time.saturating_add(TIME_PRECISION / 2), TIME_PRECISION);
+        let round =
+            |time: Duration| truncate(time.saturating_add(TIME_PRECISION / 2), TIME_PRECISION);
         // A preset cannot contain a fault without duration.
         let duration = self.fault.duration.map(|duration| round(duration).max(TIME_PRECISION));
         Self { at: round(self.at), fault: TimedFault { kind: self.fault.kind.clone(), duration } }
@@ -140,7 +147,8 @@ fn is_enabled_by_default() -> bool {
     true
 }
 
-/// An entry without any time is one that needs `at`. Serde tries the variants in their order, and so needs the other one.
+/// An entry without any time is one that needs `at`. Serde tries the variants in their order, and
+/// so needs the other one.
 fn once_first(schema: &mut Schema) {
     if let Some(variants) = schema.get_mut("anyOf").and_then(|variants| variants.as_array_mut()) {
         variants.reverse();
@@ -161,7 +169,8 @@ pub struct Moment {
 #[schemars(transform = once_first)]
 pub(crate) enum TimelineItem {
     When(Trigger),
-    /// A fault that repeats at random times, each time on one node. The seed of the run determines times and nodes.
+    /// A fault that repeats at random times, each time on one node. The seed of the run determines
+    /// times and nodes.
     Random {
         #[serde(flatten)]
         fault: RandomFault,

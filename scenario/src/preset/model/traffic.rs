@@ -84,13 +84,20 @@ pub(crate) struct Publication {
 /// The time to the next event of a Poisson process with this mean, in seconds.
 pub(crate) fn exponential(random: &mut impl Rng, mean: f64) -> Duration {
     // `random` is below 1, so the logarithm is finite.
-    Duration::try_from_secs_f64(-(1.0 - random.random::<f64>()).ln() * mean).unwrap_or(Duration::MAX)
+    Duration::try_from_secs_f64(-(1.0 - random.random::<f64>()).ln() * mean)
+        .unwrap_or(Duration::MAX)
 }
 
-/// Transfers from the selected ones of `nodes` nodes to any others, as a Poisson process. There are none if the rate is zero or there
-/// are fewer than two nodes. The same seed gives the same transfers on every engine.
-pub(crate) fn payments(seed: u64, nodes: u32, traffic: &TrafficRate) -> Box<dyn Iterator<Item = Payment>> {
-    let (payers, per_second): (Vec<u32>, _) = (traffic.nodes.iter(nodes).collect(), traffic.transactions_per_second);
+/// Transfers from the selected ones of `nodes` nodes to any others, as a Poisson process. There are
+/// none if the rate is zero or there are fewer than two nodes. The same seed gives the same
+/// transfers on every engine.
+pub(crate) fn payments(
+    seed: u64,
+    nodes: u32,
+    traffic: &TrafficRate,
+) -> Box<dyn Iterator<Item = Payment>> {
+    let (payers, per_second): (Vec<u32>, _) =
+        (traffic.nodes.iter(nodes).collect(), traffic.transactions_per_second);
     if nodes < 2 || payers.is_empty() || per_second <= 0.0 {
         return Box::new(std::iter::empty());
     }
@@ -111,9 +118,15 @@ pub(crate) fn payments(seed: u64, nodes: u32, traffic: &TrafficRate) -> Box<dyn 
     }))
 }
 
-/// Messages that the selected ones of `nodes` nodes publish, as a Poisson process. There are none if the rate is zero.
-pub(crate) fn publications(seed: u64, nodes: u32, traffic: &TrafficRate) -> Box<dyn Iterator<Item = Publication>> {
-    let (publishers, size): (Vec<u32>, _) = (traffic.nodes.iter(nodes).collect(), traffic.message_size as usize);
+/// Messages that the selected ones of `nodes` nodes publish, as a Poisson process. There are none
+/// if the rate is zero.
+pub(crate) fn publications(
+    seed: u64,
+    nodes: u32,
+    traffic: &TrafficRate,
+) -> Box<dyn Iterator<Item = Publication>> {
+    let (publishers, size): (Vec<u32>, _) =
+        (traffic.nodes.iter(nodes).collect(), traffic.message_size as usize);
     let per_second = traffic.messages_per_second;
     if publishers.is_empty() || per_second <= 0.0 {
         return Box::new(std::iter::empty());
@@ -162,23 +175,34 @@ mod tests {
     fn transfers_have_the_given_rate_and_two_different_nodes() {
         let list: Vec<_> = payments(7, 3, &all(4.0)).take(4_000).collect();
         let seconds = list.iter().map(|payment| payment.gap).sum::<Duration>().as_secs_f64();
-        assert!((900.0..1_100.0).contains(&seconds), "4,000 payments at 4 a second took {seconds} s");
-        assert!(list.iter().all(|payment| payment.from != payment.to && payment.from < 3 && payment.to < 3));
+        assert!(
+            (900.0..1_100.0).contains(&seconds),
+            "4,000 payments at 4 a second took {seconds} s"
+        );
+        assert!(
+            list.iter()
+                .all(|payment| payment.from != payment.to && payment.from < 3 && payment.to < 3)
+        );
     }
 
     #[test]
     fn only_selected_nodes_pay_and_publish() {
         let traffic = traffic(3.0, 5.0);
-        let (payments, messages) = (payments(7, 9, &traffic).take(400), publications(7, 9, &traffic).take(4_000));
+        let (payments, messages) =
+            (payments(7, 9, &traffic).take(400), publications(7, 9, &traffic).take(4_000));
         let messages: Vec<_> = messages.collect();
-        for senders in
-            [payments.map(|payment| payment.from).collect::<Vec<_>>(), messages.iter().map(|message| message.from).collect()]
-        {
+        for senders in [
+            payments.map(|payment| payment.from).collect::<Vec<_>>(),
+            messages.iter().map(|message| message.from).collect(),
+        ] {
             assert_eq!(std::collections::BTreeSet::from_iter(senders), [2, 5, 6, 7].into());
         }
         let seconds = messages.iter().map(|message| message.gap).sum::<Duration>().as_secs_f64();
         assert!((720.0..880.0).contains(&seconds), "4,000 messages at 5 a second took {seconds} s");
-        assert!(messages.iter().all(|message| message.data.len() == 40) && messages[0].data != messages[1].data);
+        assert!(
+            messages.iter().all(|message| message.data.len() == 40)
+                && messages[0].data != messages[1].data
+        );
     }
 
     #[test]

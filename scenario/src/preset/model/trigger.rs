@@ -66,7 +66,9 @@ impl Trigger {
 }
 
 /// What an entry of a timeline can wait for.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema, IntoStaticStr)]
+#[derive(
+    Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema, IntoStaticStr,
+)]
 #[serde(rename_all = "kebab-case")]
 #[strum(serialize_all = "kebab-case", const_into_str)]
 pub enum When {
@@ -103,7 +105,8 @@ pub enum When {
     Punched,
     /// This many payments wait for a block.
     Waiting,
-    /// One of the nodes drops its branch for one that is this many blocks shorter, and has more work.
+    /// One of the nodes drops its branch for one that is this many blocks shorter, and has more
+    /// work.
     Outweighed,
     /// One of the nodes refuses a block whose transactions a peer has changed.
     Refused,
@@ -114,7 +117,12 @@ impl When {
     pub(crate) fn variables(self) -> &'static [EventValue] {
         use EventValue::*;
         match self {
-            Self::Time | Self::Height | Self::Synced | Self::Agreement | Self::Healed | Self::Waiting => &[],
+            Self::Time
+            | Self::Height
+            | Self::Synced
+            | Self::Agreement
+            | Self::Healed
+            | Self::Waiting => &[],
             Self::Punched => &[Node, Peer, Via],
             Self::Outweighed => &[Node, Fork, Depth, Branches],
             Self::Refused => &[Node, Peer],

@@ -1,7 +1,11 @@
-//! Parameters of nodes. Presets and `node.toml` have the same tables, and [`SharedKey`](crate::preset::SharedKey) makes them variables
-//! and arguments of a single node. A default that depends on the profile or is no value of the key stands in words in `x-default`.
+//! Parameters of nodes. Presets and `node.toml` have the same tables, and
+//! [`SharedKey`](crate::preset::SharedKey) makes them variables and arguments of a single node. A
+//! default that depends on the profile or is no value of the key stands in words in `x-default`.
 
-use crate::limits::{BURST_SECONDS, MAX_CONNECTIONS, MAX_LATENCY, MAX_MESSAGE_LIMIT, MAX_SEND_BANDWIDTH, MIN_SEND_BANDWIDTH};
+use crate::limits::{
+    BURST_SECONDS, MAX_CONNECTIONS, MAX_LATENCY, MAX_MESSAGE_LIMIT, MAX_SEND_BANDWIDTH,
+    MIN_SEND_BANDWIDTH,
+};
 use crate::values::units::{UNLIMITED, bandwidth_limit, duration};
 use rumormill_node::proto::limits::{ADDRESSES_PER_GROUP, MAX_BOOK_ADDRESSES};
 use rumormill_node::proto::{self, Config};
@@ -28,9 +32,11 @@ pub struct Relay {
     #[schemars(extend("x-default" = "3, but all get a tiny block, and they take turns for one that fills the uplink"))]
     #[schemars(range(max = MAX_CONNECTIONS))]
     pub fan_out: u32,
-    /// Send transactions in full ("push"), as ids first ("announce"), or in full until a peer has other sources ("mixed").
+    /// Send transactions in full ("push"), as ids first ("announce"), or in full until a peer has
+    /// other sources ("mixed").
     pub transactions: TransactionRelay,
-    /// How long to batch new transactions. With "mixed", the first ones after a pause go out at once, and the default is 5ms in both profiles.
+    /// How long to batch new transactions. With "mixed", the first ones after a pause go out at
+    /// once, and the default is 5ms in both profiles.
     #[schemars(extend("x-default" = "5ms, or 2s with the public profile"))]
     #[schemars(schema_with = "duration", extend("maximum" = MAX_LATENCY.as_secs()))]
     pub delay: Option<Duration>,
@@ -45,9 +51,10 @@ pub struct Relay {
     #[schemars(extend("x-default" = "unlimited, or 1 MiB/s for a single node with the public profile"))]
     #[schemars(schema_with = "bandwidth_limit", extend("minimum" = MIN_SEND_BANDWIDTH, "maximum" = MAX_SEND_BANDWIDTH))]
     pub peer_bandwidth: Option<u64>,
-    /// Unrequested messages, such as announcements and pings, that a peer may send per second. Any more are ignored, and cost 5
-    /// reputation points per second's worth. Custom protocols have fixed limits instead: 12,000 messages per second from each peer,
-    /// of which 250 may be newly published ones.
+    /// Unrequested messages, such as announcements and pings, that a peer may send per second. Any
+    /// more are ignored, and cost 5 reputation points per second's worth. Custom protocols have
+    /// fixed limits instead: 12,000 messages per second from each peer, of which 250 may be newly
+    /// published ones.
     #[schemars(extend("x-default" = "1000"))]
     #[schemars(range(min = 1, max = MAX_MESSAGE_LIMIT))]
     pub message_rate: Option<u32>,
@@ -62,10 +69,12 @@ pub struct Relay {
 }
 
 impl Relay {
-    /// The value of [`Relay::fan_out`] if none is given. Like an unlimited bandwidth, it's beyond the numbers that a file may have.
+    /// The value of [`Relay::fan_out`] if none is given. Like an unlimited bandwidth, it's beyond
+    /// the numbers that a file may have.
     pub const AUTOMATIC_FAN_OUT: u32 = u32::MAX;
 
-    /// Drops a fan-out of 3, which versions before 0.1.7 left out of stored presets because it was their default.
+    /// Drops a fan-out of 3, which versions before 0.1.7 left out of stored presets because it was
+    /// their default.
     #[doc(hidden)]
     pub fn as_stored_before_0_1_7(self) -> Self {
         if self.fan_out == 3 { Self { fan_out: Self::AUTOMATIC_FAN_OUT, ..self } } else { self }
@@ -116,10 +125,12 @@ pub enum SyncMode {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Sync {
-    /// Validate every block ("full"), or start from a recent state and fetch older blocks later ("snapshot").
+    /// Validate every block ("full"), or start from a recent state and fetch older blocks later
+    /// ("snapshot").
     #[schemars(extend("x-default" = "full"))]
     pub mode: Option<SyncMode>,
-    /// The most blocks to request from one peer at a time. The node adapts their number to the line, and never exceeds the default.
+    /// The most blocks to request from one peer at a time. The node adapts their number to the
+    /// line, and never exceeds the default.
     #[schemars(extend("x-default" = "800"))]
     #[schemars(range(min = 1, max = 1_000))]
     pub parallel_downloads: Option<u32>,
@@ -127,7 +138,8 @@ pub struct Sync {
     #[schemars(extend("x-default" = "5s"))]
     #[schemars(schema_with = "duration", extend("minimum" = 0.1))]
     pub retry: Option<Duration>,
-    /// A node that is more blocks behind than this leaves transactions for later, until it has caught up.
+    /// A node that is more blocks behind than this leaves transactions for later, until it has
+    /// caught up.
     #[schemars(extend("x-default" = "32"))]
     #[schemars(range(min = 1))]
     pub initial_download: Option<u64>,
@@ -135,7 +147,8 @@ pub struct Sync {
     #[schemars(extend("x-default" = "unlimited"))]
     #[schemars(schema_with = "bandwidth_limit", extend("minimum" = MIN_SEND_BANDWIDTH))]
     pub bandwidth: Option<u64>,
-    /// How many recent blocks to keep. A node also keeps those since its last two snapshots, at most 319.
+    /// How many recent blocks to keep. A node also keeps those since its last two snapshots, at
+    /// most 319.
     #[schemars(extend("x-default" = "all"))]
     #[schemars(range(min = 100))]
     pub keep_blocks: Option<u64>,
@@ -242,7 +255,8 @@ fn set<T, V>(target: &mut T, value: Option<V>, convert: impl FnOnce(V) -> T) {
     }
 }
 
-/// Sets some of several ascending values. The defaults of the others follow, so that all of them still ascend.
+/// Sets some of several ascending values. The defaults of the others follow, so that all of them
+/// still ascend.
 fn set_ascending<T: Copy + Ord, const N: usize>(values: &mut [T; N], changes: [Option<T>; N]) {
     for (position, change) in changes.into_iter().enumerate() {
         let Some(change) = change else { continue };
@@ -270,12 +284,36 @@ impl Tuning {
     pub fn wrong_orders(&self) -> impl Iterator<Item = (&'static str, [&'static str; 2])> {
         let Self { reputation, discovery, timing, .. } = self;
         let orders = [
-            ("reputation", ["disconnect_after", "ban_after"], descend(reputation.disconnect_after, reputation.ban_after)),
-            ("reputation", ["first_ban", "second_ban"], descend(reputation.first_ban, reputation.second_ban)),
-            ("reputation", ["second_ban", "later_bans"], descend(reputation.second_ban, reputation.later_bans)),
-            ("reputation", ["first_ban", "later_bans"], descend(reputation.first_ban, reputation.later_bans)),
-            ("discovery", ["first_retry", "longest_retry"], descend(discovery.first_retry, discovery.longest_retry)),
-            ("timing", ["shortest_timeout", "longest_timeout"], descend(timing.shortest_timeout, timing.longest_timeout)),
+            (
+                "reputation",
+                ["disconnect_after", "ban_after"],
+                descend(reputation.disconnect_after, reputation.ban_after),
+            ),
+            (
+                "reputation",
+                ["first_ban", "second_ban"],
+                descend(reputation.first_ban, reputation.second_ban),
+            ),
+            (
+                "reputation",
+                ["second_ban", "later_bans"],
+                descend(reputation.second_ban, reputation.later_bans),
+            ),
+            (
+                "reputation",
+                ["first_ban", "later_bans"],
+                descend(reputation.first_ban, reputation.later_bans),
+            ),
+            (
+                "discovery",
+                ["first_retry", "longest_retry"],
+                descend(discovery.first_retry, discovery.longest_retry),
+            ),
+            (
+                "timing",
+                ["shortest_timeout", "longest_timeout"],
+                descend(timing.shortest_timeout, timing.longest_timeout),
+            ),
         ];
         orders.into_iter().filter(|(.., wrong)| *wrong).map(|(table, keys, _)| (table, keys))
     }
@@ -305,10 +343,17 @@ impl Tuning {
         set(&mut config.sync.keep_blocks, sync.keep_blocks, Some);
         // Nodes count in hundredths, downwards.
         let mut points = [-config.reputation.disconnect, -config.reputation.ban];
-        set_ascending(&mut points, [reputation.disconnect_after, reputation.ban_after].map(|points| Some(points? as i32 * 100)));
+        set_ascending(
+            &mut points,
+            [reputation.disconnect_after, reputation.ban_after]
+                .map(|points| Some(points? as i32 * 100)),
+        );
         (config.reputation.disconnect, config.reputation.ban) = (-points[0], -points[1]);
         let times = &mut config.timing;
-        set_ascending(&mut times.bans, [reputation.first_ban, reputation.second_ban, reputation.later_bans]);
+        set_ascending(
+            &mut times.bans,
+            [reputation.first_ban, reputation.second_ban, reputation.later_bans],
+        );
         times.redial = ascending(times.redial, discovery.first_retry, discovery.longest_retry);
         times.request = ascending(times.request, timing.shortest_timeout, timing.longest_timeout);
         for (target, time) in [
@@ -346,10 +391,12 @@ mod tests {
     use super::*;
     use crate::preset::Preset;
 
-    const BASE: &str = "title = \"t\"\nabout = \"a\"\nseed = 1\nnodes = { count = 2 }\ntopology = { kind = \"line\" }\n";
+    const BASE: &str = "title = \"t\"\nabout = \"a\"\nseed = 1\nnodes = { count = 2 }\ntopology = \
+                        { kind = \"line\" }\n";
 
     fn config(tables: &str) -> Config {
-        let preset = Preset::parse("test", &format!("{BASE}{tables}")).unwrap_or_else(|error| panic!("{error}"));
+        let preset = Preset::parse("test", &format!("{BASE}{tables}"))
+            .unwrap_or_else(|error| panic!("{error}"));
         let mut config = Config::default();
         preset.tuning().apply(&mut config);
         config
@@ -358,10 +405,15 @@ mod tests {
     #[test]
     fn tables_change_what_the_profile_sets() {
         let changed = config(
-            "[sync]\nmode = \"snapshot\"\nparallel_downloads = 4\nbandwidth = \"1 MB/s\"\n[reputation]\nban_after = 30\nfirst_ban = \"3s\"\n\
-             [discovery]\nfeeler_interval = \"7s\"\nfirst_retry = \"9s\"\n[timing]\nping = \"11s\"\n",
+            "[sync]\nmode = \"snapshot\"\nparallel_downloads = 4\nbandwidth = \"1 \
+             MB/s\"\n[reputation]\nban_after = 30\nfirst_ban = \
+             \"3s\"\n[discovery]\nfeeler_interval = \"7s\"\nfirst_retry = \"9s\"\n[timing]\nping \
+             = \"11s\"\n",
         );
-        assert_eq!((changed.sync.mode, changed.sync.parallel_downloads), (proto::SyncMode::Snapshot, 4));
+        assert_eq!(
+            (changed.sync.mode, changed.sync.parallel_downloads),
+            (proto::SyncMode::Snapshot, 4)
+        );
         assert_eq!((changed.sync.bandwidth, changed.reputation.ban), (Some(1_000_000), -3_000));
         assert_eq!(changed.timing.bans[..2], [Duration::from_secs(3), Duration::from_secs(60)]);
         assert_eq!(changed.timing.feeler, Some(Duration::from_secs(7)));
@@ -372,23 +424,36 @@ mod tests {
 
     #[test]
     fn limits_can_be_set_and_the_burst_follows_the_rate() {
-        let limits =
-            config("[relay]\nmessage_rate = 70\nseen_time = '9s'\n[discovery]\nmax_addresses = 30\nmax_per_subnet = 2").limits;
+        let limits = config(
+            "[relay]\nmessage_rate = 70\nseen_time = '9s'\n[discovery]\nmax_addresses = \
+             30\nmax_per_subnet = 2",
+        )
+        .limits;
         assert_eq!((limits.message_rate, limits.message_burst), (70, 350));
-        assert_eq!((limits.seen_time, limits.addresses, limits.addresses_per_subnet), (Duration::from_secs(9), 30, 2));
+        assert_eq!(
+            (limits.seen_time, limits.addresses, limits.addresses_per_subnet),
+            (Duration::from_secs(9), 30, 2)
+        );
 
-        assert_eq!(config("[relay]\nmessage_rate = 70\nmessage_burst = 80").limits.message_burst, 80);
+        assert_eq!(
+            config("[relay]\nmessage_rate = 70\nmessage_burst = 80").limits.message_burst,
+            80
+        );
         assert_eq!(config("[relay]\nmessage_rate = 1000").limits, config("").limits);
     }
 
     #[test]
     fn defaults_follow_the_values_that_are_set() {
         let second = Duration::from_secs(1);
-        let changed = config("[timing]\nlongest_timeout = \"100ms\"\n[reputation]\ndisconnect_after = 60\nsecond_ban = \"5s\"\n");
+        let changed = config(
+            "[timing]\nlongest_timeout = \"100ms\"\n[reputation]\ndisconnect_after = \
+             60\nsecond_ban = \"5s\"\n",
+        );
         assert_eq!(changed.timing.request, (second / 10, second / 10));
         assert_eq!((changed.reputation.disconnect, changed.reputation.ban), (-6_000, -6_000));
         assert_eq!(changed.timing.bans, [5 * second, 5 * second, 600 * second]);
-        let changed = config("[timing]\nshortest_timeout = \"21s\"\n[reputation]\nfirst_ban = \"2m\"\n");
+        let changed =
+            config("[timing]\nshortest_timeout = \"21s\"\n[reputation]\nfirst_ban = \"2m\"\n");
         assert_eq!(changed.timing.request, (21 * second, 21 * second));
         assert_eq!(changed.timing.bans, [120 * second, 120 * second, 600 * second]);
     }
@@ -396,7 +461,10 @@ mod tests {
     #[test]
     fn without_tables_nothing_changes() {
         let (unchanged, default) = (config(""), Config::default());
-        assert_eq!((unchanged.sync, unchanged.reputation, unchanged.timing), (default.sync, default.reputation, default.timing));
+        assert_eq!(
+            (unchanged.sync, unchanged.reputation, unchanged.timing),
+            (default.sync, default.reputation, default.timing)
+        );
     }
 
     #[test]
@@ -409,10 +477,22 @@ mod tests {
             ("[discovery]\nmax_addresses = 100001", "`max_addresses` is 100"),
             ("[discovery]\nmax_per_subnet = 257", "`max_per_subnet` is 257"),
             ("[reputation]\nban_after = 500", "`ban_after` is 500"),
-            ("[reputation]\ndisconnect_after = 30\nban_after = 20", "`ban_after` is less than `disconnect_after`"),
-            ("[reputation]\nfirst_ban = \"1h\"\nsecond_ban = \"1m\"", "`second_ban` is less than `first_ban`"),
-            ("[reputation]\nfirst_ban = \"1h\"\nlater_bans = \"1m\"", "`later_bans` is less than `first_ban`"),
-            ("[timing]\nshortest_timeout = \"9s\"\nlongest_timeout = \"2s\"", "wanted: at least the value of `shortest_timeout`"),
+            (
+                "[reputation]\ndisconnect_after = 30\nban_after = 20",
+                "`ban_after` is less than `disconnect_after`",
+            ),
+            (
+                "[reputation]\nfirst_ban = \"1h\"\nsecond_ban = \"1m\"",
+                "`second_ban` is less than `first_ban`",
+            ),
+            (
+                "[reputation]\nfirst_ban = \"1h\"\nlater_bans = \"1m\"",
+                "`later_bans` is less than `first_ban`",
+            ),
+            (
+                "[timing]\nshortest_timeout = \"9s\"\nlongest_timeout = \"2s\"",
+                "wanted: at least the value of `shortest_timeout`",
+            ),
         ] {
             let error = Preset::parse("test", &format!("{BASE}{table}\n")).unwrap_err().to_string();
             assert!(error.contains(message), "{error}");

@@ -12,7 +12,9 @@ pub(crate) enum Variable {
 }
 
 /// A value of what an entry has waited for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, EnumString, IntoStaticStr, VariantNames)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, EnumString, IntoStaticStr, VariantNames,
+)]
 #[strum(serialize_all = "snake_case")]
 pub(crate) enum EventValue {
     Node,
@@ -51,7 +53,9 @@ impl Variable {
     pub(crate) fn comes_with(self, word: &str) -> bool {
         let (unit, noun) = match self {
             Self::Measure(measure) => (measure.unit(), measure.entry().noun),
-            Self::Event(EventValue::Branches | EventValue::Lead | EventValue::Depth) => (Unit::Count, "block"),
+            Self::Event(EventValue::Branches | EventValue::Lead | EventValue::Depth) => {
+                (Unit::Count, "block")
+            }
             Self::Event(EventValue::Confirmations) => (Unit::Count, "confirmation"),
             Self::Event(EventValue::Wait) => (Unit::Time, ""),
             Self::Event(_) => return false,
@@ -63,7 +67,8 @@ impl Variable {
             Unit::Bytes | Unit::ByteRate => &["B", "kB", "MB", "byte"],
             _ => &[],
         };
-        words.contains(&word) || word.strip_suffix('s').is_some_and(|singular| words.contains(&singular))
+        words.contains(&word)
+            || word.strip_suffix('s').is_some_and(|singular| words.contains(&singular))
     }
 
     /// Whether an entry can name it, if its event has these values.
@@ -85,15 +90,19 @@ pub(crate) fn named_in(text: &str) -> Vec<Variable> {
     variables
 }
 
-/// The first variable that a text follows with the noun or unit that it brings along, and that word.
+/// The first variable that a text follows with the noun or unit that it brings along, and that
+/// word.
 pub(crate) fn doubled_unit(text: &str) -> Option<(Variable, &str)> {
     /// What is likely to stand between a number and its noun.
-    const ADJECTIVES: [&str; 9] = ["more", "new", "stale", "secret", "pending", "honest", "hostile", "open", "other"];
+    const ADJECTIVES: [&str; 9] =
+        ["more", "new", "stale", "secret", "pending", "honest", "hostile", "open", "other"];
 
     for part in text.split('{').skip(1) {
         let Some((name, rest)) = part.split_once('}') else { continue };
         let Some(variable) = Variable::named(name) else { continue };
-        let Some(next) = rest.split_whitespace().find(|word| !ADJECTIVES.contains(word)) else { continue };
+        let Some(next) = rest.split_whitespace().find(|word| !ADJECTIVES.contains(word)) else {
+            continue;
+        };
 
         let word = next.split(['.', ',', ':', ';', '?', '!', ')', '/']).next().unwrap_or_default();
         if variable.comes_with(word) {
@@ -154,9 +163,14 @@ mod tests {
         ] {
             assert_eq!(doubled_unit(text).map(|(_, word)| word), Some(word), "{text}");
         }
-        for text in
-            ["{height} blocks", "{stale}. Blocks", "{stale}, blocks", "{stale} and blocks", "{attacker}'s", "{own} blocks"]
-        {
+        for text in [
+            "{height} blocks",
+            "{stale}. Blocks",
+            "{stale}, blocks",
+            "{stale} and blocks",
+            "{attacker}'s",
+            "{own} blocks",
+        ] {
             assert_eq!(doubled_unit(text), None, "{text}");
         }
     }

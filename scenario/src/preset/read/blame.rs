@@ -33,7 +33,8 @@ pub(super) fn blame(sources: &Sources<'_>, choice: Choice, mistakes: Report) -> 
         Culprit::Arguments => ARGUMENTS,
         Culprit::Conflict(index) => {
             let change = sanitize(&sources.changes[index]);
-            paragraphs.insert(0, format!("`{change}` doesn't fit the preset {:?}:", sources.file_name));
+            paragraphs
+                .insert(0, format!("`{change}` doesn't fit the preset {:?}:", sources.file_name));
             ARGUMENTS
         }
     };
@@ -52,7 +53,8 @@ fn find_culprit(sources: &Sources<'_>, choice: Choice, mistakes: &Report) -> Cul
         return Culprit::Preset;
     }
 
-    // The file has none of these mistakes after `good` changes, and at least one after `bad` changes.
+    // The file has none of these mistakes after `good` changes, and at least one after `bad`
+    // changes.
     let mut good: usize = 0;
     let mut bad = sources.changes.len();
     while good + 1 < bad {
@@ -67,7 +69,8 @@ fn find_culprit(sources: &Sources<'_>, choice: Choice, mistakes: &Report) -> Cul
 }
 
 fn has_mistake_at(positions: &SmallSet<usize>, sources: &Sources<'_>, choice: Choice) -> bool {
-    run_stages(sources, choice).is_err_and(|mistakes| !positions_in_file(sources, &mistakes).is_disjoint(positions))
+    run_stages(sources, choice)
+        .is_err_and(|mistakes| !positions_in_file(sources, &mistakes).is_disjoint(positions))
 }
 
 fn positions_in_file(sources: &Sources<'_>, mistakes: &Report) -> SmallSet<usize> {

@@ -1,8 +1,8 @@
-//! The second stage: each seed picks values from the lists in `[draw]`, so that a search over seeds also varies the conditions
-//! (swarm testing).
+//! The second stage: each seed picks values from the lists in `[draw]`, so that a search over seeds
+//! also varies the conditions (swarm testing).
 //!
-//! The table has the same paths as `--set`, with a list at the end of each. A drawn value is merged like such a change. A value of
-//! `--set` pins its key, whose list is then ignored.
+//! The table has the same paths as `--set`, with a list at the end of each. A drawn value is merged
+//! like such a change. A value of `--set` pins its key, whose list is then ignored.
 
 use super::Draft;
 use super::merge::merge_table;
@@ -34,7 +34,8 @@ pub(super) enum Choice {
 /// Replaces the table `[draw]` with one value from each of its lists.
 pub(super) fn draw(draft: &mut Draft<'_>, choice: Choice) -> Draws {
     let lists = take_lists(draft);
-    let own_seed = draft.document.get("seed").and_then(|seed| whole(seed.get_ref())).unwrap_or_default();
+    let own_seed =
+        draft.document.get("seed").and_then(|seed| whole(seed.get_ref())).unwrap_or_default();
     let picks: Vec<_> = lists.iter().map(|list| list.pick(choice, own_seed)).collect();
     for pick in &picks {
         merge_table(&mut draft.document, &pick.change(), schema(), &draft.report);
@@ -44,7 +45,8 @@ pub(super) fn draw(draft: &mut Draft<'_>, choice: Choice) -> Draws {
 
 /// The positions in the lists with which the preset is read to find mistakes.
 ///
-/// To read it with every position would take quadratic time. So these are the first ones, and later ones whose value doesn't suit its key.
+/// To read it with every position would take quadratic time. So these are the first ones, and later
+/// ones whose value doesn't suit its key.
 pub(super) fn positions_to_check(mut draft: Draft<'_>) -> Vec<usize> {
     let lists = take_lists(&mut draft);
     let longest = lists.iter().map(|list| list.values().len()).max().unwrap_or_default();
@@ -63,14 +65,25 @@ fn take_lists<'t>(draft: &mut Draft<'t>) -> Vec<List<'t>> {
     lists
 }
 
-fn collect_lists<'t>(value: &SpannedValue<'t>, path: Vec<Spanned<DeString<'t>>>, lists: &mut Vec<List<'t>>, report: &Report) {
+fn collect_lists<'t>(
+    value: &SpannedValue<'t>,
+    path: Vec<Spanned<DeString<'t>>>,
+    lists: &mut Vec<List<'t>>,
+    report: &Report,
+) {
     if let [key] = &path[..]
         && FIXED_KEYS.contains(&key.get_ref().as_ref())
     {
-        return report.add(Diagnostic::new(key.span(), format!("`{}` can't be drawn", key.get_ref())).label("remove this line"));
+        return report.add(
+            Diagnostic::new(key.span(), format!("`{}` can't be drawn", key.get_ref()))
+                .label("remove this line"),
+        );
     }
     if let Some(key) = path.get(MAX_DRAWN_PATH) {
-        return report.add(Diagnostic::new(key.span(), format!("this path has more than {MAX_DRAWN_PATH} keys")));
+        return report.add(Diagnostic::new(
+            key.span(),
+            format!("this path has more than {MAX_DRAWN_PATH} keys"),
+        ));
     }
 
     match value.get_ref() {
@@ -79,14 +92,22 @@ fn collect_lists<'t>(value: &SpannedValue<'t>, path: Vec<Spanned<DeString<'t>>>,
             entries.shared_sort_by_key(|(key, _)| key.span().start);
             for (key, inner) in entries {
                 // A path in quotation marks means the same as without.
-                let parts = key.get_ref().split('.').map(|part| Spanned::new(key.span(), part.to_owned().into()));
+                let parts = key
+                    .get_ref()
+                    .split('.')
+                    .map(|part| Spanned::new(key.span(), part.to_owned().into()));
                 collect_lists(inner, path.iter().cloned().chain(parts).collect(), lists, report);
             }
         }
-        DeValue::Array(values) if !path.is_empty() && !values.is_empty() => lists.push(List { path, values: value.clone() }),
+        DeValue::Array(values) if !path.is_empty() && !values.is_empty() => {
+            lists.push(List { path, values: value.clone() })
+        }
         other => {
             let what = format!("there is nothing to draw from: this is {}", describe(other));
-            report.add(Diagnostic::new(value.span(), what).label("wanted: a key with values, as in nodes.count = [3, 5]"));
+            report.add(
+                Diagnostic::new(value.span(), what)
+                    .label("wanted: a key with values, as in nodes.count = [3, 5]"),
+            );
         }
     }
 }
@@ -99,7 +120,8 @@ fn record(picks: &[Pick<'_, '_>], sources: &Sources<'_>) -> Draws {
 
     let file = PresetFile { name: sources.file_name.to_owned(), text: sources.file.to_owned() };
     let mut draws = Draws { file: Some(Arc::new(file)), ..Draws::default() };
-    let disabled: SmallSet<_> = picks.iter().filter(|pick| pick.disables()).map(|pick| pick.list.entry()).collect();
+    let disabled: SmallSet<_> =
+        picks.iter().filter(|pick| pick.disables()).map(|pick| pick.list.entry()).collect();
     for Pick { list, value } in picks {
         draws.lists.push(list.line(&list.values, sources));
         // How often a fault occurs says nothing if it is turned off.
@@ -147,14 +169,17 @@ impl<'t> List<'t> {
 
     /// Whether the user has set the value, or replaced the array that it is in.
     fn is_pinned(&self, draft: &Draft<'_>) -> bool {
-        let is_users = |value: &SpannedValue<'_>| draft.sources.origin(&value.span()) == Origin::Argument;
+        let is_users =
+            |value: &SpannedValue<'_>| draft.sources.origin(&value.span()) == Origin::Argument;
         let mut keys = self.keys();
         let mut found = keys.next().and_then(|key| draft.document.get(key));
         for key in keys {
             let Some(value) = found else { break };
             found = match value.get_ref() {
                 DeValue::Array(_) if is_users(value) => return true,
-                DeValue::Array(entries) => key.parse().ok().and_then(|index: usize| entries.get(index)),
+                DeValue::Array(entries) => {
+                    key.parse().ok().and_then(|index: usize| entries.get(index))
+                }
                 other => other.get(key),
             };
         }
@@ -177,9 +202,11 @@ impl<'t> List<'t> {
         Pick { list: self, value: &self.values()[position] }
     }
 
-    /// Each list has its own random number, so that adding or pinning one doesn't change what the others draw.
+    /// Each list has its own random number, so that adding or pinning one doesn't change what the
+    /// others draw.
     fn position_for(&self, seed: u64) -> usize {
-        let hash = Sha256::new().chain_update(seed.to_le_bytes()).chain_update(self.name()).finalize();
+        let hash =
+            Sha256::new().chain_update(seed.to_le_bytes()).chain_update(self.name()).finalize();
         let number = hash.first_chunk().map_or(0, |bytes| u64::from_le_bytes(*bytes));
         (number % self.values().len() as u64) as usize
     }
@@ -197,7 +224,10 @@ impl<'t> Pick<'_, 't> {
         let Some((last, tables)) = self.list.path.split_last() else { return DeTable::new() };
         let mut change = DeTable::from_iter([(last.clone(), self.value.clone())]);
         for key in tables.iter().rev() {
-            change = DeTable::from_iter([(key.clone(), Spanned::new(key.span(), DeValue::Table(change)))]);
+            change = DeTable::from_iter([(
+                key.clone(),
+                Spanned::new(key.span(), DeValue::Table(change)),
+            )]);
         }
         change
     }
@@ -214,13 +244,16 @@ mod tests {
     use crate::preset::read::merge::merge;
     use std::collections::BTreeSet;
 
-    const BASE: &str = "title = ''\nabout = ''\nseed = 1\nduration = '1m'\nnodes.count = 2\ntopology.kind = 'mesh'\n\
-                        timeline = [{ every = '5s', fault = { restart = 'all' } }]\n[draw]\n";
-    const LISTS: &str = "nodes.count = [3, 4, 5]\n'timeline.0.every' = ['1s', '2s']\ntimeline.0.enabled = [true, false]";
+    const BASE: &str = "title = ''\nabout = ''\nseed = 1\nduration = '1m'\nnodes.count = \
+                        2\ntopology.kind = 'mesh'\ntimeline = [{ every = '5s', fault = { restart \
+                        = 'all' } }]\n[draw]\n";
+    const LISTS: &str = "nodes.count = [3, 4, 5]\n'timeline.0.every' = ['1s', \
+                         '2s']\ntimeline.0.enabled = [true, false]";
 
     fn parse(lists: &str, changes: &[&str]) -> Result<Preset, String> {
         let changes: Vec<_> = changes.iter().map(|change| (*change).to_owned()).collect();
-        Preset::parse_with("mine", &format!("{BASE}{lists}"), &changes).map_err(|error| error.to_string())
+        Preset::parse_with("mine", &format!("{BASE}{lists}"), &changes)
+            .map_err(|error| error.to_string())
     }
 
     fn of_seeds(changes: &[&str]) -> Vec<Preset> {
@@ -232,10 +265,16 @@ mod tests {
     fn seeds_draw_every_combination_and_report_it() {
         let presets = of_seeds(&[]);
         let combinations: BTreeSet<_> = presets.iter().map(|preset| preset.draws.drawn()).collect();
-        assert_eq!(combinations.len(), 3 * (2 + 1), "a fault that is off has no rate: {combinations:?}");
+        assert_eq!(
+            combinations.len(),
+            3 * (2 + 1),
+            "a fault that is off has no rate: {combinations:?}"
+        );
 
         for preset in &presets {
-            let fixed = parse("", &preset.draws.drawn().iter().map(String::as_str).collect::<Vec<_>>()).unwrap();
+            let fixed =
+                parse("", &preset.draws.drawn().iter().map(String::as_str).collect::<Vec<_>>())
+                    .unwrap();
             assert_eq!(fixed.with_seed(preset.seed).unwrap().to_toml(), preset.to_toml());
         }
         assert_eq!(parse(LISTS, &["seed = 7"]).unwrap().to_toml(), presets[6].to_toml());
@@ -249,7 +288,10 @@ mod tests {
         }
         assert!(of_seeds(&["timeline = []"]).iter().all(|preset| preset.draws.drawn().len() == 1));
 
-        let counts: BTreeSet<_> = of_seeds(&["draw.nodes.count = [6, 9]"]).iter().map(|preset| preset.nodes.count).collect();
+        let counts: BTreeSet<_> = of_seeds(&["draw.nodes.count = [6, 9]"])
+            .iter()
+            .map(|preset| preset.nodes.count)
+            .collect();
         assert_eq!(counts, [6, 9].into());
     }
 
@@ -277,7 +319,13 @@ mod tests {
             ("timeline.0", "{ every = '1s' }", "{ evry = '1s' }"),
         ] {
             let lists = |last: &str| format!("{key} = [{}{last}]", format!("{good}, ").repeat(500));
-            let positions = |last| positions_to_check(merge(&Sources::new("mine", &format!("{BASE}{}", lists(last)), &[])));
+            let positions = |last| {
+                positions_to_check(merge(&Sources::new(
+                    "mine",
+                    &format!("{BASE}{}", lists(last)),
+                    &[],
+                )))
+            };
             assert_eq!(positions(good).len(), CHECKED_DRAWS, "{key}");
             assert_eq!(positions(wrong)[CHECKED_DRAWS..], [500], "{key}");
             assert!(parse(&lists(wrong), &[]).is_err(), "{key}");

@@ -1,10 +1,13 @@
-//! The third stage: checks the document, and fits the faults, notes and expectations of a built-in preset to the values of `--set`.
+//! The third stage: checks the document, and fits the faults, notes and expectations of a built-in
+//! preset to the values of `--set`.
 //!
-//! Users cannot edit a built-in preset, so its entries give way. The user's own values and files are never touched. The ordinary
-//! checks find the conflicts, and each gets the first [`Remedy`] that applies to it.
+//! Users cannot edit a built-in preset, so its entries give way. The user's own values and files
+//! are never touched. The ordinary checks find the conflicts, and each gets the first [`Remedy`]
+//! that applies to it.
 //!
-//! A remedy can cause or cure other conflicts: a skipped entry leaves those that wait for it without their event. So the stage works in
-//! rounds, until a check finds nothing that it can resolve. That check has the result, and without conflicts it is the only one.
+//! A remedy can cause or cure other conflicts: a skipped entry leaves those that wait for it
+//! without their event. So the stage works in rounds, until a check finds nothing that it can
+//! resolve. That check has the result, and without conflicts it is the only one.
 
 use super::Draft;
 use super::sources::{Origin, Sources};
@@ -16,12 +19,17 @@ use rumormill_node::small_map::SmallMap;
 use toml::Spanned;
 use toml::de::{DeArray, DeTable, DeValue};
 
-/// The parts of a preset that give way. A mistake in one of them can cause mistakes in those after it.
+/// The parts of a preset that give way. A mistake in one of them can cause mistakes in those after
+/// it.
 const PARTS: [Part; 5] = [
     Part { path: &["topology", "link"], entry: Some("link"), keys: &["from", "to"] },
     Part { path: &["adversary"], entry: None, keys: &[] },
     Part { path: &["nodes", "group"], entry: None, keys: &["joins"] },
-    Part { path: &["timeline"], entry: Some("timeline entry"), keys: &["until", "nodes", "payers", "fault"] },
+    Part {
+        path: &["timeline"],
+        entry: Some("timeline entry"),
+        keys: &["until", "nodes", "payers", "fault"],
+    },
     Part { path: &["expect"], entry: Some("expectation"), keys: &["by", "nodes"] },
 ];
 
@@ -57,7 +65,10 @@ pub(super) fn fit(draft: &mut Draft<'_>) -> Option<Preset> {
 
 /// A conflict for each expectation that only restates something that the changes have replaced.
 fn outdated_expectations(draft: &Draft<'_>, preset: &Preset) -> Vec<Diagnostic> {
-    let Some(tables) = draft.document.get("expect").and_then(|list| list.get_ref().as_array()) else { return Vec::new() };
+    let Some(tables) = draft.document.get("expect").and_then(|list| list.get_ref().as_array())
+    else {
+        return Vec::new();
+    };
 
     let mut conflicts = Vec::new();
     for (expectation, table) in preset.expectations.iter().zip(tables) {
@@ -68,9 +79,14 @@ fn outdated_expectations(draft: &Draft<'_>, preset: &Preset) -> Vec<Diagnostic> 
     conflicts
 }
 
-/// An exact number of peers restates the topology, and a height that the prepared chain has reached restates its length. All other
-/// expectations are about what the nodes achieve, which a change may well spoil.
-fn replaced_setting(expectation: &Expectation, original: &DeTable<'_>, preset: &Preset) -> Option<String> {
+/// An exact number of peers restates the topology, and a height that the prepared chain has reached
+/// restates its length. All other expectations are about what the nodes achieve, which a change may
+/// well spoil.
+fn replaced_setting(
+    expectation: &Expectation,
+    original: &DeTable<'_>,
+    preset: &Preset,
+) -> Option<String> {
     let bound = expectation.at_least? as u64;
     match expectation.what {
         What::Connected if expectation.at_least == expectation.at_most => {
@@ -80,7 +96,8 @@ fn replaced_setting(expectation: &Expectation, original: &DeTable<'_>, preset: &
                 peers[to as usize] += 1;
             }
 
-            let is_replaced = preset.nodes.seek_peers() || peers.iter().any(|count| *count != bound);
+            let is_replaced =
+                preset.nodes.seek_peers() || peers.iter().any(|count| *count != bound);
             is_replaced.then(|| format!("the nodes no longer have {bound} peers each"))
         }
         What::Height => {
@@ -92,31 +109,41 @@ fn replaced_setting(expectation: &Expectation, original: &DeTable<'_>, preset: &
     }
 }
 
-/// Keeps the claims of a built-in preset in step with its notes. `original` is the document before the changes.
+/// Keeps the claims of a built-in preset in step with its notes. `original` is the document before
+/// the changes.
 ///
-/// A note of the user's needs none of them. A built-in note reports the event that its entry waits for, so if a change has replaced
-/// that event, the note gets a claim that never holds.
+/// A note of the user's needs none of them. A built-in note reports the event that its entry waits
+/// for, so if a change has replaced that event, the note gets a claim that never holds.
 fn update_claims(original: &DeTable<'_>, changed: &mut DeTable<'_>) {
-    let Some(before) = original.get("timeline").and_then(|list| list.get_ref().as_array()) else { return };
-    let Some(DeValue::Array(after)) = changed.get_mut("timeline").map(Spanned::get_mut) else { return };
+    let Some(before) = original.get("timeline").and_then(|list| list.get_ref().as_array()) else {
+        return;
+    };
+    let Some(DeValue::Array(after)) = changed.get_mut("timeline").map(Spanned::get_mut) else {
+        return;
+    };
 
     for (old, new) in before.iter().zip(after.iter_mut()) {
         let old = old.get_ref();
         let Some(note) = old.get("note") else { continue };
         let DeValue::Table(entry) = new.get_mut() else { continue };
-        let is_kept = |key: &str| entry.get(key).map(Spanned::span) == old.get(key).map(Spanned::span);
+        let is_kept =
+            |key: &str| entry.get(key).map(Spanned::span) == old.get(key).map(Spanned::span);
         if !is_kept("if") {
             continue;
         }
 
         let event = old.get("when").and_then(|event| event.get_ref().as_str());
-        let has_lost_event = event.is_some() && event != entry.get("when").and_then(|event| event.get_ref().as_str());
+        let has_lost_event = event.is_some()
+            && event != entry.get("when").and_then(|event| event.get_ref().as_str());
         if !is_kept("note") {
             entry.remove("if");
         } else if has_lost_event {
             let mut claims = DeArray::new();
             claims.push(Spanned::new(note.span(), DeValue::String(NEVER.into())));
-            entry.insert(Spanned::new(note.span(), "if".into()), Spanned::new(note.span(), DeValue::Array(claims)));
+            entry.insert(
+                Spanned::new(note.span(), "if".into()),
+                Spanned::new(note.span(), DeValue::Array(claims)),
+            );
         }
     }
 }
@@ -124,14 +151,24 @@ fn update_claims(original: &DeTable<'_>, changed: &mut DeTable<'_>) {
 /// Has the notes that call a payment safe wait for as many confirmations as its victim does.
 fn follow_confirmations<'i>(original: &DeTable<'i>, changed: &mut DeTable<'i>) {
     let Some(before) = victims_confirmations(original).and_then(integer) else { return };
-    let Some(after) = victims_confirmations(changed).filter(|after| integer(after) > Some(0)).cloned() else { return };
-    let Some(entries) = original.get("timeline").and_then(|list| list.get_ref().as_array()) else { return };
-    let Some(DeValue::Array(changed_entries)) = changed.get_mut("timeline").map(Spanned::get_mut) else { return };
+    let Some(after) =
+        victims_confirmations(changed).filter(|after| integer(after) > Some(0)).cloned()
+    else {
+        return;
+    };
+    let Some(entries) = original.get("timeline").and_then(|list| list.get_ref().as_array()) else {
+        return;
+    };
+    let Some(DeValue::Array(changed_entries)) = changed.get_mut("timeline").map(Spanned::get_mut)
+    else {
+        return;
+    };
 
     for (old, new) in entries.iter().zip(changed_entries.iter_mut()) {
         let old = old.get_ref();
         let Some(threshold) = old.get("at_least") else { continue };
-        let is_confirmation = old.get("when").and_then(|event| event.get_ref().as_str()) == Some("confirmed");
+        let is_confirmation =
+            old.get("when").and_then(|event| event.get_ref().as_str()) == Some("confirmed");
         if !is_confirmation || old.get("fault").is_some() || integer(threshold) != Some(before) {
             continue;
         }
@@ -193,17 +230,23 @@ impl Part {
 
     /// The fixes of one round, in the order of the entries.
     ///
-    /// An entry gets only one, because its other conflicts may follow from the first. Skipping waits until no milder remedy is left, which
-    /// might save the entry.
-    fn plan<'c>(&self, entries: &mut DeArray<'_>, conflicts: &[&'c Diagnostic], sources: &Sources<'_>) -> Vec<Fix<'c>> {
+    /// An entry gets only one, because its other conflicts may follow from the first. Skipping
+    /// waits until no milder remedy is left, which might save the entry.
+    fn plan<'c>(
+        &self,
+        entries: &mut DeArray<'_>,
+        conflicts: &[&'c Diagnostic],
+        sources: &Sources<'_>,
+    ) -> Vec<Fix<'c>> {
         let mut fixes = Vec::new();
         for (index, entry) in entries.iter_mut().enumerate() {
             let spans = spans(entry);
             let is_untouched = spans.iter().all(|span| sources.origin(span) == Origin::File);
-            let mut own = conflicts.iter().copied().filter(|conflict| spans.contains(&conflict.span));
-            fixes.extend(
-                own.find_map(|conflict| Some(Fix { index, conflict, remedy: self.remedy(entry, conflict, is_untouched)? })),
-            );
+            let mut own =
+                conflicts.iter().copied().filter(|conflict| spans.contains(&conflict.span));
+            fixes.extend(own.find_map(|conflict| {
+                Some(Fix { index, conflict, remedy: self.remedy(entry, conflict, is_untouched)? })
+            }));
         }
 
         if fixes.iter().any(Fix::is_mild) {
@@ -212,7 +255,12 @@ impl Part {
         fixes
     }
 
-    fn remedy(&self, entry: &mut SpannedValue<'_>, conflict: &Diagnostic, is_untouched: bool) -> Option<Remedy> {
+    fn remedy(
+        &self,
+        entry: &mut SpannedValue<'_>,
+        conflict: &Diagnostic,
+        is_untouched: bool,
+    ) -> Option<Remedy> {
         let DeValue::Table(table) = entry.get_mut() else { return None };
         for key in OPTIONAL_KEYS {
             if table.get(key).is_some_and(|value| value.span() == conflict.span) {
@@ -222,7 +270,8 @@ impl Part {
 
         if let Some(clamped) = &conflict.clamped {
             for key in self.keys {
-                if let Some(value) = table.get_mut(*key).and_then(|value| find(value, &conflict.span))
+                if let Some(value) =
+                    table.get_mut(*key).and_then(|value| find(value, &conflict.span))
                     && value.as_str() != Some(clamped)
                 {
                     return Some(Remedy::Clamp(clamped.clone()));
@@ -255,10 +304,14 @@ struct Adjustment {
 }
 
 impl Adjustments {
-    /// Resolves conflicts in the first part that has any with a remedy. Returns false if no part has.
+    /// Resolves conflicts in the first part that has any with a remedy. Returns false if no part
+    /// has.
     fn resolve_round(&mut self, draft: &mut Draft<'_>, mistakes: &[Diagnostic]) -> bool {
         let sources = draft.sources;
-        let conflicts: Vec<_> = mistakes.iter().filter(|mistake| sources.origin(&mistake.span) == Origin::File).collect();
+        let conflicts: Vec<_> = mistakes
+            .iter()
+            .filter(|mistake| sources.origin(&mistake.span) == Origin::File)
+            .collect();
         for part in &PARTS {
             let Some(entries) = part.entries(&mut draft.document) else { continue };
             let fixes = part.plan(entries, &conflicts, sources);
@@ -292,7 +345,8 @@ impl Adjustments {
             }
             Remedy::Skip(noun) => {
                 let skipped = entries[index].span();
-                *entries = entries.iter().filter(|entry| entry.span() != skipped).cloned().collect();
+                *entries =
+                    entries.iter().filter(|entry| entry.span() != skipped).cloned().collect();
                 self.skipped.push(skipped);
                 format!("this {noun} is skipped")
             }
@@ -314,7 +368,10 @@ impl Adjustments {
 
     fn warning(&self, sources: &Sources<'_>) -> String {
         let name = sources.file_name;
-        let mut warning = format!("warning: {name} was adjusted to fit the changed values (see `rumormill preset show {name}`):");
+        let mut warning = format!(
+            "warning: {name} was adjusted to fit the changed values (see `rumormill preset show \
+             {name}`):"
+        );
         for (position, Adjustment { cause, effect }) in &self.by_position {
             let line = sources.file[..*position].matches('\n').count() + 1;
             warning += &format!("\n  line {line}: {cause}, so {effect}");
@@ -322,7 +379,8 @@ impl Adjustments {
         warning
     }
 
-    /// Describes them as the unchanged preset has them, since they make no sense in the changed one.
+    /// Describes them as the unchanged preset has them, since they make no sense in the changed
+    /// one.
     fn skipped_expectations(&self, draft: &Draft<'_>) -> Option<Vec<String>> {
         let tables = draft.original.get("expect")?.get_ref().as_array()?;
         let is_skipped = |table: &SpannedValue<'_>| self.skipped.contains(&table.span());
@@ -331,8 +389,10 @@ impl Adjustments {
         }
 
         let unchanged = check(&draft.original, draft.sources.file_name, &Report::default())?;
-        let skipped = unchanged.expectations.iter().zip(tables).filter(|(_, table)| is_skipped(table));
-        let names = (0..unchanged.nodes.count).map(|node| (node, unchanged.node_name(node))).collect();
+        let skipped =
+            unchanged.expectations.iter().zip(tables).filter(|(_, table)| is_skipped(table));
+        let names =
+            (0..unchanged.nodes.count).map(|node| (node, unchanged.node_name(node))).collect();
         Some(skipped.map(|(expectation, _)| expectation.named(&names)).collect())
     }
 }
@@ -382,7 +442,11 @@ mod tests {
         let end = Some(Duration::from_secs(40));
         assert_eq!(preset.timeline[0].end(), end);
         assert!(preset.expectations.iter().all(|expectation| expectation.time() <= end));
-        assert!(preset.warnings.concat().contains("the value becomes \"10s\""), "{:?}", preset.warnings);
+        assert!(
+            preset.warnings.concat().contains("the value becomes \"10s\""),
+            "{:?}",
+            preset.warnings
+        );
         assert_eq!(changed("tristream", "duration = '40s'").unwrap().random_faults[0].until, end);
     }
 
@@ -399,7 +463,12 @@ mod tests {
         let threshold = |changes: &[&str]| {
             let changes: Vec<_> = changes.iter().copied().map(str::to_owned).collect();
             let preset = Preset::find_with("double-spend", &changes).unwrap();
-            preset.triggers.iter().find(|trigger| trigger.name.as_deref() == Some("confirmed")).unwrap().at_least
+            preset
+                .triggers
+                .iter()
+                .find(|trigger| trigger.name.as_deref() == Some("confirmed"))
+                .unwrap()
+                .at_least
         };
         assert_eq!(threshold(&["adversary.confirmations = 6"]), 6);
         assert_eq!(threshold(&["adversary.confirmations = 6", "timeline.2.at_least = 3"]), 3);
@@ -413,13 +482,21 @@ mod tests {
 
         let preset = changed("eclipse", "duration = '299s'").unwrap();
         assert_eq!(preset.expectations.len(), 2);
-        assert_eq!(preset.skipped_expectations, [Preset::find("eclipse").unwrap().expectations[0].to_string()]);
+        assert_eq!(
+            preset.skipped_expectations,
+            [Preset::find("eclipse").unwrap().expectations[0].to_string()]
+        );
         assert_eq!(changed("eclipse", "duration = '5m'").unwrap().expectations.len(), 3);
     }
 
     #[test]
     fn mistakes_in_the_users_values_are_refused() {
-        for change in ["timeline.4.until = '4m'", "expect.0.nodes = 'n6'", "expect.0.at_most = 1", "expect.1.what = 'height'"] {
+        for change in [
+            "timeline.4.until = '4m'",
+            "expect.0.nodes = 'n6'",
+            "expect.0.at_most = 1",
+            "expect.1.what = 'height'",
+        ] {
             assert!(changed("tristream", change).is_err(), "{change}");
         }
     }
@@ -427,7 +504,10 @@ mod tests {
     #[test]
     fn one_round_resolves_the_conflicts_of_many_entries() {
         let entry = "[[expect]]\nwhat = 'same-tip'\nby = '1m'\n";
-        let text = format!("title = ''\nabout = ''\nseed = 1\nnodes.count = 2\ntopology.kind = 'line'\n{}", entry.repeat(20));
+        let text = format!(
+            "title = ''\nabout = ''\nseed = 1\nnodes.count = 2\ntopology.kind = 'line'\n{}",
+            entry.repeat(20)
+        );
         let changes = ["duration = '10s'".to_owned()];
         let sources = Sources::new("mine", &text, &changes);
         let mut draft = merge(&sources);
@@ -456,7 +536,10 @@ mod tests {
         ] {
             let preset = changed(name, change).unwrap();
             assert_eq!(preset.skipped_expectations.len(), skipped, "{name} with {change}");
-            assert_eq!(preset.warnings.concat().matches("this expectation is skipped").count(), skipped);
+            assert_eq!(
+                preset.warnings.concat().matches("this expectation is skipped").count(),
+                skipped
+            );
         }
     }
 

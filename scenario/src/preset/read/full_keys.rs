@@ -1,11 +1,13 @@
 //! Suggests a full key for an unknown one in `--set`.
 //!
-//! In a file, a key stands in its table, so its neighbors are suggested. An argument has the whole path, which can be wrong in two ways:
+//! In a file, a key stands in its table, so its neighbors are suggested. An argument has the whole
+//! path, which can be wrong in two ways:
 //!
 //! 1. Parts are misspelled: `link.latncy` means `links.latency`.
 //! 2. Its tables are missing or wrong: `latency` and `relay.latency` mean `links.latency`.
 //!
-//! A bare name that the preset has among its `params` means that parameter, even if a setting has the same name.
+//! A bare name that the preset has among its `params` means that parameter, even if a setting has
+//! the same name.
 
 use super::sources::Sources;
 use crate::preset::format::place::Place;
@@ -26,7 +28,8 @@ pub(super) fn suggest_full_keys(sources: &Sources<'_>, mistakes: Report) -> Repo
             find_unknown(table, &Place::root(), &[], &parameters, &mut unknown);
         }
     }
-    let by_position: SmallMap<usize, Diagnostic> = unknown.into_iter().map(|key| (key.span.start, key)).collect();
+    let by_position: SmallMap<usize, Diagnostic> =
+        unknown.into_iter().map(|key| (key.span.start, key)).collect();
 
     let improved = Report::default();
     for mistake in mistakes.errors() {
@@ -36,7 +39,13 @@ pub(super) fn suggest_full_keys(sources: &Sources<'_>, mistakes: Report) -> Repo
 }
 
 /// `path` has led to `table`, and to `place` in the schema.
-fn find_unknown(table: &DeTable<'_>, place: &Place, path: &[&str], parameters: &[&str], found: &mut Vec<Diagnostic>) {
+fn find_unknown(
+    table: &DeTable<'_>,
+    place: &Place,
+    path: &[&str],
+    parameters: &[&str],
+    found: &mut Vec<Diagnostic>,
+) {
     for (key, value) in table {
         let mut path = path.to_vec();
         path.push(key.get_ref());
@@ -75,7 +84,9 @@ fn rest_of_path<'v>(mut value: &'v DeValue<'_>) -> Vec<&'v str> {
 }
 
 fn parameter_names<'t>(file: &'t DeTable<'_>) -> Vec<&'t str> {
-    let Some(parameters) = file.get("params").and_then(|value| value.get_ref().as_table()) else { return Vec::new() };
+    let Some(parameters) = file.get("params").and_then(|value| value.get_ref().as_table()) else {
+        return Vec::new();
+    };
     parameters.keys().take(MAX_CANDIDATES).map(|key| key.get_ref().as_ref()).collect()
 }
 
@@ -90,7 +101,8 @@ fn respelled(path: &[&str]) -> Option<String> {
     let mut place = Place::root();
     let mut parts = Vec::new();
     for &written in path {
-        let part = if place.step(written).exists() { written } else { nearest(written, place.keys())? };
+        let part =
+            if place.step(written).exists() { written } else { nearest(written, place.keys())? };
         place = place.step(part);
         parts.push(part);
     }
@@ -129,7 +141,8 @@ impl FullKey {
         all
     }
 
-    /// The lowest rank is the best: in most of the tables that the user has named, a plain value, and near the top.
+    /// The lowest rank is the best: in most of the tables that the user has named, a plain value,
+    /// and near the top.
     fn rank(&self, named: &[&str]) -> (Reverse<usize>, bool, usize) {
         let shared = self.tables.iter().filter(|table| named.contains(table)).count();
         (Reverse(shared), self.is_table, self.depth)

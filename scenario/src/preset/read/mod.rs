@@ -6,8 +6,8 @@
 //! | [`draw`](fn@draw) | Picks a value from each list in `[draw]`, and merges it in the same way |
 //! | [`fit`](fn@fit) | Checks the document. Where it conflicts with `--set`, a built-in preset gives way |
 //!
-//! Each key and value keeps its place in the [`Sources`]. The stages use it to tell the user's values from the preset's, and
-//! [`blame`](fn@blame) to say whose mistake it is.
+//! Each key and value keeps its place in the [`Sources`]. The stages use it to tell the user's
+//! values from the preset's, and [`blame`](fn@blame) to say whose mistake it is.
 
 mod blame;
 mod draw;
@@ -31,7 +31,8 @@ use toml::de::DeTable;
 pub(super) fn read(name: &str, sources: &Sources<'_>) -> Result<Preset, PresetError> {
     let preset = read_with(sources, Choice::OfOwnSeed)?;
 
-    // A wrong value must not wait for the seed that draws it. A sweep reads thousands of changed presets, which are spared this.
+    // A wrong value must not wait for the seed that draws it. A sweep reads thousands of changed
+    // presets, which are spared this.
     if sources.changes.is_empty() && preset.draws.file.is_some() {
         for position in draw::positions_to_check(merge(sources)) {
             read_with(sources, Choice::At(position))?;
@@ -47,8 +48,15 @@ impl Preset {
     /// The drawn values don't fit together.
     pub fn with_seed(&self, seed: u64) -> Result<Self, PresetError> {
         let Some(file) = &self.draws.file else { return Ok(Self { seed, ..self.clone() }) };
-        let drawn = read_with(&Sources::new(&file.name, &file.text, &self.changes), Choice::OfSeed(seed))?;
-        Ok(Self { name: self.name.clone(), seed, engine: self.engine, transport: self.transport, ..drawn })
+        let drawn =
+            read_with(&Sources::new(&file.name, &file.text, &self.changes), Choice::OfSeed(seed))?;
+        Ok(Self {
+            name: self.name.clone(),
+            seed,
+            engine: self.engine,
+            transport: self.transport,
+            ..drawn
+        })
     }
 }
 
@@ -64,7 +72,8 @@ fn run_stages(sources: &Sources<'_>, choice: Choice) -> Result<Preset, Report> {
     draft.finish(preset, draws)
 }
 
-/// A preset on its way through the stages. None of them stops at a mistake, so that one run reports them all.
+/// A preset on its way through the stages. None of them stops at a mistake, so that one run reports
+/// them all.
 struct Draft<'t> {
     sources: &'t Sources<'t>,
     /// The document as the file has it.

@@ -1,6 +1,7 @@
 //! Reads a changed parameter as the type that the preset gives it.
 //!
-//! A shell removes quotation marks, so `--set params.version=1.10` looks like a number even if the protocol expects a string.
+//! A shell removes quotation marks, so `--set params.version=1.10` looks like a number even if the
+//! protocol expects a string.
 
 use super::Draft;
 use super::sources::Sources;
@@ -38,7 +39,8 @@ impl Converter<'_> {
         originals: &[Option<&SpannedValue<'_>>],
     ) {
         for (name, value) in params {
-            let original = originals.iter().flatten().find_map(|table| table.get_ref().get(name.as_str()));
+            let original =
+                originals.iter().flatten().find_map(|table| table.get_ref().get(name.as_str()));
             let written = written.and_then(|table| table.get_ref().get(name.as_str()));
             if let Some((original, written)) = original.zip(written) {
                 self.value(name, value, written, original);
@@ -46,7 +48,13 @@ impl Converter<'_> {
         }
     }
 
-    fn value(&self, name: &str, value: &mut Value, written: &SpannedValue<'_>, original: &SpannedValue<'_>) {
+    fn value(
+        &self,
+        name: &str,
+        value: &mut Value,
+        written: &SpannedValue<'_>,
+        original: &SpannedValue<'_>,
+    ) {
         if let (Value::Object(inner), DeValue::Table(_)) = (&mut *value, original.get_ref()) {
             return self.table(inner, Some(written), &[Some(original)]);
         }
@@ -60,7 +68,8 @@ impl Converter<'_> {
         // `True` arrives as `true`, so a string may have lost its spelling.
         if converted.is_none() || written.get_ref().is_bool() {
             let label = format!("the protocol gets {}", converted.as_ref().unwrap_or(value));
-            let what = format!("the parameter `{name}` is {wanted} in the preset, but this is {found}");
+            let what =
+                format!("the parameter `{name}` is {wanted} in the preset, but this is {found}");
             self.report.add(Diagnostic::new(written.span(), what).label(label).warning());
         }
         if let Some(converted) = converted {
@@ -79,7 +88,8 @@ impl Converter<'_> {
             DeValue::Boolean(_) => text.to_lowercase().parse::<bool>().ok().map(Value::from),
             DeValue::Integer(_) => {
                 // A float prints without decimals if it is whole, as 2.0 and 1e3 are.
-                let digits = number(written.get_ref()).map_or_else(|| text.to_owned(), |number| number.to_string());
+                let digits = number(written.get_ref())
+                    .map_or_else(|| text.to_owned(), |number| number.to_string());
                 digits.parse::<i64>().ok().map(Value::from)
             }
             DeValue::Float(_) => {
@@ -109,10 +119,11 @@ mod tests {
     use serde_json::json;
 
     fn changed(change: &str) -> Preset {
-        let text = "title = 'T'\nabout = 'A'\nseed = 1\ntopology = { kind = 'line' }\n\
-                    nodes.group = [{ name = 'a', count = 2, params = { count = 'many' } }]\n\
-                    params = { text = 'a', count = 1, rate = 0.5, flag = false, inner = { text = 'a' } }";
-        Preset::parse_with("test", text, &["seed = 2".to_owned(), preset_change(change).unwrap()]).unwrap()
+        let text = "title = 'T'\nabout = 'A'\nseed = 1\ntopology = { kind = 'line' }\nnodes.group \
+                    = [{ name = 'a', count = 2, params = { count = 'many' } }]\nparams = { text = \
+                    'a', count = 1, rate = 0.5, flag = false, inner = { text = 'a' } }";
+        Preset::parse_with("test", text, &["seed = 2".to_owned(), preset_change(change).unwrap()])
+            .unwrap()
     }
 
     #[test]
@@ -132,7 +143,11 @@ mod tests {
             ("inner", "{ text = 5 }", json!({ "text": "5" }), 0),
         ] {
             let preset = changed(&format!("params.{name}={text}"));
-            assert_eq!((&preset.params[name], preset.warnings.len()), (&expected, warnings), "{name}={text}");
+            assert_eq!(
+                (&preset.params[name], preset.warnings.len()),
+                (&expected, warnings),
+                "{name}={text}"
+            );
         }
     }
 

@@ -1,8 +1,8 @@
 //! The texts that a preset is read from, and which of them a value comes from.
 //!
-//! A parsed key or value has a span, but no room for the name of its text. So the texts share one range of positions, as in a
-//! compiler's source map: first the file, then each argument of `--set` as a line. A span then says where a value was written,
-//! wherever a stage has moved it.
+//! A parsed key or value has a span, but no room for the name of its text. So the texts share one
+//! range of positions, as in a compiler's source map: first the file, then each argument of `--set`
+//! as a line. A span then says where a value was written, wherever a stage has moved it.
 
 use crate::preset::BUILT_IN;
 use crate::preset::check::SpannedValue;
@@ -94,7 +94,8 @@ impl<'t> Sources<'t> {
     /// Each diagnostic with its line and a caret, those in the file first.
     pub(super) fn render(&self, mut report: Report) -> Vec<String> {
         let in_arguments = report.split_off(self.start_of_arguments());
-        [report.render(self.file_name, self.file), in_arguments.render(ARGUMENTS, &self.arguments)].concat()
+        [report.render(self.file_name, self.file), in_arguments.render(ARGUMENTS, &self.arguments)]
+            .concat()
     }
 }
 
@@ -105,7 +106,8 @@ fn parse(text: &str) -> (DeTable<'_>, Vec<toml::de::Error>) {
     (table, errors)
 }
 
-/// Converts the spans in a table from positions in its own text, which begins at `start`, to the shared ones.
+/// Converts the spans in a table from positions in its own text, which begins at `start`, to the
+/// shared ones.
 fn shift_table(table: DeTable<'_>, start: usize) -> DeTable<'_> {
     let mut shifted = DeTable::new();
     for (key, value) in table {
@@ -119,7 +121,9 @@ fn shift_value(value: SpannedValue<'_>, start: usize) -> SpannedValue<'_> {
     let span = shift(value.span(), start);
     let shifted = match value.into_inner() {
         DeValue::Table(table) => DeValue::Table(shift_table(table, start)),
-        DeValue::Array(items) => DeValue::Array(items.into_iter().map(|item| shift_value(item, start)).collect()),
+        DeValue::Array(items) => {
+            DeValue::Array(items.into_iter().map(|item| shift_value(item, start)).collect())
+        }
         plain => plain,
     };
     Spanned::new(span, shifted)
@@ -140,10 +144,15 @@ mod tests {
 
         let seed = sources.parse_file().0["seed"].span();
         assert_eq!((sources.origin(&seed), sources.text(seed)), (Origin::File, Some("1")));
-        assert_eq!(sources.origin(&(8..8)), Origin::File, "a syntax error can be at the end of the file");
+        assert_eq!(
+            sources.origin(&(8..8)),
+            Origin::File,
+            "a syntax error can be at the end of the file"
+        );
 
         let last = sources.parse_changes().remove(1).content.unwrap();
-        let panel = last["stage"].get_ref().as_array().unwrap()[0].get_ref().get("panel").unwrap().span();
+        let panel =
+            last["stage"].get_ref().as_array().unwrap()[0].get_ref().get("panel").unwrap().span();
         assert_eq!((sources.origin(&panel), sources.text(panel)), (Origin::Argument, Some("0x1f")));
     }
 }

@@ -20,7 +20,8 @@ fn parse(text: &str) -> Preset {
 /// A small preset with more tables after it.
 fn with(more: &str) -> Preset {
     parse(&format!(
-        "title = \"T\"\nabout = \"A\"\nseed = 1\nduration = \"3m\"\n[nodes]\ncount = 12\n[topology]\nkind = \"ring\"\n{more}"
+        "title = \"T\"\nabout = \"A\"\nseed = 1\nduration = \"3m\"\n[nodes]\ncount = \
+         12\n[topology]\nkind = \"ring\"\n{more}"
     ))
 }
 
@@ -33,15 +34,25 @@ fn built_in_presets_are_valid_and_have_expectations() {
     for (name, _) in BUILT_IN {
         let preset = Preset::find(name).unwrap_or_else(|error| panic!("{error}"));
         assert_eq!(&preset.name, name);
-        assert!(preset.about.len() > 40 && preset.about.ends_with('.'), "{name} needs a longer description");
+        assert!(
+            preset.about.len() > 40 && preset.about.ends_with('.'),
+            "{name} needs a longer description"
+        );
         assert_eq!(crate::topology::components(&preset.edges(), preset.nodes.count), [0]);
         // What it checks comes from the user's protocol.
         if *name == "chaos" {
             continue;
         }
-        assert!(preset.duration.is_some() && preset.expectations.len() >= 3, "{name} needs more expectations");
-        assert!(preset.expectations.iter().any(|expected| expected.what == What::SameTip), "{name} does not expect a common tip");
-        let mines_on_cue = preset.timeline.iter().any(|entry| matches!(entry.fault.kind, Fault::Mine { .. }));
+        assert!(
+            preset.duration.is_some() && preset.expectations.len() >= 3,
+            "{name} needs more expectations"
+        );
+        assert!(
+            preset.expectations.iter().any(|expected| expected.what == What::SameTip),
+            "{name} does not expect a common tip"
+        );
+        let mines_on_cue =
+            preset.timeline.iter().any(|entry| matches!(entry.fault.kind, Fault::Mine { .. }));
         assert!(preset.nodes.mining.is_some() || mines_on_cue, "{name} has no blocks");
     }
 }
@@ -67,39 +78,50 @@ fn omitted_keys_have_defaults() {
     let simulated = with("[nodes.mining]\nnodes = \"n0\"\nblock_time = \"5s\"\n");
     assert_eq!(simulated.nodes.mining.unwrap().tries_per_second, 2_000);
     let preset = Preset::find("partition-heal").unwrap();
-    assert_eq!((preset.engine, preset.nodes.mining.unwrap().tries_per_second), (EngineKind::Simulation, 50));
+    assert_eq!(
+        (preset.engine, preset.nodes.mining.unwrap().tries_per_second),
+        (EngineKind::Simulation, 50)
+    );
 }
 
 #[test]
 fn groups_follow_the_other_nodes_and_have_their_own_settings() {
     let preset = parse(
-        "title = \"T\"\nabout = \"A\"\nseed = 1\nduration = \"3m\"\n[topology]\nkind = \"mesh\"\n\
-         [nodes]\ncount = 2\nmax_inbound = 9\nmining = { nodes = \"all\", block_time = \"5s\" }\n\
-         [[nodes.group]]\nname = \"late\"\ncount = 1\nmining = false\njoins = \"30s\"\n\
-         [[nodes.group]]\nname = \"hubs\"\ncount = 2\nmax_inbound = 60\npeer_exchange = true\n\
-         [[timeline]]\nat = \"90s\"\nfault = { kill = \"late, n0\" }\n",
+        "title = \"T\"\nabout = \"A\"\nseed = 1\nduration = \"3m\"\n[topology]\nkind = \
+         \"mesh\"\n[nodes]\ncount = 2\nmax_inbound = 9\nmining = { nodes = \"all\", block_time = \
+         \"5s\" }\n[[nodes.group]]\nname = \"late\"\ncount = 1\nmining = false\njoins = \
+         \"30s\"\n[[nodes.group]]\nname = \"hubs\"\ncount = 2\nmax_inbound = 60\npeer_exchange = \
+         true\n[[timeline]]\nat = \"90s\"\nfault = { kill = \"late, n0\" }\n",
     );
     assert_eq!(preset.nodes.count, 5);
     assert_eq!(preset.nodes.mining.as_ref().unwrap().nodes, nodes("n0..n1, n3..n4"));
     assert_eq!(preset.nodes.starts, nodes("n0..n1, n3..n4"));
     assert_eq!(
         preset.timeline[0],
-        TimelineEntry { at: 30 * SECOND, fault: TimedFault { kind: Fault::Join(nodes("n2")), duration: None } }
+        TimelineEntry {
+            at: 30 * SECOND,
+            fault: TimedFault { kind: Fault::Join(nodes("n2")), duration: None }
+        }
     );
     assert_eq!(preset.timeline[1].fault.kind, Fault::Kill(nodes("n0, n2")));
     assert_eq!(preset.group(4).unwrap().name, "hubs");
     assert_eq!((preset.settings(0).max_inbound, preset.settings(0).peer_exchange), (Some(9), None));
-    assert_eq!((preset.settings(3).max_inbound, preset.settings(3).peer_exchange), (Some(60), Some(true)));
+    assert_eq!(
+        (preset.settings(3).max_inbound, preset.settings(3).peer_exchange),
+        (Some(60), Some(true))
+    );
 }
 
 #[test]
 fn links_combine_profile_changes_and_rules() {
     let preset = with(
-        "[links]\nprofile = \"home\"\nloss = 0.02\nbandwidth = \"1 Mbit/s\"\n\
-         [[links.between]]\nfrom = \"n0..n5\"\nto = \"n6..n11\"\nlatency = \"80ms\"\n\
-         [[links.between]]\nfrom = \"n0\"\nto = \"n6\"\none_way = true\nprofile = \"bad\"\ncut = true\n",
+        "[links]\nprofile = \"home\"\nloss = 0.02\nbandwidth = \"1 \
+         Mbit/s\"\n[[links.between]]\nfrom = \"n0..n5\"\nto = \"n6..n11\"\nlatency = \
+         \"80ms\"\n[[links.between]]\nfrom = \"n0\"\nto = \"n6\"\none_way = true\nprofile = \
+         \"bad\"\ncut = true\n",
     );
-    let home = LinkConditions { loss: 20_000, bandwidth: Some(125_000), ..Profile::Home.conditions() };
+    let home =
+        LinkConditions { loss: 20_000, bandwidth: Some(125_000), ..Profile::Home.conditions() };
     let far = LinkConditions { latency: Duration::from_millis(80), ..home };
     assert_eq!(preset.link(0, 1), home);
     assert_eq!((preset.link(1, 7), preset.link(7, 1)), (far, far));
@@ -127,15 +149,26 @@ fn faults_are_parsed() {
         ("kill = \"n3\", for = \"60s\"", Fault::Kill(nodes("n3"))),
         ("leave = \"all\", for = \"60s\"", Fault::Leave(Selection::All)),
         ("disk_full = \"n3\", for = \"60s\"", Fault::DiskFull(nodes("n3"))),
-        ("clock_skew = \"5m\", nodes = \"n2\", for = \"60s\"", Fault::ClockSkew { nodes: nodes("n2"), millis: 300_000 }),
-        ("clock_skew = \"-5m\", nodes = \"n2\", for = \"60s\"", Fault::ClockSkew { nodes: nodes("n2"), millis: -300_000 }),
         (
-            "latency = \"200ms\", loss = \"2%\", from = \"n0\", to = \"n1\", one_way = true, for = \"60s\"",
+            "clock_skew = \"5m\", nodes = \"n2\", for = \"60s\"",
+            Fault::ClockSkew { nodes: nodes("n2"), millis: 300_000 },
+        ),
+        (
+            "clock_skew = \"-5m\", nodes = \"n2\", for = \"60s\"",
+            Fault::ClockSkew { nodes: nodes("n2"), millis: -300_000 },
+        ),
+        (
+            "latency = \"200ms\", loss = \"2%\", from = \"n0\", to = \"n1\", one_way = true, for \
+             = \"60s\"",
             Fault::Link {
                 from: nodes("n0"),
                 to: nodes("n1"),
                 one_way: true,
-                change: LinkChange { latency: Some(SECOND / 5), loss: Some(20_000), ..LinkChange::default() },
+                change: LinkChange {
+                    latency: Some(SECOND / 5),
+                    loss: Some(20_000),
+                    ..LinkChange::default()
+                },
             },
         ),
         (
@@ -152,18 +185,26 @@ fn faults_are_parsed() {
         let preset = with(&format!("[[timeline]]\nat = \"30s\"\nfault = {{ {text} }}\n"));
         assert_eq!(
             preset.timeline,
-            [TimelineEntry { at: 30 * SECOND, fault: TimedFault { kind: fault, duration: Some(60 * SECOND) } }],
+            [TimelineEntry {
+                at: 30 * SECOND,
+                fault: TimedFault { kind: fault, duration: Some(60 * SECOND) }
+            }],
             "{text}"
         );
     }
-    let preset =
-        with("[[timeline]]\nat = \"9s\"\nfault = { restart = \"n1\" }\n[[timeline]]\nat = \"5s\"\nfault = { kill = \"n1\" }\n");
+    let preset = with(
+        "[[timeline]]\nat = \"9s\"\nfault = { restart = \"n1\" }\n[[timeline]]\nat = \
+         \"5s\"\nfault = { kill = \"n1\" }\n",
+    );
     assert_eq!(preset.timeline.iter().map(|entry| entry.at.as_secs()).collect::<Vec<_>>(), [5, 9]);
 }
 
 /// The names of the variants of a table in a list.
 fn variant_names(key: &str) -> Vec<&'static str> {
-    Variant::all(&schema()["properties"][key]["items"]).iter().map(|variant| variant.tag().unwrap().1).collect()
+    Variant::all(&schema()["properties"][key]["items"])
+        .iter()
+        .map(|variant| variant.tag().unwrap().1)
+        .collect()
 }
 
 #[test]
@@ -176,8 +217,12 @@ fn attacks_and_expectations_are_parsed() {
             "double-spend" => "victim = \"n5\"\n",
             _ => "",
         };
-        let preset = with(&format!("[[adversary]]\nnodes = \"n4\"\nbehavior = \"{behavior}\"\n{more}"));
-        assert_eq!(name(serde_json::to_value(&preset.adversaries[0].attack).unwrap(), "behavior"), behavior);
+        let preset =
+            with(&format!("[[adversary]]\nnodes = \"n4\"\nbehavior = \"{behavior}\"\n{more}"));
+        assert_eq!(
+            name(serde_json::to_value(&preset.adversaries[0].attack).unwrap(), "behavior"),
+            behavior
+        );
         assert!(preset.attack(4).is_some() && preset.attack(5).is_none());
     }
     for what in variant_names("expect") {
@@ -188,7 +233,9 @@ fn attacks_and_expectations_are_parsed() {
             "events" => "kind = \"reorg\"\nat_most = 4\n",
             "main-chain-share" | "stale-rate" => "at_most = \"40%\"\n",
             "memory" | "bytes-per-block" => "at_most = \"1.5 MiB\"\n",
-            what if what.contains("propagation") || what.ends_with("wait") => "at_most = \"300ms\"\n",
+            what if what.contains("propagation") || what.ends_with("wait") => {
+                "at_most = \"300ms\"\n"
+            }
             _ => "at_least = 1\nat_most = 2\n",
         };
         let preset = with(&format!("[[expect]]\nwhat = \"{what}\"\n{more}by = \"1m\"\n"));
@@ -199,49 +246,80 @@ fn attacks_and_expectations_are_parsed() {
     assert_eq!(bounds("what = \"memory\"\nat_most = \"1.5 MiB\"").at_most, Some(1_572_864.0));
     assert_eq!(bounds("what = \"block-propagation-p95\"\nat_most = \"300ms\"").at_most, Some(0.3));
     assert_eq!(bounds("what = \"reputation\"\nat_least = -2.5").at_least, Some(-2.5));
-    let when = |text: &str| with(&format!("[[expect]]\nwhat = \"same-tip\"\n{text}\n")).expectations[0].time();
+    let when = |text: &str| {
+        with(&format!("[[expect]]\nwhat = \"same-tip\"\n{text}\n")).expectations[0].time()
+    };
     assert_eq!((when("from = \"2m\""), when("")), (Some(120 * SECOND), None));
 }
 
 #[test]
 fn names_of_earlier_releases_are_accepted() {
-    let text = "title = \"T\"\nabout = \"A\"\nseed = 1\nduration = \"3m\"\nnodes = { count = 12 }\ntopology = { kind = \"ring\" }\n\
-                [[adversary]]\nnodes = \"n4\"\nbehaviour = \"withholding\"\n[[expect]]\nwhat = \"events\"\nkind = \"asked\"\nat_most = 9\n";
+    let text = "title = \"T\"\nabout = \"A\"\nseed = 1\nduration = \"3m\"\nnodes = { count = 12 \
+                }\ntopology = { kind = \"ring\" }\n[[adversary]]\nnodes = \"n4\"\nbehaviour = \
+                \"withholding\"\n[[expect]]\nwhat = \"events\"\nkind = \"asked\"\nat_most = 9\n";
     let preset = parse(text);
-    assert_eq!(preset.adversaries[0].attack, AttackKind::SelfishMining { followers: None, operator: None, strategy: Vec::new() });
+    assert_eq!(
+        preset.adversaries[0].attack,
+        AttackKind::SelfishMining { followers: None, operator: None, strategy: Vec::new() }
+    );
     assert_eq!(preset.expectations[0].what, What::Events { kind: "request-sent".to_owned() });
     // They also change a value that is written with its current name, and the other way round.
     for key in ["behavior", "behaviour"] {
-        let silent = |entry: &str| vec![format!("adversary.{entry}{key} = \"silent\""), "expect.0.kind = \"pulse\"".to_owned()];
-        for (text, changes) in [(text, silent("")), (&text.replace("behaviour", "behavior"), silent("0."))] {
-            let changed = Preset::parse_with("mine", text, &changes).unwrap_or_else(|error| panic!("{error}"));
+        let silent = |entry: &str| {
+            vec![
+                format!("adversary.{entry}{key} = \"silent\""),
+                "expect.0.kind = \"pulse\"".to_owned(),
+            ]
+        };
+        for (text, changes) in
+            [(text, silent("")), (&text.replace("behaviour", "behavior"), silent("0."))]
+        {
+            let changed = Preset::parse_with("mine", text, &changes)
+                .unwrap_or_else(|error| panic!("{error}"));
             assert_eq!(changed.adversaries[0].attack, AttackKind::Silent);
-            assert_eq!(changed.expectations[0].what, What::Events { kind: "traffic-stats".to_owned() });
+            assert_eq!(
+                changed.expectations[0].what,
+                What::Events { kind: "traffic-stats".to_owned() }
+            );
         }
     }
-    let group = text.replace("nodes = { count = 12 }", "nodes = { count = 12, group = [{ name = \"far\", count = 2 }] }");
-    let changed = Preset::parse_with("mine", &group, &["nodes.group.0.timing = \"public\"".to_owned()]);
-    assert!(changed.unwrap_or_else(|error| panic!("{error}")).nodes.groups[0].settings.profile.is_some());
+    let group = text.replace(
+        "nodes = { count = 12 }",
+        "nodes = { count = 12, group = [{ name = \"far\", count = 2 }] }",
+    );
+    let changed =
+        Preset::parse_with("mine", &group, &["nodes.group.0.timing = \"public\"".to_owned()]);
+    assert!(
+        changed.unwrap_or_else(|error| panic!("{error}")).nodes.groups[0]
+            .settings
+            .profile
+            .is_some()
+    );
     let twice = text.replace("behaviour", "behavior = \"silent\"\nbehaviour");
-    assert!(Preset::parse("mine", &twice).unwrap_err().to_string().contains("unknown key `behaviour`"));
+    assert!(
+        Preset::parse("mine", &twice).unwrap_err().to_string().contains("unknown key `behaviour`")
+    );
 }
 
 #[test]
 fn rounded_shares_of_hash_power_are_scaled() {
     let pools = |shares: &[&str], count: u32| {
-        let groups = (0..)
-            .zip(shares)
-            .map(|(pool, share)| format!("[[nodes.group]]\nname = \"pool{pool}\"\ncount = 2\nhash_power = \"{share}\"\n"));
+        let groups = (0..).zip(shares).map(|(pool, share)| {
+            format!("[[nodes.group]]\nname = \"pool{pool}\"\ncount = 2\nhash_power = \"{share}\"\n")
+        });
         Preset::parse(
             "mine",
             &format!(
-                "title = \"T\"\nabout = \"A\"\nseed = 1\ntopology = {{ kind = \"mesh\" }}\n[nodes]\ncount = {count}\n\
-                 mining = {{ nodes = \"all\", block_time = \"5s\", tries_per_second = 900 }}\n{}",
+                "title = \"T\"\nabout = \"A\"\nseed = 1\ntopology = {{ kind = \"mesh\" \
+                 }}\n[nodes]\ncount = {count}\nmining = {{ nodes = \"all\", block_time = \"5s\", \
+                 tries_per_second = 900 }}\n{}",
                 groups.collect::<String>()
             ),
         )
     };
-    let rates = |preset: &Preset| (0..preset.nodes.count).map(|node| preset.hash_rate(node).unwrap()).collect::<Vec<_>>();
+    let rates = |preset: &Preset| {
+        (0..preset.nodes.count).map(|node| preset.hash_rate(node).unwrap()).collect::<Vec<_>>()
+    };
     for shares in [["33.3%"; 3], ["33%"; 3], ["33.4%"; 3]] {
         assert_eq!(rates(&pools(&shares, 0).unwrap()), [900; 6]);
     }
@@ -260,8 +338,9 @@ fn rounded_shares_of_hash_power_are_scaled() {
 #[test]
 fn honest_and_adversaries_select_nodes() {
     let preset = with(
-        "[[adversary]]\nnodes = \"n3, n7\"\nbehavior = \"silent\"\n[[expect]]\nwhat = \"same-tip\"\nnodes = \"honest\"\n\
-         [[expect]]\nwhat = \"bans-of\"\nnodes = \"adversaries\"\nat_least = 1\n",
+        "[[adversary]]\nnodes = \"n3, n7\"\nbehavior = \"silent\"\n[[expect]]\nwhat = \
+         \"same-tip\"\nnodes = \"honest\"\n[[expect]]\nwhat = \"bans-of\"\nnodes = \
+         \"adversaries\"\nat_least = 1\n",
     );
     assert_eq!(preset.expectations[0].nodes, nodes("n0..n2, n4..n6, n8..n11"));
     assert_eq!(preset.expectations[1].nodes, nodes("n3, n7"));
@@ -280,12 +359,15 @@ fn engine_rejects_too_many_nodes() {
     assert_eq!(thousand.rejected_by(EngineKind::Simulation), None);
     let reason = thousand.rejected_by(EngineKind::Sockets).unwrap();
     assert!(
-        reason.contains("thousand has 1000 nodes") && reason.contains("200 at most") && reason.contains("simulation"),
+        reason.contains("thousand has 1000 nodes")
+            && reason.contains("200 at most")
+            && reason.contains("simulation"),
         "{reason}"
     );
 }
 
-/// A value with more names than this gets "name" in the reference. The page explains them, or else an error lists them.
+/// A value with more names than this gets "name" in the reference. The page explains them, or else
+/// an error lists them.
 const LISTED_NAMES: usize = 6;
 
 /// A row in the reference of a table.
@@ -298,8 +380,8 @@ struct KeyRow {
     variant: &'static str,
 }
 
-/// The reference of a table: its variants, if they have names, and its keys. `described` has the rows of earlier tables, to which
-/// this one only refers.
+/// The reference of a table: its variants, if they have names, and its keys. `described` has the
+/// rows of earlier tables, to which this one only refers.
 fn reference(table: &'static Value, described: &mut Vec<String>) -> String {
     let variants = Variant::all(table);
     let rows = key_rows(&variants, std::ptr::eq(table, schema()));
@@ -311,7 +393,8 @@ fn reference(table: &'static Value, described: &mut Vec<String>) -> String {
             (true, false) => format!(" (`{variant}`)"),
             (true, true) => companions(&variants, key, property),
         };
-        let meaning = format!("{} {}", description(property), default_sentence(&variants, key, property));
+        let meaning =
+            format!("{} {}", description(property), default_sentence(&variants, key, property));
         lines.push(format!("| `{key}`{of} | {} | {} |\n", kinds.join(", "), meaning.trim_end()));
     }
 
@@ -333,24 +416,35 @@ fn reference(table: &'static Value, described: &mut Vec<String>) -> String {
     text
 }
 
-/// Says which faults a key belongs to, if others have a different key of the same name. Only faults on links have no required key.
+/// Says which faults a key belongs to, if others have a different key of the same name. Only faults
+/// on links have no required key.
 fn companions(variants: &[Variant<'static>], key: &str, property: &Value) -> String {
     let owners = variants.iter().filter(|variant| variant.property(key) == Some(property));
     let names: Vec<_> = owners
-        .map(|variant| variant.required().next().map_or("link conditions".to_owned(), |name| format!("`{name}`")))
+        .map(|variant| {
+            variant
+                .required()
+                .next()
+                .map_or("link conditions".to_owned(), |name| format!("`{name}`"))
+        })
         .collect();
     format!(" (with {})", names.join(" or "))
 }
 
-/// The names of the variants, each with the keys that set it apart from most others. Empty if they have no names.
+/// The names of the variants, each with the keys that set it apart from most others. Empty if they
+/// have no names.
 fn variant_table(variants: &[Variant<'static>]) -> String {
     let Some((tag, _)) = variants[0].tag() else { return String::new() };
     let mut text = format!("| `{tag}` | Meaning |\n|---|---|\n");
     for variant in variants {
         let name = variant.tag().map_or("", |(_, name)| name);
         let mut own = super::format::schema::keys(&[*variant]);
-        own.retain(|key| variants.iter().filter(|other| other.property(key).is_some()).count() * 2 <= variants.len());
-        let own = if own.is_empty() { String::new() } else { format!(" Takes `{}`.", own.join("`, `")) };
+        own.retain(|key| {
+            variants.iter().filter(|other| other.property(key).is_some()).count() * 2
+                <= variants.len()
+        });
+        let own =
+            if own.is_empty() { String::new() } else { format!(" Takes `{}`.", own.join("`, `")) };
         text.push_str(&format!("| `{name}` | {}{own} |\n", description(variant.0)));
     }
     text + "\n"
@@ -365,7 +459,9 @@ fn key_rows(variants: &[Variant<'static>], is_top_level: bool) -> Vec<KeyRow> {
             if property.get("const").is_some() || is_top_level && kind.contains("table") {
                 continue;
             }
-            match rows.iter_mut().find(|row| row.key == key && row.property["description"] == property["description"]) {
+            match rows.iter_mut().find(|row| {
+                row.key == key && row.property["description"] == property["description"]
+            }) {
                 Some(row) if row.kinds.contains(&kind) => {}
                 Some(row) => row.kinds.push(kind),
                 None => {
@@ -378,7 +474,8 @@ fn key_rows(variants: &[Variant<'static>], is_top_level: bool) -> Vec<KeyRow> {
     rows
 }
 
-/// What a value is, in a word. Its range and an example are left to the schema and to the error for a wrong one.
+/// What a value is, in a word. Its range and an example are left to the schema and to the error for
+/// a wrong one.
 fn kind_of(property: &Value) -> String {
     match names(property) {
         Some(names) if names.len() > LISTED_NAMES => return "name".to_owned(),
@@ -390,24 +487,39 @@ fn kind_of(property: &Value) -> String {
         Some("boolean") => "boolean",
         Some("array") if wanted.ends_with("tables") => "tables",
         Some("array") => "array",
-        _ => wanted.trim_start_matches("an ").trim_start_matches("a ").split([' ', ',']).next().unwrap(),
+        _ => wanted
+            .trim_start_matches("an ")
+            .trim_start_matches("a ")
+            .split([' ', ','])
+            .next()
+            .unwrap(),
     };
     kind.to_owned()
 }
 
 /// The description of a schema in one line, for a row of a table.
 fn description(schema: &Value) -> String {
-    schema["description"].as_str().unwrap_or_else(|| panic!("{schema} has no description")).replace('\n', " ")
+    schema["description"]
+        .as_str()
+        .unwrap_or_else(|| panic!("{schema} has no description"))
+        .replace('\n', " ")
 }
 
 /// The default of a key, or when it is required.
 fn default_sentence(variants: &[Variant<'_>], key: &str, property: &Value) -> String {
-    let needs_it = |variant: &&Variant<'_>| variant.property(key) == Some(property) && variant.required().any(|name| name == key);
+    let needs_it = |variant: &&Variant<'_>| {
+        variant.property(key) == Some(property) && variant.required().any(|name| name == key)
+    };
     // A variant without a tag is chosen by its first required key.
-    let chosen_by = |variant: &Variant<'_>| variant.tag().map(|(_, name)| name).or(variant.required().next()).map(str::to_owned);
+    let chosen_by = |variant: &Variant<'_>| {
+        variant.tag().map(|(_, name)| name).or(variant.required().next()).map(str::to_owned)
+    };
     let needing: Vec<_> = variants.iter().filter(needs_it).filter_map(chosen_by).collect();
     match &needing[..] {
-        [] => property.get("default").map(|default| format!("Default: `{default}`.")).unwrap_or_default(),
+        [] => property
+            .get("default")
+            .map(|default| format!("Default: `{default}`."))
+            .unwrap_or_default(),
         all if all.len() == variants.len() => "Required.".to_owned(),
         [own] if own == key && variants[0].tag().is_none() => String::new(),
         _ if variants[0].tag().is_some() => "Required.".to_owned(),
@@ -418,13 +530,19 @@ fn default_sentence(variants: &[Variant<'_>], key: &str, property: &Value) -> St
 /// The names that a value can have, and their meaning.
 fn choices(schema: &Value) -> String {
     let rows = schema["oneOf"].as_array().unwrap().iter();
-    let rows =
-        rows.map(|name| format!("| `{}` | {} |\n", name["const"].as_str().unwrap(), name["description"].as_str().unwrap()));
+    let rows = rows.map(|name| {
+        format!(
+            "| `{}` | {} |\n",
+            name["const"].as_str().unwrap(),
+            name["description"].as_str().unwrap()
+        )
+    });
     format!("| Name | Meaning |\n|---|---|\n{}", rows.collect::<String>())
 }
 
-/// Each `<!-- reference: PATH -->` in the documentation is followed by tables that derive from the types. To update them:
-/// `UPDATE_DOCS=1 cargo test -p rumormill-scenario reference_in_documentation`.
+/// Each `<!-- reference: PATH -->` in the documentation is followed by tables that derive from the
+/// types. To update them: `UPDATE_DOCS=1 cargo test -p rumormill-scenario
+/// reference_in_documentation`.
 #[test]
 fn reference_in_documentation_is_up_to_date() {
     // The stage explains the keys of a story, so the other page only names them.
@@ -432,14 +550,30 @@ fn reference_in_documentation_is_up_to_date() {
     let page = check_reference("stage.md", 3, &mut described);
     let presets = check_reference("presets.md", 12, &mut described);
     for (name, _) in BUILT_IN {
-        assert!(presets.contains(&format!("`{name}`")), "docs/reference/presets.md does not have the preset `{name}`");
+        assert!(
+            presets.contains(&format!("`{name}`")),
+            "docs/reference/presets.md does not have the preset `{name}`"
+        );
     }
-    for event in schema().pointer("/properties/timeline/items/oneOf/3/properties/when").and_then(names).unwrap() {
-        assert!(page.contains(&format!("| `{event}` |")), "docs/reference/stage.md does not have the event `{event}`");
+    for event in schema()
+        .pointer("/properties/timeline/items/oneOf/3/properties/when")
+        .and_then(names)
+        .unwrap()
+    {
+        assert!(
+            page.contains(&format!("| `{event}` |")),
+            "docs/reference/stage.md does not have the event `{event}`"
+        );
     }
-    for figure in schema().pointer("/properties/stage/items/oneOf/3/properties/figure").and_then(names).unwrap() {
+    for figure in schema()
+        .pointer("/properties/stage/items/oneOf/3/properties/figure")
+        .and_then(names)
+        .unwrap()
+    {
         // A figure that is also a value of notes is described once, under that name.
-        let is_described = [figure.to_owned(), figure.replace('-', "_")].iter().any(|name| page.contains(&format!("`{name}`")));
+        let is_described = [figure.to_owned(), figure.replace('-', "_")]
+            .iter()
+            .any(|name| page.contains(&format!("`{name}`")));
         assert!(is_described, "docs/reference/stage.md does not have the figure `{figure}`");
     }
 }
@@ -464,14 +598,21 @@ fn check_reference(name: &str, parts: usize, described: &mut Vec<String>) -> Str
     if std::env::var_os("UPDATE_DOCS").is_some() {
         std::fs::write(path, &updated).unwrap();
     } else {
-        assert!(page == updated, "docs/reference/{name} is out of date: run this test with UPDATE_DOCS=1");
+        assert!(
+            page == updated,
+            "docs/reference/{name} is out of date: run this test with UPDATE_DOCS=1"
+        );
     }
     page
 }
 
 #[test]
 fn examples_in_documentation_are_valid() {
-    let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/presets.md")).unwrap();
+    let page = std::fs::read_to_string(concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../docs/reference/presets.md"
+    ))
+    .unwrap();
     let mut blocks = 0;
     for block in page.split("```toml\n").skip(1) {
         let text = block.split("```").next().unwrap();
@@ -479,9 +620,17 @@ fn examples_in_documentation_are_valid() {
             parse(text);
         } else {
             // Fragments are for twelve nodes, of which the last one joins later.
-            let nodes = if text.contains("[nodes]") { "" } else { "[nodes]\ncount = 12\nstarts = \"n0..n10\"\n" };
-            let topology = if text.contains("[topology]") { "" } else { "[topology]\nkind = \"ring\"\n" };
-            parse(&format!("title = \"T\"\nabout = \"A\"\nseed = 1\nduration = \"10m\"\n{nodes}{topology}{text}"));
+            let nodes = if text.contains("[nodes]") {
+                ""
+            } else {
+                "[nodes]\ncount = 12\nstarts = \"n0..n10\"\n"
+            };
+            let topology =
+                if text.contains("[topology]") { "" } else { "[topology]\nkind = \"ring\"\n" };
+            parse(&format!(
+                "title = \"T\"\nabout = \"A\"\nseed = 1\nduration = \
+                 \"10m\"\n{nodes}{topology}{text}"
+            ));
         }
         blocks += 1;
     }
@@ -503,26 +652,39 @@ fn fan_out_stays_chosen_or_automatic_when_a_preset_is_saved() {
 
 #[test]
 fn values_can_be_changed_for_one_run() {
-    let changes = ["relay.fan_out = 5", "links.latency = \"70ms\"", "duration = \"9m\""].map(str::to_owned);
-    let (before, changed) = (Preset::find("mesh-16").unwrap(), Preset::find_with("mesh-16", &changes).unwrap());
+    let changes =
+        ["relay.fan_out = 5", "links.latency = \"70ms\"", "duration = \"9m\""].map(str::to_owned);
+    let (before, changed) =
+        (Preset::find("mesh-16").unwrap(), Preset::find_with("mesh-16", &changes).unwrap());
     assert_eq!((changed.relay.fan_out, changed.duration), (5, Some(540 * SECOND)));
     assert_eq!(changed.links.change.latency, Some(Duration::from_millis(70)));
     assert_eq!(changed.nodes, before.nodes, "other values stay");
-    let ring = Preset::find_with("small-world-50", &["topology.kind = \"ring\"".to_owned()]).unwrap();
+    let ring =
+        Preset::find_with("small-world-50", &["topology.kind = \"ring\"".to_owned()]).unwrap();
     assert_eq!(ring.topology, Topology::Ring, "the keys of the old topology do not");
-    let spam = Preset::find_with("selfish-mining", &["adversary = { behavior = \"spam\", messages_per_second = 50 }".to_owned()])
-        .unwrap();
+    let spam = Preset::find_with(
+        "selfish-mining",
+        &["adversary = { behavior = \"spam\", messages_per_second = 50 }".to_owned()],
+    )
+    .unwrap();
     assert!(spam.adversaries.iter().all(|some| matches!(some.attack, AttackKind::Spam { .. })));
     let error =
-        Preset::find_with("mesh-16", &["relay.fanout = 5".to_owned(), "seed = \"x\"".to_owned()]).unwrap_err().to_string();
-    assert!(error.contains("2 mistakes") && error.contains("did you mean `relay.fan_out`?"), "{error}");
+        Preset::find_with("mesh-16", &["relay.fanout = 5".to_owned(), "seed = \"x\"".to_owned()])
+            .unwrap_err()
+            .to_string();
+    assert!(
+        error.contains("2 mistakes") && error.contains("did you mean `relay.fan_out`?"),
+        "{error}"
+    );
     assert!(error.contains("--> --set:1:7") && error.contains("--> --set:2:8"), "{error}");
 }
 
 #[test]
 fn fault_is_read_as_in_a_preset_and_in_words() {
     let expected = TimedFault { kind: Fault::DiskFull(nodes("n3")), duration: Some(20 * SECOND) };
-    for text in ["disk_full = \"n3\", for = \"20s\"", "disk_full=n3 for=20s", "for=20s disk_full=n3"] {
+    for text in
+        ["disk_full = \"n3\", for = \"20s\"", "disk_full=n3 for=20s", "for=20s disk_full=n3"]
+    {
         assert_eq!(crate::read_fault(text, 4), Ok(expected.clone()), "{text}");
     }
     let partition = crate::read_fault("partition = [[\"n0..n1\"], [\"n2\"]]", 4).unwrap();
@@ -543,13 +705,28 @@ fn fault_is_read_as_in_a_preset_and_in_words() {
 
 #[test]
 fn parameters_have_any_names_and_what_json_can_hold() {
-    let with = |change: &str| Preset::find_with("hello", &[preset_change(change).unwrap()]).map(|preset| preset.params);
+    let with = |change: &str| {
+        Preset::find_with("hello", &[preset_change(change).unwrap()]).map(|preset| preset.params)
+    };
     for change in ["batch=-2", "rate=0.1", "mode=fast", "lies=true", "weights.n1=[1, 'a']"] {
-        assert_eq!(with(&format!("params.{change}")).unwrap(), read_param(change).unwrap(), "{change}");
+        assert_eq!(
+            with(&format!("params.{change}")).unwrap(),
+            read_param(change).unwrap(),
+            "{change}"
+        );
     }
-    assert_eq!(serde_json::json!(read_param("a.b=[-2, 0.1, 'c']").unwrap()), serde_json::json!({ "a": { "b": [-2, 0.1, "c"] } }));
+    assert_eq!(
+        serde_json::json!(read_param("a.b=[-2, 0.1, 'c']").unwrap()),
+        serde_json::json!({ "a": { "b": [-2, 0.1, "c"] } })
+    );
     for change in ["rate=nan", "day=2026-01-01"] {
-        assert!(with(&format!("params.{change}")).unwrap_err().to_string().contains("wanted: a string, a number"), "{change}");
+        assert!(
+            with(&format!("params.{change}"))
+                .unwrap_err()
+                .to_string()
+                .contains("wanted: a string, a number"),
+            "{change}"
+        );
         assert!(read_param(change).is_err(), "{change}");
     }
     assert_eq!(read_param("lies=False"), read_param("lies=false"));

@@ -1,16 +1,20 @@
 //! Plays a recording at any speed, step by step, or from any moment.
 //!
-//! The state at a moment results from all lines before it. To seek quickly, the player keeps checkpoints: copies of the state at
-//! regular distances. While there is time, it reads ahead to create them for the whole file.
+//! The state at a moment results from all lines before it. To seek quickly, the player keeps
+//! checkpoints: copies of the state at regular distances. While there is time, it reads ahead to
+//! create them for the whole file.
 
 use super::RecordingError;
 use super::index::Index;
-use super::limits::{CHECKPOINT_BYTES, CHECKPOINT_LINES, CHECKPOINT_NODES, CHECKPOINT_SHARE, CHECKPOINTS, SEEK_LINES};
+use super::limits::{
+    CHECKPOINT_BYTES, CHECKPOINT_LINES, CHECKPOINT_NODES, CHECKPOINT_SHARE, CHECKPOINTS, SEEK_LINES,
+};
 use super::reader::{Position, Reader};
 use crate::measure::SpeedMeter;
 use crate::state::limits::SPEEDS;
 use crate::state::model::{
-    Capability, ClockMode, Host, HostCommand, HostReport, Load, LogLevel, PlaybackRequest, Recording, RunSnapshot, Snapshot,
+    Capability, ClockMode, Host, HostCommand, HostReport, Load, LogLevel, PlaybackRequest,
+    Recording, RunSnapshot, Snapshot,
 };
 use crate::state::{Record, RunEvent, RunState};
 use crate::values::{Speed, format_duration};
@@ -54,14 +58,19 @@ impl Player {
         Self::new(|| Reader::open(path), log_level)
     }
 
-    /// The same for what `open` reads. It is called several times, because the player reads at several places.
+    /// The same for what `open` reads. It is called several times, because the player reads at
+    /// several places.
     ///
     /// # Errors
     /// See [`RecordingError`].
-    pub fn new(open: impl Fn() -> Result<Reader, RecordingError>, log_level: LogLevel) -> Result<Self, RecordingError> {
+    pub fn new(
+        open: impl Fn() -> Result<Reader, RecordingError>,
+        log_level: LogLevel,
+    ) -> Result<Self, RecordingError> {
         let mut reader = open()?;
         let nodes = u64::try_from(reader.run.nodes.len().max(1)).unwrap_or(u64::MAX);
-        let checkpoints = (CHECKPOINT_NODES as u64 / nodes).clamp(CHECKPOINTS.0 as u64, CHECKPOINTS.1 as u64);
+        let checkpoints =
+            (CHECKPOINT_NODES as u64 / nodes).clamp(CHECKPOINTS.0 as u64, CHECKPOINTS.1 as u64);
         reader.shortens_texts = true;
         let index = Index::build(&mut reader)?;
         let room = CHECKPOINT_BYTES.max(index.end.offset / CHECKPOINT_SHARE);
@@ -105,7 +114,8 @@ impl Player {
         self.seeking_to.is_some()
     }
 
-    /// Measures the speed, and sets the load, for the next snapshot. `real` is the real time since the last call.
+    /// Measures the speed, and sets the load, for the next snapshot. `real` is the real time since
+    /// the last call.
     pub fn measure(&mut self, real: Duration, load: Load) {
         let played = std::mem::take(&mut self.unmeasured);
         let target = (!self.is_seeking() && !self.paused).then(|| self.speed.percent());
@@ -136,8 +146,10 @@ impl Player {
     }
 
     fn control_playback(&mut self, request: &PlaybackRequest) -> Result<(), RecordingError> {
-        if matches!(request, PlaybackRequest::TogglePause | PlaybackRequest::Step | PlaybackRequest::Seek(_))
-            && self.awaited_slide.take().is_some()
+        if matches!(
+            request,
+            PlaybackRequest::TogglePause | PlaybackRequest::Step | PlaybackRequest::Seek(_)
+        ) && self.awaited_slide.take().is_some()
         {
             self.seeking_to = None;
         }
@@ -156,7 +168,9 @@ impl Player {
                     self.set_notice("this is the end of the recording");
                 }
             }
-            PlaybackRequest::Speed(percent) => self.speed = Speed::new((*percent).clamp(SPEEDS.0, SPEEDS.1)),
+            PlaybackRequest::Speed(percent) => {
+                self.speed = Speed::new((*percent).clamp(SPEEDS.0, SPEEDS.1))
+            }
             PlaybackRequest::Seek(to) => self.begin_seek(*to)?,
             PlaybackRequest::Slide(slide) => self.go_to_slide(*slide)?,
             PlaybackRequest::Quit | PlaybackRequest::Listen(_) => {}
@@ -174,10 +188,19 @@ impl Player {
             if self.play(target, SEEK_LINES)? {
                 self.seeking_to = None;
                 let is_at_slide = self.awaited_slide.take() == Some(self.slide());
-                self.at = if is_at_slide { self.playhead.played } else { target.min(self.index.length) };
+                self.at =
+                    if is_at_slide { self.playhead.played } else { target.min(self.index.length) };
                 self.notice = None;
-                let story = self.playhead.run_state.base.story.iter().rev().filter(|_| self.story_sets_speed);
-                self.speed = story.filter_map(|moment| moment.scene.speed).next().unwrap_or(self.speed);
+                let story = self
+                    .playhead
+                    .run_state
+                    .base
+                    .story
+                    .iter()
+                    .rev()
+                    .filter(|_| self.story_sets_speed);
+                self.speed =
+                    story.filter_map(|moment| moment.scene.speed).next().unwrap_or(self.speed);
             } else {
                 self.at = self.playhead.played;
             }
@@ -204,11 +227,18 @@ impl Player {
             self.advance(Duration::ZERO)?;
         }
         // A replay that starts on a slide waits there, as the run did.
-        self.paused |= self.playhead.run_state.base.story.last().is_some_and(|moment| moment.scene.pause && moment.at == self.at);
+        self.paused |= self
+            .playhead
+            .run_state
+            .base
+            .story
+            .last()
+            .is_some_and(|moment| moment.scene.pause && moment.at == self.at);
         Ok(())
     }
 
-    /// Reads ahead for about ten milliseconds to create checkpoints. Returns `false` when there are enough.
+    /// Reads ahead for about ten milliseconds to create checkpoints. Returns `false` when there are
+    /// enough.
     ///
     /// # Errors
     /// [`RecordingError::Io`].
@@ -246,7 +276,8 @@ impl Player {
         (base.clock.mode, base.clock.speed_percent) = (mode, self.speed.percent());
         let recorded_notice = base.notice.clone();
         base.notice = self.notice.clone().or(base.notice.take());
-        let snapshot = self.playhead.run_state.run_snapshot(self.playhead.reader.run.start + self.at);
+        let snapshot =
+            self.playhead.run_state.run_snapshot(self.playhead.reader.run.start + self.at);
         self.playhead.run_state.base.notice = recorded_notice;
         snapshot
     }
@@ -274,7 +305,10 @@ impl Player {
         }
 
         if !is_ahead
-            && let Some(checkpoint) = self.checkpoints.values().rfind(|checkpoint| checkpoint.run_state.base.slide < slide)
+            && let Some(checkpoint) = self
+                .checkpoints
+                .values()
+                .rfind(|checkpoint| checkpoint.run_state.base.slide < slide)
         {
             self.playhead.restore(checkpoint)?;
         }
@@ -285,13 +319,17 @@ impl Player {
     fn begin_seek(&mut self, to: Duration) -> Result<(), RecordingError> {
         let to = to.min(self.index.length);
         let line = self.playhead.position().line;
-        if let Some(checkpoint) = self.checkpoints.values().rev().find(|checkpoint| checkpoint.updated_until <= to)
+        if let Some(checkpoint) =
+            self.checkpoints.values().rev().find(|checkpoint| checkpoint.updated_until <= to)
             && (to < self.at || checkpoint.position.line > line)
         {
             self.playhead.restore(checkpoint)?;
         }
         self.seeking_to = Some(to);
-        self.set_notice(&format!("seeking to {}", format_duration(Duration::from_secs(to.as_secs()))));
+        self.set_notice(&format!(
+            "seeking to {}",
+            format_duration(Duration::from_secs(to.as_secs()))
+        ));
         Ok(())
     }
 
@@ -305,7 +343,9 @@ impl Player {
                 }
                 return Ok(true);
             }
-            if let Some((.., Record::Control { control: RunEvent::Scene(scene), .. })) = &self.playhead.next {
+            if let Some((.., Record::Control { control: RunEvent::Scene(scene), .. })) =
+                &self.playhead.next
+            {
                 self.speed = scene.speed.filter(|_| self.story_sets_speed).unwrap_or(self.speed);
             }
             let pauses = match &self.playhead.next {
@@ -360,7 +400,13 @@ impl Playhead {
         if self.next.is_none() && self.reader.position.offset < self.end.offset {
             let position = self.reader.position;
             match self.reader.next()? {
-                Some(line) => self.next = Some((position, line.at().since(self.reader.run.start).max(self.played), line)),
+                Some(line) => {
+                    self.next = Some((
+                        position,
+                        line.at().since(self.reader.run.start).max(self.played),
+                        line,
+                    ))
+                }
                 None if self.reader.position.offset < self.end.offset => self.end = position,
                 // The last lines were skipped.
                 None => {}
@@ -369,8 +415,8 @@ impl Playhead {
         Ok(self.next.as_ref().map(|(_, at, _)| *at))
     }
 
-    /// Plays the next line, which [`Playhead::next_time`] has read. Adds a checkpoint before it if the last one is `interval` lines
-    /// away.
+    /// Plays the next line, which [`Playhead::next_time`] has read. Adds a checkpoint before it if
+    /// the last one is `interval` lines away.
     fn play(&mut self, checkpoints: &mut BTreeMap<u64, Checkpoint>, interval: u64) {
         let line = self.position().line;
         if checkpoints.range(..=line).next_back().is_none_or(|(last, _)| line - last >= interval) {
@@ -387,7 +433,12 @@ impl Playhead {
 
     fn checkpoint(&self) -> Checkpoint {
         let updated_until = self.played.max(self.run_state.updated_until());
-        Checkpoint { position: self.position(), played: self.played, updated_until, run_state: self.run_state.clone() }
+        Checkpoint {
+            position: self.position(),
+            played: self.played,
+            updated_until,
+            run_state: self.run_state.clone(),
+        }
     }
 
     fn restore(&mut self, checkpoint: &Checkpoint) -> Result<(), RecordingError> {

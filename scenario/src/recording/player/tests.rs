@@ -5,7 +5,8 @@ use crate::state::model::{Abilities, FaultLine, LinkConditions, TimelineLine, Us
 use crate::state::{LinkLine, RunEvent, RunInfo};
 use rumormill_node::chain::{ChainSpec, KeyPair};
 use rumormill_node::proto::{
-    Command, Config, ConnectionId, DisconnectReason, Discovery, Event, Mining, NodeEvent, PeerTraffic, Time,
+    Command, Config, ConnectionId, DisconnectReason, Discovery, Event, Mining, NodeEvent,
+    PeerTraffic, Time,
 };
 use rumormill_node::sim::Simulation;
 use rumormill_node::store::MemoryStore;
@@ -41,12 +42,13 @@ struct Recorded {
     live: Vec<(Duration, Snapshot)>,
 }
 
-/// Simulates six nodes in a ring, with transfers, a cut that ends in a reorg, a kill and a restart. The number of snapshots a
-/// second must not matter.
+/// Simulates six nodes in a ring, with transfers, a cut that ends in a reorg, a kill and a restart.
+/// The number of snapshots a second must not matter.
 fn record(seed: u64, seconds: u32, snapshots: u32) -> Recorded {
     const NODES: usize = 6;
     // Each seed has its own genesis block.
-    let mut allocation: Vec<_> = (0..NODES).map(|index| (key(index).account_id(), 1_000_000 + seed)).collect();
+    let mut allocation: Vec<_> =
+        (0..NODES).map(|index| (key(index).account_id(), 1_000_000 + seed)).collect();
     allocation.sort_unstable();
     let spec = Arc::new(ChainSpec { initial_difficulty: 600, allocation, ..ChainSpec::lab() });
     let directory = tempfile::tempdir().unwrap();
@@ -68,7 +70,10 @@ fn record(seed: u64, seconds: u32, snapshots: u32) -> Recorded {
         sink(event.clone());
         received.lock().unwrap().push(event);
     }));
-    sim.set_links(rumormill_node::link::LinkConditions { latency: Duration::from_millis(20), ..Default::default() });
+    sim.set_links(rumormill_node::link::LinkConditions {
+        latency: Duration::from_millis(20),
+        ..Default::default()
+    });
     for index in 0..NODES {
         let config = Config {
             bootstrap: vec![Simulation::address((index + NODES - 1) % NODES)],
@@ -104,9 +109,13 @@ fn record(seed: u64, seconds: u32, snapshots: u32) -> Recorded {
                     [0, 2].into_iter().for_each(|node| sim.command(node, Command::MineBlock));
                     apply(&mut run_state, &sim, RunEvent::Cuts { pairs: vec![(0, 1), (0, 5)] });
                     let until = Some(at + 10 * SECOND);
-                    let fault = FaultLine { number: 1, text, since: at, until, ..FaultLine::default() };
+                    let fault =
+                        FaultLine { number: 1, text, since: at, until, ..FaultLine::default() };
                     apply(&mut run_state, &sim, RunEvent::Faults { faults: vec![fault] });
-                    let there = LinkConditions { latency: Duration::from_millis(20), ..LinkConditions::default() };
+                    let there = LinkConditions {
+                        latency: Duration::from_millis(20),
+                        ..LinkConditions::default()
+                    };
                     let link = LinkLine { from: 2, to: 1, there, ..LinkLine::default() };
                     apply(&mut run_state, &sim, RunEvent::Links { links: vec![link] });
                 }
@@ -119,7 +128,11 @@ fn record(seed: u64, seconds: u32, snapshots: u32) -> Recorded {
                 }
                 15 => {
                     sim.kill(3);
-                    apply(&mut run_state, &sim, RunEvent::Down { node: 3, reason: "killed manually".to_owned() });
+                    apply(
+                        &mut run_state,
+                        &sim,
+                        RunEvent::Down { node: 3, reason: "killed manually".to_owned() },
+                    );
                 }
                 22 => sim.restart(3).unwrap(),
                 25 => apply(&mut run_state, &sim, RunEvent::Paused { node: 2, paused: true }),
@@ -164,7 +177,10 @@ fn replay_shows_the_same_as_the_run() {
     for (seed, snapshots) in [(1, 1), (2, 4), (4, 7)] {
         let run = record(seed, 30, snapshots);
         let mut player = open(&run.path);
-        assert!(run.live.iter().any(|(_, snapshot)| snapshot.totals.reorgs > 0), "seed {seed} has no reorg");
+        assert!(
+            run.live.iter().any(|(_, snapshot)| snapshot.totals.reorgs > 0),
+            "seed {seed} has no reorg"
+        );
         for (at, live) in &run.live {
             while player.at + SECOND / 5 < *at {
                 player.advance(SECOND / 5).unwrap();
@@ -178,8 +194,14 @@ fn replay_shows_the_same_as_the_run() {
         let snapshot = player.snapshot();
         assert_eq!(snapshot.clock.mode, ClockMode::Ended);
         assert!(!snapshot.recording.as_ref().unwrap().truncated);
-        assert!(!snapshot.messages.is_empty() && snapshot.relays.iter().any(|relay| relay.hops.len() == 6));
-        assert_eq!(snapshot.controls, Abilities { pause: true, step: true, speed: true, ..Abilities::default() });
+        assert!(
+            !snapshot.messages.is_empty()
+                && snapshot.relays.iter().any(|relay| relay.hops.len() == 6)
+        );
+        assert_eq!(
+            snapshot.controls,
+            Abilities { pause: true, step: true, speed: true, ..Abilities::default() }
+        );
     }
 }
 
@@ -189,7 +211,9 @@ fn seeking_shows_the_same_as_playing() {
     let mut player = open(&run.path);
     player.interval = 50;
     // Long and short seeks, at first without all checkpoints.
-    for (step, second) in [29, 3, 17, 16, 5, 28, 0, 11, 12, 13, 2, 25, 29, 1, 22].into_iter().enumerate() {
+    for (step, second) in
+        [29, 3, 17, 16, 5, 28, 0, 11, 12, 13, 2, 25, 29, 1, 22].into_iter().enumerate()
+    {
         let (at, live) = &run.live[second];
         player.seek(*at).unwrap();
         assert_eq!(player.at, *at);
@@ -233,11 +257,12 @@ fn replay_shows_the_traffic_of_all_nodes() {
 
 #[test]
 fn snapshot_does_not_affect_earlier_checkpoints() {
-    // A snapshot between two distant lines updates states. The checkpoint before the second line must not be used for earlier
-    // moments.
+    // A snapshot between two distant lines updates states. The checkpoint before the second line
+    // must not be used for earlier moments.
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("run.jsonl");
-    let tip = |height| Event::TipChanged { id: Default::default(), height, balance: 0, transactions: 0 };
+    let tip =
+        |height| Event::TipChanged { id: Default::default(), height, balance: 0, transactions: 0 };
     let started = |node| {
         Record::Event(NodeEvent {
             at: Time(0),
@@ -327,7 +352,14 @@ fn notable_moments_are_marked() {
     let run = record(4, 30, 1);
     let recording = open(&run.path).recording();
     let has = |part: &str| recording.marks.iter().any(|(_, text)| text.contains(part));
-    for part in ["first block", "reorg", "fault: n0 cut off", "all faults ended", "n3 down: killed manually", "n2 paused"] {
+    for part in [
+        "first block",
+        "reorg",
+        "fault: n0 cut off",
+        "all faults ended",
+        "n3 down: killed manually",
+        "n2 paused",
+    ] {
         assert!(has(part), "{part}: {:?}", recording.marks);
     }
     assert!(recording.marks.is_sorted_by_key(|(at, _)| *at));
@@ -335,8 +367,16 @@ fn notable_moments_are_marked() {
 }
 
 fn disconnected(at: Time, reason: DisconnectReason) -> Record {
-    let (connection, peer, address) = (ConnectionId(1), key(1).node_id(), "127.0.0.1:1".parse().unwrap());
-    let event = Event::Disconnected { connection, peer, address, reason, query: false, traffic: PeerTraffic::default() };
+    let (connection, peer, address) =
+        (ConnectionId(1), key(1).node_id(), "127.0.0.1:1".parse().unwrap());
+    let event = Event::Disconnected {
+        connection,
+        peer,
+        address,
+        reason,
+        query: false,
+        traffic: PeerTraffic::default(),
+    };
     Record::Event(NodeEvent { at, node: 0, event })
 }
 
@@ -362,7 +402,12 @@ fn important_marks_are_kept_when_there_are_too_many() {
         let at = Time(number * 2_000_000);
         lines.push(disconnected(at, DisconnectReason::ConnectionReset));
         if number % 100 == 0 {
-            let event = Event::Reorg { depth: 2, fork_height: number, old_tip: Default::default(), new_tip: Default::default() };
+            let event = Event::Reorg {
+                depth: 2,
+                fork_height: number,
+                old_tip: Default::default(),
+                new_tip: Default::default(),
+            };
             lines.push(Record::Event(NodeEvent { at, node: 1, event }));
         }
     }
@@ -378,8 +423,12 @@ fn important_marks_are_kept_when_there_are_too_many() {
 fn truncated_file_is_played_to_its_last_complete_line() {
     let run = record(6, 10, 1);
     let bytes = std::fs::read(&run.path).unwrap();
-    let ends: Vec<usize> =
-        bytes.iter().enumerate().filter(|(_, byte)| **byte == b'\n').map(|(position, _)| position + 1).collect();
+    let ends: Vec<usize> = bytes
+        .iter()
+        .enumerate()
+        .filter(|(_, byte)| **byte == b'\n')
+        .map(|(position, _)| position + 1)
+        .collect();
     for (line, offset) in [(3, 1), (40, 9), (ends.len() / 2, 20), (ends.len() - 2, 30)] {
         std::fs::write(&run.path, &bytes[..ends[line] + offset]).unwrap();
         let mut truncated = open(&run.path);
@@ -393,7 +442,8 @@ fn truncated_file_is_played_to_its_last_complete_line() {
     }
     // Lines after an invalid one are ignored.
     let mut broken = bytes[..ends[50]].to_vec();
-    broken.extend_from_slice(b"{\"t\":1,\"n\":0,\"e\":{\"event\":\"traffic-stats\",\"peers\":7}}\n");
+    broken
+        .extend_from_slice(b"{\"t\":1,\"n\":0,\"e\":{\"event\":\"traffic-stats\",\"peers\":7}}\n");
     broken.extend_from_slice(&bytes[ends[50]..]);
     std::fs::write(&run.path, &broken).unwrap();
     let mut player = open(&run.path);
@@ -433,7 +483,10 @@ fn other_files_are_rejected() {
     assert!(matches!(error(b"hello"), RecordingError::NotARecording));
     assert!(matches!(error(&[0xff; 4_096]), RecordingError::NotARecording));
     assert!(matches!(error(&vec![b'x'; MAX_LINE_BYTES + 10]), RecordingError::NotARecording));
-    assert!(matches!(error(b"{\"rumormill\":\"recording\",\"version\":99}\n"), RecordingError::Version { found: 99 }));
+    assert!(matches!(
+        error(b"{\"rumormill\":\"recording\",\"version\":99}\n"),
+        RecordingError::Version { found: 99 }
+    ));
     assert!(matches!(Player::open(directory.path(), LogLevel::Debug), Err(RecordingError::Io(_))));
 }
 
@@ -443,8 +496,11 @@ fn seeking_in_a_large_file_starts_at_a_checkpoint() {
     const LINES: u64 = 200_000;
     let connection = ConnectionId(1);
     let event = |number: u64| Event::PeerHeight { connection, height: number };
-    let lines: Vec<Record> =
-        (0..LINES).map(|number| Record::Event(NodeEvent { at: Time(number * 1_000), node: 0, event: event(number) })).collect();
+    let lines: Vec<Record> = (0..LINES)
+        .map(|number| {
+            Record::Event(NodeEvent { at: Time(number * 1_000), node: 0, event: event(number) })
+        })
+        .collect();
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("run.jsonl");
     write(&path, &lines);
@@ -466,11 +522,21 @@ fn seeking_in_a_large_file_starts_at_a_checkpoint() {
 
 #[test]
 fn replay_pauses_where_the_story_does() {
-    let scene = crate::preset::Scene { note: Some("Look.".to_owned()), pause: true, ..Default::default() };
+    let scene =
+        crate::preset::Scene { note: Some("Look.".to_owned()), pause: true, ..Default::default() };
     let warning = |second: u64| {
-        Record::Event(NodeEvent { at: Time(second * 1_000_000), node: 0, event: Event::Warning { text: String::new() } })
+        Record::Event(NodeEvent {
+            at: Time(second * 1_000_000),
+            node: 0,
+            event: Event::Warning { text: String::new() },
+        })
     };
-    let lines = [warning(1), Record::Control { at: Time(2_000_000), control: RunEvent::Scene(scene) }, warning(2), warning(9)];
+    let lines = [
+        warning(1),
+        Record::Control { at: Time(2_000_000), control: RunEvent::Scene(scene) },
+        warning(2),
+        warning(9),
+    ];
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("run.jsonl");
     write(&path, &lines);
@@ -478,7 +544,10 @@ fn replay_pauses_where_the_story_does() {
     assert_eq!(player.recording().marks, [(2 * SECOND, "Look.".to_owned())]);
     player.advance(5 * SECOND).unwrap();
     let snapshot = player.snapshot();
-    assert_eq!((snapshot.clock.mode, snapshot.clock.elapsed, snapshot.story.len()), (ClockMode::Paused, 2 * SECOND, 1));
+    assert_eq!(
+        (snapshot.clock.mode, snapshot.clock.elapsed, snapshot.story.len()),
+        (ClockMode::Paused, 2 * SECOND, 1)
+    );
     player.handle(&UserCommand::TogglePause).unwrap();
     player.advance(5 * SECOND).unwrap();
     assert_eq!(player.snapshot().clock.elapsed, 7 * SECOND);
@@ -486,7 +555,10 @@ fn replay_pauses_where_the_story_does() {
     player.seek(Duration::ZERO).unwrap();
     player.seek(8 * SECOND).unwrap();
     let snapshot = player.snapshot();
-    assert_eq!((snapshot.clock.mode, snapshot.clock.elapsed, snapshot.story.len()), (ClockMode::Live, 8 * SECOND, 1));
+    assert_eq!(
+        (snapshot.clock.mode, snapshot.clock.elapsed, snapshot.story.len()),
+        (ClockMode::Live, 8 * SECOND, 1)
+    );
 }
 
 #[test]
@@ -500,14 +572,24 @@ fn replay_goes_to_any_slide_and_waits_there() {
     write(&path, &[note(1, "one"), note(5, "two"), note(5, "three"), note(9, "four")]);
 
     let mut player = open(&path);
-    for (slide, second, text) in [(1, 1, "one"), (2, 5, "two"), (3, 5, "three"), (2, 5, "two"), (1, 1, "one"), (4, 9, "four")] {
+    for (slide, second, text) in [
+        (1, 1, "one"),
+        (2, 5, "two"),
+        (3, 5, "three"),
+        (2, 5, "two"),
+        (1, 1, "one"),
+        (4, 9, "four"),
+    ] {
         player.handle(&UserCommand::Slide(slide)).unwrap();
         for _ in 0..3 {
             player.advance(10 * SECOND).unwrap();
         }
         let snapshot = player.snapshot();
         assert_eq!((snapshot.slide, snapshot.note()), (slide, Some((second * SECOND, text))));
-        assert_eq!((snapshot.clock.mode, snapshot.clock.elapsed), (ClockMode::Paused, second * SECOND));
+        assert_eq!(
+            (snapshot.clock.mode, snapshot.clock.elapsed),
+            (ClockMode::Paused, second * SECOND)
+        );
     }
 }
 
@@ -517,7 +599,10 @@ fn long_line_is_not_copied_into_many_checkpoints() {
     let path = directory.path().join("run.jsonl");
     let stopped = Record::Event(NodeEvent { at: Time(1), node: 0, event: Event::Stopped });
     for (length, checkpoints) in [(1, 5), (3 << 20, 2)] {
-        let headline = Record::Control { at: Time(0), control: RunEvent::Headline { text: "x".repeat(length) } };
+        let headline = Record::Control {
+            at: Time(0),
+            control: RunEvent::Headline { text: "x".repeat(length) },
+        };
         write(&path, &[vec![headline], vec![stopped.clone(); 10_000]].concat());
         let mut player = open(&path);
         while player.read_ahead().unwrap() {}

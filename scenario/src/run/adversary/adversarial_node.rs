@@ -5,7 +5,8 @@ use rand::rngs::ChaCha8Rng;
 use rand::{Rng, SeedableRng};
 use rumormill_node::chain::{Block, MiningJob, Template};
 use rumormill_node::proto::{
-    Backlog, Command, ConnectionId, Counters, Event, Input, NodeBehavior, Order, Output, Priority, State, Time, shortened,
+    Backlog, Command, ConnectionId, Counters, Event, Input, NodeBehavior, Order, Output, Priority,
+    State, Time, shortened,
 };
 use rumormill_node::small_map::SmallMap;
 use rumormill_node::small_set::SmallSet;
@@ -33,7 +34,11 @@ impl BehaviorContext<'_> {
     /// Sends a message that does not come from the wrapped node.
     pub(super) fn send(&mut self, to: Vec<ConnectionId>, message: Message) {
         if !to.is_empty() {
-            self.out.push(Output::Send { to, message: Arc::new(within_limits(message)), priority: Priority::Normal });
+            self.out.push(Output::Send {
+                to,
+                message: Arc::new(within_limits(message)),
+                priority: Priority::Normal,
+            });
         }
     }
 
@@ -75,7 +80,13 @@ pub(super) trait Attack: Send {
     }
 
     /// The wrapped node has processed a message.
-    fn after_message(&mut self, _context: &mut BehaviorContext<'_>, _connection: ConnectionId, _message: &Message) {}
+    fn after_message(
+        &mut self,
+        _context: &mut BehaviorContext<'_>,
+        _connection: ConnectionId,
+        _message: &Message,
+    ) {
+    }
 
     /// Can change an output of the wrapped node. Returns whether the driver receives it.
     fn on_output(&mut self, _context: &mut BehaviorContext<'_>, _output: &mut Output) -> bool {
@@ -111,9 +122,16 @@ pub(super) struct AttackMiner {
 impl AttackMiner {
     /// Mines with `percent` of the network's hash rate, which follows from the job's difficulty.
     pub(super) fn new(job: &MiningJob, percent: u64, now: Time) -> Self {
-        let network_tries = u128::from(job.difficulty(0)) * MINING_SLICE.as_millis() / u128::from(job.spec.block_time_ms.max(1));
-        let tries = (network_tries * u128::from(percent) / 100).clamp(1, u128::from(MAX_SLICE_TRIES)) as u64;
-        Self { template: job.build(now.as_millis()), nonce: 0, tries_per_slice: tries, next: now + MINING_SLICE }
+        let network_tries = u128::from(job.difficulty(0)) * MINING_SLICE.as_millis()
+            / u128::from(job.spec.block_time_ms.max(1));
+        let tries = (network_tries * u128::from(percent) / 100)
+            .clamp(1, u128::from(MAX_SLICE_TRIES)) as u64;
+        Self {
+            template: job.build(now.as_millis()),
+            nonce: 0,
+            tries_per_slice: tries,
+            next: now + MINING_SLICE,
+        }
     }
 
     /// Searches for one slice. Returns the block if it is found.
@@ -136,8 +154,8 @@ pub(super) struct AdversarialNode<N = State> {
     miner: Option<AttackMiner>,
     /// Inputs of the attack for the wrapped node.
     inputs: VecDeque<Input>,
-    /// Bytes and messages sent on each connection. The counters of the wrapped node do not include what the attack sends or
-    /// suppresses.
+    /// Bytes and messages sent on each connection. The counters of the wrapped node do not include
+    /// what the attack sends or suppresses.
     sent: SmallMap<ConnectionId, (u64, u64)>,
 }
 
@@ -164,7 +182,8 @@ impl<N: NodeBehavior> AdversarialNode<N> {
         for output in &out[first..] {
             let Output::Event(Event::TrafficStats { peers, .. }) = output else { continue };
             for peer in peers {
-                self.sent.insert(ConnectionId(peer.connection), (peer.bytes_out, peer.messages_out));
+                self.sent
+                    .insert(ConnectionId(peer.connection), (peer.bytes_out, peer.messages_out));
             }
         }
     }
@@ -185,8 +204,8 @@ impl<N: NodeBehavior> AdversarialNode<N> {
         }
     }
 
-    /// Whether the attack mines in place of the wrapped node. That node still mines the blocks that a user requests, and its driver
-    /// stops with the last of them.
+    /// Whether the attack mines in place of the wrapped node. That node still mines the blocks that
+    /// a user requests, and its driver stops with the last of them.
     fn replaces_mining(&self) -> bool {
         self.miner.is_some() && !self.node.state().has_block_request()
     }
@@ -198,7 +217,10 @@ impl<N: NodeBehavior> AdversarialNode<N> {
         call: impl FnOnce(&mut dyn Attack, &mut BehaviorContext<'_>) -> T,
     ) -> T {
         let Self { node, peers, rng, inputs, deadline, .. } = self;
-        call(&mut *self.attack, &mut BehaviorContext { now, node: node.state(), peers, rng, out, inputs, deadline })
+        call(
+            &mut *self.attack,
+            &mut BehaviorContext { now, node: node.state(), peers, rng, out, inputs, deadline },
+        )
     }
 
     /// Restarts the attack's own mining, if it has any.
@@ -214,14 +236,16 @@ impl<N: NodeBehavior> AdversarialNode<N> {
                 Output::Event(Event::NewPeer { connection, .. }) => {
                     self.peers.insert(*connection);
                 }
-                Output::Event(Event::Disconnected { connection, .. }) | Output::Close { connection, .. } => {
+                Output::Event(Event::Disconnected { connection, .. })
+                | Output::Close { connection, .. } => {
                     self.peers.remove(connection);
                 }
                 Output::Event(Event::TipChanged { .. }) => self.mine_on_tip(now),
                 Output::Mine(_) if self.replaces_mining() => continue,
                 _ => {}
             }
-            if self.with_attack(now, out, |attack, context| attack.on_output(context, &mut output)) {
+            if self.with_attack(now, out, |attack, context| attack.on_output(context, &mut output))
+            {
                 out.push(output);
             }
         }
@@ -240,7 +264,8 @@ impl<N: NodeBehavior> AdversarialNode<N> {
                     }
                 }
                 Output::Event(Event::Disconnected { connection, traffic, .. }) => {
-                    (traffic.bytes_out, traffic.messages_out) = self.sent.remove(connection).unwrap_or_default();
+                    (traffic.bytes_out, traffic.messages_out) =
+                        self.sent.remove(connection).unwrap_or_default();
                 }
                 _ => {}
             }
@@ -286,7 +311,9 @@ impl<N: NodeBehavior> AdversarialNode<N> {
         self.node.handle(now, input, &mut outputs);
         self.forward_outputs(now, outputs, out);
         if let Some((connection, message)) = received {
-            self.with_attack(now, out, |attack, context| attack.after_message(context, connection, &message));
+            self.with_attack(now, out, |attack, context| {
+                attack.after_message(context, connection, &message)
+            });
         }
     }
 }
@@ -356,6 +383,9 @@ mod tests {
             Message::NewBlock { block: Arc::new(Block { header, transactions }) }
         };
         assert!(within_limits(block(400)) == block(400));
-        assert!(within_limits(block(10_000)) == Message::Headers { answer: false, headers: vec![header] });
+        assert!(
+            within_limits(block(10_000))
+                == Message::Headers { answer: false, headers: vec![header] }
+        );
     }
 }

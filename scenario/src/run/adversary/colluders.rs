@@ -2,7 +2,9 @@
 
 use super::ColluderIds;
 use super::adversarial_node::{Attack, BehaviorContext};
-use super::limits::{DIAL_INTERVAL, DIALS_AT_ONCE, GOSSIP_ADDRESSES, GOSSIP_INTERVAL, MAX_ADDRESSES, MAX_TARGETS};
+use super::limits::{
+    DIAL_INTERVAL, DIALS_AT_ONCE, GOSSIP_ADDRESSES, GOSSIP_INTERVAL, MAX_ADDRESSES, MAX_TARGETS,
+};
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{ConnectionId, Event, Input, Output, Time};
 use rumormill_node::shared_sort::SharedSort;
@@ -38,7 +40,8 @@ impl Colluders {
         self.peers.get(&connection).is_some_and(|peer| self.ids.contains(peer))
     }
 
-    /// Learns from an output of the wrapped node. Replaces the records in its answers with those of colluders.
+    /// Learns from an output of the wrapped node. Replaces the records in its answers with those of
+    /// colluders.
     pub(super) fn on_output(&mut self, output: &mut Output) {
         match output {
             Output::Event(Event::Connected { connection, peer, .. }) => {
@@ -52,10 +55,13 @@ impl Colluders {
                 self.peers.remove(connection);
             }
             Output::Send { to, message, .. } => match Arc::make_mut(message) {
-                Message::FindNode { own, .. } => own.iter().for_each(|record| self.add_record(record)),
+                Message::FindNode { own, .. } => {
+                    own.iter().for_each(|record| self.add_record(record))
+                }
                 Message::Nodes { own, records, .. } => {
                     own.iter().for_each(|record| self.add_record(record));
-                    let receiver = to.first().and_then(|connection| self.peers.get(connection)).copied();
+                    let receiver =
+                        to.first().and_then(|connection| self.peers.get(connection)).copied();
                     *records = self.closest_records(receiver);
                 }
                 _ => {}
@@ -64,7 +70,8 @@ impl Colluders {
         }
     }
 
-    /// Learns from an input. Addresses of colluders are accepted from colluders only, and their signed records from any node.
+    /// Learns from an input. Addresses of colluders are accepted from colluders only, and their
+    /// signed records from any node.
     pub(super) fn on_input(&mut self, input: &Input) {
         let Input::Received { connection, message, .. } = input else { return };
         if let Message::FindNode { target, .. } = &**message {
@@ -89,7 +96,8 @@ impl Colluders {
     }
 
     fn add_record(&mut self, record: &NodeRecord) {
-        let is_newer = self.records.get(&record.node).is_none_or(|known| known.sequence < record.sequence);
+        let is_newer =
+            self.records.get(&record.node).is_none_or(|known| known.sequence < record.sequence);
         if is_newer && self.ids.contains(&record.node) {
             self.records.insert(record.node, *record);
             self.addresses.insert(record.node, record.socket());
@@ -99,8 +107,11 @@ impl Colluders {
     /// The colluders' records closest to the current target, without the receiver's own.
     fn closest_records(&mut self, receiver: Option<NodeId>) -> Vec<NodeRecord> {
         let target = self.target.take().unwrap_or_default();
-        let mut records: Vec<_> = self.records.values().filter(|record| Some(record.node) != receiver).copied().collect();
-        let distance = |record: &NodeRecord| -> [u8; 32] { std::array::from_fn(|at| record.node.0[at] ^ target.0[at]) };
+        let mut records: Vec<_> =
+            self.records.values().filter(|record| Some(record.node) != receiver).copied().collect();
+        let distance = |record: &NodeRecord| -> [u8; 32] {
+            std::array::from_fn(|at| record.node.0[at] ^ target.0[at])
+        };
         records.shared_sort_by_key(distance);
         records.truncate(MAX_RECORDS);
         records
@@ -108,7 +119,11 @@ impl Colluders {
 
     /// The colluders' addresses for an answer to `GetPeers`.
     pub(super) fn addresses(&self) -> Vec<PeerAddress> {
-        self.addresses.iter().take(MAX_ADDRESSES).map(|(peer, address)| PeerAddress::new(*address, *peer, 0)).collect()
+        self.addresses
+            .iter()
+            .take(MAX_ADDRESSES)
+            .map(|(peer, address)| PeerAddress::new(*address, *peer, 0))
+            .collect()
     }
 
     /// Sends addresses to all peers, solicited or not.
@@ -129,15 +144,22 @@ impl Colluders {
 }
 
 /// The addresses behind that of `last`, then all from the beginning.
-fn all_after(addresses: &BTreeMap<NodeId, SocketAddr>, last: Option<NodeId>) -> impl Iterator<Item = (NodeId, SocketAddr)> {
+fn all_after(
+    addresses: &BTreeMap<NodeId, SocketAddr>,
+    last: Option<NodeId>,
+) -> impl Iterator<Item = (NodeId, SocketAddr)> {
     let after = last.map_or(Bound::Unbounded, Bound::Excluded);
-    addresses.range((after, Bound::Unbounded)).chain(addresses).map(|(node, address)| (*node, *address))
+    addresses
+        .range((after, Bound::Unbounded))
+        .chain(addresses)
+        .map(|(node, address)| (*node, *address))
 }
 
-/// Tries to connect honest nodes only to itself and its colluders: it sends only their addresses, solicited or not.
+/// Tries to connect honest nodes only to itself and its colluders: it sends only their addresses,
+/// solicited or not.
 ///
-/// After Heilman et al., "Eclipse Attacks on Bitcoin's Peer-to-Peer Network" (2015). Otherwise it serves its peers well, so that
-/// only their selection of addresses protects them.
+/// After Heilman et al., "Eclipse Attacks on Bitcoin's Peer-to-Peer Network" (2015). Otherwise it
+/// serves its peers well, so that only their selection of addresses protects them.
 pub(super) struct Eclipse {
     colluders: Colluders,
     /// The node that learns nothing of the chain, and how long after the start that begins.
@@ -158,10 +180,14 @@ fn hide_tip(message: &mut Arc<Message>) {
     }
 }
 
-/// Whether a message tells its receiver of blocks or transactions. Handshakes and pongs keep connections open.
+/// Whether a message tells its receiver of blocks or transactions. Handshakes and pongs keep
+/// connections open.
 fn is_about_the_chain(message: &Message) -> bool {
     use Message::{Announce, Block, Headers, NewBlock, Transactions};
-    matches!(message, NewBlock { .. } | Block { .. } | Headers { .. } | Announce { .. } | Transactions { .. })
+    matches!(
+        message,
+        NewBlock { .. } | Block { .. } | Headers { .. } | Announce { .. } | Transactions { .. }
+    )
 }
 
 impl Attack for Eclipse {
@@ -173,7 +199,9 @@ impl Attack for Eclipse {
     fn on_input(&mut self, context: &mut BehaviorContext<'_>, input: &Input) -> bool {
         self.colluders.on_input(input);
         match input {
-            Input::Received { connection, message, .. } if matches!(**message, Message::GetPeers) => {
+            Input::Received { connection, message, .. }
+                if matches!(**message, Message::GetPeers) =>
+            {
                 let addresses = self.colluders.addresses();
                 if !addresses.is_empty() {
                     context.send(vec![*connection], Message::Peers { answer: true, addresses });
@@ -188,7 +216,8 @@ impl Attack for Eclipse {
         self.colluders.on_output(output);
         let Output::Send { to, message, .. } = output else { return true };
         hide_tip(message);
-        if let Some((victim, _)) = self.victim.filter(|(_, after)| context.now.since(self.started) >= *after)
+        if let Some((victim, _)) =
+            self.victim.filter(|(_, after)| context.now.since(self.started) >= *after)
             && (is_about_the_chain(message) || matches!(**message, Message::CompactBlock { .. }))
         {
             to.retain(|connection| self.colluders.peers.get(connection) != Some(&victim));
@@ -203,10 +232,11 @@ impl Attack for Eclipse {
     }
 }
 
-/// One of many identities of a single operator: takes every slot that it can get, spreads its colluders' addresses, and relays
-/// nothing.
+/// One of many identities of a single operator: takes every slot that it can get, spreads its
+/// colluders' addresses, and relays nothing.
 ///
-/// After Douceur, "The Sybil Attack" (2002): identities cost nothing, so their number must not matter.
+/// After Douceur, "The Sybil Attack" (2002): identities cost nothing, so their number must not
+/// matter.
 #[derive(Default)]
 pub(super) struct Sybil {
     colluders: Colluders,
@@ -235,7 +265,9 @@ impl Attack for Sybil {
         if let Input::Received { connection, message, .. } = input {
             match &**message {
                 Message::Peers { addresses, .. } => {
-                    addresses.iter().for_each(|entry| self.add_target(context, entry.node, entry.socket()));
+                    addresses
+                        .iter()
+                        .for_each(|entry| self.add_target(context, entry.node, entry.socket()));
                 }
                 Message::GetPeers => {
                     let addresses = self.colluders.addresses();
@@ -273,7 +305,8 @@ impl Attack for Sybil {
             self.next_gossip = context.now + GOSSIP_INTERVAL;
             self.colluders.gossip(context);
         }
-        let unconnected = all_after(&self.targets, self.last_dialed).filter(|(id, _)| !self.connected.contains(id));
+        let unconnected = all_after(&self.targets, self.last_dialed)
+            .filter(|(id, _)| !self.connected.contains(id));
         for (target, address) in unconnected.take(DIALS_AT_ONCE) {
             self.last_dialed = Some(target);
             context.out.push(Output::Dial(address));

@@ -1,16 +1,20 @@
 //! The double spend: a miner pays a victim, and takes the payment back with a secret branch.
 //!
-//! The attacker first mines one block in which it pays the coins to itself, and only then pays the victim with the same nonce. This
-//! is the model of Rosenfeld, "Analysis of hashrate-based double spending" (2014). The wrapped node follows the public chain as an
-//! honest node does, but the driver mines on the attacker's own ledger. Every honest node of a cluster has this wrapper, so that
-//! users can make it attack.
+//! The attacker first mines one block in which it pays the coins to itself, and only then pays the
+//! victim with the same nonce. This is the model of Rosenfeld, "Analysis of hashrate-based double
+//! spending" (2014). The wrapped node follows the public chain as an honest node does, but the
+//! driver mines on the attacker's own ledger. Every honest node of a cluster has this wrapper, so
+//! that users can make it attack.
 
 use crate::preset::AttackKind;
 use crate::run::node_factory::connect_block;
-use rumormill_node::chain::{AccountId, Block, BlockId, KeyPair, Ledger, MiningJob, PaymentStatus, Transaction, Transfer, TxId};
+use rumormill_node::chain::{
+    AccountId, Block, BlockId, KeyPair, Ledger, MiningJob, PaymentStatus, Transaction, Transfer,
+    TxId,
+};
 use rumormill_node::proto::{
-    Backlog, BehaviorWrapper, Command, ConnectionId, DoubleSpend, DoubleSpendStage, Event, Input, NodeBehavior, Order, Output,
-    State, Time,
+    Backlog, BehaviorWrapper, Command, ConnectionId, DoubleSpend, DoubleSpendStage, Event, Input,
+    NodeBehavior, Order, Output, State, Time,
 };
 use rumormill_node::wire::Message;
 use std::collections::BTreeSet;
@@ -47,8 +51,8 @@ struct Race {
     /// When the victim hands over the goods, once it has its confirmations.
     delivery: Option<Time>,
     is_delivered: bool,
-    /// The [`Event::TipChanged`] for the tip of the wrapped node. Observers get those of the secret branch instead, until the attacker
-    /// gives up.
+    /// The [`Event::TipChanged`] for the tip of the wrapped node. Observers get those of the secret
+    /// branch instead, until the attacker gives up.
     public_tip: Event,
 }
 
@@ -56,17 +60,25 @@ struct Race {
 fn tip_event(ledger: &Ledger, account: &AccountId) -> Event {
     let tip = ledger.tip();
     let balance = ledger.state().get(account).map_or(0, |account| account.balance);
-    Event::TipChanged { id: tip.id, height: tip.height, balance, transactions: ledger.state().transfers() }
+    Event::TipChanged {
+        id: tip.id,
+        height: tip.height,
+        balance,
+        transactions: ledger.state().transfers(),
+    }
 }
 
 impl Race {
-    /// Adds a block to the secret branch, and returns the events of a node that has mined it. `now` is Unix milliseconds.
+    /// Adds a block to the secret branch, and returns the events of a node that has mined it. `now`
+    /// is Unix milliseconds.
     fn extend(&mut self, block: &Arc<Block>, now: u64) -> Option<Vec<Event>> {
         connect_block(&mut self.ledger, block, now)?;
         self.blocks.push(Arc::clone(block));
         let mined = Event::block_mined(self.ledger.spec(), block);
-        let transfers: Vec<_> = block.transactions.iter().map(|transaction| transaction.transfer).collect();
-        let content = (!transfers.is_empty()).then_some(Event::Transfers { id: block.id(), transfers });
+        let transfers: Vec<_> =
+            block.transactions.iter().map(|transaction| transaction.transfer).collect();
+        let content =
+            (!transfers.is_empty()).then_some(Event::Transfers { id: block.id(), transfers });
         let tip = tip_event(&self.ledger, &block.header.miner);
         Some([Some(mined), content, Some(tip)].into_iter().flatten().collect())
     }
@@ -78,8 +90,16 @@ impl Race {
     }
 
     fn event(&self, stage: DoubleSpendStage, attempt: &DoubleSpend, public: &Ledger) -> Output {
-        let ((secret, public), &DoubleSpend { victim, amount, .. }) = (self.lengths(public), attempt);
-        Output::Event(Event::DoubleSpend { stage, payment: self.payment, victim, amount, secret, public })
+        let ((secret, public), &DoubleSpend { victim, amount, .. }) =
+            (self.lengths(public), attempt);
+        Output::Event(Event::DoubleSpend {
+            stage,
+            payment: self.payment,
+            victim,
+            amount,
+            secret,
+            public,
+        })
     }
 }
 
@@ -88,7 +108,8 @@ pub(super) struct DoubleSpender {
     node: State,
     /// Most nodes never attack, and then no input has to look at the other fields.
     has_attacked: bool,
-    /// The attempt under way is that of a command, so observers have to be told when the node is honest again.
+    /// The attempt under way is that of a command, so observers have to be told when the node is
+    /// honest again.
     is_requested: bool,
     keys: Arc<KeyPair>,
     /// `None` while the node is honest.
@@ -137,11 +158,24 @@ impl DoubleSpender {
     fn payment(&self, attempt: &DoubleSpend, is_rival: bool) -> Transaction {
         let (chain, from) = (self.node.ledger().spec().chain, self.node.id().account());
         let to = if is_rival { from } else { attempt.victim };
-        Transfer { chain, from, to, amount: attempt.amount, fee: FEE, nonce: self.node.next_nonce(&from) }.sign(&self.keys)
+        Transfer {
+            chain,
+            from,
+            to,
+            amount: attempt.amount,
+            fee: FEE,
+            nonce: self.node.next_nonce(&from),
+        }
+        .sign(&self.keys)
     }
 
     /// Turns a job of the wrapped node into that of the attack; `None` if there is nothing to mine.
-    fn change_job(&self, now: Time, mut job: Box<MiningJob>, attempt: &DoubleSpend) -> Option<Box<MiningJob>> {
+    fn change_job(
+        &self,
+        now: Time,
+        mut job: Box<MiningJob>,
+        attempt: &DoubleSpend,
+    ) -> Option<Box<MiningJob>> {
         let Some(race) = &self.race else {
             // The rival needs the earlier payments of its account, and room in the block.
             job.transactions.retain(|transaction| transaction.transfer.from == job.miner);
@@ -150,12 +184,21 @@ impl DoubleSpender {
         };
 
         if self.node.has_block_request() {
-            let secret = race.ledger.requested_mining_job(job.miner, self.node.ledger().difficulty(), now.as_millis());
+            let secret = race.ledger.requested_mining_job(
+                job.miner,
+                self.node.ledger().difficulty(),
+                now.as_millis(),
+            );
             *job = MiningJob { tries_per_second: job.tries_per_second, ..secret };
         } else {
-            // The node also hurries for other reasons, until its own chain grows. No secret block would end that.
+            // The node also hurries for other reasons, until its own chain grows. No secret block
+            // would end that.
             let tries_per_second = self.node.mining()?.tries_per_second;
-            *job = MiningJob { tries_per_second, clock_skew: job.clock_skew, ..race.ledger.mining_job(job.miner) };
+            *job = MiningJob {
+                tries_per_second,
+                clock_skew: job.clock_skew,
+                ..race.ledger.mining_job(job.miner)
+            };
         }
         Some(job)
     }
@@ -173,13 +216,21 @@ impl DoubleSpender {
                 (Output::Mine(job), Some(series), _) => {
                     *job = job.take().and_then(|job| self.change_job(now, job, &series.attempt))
                 }
-                (Output::Event(Event::BlockMined { id, .. }), ..) if self.reported.remove(id) => continue,
+                (Output::Event(Event::BlockMined { id, .. }), ..) if self.reported.remove(id) => {
+                    continue;
+                }
                 (Output::Event(event @ Event::TipChanged { .. }), _, Some(race)) => {
                     race.public_tip = event.clone();
                     continue;
                 }
-                (Output::Event(Event::Payment { id, status, .. }), _, Some(race)) if *id == race.payment => {
-                    race.confirmed = if let PaymentStatus::Confirmed { height, .. } = status { Some(*height) } else { None };
+                (Output::Event(Event::Payment { id, status, .. }), _, Some(race))
+                    if *id == race.payment =>
+                {
+                    race.confirmed = if let PaymentStatus::Confirmed { height, .. } = status {
+                        Some(*height)
+                    } else {
+                        None
+                    };
                 }
                 _ => {}
             }
@@ -214,21 +265,44 @@ impl DoubleSpender {
     }
 
     /// Pays the victim, if the block continues the public chain and has the rival of that payment.
-    fn begin_race(&mut self, now: Time, attempt: &DoubleSpend, block: &Arc<Block>, out: &mut Vec<Output>) -> Option<()> {
+    fn begin_race(
+        &mut self,
+        now: Time,
+        attempt: &DoubleSpend,
+        block: &Arc<Block>,
+        out: &mut Vec<Output>,
+    ) -> Option<()> {
         let (tip, &DoubleSpend { victim: to, amount, .. }) = (self.node.ledger().tip(), attempt);
-        if self.node.ledger().state().get(&block.header.miner).is_none_or(|account| account.balance < amount.saturating_add(FEE))
+        if self
+            .node
+            .ledger()
+            .state()
+            .get(&block.header.miner)
+            .is_none_or(|account| account.balance < amount.saturating_add(FEE))
         {
             self.series = None;
-            out.push(Output::Event(Event::Warning { text: "the double spend ends: the node lacks the coins to pay".to_owned() }));
+            out.push(Output::Event(Event::Warning {
+                text: "the double spend ends: the node lacks the coins to pay".to_owned(),
+            }));
             return None;
         }
-        if block.header.parent != tip.id || block.transactions.last() != Some(&self.payment(attempt, true)) {
+        if block.header.parent != tip.id
+            || block.transactions.last() != Some(&self.payment(attempt, true))
+        {
             return None;
         }
-        let (ledger, payment) = (self.node.ledger().truncated(tip.height)?, self.payment(attempt, false).id());
+        let (ledger, payment) =
+            (self.node.ledger().truncated(tip.height)?, self.payment(attempt, false).id());
         let public_tip = tip_event(&ledger, &block.header.miner);
-        let mut race =
-            Race { ledger, blocks: Vec::new(), payment, confirmed: None, delivery: None, is_delivered: false, public_tip };
+        let mut race = Race {
+            ledger,
+            blocks: Vec::new(),
+            payment,
+            confirmed: None,
+            delivery: None,
+            is_delivered: false,
+            public_tip,
+        };
         let events = race.extend(block, now.as_millis())?;
         self.node.count_withheld_block(block.id());
         out.push(race.event(DoubleSpendStage::Paid, attempt, self.node.ledger()));
@@ -240,20 +314,38 @@ impl DoubleSpender {
 
     /// Ends the race if it is won or lost.
     fn decide(&mut self, now: Time, out: &mut Vec<Output>) {
-        let (Some(series @ Series { attempt, .. }), Some(race)) = (self.series, &mut self.race) else { return };
+        let (Some(series @ Series { attempt, .. }), Some(race)) = (self.series, &mut self.race)
+        else {
+            return;
+        };
         let (ledger, (secret, public)) = (self.node.ledger(), race.lengths(self.node.ledger()));
-        let is_confirmed = race.confirmed.is_some_and(|height| ledger.tip().height + 1 >= height + attempt.confirmations);
+        let is_confirmed = race
+            .confirmed
+            .is_some_and(|height| ledger.tip().height + 1 >= height + attempt.confirmations);
         race.delivery = is_confirmed.then(|| race.delivery.unwrap_or(now + attempt.wait));
         race.is_delivered = race.delivery.is_some_and(|delivery| delivery <= now);
-        // Publishing waits for any requested blocks. Otherwise the node would count a published block toward the request.
-        let has_won = race.is_delivered && race.ledger.tip().work > ledger.tip().work && !self.node.has_block_request();
-        let Some(race) = self.race.take_if(|_| has_won || public >= secret + attempt.give_up) else { return };
-        out.push(race.event(if has_won { DoubleSpendStage::Published } else { DoubleSpendStage::GaveUp }, &attempt, ledger));
+        // Publishing waits for any requested blocks. Otherwise the node would count a published
+        // block toward the request.
+        let has_won = race.is_delivered
+            && race.ledger.tip().work > ledger.tip().work
+            && !self.node.has_block_request();
+        let Some(race) = self.race.take_if(|_| has_won || public >= secret + attempt.give_up)
+        else {
+            return;
+        };
+        out.push(race.event(
+            if has_won { DoubleSpendStage::Published } else { DoubleSpendStage::GaveUp },
+            &attempt,
+            ledger,
+        ));
         let count = series.count.map(|count| count.saturating_sub(1));
-        (self.series, self.paused) = (None, (count != Some(0)).then_some((now + series.pause, Series { count, ..series })));
+        (self.series, self.paused) =
+            (None, (count != Some(0)).then_some((now + series.pause, Series { count, ..series })));
         if has_won {
             self.reported.extend(race.blocks.iter().map(|block| block.id()));
-            race.blocks.into_iter().for_each(|block| self.pass_on(now, Input::Submitted(block), out));
+            race.blocks
+                .into_iter()
+                .for_each(|block| self.pass_on(now, Input::Submitted(block), out));
         } else {
             out.push(Output::Event(race.public_tip));
         }
@@ -274,22 +366,30 @@ impl NodeBehavior for DoubleSpender {
         }
         self.has_attacked = true;
 
-        if let Some((_, series)) = self.paused.take_if(|(until, _)| *until <= now && matches!(input, Input::Deadline)) {
+        if let Some((_, series)) =
+            self.paused.take_if(|(until, _)| *until <= now && matches!(input, Input::Deadline))
+        {
             self.series = Some(series);
             self.renew_job(now, out);
         }
         let is_reading = matches!(input, Input::Command(Command::Read(_)));
         match input {
             Input::Command(Command::DoubleSpend(_)) if self.series.is_some() => {
-                out.push(Output::Event(Event::Warning { text: "a double spend is under way already".to_owned() }));
+                out.push(Output::Event(Event::Warning {
+                    text: "a double spend is under way already".to_owned(),
+                }));
             }
             Input::Command(Command::DoubleSpend(attempt)) => {
                 self.series = Some(Series { attempt, count: Some(1), pause: Duration::ZERO });
                 self.is_requested = true;
-                out.push(Output::Event(Event::Misbehaving { behavior: Some(AttackKind::DOUBLE_SPEND.to_owned()) }));
+                out.push(Output::Event(Event::Misbehaving {
+                    behavior: Some(AttackKind::DOUBLE_SPEND.to_owned()),
+                }));
                 self.renew_job(now, out);
             }
-            input if self.series.is_none() && self.reported.is_empty() => return self.node.handle(now, input, out),
+            input if self.series.is_none() && self.reported.is_empty() => {
+                return self.node.handle(now, input, out);
+            }
             Input::Mined(block) if self.keep_secret(now, &block, out) => {}
             input => self.pass_on(now, input, out),
         }
@@ -322,8 +422,11 @@ impl NodeBehavior for DoubleSpender {
         if !self.has_attacked {
             return self.node.next_deadline();
         }
-        let delivery = self.race.as_ref().and_then(|race| race.delivery.filter(|_| !race.is_delivered));
-        self.node.next_deadline().min(delivery.or(self.paused.map(|(until, _)| until)).unwrap_or(Time::MAX))
+        let delivery =
+            self.race.as_ref().and_then(|race| race.delivery.filter(|_| !race.is_delivered));
+        self.node
+            .next_deadline()
+            .min(delivery.or(self.paused.map(|(until, _)| until)).unwrap_or(Time::MAX))
     }
 
     fn state(&self) -> &State {

@@ -30,7 +30,9 @@ impl Equivocation {
     fn publish(&mut self, context: &mut BehaviorContext<'_>, sibling: Option<Arc<Block>>) {
         let Some(PendingBlock { block, .. }) = self.pending.take() else { return };
         let peers: Vec<_> = context.peers.iter().copied().collect();
-        let Some(sibling) = sibling else { return context.send(peers, Message::NewBlock { block }) };
+        let Some(sibling) = sibling else {
+            return context.send(peers, Message::NewBlock { block });
+        };
         let (half, other_half) = peers.split_at(peers.len().div_ceil(2));
         context.send(half.to_vec(), Message::NewBlock { block });
         context.send(other_half.to_vec(), Message::NewBlock { block: sibling.clone() });
@@ -47,7 +49,8 @@ impl Attack for Equivocation {
         match input {
             Input::Received { connection, message, .. } => {
                 if let Message::GetBlock { id } = &**message
-                    && let Some(sibling) = self.siblings.iter().find(|sibling| sibling.id() == *id).cloned()
+                    && let Some(sibling) =
+                        self.siblings.iter().find(|sibling| sibling.id() == *id).cloned()
                 {
                     context.send(vec![*connection], Message::Block { block: sibling });
                     return false;
@@ -55,12 +58,22 @@ impl Attack for Equivocation {
             }
             Input::Mined(block) => {
                 // The sibling has the same parent but no transactions.
-                if let Some(job) = self.job.clone().filter(|job| job.parent_id == block.header.parent) {
-                    let sibling = AttackMiner::new(&MiningJob { transactions: Vec::new(), ..job }, SIBLING_PERCENT, context.now);
+                if let Some(job) =
+                    self.job.clone().filter(|job| job.parent_id == block.header.parent)
+                {
+                    let sibling = AttackMiner::new(
+                        &MiningJob { transactions: Vec::new(), ..job },
+                        SIBLING_PERCENT,
+                        context.now,
+                    );
                     // After one block time, only the first block is published.
                     let timeout = Duration::from_millis(context.node.ledger().spec().block_time_ms);
                     context.wake_at(sibling.next);
-                    self.pending = Some(PendingBlock { block: block.clone(), sibling, timeout: context.now + timeout });
+                    self.pending = Some(PendingBlock {
+                        block: block.clone(),
+                        sibling,
+                        timeout: context.now + timeout,
+                    });
                 }
             }
             _ => {}
@@ -72,7 +85,9 @@ impl Attack for Equivocation {
         match output {
             Output::Mine(Some(job)) => self.job = Some((**job).clone()),
             // Another node's block is on top already: it is too late for a sibling.
-            Output::Event(Event::TipChanged { id, .. }) if self.pending.is_some() && !self.is_pending(id) => {
+            Output::Event(Event::TipChanged { id, .. })
+                if self.pending.is_some() && !self.is_pending(id) =>
+            {
                 self.publish(context, None);
             }
             Output::Send { message, .. } => match &**message {
@@ -96,7 +111,9 @@ impl Attack for Equivocation {
         let found = pending.sibling.search(context.now);
         context.wake_at(pending.sibling.next);
         match found {
-            Some(sibling) if sibling.id() != pending.block.id() => self.publish(context, Some(sibling)),
+            Some(sibling) if sibling.id() != pending.block.id() => {
+                self.publish(context, Some(sibling))
+            }
             _ if pending.timeout <= context.now => self.publish(context, None),
             _ => {}
         }

@@ -1,7 +1,9 @@
 //! Nodes that send headers of blocks that do not exist: `header-flood` and `withheld-bodies`.
 
 use super::adversarial_node::{Attack, BehaviorContext};
-use super::limits::{ATTACK_INTERVAL, ATTACK_PAUSE, FLOOD_HEADERS, MAX_SLICE_TRIES, MINING_SLICE, WITHHELD_HEADERS};
+use super::limits::{
+    ATTACK_INTERVAL, ATTACK_PAUSE, FLOOD_HEADERS, MAX_SLICE_TRIES, MINING_SLICE, WITHHELD_HEADERS,
+};
 use rumormill_node::chain::limits::MAX_FUTURE_MS;
 use rumormill_node::chain::{BlockId, Hash256, Header, Seal, next_difficulty};
 use rumormill_node::proto::Input;
@@ -9,8 +11,14 @@ use rumormill_node::wire::Message;
 use rumormill_node::wire::limits::MAX_HEADERS;
 use std::collections::BTreeMap;
 
-/// A header that follows all rules except that its proof of work is missing. Its block does not exist.
-fn unsealed_child(context: &mut BehaviorContext<'_>, parent: &Header, grandparent_time: u64, time: u64) -> Header {
+/// A header that follows all rules except that its proof of work is missing. Its block does not
+/// exist.
+fn unsealed_child(
+    context: &mut BehaviorContext<'_>,
+    parent: &Header,
+    grandparent_time: u64,
+    time: u64,
+) -> Header {
     let spec = context.node.ledger().spec();
     let root = Hash256(context.random_bytes());
     let difficulty = if parent.height < 2 || spec.constant_difficulty {
@@ -32,8 +40,8 @@ fn unsealed_child(context: &mut BehaviorContext<'_>, parent: &Header, grandparen
     }
 }
 
-/// Floods its peers with headers of low work: a chain from genesis whose block times are stretched until a header takes a single
-/// try.
+/// Floods its peers with headers of low work: a chain from genesis whose block times are stretched
+/// until a header takes a single try.
 #[derive(Default)]
 pub(super) struct HeaderFlood {
     chain: Vec<Header>,
@@ -48,19 +56,30 @@ impl HeaderFlood {
     fn extend_chain(&mut self, context: &mut BehaviorContext<'_>) {
         let ledger = context.node.ledger();
         let spec = ledger.spec();
-        let Some(genesis) = ledger.at_height(0).and_then(|id| ledger.header(&id).copied()) else { return };
+        let Some(genesis) = ledger.at_height(0).and_then(|id| ledger.header(&id).copied()) else {
+            return;
+        };
         let now = context.now.as_millis();
         for _ in 0..MAX_HEADERS.min(FLOOD_HEADERS - self.chain.len()) {
             let parent = self.chain.last().copied().unwrap_or(genesis);
-            let grandparent_time = self.chain.len().checked_sub(2).map_or(genesis.time, |index| self.chain[index].time);
+            let grandparent_time = self
+                .chain
+                .len()
+                .checked_sub(2)
+                .map_or(genesis.time, |index| self.chain[index].time);
             let mut header = unsealed_child(context, &parent, grandparent_time, parent.time);
             // Long intervals lower the difficulty. Once it is lowest, normal ones keep it there.
-            let interval = if header.difficulty > 1 { spec.block_time_ms.saturating_mul(6) } else { spec.block_time_ms };
+            let interval = if header.difficulty > 1 {
+                spec.block_time_ms.saturating_mul(6)
+            } else {
+                spec.block_time_ms
+            };
             header.time = parent.time.saturating_add(interval.max(1));
             if header.time > now {
                 return;
             }
-            // The expected number of tries is the difficulty. It almost never takes 64 times as many.
+            // The expected number of tries is the difficulty. It almost never takes 64 times as
+            // many.
             let max_tries = header.difficulty.saturating_mul(64);
             let is_sealed = (0..max_tries).any(|nonce| {
                 header.seal = Seal::Work { nonce };
@@ -83,7 +102,8 @@ impl Attack for HeaderFlood {
     fn on_input(&mut self, context: &mut BehaviorContext<'_>, input: &Input) -> bool {
         let Input::Received { connection, message, .. } = input else { return true };
         let Message::GetHeaders { locator } = &**message else { return true };
-        let first = locator.iter().filter_map(|id| self.indices.get(id)).min().map_or(0, |index| index + 1);
+        let first =
+            locator.iter().filter_map(|id| self.indices.get(id)).min().map_or(0, |index| index + 1);
         let headers = self.chain.iter().skip(first).take(MAX_HEADERS).copied().collect();
         context.send(vec![*connection], Message::Headers { answer: true, headers });
         false
@@ -102,7 +122,8 @@ impl Attack for HeaderFlood {
     }
 }
 
-/// Announces a chain of valid headers with more work than the main chain, but never delivers the blocks.
+/// Announces a chain of valid headers with more work than the main chain, but never delivers the
+/// blocks.
 #[derive(Default)]
 pub(super) struct WithheldBodies {
     chain: Vec<Header>,
@@ -117,7 +138,10 @@ impl WithheldBodies {
         let spec = ledger.spec();
         let tip = ledger.header(&ledger.tip().id)?;
         let parent = self.chain.last().unwrap_or(tip);
-        let grandparent = ledger.header(&parent.parent).or_else(|| self.chain.iter().rev().nth(1)).unwrap_or(parent);
+        let grandparent = ledger
+            .header(&parent.parent)
+            .or_else(|| self.chain.iter().rev().nth(1))
+            .unwrap_or(parent);
         // As far apart as the limit for future times allows: short intervals raise the difficulty.
         let interval = spec.block_time_ms.min(MAX_FUTURE_MS / (WITHHELD_HEADERS as u64 + 10));
         let time = parent.time.saturating_add(interval.max(1));
@@ -127,7 +151,10 @@ impl WithheldBodies {
     /// Mines for one slice. Returns true once the chain is complete.
     fn mine(&mut self, context: &mut BehaviorContext<'_>) -> bool {
         for _ in 0..MAX_SLICE_TRIES {
-            let Some(mut header) = self.unsealed.take().or_else(|| self.next_header(context)) else { return false };
+            let Some(mut header) = self.unsealed.take().or_else(|| self.next_header(context))
+            else {
+                return false;
+            };
             if header.has_work(&header.id()) {
                 self.chain.push(header);
                 if self.chain.len() >= WITHHELD_HEADERS {
@@ -152,8 +179,12 @@ impl Attack for WithheldBodies {
         let ids: Vec<BlockId> = self.chain.iter().map(Header::id).collect();
         match &**message {
             Message::GetHeaders { locator } if locator.iter().any(|id| ids.contains(id)) => {
-                let known = ids.iter().rposition(|id| locator.contains(id)).map_or(0, |index| index + 1);
-                context.send(vec![*connection], Message::Headers { answer: true, headers: self.chain[known..].to_vec() });
+                let known =
+                    ids.iter().rposition(|id| locator.contains(id)).map_or(0, |index| index + 1);
+                context.send(
+                    vec![*connection],
+                    Message::Headers { answer: true, headers: self.chain[known..].to_vec() },
+                );
                 false
             }
             Message::GetBlock { id } => !ids.contains(id),

@@ -4,22 +4,28 @@ use super::adversarial_node::{Attack, BehaviorContext};
 use super::limits::{ATTACK_INTERVAL, CLAIMED_HEIGHT, CLAIMED_WORK, MAX_KEPT_BLOCKS};
 use crate::state::push_bounded;
 use rand::RngExt;
-use rumormill_node::chain::{AccountId, Block, ChainSpec, MiningJob, Signature, Transaction, Transfer};
+use rumormill_node::chain::{
+    AccountId, Block, ChainSpec, MiningJob, Signature, Transaction, Transfer,
+};
 use rumormill_node::proto::{Event, Input, Output, State};
 use rumormill_node::wire::Message;
 use std::sync::Arc;
 
-/// A block on the node's tip that pays its miner twice the reward. Its header is valid, but its state root is not.
+/// A block on the node's tip that pays its miner twice the reward. Its header is valid, but its
+/// state root is not.
 fn job_with_excessive_reward(node: &State) -> MiningJob {
     let job = node.ledger().mining_job(node.id().account());
     let mut spec = ChainSpec::clone(&job.spec);
-    for reward in std::iter::once(&mut spec.reward).chain(spec.more_streams.iter_mut().map(|stream| &mut stream.reward)) {
+    for reward in std::iter::once(&mut spec.reward)
+        .chain(spec.more_streams.iter_mut().map(|stream| &mut stream.reward))
+    {
         *reward = reward.saturating_mul(2).max(1);
     }
     MiningJob { spec: Arc::new(spec), ..job }
 }
 
-/// Mines blocks that pay their miner too much, and removes a transaction from blocks that it relays.
+/// Mines blocks that pay their miner too much, and removes a transaction from blocks that it
+/// relays.
 pub(super) struct InvalidBlocks {
     pub(super) hash_rate_percent: u64,
 }
@@ -74,8 +80,8 @@ impl Attack for InvalidTransactions {
 
 /// Tries to get honest peers penalized.
 ///
-/// It claims work that it does not have, announces invalid blocks, and gives each of their bodies to one peer only. The others
-/// then request them from peers that never had them.
+/// It claims work that it does not have, announces invalid blocks, and gives each of their bodies
+/// to one peer only. The others then request them from peers that never had them.
 #[derive(Default)]
 pub(super) struct BanBaiting {
     /// Invalid blocks that no peer has requested yet.
@@ -104,7 +110,9 @@ impl Attack for BanBaiting {
                 }
             }
             Output::Send { message, .. } => {
-                if let Message::Handshake { hello } | Message::HandshakeAck { hello, .. } = Arc::make_mut(message) {
+                if let Message::Handshake { hello } | Message::HandshakeAck { hello, .. } =
+                    Arc::make_mut(message)
+                {
                     hello.height = hello.height.saturating_add(CLAIMED_HEIGHT);
                     hello.work = hello.work.saturating_add(CLAIMED_WORK);
                 }

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-/// Interval of repeated attacks: short enough to be noticed immediately, long enough that a simulation of minutes stays fast.
+/// Interval of repeated attacks: short enough to be noticed immediately, long enough that a
+/// simulation of minutes stays fast.
 pub(super) const ATTACK_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Bursts per second into which the messages of a spammer are divided.
@@ -14,34 +15,38 @@ pub(super) const SPAM_IDS: usize = 100;
 /// Interval at which an adversary mines.
 pub(super) const MINING_SLICE: Duration = Duration::from_millis(50);
 
-/// Tries of an adversary per slice: about 2 ms of one core, so that the node's other work is not delayed.
+/// Tries of an adversary per slice: about 2 ms of one core, so that the node's other work is not
+/// delayed.
 pub(super) const MAX_SLICE_TRIES: u64 = 4_096;
 
-/// Hash rate of an adversary that mines invalid blocks, in percent of the network's. A quarter is enough to be noticed, and never
-/// overtakes the honest nodes.
+/// Hash rate of an adversary that mines invalid blocks, in percent of the network's. A quarter is
+/// enough to be noticed, and never overtakes the honest nodes.
 pub(super) const HASH_RATE_PERCENT: u64 = 25;
 
-/// Hash rate for the second block of an equivocation, in percent of the network's. It has to be found before others build on the
-/// first.
+/// Hash rate for the second block of an equivocation, in percent of the network's. It has to be
+/// found before others build on the first.
 pub(super) const SIBLING_PERCENT: u64 = 1_000;
 
 /// Own blocks that an adversary keeps to serve them. Peers do not request older ones.
 pub(super) const MAX_KEPT_BLOCKS: usize = 16;
 
-/// Messages that a slow node delays for each peer. Beyond it, the oldest is lost, as from a full buffer.
+/// Messages that a slow node delays for each peer. Beyond it, the oldest is lost, as from a full
+/// buffer.
 pub(super) const MAX_DELAYED: usize = 10_000;
 
 /// How long a slow-loris node takes for each byte. No frame meets its deadline.
 pub(super) const TIME_PER_BYTE: Duration = Duration::from_secs(1);
 
-/// Headers of a header flood: two full messages, so that the receiver has to request more before it knows their work.
+/// Headers of a header flood: two full messages, so that the receiver has to request more before it
+/// knows their work.
 pub(super) const FLOOD_HEADERS: usize = 4_000;
 
-/// Headers that a node with withheld bodies announces at once: they have more work than what the honest nodes find in the
-/// meantime.
+/// Headers that a node with withheld bodies announces at once: they have more work than what the
+/// honest nodes find in the meantime.
 pub(super) const WITHHELD_HEADERS: usize = 30;
 
-/// Pause between announcements of withheld bodies. The network has to recover from each within 10 s.
+/// Pause between announcements of withheld bodies. The network has to recover from each within 10
+/// s.
 pub(super) const ATTACK_PAUSE: Duration = Duration::from_secs(10);
 
 /// Work that a ban-baiting node claims in addition to its own: more than any chain has.
@@ -71,9 +76,10 @@ pub(super) const MAX_TARGETS: usize = 10_000;
 /// Announcements that a selfish miner keeps from its node: one of each peer for several blocks.
 pub(super) const MAX_HELD: usize = 10_000;
 
-/// Pings per second that a node spams each peer with at the user's request: five times what a peer tolerates, so that its reputation
-/// falls for a few seconds, and it is banned after about ten.
+/// Pings per second that a node spams each peer with at the user's request: five times what a peer
+/// tolerates, so that its reputation falls for a few seconds, and it is banned after about ten.
 pub(super) const REQUESTED_SPAM: u32 = 5_000;
 
-/// Hash rate for invalid blocks at the user's request, in percent of the network's. The user is waiting for the first one.
+/// Hash rate for invalid blocks at the user's request, in percent of the network's. The user is
+/// waiting for the first one.
 pub(super) const REQUESTED_HASH_RATE_PERCENT: u64 = 300;

@@ -1,7 +1,7 @@
 //! Misbehaving nodes: an honest node wrapped in an attack that changes its inputs and outputs.
 //!
-//! Attacks know no driver. They use inputs, outputs, the time and a seeded generator, so they run on every backend and repeat
-//! from a seed.
+//! Attacks know no driver. They use inputs, outputs, the time and a seeded generator, so they run
+//! on every backend and repeat from a seed.
 
 mod adversarial_node;
 mod colluders;
@@ -26,13 +26,21 @@ use std::sync::Arc;
 /// The ids of all nodes that take part in an attack together.
 pub(super) type ColluderIds = Arc<BTreeSet<NodeId>>;
 
-/// Turns a node into an adversary. `colluders` are all nodes with the same attack, including this one, and `ids` are those of all
-/// nodes of the run. A restarted node repeats its attack from `seed`.
+/// Turns a node into an adversary. `colluders` are all nodes with the same attack, including this
+/// one, and `ids` are those of all nodes of the run. A restarted node repeats its attack from
+/// `seed`.
 ///
-/// [`AttackKind::SlowLoris`] delays each message by the time that its bytes would take. On sockets, the driver also writes them
-/// one by one.
-pub(super) fn wrapper(kind: AttackKind, seed: u64, colluders: ColluderIds, ids: Arc<[NodeId]>) -> BehaviorWrapper {
-    Arc::new(move |node| -> Box<dyn NodeBehavior> { Box::new(AdversarialNode::new(node, attack(&kind, &colluders, &ids), seed)) })
+/// [`AttackKind::SlowLoris`] delays each message by the time that its bytes would take. On sockets,
+/// the driver also writes them one by one.
+pub(super) fn wrapper(
+    kind: AttackKind,
+    seed: u64,
+    colluders: ColluderIds,
+    ids: Arc<[NodeId]>,
+) -> BehaviorWrapper {
+    Arc::new(move |node| -> Box<dyn NodeBehavior> {
+        Box::new(AdversarialNode::new(node, attack(&kind, &colluders, &ids), seed))
+    })
 }
 
 /// Changes nothing.
@@ -45,12 +53,18 @@ fn attack(kind: &AttackKind, colluders: &ColluderIds, ids: &[NodeId]) -> Box<dyn
         AttackKind::Silent => Box::new(slow::Silent),
         AttackKind::Slow { delay } => Box::new(slow::Slow::new(Some(*delay))),
         AttackKind::SlowLoris => Box::new(slow::Slow::new(None)),
-        AttackKind::Spam { messages_per_second } => Box::new(spam::Spam::mixed(*messages_per_second)),
-        AttackKind::InvalidBlocks => Box::new(invalid_data::InvalidBlocks { hash_rate_percent: limits::HASH_RATE_PERCENT }),
+        AttackKind::Spam { messages_per_second } => {
+            Box::new(spam::Spam::mixed(*messages_per_second))
+        }
+        AttackKind::InvalidBlocks => {
+            Box::new(invalid_data::InvalidBlocks { hash_rate_percent: limits::HASH_RATE_PERCENT })
+        }
         AttackKind::InvalidTransactions => Box::new(invalid_data::InvalidTransactions),
         AttackKind::HeaderFlood => Box::new(headers::HeaderFlood::default()),
         AttackKind::WithheldBodies => Box::new(headers::WithheldBodies::default()),
-        AttackKind::SelfishMining { strategy, .. } => Box::new(selfish_mining::SelfishMining::new(colluders, strategy.clone())),
+        AttackKind::SelfishMining { strategy, .. } => {
+            Box::new(selfish_mining::SelfishMining::new(colluders, strategy.clone()))
+        }
         // It has a wrapper of its own.
         AttackKind::DoubleSpend { .. } => Box::new(Honest),
         // Its protocol does the lying.
@@ -58,9 +72,10 @@ fn attack(kind: &AttackKind, colluders: &ColluderIds, ids: &[NodeId]) -> Box<dyn
         AttackKind::Equivocation => Box::new(equivocation::Equivocation::default()),
         AttackKind::StaleAnnouncer => Box::new(spam::StaleAnnouncer),
         AttackKind::BanBaiting => Box::new(invalid_data::BanBaiting::default()),
-        AttackKind::Eclipse { starve, starve_after, .. } => {
-            Box::new(Eclipse::new(colluders, starve.and_then(|node| Some((*ids.get(node as usize)?, *starve_after)))))
-        }
+        AttackKind::Eclipse { starve, starve_after, .. } => Box::new(Eclipse::new(
+            colluders,
+            starve.and_then(|node| Some((*ids.get(node as usize)?, *starve_after))),
+        )),
         AttackKind::Sybil { .. } => Box::new(Sybil::new(colluders)),
     }
 }

@@ -1,6 +1,8 @@
-//! Selfish mining (`selfish-mining`): a pool keeps its blocks secret, and publishes them when its [strategy](action) says so.
+//! Selfish mining (`selfish-mining`): a pool keeps its blocks secret, and publishes them when its
+//! [strategy](action) says so.
 //!
-//! The wrapped node mines on its own blocks as if they were published. Several nodes can form a pool: they share their secret blocks.
+//! The wrapped node mines on its own blocks as if they were published. Several nodes can form a
+//! pool: they share their secret blocks.
 
 use super::ColluderIds;
 use super::adversarial_node::{Attack, BehaviorContext};
@@ -22,7 +24,8 @@ pub(super) struct SelfishMining {
     /// Height up to which the main chain of the wrapped node is published.
     published: u64,
     fork: Fork,
-    /// Announcements of public blocks that would make the wrapped node leave its shorter branch, each with the last header.
+    /// Announcements of public blocks that would make the wrapped node leave its shorter branch,
+    /// each with the last header.
     held: Vec<(BlockId, Header, Input)>,
 }
 
@@ -53,9 +56,12 @@ impl SelfishMining {
         !receivers.is_empty()
     }
 
-    /// The lengths of the wrapped node's branch and of the one that ends with `public`, since they forked.
+    /// The lengths of the wrapped node's branch and of the one that ends with `public`, since they
+    /// forked.
     fn lengths(&self, ledger: &Ledger, public: BlockId) -> Option<(u64, u64)> {
-        let held = |id: &BlockId| self.held.iter().find(|(held, ..)| held == id).map(|(_, header, _)| header);
+        let held = |id: &BlockId| {
+            self.held.iter().find(|(held, ..)| held == id).map(|(_, header, _)| header)
+        };
         let header = |id: &BlockId| ledger.header(id).or_else(|| held(id));
         let (mut ends, tip) = ([ledger.tip().id, public], ledger.tip().height);
         let top = header(&public)?.height;
@@ -72,11 +78,16 @@ impl SelfishMining {
     /// Does what the strategy says after a new block.
     fn act(&mut self, context: &mut BehaviorContext<'_>) {
         let ledger = context.node.ledger();
-        let Some((private, public)) = self.lengths(ledger, self.public.0).filter(|(private, _)| *private > 0) else { return };
+        let Some((private, public)) =
+            self.lengths(ledger, self.public.0).filter(|(private, _)| *private > 0)
+        else {
+            return;
+        };
         match action(&self.strategy, private, public, self.fork) {
             Action::Override => {
                 self.publish(context, self.public.1 + 1);
-                self.public = (ledger.at_height(self.published).unwrap_or_default(), self.published);
+                self.public =
+                    (ledger.at_height(self.published).unwrap_or_default(), self.published);
                 self.fork = Fork::Irrelevant;
             }
             Action::Match if self.fork == Fork::Relevant => {
@@ -97,8 +108,16 @@ impl SelfishMining {
         let ledger = context.node.ledger();
         for height in self.published + 1..=height.min(ledger.tip().height) {
             let Some(id) = ledger.at_height(height) else { return };
-            let header = || ledger.header(&id).map(|header| Message::Headers { answer: false, headers: vec![*header] });
-            let Some(message) = ledger.body(&id).map(|block| Message::NewBlock { block }).or_else(header) else { return };
+            let header = || {
+                ledger
+                    .header(&id)
+                    .map(|header| Message::Headers { answer: false, headers: vec![*header] })
+            };
+            let Some(message) =
+                ledger.body(&id).map(|block| Message::NewBlock { block }).or_else(header)
+            else {
+                return;
+            };
             self.published = height;
             context.broadcast(message);
         }
@@ -127,7 +146,8 @@ impl SelfishMining {
     /// Reports the last published block as the tip.
     fn hide_secret_blocks(&self, hello: &mut Hello, context: &BehaviorContext<'_>) {
         let ledger = context.node.ledger();
-        let last = ledger.at_height(self.published).filter(|_| self.published < ledger.tip().height);
+        let last =
+            ledger.at_height(self.published).filter(|_| self.published < ledger.tip().height);
         if let Some((id, work)) = last.and_then(|id| Some((id, ledger.work(&id)?))) {
             (hello.height, hello.work, hello.tip) = (self.published, work, id);
         }
@@ -154,10 +174,21 @@ impl Attack for SelfishMining {
         if header.height <= ledger.tip().height || self.is_of_pool(context, &header.miner) {
             return true;
         }
-        let (id, input) = (header.id(), Input::Received { connection: *connection, message: Arc::clone(message), bytes: *bytes });
+        let (id, input) = (
+            header.id(),
+            Input::Received {
+                connection: *connection,
+                message: Arc::clone(message),
+                bytes: *bytes,
+            },
+        );
         self.held.push((id, *header, input));
-        let lengths = self.lengths(ledger, id).filter(|(private, _)| *private > 0 && self.held.len() < MAX_HELD);
-        if lengths.is_some_and(|(own, public)| action(&self.strategy, own, public, Fork::Relevant) == Action::Wait) {
+        let lengths = self
+            .lengths(ledger, id)
+            .filter(|(private, _)| *private > 0 && self.held.len() < MAX_HELD);
+        if lengths.is_some_and(|(own, public)| {
+            action(&self.strategy, own, public, Fork::Relevant) == Action::Wait
+        }) {
             if header.height > self.public.1 {
                 (self.public, self.fork) = ((id, header.height), Fork::Relevant);
             }
@@ -167,11 +198,21 @@ impl Attack for SelfishMining {
         false
     }
 
-    fn after_message(&mut self, context: &mut BehaviorContext<'_>, connection: ConnectionId, message: &Message) {
-        let Some(header) = last_header(message).filter(|header| header.height > self.public.1) else { return };
+    fn after_message(
+        &mut self,
+        context: &mut BehaviorContext<'_>,
+        connection: ConnectionId,
+        message: &Message,
+    ) {
+        let Some(header) = last_header(message).filter(|header| header.height > self.public.1)
+        else {
+            return;
+        };
         let (id, ledger) = (header.id(), context.node.ledger());
-        // The wrapped node does not request the bodies of a branch that is not longer than its own. Others must exist.
-        let is_known = ledger.header(&id).is_some() && header.height <= ledger.tip().height || ledger.has_body(&id);
+        // The wrapped node does not request the bodies of a branch that is not longer than its own.
+        // Others must exist.
+        let is_known = ledger.header(&id).is_some() && header.height <= ledger.tip().height
+            || ledger.has_body(&id);
         let is_of_pool = self.is_of_pool(context, &header.miner);
         if !is_known || is_of_pool && self.members.contains(&connection) {
             return;
@@ -185,33 +226,51 @@ impl Attack for SelfishMining {
 
     fn on_output(&mut self, context: &mut BehaviorContext<'_>, output: &mut Output) -> bool {
         match output {
-            Output::Event(Event::Started { height, tip, .. }) => (self.public, self.published) = ((*tip, *height), *height),
+            Output::Event(Event::Started { height, tip, .. }) => {
+                (self.public, self.published) = ((*tip, *height), *height)
+            }
             Output::Event(Event::NewPeer { connection, peer, .. }) if self.pool.contains(peer) => {
                 self.members.insert(*connection);
             }
             Output::Event(Event::Disconnected { connection, .. }) => {
                 self.members.remove(connection);
             }
-            Output::Event(Event::TipChanged { id, height, .. }) => self.on_tip(context, *id, *height),
+            Output::Event(Event::TipChanged { id, height, .. }) => {
+                self.on_tip(context, *id, *height)
+            }
             Output::Send { to, message, .. } => match Arc::make_mut(message) {
-                Message::NewBlock { block } if self.is_secret(context, &block.header) => return self.keep_in_pool(to),
-                Message::ProofSubmission { header } if self.is_secret(context, header) => return self.keep_in_pool(to),
+                Message::NewBlock { block } if self.is_secret(context, &block.header) => {
+                    return self.keep_in_pool(to);
+                }
+                Message::ProofSubmission { header } if self.is_secret(context, header) => {
+                    return self.keep_in_pool(to);
+                }
                 Message::Headers { answer, headers } => {
-                    let published = headers.iter().take_while(|header| !self.is_secret(context, header)).count();
-                    if published == headers.len() || to.iter().all(|connection| self.members.contains(connection)) {
+                    let published = headers
+                        .iter()
+                        .take_while(|header| !self.is_secret(context, header))
+                        .count();
+                    if published == headers.len()
+                        || to.iter().all(|connection| self.members.contains(connection))
+                    {
                         return true;
                     }
-                    // An announcement has one header. If that is secret, only members of the pool get it.
+                    // An announcement has one header. If that is secret, only members of the pool
+                    // get it.
                     to.retain(|connection| *answer || self.members.contains(connection));
                     if *answer {
                         headers.truncate(published);
                     }
                     return !to.is_empty();
                 }
-                Message::Handshake { hello } | Message::HandshakeAck { hello, .. } => self.hide_secret_blocks(hello, context),
+                Message::Handshake { hello } | Message::HandshakeAck { hello, .. } => {
+                    self.hide_secret_blocks(hello, context)
+                }
                 // The answer would show the wrapped node what is held back from it.
                 Message::GetHeadersUntil { .. } => return self.held.is_empty(),
-                Message::TipPong { height, .. } => *height = self.published.max(self.public.1).min(*height),
+                Message::TipPong { height, .. } => {
+                    *height = self.published.max(self.public.1).min(*height)
+                }
                 _ => {}
             },
             _ => {}

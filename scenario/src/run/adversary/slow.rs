@@ -60,7 +60,14 @@ impl Attack for Slow {
             if queue.len() >= MAX_DELAYED {
                 queue.pop_front();
             }
-            queue.push_back((at, Output::Send { to: vec![*connection], message: message.clone(), priority: *priority }));
+            queue.push_back((
+                at,
+                Output::Send {
+                    to: vec![*connection],
+                    message: message.clone(),
+                    priority: *priority,
+                },
+            ));
         }
         false
     }

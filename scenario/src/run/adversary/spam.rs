@@ -23,12 +23,14 @@ impl Spam {
         Self { rate, bursts: 0, next_message: random_message }
     }
 
-    /// Pings alone, which cost the same reputation, but hardly load the machine that runs both sides.
+    /// Pings alone, which cost the same reputation, but hardly load the machine that runs both
+    /// sides.
     pub(super) const fn pings(rate: u32) -> Self {
         Self { rate, bursts: 0, next_message: ping }
     }
 
-    /// The number of messages in the next burst. The remainder of the division comes in later bursts.
+    /// The number of messages in the next burst. The remainder of the division comes in later
+    /// bursts.
     fn next_burst_size(&mut self) -> u64 {
         let total = |bursts: u64| bursts * u64::from(self.rate) / u64::from(BURSTS_PER_SECOND);
         let size = total(self.bursts + 1) - total(self.bursts);
@@ -37,7 +39,8 @@ impl Spam {
     }
 }
 
-/// Only the first id is random, the others follow it: generating them would cost a simulation as much as processing them.
+/// Only the first id is random, the others follow it: generating them would cost a simulation as
+/// much as processing them.
 fn unknown_ids(context: &mut BehaviorContext<'_>) -> Vec<TxId> {
     let mut bytes = context.random_bytes();
     let next = |_| {
@@ -51,7 +54,8 @@ fn random_message(context: &mut BehaviorContext<'_>) -> Message {
     match context.rng.random_range(0..5) {
         0 => Message::Announce { ids: unknown_ids(context) },
         1 => Message::GetData { ids: unknown_ids(context) },
-        // No `GetHeaders`: the wrapped node would penalize its peers for answers that it did not request.
+        // No `GetHeaders`: the wrapped node would penalize its peers for answers that it did not
+        // request.
         2 => Message::GetPeers,
         3 => Message::GetBlock { id: BlockId(context.random_bytes()) },
         _ => ping(context),
@@ -87,7 +91,8 @@ impl Attack for StaleAnnouncer {
         if let Output::Send { to, message, .. } = output
             && let Message::NewBlock { block } = &**message
         {
-            context.send(to.clone(), Message::Headers { answer: false, headers: vec![block.header] });
+            context
+                .send(to.clone(), Message::Headers { answer: false, headers: vec![block.header] });
             return false;
         }
         true

@@ -9,7 +9,8 @@ use super::spam::Spam;
 use crate::state::model::Misconduct;
 use rumormill_node::chain::KeyPair;
 use rumormill_node::proto::{
-    Backlog, BehaviorWrapper, ConnectionId, DisconnectReason, Event, Input, NodeBehavior, Order, Output, State, Time,
+    Backlog, BehaviorWrapper, ConnectionId, DisconnectReason, Event, Input, NodeBehavior, Order,
+    Output, State, Time,
 };
 use rumormill_node::wire::{GoodbyeReason, Message};
 use std::sync::Arc;
@@ -34,10 +35,11 @@ pub(crate) fn wrapper(keys: KeyPair, seed: u64) -> BehaviorWrapper {
     switchable(keys, seed, Redial::AfterBackOff)
 }
 
-/// A single node that is honest until it gets an [`order`], and then keeps coming back until it is banned.
+/// A single node that is honest until it gets an [`order`], and then keeps coming back until it is
+/// banned.
 ///
-/// A ban takes several visits. Unlike those in a cluster, its peers may never dial it, and after the usual back-off it would earn
-/// reputation with its blocks almost as fast as it loses it.
+/// A ban takes several visits. Unlike those in a cluster, its peers may never dial it, and after
+/// the usual back-off it would earn reputation with its blocks almost as fast as it loses it.
 pub(crate) fn persistent_wrapper(keys: KeyPair, seed: u64) -> BehaviorWrapper {
     switchable(keys, seed, Redial::AtOnce)
 }
@@ -75,7 +77,8 @@ impl Switchable {
         self.adversary.set_attack(now, attack(misconduct), out);
     }
 
-    /// The dial of a peer that has dropped the node, if an output reports that and the peer is known to listen.
+    /// The dial of a peer that has dropped the node, if an output reports that and the peer is
+    /// known to listen.
     fn redial_after(&self, output: &Output) -> Option<Output> {
         let Output::Event(Event::Disconnected { peer, reason, .. }) = output else { return None };
         if *reason != DisconnectReason::Goodbye(GoodbyeReason::Reputation) {
@@ -93,7 +96,9 @@ fn attack(misconduct: Option<Misconduct>) -> Box<dyn Attack> {
     match misconduct {
         None => Box::new(Honest),
         Some(Misconduct::Spam) => Box::new(Spam::pings(REQUESTED_SPAM)),
-        Some(Misconduct::InvalidBlocks) => Box::new(InvalidBlocks { hash_rate_percent: REQUESTED_HASH_RATE_PERCENT }),
+        Some(Misconduct::InvalidBlocks) => {
+            Box::new(InvalidBlocks { hash_rate_percent: REQUESTED_HASH_RATE_PERCENT })
+        }
         Some(Misconduct::ForgedPayments) => Box::new(InvalidTransactions),
     }
 }
@@ -111,7 +116,8 @@ impl NodeBehavior for Switchable {
         let first = out.len();
         self.adversary.handle(now, input, out);
         if self.misconduct.is_some() && self.redial == Redial::AtOnce {
-            let dials: Vec<Output> = out[first..].iter().filter_map(|output| self.redial_after(output)).collect();
+            let dials: Vec<Output> =
+                out[first..].iter().filter_map(|output| self.redial_after(output)).collect();
             out.extend(dials);
         }
     }
@@ -141,7 +147,11 @@ impl NodeBehavior for Switchable {
     }
 
     fn next_deadline(&self) -> Time {
-        if self.has_misbehaved { self.adversary.next_deadline() } else { self.adversary.node.next_deadline() }
+        if self.has_misbehaved {
+            self.adversary.next_deadline()
+        } else {
+            self.adversary.node.next_deadline()
+        }
     }
 
     fn state(&self) -> &State {

@@ -6,7 +6,10 @@ use crate::preset::Preset;
 use crate::run::{Backend, NodeAction, NodeFactory, OwnFaults, SimulationBackend};
 use crate::state::model::Misconduct;
 use rumormill_node::chain::{ChainSpec, KeyPair, NodeId};
-use rumormill_node::proto::{Command, Config, DisconnectReason, Discovery, Event, Mining, Misbehavior, NodeEvent, Relay, State};
+use rumormill_node::proto::{
+    Command, Config, DisconnectReason, Discovery, Event, Mining, Misbehavior, NodeEvent, Relay,
+    State,
+};
 use rumormill_node::sim::Simulation;
 use rumormill_node::store::MemoryStore;
 use std::collections::BTreeSet;
@@ -36,7 +39,8 @@ impl Net {
         Self::with_history(honest, adversaries, seed, Duration::ZERO, Duration::ZERO)
     }
 
-    /// The genesis is `age` old when the nodes start. The adversaries start `start_delay` later than the honest nodes.
+    /// The genesis is `age` old when the nodes start. The adversaries start `start_delay` later
+    /// than the honest nodes.
     fn with_history(
         honest: usize,
         adversaries: &[(AttackKind, Option<u64>)],
@@ -46,15 +50,20 @@ impl Net {
     ) -> Self {
         let count = honest + adversaries.len();
         // Each seed has its own genesis, and so its own blocks.
-        let mut allocation: Vec<_> = (0..count).map(|index| (keys(index).account_id(), 1_000_000 + seed)).collect();
+        let mut allocation: Vec<_> =
+            (0..count).map(|index| (keys(index).account_id(), 1_000_000 + seed)).collect();
         allocation.sort_unstable();
-        let hashes = honest as u64 * HASH_RATE + adversaries.iter().filter_map(|(_, pace)| *pace).sum::<u64>();
+        let hashes = honest as u64 * HASH_RATE
+            + adversaries.iter().filter_map(|(_, pace)| *pace).sum::<u64>();
         let spec = ChainSpec { allocation, ..ChainSpec::lab() }.with_miners(4_000, hashes);
         let mut sim = Simulation::new(Arc::new(spec), seed);
         let events = Arc::new(Mutex::new(Vec::new()));
         let sink = Arc::clone(&events);
         sim.set_events(Arc::new(move |event| sink.lock().unwrap().push(event)));
-        sim.set_links(rumormill_node::link::LinkConditions { latency: Duration::from_millis(20), ..Default::default() });
+        sim.set_links(rumormill_node::link::LinkConditions {
+            latency: Duration::from_millis(20),
+            ..Default::default()
+        });
         sim.run_for(age);
         for index in 0..count {
             let config = Config {
@@ -74,9 +83,13 @@ impl Net {
                     sim.run_for(start_delay);
                 }
                 let attack = &adversaries[adversary].0;
-                let colluders = (honest..count).filter(|other| adversaries[other - honest].0 == *attack);
+                let colluders =
+                    (honest..count).filter(|other| adversaries[other - honest].0 == *attack);
                 let colluders = Arc::new(colluders.map(|other| keys(other).node_id()).collect());
-                sim.set_behavior(index, Some(wrapper(attack.clone(), seed + index as u64, colluders, Arc::default())));
+                sim.set_behavior(
+                    index,
+                    Some(wrapper(attack.clone(), seed + index as u64, colluders, Arc::default())),
+                );
             }
             sim.restart(index).unwrap();
         }
@@ -92,11 +105,13 @@ impl Net {
     }
 
     fn agree(sim: &Simulation, honest: usize) -> bool {
-        let tips: BTreeSet<_> = sim.nodes().take(honest).map(|node| node.ledger().tip().id).collect();
+        let tips: BTreeSet<_> =
+            sim.nodes().take(honest).map(|node| node.ledger().tip().id).collect();
         tips.len() == 1
     }
 
-    /// Runs for a while. The honest nodes must agree, reach this height, and penalize no honest node.
+    /// Runs for a while. The honest nodes must agree, reach this height, and penalize no honest
+    /// node.
     fn check(&mut self, run: Duration, min_height: u64) {
         let honest = self.honest;
         self.sim.run_for(run);
@@ -107,9 +122,13 @@ impl Net {
         );
         assert!(self.height() >= min_height, "only {} blocks in {run:?}", self.height());
         let honest_ids: BTreeSet<_> = (0..honest).map(|index| keys(index).node_id()).collect();
-        for event in self.events.lock().unwrap().iter().filter(|event| (event.node as usize) < honest) {
+        for event in
+            self.events.lock().unwrap().iter().filter(|event| (event.node as usize) < honest)
+        {
             let is_wrong = match &event.event {
-                Event::Banned { peer, .. } | Event::Disconnected { peer, .. } => honest_ids.contains(peer),
+                Event::Banned { peer, .. } | Event::Disconnected { peer, .. } => {
+                    honest_ids.contains(peer)
+                }
                 Event::Reputation { peer, delta, .. } => *delta < 0 && honest_ids.contains(peer),
                 _ => false,
             };
@@ -127,12 +146,18 @@ impl Net {
     /// The honest nodes that emitted such an event.
     fn nodes_with_event(&self, wanted: impl Fn(&Event) -> bool) -> BTreeSet<u32> {
         let events = self.events.lock().unwrap();
-        events.iter().filter(|s| (s.node as usize) < self.honest && wanted(&s.event)).map(|s| s.node).collect()
+        events
+            .iter()
+            .filter(|s| (s.node as usize) < self.honest && wanted(&s.event))
+            .map(|s| s.node)
+            .collect()
     }
 
     fn banned_by(&self) -> BTreeSet<u32> {
         let adversary = self.adversary();
-        self.nodes_with_event(|event| matches!(event, Event::Banned { peer, .. } if *peer == adversary))
+        self.nodes_with_event(
+            |event| matches!(event, Event::Banned { peer, .. } if *peer == adversary),
+        )
     }
 
     fn disconnected_by(&self, wanted: impl Fn(&DisconnectReason) -> bool) -> BTreeSet<u32> {
@@ -182,7 +207,10 @@ fn slow_loris_is_disconnected() {
 fn spammer_is_disconnected_and_does_not_delay_others() {
     let mut net = Net::new(2, &[(AttackKind::Spam { messages_per_second: 5_000 }, None)], 4);
     net.check(12 * SECOND, 1);
-    assert_eq!(net.disconnected_by(|reason| reason.misbehavior() == Some(Misbehavior::Spam)), net.all());
+    assert_eq!(
+        net.disconnected_by(|reason| reason.misbehavior() == Some(Misbehavior::Spam)),
+        net.all()
+    );
     // Fewer messages than the limit are tolerated.
     let mut net = Net::new(2, &[(AttackKind::Spam { messages_per_second: 50 }, None)], 4);
     net.check(40 * SECOND, 3);
@@ -218,26 +246,44 @@ fn node_that_changes_block_bodies_is_banned() {
 fn sender_of_forged_transactions_is_banned_by_all() {
     let mut net = Net::new(4, &[(AttackKind::InvalidTransactions, None)], 7);
     net.check(60 * SECOND, 5);
-    assert_eq!(net.disconnected_by(|reason| matches!(reason, DisconnectReason::LowReputation(_))), net.all());
+    assert_eq!(
+        net.disconnected_by(|reason| matches!(reason, DisconnectReason::LowReputation(_))),
+        net.all()
+    );
     assert_eq!(net.banned_by(), net.all());
 }
 
 #[test]
 fn header_flood_is_not_stored_and_ends_the_connection() {
-    let mut net = Net::with_history(4, &[(AttackKind::HeaderFlood, None)], 8, 8 * 3_600 * SECOND, 180 * SECOND);
+    let mut net = Net::with_history(
+        4,
+        &[(AttackKind::HeaderFlood, None)],
+        8,
+        8 * 3_600 * SECOND,
+        180 * SECOND,
+    );
     net.check(60 * SECOND, 10);
-    assert_eq!(net.disconnected_by(|reason| reason.misbehavior() == Some(Misbehavior::LowWork)), net.all());
+    assert_eq!(
+        net.disconnected_by(|reason| reason.misbehavior() == Some(Misbehavior::LowWork)),
+        net.all()
+    );
     for node in net.honest() {
         assert!(node.ledger().headers() < 1_000, "{} headers are kept", node.ledger().headers());
     }
 }
 
-/// Eight hours of cheap headers have more work than the first honest block, but honest nodes continue to mine on blocks that they
-/// have.
+/// Eight hours of cheap headers have more work than the first honest block, but honest nodes
+/// continue to mine on blocks that they have.
 #[test]
 #[ignore = "slow: .ci/run runs it"]
 fn header_flood_does_not_stop_a_young_chain() {
-    let mut net = Net::with_history(4, &[(AttackKind::HeaderFlood, None)], 15, 8 * 3_600 * SECOND, Duration::ZERO);
+    let mut net = Net::with_history(
+        4,
+        &[(AttackKind::HeaderFlood, None)],
+        15,
+        8 * 3_600 * SECOND,
+        Duration::ZERO,
+    );
     net.check(120 * SECOND, 8);
 }
 
@@ -256,8 +302,8 @@ fn selfish_miner_below_half_does_not_split_the_network() {
     assert_eq!(reorgs, net.all(), "its late blocks replaced honest ones");
 }
 
-/// After Eyal and Sirer: with more than a third of the hash rate, a selfish miner's share of the blocks exceeds its share of the
-/// work even if it loses every tie. With 2/5 it approaches 0.48.
+/// After Eyal and Sirer: with more than a third of the hash rate, a selfish miner's share of the
+/// blocks exceeds its share of the work even if it loses every tie. With 2/5 it approaches 0.48.
 #[test]
 fn selfish_miner_above_a_third_earns_more_than_its_share() {
     let mut net = Net::new(3, &[(selfish(None, &[]), Some(2 * HASH_RATE))], 10);
@@ -265,18 +311,25 @@ fn selfish_miner_above_a_third_earns_more_than_its_share() {
     let selfish = net.adversary().account();
     let ledger = net.honest().next().unwrap().ledger();
     let blocks = ledger.tip().height;
-    let own = (1..=blocks).filter(|height| ledger.header(&ledger.at_height(*height).unwrap()).unwrap().miner == selfish).count();
+    let own = (1..=blocks)
+        .filter(|height| {
+            ledger.header(&ledger.at_height(*height).unwrap()).unwrap().miner == selfish
+        })
+        .count();
     let percent = own as u64 * 100 / blocks;
     assert!((42..60).contains(&percent), "{own} of {blocks} blocks: {percent} %");
 }
 
-/// How many blocks of one selfish miner the other one gets, and how many of them before any honest node. The two are linked.
+/// How many blocks of one selfish miner the other one gets, and how many of them before any honest
+/// node. The two are linked.
 fn blocks_between_pools(operators: [Option<&str>; 2]) -> (usize, usize) {
-    let mut net = Net::new(4, &operators.map(|operator| (selfish(operator, &[]), Some(2 * HASH_RATE))), 16);
+    let mut net =
+        Net::new(4, &operators.map(|operator| (selfish(operator, &[]), Some(2 * HASH_RATE))), 16);
     net.check(900 * SECOND, 80);
     let events = net.events.lock().unwrap();
     let arrivals = |of_honest: bool| {
-        let received = events.iter().filter(move |event| ((event.node as usize) < net.honest) == of_honest);
+        let received =
+            events.iter().filter(move |event| ((event.node as usize) < net.honest) == of_honest);
         received.filter_map(|event| match &event.event {
             Event::BlockReceived { id, miner, .. } => Some((*id, *miner, event.at)),
             _ => None,
@@ -297,25 +350,36 @@ fn only_pools_of_one_operator_share_secret_blocks() {
     assert!(all > 20 && secret == 0, "two pools: {secret} of {all}");
 }
 
-/// How many percent of the main chain an honest miner with 54 % of the hash power gets beside two selfish ones.
+/// How many percent of the main chain an honest miner with 54 % of the hash power gets beside two
+/// selfish ones.
 fn honest_share(operators: [&str; 2]) -> usize {
-    let mut text =
-        "title = \"T\"\nabout = \"A\"\nseed = 18\nengine = \"simulation\"\ntopology.kind = \"mesh\"\nlinks.latency = \"1ms\"\n\
-                    chain.constant_difficulty = true\n[nodes]\nmining = { nodes = \"all\", block_time = \"1s\" }\n"
-            .to_owned();
+    let mut text = "title = \"T\"\nabout = \"A\"\nseed = 18\nengine = \
+                    \"simulation\"\ntopology.kind = \"mesh\"\nlinks.latency = \
+                    \"1ms\"\nchain.constant_difficulty = true\n[nodes]\nmining = { nodes = \
+                    \"all\", block_time = \"1s\" }\n"
+        .to_owned();
     for (node, power) in [23, 23, 54].into_iter().enumerate() {
-        text += &format!("[[nodes.group]]\nname = \"m{node}\"\ncount = 1\nhash_power = \"{power}%\"\n");
+        text +=
+            &format!("[[nodes.group]]\nname = \"m{node}\"\ncount = 1\nhash_power = \"{power}%\"\n");
     }
     for (node, operator) in operators.into_iter().enumerate() {
-        text += &format!("[[adversary]]\nnodes = \"m{node}\"\nbehavior = \"selfish-mining\"\noperator = \"{operator}\"\n");
+        text += &format!(
+            "[[adversary]]\nnodes = \"m{node}\"\nbehavior = \"selfish-mining\"\noperator = \
+             \"{operator}\"\n"
+        );
     }
-    let factory = NodeFactory::new(&Preset::parse("pools", &text).unwrap_or_else(|error| panic!("{error}")), None);
+    let factory = NodeFactory::new(
+        &Preset::parse("pools", &text).unwrap_or_else(|error| panic!("{error}")),
+        None,
+    );
     let mut backend = SimulationBackend::new(&factory);
     (0..3).for_each(|node| backend.control(node, NodeAction::Start).unwrap());
     assert!(backend.run_until(3_600 * SECOND, &mut || true));
     let ledger = backend.simulation().node(2).unwrap().ledger();
     let miner = |height| ledger.header(&ledger.at_height(height).unwrap()).unwrap().miner;
-    let own = (1..=ledger.tip().height).filter(|height| miner(*height) == factory.ids[2].account()).count();
+    let own = (1..=ledger.tip().height)
+        .filter(|height| miner(*height) == factory.ids[2].account())
+        .count();
     own * 100 / ledger.tip().height as usize
 }
 
@@ -357,12 +421,21 @@ fn equivocation_does_not_split_the_network_for_long() {
     let blocks: BTreeSet<_> = events
         .iter()
         .filter_map(|event| match &event.event {
-            Event::BlockReceived { id, height, miner, .. } if *miner == net.adversary().account() => Some((*height, *id)),
+            Event::BlockReceived { id, height, miner, .. }
+                if *miner == net.adversary().account() =>
+            {
+                Some((*height, *id))
+            }
             _ => None,
         })
         .collect();
     let heights: BTreeSet<_> = blocks.iter().map(|(height, _)| *height).collect();
-    assert!(blocks.len() >= heights.len() + 5, "{} blocks at {} heights", blocks.len(), heights.len());
+    assert!(
+        blocks.len() >= heights.len() + 5,
+        "{} blocks at {} heights",
+        blocks.len(),
+        heights.len()
+    );
 }
 
 #[test]
@@ -374,7 +447,10 @@ fn stale_announcements_do_not_delay_transfers() {
         net.sim.command(index, Command::Transfer { to, amount: 1, fee: 1 });
     }
     net.check(300 * SECOND, 30);
-    assert_eq!(net.disconnected_by(|reason| matches!(reason, DisconnectReason::LowReputation(_))), net.all());
+    assert_eq!(
+        net.disconnected_by(|reason| matches!(reason, DisconnectReason::LowReputation(_))),
+        net.all()
+    );
     assert!(net.honest().all(|node| node.mempool().is_empty()), "the transfers are mined");
 }
 
@@ -387,7 +463,11 @@ fn ban_baiting_gets_no_honest_node_banned() {
 
 #[test]
 fn honest_nodes_agree_despite_several_adversaries() {
-    let adversaries = [(AttackKind::InvalidBlocks, None), (AttackKind::StaleAnnouncer, None), (AttackKind::BanBaiting, None)];
+    let adversaries = [
+        (AttackKind::InvalidBlocks, None),
+        (AttackKind::StaleAnnouncer, None),
+        (AttackKind::BanBaiting, None),
+    ];
     let mut net = Net::new(7, &adversaries, 14);
     net.check(240 * SECOND, 25);
 }
@@ -397,7 +477,10 @@ fn attacks_repeat_from_a_seed() {
     let run = |seed| {
         let mut net = Net::new(
             3,
-            &[(AttackKind::Spam { messages_per_second: 100 }, None), (AttackKind::Equivocation, Some(HASH_RATE))],
+            &[
+                (AttackKind::Spam { messages_per_second: 100 }, None),
+                (AttackKind::Equivocation, Some(HASH_RATE)),
+            ],
             seed,
         );
         net.sim.run_for(30 * SECOND);
@@ -415,19 +498,33 @@ fn traffic_statistics_include_attack_messages() {
     let last = |node: u32| {
         let stats = events.iter().rev().filter(|event| event.node == node);
         stats
-            .filter_map(|event| if let Event::TrafficStats { peers, .. } = &event.event { Some(peers) } else { None })
+            .filter_map(|event| {
+                if let Event::TrafficStats { peers, .. } = &event.event {
+                    Some(peers)
+                } else {
+                    None
+                }
+            })
             .next()
             .unwrap()
     };
     let (spammer, honest) = (last(2), last(0));
     // The numbers of the two ends of a connection differ in the lowest bit.
-    let pairs = spammer.iter().filter_map(|out| Some((out, honest.iter().find(|into| into.connection == out.connection ^ 1)?)));
+    let pairs = spammer.iter().filter_map(|out| {
+        Some((out, honest.iter().find(|into| into.connection == out.connection ^ 1)?))
+    });
     let pairs: Vec<_> = pairs.collect();
     assert_eq!(pairs.len(), 1);
     for (out, into) in pairs {
         assert!(out.messages_out > 1_500, "{out:?}");
-        assert!(into.messages_in <= out.messages_out && into.messages_in * 10 > out.messages_out * 9, "{into:?} of {out:?}");
-        assert!(into.bytes_in <= out.bytes_out && into.bytes_in * 10 > out.bytes_out * 9, "{into:?} of {out:?}");
+        assert!(
+            into.messages_in <= out.messages_out && into.messages_in * 10 > out.messages_out * 9,
+            "{into:?} of {out:?}"
+        );
+        assert!(
+            into.bytes_in <= out.bytes_out && into.bytes_in * 10 > out.bytes_out * 9,
+            "{into:?} of {out:?}"
+        );
     }
 }
 
@@ -439,14 +536,28 @@ fn colluders_spread_only_addresses_of_each_other() {
     use rumormill_node::wire::{Message, NodeRecord};
     const COLLUDERS: usize = 30;
     let id = |index: usize| keys(index).node_id();
-    let record =
-        |index| NodeRecord::sign(&keys(index), ChainId(1), &BlockId([1; 32]), Simulation::address(index), 1_000 + index as u64);
+    let record = |index| {
+        NodeRecord::sign(
+            &keys(index),
+            ChainId(1),
+            &BlockId([1; 32]),
+            Simulation::address(index),
+            1_000 + index as u64,
+        )
+    };
     let ids: ColluderIds = Arc::new((0..COLLUDERS).map(id).collect());
     let mut colluders = Colluders::new(&ids);
     let (colluder, other) = (ConnectionId(1), ConnectionId(2));
     for (connection, index) in [(colluder, 1), (other, 50)] {
         let (peer, address) = (id(index), Simulation::address(index));
-        let event = Event::NewPeer { connection, peer, address, agent: String::new(), version: 1, height: 0 };
+        let event = Event::NewPeer {
+            connection,
+            peer,
+            address,
+            agent: String::new(),
+            version: 1,
+            height: 0,
+        };
         colluders.on_output(&mut Output::Event(event));
     }
     let receive = |colluders: &mut Colluders, connection, message| {
@@ -454,22 +565,47 @@ fn colluders_spread_only_addresses_of_each_other() {
     };
     // Records of colluders are accepted from colluders only.
     let records = |range: std::ops::Range<usize>| range.map(record).collect::<Vec<_>>();
-    receive(&mut colluders, colluder, Message::Nodes { nonce: 1, own: Some(record(1)), records: records(2..22) });
-    receive(&mut colluders, colluder, Message::Nodes { nonce: 1, own: None, records: vec![record(60)] });
-    receive(&mut colluders, other, Message::Nodes { nonce: 1, own: Some(record(50)), records: records(22..30) });
+    receive(
+        &mut colluders,
+        colluder,
+        Message::Nodes { nonce: 1, own: Some(record(1)), records: records(2..22) },
+    );
+    receive(
+        &mut colluders,
+        colluder,
+        Message::Nodes { nonce: 1, own: None, records: vec![record(60)] },
+    );
+    receive(
+        &mut colluders,
+        other,
+        Message::Nodes { nonce: 1, own: Some(record(50)), records: records(22..30) },
+    );
     assert_eq!(colluders.addresses().len(), 21);
-    receive(&mut colluders, colluder, Message::FindNode { nonce: 2, target: id(3), own: Some(record(25)) });
+    receive(
+        &mut colluders,
+        colluder,
+        Message::FindNode { nonce: 2, target: id(3), own: Some(record(25)) },
+    );
 
-    // The answers of the wrapped node contain the closest colluders instead, without the one that asks.
+    // The answers of the wrapped node contain the closest colluders instead, without the one that
+    // asks.
     let answer = |colluders: &mut Colluders, to, sought: usize| {
         receive(colluders, to, Message::FindNode { nonce: 3, target: id(sought), own: None });
-        let message = Arc::new(Message::Nodes { nonce: 3, own: Some(record(0)), records: vec![record(50), record(60)] });
+        let message = Arc::new(Message::Nodes {
+            nonce: 3,
+            own: Some(record(0)),
+            records: vec![record(50), record(60)],
+        });
         let mut output = Output::Send { to: vec![to], message, priority: Priority::Normal };
         colluders.on_output(&mut output);
         let Output::Send { message, .. } = output else { panic!("the answer is not sent") };
-        let Message::Nodes { nonce: 3, own: Some(own), records } = &*message else { panic!("{message:?}") };
+        let Message::Nodes { nonce: 3, own: Some(own), records } = &*message else {
+            panic!("{message:?}")
+        };
         assert_eq!(*own, record(0));
-        assert!(records.iter().all(|record| ids.contains(&record.node) && record.verify(ChainId(1), &BlockId([1; 32]))));
+        assert!(records.iter().all(
+            |record| ids.contains(&record.node) && record.verify(ChainId(1), &BlockId([1; 32]))
+        ));
         records.clone()
     };
     let records = answer(&mut colluders, other, 25);
@@ -477,7 +613,8 @@ fn colluders_spread_only_addresses_of_each_other() {
     assert!(answer(&mut colluders, colluder, 1).iter().all(|record| record.node != id(1)));
 
     // Two messages contain all 23 colluders.
-    let mut gossip = || colluders.next_addresses().into_iter().map(|entry| entry.node).collect::<BTreeSet<_>>();
+    let mut gossip =
+        || colluders.next_addresses().into_iter().map(|entry| entry.node).collect::<BTreeSet<_>>();
     let (first, second) = (gossip(), gossip());
     assert_eq!((first.len(), second.len()), (20, 20));
     assert_eq!(first.union(&second).count(), 23);
@@ -488,10 +625,15 @@ fn withhold_bodies(seeds: std::ops::Range<u64>) {
         let mut net = Net::new(3, &[(AttackKind::WithheldBodies, None)], seed);
         let honest = net.honest;
         let is_attacked = |sim: &Simulation| {
-            sim.nodes().take(honest).any(|node| node.ledger().best_header().height > node.ledger().tip().height + 20)
+            sim.nodes()
+                .take(honest)
+                .any(|node| node.ledger().best_header().height > node.ledger().tip().height + 20)
         };
         for attack in 0..3 {
-            assert!(net.sim.run_until(30 * SECOND, SECOND / 10, is_attacked), "seed {seed}: attack {attack} did not begin");
+            assert!(
+                net.sim.run_until(30 * SECOND, SECOND / 10, is_attacked),
+                "seed {seed}: attack {attack} did not begin"
+            );
             net.sim.run_for(SECOND);
             assert!(
                 net.sim.run_until(9 * SECOND, SECOND / 10, |sim| Net::agree(sim, honest)),
@@ -501,8 +643,13 @@ fn withhold_bodies(seeds: std::ops::Range<u64>) {
         }
         // Ten times the mean interval: no node waits for the withheld blocks.
         let height = net.height();
-        let grows = |sim: &Simulation| sim.nodes().take(honest).all(|node| node.ledger().tip().height > height);
-        assert!(net.sim.run_until(40 * SECOND, SECOND, grows), "seed {seed}: the chain does not grow");
+        let grows = |sim: &Simulation| {
+            sim.nodes().take(honest).all(|node| node.ledger().tip().height > height)
+        };
+        assert!(
+            net.sim.run_until(40 * SECOND, SECOND, grows),
+            "seed {seed}: the chain does not grow"
+        );
         net.check(SECOND, height + 1);
     }
 }
@@ -530,7 +677,8 @@ fn own_node_that_spams_is_banned_although_its_redials_have_backed_off() {
         }
     }));
 
-    let dialing = Config { bootstrap: vec![Simulation::address(VICTIM)], mining: None, ..Config::default() };
+    let dialing =
+        Config { bootstrap: vec![Simulation::address(VICTIM)], mining: None, ..Config::default() };
     let never_dialing = Config { max_outbound: 0, mining: None, ..Config::default() };
     sim.add_stopped(dialing, keys(SPAMMER), Box::new(MemoryStore::new()));
     sim.add_stopped(never_dialing, keys(VICTIM), Box::new(MemoryStore::new()));
@@ -540,7 +688,9 @@ fn own_node_that_spams_is_banned_although_its_redials_have_backed_off() {
     sim.restart(SPAMMER).unwrap();
     sim.run_for(20 * SECOND);
     sim.restart(VICTIM).unwrap();
-    assert!(sim.run_until(10 * SECOND, SECOND / 10, |sim| sim.nodes().all(|node| !node.ready_peers().is_empty())));
+    assert!(sim.run_until(10 * SECOND, SECOND / 10, |sim| {
+        sim.nodes().all(|node| !node.ready_peers().is_empty())
+    }));
 
     sim.order(SPAMMER, switch::order(Some(Misconduct::Spam)));
     sim.run_for(15 * SECOND);

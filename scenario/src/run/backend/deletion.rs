@@ -1,4 +1,5 @@
-//! Notices that a data directory has been deleted. Writes to its open files still succeed, so nothing else would.
+//! Notices that a data directory has been deleted. Writes to its open files still succeed, so
+//! nothing else would.
 
 use rumormill_node::net::NodeClient;
 use rumormill_node::proto::Command;
@@ -12,7 +13,8 @@ use std::time::Duration;
 const PART: &str = "directory";
 const POLL: Duration = Duration::from_secs(1);
 
-/// Follows a file of a data directory. It is kept open, so a rename is no deletion, and a new file at its path hides none.
+/// Follows a file of a data directory. It is kept open, so a rename is no deletion, and a new file
+/// at its path hides none.
 #[derive(Clone, Debug)]
 pub struct DeletionWatch {
     directory: PathBuf,
@@ -46,7 +48,8 @@ impl DeletionWatch {
 
         let directory = sanitize(&self.directory.to_string_lossy());
         let error = format!(
-            "its data directory has been deleted, so nothing is saved until it's stopped and started again ({directory})"
+            "its data directory has been deleted, so nothing is saved until it's stopped and \
+             started again ({directory})"
         );
         node.command(Command::Report { part: PART.into(), error: Some(error) });
     }

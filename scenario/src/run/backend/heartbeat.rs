@@ -1,7 +1,7 @@
 //! Notices when this process has not run, because the machine slept or the process was suspended.
 //!
-//! A thread with other work can't tell by itself, since it is also late when a node takes long to start, or a disk to write. So a
-//! thread that does nothing else keeps the beat meanwhile.
+//! A thread with other work can't tell by itself, since it is also late when a node takes long to
+//! start, or a disk to write. So a thread that does nothing else keeps the beat meanwhile.
 
 use super::system_time;
 use crate::state::Incident;
@@ -26,7 +26,11 @@ struct Beats {
 
 impl Heartbeat {
     pub fn start() -> Self {
-        let beats = Arc::new(Mutex::new(Beats { last_time: system_time(), last_instant: Instant::now(), absences: Vec::new() }));
+        let beats = Arc::new(Mutex::new(Beats {
+            last_time: system_time(),
+            last_instant: Instant::now(),
+            absences: Vec::new(),
+        }));
 
         let shared = Arc::downgrade(&beats);
         let keep_beating = move || {
@@ -52,7 +56,11 @@ impl Heartbeat {
 impl Beats {
     fn beat(&mut self) {
         let now = system_time();
-        self.absences.extend(Incident::of_late_beat(self.last_time, self.last_instant.elapsed(), now));
+        self.absences.extend(Incident::of_late_beat(
+            self.last_time,
+            self.last_instant.elapsed(),
+            now,
+        ));
         self.last_time = now;
         self.last_instant = Instant::now();
     }

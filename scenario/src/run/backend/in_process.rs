@@ -12,7 +12,9 @@ use rumormill_node::net::{NodeClient, RequestError, StartError, Workers};
 use rumormill_node::proto::{Command, Config, EventSink, Mining, Order};
 use rumormill_node::small_map::SmallMap;
 use rumormill_node::store::limits::CHAIN_FILE;
-use rumormill_node::store::{AddressFile, DataDirectory, DiskStore, DiskSwitch, SharedStore, Store, StoreError};
+use rumormill_node::store::{
+    AddressFile, DataDirectory, DiskStore, DiskSwitch, SharedStore, Store, StoreError,
+};
 use rumormill_node::util::lock;
 use std::cell::RefCell;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -47,7 +49,11 @@ impl Storage {
     }
 
     /// Opens or creates the data directory of a node, and locks it.
-    pub(super) fn open(factory: &NodeFactory, node: u32, path: &Path) -> Result<(Self, DataDirectory), StoreError> {
+    pub(super) fn open(
+        factory: &NodeFactory,
+        node: u32,
+        path: &Path,
+    ) -> Result<(Self, DataDirectory), StoreError> {
         let directory = lock_when_free(path)?;
         let mut store = DiskStore::open(path, &factory.spec)?;
         if store.load()?.is_none() {
@@ -63,7 +69,9 @@ fn lock_when_free(path: &Path) -> Result<DataDirectory, StoreError> {
     let deadline = Instant::now() + STOP;
     loop {
         match DataDirectory::open(path) {
-            Err(StoreError::Locked { .. }) if Instant::now() < deadline => std::thread::sleep(LOCK_RETRY),
+            Err(StoreError::Locked { .. }) if Instant::now() < deadline => {
+                std::thread::sleep(LOCK_RETRY)
+            }
             result => return result,
         }
     }
@@ -89,7 +97,8 @@ impl LocalNode {
         storage: Storage,
         workers: Workers,
     ) -> Result<Self, StartError> {
-        let NodePlan { config, keys, behavior, slow_writes, seed } = factory.node(start.node, start.bootstrap.clone());
+        let NodePlan { config, keys, behavior, slow_writes, seed } =
+            factory.node(start.node, start.bootstrap.clone());
         let Storage { store, addresses, disk, deletion } = storage;
         disk.set_full(start.disk_full);
         let realm_required_of = start.is_realm_open.then(|| factory.possible_ids());
@@ -123,8 +132,14 @@ impl LocalNode {
             tasks.spawn(deletion.report_to(NodeClient::clone(&handle)));
         }
 
-        let node =
-            Self { handle, runtime: Handle::current(), ids: factory.ids.clone(), seed: factory.preset.seed, disk, _tasks: tasks };
+        let node = Self {
+            handle,
+            runtime: Handle::current(),
+            ids: factory.ids.clone(),
+            seed: factory.preset.seed,
+            disk,
+            _tasks: tasks,
+        };
         for (to, conditions) in &start.links {
             node.control(NodeAction::SetLink { to: *to, conditions: *conditions });
         }
@@ -145,7 +160,11 @@ impl RunningNode for LocalNode {
     fn control(&self, control: NodeAction) {
         match control {
             NodeAction::SetLink { to, conditions } => {
-                let peer = self.ids.get(to as usize).copied().unwrap_or_else(|| node_keys(self.seed, to).node_id());
+                let peer = self
+                    .ids
+                    .get(to as usize)
+                    .copied()
+                    .unwrap_or_else(|| node_keys(self.seed, to).node_id());
                 self.handle.set_link(peer, conditions);
             }
             // The backend does that.
@@ -188,7 +207,8 @@ impl RunningNode for LocalNode {
     fn wait(self: Box<Self>, deadline: Instant) -> Result<(), String> {
         let stop = self.handle.stop();
         // A node that misses the deadline ends with this process.
-        match self.runtime.block_on(async { tokio::time::timeout_at(deadline.into(), stop).await }) {
+        match self.runtime.block_on(async { tokio::time::timeout_at(deadline.into(), stop).await })
+        {
             Ok(last_commit) => last_commit.map_err(|error| error.to_string()),
             Err(_) => Err(UNFINISHED.to_owned()),
         }
@@ -224,17 +244,24 @@ pub(super) type AllStorage = Rc<RefCell<Vec<Storage>>>;
 
 /// Creates the data of a node in memory.
 pub(super) fn storage(factory: &NodeFactory, node: u32) -> Storage {
-    Storage::new(Box::new(factory.store(node)), AddressFile::in_memory(), PathBuf::from(format!("n{node}")))
+    Storage::new(
+        Box::new(factory.store(node)),
+        AddressFile::in_memory(),
+        PathBuf::from(format!("n{node}")),
+    )
 }
 
 /// Finds the data of a node, or says why it can't be opened.
 pub(super) type StorageSource = Box<dyn Fn(&NodeFactory, u32) -> Result<Storage, String>>;
 
 pub(super) fn in_memory(all: AllStorage) -> StorageSource {
-    Box::new(move |_, node| all.borrow().get(node as usize).cloned().ok_or_else(|| "the node does not exist".to_owned()))
+    Box::new(move |_, node| {
+        all.borrow().get(node as usize).cloned().ok_or_else(|| "the node does not exist".to_owned())
+    })
 }
 
-/// Gives each node a directory within this one. It stays open while the node is down, because a killed node may not have let go yet.
+/// Gives each node a directory within this one. It stays open while the node is down, because a
+/// killed node may not have let go yet.
 pub(super) fn on_disk(directory: PathBuf) -> StorageSource {
     let opened = RefCell::new(SmallMap::new());
     Box::new(move |factory, node| {
@@ -253,7 +280,12 @@ pub(super) fn node_directory(cluster: &Path, node: u32) -> PathBuf {
 }
 
 /// Starts nodes in this process.
-pub(super) fn launcher(source: StorageSource, clients: NodeClients, workers: Workers, runtime: Handle) -> Launcher {
+pub(super) fn launcher(
+    source: StorageSource,
+    clients: NodeClients,
+    workers: Workers,
+    runtime: Handle,
+) -> Launcher {
     Box::new(move |factory, start, events| {
         let storage = source(factory, start.node)?;
         let node = LocalNode::start(factory, start, events, storage, workers.clone());

@@ -1,4 +1,5 @@
-//! Runs the nodes of a scenario: in virtual time, on sockets in this process, or on sockets in a process per node.
+//! Runs the nodes of a scenario: in virtual time, on sockets in this process, or on sockets in a
+//! process per node.
 
 #[cfg(feature = "tcp")]
 mod deletion;
@@ -38,7 +39,8 @@ use std::ops::{Deref, DerefMut};
 use std::time::Duration;
 use web_time::SystemTime;
 
-/// The time of runs in real time, as in the events of their nodes. It never goes back, unlike the system clock.
+/// The time of runs in real time, as in the events of their nodes. It never goes back, unlike the
+/// system clock.
 pub fn system_time() -> Time {
     #[cfg(feature = "tcp")]
     return rumormill_node::net::node_time();
@@ -84,7 +86,10 @@ impl Action {
             self,
             Self::Transfer(_)
                 | Self::Pay(_)
-                | Self::Control(_, NodeAction::Command(Command::Publish { .. } | Command::MineBlock))
+                | Self::Control(
+                    _,
+                    NodeAction::Command(Command::Publish { .. } | Command::MineBlock)
+                )
         )
     }
 }
@@ -130,13 +135,15 @@ pub trait Backend {
     /// Sets where the nodes' events go. Call it before any node starts.
     fn set_events(&mut self, events: EventSink);
 
-    /// Sets what decides on the threads of the nodes which events are reported. Without it, and in real time, all are.
+    /// Sets what decides on the threads of the nodes which events are reported. Without it, and in
+    /// real time, all are.
     fn set_event_filter(&mut self, _filter: EventFilter) {}
 
     /// When the run began, by the clock of its events.
     fn start_time(&self) -> Time;
 
-    /// The time from which the genesis block of a run on sockets follows, in Unix milliseconds; see [`NodeFactory::new`](super::NodeFactory::new).
+    /// The time from which the genesis block of a run on sockets follows, in Unix milliseconds; see
+    /// [`NodeFactory::new`](super::NodeFactory::new).
     fn start_ms(&self) -> Option<u64> {
         None
     }
@@ -144,8 +151,8 @@ pub trait Backend {
     /// How long the run has lasted; virtual time in a simulation.
     fn elapsed(&self) -> Duration;
 
-    /// Simulates up to `until`. Calls `_proceed` every few milliseconds, while other threads continue, and stops if it returns false.
-    /// True once everything up to `until` has happened.
+    /// Simulates up to `until`. Calls `_proceed` every few milliseconds, while other threads
+    /// continue, and stops if it returns false. True once everything up to `until` has happened.
     ///
     /// On sockets, time passes by itself: this only compares clocks.
     fn run_until(&mut self, until: Duration, _proceed: &mut dyn FnMut() -> bool) -> bool {
@@ -171,16 +178,22 @@ pub trait Backend {
     /// Creates a node with the next index. It does not run yet.
     fn add_node(&mut self) {}
 
-    /// Makes an honest node misbehave, even across restarts. `None` makes it honest again, and ends any double spend.
+    /// Makes an honest node misbehave, even across restarts. `None` makes it honest again, and ends
+    /// any double spend.
     ///
     /// # Errors
     /// Why the nodes of this backend can't do that.
-    fn set_misconduct(&mut self, _node: u32, _misconduct: Option<Misconduct>) -> Result<(), String> {
+    fn set_misconduct(
+        &mut self,
+        _node: u32,
+        _misconduct: Option<Misconduct>,
+    ) -> Result<(), String> {
         Err("the nodes of this run cannot be made to misbehave".to_owned())
     }
 
-    /// Has a node start with so many hashes per second instead of the preset's. In real time, a [`Command::Mine`] after the start
-    /// can come too late to prevent a block. In virtual time, that command is enough.
+    /// Has a node start with so many hashes per second instead of the preset's. In real time, a
+    /// [`Command::Mine`] after the start can come too late to prevent a block. In virtual time,
+    /// that command is enough.
     #[doc(hidden)]
     fn set_starting_hash_rate(&mut self, _node: u32, _rate: u64) {}
 
@@ -191,7 +204,8 @@ pub trait Backend {
         let _ = self.control(node, NodeAction::Command(Command::Unban(peer)));
     }
 
-    /// Has a node pay or publish. Returns the id of the payment or message, unless the node is slow to answer.
+    /// Has a node pay or publish. Returns the id of the payment or message, unless the node is slow
+    /// to answer.
     ///
     /// # Errors
     /// Why the node has refused the payment.
@@ -218,12 +232,14 @@ pub trait Backend {
     /// Where a node listens, or listened last.
     fn address(&self, node: u32) -> Option<SocketAddr>;
 
-    /// The times since the last call in which the machine slept or this process was frozen. Virtual time has none.
+    /// The times since the last call in which the machine slept or this process was frozen. Virtual
+    /// time has none.
     fn take_absences(&mut self) -> Vec<Incident> {
         Vec::new()
     }
 
-    /// Nodes that ended unexpectedly since the last call, with the reason. After [`Backend::stop`], those that couldn't save everything.
+    /// Nodes that ended unexpectedly since the last call, with the reason. After [`Backend::stop`],
+    /// those that couldn't save everything.
     fn take_failed(&mut self) -> Vec<(u32, String)> {
         Vec::new()
     }
@@ -267,17 +283,20 @@ pub trait Backend {
                 return Ok(());
             }
             Action::Removed(_) => return Ok(()),
-            Action::Transfer(Payment { from, to, amount, fee, .. }) => {
-                (from, self.id(to).map(|to| Command::SampleTransfer { to: to.account(), amount, fee }))
-            }
+            Action::Transfer(Payment { from, to, amount, fee, .. }) => (
+                from,
+                self.id(to).map(|to| Command::SampleTransfer { to: to.account(), amount, fee }),
+            ),
             Action::Pay(Payment { from, to, amount, fee, .. }) => {
                 (from, self.id(to).map(|to| Command::Transfer { to: to.account(), amount, fee }))
             }
             Action::Connect(from, to) => (from, self.address(to).map(Command::Connect)),
             Action::Disconnect(from, to) => (from, self.id(to).map(Command::Disconnect)),
-            Action::DoubleSpend(node, attempt) => {
-                (node, self.id(attempt.victim).map(|victim| Command::DoubleSpend(attempt.for_node(victim))))
-            }
+            Action::DoubleSpend(node, attempt) => (
+                node,
+                self.id(attempt.victim)
+                    .map(|victim| Command::DoubleSpend(attempt.for_node(victim))),
+            ),
         };
         command.map_or(Ok(()), |command| self.control(node, NodeAction::Command(command)))
     }

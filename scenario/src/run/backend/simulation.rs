@@ -36,11 +36,16 @@ impl SimulationBackend {
     pub fn new(factory: &NodeFactory) -> Self {
         let mut simulation = Simulation::new(factory.spec.clone(), factory.preset.seed);
         if factory.preset.nodes.count > MAX_MESHED {
-            // The fault scheduler sets only the links of the topology. The others get the lowest latency among them: without any, the
-            // simulation would have to synchronize its nodes every 50 µs.
-            simulation.set_links(LinkConditions { latency: factory.lowest_latency(), ..LinkConditions::default() });
+            // The fault scheduler sets only the links of the topology. The others get the lowest
+            // latency among them: without any, the simulation would have to synchronize its nodes
+            // every 50 µs.
+            simulation.set_links(LinkConditions {
+                latency: factory.lowest_latency(),
+                ..LinkConditions::default()
+            });
         }
-        simulation.set_block_padding(factory.preset.chain.padding.map_or(0, |bytes| bytes as usize));
+        simulation
+            .set_block_padding(factory.preset.chain.padding.map_or(0, |bytes| bytes as usize));
         simulation.set_validation_time(factory.preset.chain.validation_time.unwrap_or_default());
         // The preloaded chain lies in the simulation's past.
         simulation.run_for(factory.history);
@@ -121,7 +126,9 @@ impl Backend for SimulationBackend {
                 }
             }
             NodeAction::Kill => self.simulation.kill(index),
-            NodeAction::SetLink { to, conditions } => self.simulation.set_link(index, to as usize, conditions),
+            NodeAction::SetLink { to, conditions } => {
+                self.simulation.set_link(index, to as usize, conditions)
+            }
             NodeAction::Pause(paused) => self.simulation.set_paused(index, paused),
             NodeAction::DiskFull(full) => self.simulation.set_disk_full(index, full),
             NodeAction::Capture(scope) => self.simulation.set_capture(index, scope),
@@ -143,7 +150,8 @@ impl Backend for SimulationBackend {
     fn add_node(&mut self) {
         let Self { simulation, factory, stores, .. } = self;
         let index = stores.len() as u32;
-        // Of two linked nodes, the one behind a router dials, or else the one with the higher index.
+        // Of two linked nodes, the one behind a router dials, or else the one with the higher
+        // index.
         let rank = |node: u32| (factory.preset.settings(node).router().is_some(), node);
         let mut bootstrap = Vec::new();
         for &peer in factory.neighbors(index).iter().filter(|peer| rank(**peer) < rank(index)) {

@@ -1,5 +1,5 @@
-//! The backend on loopback sockets, in real time. A [`Launcher`] decides whether a node runs in this process or in a separate
-//! one.
+//! The backend on loopback sockets, in real time. A [`Launcher`] decides whether a node runs in
+//! this process or in a separate one.
 
 use super::heartbeat::Heartbeat;
 use super::in_process::AllStorage;
@@ -25,16 +25,19 @@ use std::time::{Duration, Instant};
 use tokio::runtime::Handle;
 
 /// Why a node that hasn't completed its shutdown may have lost something.
-pub(super) const UNFINISHED: &str = "it didn't finish shutting down, so its last blocks may not be stored";
+pub(super) const UNFINISHED: &str =
+    "it didn't finish shutting down, so its last blocks may not be stored";
 
-/// How long the run waits for the id of a payment or message. A node that takes longer still sends it.
+/// How long the run waits for the id of a payment or message. A node that takes longer still sends
+/// it.
 pub(super) const ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// How to start a node this time.
 #[derive(Clone, Debug, Default, PartialEq, serde::Serialize, serde::Deserialize)]
 pub struct NodeStart {
     pub node: u32,
-    /// How often the node has been started, this time included: each time it gets another random seed.
+    /// How often the node has been started, this time included: each time it gets another random
+    /// seed.
     pub run: u64,
     /// Where the node listened first, so that it listens there again; `None`: on any free port.
     pub address: Option<SocketAddr>,
@@ -55,8 +58,15 @@ pub struct NodeStart {
     pub hash_rate: Option<u64>,
 }
 
-/// Starts a node. Returns it and the address on which it listens, or the reason why it cannot start.
-pub(super) type Launcher = Box<dyn Fn(&NodeFactory, &NodeStart, EventSink) -> Result<(Box<dyn RunningNode>, SocketAddr), String>>;
+/// Starts a node. Returns it and the address on which it listens, or the reason why it cannot
+/// start.
+pub(super) type Launcher = Box<
+    dyn Fn(
+        &NodeFactory,
+        &NodeStart,
+        EventSink,
+    ) -> Result<(Box<dyn RunningNode>, SocketAddr), String>,
+>;
 
 /// A node on sockets, in this process or in a separate one.
 pub(super) trait RunningNode {
@@ -75,7 +85,8 @@ pub(super) trait RunningNode {
         None
     }
     fn kill(self: Box<Self>);
-    /// Waits until a node that was shut down has ended; ends it at `deadline`. Fails unless it has saved everything.
+    /// Waits until a node that was shut down has ended; ends it at `deadline`. Fails unless it has
+    /// saved everything.
     fn wait(self: Box<Self>, deadline: Instant) -> Result<(), String>;
 }
 
@@ -107,7 +118,8 @@ impl Ports {
 
 /// Nodes on loopback ports, in real time.
 ///
-/// Do not use it inside the runtime: it blocks. Dropping it ends all nodes and removes their temporary data.
+/// Do not use it inside the runtime: it blocks. Dropping it ends all nodes and removes their
+/// temporary data.
 pub struct SocketBackend {
     // Dropped before the launcher, which owns the directory of their data.
     nodes: Vec<Slot>,
@@ -130,15 +142,26 @@ pub struct SocketBackend {
 
 impl SocketBackend {
     /// Creates nodes in this process; none of them is running yet.
-    pub fn in_process(preset: &Preset, protocols: ProtocolFactories, workers: Workers, runtime: Handle) -> Self {
+    pub fn in_process(
+        preset: &Preset,
+        protocols: ProtocolFactories,
+        workers: Workers,
+        runtime: Handle,
+    ) -> Self {
         let (storage, clients) = (AllStorage::default(), NodeClients::default());
-        let launcher = in_process::launcher(in_process::in_memory(storage.clone()), clients.clone(), workers, runtime);
+        let launcher = in_process::launcher(
+            in_process::in_memory(storage.clone()),
+            clients.clone(),
+            workers,
+            runtime,
+        );
         let mut backend = Self::new(preset, clock_time().as_millis(), Some(storage), launcher);
         backend.factory.protocols = protocols;
         Self { clients, ..backend }
     }
 
-    /// The same with data that stays in `directory`. `start_ms` is when its first run began; see [`Backend::start_ms`].
+    /// The same with data that stays in `directory`. `start_ms` is when its first run began; see
+    /// [`Backend::start_ms`].
     pub fn in_process_at(
         directory: PathBuf,
         start_ms: u64,
@@ -148,21 +171,27 @@ impl SocketBackend {
         runtime: Handle,
     ) -> Self {
         let clients = NodeClients::default();
-        let launcher = in_process::launcher(in_process::on_disk(directory), clients.clone(), workers, runtime);
+        let launcher =
+            in_process::launcher(in_process::on_disk(directory), clients.clone(), workers, runtime);
         let mut backend = Self::new(preset, start_ms, None, launcher);
         backend.factory.protocols = protocols;
         Self { clients, ..backend }
     }
 
-    /// Creates nodes that run as processes of `program`, which is this one, and keep their data in `directory`. None of them is
-    /// running yet.
+    /// Creates nodes that run as processes of `program`, which is this one, and keep their data in
+    /// `directory`. None of them is running yet.
     pub fn processes(preset: &Preset, program: PathBuf, directory: RunDirectory) -> Self {
         let start_ms = clock_time().as_millis();
         Self::new(preset, start_ms, None, processes::launcher(preset, start_ms, program, directory))
     }
 
     /// The same with data that stays in `directory`, as in [`SocketBackend::in_process_at`].
-    pub fn processes_at(directory: PathBuf, start_ms: u64, preset: &Preset, program: PathBuf) -> Self {
+    pub fn processes_at(
+        directory: PathBuf,
+        start_ms: u64,
+        preset: &Preset,
+        program: PathBuf,
+    ) -> Self {
         Self::new(preset, start_ms, None, processes::launcher(preset, start_ms, program, directory))
     }
 
@@ -176,7 +205,8 @@ impl SocketBackend {
         self.ports = Ports::Preferred(ports);
     }
 
-    /// Keeps the nodes apart from those of another run with the same chain; see [`Config::realm`](rumormill_node::proto::Config::realm).
+    /// Keeps the nodes apart from those of another run with the same chain; see
+    /// [`Config::realm`](rumormill_node::proto::Config::realm).
     pub fn set_realm(&mut self, realm: Option<String>) {
         self.realm = realm;
     }
@@ -186,7 +216,12 @@ impl SocketBackend {
         self.is_realm_open = true;
     }
 
-    fn new(preset: &Preset, start_ms: u64, storage: Option<AllStorage>, launcher: Launcher) -> Self {
+    fn new(
+        preset: &Preset,
+        start_ms: u64,
+        storage: Option<AllStorage>,
+        launcher: Launcher,
+    ) -> Self {
         let mut backend = Self {
             nodes: Vec::new(),
             launcher,
@@ -212,9 +247,11 @@ impl SocketBackend {
         self.nodes.get(node as usize)?.running.as_deref()
     }
 
-    /// A node's port is known only once it listens: of two linked nodes, the one that starts later for the first time dials.
+    /// A node's port is known only once it listens: of two linked nodes, the one that starts later
+    /// for the first time dials.
     fn launch(&mut self, node: u32) -> Result<(), String> {
-        let neighbors = self.factory.neighbors(node).iter().filter_map(|peer| self.address(*peer)).collect();
+        let neighbors =
+            self.factory.neighbors(node).iter().filter_map(|peer| self.address(*peer)).collect();
         let Some(slot) = self.nodes.get_mut(node as usize) else { return Ok(()) };
         if let Some(previous) = slot.running.take() {
             // It was shut down, but may not have ended yet.
@@ -230,7 +267,13 @@ impl SocketBackend {
         slot.start.is_realm_open = self.is_realm_open;
         slot.shutting_down = false;
 
-        let launch = |address| (self.launcher)(&self.factory, &NodeStart { address, ..slot.start.clone() }, self.events.clone());
+        let launch = |address| {
+            (self.launcher)(
+                &self.factory,
+                &NodeStart { address, ..slot.start.clone() },
+                self.events.clone(),
+            )
+        };
         let (running, address) = match (slot.start.address, self.ports.address(node)) {
             (None, Some(preferred)) if matches!(self.ports, Ports::Preferred(_)) => {
                 launch(Some(preferred)).or_else(|_| launch(None))
@@ -295,7 +338,8 @@ impl Backend for SocketBackend {
 
     fn add_node(&mut self) {
         let node = self.nodes.len() as u32;
-        self.nodes.push(Slot { start: NodeStart { node, ..NodeStart::default() }, ..Slot::default() });
+        self.nodes
+            .push(Slot { start: NodeStart { node, ..NodeStart::default() }, ..Slot::default() });
         if let Some(all) = &self.storage {
             let storage = in_process::storage(&self.factory, node);
             self.stores.push(storage.store.clone());
@@ -359,7 +403,8 @@ impl Backend for SocketBackend {
     }
 
     fn memory(&self) -> u64 {
-        let processes: Vec<_> = self.nodes.iter().filter_map(|slot| slot.running.as_ref()?.process_id()).collect();
+        let processes: Vec<_> =
+            self.nodes.iter().filter_map(|slot| slot.running.as_ref()?.process_id()).collect();
         total_resident_memory(&processes)
     }
 
@@ -372,8 +417,10 @@ impl Backend for SocketBackend {
     }
 
     fn stop(&mut self) {
-        let running: Vec<_> =
-            (0..).zip(&mut self.nodes).filter_map(|(index, slot)| Some((index, slot.running.take()?))).collect();
+        let running: Vec<_> = (0..)
+            .zip(&mut self.nodes)
+            .filter_map(|(index, slot)| Some((index, slot.running.take()?)))
+            .collect();
         for (_, node) in &running {
             node.control(NodeAction::Command(Command::Shutdown));
         }

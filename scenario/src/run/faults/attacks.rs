@@ -8,7 +8,8 @@ use crate::run::backend::{Action, NodeOrder};
 use crate::state::model::{Answer, Began, Misconduct, Receipt, Refusal};
 use std::time::Duration;
 
-/// The longest that an attacker keeps its borrowed hash power, unless its chain is slow: see [`RACE_BLOCKS`].
+/// The longest that an attacker keeps its borrowed hash power, unless its chain is slow: see
+/// [`RACE_BLOCKS`].
 const RACE_TIME: Duration = Duration::from_secs(180);
 /// Block times that a race gets beyond the confirmations that the victim waits for.
 const RACE_BLOCKS: u32 = 30;
@@ -25,8 +26,12 @@ impl FaultScheduler {
         }
         if let Some(attack) = self.in_force.iter().find(|entry| entry.culprit() == Some(node)) {
             return Err(match attack.number {
-                Some(number) => format!("{name} is already misbehaving: undo fault #{number} first"),
-                None => format!("{name} is in the middle of a double spend: wait until that is over"),
+                Some(number) => {
+                    format!("{name} is already misbehaving: undo fault #{number} first")
+                }
+                None => {
+                    format!("{name} is in the middle of a double spend: wait until that is over")
+                }
             });
         }
         if !self.is_responsive(node) {
@@ -37,7 +42,12 @@ impl FaultScheduler {
 
     /// # Errors
     /// Why a node can't misbehave in this way.
-    pub(in crate::run) fn check_misconduct(&self, node: u32, how: Misconduct, duration: Duration) -> Result<(), Refusal> {
+    pub(in crate::run) fn check_misconduct(
+        &self,
+        node: u32,
+        how: Misconduct,
+        duration: Duration,
+    ) -> Result<(), Refusal> {
         if duration.is_zero() {
             return Err("the duration is 0: a node needs some time to misbehave".to_owned().into());
         }
@@ -47,12 +57,19 @@ impl FaultScheduler {
         Ok(self.check_honest(node)?)
     }
 
-    pub(super) fn misbehave(&mut self, at: Duration, node: u32, how: Misconduct, duration: Duration) -> Answer {
+    pub(super) fn misbehave(
+        &mut self,
+        at: Duration,
+        node: u32,
+        how: Misconduct,
+        duration: Duration,
+    ) -> Answer {
         self.check_misconduct(node, how, duration)?;
 
         let text = format!("{} {}", self.names.of(node), how.action());
         let lasts = duration.min(MAX_MISCONDUCT);
-        let mut receipt = self.add_fault(at, Some(lasts), Effect::Misconduct { node, how }, text, true).receipt();
+        let mut receipt =
+            self.add_fault(at, Some(lasts), Effect::Misconduct { node, how }, text, true).receipt();
         self.update_conduct(node);
         self.announce(Some(node), format!("You made {} {}", self.names.of(node), how.infinitive()));
         self.omitted.insert("the misbehavior of nodes");
@@ -69,7 +86,13 @@ impl FaultScheduler {
     }
 
     /// With a `share` of the hash power to borrow, the attack is a fault that has a time limit.
-    pub(super) fn double_spend(&mut self, at: Duration, attacker: u32, attempt: DoubleSpend, share: Option<u32>) -> Answer {
+    pub(super) fn double_spend(
+        &mut self,
+        at: Duration,
+        attacker: u32,
+        attempt: DoubleSpend,
+        share: Option<u32>,
+    ) -> Answer {
         let attack = Fault::DoubleSpend { attacker, attempt };
         let Some(share) = share else { return self.begin(at, attack, None) };
         self.check_attacker(attacker, attempt)?;
@@ -85,8 +108,15 @@ impl FaultScheduler {
         }
 
         let text = attack.named(&self.names);
-        let blocks = self.edits.block_time.saturating_mul(attempt.confirmations.saturating_add(RACE_BLOCKS));
-        let entry = self.add_fault(at, Some(RACE_TIME.max(blocks)), Effect::DoubleSpend { attacker, loan }, text, true);
+        let blocks =
+            self.edits.block_time.saturating_mul(attempt.confirmations.saturating_add(RACE_BLOCKS));
+        let entry = self.add_fault(
+            at,
+            Some(RACE_TIME.max(blocks)),
+            Effect::DoubleSpend { attacker, loan },
+            text,
+            true,
+        );
         entry.ending = Ending::Race { has_begun: false };
         let fault = entry.number.unwrap_or_default();
         self.apply_hash_rate(attacker);
@@ -106,15 +136,28 @@ impl FaultScheduler {
             return self.check(&Fault::DoubleSpend { attacker, attempt });
         }
 
-        self.check(&Fault::Pay { amount: attempt.amount, from: attacker, to: attempt.victim, fee: 0 })?;
+        self.check(&Fault::Pay {
+            amount: attempt.amount,
+            from: attacker,
+            to: attempt.victim,
+            fee: 0,
+        })?;
         if self.other_hash_rate(attacker) == 0 {
-            return Err("no other node mines, so nobody would confirm the payment: start a miner first".to_owned());
+            return Err("no other node mines, so nobody would confirm the payment: start a miner \
+                        first"
+                .to_owned());
         }
         Ok(())
     }
 
     /// Has a node begin a double spend, which is in force until it is decided.
-    pub(super) fn begin_race(&mut self, at: Duration, attacker: u32, attempt: DoubleSpend, is_users: bool) -> Began {
+    pub(super) fn begin_race(
+        &mut self,
+        at: Duration,
+        attacker: u32,
+        attempt: DoubleSpend,
+        is_users: bool,
+    ) -> Began {
         self.actions.push(Action::DoubleSpend(attacker, attempt));
 
         let can_begin = self.is_running(attacker) && !self.edits.adversaries.contains(&attacker);

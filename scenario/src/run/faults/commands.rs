@@ -1,4 +1,5 @@
-//! The user's commands that begin or end something. Each one is checked in full before it changes anything.
+//! The user's commands that begin or end something. Each one is checked in full before it changes
+//! anything.
 
 use super::FaultScheduler;
 use super::in_force::{Effect, Ending, Entry};
@@ -15,25 +16,42 @@ impl FaultScheduler {
     pub(crate) fn perform(&mut self, at: Duration, request: &FaultRequest) -> Answer {
         match *request {
             FaultRequest::Inject(ref fault) => self.begin(at, fault.kind.clone(), fault.duration),
-            FaultRequest::Misbehave { node, how, duration } => self.misbehave(at, node, how, duration),
-            FaultRequest::DoubleSpend { attacker, attempt, share } => self.double_spend(at, attacker, attempt, share),
-            FaultRequest::Add { node, ref to, bandwidth } => self.add_node(at, node.unwrap_or(self.count), to, bandwidth),
+            FaultRequest::Misbehave { node, how, duration } => {
+                self.misbehave(at, node, how, duration)
+            }
+            FaultRequest::DoubleSpend { attacker, attempt, share } => {
+                self.double_spend(at, attacker, attempt, share)
+            }
+            FaultRequest::Add { node, ref to, bandwidth } => {
+                self.add_node(at, node.unwrap_or(self.count), to, bandwidth)
+            }
             FaultRequest::Undo(target) => self.take_back(at, target),
         }
     }
 
-    /// Injects a manual fault, with its values capped at the limits of presets. Returns a description of what was done, which names
-    /// the limits that were exceeded.
+    /// Injects a manual fault, with its values capped at the limits of presets. Returns a
+    /// description of what was done, which names the limits that were exceeded.
     ///
     /// # Errors
     /// A message for the user if it would have no effect.
-    pub fn inject(&mut self, elapsed: Duration, fault: Fault, duration: Option<Duration>) -> Result<String, String> {
-        let receipt = self.begin(elapsed, fault, duration).map_err(|refusal| refusal.to_string())?;
+    pub fn inject(
+        &mut self,
+        elapsed: Duration,
+        fault: Fault,
+        duration: Option<Duration>,
+    ) -> Result<String, String> {
+        let receipt =
+            self.begin(elapsed, fault, duration).map_err(|refusal| refusal.to_string())?;
         Ok(receipt.text)
     }
 
     /// Begins one of the faults that a preset can have.
-    pub(super) fn begin(&mut self, at: Duration, kind: Fault, duration: Option<Duration>) -> Answer {
+    pub(super) fn begin(
+        &mut self,
+        at: Duration,
+        kind: Fault,
+        duration: Option<Duration>,
+    ) -> Answer {
         self.check(&kind)?;
         if kind.is_edit() && duration.is_some() {
             return Err("this fault cannot be undone: omit its duration".to_owned().into());
@@ -76,13 +94,21 @@ impl FaultScheduler {
         }
     }
 
-    /// With a `bandwidth`, each of the others can send the node only so many bytes a second until it has caught up.
-    fn add_node(&mut self, at: Duration, node: u32, to: &Selection, bandwidth: Option<u64>) -> Answer {
+    /// With a `bandwidth`, each of the others can send the node only so many bytes a second until
+    /// it has caught up.
+    fn add_node(
+        &mut self,
+        at: Duration,
+        node: u32,
+        to: &Selection,
+        bandwidth: Option<u64>,
+    ) -> Answer {
         let mut receipt = self.begin(at, Fault::Add { node, to: to.clone() }, None)?;
         let Some(bandwidth) = bandwidth else { return Ok(receipt) };
 
         let change = LinkChange::bandwidth(bandwidth);
-        let slow_links = Fault::Link { change, from: Selection::All, to: node.into(), one_way: true };
+        let slow_links =
+            Fault::Link { change, from: Selection::All, to: node.into(), one_way: true };
         if self.begin(at, slow_links, Some(SLOW_START)).is_ok()
             && let Some(entry) = self.in_force.iter_mut().next_back()
         {
@@ -92,7 +118,10 @@ impl FaultScheduler {
             receipt.text.push_str("; its links are slow until it has caught up");
 
             // On sockets, the download could be over before its links are slow.
-            let dials: Vec<Action> = self.actions.extract_if(.., |action| matches!(action, Action::Connect(..))).collect();
+            let dials: Vec<Action> = self
+                .actions
+                .extract_if(.., |action| matches!(action, Action::Connect(..)))
+                .collect();
             self.actions.extend(dials);
         }
         Ok(receipt)
@@ -100,7 +129,9 @@ impl FaultScheduler {
 
     pub(in crate::run) fn toggle_payments(&mut self, at: Duration) -> Answer {
         if !self.traffic.has_payments() {
-            return Err(Refusal::Unsupported("automatic payments need a preset with at least two nodes"));
+            return Err(Refusal::Unsupported(
+                "automatic payments need a preset with at least two nodes",
+            ));
         }
 
         let is_on = !self.sends_payments();

@@ -1,8 +1,8 @@
-//! Faults that change a run for good: added and removed nodes and links, and the speed of miners. Single payments, blocks on
-//! request and double spends begin here too.
+//! Faults that change a run for good: added and removed nodes and links, and the speed of miners.
+//! Single payments, blocks on request and double spends begin here too.
 //!
-//! [`Edits`] records the nodes and links. A command that has gone straight to a node, from a key or by RPC, is added to it
-//! afterwards.
+//! [`Edits`] records the nodes and links. A command that has gone straight to a node, from a key or
+//! by RPC, is added to it afterwards.
 
 use super::FaultScheduler;
 use super::in_force::{Effect, Ending, MinerSetting};
@@ -17,7 +17,8 @@ use std::collections::BTreeSet;
 use std::iter::repeat_n;
 use std::time::Duration;
 
-/// What differs from the plan. A node that starts again has the configuration of the plan, and is told these again.
+/// What differs from the plan. A node that starts again has the configuration of the plan, and is
+/// told these again.
 pub(super) struct Edits {
     /// Added links, each with the node that dials first.
     pub(super) links: BTreeSet<(u32, u32)>,
@@ -62,20 +63,32 @@ impl FaultScheduler {
         let name = |node| self.names.of(node);
         let is_linked = |from, to| self.linked.contains(&(from, to));
         Err(match *fault {
-            _ if fault.pair().is_some_and(|(first, second)| first == second) => "choose two different nodes".to_owned(),
-            Fault::Add { node, .. } if node > self.count => format!("the next node is n{}", self.count),
+            _ if fault.pair().is_some_and(|(first, second)| first == second) => {
+                "choose two different nodes".to_owned()
+            }
+            Fault::Add { node, .. } if node > self.count => {
+                format!("the next node is n{}", self.count)
+            }
             Fault::Add { node, .. } if self.should_run.contains(&node) => {
                 format!("{} exists already: add n{}", name(node), self.count)
             }
-            Fault::Add { node, .. } if node >= MAX_SIMULATED_NODES => format!("a run has at most {MAX_SIMULATED_NODES} nodes"),
-            Fault::Remove(ref nodes) if self.should_run.iter().all(|node| nodes.contains(*node)) => {
+            Fault::Add { node, .. } if node >= MAX_SIMULATED_NODES => {
+                format!("a run has at most {MAX_SIMULATED_NODES} nodes")
+            }
+            Fault::Remove(ref nodes)
+                if self.should_run.iter().all(|node| nodes.contains(*node)) =>
+            {
                 "a run needs at least one node".to_owned()
             }
-            Fault::Unlink { from, to } if !is_linked(from, to) => format!("{} and {} are not linked", name(from), name(to)),
+            Fault::Unlink { from, to } if !is_linked(from, to) => {
+                format!("{} and {} are not linked", name(from), name(to))
+            }
             Fault::HashPower { .. } if !self.edits.mines_on_request => {
                 "only miners with proof of work can change their speed".to_owned()
             }
-            Fault::HashPower { node, share: 1.. } if self.other_hash_rate(node) == 0 && self.miners.applied_rate(node) > 0 => {
+            Fault::HashPower { node, share: 1.. }
+                if self.other_hash_rate(node) == 0 && self.miners.applied_rate(node) > 0 =>
+            {
                 format!("no other node mines, so {} has all of the hash power or none", name(node))
             }
             Fault::DoubleSpend { attacker, .. } if self.edits.adversaries.contains(&attacker) => {
@@ -84,15 +97,20 @@ impl FaultScheduler {
             Fault::DoubleSpend { attacker, .. } if self.miners.applied_rate(attacker) == 0 => {
                 format!("{} does not mine: give it hash power first", name(attacker))
             }
-            Fault::Mine { .. } if !self.edits.mines_on_request => Refusal::NEEDS_PROOF_OF_WORK.to_string(),
-            Fault::DoubleSpend { attacker: node, .. } | Fault::Pay { from: node, .. } | Fault::Mine { node, .. } => {
+            Fault::Mine { .. } if !self.edits.mines_on_request => {
+                Refusal::NEEDS_PROOF_OF_WORK.to_string()
+            }
+            Fault::DoubleSpend { attacker: node, .. }
+            | Fault::Pay { from: node, .. }
+            | Fault::Mine { node, .. } => {
                 return self.check_running(node);
             }
             _ => return Ok(()),
         })
     }
 
-    /// A node was told to connect to another. Returns whether that makes a link: nothing gets through a removed one, whoever dials.
+    /// A node was told to connect to another. Returns whether that makes a link: nothing gets
+    /// through a removed one, whoever dials.
     pub(in crate::run) fn note_link(&mut self, at: Duration, from: u32, to: u32) -> bool {
         if from == to || self.edits.removed_links.contains(&(from, to)) {
             return false;
@@ -165,17 +183,27 @@ impl FaultScheduler {
             Fault::HashPower { share, node } => {
                 let rate = self.rate_for_share(node, share);
                 if is_users {
-                    self.add_change(at, Effect::Mining(vec![(node, MinerSetting::Rate(rate))]), fault.named(&self.names));
+                    self.add_change(
+                        at,
+                        Effect::Mining(vec![(node, MinerSetting::Rate(rate))]),
+                        fault.named(&self.names),
+                    );
                 } else {
                     self.settle_hash_rate(node, rate);
                 }
                 self.apply_hash_rate(node);
                 began = Began::Mining(vec![(node, rate)]);
             }
-            Fault::Pay { amount, from, to, fee } => {
-                self.actions.push(Action::Pay(Payment { gap: Duration::ZERO, from, to, amount, fee }))
+            Fault::Pay { amount, from, to, fee } => self.actions.push(Action::Pay(Payment {
+                gap: Duration::ZERO,
+                from,
+                to,
+                amount,
+                fee,
+            })),
+            Fault::DoubleSpend { attacker, attempt } => {
+                began = self.begin_race(at, attacker, attempt, is_users)
             }
-            Fault::DoubleSpend { attacker, attempt } => began = self.begin_race(at, attacker, attempt, is_users),
             Fault::Connect { from, to } => began = Began::Link(from, to),
             _ => {}
         }
@@ -196,7 +224,8 @@ impl FaultScheduler {
         began
     }
 
-    /// Ends the entries that removed nodes leave nothing to undo of: their addition, their slow start and their bans.
+    /// Ends the entries that removed nodes leave nothing to undo of: their addition, their slow
+    /// start and their bans.
     fn settle_removal(&mut self, at: Duration, removed: &Selection) {
         // Undoing the addition of the only node that is left would leave the run without any.
         let is_last = self.should_run.len() == 1;
@@ -215,7 +244,8 @@ impl FaultScheduler {
         }
     }
 
-    /// An edit that can't be undone has decided whether two nodes are linked, so the user's earlier ones no longer matter.
+    /// An edit that can't be undone has decided whether two nodes are linked, so the user's earlier
+    /// ones no longer matter.
     fn settle_link(&mut self, a: u32, b: u32) {
         self.in_force
             .remove(&mut |entry| matches!(entry.effect, Effect::Link { from, to, .. } if [(a, b), (b, a)].contains(&(from, to))));

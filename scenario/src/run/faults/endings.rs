@@ -1,4 +1,5 @@
-//! Ends what is in force: when its time is up, when the nodes have done what it waits for, or when the user undoes it.
+//! Ends what is in force: when its time is up, when the nodes have done what it waits for, or when
+//! the user undoes it.
 
 use super::FaultScheduler;
 use super::in_force::{Effect, Ending, Entry, describe_undo};
@@ -44,8 +45,15 @@ impl FaultScheduler {
 
         for entry in ended.iter().filter(|entry| !entry.is_users) {
             let Some(kind) = entry.fault() else { continue };
-            if self.timeline.iter().any(|planned| planned.at == entry.since && planned.fault.kind == *kind) {
-                let fault = TimedFault { kind: kind.clone(), duration: Some(at.saturating_sub(entry.since)) };
+            if self
+                .timeline
+                .iter()
+                .any(|planned| planned.at == entry.since && planned.fault.kind == *kind)
+            {
+                let fault = TimedFault {
+                    kind: kind.clone(),
+                    duration: Some(at.saturating_sub(entry.since)),
+                };
                 self.undone.push(TimelineEntry { at: entry.since, fault });
             } else {
                 self.omitted.insert("the early end of faults that have no fixed time");
@@ -59,8 +67,14 @@ impl FaultScheduler {
         Ok(receipt)
     }
 
-    /// Notes what the entries in force wait for. `at` is the event's time in the run, and `index` finds a node of the run by its id.
-    pub(in crate::run) fn observe(&mut self, at: Duration, event: &NodeEvent, index: &dyn Fn(&NodeId) -> Option<u32>) {
+    /// Notes what the entries in force wait for. `at` is the event's time in the run, and `index`
+    /// finds a node of the run by its id.
+    pub(in crate::run) fn observe(
+        &mut self,
+        at: Duration,
+        event: &NodeEvent,
+        index: &dyn Fn(&NodeId) -> Option<u32>,
+    ) {
         self.in_force.observe_bans(at, event.node, &event.event);
         match &event.event {
             Event::Misbehaving { behavior } => {
@@ -73,7 +87,11 @@ impl FaultScheduler {
             }
             Event::Stopped => self.on_node_down(event.node),
             Event::Sync { phase: SyncPhase::Synced, .. } => {
-                for entry in self.in_force.iter_mut().filter(|entry| entry.ending == Ending::CatchUp(event.node)) {
+                for entry in self
+                    .in_force
+                    .iter_mut()
+                    .filter(|entry| entry.ending == Ending::CatchUp(event.node))
+                {
                     entry.ending = Ending::Reached;
                 }
             }
@@ -102,7 +120,11 @@ impl FaultScheduler {
         self.end(at, ended);
         for entry in ended {
             if let Some(number) = entry.number {
-                self.messages.push(format!("fault #{number} ended: {}{}", entry.text, aftermath(entry)));
+                self.messages.push(format!(
+                    "fault #{number} ended: {}{}",
+                    entry.text,
+                    aftermath(entry)
+                ));
             }
         }
     }
@@ -134,7 +156,9 @@ impl FaultScheduler {
     fn lift(&mut self, at: Duration, entry: &Entry) {
         match entry.effect {
             // Nodes that joined for a limited time leave.
-            Effect::Fault { kind: Fault::Join(ref nodes), .. } => self.should_run.retain(|node| !nodes.contains(*node)),
+            Effect::Fault { kind: Fault::Join(ref nodes), .. } => {
+                self.should_run.retain(|node| !nodes.contains(*node))
+            }
             Effect::Fault { .. } => {}
             Effect::Misconduct { node, .. } => {
                 self.update_conduct(node);
@@ -150,17 +174,25 @@ impl FaultScheduler {
             Effect::Mining(_) => {
                 self.update_mining(at);
             }
-            // Nodes remember their links, so it takes the opposite edit. A saved preset needs that too.
+            // Nodes remember their links, so it takes the opposite edit. A saved preset needs that
+            // too.
             Effect::Link { from, to, exists } => {
-                let kind = if exists { Fault::Unlink { from, to } } else { Fault::Connect { from, to } };
+                let kind =
+                    if exists { Fault::Unlink { from, to } } else { Fault::Connect { from, to } };
                 self.begin_manual(at, TimedFault { kind, duration: None });
             }
             Effect::Payments(_) => self.update_payments(at),
             Effect::Added(node) => {
-                self.begin_manual(at, TimedFault { kind: Fault::Remove(node.into()), duration: None });
+                self.begin_manual(
+                    at,
+                    TimedFault { kind: Fault::Remove(node.into()), duration: None },
+                );
             }
-            // Faults that keep the node down are undone first. One that has crashed keeps its ban until that ends.
-            Effect::Ban { node, peer } => self.actions.push(Action::Control(node, NodeAction::Command(Command::Unban(peer)))),
+            // Faults that keep the node down are undone first. One that has crashed keeps its ban
+            // until that ends.
+            Effect::Ban { node, peer } => {
+                self.actions.push(Action::Control(node, NodeAction::Command(Command::Unban(peer))))
+            }
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Derives the hash rate of each node from its base rate, a switch and any loan.
 //!
-//! The entries in force apply in order, so the latest one shows at once: a loan starts a stopped miner, a stop halts an attacker,
-//! and a new rate takes the place of a loan.
+//! The entries in force apply in order, so the latest one shows at once: a loan starts a stopped
+//! miner, a stop halts an attacker, and a new rate takes the place of a loan.
 
 use super::in_force::{Effect, InForce, MinerSetting};
 use rumormill_node::proto::Mining;
@@ -83,7 +83,8 @@ impl Miners {
         self.derive(node, in_force, Loans::Counted).with(MinerSetting::Switch(true)).rate()
     }
 
-    /// The rate that a later run should give it, which includes no loan; `None` if that is the planned one.
+    /// The rate that a later run should give it, which includes no loan; `None` if that is the
+    /// planned one.
     pub(super) fn lasting_rate(&self, node: u32, in_force: &InForce) -> Option<u64> {
         let rate = self.derive(node, in_force, Loans::Ignored).rate();
         (self.settled.contains_key(&node) || rate != self.planned_rate(node)).then_some(rate)
@@ -109,11 +110,14 @@ impl Miners {
         for entry in in_force.iter() {
             match entry.effect {
                 Effect::Mining(ref settings) => {
-                    if let Ok(position) = settings.binary_search_by_key(&node, |(miner, _)| *miner) {
+                    if let Ok(position) = settings.binary_search_by_key(&node, |(miner, _)| *miner)
+                    {
                         miner = miner.with(settings[position].1);
                     }
                 }
-                Effect::DoubleSpend { attacker, loan: Some(loan) } if attacker == node && loans == Loans::Counted => {
+                Effect::DoubleSpend { attacker, loan: Some(loan) }
+                    if attacker == node && loans == Loans::Counted =>
+                {
                     miner = Miner { is_on: true, loan: Some(loan), ..miner };
                 }
                 _ => {}

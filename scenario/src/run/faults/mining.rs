@@ -12,7 +12,12 @@ use rumormill_node::proto::{Command, Mining};
 use std::time::Duration;
 
 pub(super) fn mine(node: u32, tries_per_second: u64) -> Action {
-    Action::Control(node, NodeAction::Command(Command::Mine((tries_per_second > 0).then_some(Mining { tries_per_second }))))
+    Action::Control(
+        node,
+        NodeAction::Command(Command::Mine(
+            (tries_per_second > 0).then_some(Mining { tries_per_second }),
+        )),
+    )
 }
 
 impl FaultScheduler {
@@ -20,7 +25,12 @@ impl FaultScheduler {
     ///
     /// # Errors
     /// A message for the user if the node isn't in the run.
-    pub(in crate::run) fn switch_miner(&mut self, at: Duration, node: u32, is_on: bool) -> Result<Option<u64>, String> {
+    pub(in crate::run) fn switch_miner(
+        &mut self,
+        at: Duration,
+        node: u32,
+        is_on: bool,
+    ) -> Result<Option<u64>, String> {
         self.check_member(node)?;
         let Some(setting) = self.setting_to_switch(node, is_on, true) else { return Ok(None) };
 
@@ -33,12 +43,15 @@ impl FaultScheduler {
     pub(in crate::run) fn switch_all_miners(&mut self, at: Duration, is_on: bool) -> Answer {
         let mut settings = Vec::new();
         for &node in &self.should_run {
-            settings.extend(self.setting_to_switch(node, is_on, false).map(|setting| (node, setting)));
+            settings
+                .extend(self.setting_to_switch(node, is_on, false).map(|setting| (node, setting)));
         }
 
         if settings.is_empty() {
             let reason = match is_on {
-                true if self.edits.block_time.is_zero() => "this cluster has no miners: name a node",
+                true if self.edits.block_time.is_zero() => {
+                    "this cluster has no miners: name a node"
+                }
                 true => "all miners are mining already",
                 false => "no node is mining",
             };
@@ -56,17 +69,35 @@ impl FaultScheduler {
         if rate == self.miners.applied_rate(node) {
             return Err(Refusal::Needless(format!("{name} has that hash rate already")));
         }
-        Ok(self.change_mining(at, vec![(node, MinerSetting::Rate(rate))], &name, describe_switch(&name, true)))
+        Ok(self.change_mining(
+            at,
+            vec![(node, MinerSetting::Rate(rate))],
+            &name,
+            describe_switch(&name, true),
+        ))
     }
 
     fn check_member(&self, node: u32) -> Result<(), String> {
-        if self.should_run.contains(&node) { Ok(()) } else { Err("it is not a part of the run: choose another node".to_owned()) }
+        if self.should_run.contains(&node) {
+            Ok(())
+        } else {
+            Err("it is not a part of the run: choose another node".to_owned())
+        }
     }
 
     /// `who` is what the list of events calls the miners.
-    fn change_mining(&mut self, at: Duration, settings: Vec<(u32, MinerSetting)>, who: &str, text: String) -> Receipt {
+    fn change_mining(
+        &mut self,
+        at: Duration,
+        settings: Vec<(u32, MinerSetting)>,
+        who: &str,
+        text: String,
+    ) -> Receipt {
         let stops = settings.iter().all(|(_, setting)| *setting == MinerSetting::Switch(false));
-        self.announce(None, format!("You had {who} {} mining", if stops { "stop" } else { "start" }));
+        self.announce(
+            None,
+            format!("You had {who} {} mining", if stops { "stop" } else { "start" }),
+        );
 
         self.add_change(at, Effect::Mining(settings), text.clone());
         Receipt { text, began: Began::Mining(self.update_mining(at)) }
@@ -105,7 +136,8 @@ impl FaultScheduler {
         self.miners.applied.get(&node).copied()
     }
 
-    /// The script gives a node another rate. That overrides the entries so far, which are left with nothing to undo for this node.
+    /// The script gives a node another rate. That overrides the entries so far, which are left with
+    /// nothing to undo for this node.
     pub(super) fn settle_hash_rate(&mut self, node: u32, rate: u64) {
         self.miners.settle(node, MinerSetting::Rate(rate));
         self.in_force.remove(&mut |entry| match &mut entry.effect {
@@ -141,11 +173,14 @@ impl FaultScheduler {
         self.actions.push(mine(node, rate));
     }
 
-    /// The rate that gives a node a share of all hashes, in parts per million. If nobody else mines, it is a share of the planned ones.
+    /// The rate that gives a node a share of all hashes, in parts per million. If nobody else
+    /// mines, it is a share of the planned ones.
     pub(super) fn rate_for_share(&self, node: u32, share: u32) -> u64 {
         let rate = match self.other_hash_rate(node) {
-            0 => (u128::from(self.miners.planned_total()) * u128::from(share)).div_ceil(MILLION.into()),
-            others => (u128::from(others) * u128::from(share)).div_ceil(MILLION.saturating_sub(share).max(1).into()),
+            0 => (u128::from(self.miners.planned_total()) * u128::from(share))
+                .div_ceil(MILLION.into()),
+            others => (u128::from(others) * u128::from(share))
+                .div_ceil(MILLION.saturating_sub(share).max(1).into()),
         };
         rate.min(MAX_TRIES.into()) as u64
     }

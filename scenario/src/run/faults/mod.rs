@@ -1,8 +1,9 @@
 //! The fault scheduler: applies the scenario's timeline, manual faults and traffic to a network.
 //!
-//! It is a state machine without a clock, so it behaves the same on every backend. Links, nodes, mining and conduct follow
-//! from the plan and the list in `in_force`. `commands` and the timeline add to that list, and `endings` removes from it.
-//! Random faults and traffic have exponentially distributed intervals, drawn from the seed of the run.
+//! It is a state machine without a clock, so it behaves the same on every backend. Links, nodes,
+//! mining and conduct follow from the plan and the list in `in_force`. `commands` and the timeline
+//! add to that list, and `endings` removes from it. Random faults and traffic have exponentially
+//! distributed intervals, drawn from the seed of the run.
 
 mod attacks;
 mod commands;
@@ -102,7 +103,12 @@ impl FaultScheduler {
         timeline.shared_sort_by_key(|entry| entry.at);
         Self {
             count: plan.count,
-            default_links: plan.links.iter().chain(&plan.others).map(|(pair, conditions)| (*pair, *conditions)).collect(),
+            default_links: plan
+                .links
+                .iter()
+                .chain(&plan.others)
+                .map(|(pair, conditions)| (*pair, *conditions))
+                .collect(),
             linked: plan.links.keys().copied().collect(),
             uncut_links: OnceCell::new(),
             has_changed_links: false,
@@ -135,7 +141,8 @@ impl FaultScheduler {
         }
     }
 
-    /// Queues the actions that set the links and start the nodes. To the scheduler, that is the first change of the network's state.
+    /// Queues the actions that set the links and start the nodes. To the scheduler, that is the
+    /// first change of the network's state.
     pub fn start(&mut self) {
         self.update_network(true);
         self.advance(Duration::ZERO);
@@ -161,7 +168,8 @@ impl FaultScheduler {
         self.count = self.count.max(count);
     }
 
-    /// Records that two nodes are connected, so that faults apply to their link. Returns whether it is new.
+    /// Records that two nodes are connected, so that faults apply to their link. Returns whether it
+    /// is new.
     pub fn add_link(&mut self, a: u32, b: u32) -> bool {
         if self.edits.removed_links.contains(&(a, b)) {
             return false;
@@ -187,7 +195,8 @@ impl FaultScheduler {
     pub fn next_due(&self) -> Option<Duration> {
         let expiry = self.in_force.next_expiry();
         let entry = self.timeline.get(self.next_entry).map(|entry| entry.at);
-        let new = [entry, self.random.next_due()].map(|due| due.filter(|_| !self.is_in_grace_period));
+        let new =
+            [entry, self.random.next_due()].map(|due| due.filter(|_| !self.is_in_grace_period));
         new.into_iter().chain([expiry, self.traffic.next_due()]).flatten().min()
     }
 
@@ -197,7 +206,8 @@ impl FaultScheduler {
             let expired = self.in_force.expire(at);
             self.finish(at, &expired);
             while !self.is_in_grace_period
-                && let Some(entry) = self.timeline.get(self.next_entry).filter(|entry| entry.at <= at).cloned()
+                && let Some(entry) =
+                    self.timeline.get(self.next_entry).filter(|entry| entry.at <= at).cloned()
             {
                 self.next_entry += 1;
                 let message = self.begin_fault(entry, None).text;
@@ -206,7 +216,10 @@ impl FaultScheduler {
             while !self.is_in_grace_period
                 && let Some(occurrence) = self.random.take_due(at)
             {
-                if let Some(entry) = self.random.entry(&occurrence, self.count, |fault, node| self.can_hit(fault, node)) {
+                if let Some(entry) = self
+                    .random
+                    .entry(&occurrence, self.count, |fault, node| self.can_hit(fault, node))
+                {
                     let message = self.begin_fault(entry, None).text;
                     self.messages.push(message);
                 }
@@ -215,7 +228,8 @@ impl FaultScheduler {
         }
     }
 
-    /// Leaves out the traffic and the random faults that were due before `elapsed`. Both go on from there at their rates.
+    /// Leaves out the traffic and the random faults that were due before `elapsed`. Both go on from
+    /// there at their rates.
     pub(super) fn skip_recurring(&mut self, elapsed: Duration) {
         self.traffic.skip_to(elapsed);
         self.random.skip_to(elapsed);
@@ -233,7 +247,8 @@ impl FaultScheduler {
         self.update_payments(elapsed);
     }
 
-    /// Begins a fault of the user's that has been checked. The receipt names the limits at which its values were capped.
+    /// Begins a fault of the user's that has been checked. The receipt names the limits at which
+    /// its values were capped.
     fn begin_manual(&mut self, at: Duration, fault: TimedFault) -> Receipt {
         let mut entry = TimelineEntry { at, fault };
         let limits = entry.fault.cap();
@@ -248,7 +263,8 @@ impl FaultScheduler {
         receipt
     }
 
-    /// Begins the fault of an entry with `when`, unless the run is at its end. [`Self::messages`] gets what was done.
+    /// Begins the fault of an entry with `when`, unless the run is at its end. [`Self::messages`]
+    /// gets what was done.
     pub(super) fn trigger(&mut self, at: Duration, fault: TimedFault) {
         if self.is_in_grace_period {
             return;
@@ -277,7 +293,8 @@ impl FaultScheduler {
         self.triggered.iter().map(|entry| entry.end().unwrap_or(entry.at)).max()
     }
 
-    /// The manual faults as entries of a timeline. One that was undone has the duration that it had.
+    /// The manual faults as entries of a timeline. One that was undone has the duration that it
+    /// had.
     pub fn manual_faults(&self) -> &[TimelineEntry] {
         &self.manual
     }
@@ -292,7 +309,8 @@ impl FaultScheduler {
         self.timeline.iter().chain(&self.triggered).map(|entry| entry.at).collect()
     }
 
-    /// The history as a timeline, with the times, nodes and groups that random faults and those of a story have had.
+    /// The history as a timeline, with the times, nodes and groups that random faults and those of
+    /// a story have had.
     pub fn into_timeline(self) -> Vec<TimelineEntry> {
         self.begun
     }
@@ -309,7 +327,11 @@ impl FaultScheduler {
     /// # Errors
     /// A message for the user if the node is down.
     pub fn check_running(&self, node: u32) -> Result<(), String> {
-        if self.is_running(node) { Ok(()) } else { Err(format!("{} is down already: restart it first", self.names.of(node))) }
+        if self.is_running(node) {
+            Ok(())
+        } else {
+            Err(format!("{} is down already: restart it first", self.names.of(node)))
+        }
     }
 
     /// Whether a fault would have an effect on a node.
@@ -329,21 +351,31 @@ impl FaultScheduler {
             return Err(format!("there is no n{node}: choose another node"));
         }
         match fault {
-            Fault::Link { from, to, one_way, .. } if !self.linked.iter().any(|pair| connects(from, to, *one_way, *pair)) => {
+            Fault::Link { from, to, one_way, .. }
+                if !self.linked.iter().any(|pair| connects(from, to, *one_way, *pair)) =>
+            {
                 let (from, to) = (from.named(&self.names), to.named(&self.names));
                 Err(format!("no link goes from {from} to {to}: choose two nodes that are linked"))
             }
             Fault::RandomPartition { groups } if !(2..=self.count).contains(groups) => {
-                Err(format!("{} nodes cannot be separated into {groups} groups: choose another number", self.count))
+                Err(format!(
+                    "{} nodes cannot be separated into {groups} groups: choose another number",
+                    self.count
+                ))
             }
             // Nodes would connect around the partition.
             _ if fault.is_partition() && self.partitions_leak => Err(format!(
-                "nodes that look for peers can bypass a partition in a network of more than {MAX_MESHED} nodes: use a smaller network"
+                "nodes that look for peers can bypass a partition in a network of more than \
+                 {MAX_MESHED} nodes: use a smaller network"
             )),
-            Fault::Kill(nodes) | Fault::Leave(nodes) | Fault::Pause(nodes) => match nodes.iter(self.count).next() {
-                Some(first) if !nodes.iter(self.count).any(|node| self.is_running(node)) => self.check_running(first),
-                _ => Ok(()),
-            },
+            Fault::Kill(nodes) | Fault::Leave(nodes) | Fault::Pause(nodes) => {
+                match nodes.iter(self.count).next() {
+                    Some(first) if !nodes.iter(self.count).any(|node| self.is_running(node)) => {
+                        self.check_running(first)
+                    }
+                    _ => Ok(()),
+                }
+            }
             _ => self.check_edit(fault),
         }
     }
@@ -359,7 +391,13 @@ impl FaultScheduler {
         let text = entry.fault.kind.named(&self.names);
         let receipt = match self.act_once(&entry, is_manual) {
             Some(began) => {
-                self.history.push(PastFault { number: None, text: text.clone(), at, end: Some(at), is_manual });
+                self.history.push(PastFault {
+                    number: None,
+                    text: text.clone(),
+                    at,
+                    end: Some(at),
+                    is_manual,
+                });
                 Receipt { text, began }
             }
             None => self.keep_in_force(&entry, &text, manual_index),
@@ -390,9 +428,20 @@ impl FaultScheduler {
         }
     }
 
-    fn keep_in_force(&mut self, planned: &TimelineEntry, text: &str, manual_index: Option<usize>) -> Receipt {
+    fn keep_in_force(
+        &mut self,
+        planned: &TimelineEntry,
+        text: &str,
+        manual_index: Option<usize>,
+    ) -> Receipt {
         let effect = Effect::Fault { kind: planned.fault.kind.clone(), released: BTreeSet::new() };
-        let entry = self.add_fault(planned.at, planned.fault.duration, effect, text.to_owned(), manual_index.is_some());
+        let entry = self.add_fault(
+            planned.at,
+            planned.fault.duration,
+            effect,
+            text.to_owned(),
+            manual_index.is_some(),
+        );
         entry.manual_index = manual_index;
         entry.preset = planned.rounded().to_toml();
         entry.receipt()
@@ -409,16 +458,25 @@ impl FaultScheduler {
     ) -> &mut Entry {
         let entry = self.in_force.add_fault(at, duration, effect, text.clone());
         entry.is_users = is_users;
-        self.history.push(PastFault { number: entry.number, text, at, end: None, is_manual: is_users });
+        self.history.push(PastFault {
+            number: entry.number,
+            text,
+            at,
+            end: None,
+            is_manual: is_users,
+        });
         entry
     }
 
-    /// These nodes run from now on: no fault keeps them down any more. A fault that keeps no node down ends.
+    /// These nodes run from now on: no fault keeps them down any more. A fault that keeps no node
+    /// down ends.
     fn release(&mut self, at: Duration, nodes: &Selection) {
         let count = self.count;
         self.should_run.extend(nodes.iter(count));
         let ended = self.in_force.remove(&mut |entry| {
-            let Effect::Fault { kind: Fault::Kill(down) | Fault::Leave(down), released } = &mut entry.effect else {
+            let Effect::Fault { kind: Fault::Kill(down) | Fault::Leave(down), released } =
+                &mut entry.effect
+            else {
                 return false;
             };
             released.extend(down.iter(count).filter(|node| nodes.contains(*node)));
@@ -437,18 +495,25 @@ impl FaultScheduler {
         }
     }
 
-    /// Adds the actions that lead from the current state of the network to the one that the active faults require.
+    /// Adds the actions that lead from the current state of the network to the one that the active
+    /// faults require.
     fn update_network(&mut self, changes_links: bool) {
         let nodes = nodes_with_faults(self.count, &self.should_run, &self.in_force);
         // In a large network, the links take most of the time.
-        let mut links = changes_links.then(|| links_with_faults(self.count, self.default_links.clone(), &self.in_force));
+        let mut links = changes_links
+            .then(|| links_with_faults(self.count, self.default_links.clone(), &self.in_force));
         if let Some(links) = &mut links {
-            self.edits.removed_links.iter().for_each(|pair| links.entry(*pair).or_default().cut = true);
+            self.edits
+                .removed_links
+                .iter()
+                .for_each(|pair| links.entry(*pair).or_default().cut = true);
             self.note_changed_links();
         }
         let first = self.actions.len();
         self.applied.change_to(nodes, links, &mut self.actions);
-        let started = |action: &Action| if let Action::Control(node, NodeAction::Start) = action { Some(*node) } else { None };
+        let started = |action: &Action| {
+            if let Action::Control(node, NodeAction::Start) = action { Some(*node) } else { None }
+        };
         let started: Vec<u32> = self.actions[first..].iter().filter_map(started).collect();
         for node in started {
             self.actions.extend(self.edits.after_start(node));

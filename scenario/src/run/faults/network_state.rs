@@ -1,4 +1,5 @@
-//! The state of links and nodes that follows from the active faults, and the actions that lead from one state to another.
+//! The state of links and nodes that follows from the active faults, and the actions that lead from
+//! one state to another.
 
 use super::in_force::{Effect, Entry, InForce};
 use crate::preset::Fault;
@@ -33,9 +34,15 @@ pub(super) struct NetworkState {
 }
 
 /// The state of the nodes with these faults. `should_run` contains the nodes that run without them.
-pub(super) fn nodes_with_faults(count: u32, should_run: &BTreeSet<u32>, in_force: &InForce) -> Vec<NodeState> {
+pub(super) fn nodes_with_faults(
+    count: u32,
+    should_run: &BTreeSet<u32>,
+    in_force: &InForce,
+) -> Vec<NodeState> {
     // Only a running node can end.
-    let end = |node: &mut NodeState, how| node.run = if node.run == Liveness::Running { how } else { node.run };
+    let end = |node: &mut NodeState, how| {
+        node.run = if node.run == Liveness::Running { how } else { node.run }
+    };
     let mut nodes = vec![NodeState::default(); count as usize];
     for node in should_run.range(..count) {
         nodes[*node as usize].run = Liveness::Running;
@@ -53,7 +60,9 @@ pub(super) fn nodes_with_faults(count: u32, should_run: &BTreeSet<u32>, in_force
             Fault::DiskFull(nodes) => change_nodes(nodes, &|node| node.disk_full = true),
             Fault::Kill(nodes) => change_nodes(nodes, &|node| end(node, Liveness::Killed)),
             Fault::Leave(nodes) => change_nodes(nodes, &|node| end(node, Liveness::Stopped)),
-            Fault::ClockSkew { nodes, millis } => change_nodes(nodes, &|node| node.clock_skew_ms = *millis),
+            Fault::ClockSkew { nodes, millis } => {
+                change_nodes(nodes, &|node| node.clock_skew_ms = *millis)
+            }
             // The others change only links, or have all of their effect when they begin.
             _ => {}
         }
@@ -78,7 +87,9 @@ pub(super) fn links_with_faults(
             }
             Fault::Partition { groups } => {
                 // Nodes in no group form one more.
-                let group = |node| groups.iter().position(|group| group.contains(node)).unwrap_or(groups.len());
+                let group = |node| {
+                    groups.iter().position(|group| group.contains(node)).unwrap_or(groups.len())
+                };
                 let groups: Vec<_> = (0..count).map(group).collect();
                 for ((from, to), conditions) in &mut links {
                     conditions.cut |= groups.get(*from as usize) != groups.get(*to as usize);
@@ -97,7 +108,9 @@ impl NetworkState {
 
     /// Whether the node runs and is not paused.
     pub(super) fn is_responsive(&self, node: u32) -> bool {
-        self.nodes.get(node as usize).is_some_and(|node| node.run == Liveness::Running && !node.paused)
+        self.nodes
+            .get(node as usize)
+            .is_some_and(|node| node.run == Liveness::Running && !node.paused)
     }
 
     pub(super) fn set_killed(&mut self, node: u32) {
@@ -106,9 +119,11 @@ impl NetworkState {
         }
     }
 
-    /// Changes to this state, and adds the actions that do the same to the backend. Without `target_links`, the links stay.
+    /// Changes to this state, and adds the actions that do the same to the backend. Without
+    /// `target_links`, the links stay.
     ///
-    /// Nodes end first, then links change, then nodes start: no node uses a link that should no longer exist.
+    /// Nodes end first, then links change, then nodes start: no node uses a link that should no
+    /// longer exist.
     pub(super) fn change_to(
         &mut self,
         target_nodes: Vec<NodeState>,
@@ -130,7 +145,10 @@ impl NetworkState {
         }
         for ((from, to), conditions) in target_links.iter().flatten() {
             if self.links.get(&(*from, *to)).copied().unwrap_or_default() != *conditions {
-                actions.push(Action::Control(*from, NodeAction::SetLink { to: *to, conditions: *conditions }));
+                actions.push(Action::Control(
+                    *from,
+                    NodeAction::SetLink { to: *to, conditions: *conditions },
+                ));
             }
         }
         for (index, (current, target)) in changed {
@@ -146,7 +164,8 @@ impl NetworkState {
                 actions.push(Action::Control(index, NodeAction::Pause(target.paused)));
             }
             // A restarted node has no clock skew.
-            let skew_changes = current.clock_skew_ms != target.clock_skew_ms || (starts && target.clock_skew_ms != 0);
+            let skew_changes = current.clock_skew_ms != target.clock_skew_ms
+                || (starts && target.clock_skew_ms != 0);
             if target.run == Liveness::Running && skew_changes {
                 let command = Command::SkewClock { millis: target.clock_skew_ms };
                 actions.push(Action::Control(index, NodeAction::Command(command)));

@@ -1,4 +1,5 @@
-//! Says what a fault does in the words of the list of events. The log has its number and its exact values.
+//! Says what a fault does in the words of the list of events. The log has its number and its exact
+//! values.
 
 use super::FaultScheduler;
 use super::in_force::{Effect, Ending, Entry};
@@ -31,21 +32,43 @@ impl FaultScheduler {
             Fault::DiskFull(ref nodes) => format!("filled the disk of {}", self.list(nodes)),
             Fault::ClockSkew { ref nodes, millis } => {
                 let skew = format::duration(Duration::from_millis(millis.unsigned_abs()));
-                format!("set the clock of {} {skew} {}", self.list(nodes), if millis < 0 { "back" } else { "ahead" })
+                format!(
+                    "set the clock of {} {skew} {}",
+                    self.list(nodes),
+                    if millis < 0 { "back" } else { "ahead" }
+                )
             }
-            Fault::Partition { ref groups } if let [only] = &groups[..] => format!("cut off {}", self.list(only)),
-            Fault::Partition { .. } | Fault::RandomPartition { .. } => "split the network".to_owned(),
-            Fault::Link { ref from, ref to, ref change, .. } => link_change(change, &self.links(from, to)),
+            Fault::Partition { ref groups } if let [only] = &groups[..] => {
+                format!("cut off {}", self.list(only))
+            }
+            Fault::Partition { .. } | Fault::RandomPartition { .. } => {
+                "split the network".to_owned()
+            }
+            Fault::Link { ref from, ref to, ref change, .. } => {
+                link_change(change, &self.links(from, to))
+            }
             Fault::Add { node, .. } => format!("added {}", names.of(node)),
-            Fault::Connect { from, to } => format!("linked {} and {}", names.of(from), names.of(to)),
-            Fault::Unlink { from, to } => format!("unlinked {} and {}", names.of(from), names.of(to)),
-            Fault::HashPower { share, node } => format!("gave {} {} of the hash power", names.of(node), format::share(share)),
-            Fault::Mine { blocks, node } => format!("had {} mine {}", names.of(node), plural(blocks.into(), "block", "blocks")),
+            Fault::Connect { from, to } => {
+                format!("linked {} and {}", names.of(from), names.of(to))
+            }
+            Fault::Unlink { from, to } => {
+                format!("unlinked {} and {}", names.of(from), names.of(to))
+            }
+            Fault::HashPower { share, node } => {
+                format!("gave {} {} of the hash power", names.of(node), format::share(share))
+            }
+            Fault::Mine { blocks, node } => {
+                format!("had {} mine {}", names.of(node), plural(blocks.into(), "block", "blocks"))
+            }
             Fault::Pay { amount, from, to, .. } => {
                 format!("had {} pay {} to {}", names.of(from), format::coins(amount), names.of(to))
             }
             Fault::DoubleSpend { attacker, attempt } => {
-                format!("had {} try a double spend against {}", names.of(attacker), names.of(attempt.victim))
+                format!(
+                    "had {} try a double spend against {}",
+                    names.of(attacker),
+                    names.of(attempt.victim)
+                )
             }
         }
     }
@@ -53,13 +76,20 @@ impl FaultScheduler {
     /// Call it once the network is as the remaining entries have it.
     pub(super) fn announce_end(&mut self, at: Duration, entry: &Entry) {
         let (node, sentence) = match entry.effect {
-            Effect::Fault { kind: Fault::Link { ref to, .. }, .. } if entry.ending == Ending::Reached => {
-                let time = format::duration(at.saturating_sub(entry.since).max(Duration::from_secs(1)));
+            Effect::Fault { kind: Fault::Link { ref to, .. }, .. }
+                if entry.ending == Ending::Reached =>
+            {
+                let time =
+                    format::duration(at.saturating_sub(entry.since).max(Duration::from_secs(1)));
                 (self.only(to), format!("{} caught up in {time}", self.list(to)))
             }
             Effect::Fault { ref kind, .. } => (self.only_target(kind), self.recovery(kind)),
-            Effect::Misconduct { node, .. } => (Some(node), format!("{} behaves again", self.names.of(node))),
-            Effect::DoubleSpend { attacker, .. } => (None, format!("{}'s attack is over", self.names.of(attacker))),
+            Effect::Misconduct { node, .. } => {
+                (Some(node), format!("{} behaves again", self.names.of(node)))
+            }
+            Effect::DoubleSpend { attacker, .. } => {
+                (None, format!("{}'s attack is over", self.names.of(attacker)))
+            }
             Effect::Mining(_) => (None, "You undid your change to mining".to_owned()),
             Effect::Payments(_) => return self.announce_payments(),
             // It takes the opposite edit, which is announced.
@@ -80,10 +110,16 @@ impl FaultScheduler {
             Fault::Join(nodes) => format!("{} left", self.list(nodes)),
             Fault::Link { from, to, .. } => format!("The fault on {} ended", self.links(from, to)),
             Fault::DiskFull(nodes) => format!("The disk of {} was freed", self.list(nodes)),
-            Fault::ClockSkew { nodes, .. } => format!("The clock of {} was reset", self.list(nodes)),
+            Fault::ClockSkew { nodes, .. } => {
+                format!("The clock of {} was reset", self.list(nodes))
+            }
             _ => match targets(fault) {
-                Some(nodes) if !self.are_back(nodes) => format!("One of the faults on {} ended", self.list(nodes)),
-                Some(nodes) if self.only(nodes).is_some() => format!("{} is back", self.list(nodes)),
+                Some(nodes) if !self.are_back(nodes) => {
+                    format!("One of the faults on {} ended", self.list(nodes))
+                }
+                Some(nodes) if self.only(nodes).is_some() => {
+                    format!("{} is back", self.list(nodes))
+                }
                 Some(nodes) => format!("{} are back", self.list(nodes)),
                 None => "The split ended".to_owned(),
             },
@@ -92,13 +128,19 @@ impl FaultScheduler {
 
     /// Whether no other fault keeps them away.
     fn are_back(&self, nodes: &Selection) -> bool {
-        let mut others = self.in_force.iter().filter_map(|entry| targets(entry.fault().filter(|it| it.is_partition())?));
-        nodes.iter(self.count).all(|node| self.is_responsive(node)) && others.all(|other| other != nodes)
+        let mut others = self
+            .in_force
+            .iter()
+            .filter_map(|entry| targets(entry.fault().filter(|it| it.is_partition())?));
+        nodes.iter(self.count).all(|node| self.is_responsive(node))
+            && others.all(|other| other != nodes)
     }
 
     fn only_target(&self, fault: &Fault) -> Option<u32> {
         match *fault {
-            Fault::Add { node, .. } | Fault::Connect { from: node, .. } | Fault::Unlink { from: node, .. } => Some(node),
+            Fault::Add { node, .. }
+            | Fault::Connect { from: node, .. }
+            | Fault::Unlink { from: node, .. } => Some(node),
             _ => self.only(targets(fault)?),
         }
     }
@@ -116,7 +158,9 @@ impl FaultScheduler {
     fn links(&self, from: &Selection, to: &Selection) -> String {
         match (from, to) {
             (Selection::All, Selection::All) => "all links".to_owned(),
-            (Selection::All, nodes) | (nodes, Selection::All) => format!("the links of {}", self.list(nodes)),
+            (Selection::All, nodes) | (nodes, Selection::All) => {
+                format!("the links of {}", self.list(nodes))
+            }
             _ => format!("the way from {} to {}", self.list(from), self.list(to)),
         }
     }
@@ -126,7 +170,8 @@ impl FaultScheduler {
 fn targets(fault: &Fault) -> Option<&Selection> {
     use Fault::{Join, Kill, Leave, Partition, Pause, Remove, Restart};
     match fault {
-        Pause(nodes) | Kill(nodes) | Restart(nodes) | Join(nodes) | Leave(nodes) | Remove(nodes) => Some(nodes),
+        Pause(nodes) | Kill(nodes) | Restart(nodes) | Join(nodes) | Leave(nodes)
+        | Remove(nodes) => Some(nodes),
         Partition { groups } if groups.len() == 1 => groups.first(),
         _ => None,
     }

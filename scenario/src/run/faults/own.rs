@@ -1,7 +1,8 @@
-//! What people put in force on their own node. Its peers run elsewhere, so they can't be slowed down, and grant no pardons.
+//! What people put in force on their own node. Its peers run elsewhere, so they can't be slowed
+//! down, and grant no pardons.
 //!
-//! The list in `in_force` numbers, expires and undoes the entries. This file says which faults a single node can have, and what the
-//! entries mean for it.
+//! The list in `in_force` numbers, expires and undoes the entries. This file says which faults a
+//! single node can have, and what the entries mean for it.
 
 use super::in_force::{Effect, Entry, InForce, MinerSetting, describe_undo};
 use crate::limits::MAX_MISCONDUCT;
@@ -9,8 +10,8 @@ use crate::preset::{Fault, TimedFault};
 use crate::run::adversary::switch;
 use crate::state::RunEvent;
 use crate::state::model::{
-    Answer, Began, Capability, FaultKind, FaultLine, FaultRequest, Host, Misconduct, NodeRequest, Receipt, Refusal, Snapshot,
-    Undoable,
+    Answer, Began, Capability, FaultKind, FaultLine, FaultRequest, Host, Misconduct, NodeRequest,
+    Receipt, Refusal, Snapshot, Undoable,
 };
 use crate::values::NameTable;
 use rumormill_node::chain::KeyPair;
@@ -21,8 +22,8 @@ use std::time::Duration;
 
 /// The index that the node has on its dashboard.
 const NODE: u32 = 0;
-/// How long misbehavior outlasts the first ban, so that the other peers get to ban the node too. It has to end before that ban does,
-/// because each further one is much longer.
+/// How long misbehavior outlasts the first ban, so that the other peers get to ban the node too. It
+/// has to end before that ban does, because each further one is much longer.
 const AFTER_BAN: Duration = Duration::from_secs(3);
 
 /// The faults and changes of a single node. All times are those of the node's snapshots.
@@ -43,7 +44,14 @@ impl OwnFaults {
     /// `name` is what the answers call the node.
     pub fn new(host: Host, name: &str) -> Self {
         let names = [(NODE, name.to_owned())].into_iter().collect();
-        Self { in_force: InForce::default(), host, names, news: Vec::new(), requests: Vec::new(), removed_peers: Vec::new() }
+        Self {
+            in_force: InForce::default(),
+            host,
+            names,
+            news: Vec::new(),
+            requests: Vec::new(),
+            removed_peers: Vec::new(),
+        }
     }
 
     /// A node needs this to misbehave.
@@ -58,7 +66,9 @@ impl OwnFaults {
         match *request {
             FaultRequest::Inject(ref fault) => self.inject(at, fault.clone()),
             FaultRequest::Misbehave { how, duration, .. } => self.misbehave(at, how, duration),
-            FaultRequest::DoubleSpend { .. } | FaultRequest::Add { .. } => Err(self.host.refusal(Capability::ClusterFaults)),
+            FaultRequest::DoubleSpend { .. } | FaultRequest::Add { .. } => {
+                Err(self.host.refusal(Capability::ClusterFaults))
+            }
             FaultRequest::Undo(target) => {
                 let ended = self.in_force.undo(target, &self.names)?;
                 self.end(&ended);
@@ -71,13 +81,24 @@ impl OwnFaults {
         // The text names the values that apply.
         fault.cap();
         let (kind, text) = match &fault.kind {
-            Fault::Link { change, .. } if change.cut.is_none() => (fault.kind.clone(), change.to_string()),
-            Fault::Partition { .. } if self.is_offline() => return Err(Refusal::Needless("you are offline already".to_owned())),
+            Fault::Link { change, .. } if change.cut.is_none() => {
+                (fault.kind.clone(), change.to_string())
+            }
+            Fault::Partition { .. } if self.is_offline() => {
+                return Err(Refusal::Needless("you are offline already".to_owned()));
+            }
             Fault::Partition { .. } => (Fault::separate([NODE]), "offline".to_owned()),
-            Fault::Link { .. } | Fault::Pause(_) => return Err(self.host.refusal(Capability::NetworkFaults)),
+            Fault::Link { .. } | Fault::Pause(_) => {
+                return Err(self.host.refusal(Capability::NetworkFaults));
+            }
             _ => return Err(self.host.refusal(Capability::ClusterFaults)),
         };
-        self.begin(at, Effect::Fault { kind, released: BTreeSet::new() }, text, fault.duration.unwrap_or(Duration::MAX))
+        self.begin(
+            at,
+            Effect::Fault { kind, released: BTreeSet::new() },
+            text,
+            fault.duration.unwrap_or(Duration::MAX),
+        )
     }
 
     fn misbehave(&mut self, at: Duration, how: Misconduct, duration: Duration) -> Answer {
@@ -86,7 +107,9 @@ impl OwnFaults {
             self.host.require(Capability::InstantBlocks)?;
         }
         if self.in_force.misconduct(NODE).is_some() {
-            return Err(Refusal::Needless("your node is misbehaving already: undo that first".to_owned()));
+            return Err(Refusal::Needless(
+                "your node is misbehaving already: undo that first".to_owned(),
+            ));
         }
         self.begin(at, Effect::Misconduct { node: NODE, how }, how.activity().to_owned(), duration)
     }
@@ -106,7 +129,8 @@ impl OwnFaults {
         Ok(receipt)
     }
 
-    /// Lets the user undo a request that the node has just carried out, if it is a ban or a change of mining.
+    /// Lets the user undo a request that the node has just carried out, if it is a ban or a change
+    /// of mining.
     pub fn note_request(&mut self, at: Duration, receipt: &Receipt) {
         // The node keeps both itself, so nothing is lost when the oldest change makes room.
         match &receipt.began {
@@ -114,14 +138,18 @@ impl OwnFaults {
                 self.in_force.add_ban(at, NODE, *peer, &receipt.text);
             }
             Began::Mining(rates) => {
-                let switches = rates.iter().map(|&(node, rate)| (node, MinerSetting::Switch(rate > 0))).collect();
+                let switches = rates
+                    .iter()
+                    .map(|&(node, rate)| (node, MinerSetting::Switch(rate > 0)))
+                    .collect();
                 self.in_force.add_change(at, Effect::Mining(switches), receipt.text.clone());
             }
             _ => {}
         }
     }
 
-    /// Lets the user undo a practice peer that the caller has just started. Their numbers begin at 1.
+    /// Lets the user undo a practice peer that the caller has just started. Their numbers begin
+    /// at 1.
     pub fn note_practice_peer(&mut self, at: Duration, number: u32, name: &str) -> Receipt {
         self.names.insert(number, name);
         self.in_force.add_change(at, Effect::Added(number), format!("add practice peer {name}"));
@@ -134,12 +162,14 @@ impl OwnFaults {
         matches!(event, Event::Banned { .. } | Event::Unbanned { .. } | Event::MiningChanged { .. })
     }
 
-    /// Forgets the changes that somebody else has overridden, as by RPC. Call it for each event before the next command.
+    /// Forgets the changes that somebody else has overridden, as by RPC. Call it for each event
+    /// before the next command.
     pub fn observe(&mut self, at: Duration, event: &Event) {
         self.in_force.observe_bans(at, NODE, event);
 
         if let Event::MiningChanged { tries_per_second } = event
-            && self.in_force.iter().rev().find_map(mining_switch) != Some(tries_per_second.is_some())
+            && self.in_force.iter().rev().find_map(mining_switch)
+                != Some(tries_per_second.is_some())
         {
             self.in_force.remove(&mut |entry| mining_switch(entry).is_some());
         }
@@ -156,7 +186,10 @@ impl OwnFaults {
         if let Some(node) = snapshot.node(NODE)
             && let Some(entry) = self.in_force.iter_mut().find(|entry| entry.culprit().is_some())
             && entry.until > Some(now + AFTER_BAN)
-            && node.absent_peers.iter().any(|peer| peer.has_banned_node() && peer.since >= entry.since)
+            && node
+                .absent_peers
+                .iter()
+                .any(|peer| peer.has_banned_node() && peer.since >= entry.since)
         {
             entry.until = Some(now + AFTER_BAN);
             self.news.push(self.list());
@@ -177,11 +210,19 @@ impl OwnFaults {
                 self.requests.push(NodeRequest::Mining { is_on: !was_on });
             } else if let Some(number) = entry.number {
                 let news = match entry.kind() {
-                    FaultKind::Partition => RunEvent::action(Some(NODE), "You went back online".to_owned()),
-                    FaultKind::Other => RunEvent::action(None, format!("You stopped {}", entry.text)),
+                    FaultKind::Partition => {
+                        RunEvent::action(Some(NODE), "You went back online".to_owned())
+                    }
+                    FaultKind::Other => {
+                        RunEvent::action(None, format!("You stopped {}", entry.text))
+                    }
                     _ => RunEvent::action(None, "The fault on your links ended".to_owned()),
                 };
-                self.news.extend([news, RunEvent::fault(format!("fault #{number} ended: {}", entry.text)), self.list()]);
+                self.news.extend([
+                    news,
+                    RunEvent::fault(format!("fault #{number} ended: {}", entry.text)),
+                    self.list(),
+                ]);
             }
         }
     }
@@ -201,9 +242,11 @@ impl OwnFaults {
 
     /// The conditions of all that the node sends.
     pub fn conditions(&self) -> LinkConditions {
-        self.in_force.iter().fold(LinkConditions::default(), |conditions, entry| match entry.fault() {
-            Some(Fault::Link { change, .. }) => change.apply(conditions),
-            _ => conditions,
+        self.in_force.iter().fold(LinkConditions::default(), |conditions, entry| {
+            match entry.fault() {
+                Some(Fault::Link { change, .. }) => change.apply(conditions),
+                _ => conditions,
+            }
         })
     }
 

@@ -1,7 +1,9 @@
-//! Has its peers pardon a node once the user's game with it is over. Bans can last ten minutes, and a poor reputation even longer.
+//! Has its peers pardon a node once the user's game with it is over. Bans can last ten minutes, and
+//! a poor reputation even longer.
 //!
-//! Each peer that has penalized the node gets a pardon to grant. When it has, the node dials it, because it doesn't know that it is
-//! welcome again. A peer that is down grants its pardon when it is back, since it has stored its ban.
+//! Each peer that has penalized the node gets a pardon to grant. When it has, the node dials it,
+//! because it doesn't know that it is welcome again. A peer that is down grants its pardon when it
+//! is back, since it has stored its ban.
 
 use super::FaultScheduler;
 use crate::run::backend::{Action, NodeOrder};
@@ -10,7 +12,8 @@ use rumormill_node::proto::{BanReason, Event, NodeEvent};
 use rumormill_node::small_map::SmallMap;
 use std::time::Duration;
 
-/// For this long after a node's misconduct, new penalties are pardoned too. What it has sent may still be on a slow link.
+/// For this long after a node's misconduct, new penalties are pardoned too. What it has sent may
+/// still be on a slow link.
 const AFTERMATH: Duration = Duration::from_secs(90);
 
 #[derive(Default)]
@@ -48,19 +51,27 @@ impl Pardons {
 
 impl FaultScheduler {
     /// `index` finds a node of the run by its id.
-    pub(super) fn observe_verdict(&mut self, event: &NodeEvent, index: &dyn Fn(&NodeId) -> Option<u32>) {
+    pub(super) fn observe_verdict(
+        &mut self,
+        event: &NodeEvent,
+        index: &dyn Fn(&NodeId) -> Option<u32>,
+    ) {
         let judge = event.node;
         match &event.event {
-            Event::Reputation { peer, delta: ..0, .. } | Event::Banned { peer, reason: BanReason::Misbehavior(_), .. } => {
+            Event::Reputation { peer, delta: ..0, .. }
+            | Event::Banned { peer, reason: BanReason::Misbehavior(_), .. } => {
                 let Some(culprit) = index(peer) else { return };
-                if self.in_force.misconduct(culprit).is_some() || self.pardons.reformed.contains_key(&culprit) {
+                if self.in_force.misconduct(culprit).is_some()
+                    || self.pardons.reformed.contains_key(&culprit)
+                {
                     self.pardons.cases.insert((culprit, judge), Case::Open(*peer));
                 }
             }
             // A backend that knows no pardons only lifts the ban.
             Event::Pardoned { peer } | Event::Unbanned { peer } => {
                 if let Some(culprit) = index(peer)
-                    && let Some(case @ Case::Ordered(_)) = self.pardons.cases.get_mut(&(culprit, judge))
+                    && let Some(case @ Case::Ordered(_)) =
+                        self.pardons.cases.get_mut(&(culprit, judge))
                 {
                     *case = Case::Granted;
                 }

@@ -1,7 +1,8 @@
-//! Random faults: when each of them occurs, which node it hits, and the groups of a random partition.
+//! Random faults: when each of them occurs, which node it hits, and the groups of a random
+//! partition.
 //!
-//! The times follow from the seed alone, and the node also from which nodes run. So a run repeats exactly, and a fault that the user
-//! injects does not shift later ones.
+//! The times follow from the seed alone, and the node also from which nodes run. So a run repeats
+//! exactly, and a fault that the user injects does not shift later ones.
 
 use crate::preset::traffic::exponential;
 use crate::preset::{Fault, FaultRate, Plan, RandomFault, TimedFault, TimelineEntry};
@@ -40,12 +41,17 @@ pub(super) struct RandomFaults {
 
 impl RandomFaults {
     pub(super) fn new(plan: &Plan) -> Self {
-        let mut random = Self { seed: plan.seed, faults: plan.random_faults.clone(), next: BTreeSet::new() };
-        for (position, RandomFault { at, rate, fault, .. }) in plan.random_faults.iter().enumerate() {
-            let nodes = target(&mut fault.kind.clone()).map_or_else(Vec::new, |nodes| nodes.iter(plan.count).collect());
+        let mut random =
+            Self { seed: plan.seed, faults: plan.random_faults.clone(), next: BTreeSet::new() };
+        for (position, RandomFault { at, rate, fault, .. }) in plan.random_faults.iter().enumerate()
+        {
+            let nodes = target(&mut fault.kind.clone())
+                .map_or_else(Vec::new, |nodes| nodes.iter(plan.count).collect());
             match rate {
                 FaultRate::Every { .. } => random.schedule(*at, position, None, 0),
-                FaultRate::Session { .. } => nodes.into_iter().for_each(|node| random.schedule(*at, position, Some(node), 0)),
+                FaultRate::Session { .. } => {
+                    nodes.into_iter().for_each(|node| random.schedule(*at, position, Some(node), 0))
+                }
             }
         }
         random
@@ -54,12 +60,21 @@ impl RandomFaults {
     fn schedule(&mut self, last: Duration, fault: usize, node: Option<u32>, number: u64) {
         let RandomFault { rate, until, .. } = &self.faults[fault];
         let (FaultRate::Every { every: mean } | FaultRate::Session { session: mean }) = rate;
-        // Each occurrence has its own generator, so that none depends on how many there were of others.
-        let words = [self.seed ^ u64::from_le_bytes(*b"faults  "), fault as u64, node.map_or(u64::MAX, u64::from), number];
+        // Each occurrence has its own generator, so that none depends on how many there were of
+        // others.
+        let words = [
+            self.seed ^ u64::from_le_bytes(*b"faults  "),
+            fault as u64,
+            node.map_or(u64::MAX, u64::from),
+            number,
+        ];
         let mut key = [0; 32];
-        key.chunks_exact_mut(8).zip(words).for_each(|(bytes, word)| bytes.copy_from_slice(&word.to_le_bytes()));
+        key.chunks_exact_mut(8)
+            .zip(words)
+            .for_each(|(bytes, word)| bytes.copy_from_slice(&word.to_le_bytes()));
         let mut random = ChaCha8Rng::from_seed(key);
-        let at = last.saturating_add(truncate(exponential(&mut random, mean.as_secs_f64()), PRECISION));
+        let at =
+            last.saturating_add(truncate(exponential(&mut random, mean.as_secs_f64()), PRECISION));
         if until.is_none_or(|until| at < until) {
             self.next.insert(Occurrence { at, fault, node, number, choice: random.next_u64() });
         }
@@ -93,24 +108,31 @@ impl RandomFaults {
         }
     }
 
-    /// Draws the groups of a random partition among `count` nodes, which depend on the time. Other faults stay as they are.
+    /// Draws the groups of a random partition among `count` nodes, which depend on the time. Other
+    /// faults stay as they are.
     pub(super) fn draw_groups(&self, entry: &mut TimelineEntry, count: u32) {
         let Fault::RandomPartition { groups } = entry.fault.kind else { return };
-        let seed = derived_seed(self.seed ^ u64::from_le_bytes(*b"groups  "), entry.at.as_micros() as u64);
+        let seed =
+            derived_seed(self.seed ^ u64::from_le_bytes(*b"groups  "), entry.at.as_micros() as u64);
         let (mut random, mut nodes) = (ChaCha8Rng::seed_from_u64(seed), Vec::from_iter(0..count));
         nodes.shuffle(&mut random);
-        // The positions after which a group ends. So none is empty, and small ones are as likely as large ones.
+        // The positions after which a group ends. So none is empty, and small ones are as likely as
+        // large ones.
         let gaps = nodes.len().saturating_sub(1);
-        let mut ends = index::sample(&mut random, gaps, gaps.min(groups.saturating_sub(1) as usize)).into_vec();
+        let mut ends =
+            index::sample(&mut random, gaps, gaps.min(groups.saturating_sub(1) as usize))
+                .into_vec();
         ends.sort_unstable();
-        let mut groups: Vec<_> = ends.into_iter().rev().map(|end| nodes.split_off(end + 1)).collect();
+        let mut groups: Vec<_> =
+            ends.into_iter().rev().map(|end| nodes.split_off(end + 1)).collect();
         groups.push(nodes);
         groups.shared_sort_by_key(|group| group.iter().min().copied());
-        entry.fault.kind = Fault::Partition { groups: groups.into_iter().map(Selection::of_nodes).collect() };
+        entry.fault.kind =
+            Fault::Partition { groups: groups.into_iter().map(Selection::of_nodes).collect() };
     }
 
-    /// The fault of an occurrence among `count` nodes. `can_hit` says whether a fault has an effect on a node; `None` if it has none on
-    /// any of them.
+    /// The fault of an occurrence among `count` nodes. `can_hit` says whether a fault has an effect
+    /// on a node; `None` if it has none on any of them.
     pub(super) fn entry(
         &self,
         occurrence: &Occurrence,
@@ -124,11 +146,15 @@ impl RandomFaults {
                 Some(node) => vec![node],
                 None => nodes.iter(count).collect(),
             };
-            let candidates: Vec<u32> = candidates.into_iter().filter(|node| can_hit(kind, *node)).collect();
+            let candidates: Vec<u32> =
+                candidates.into_iter().filter(|node| can_hit(kind, *node)).collect();
             let position = occurrence.choice.checked_rem(candidates.len() as u64)?;
             *nodes = candidates[position as usize].into();
         }
-        Some(TimelineEntry { at: occurrence.at, fault: TimedFault { kind: hit, duration: *duration } })
+        Some(TimelineEntry {
+            at: occurrence.at,
+            fault: TimedFault { kind: hit, duration: *duration },
+        })
     }
 }
 

@@ -17,18 +17,29 @@ impl FaultScheduler {
             } else {
                 Membership::Waits
             };
-            SavedNode { state, port: None, hash_rate: self.miners.lasting_rate(index, &self.in_force) }
+            SavedNode {
+                state,
+                port: None,
+                hash_rate: self.miners.lasting_rate(index, &self.in_force),
+            }
         };
         SavedNetwork {
             nodes: (0..self.count).map(node).collect(),
             added_links: self.edits.links.clone(),
-            removed_links: self.edits.removed_links.iter().copied().filter(|(from, to)| from < to).collect(),
+            removed_links: self
+                .edits
+                .removed_links
+                .iter()
+                .copied()
+                .filter(|(from, to)| from < to)
+                .collect(),
         }
     }
 
     /// Makes [`FaultScheduler::start`] start this network instead of the planned one.
     pub(in crate::run) fn restore(&mut self, network: &SavedNetwork) {
-        let at_start = |kind| TimelineEntry { at: Duration::ZERO, fault: TimedFault { kind, duration: None } };
+        let at_start =
+            |kind| TimelineEntry { at: Duration::ZERO, fault: TimedFault { kind, duration: None } };
         self.manual = self.faults_that_make(network).into_iter().map(at_start).collect();
 
         let count = network.nodes.len() as u32;
@@ -59,7 +70,8 @@ impl FaultScheduler {
         }
     }
 
-    /// The faults that turn the planned nodes and links into these. A preset that the user saves begins with them.
+    /// The faults that turn the planned nodes and links into these. A preset that the user saves
+    /// begins with them.
     fn faults_that_make(&self, network: &SavedNetwork) -> Vec<Fault> {
         let mut faults = Vec::new();
         for (index, node) in (0..).zip(&network.nodes) {
@@ -79,7 +91,8 @@ impl FaultScheduler {
         faults.extend(added.map(|&(from, to)| Fault::Connect { from, to }));
         faults.extend(network.removed_links.iter().map(|&(from, to)| Fault::Unlink { from, to }));
 
-        let removed = (0..).zip(&network.nodes).filter(|(_, node)| node.state == Membership::Removed);
+        let removed =
+            (0..).zip(&network.nodes).filter(|(_, node)| node.state == Membership::Removed);
         faults.extend(removed.map(|(index, _): (u32, _)| Fault::Remove(index.into())));
         faults
     }
@@ -102,19 +115,36 @@ mod tests {
 
     #[test]
     fn resumed_run_and_the_preset_that_it_saves_have_the_same_network() {
-        let text = "title = ''\nabout = ''\nseed = 1\nnodes = { count = 5, starts = 'n0..n2' }\ntopology.kind = 'ring'";
+        let text = "title = ''\nabout = ''\nseed = 1\nnodes = { count = 5, starts = 'n0..n2' \
+                    }\ntopology.kind = 'ring'";
         let preset = Preset::parse("ring", text).unwrap();
         let mut first = started(&preset, None);
-        for fault in ["add=n5 to=n2", "add=n6 to=n0,n5", "join=n3", "link=n0 to=n2", "unlink=n0 to=n1", "remove=n1", "kill=n2"] {
-            first.inject(Duration::ZERO, read_fault(fault, first.count).unwrap().kind, None).unwrap();
+        for fault in [
+            "add=n5 to=n2",
+            "add=n6 to=n0,n5",
+            "join=n3",
+            "link=n0 to=n2",
+            "unlink=n0 to=n1",
+            "remove=n1",
+            "kill=n2",
+        ] {
+            first
+                .inject(Duration::ZERO, read_fault(fault, first.count).unwrap().kind, None)
+                .unwrap();
         }
 
         let resumed = started(&preset, Some(&first.network()));
         assert_eq!(resumed.network(), first.network());
-        assert_eq!((0..7).filter(|node| resumed.is_running(*node)).collect::<Vec<_>>(), [0, 2, 3, 5, 6]);
+        assert_eq!(
+            (0..7).filter(|node| resumed.is_running(*node)).collect::<Vec<_>>(),
+            [0, 2, 3, 5, 6]
+        );
 
         let (saved, remark) = preset_with_faults(&preset, resumed.manual_faults());
         let repeated = started(&Preset::parse("saved", &saved).unwrap(), None);
-        assert_eq!((remark.as_str(), &repeated.linked, &repeated.should_run), ("", &first.linked, &first.should_run));
+        assert_eq!(
+            (remark.as_str(), &repeated.linked, &repeated.should_run),
+            ("", &first.linked, &first.should_run)
+        );
     }
 }

@@ -28,7 +28,8 @@ impl FaultScheduler {
             _ => Vec::new(),
         };
 
-        let mut nodes: BTreeSet<u32> = selections.into_iter().flat_map(|nodes| nodes.iter(self.count)).collect();
+        let mut nodes: BTreeSet<u32> =
+            selections.into_iter().flat_map(|nodes| nodes.iter(self.count)).collect();
         nodes.extend(entry.culprit());
         if let Effect::Fault { released, .. } = &entry.effect {
             nodes.retain(|node| !released.contains(node));
@@ -39,7 +40,9 @@ impl FaultScheduler {
             kind,
             nodes: nodes.into_iter().collect(),
             // The members of a class can change their names.
-            text: entry.fault().map_or_else(|| entry.text.clone(), |fault| fault.named(&self.names)),
+            text: entry
+                .fault()
+                .map_or_else(|| entry.text.clone(), |fault| fault.named(&self.names)),
             preset: entry.preset.clone(),
             since: entry.since,
             until: entry.until,
@@ -62,7 +65,9 @@ impl FaultScheduler {
 
     /// Why a killed node is down.
     pub fn kill_reason(&self, node: u32) -> String {
-        let kill = self.in_force.iter().rfind(|entry| matches!(entry.fault(), Some(Fault::Kill(nodes)) if nodes.contains(node)));
+        let kill = self.in_force.iter().rfind(
+            |entry| matches!(entry.fault(), Some(Fault::Kill(nodes)) if nodes.contains(node)),
+        );
         match kill.zip(kill.and_then(|kill| kill.number)) {
             Some((kill, number)) if kill.is_users => format!("killed manually (fault #{number})"),
             Some((_, number)) => format!("killed by the scenario (fault #{number})"),
@@ -75,13 +80,21 @@ impl FaultScheduler {
         self.timeline_excerpt(elapsed, usize::MAX)
     }
 
-    /// The same, but of each list only `count` entries around the present. One line stands for those before them, and one for those after.
+    /// The same, but of each list only `count` entries around the present. One line stands for
+    /// those before them, and one for those after.
     pub(crate) fn timeline_excerpt(&self, elapsed: Duration, count: usize) -> Vec<TimelineLine> {
         // Tenths of a second, to save room in a table.
-        let shorten = |time| if time < Duration::from_secs(1) { time } else { truncate(time, Duration::from_millis(100)) };
+        let shorten = |time| {
+            if time < Duration::from_secs(1) {
+                time
+            } else {
+                truncate(time, Duration::from_millis(100))
+            }
+        };
         let line = |entry: &TimelineEntry, suffix: &str| {
-            let duration =
-                entry.fault.duration.map_or_else(String::new, |duration| format!(" for {}", format_duration(shorten(duration))));
+            let duration = entry.fault.duration.map_or_else(String::new, |duration| {
+                format!(" for {}", format_duration(shorten(duration)))
+            });
             let text = format!("{}{duration}{suffix}", entry.fault.kind.named(&self.names));
             TimelineLine { at: entry.at, text, done: entry.at <= elapsed, more: 0 }
         };
@@ -92,12 +105,21 @@ impl FaultScheduler {
             let (shown, later) = rest.split_at(count.min(rest.len()));
             let summary = |omitted: &[TimelineEntry], when| {
                 let text = format!("{when} faults: {}", exact(omitted.len() as u64));
-                Some(TimelineLine { text, more: omitted.len().checked_sub(1)?, ..line(omitted.first()?, "") })
+                Some(TimelineLine {
+                    text,
+                    more: omitted.len().checked_sub(1)?,
+                    ..line(omitted.first()?, "")
+                })
             };
             let shown = shown.iter().map(|entry| line(entry, suffix));
-            summary(earlier, "earlier").into_iter().chain(shown).chain(summary(later, "later")).collect::<Vec<_>>()
+            summary(earlier, "earlier")
+                .into_iter()
+                .chain(shown)
+                .chain(summary(later, "later"))
+                .collect::<Vec<_>>()
         };
-        let scheduled = [excerpt(&self.timeline, ""), excerpt(&self.triggered, "")].into_iter().flatten();
+        let scheduled =
+            [excerpt(&self.timeline, ""), excerpt(&self.triggered, "")].into_iter().flatten();
         let random = self.random.faults().iter().map(|fault| TimelineLine {
             at: fault.at,
             text: fault.to_string(),
@@ -110,7 +132,8 @@ impl FaultScheduler {
         lines
     }
 
-    /// The conditions of links that exist. The scheduler also sets them for other pairs, whose nodes may connect later.
+    /// The conditions of links that exist. The scheduler also sets them for other pairs, whose
+    /// nodes may connect later.
     fn existing_links(&self) -> impl Iterator<Item = (&(u32, u32), &LinkConditions)> {
         self.linked.iter().filter_map(|pair| Some((pair, self.applied.links.get(pair)?)))
     }
@@ -121,14 +144,19 @@ impl FaultScheduler {
         cut.map(|((from, to), _)| (*from.min(to), *from.max(to))).collect()
     }
 
-    /// The group of each node: nodes of different groups cannot reach each other, not even through others. A node that is down or
-    /// paused is alone in its group.
+    /// The group of each node: nodes of different groups cannot reach each other, not even through
+    /// others. A node that is down or paused is alone in its group.
     pub fn groups(&self) -> Vec<u32> {
         let uncut = self.uncut_links.get_or_init(|| {
             let cut = self.cut_links();
-            self.existing_links().map(|(pair, _)| *pair).filter(|(from, to)| from < to && !cut.contains(&(*from, *to))).collect()
+            self.existing_links()
+                .map(|(pair, _)| *pair)
+                .filter(|(from, to)| from < to && !cut.contains(&(*from, *to)))
+                .collect()
         });
-        let works = |(from, to): &(u32, u32)| self.applied.is_responsive(*from) && self.applied.is_responsive(*to);
+        let works = |(from, to): &(u32, u32)| {
+            self.applied.is_responsive(*from) && self.applied.is_responsive(*to)
+        };
         let links: Vec<_> = uncut.iter().copied().filter(works).collect();
         lowest_reachable(&links, self.count)
     }
@@ -136,10 +164,15 @@ impl FaultScheduler {
     /// The links with conditions, each with both directions.
     pub fn link_lines(&self) -> Vec<LinkLine> {
         let mut links: BTreeMap<(u32, u32), (LinkConditions, LinkConditions)> = BTreeMap::new();
-        for ((from, to), conditions) in self.existing_links().filter(|(_, conditions)| !conditions.is_clear()) {
+        for ((from, to), conditions) in
+            self.existing_links().filter(|(_, conditions)| !conditions.is_clear())
+        {
             let (there, back) = links.entry((*from.min(to), *from.max(to))).or_default();
             *(if from < to { there } else { back }) = *conditions;
         }
-        links.into_iter().map(|((from, to), (there, back))| LinkLine { from, to, there, back }).collect()
+        links
+            .into_iter()
+            .map(|((from, to), (there, back))| LinkLine { from, to, there, back })
+            .collect()
     }
 }

@@ -42,16 +42,23 @@ pub(super) struct Traffic {
 impl Traffic {
     pub(super) fn new(plan: &Plan) -> Self {
         let pays_by_default = plan.traffic.transactions_per_second > 0.0;
-        let transactions_per_second = if pays_by_default { plan.traffic.transactions_per_second } else { REQUESTED_PAYMENTS };
+        let transactions_per_second =
+            if pays_by_default { plan.traffic.transactions_per_second } else { REQUESTED_PAYMENTS };
         let rate = TrafficRate { transactions_per_second, ..plan.traffic.clone() };
 
-        let payments = payments(plan.seed, plan.count, &rate).map(|payment| (payment.gap, Action::Transfer(payment)));
+        let payments = payments(plan.seed, plan.count, &rate)
+            .map(|payment| (payment.gap, Action::Transfer(payment)));
         let messages = publications(plan.seed, plan.count, &rate).map(|message| {
-            let publish = Command::Publish { topic: TOPIC.to_owned(), kind: KIND.to_owned(), data: message.data };
+            let publish = Command::Publish {
+                topic: TOPIC.to_owned(),
+                kind: KIND.to_owned(),
+                data: message.data,
+            };
             (message.gap, Action::Control(message.from, NodeAction::Command(publish)))
         });
 
-        let mut traffic = Self { payments: Flow::new(payments), messages: Flow::new(messages), pays_by_default };
+        let mut traffic =
+            Self { payments: Flow::new(payments), messages: Flow::new(messages), pays_by_default };
         traffic.resume(Duration::ZERO, pays_by_default);
         traffic
     }

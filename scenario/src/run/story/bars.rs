@@ -1,4 +1,5 @@
-//! The figures of a stage that have several values, and that only the runner can measure, because they cover the whole run.
+//! The figures of a stage that have several values, and that only the runner can measure, because
+//! they cover the whole run.
 
 use super::RunView;
 use crate::catalogue::{Measure, Value, micros};
@@ -10,7 +11,10 @@ use crate::values::format;
 const MAX_MINERS: usize = 24;
 
 /// The labels and values of a figure that has several.
-pub(super) fn bars(figure: StageFigure, RunView { facts, names, now, .. }: RunView<'_>) -> Option<Vec<(String, u64)>> {
+pub(super) fn bars(
+    figure: StageFigure,
+    RunView { facts, names, now, .. }: RunView<'_>,
+) -> Option<Vec<(String, u64)>> {
     let waits = &facts.fee_waits;
     Some(match figure {
         Attempts => {
@@ -20,14 +24,27 @@ pub(super) fn bars(figure: StageFigure, RunView { facts, names, now, .. }: RunVi
             vec![("succeeded".to_owned(), successes), ("failed".to_owned(), failures)]
         }
         Waits => {
-            let label = |(lowest, highest)| format!("{} to {}", format::coins(lowest), format::coins(highest));
+            let label = |(lowest, highest)| {
+                format!("{} to {}", format::coins(lowest), format::coins(highest))
+            };
             let bands = waits.bands.iter().enumerate().rev();
-            bands.filter_map(|(position, band)| Some((label(band.fees), micros(waits.median(position)?)))).collect()
+            bands
+                .filter_map(|(position, band)| {
+                    Some((label(band.fees), micros(waits.median(position)?)))
+                })
+                .collect()
         }
         PaymentWaits => {
             let bars = facts.own_payments.iter().map(|payment| {
                 let state = if payment.is_confirmed() { "" } else { ", pending" };
-                (format!("{}, fee {}{state}", names.of(payment.payer), format::coins(payment.fee)), micros(payment.wait(now)))
+                (
+                    format!(
+                        "{}, fee {}{state}",
+                        names.of(payment.payer),
+                        format::coins(payment.fee)
+                    ),
+                    micros(payment.wait(now)),
+                )
             });
             bars.collect()
         }

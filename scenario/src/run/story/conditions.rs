@@ -13,15 +13,18 @@ use rumormill_node::proto::{DoubleSpendStage, Event, NodeEvent};
 use rumormill_node::small_set::SmallSet;
 use std::collections::VecDeque;
 
-/// Tips among which a fork is looked for. Each pair of them takes a walk back to their last common block.
+/// Tips among which a fork is looked for. Each pair of them takes a walk back to their last common
+/// block.
 const COMPARED_TIPS: usize = 8;
-/// Events that are kept for an entry. More than those between two checks, or than the payments that wait for confirmations.
+/// Events that are kept for an entry. More than those between two checks, or than the payments that
+/// wait for confirmations.
 const OCCURRENCES: usize = 4_096;
 
 /// An event that an entry has waited for.
 pub(super) struct Occurrence {
     values: Values,
-    /// Of a reorg its depth, because the deepest one counts, and of a payment the height of its block.
+    /// Of a reorg its depth, because the deepest one counts, and of a payment the height of its
+    /// block.
     number: u64,
     /// A payment that still has to get its confirmations, and its receiver.
     payment: Option<(TxId, u32)>,
@@ -31,11 +34,17 @@ pub(super) struct Occurrence {
 
 /// Whether an entry about tips and heights is about a node.
 fn includes(trigger: &Trigger, node: u32, run: RunView<'_>) -> bool {
-    trigger.nodes.contains(node) && (trigger.nodes != Selection::All || run.facts.network.is_honest(node))
+    trigger.nodes.contains(node)
+        && (trigger.nodes != Selection::All || run.facts.network.is_honest(node))
 }
 
 /// Keeps an event if the entry waits for it.
-pub(super) fn note_event(trigger: &Trigger, occurrences: &mut VecDeque<Occurrence>, event: &NodeEvent, run: RunView<'_>) {
+pub(super) fn note_event(
+    trigger: &Trigger,
+    occurrences: &mut VecDeque<Occurrence>,
+    event: &NodeEvent,
+    run: RunView<'_>,
+) {
     if let Event::Payment { id, .. } = event.event {
         // It has lost its block, or is in another one now.
         occurrences.retain(|occurrence| occurrence.payment != Some((id, event.node)));
@@ -51,49 +60,96 @@ pub(super) fn note_event(trigger: &Trigger, occurrences: &mut VecDeque<Occurrenc
     }
 }
 
-/// Removes the oldest event that is complete, and returns the values for its note. A payment is complete with its confirmations.
-pub(super) fn take_event(trigger: &Trigger, occurrences: &mut VecDeque<Occurrence>, run: RunView<'_>) -> Option<Values> {
+/// Removes the oldest event that is complete, and returns the values for its note. A payment is
+/// complete with its confirmations.
+pub(super) fn take_event(
+    trigger: &Trigger,
+    occurrences: &mut VecDeque<Occurrence>,
+    run: RunView<'_>,
+) -> Option<Values> {
     if trigger.when == When::Outweighed {
-        return std::iter::from_fn(|| occurrences.pop_front()).find_map(|reorg| outweighed(&reorg, trigger.at_least, run));
+        return std::iter::from_fn(|| occurrences.pop_front())
+            .find_map(|reorg| outweighed(&reorg, trigger.at_least, run));
     }
-    let complete = |(position, Occurrence { values, number: height, payment, .. }): (usize, &Occurrence)| {
-        let Some((_, receiver)) = payment else { return Some((position, values.clone())) };
-        let (_, tip, ..) = run.facts.running_tips().find(|(node, ..)| node == receiver)?;
-        let count = (tip + 1).checked_sub(*height).filter(|count| *count >= trigger.at_least)?;
-        Some((position, values.clone().with(EventValue::Confirmations, format::plural(count, "confirmation", "confirmations"))))
-    };
+    let complete =
+        |(position, Occurrence { values, number: height, payment, .. }): (usize, &Occurrence)| {
+            let Some((_, receiver)) = payment else { return Some((position, values.clone())) };
+            let (_, tip, ..) = run.facts.running_tips().find(|(node, ..)| node == receiver)?;
+            let count =
+                (tip + 1).checked_sub(*height).filter(|count| *count >= trigger.at_least)?;
+            Some((
+                position,
+                values.clone().with(
+                    EventValue::Confirmations,
+                    format::plural(count, "confirmation", "confirmations"),
+                ),
+            ))
+        };
     let (position, values) = occurrences.iter().enumerate().find_map(complete)?;
     occurrences.remove(position);
     Some(values)
 }
 
-/// The values of a reorg if its node is now on a shorter branch. At the reorg itself, it may have had only the start of a longer one.
-fn outweighed(Occurrence { values, number: depth, reorg, .. }: &Occurrence, at_least: u64, run: RunView<'_>) -> Option<Values> {
+/// The values of a reorg if its node is now on a shorter branch. At the reorg itself, it may have
+/// had only the start of a longer one.
+fn outweighed(
+    Occurrence { values, number: depth, reorg, .. }: &Occurrence,
+    at_least: u64,
+    run: RunView<'_>,
+) -> Option<Values> {
     let (node, fork) = (*reorg)?;
     let (_, height, tip, _) = run.facts.running_tips().find(|(own, ..)| *own == node)?;
-    let length = height.checked_sub(fork).filter(|length| length.saturating_add(at_least.max(1)) <= *depth)?;
-    (!run.facts.block_history.has_child(height, tip)).then(|| values.clone().with_branches(length, *depth))
+    let length = height
+        .checked_sub(fork)
+        .filter(|length| length.saturating_add(at_least.max(1)) <= *depth)?;
+    (!run.facts.block_history.has_child(height, tip))
+        .then(|| values.clone().with_branches(length, *depth))
 }
 
-fn occurrence_of(trigger: &Trigger, &NodeEvent { node, ref event, .. }: &NodeEvent, run: RunView<'_>) -> Option<Occurrence> {
+fn occurrence_of(
+    trigger: &Trigger,
+    &NodeEvent { node, ref event, .. }: &NodeEvent,
+    run: RunView<'_>,
+) -> Option<Occurrence> {
     use EventValue::*;
     let (RunView { facts, names, .. }, at_least) = (run, trigger.at_least);
     let owner = |account: &AccountId| facts.index(&NodeId(account.0));
     // Only what honest nodes think of a peer counts.
-    let judged = |peer: &NodeId| facts.index(peer).filter(|peer| trigger.nodes.contains(*peer) && facts.network.is_honest(node));
-    let pair = |subject: u32, peer: u32| Values::default().with(Node, names.of(subject)).with(Peer, names.of(peer));
+    let judged = |peer: &NodeId| {
+        facts
+            .index(peer)
+            .filter(|peer| trigger.nodes.contains(*peer) && facts.network.is_honest(node))
+    };
+    let pair = |subject: u32, peer: u32| {
+        Values::default().with(Node, names.of(subject)).with(Peer, names.of(peer))
+    };
     let seen = |values| Occurrence { values, number: 0, payment: None, reorg: None };
     Some(match (trigger.when, event) {
-        (When::Reorg, &Event::Reorg { depth, fork_height, new_tip, .. }) if depth >= at_least && includes(trigger, node, run) => {
-            let winner = facts.block_history.first_miner_above(fork_height, new_tip).map(|miner| names.of(miner));
-            let values = Values::default().with(Node, names.of(node)).with_fork(fork_height).with(Depth, blocks(depth));
+        (When::Reorg, &Event::Reorg { depth, fork_height, new_tip, .. })
+            if depth >= at_least && includes(trigger, node, run) =>
+        {
+            let winner = facts
+                .block_history
+                .first_miner_above(fork_height, new_tip)
+                .map(|miner| names.of(miner));
+            let values = Values::default()
+                .with(Node, names.of(node))
+                .with_fork(fork_height)
+                .with(Depth, blocks(depth));
             Occurrence { number: depth, ..seen(values.with_optional(Winner, winner)) }
         }
-        (When::Outweighed, &Event::Reorg { depth, fork_height, .. }) if includes(trigger, node, run) => {
-            let values = Values::default().with(Node, names.of(node)).with_fork(fork_height).with(Depth, blocks(depth));
+        (When::Outweighed, &Event::Reorg { depth, fork_height, .. })
+            if includes(trigger, node, run) =>
+        {
+            let values = Values::default()
+                .with(Node, names.of(node))
+                .with_fork(fork_height)
+                .with(Depth, blocks(depth));
             Occurrence { number: depth, reorg: Some((node, fork_height)), ..seen(values) }
         }
-        (When::Refused, Event::BlockInvalid { changed: Some(body), .. }) if includes(trigger, node, run) => {
+        (When::Refused, Event::BlockInvalid { changed: Some(body), .. })
+            if includes(trigger, node, run) =>
+        {
             seen(pair(node, facts.index(&body.peer)?))
         }
         (When::Penalty, Event::Reputation { peer, delta: ..0, value, reason, .. })
@@ -108,23 +164,46 @@ fn occurrence_of(trigger: &Trigger, &NodeEvent { node, ref event, .. }: &NodeEve
         (When::Ban, Event::Banned { peer, reason, .. }) => {
             seen(pair(judged(peer)?, node).with(Reason, offense(&reason.to_string())))
         }
-        (When::Confirmed | When::Reversed, Event::Payment { id, transfer, status, is_received: true, .. }) => {
-            let payer = owner(&transfer.from).filter(|payer| trigger.payers.contains(*payer) && trigger.nodes.contains(node))?;
-            let values = pair(node, payer).with(Amount, format::coins(transfer.amount)).with(Fee, format::coins(transfer.fee));
+        (
+            When::Confirmed | When::Reversed,
+            Event::Payment { id, transfer, status, is_received: true, .. },
+        ) => {
+            let payer = owner(&transfer.from)
+                .filter(|payer| trigger.payers.contains(*payer) && trigger.nodes.contains(node))?;
+            let values = pair(node, payer)
+                .with(Amount, format::coins(transfer.amount))
+                .with(Fee, format::coins(transfer.fee));
             match (trigger.when, status) {
                 (When::Confirmed, PaymentStatus::Confirmed { height, .. }) => {
-                    let wait = facts.own_payments.find(id).map(|payment| format::millis(payment.wait(run.now)));
-                    Occurrence { number: *height, payment: Some((*id, node)), ..seen(values.with_optional(Wait, wait)) }
+                    let wait = facts
+                        .own_payments
+                        .find(id)
+                        .map(|payment| format::millis(payment.wait(run.now)));
+                    Occurrence {
+                        number: *height,
+                        payment: Some((*id, node)),
+                        ..seen(values.with_optional(Wait, wait))
+                    }
                 }
                 (When::Reversed, PaymentStatus::Reversed { .. }) => seen(values),
                 _ => return None,
             }
         }
-        (when, Event::DoubleSpend { stage, victim, amount, secret, public, .. }) if trigger.nodes.contains(node) => {
-            if !matches!((when, stage), (When::DoubleSpend, DoubleSpendStage::Paid) | (When::GaveUp, DoubleSpendStage::GaveUp)) {
+        (when, Event::DoubleSpend { stage, victim, amount, secret, public, .. })
+            if trigger.nodes.contains(node) =>
+        {
+            if !matches!(
+                (when, stage),
+                (When::DoubleSpend, DoubleSpendStage::Paid)
+                    | (When::GaveUp, DoubleSpendStage::GaveUp)
+            ) {
                 return None;
             }
-            seen(pair(node, owner(victim)?).with(Amount, format::coins(*amount)).with_branches(*secret, *public))
+            seen(
+                pair(node, owner(victim)?)
+                    .with(Amount, format::coins(*amount))
+                    .with_branches(*secret, *public),
+            )
         }
         _ => return None,
     })
@@ -134,32 +213,59 @@ fn occurrence_of(trigger: &Trigger, &NodeEvent { node, ref event, .. }: &NodeEve
 pub(super) fn check(trigger: &Trigger, run: RunView<'_>) -> Option<Values> {
     let (facts, at_least) = (run.facts, trigger.at_least);
     let tips = || facts.running_tips().filter(|(node, ..)| includes(trigger, *node, run));
-    // Nodes that are named have to run. Otherwise a condition would hold without the one that it is written for.
-    let is_missing = |(node, is_expected)| includes(trigger, node, run) && (is_expected || trigger.nodes != Selection::All);
+    // Nodes that are named have to run. Otherwise a condition would hold without the one that it is
+    // written for.
+    let is_missing = |(node, is_expected)| {
+        includes(trigger, node, run) && (is_expected || trigger.nodes != Selection::All)
+    };
     let holds = match trigger.when {
-        When::Height | When::Synced | When::Agreement if facts.network.absent_nodes().any(is_missing) => false,
+        When::Height | When::Synced | When::Agreement
+            if facts.network.absent_nodes().any(is_missing) =>
+        {
+            false
+        }
         When::Waiting => Scope::new(facts).whole(Measure::Waiting)? >= at_least,
         When::Time => true,
         When::Healed => !run.has_scripted_faults,
         When::Punched => return punched(at_least, run),
         When::Height => tips().map(|(_, height, ..)| height).min()? >= at_least,
         When::Synced => {
-            let best =
-                facts.running_tips().filter(|(node, ..)| facts.network.is_honest(*node)).map(|(_, height, ..)| height).max()?;
-            tips().map(|(_, height, _, is_synced)| is_synced && has_caught_up(height, best)).min()?
+            let best = facts
+                .running_tips()
+                .filter(|(node, ..)| facts.network.is_honest(*node))
+                .map(|(_, height, ..)| height)
+                .max()?;
+            tips()
+                .map(|(_, height, _, is_synced)| is_synced && has_caught_up(height, best))
+                .min()?
         }
         When::Agreement => {
             let (first, _, tip, _) = tips().next()?;
-            tips().all(|(node, _, other, _)| other == tip && facts.network.are_connected(first, node))
+            tips()
+                .all(|(node, _, other, _)| other == tip && facts.network.are_connected(first, node))
         }
-        When::Fork => return fork(&tips().map(|(_, height, tip, _)| (height, tip)).collect(), at_least, run),
+        When::Fork => {
+            return fork(&tips().map(|(_, height, tip, _)| (height, tip)).collect(), at_least, run);
+        }
         When::Lead => {
             let (node, height, ..) = tips().max_by_key(|(_, height, ..)| *height)?;
             let others = facts.running_tips().filter(|(other, ..)| !includes(trigger, *other, run));
-            let lead = height.checked_sub(others.map(|(_, height, ..)| height).max()?).filter(|lead| *lead >= at_least)?;
-            return Some(Values::default().with(EventValue::Node, run.names.of(node)).with(EventValue::Lead, blocks(lead)));
+            let lead = height
+                .checked_sub(others.map(|(_, height, ..)| height).max()?)
+                .filter(|lead| *lead >= at_least)?;
+            return Some(
+                Values::default()
+                    .with(EventValue::Node, run.names.of(node))
+                    .with(EventValue::Lead, blocks(lead)),
+            );
         }
-        When::Confirmed | When::Reorg | When::Penalty | When::Ban | When::Reversed | When::DoubleSpend | When::GaveUp => false,
+        When::Confirmed
+        | When::Reorg
+        | When::Penalty
+        | When::Ban
+        | When::Reversed
+        | When::DoubleSpend
+        | When::GaveUp => false,
         When::Outweighed | When::Refused => false,
     };
     holds.then(Values::default)
@@ -175,18 +281,24 @@ fn punched(at_least: u64, RunView { facts, names, .. }: RunView<'_>) -> Option<V
     let Some(punch) = traversal.first_punch else { return Some(Values::default()) };
     let name = |id| facts.index(id).map(|node| names.of(node));
     let values = Values::default().with(EventValue::Node, names.of(punch.initiator));
-    Some(values.with_optional(EventValue::Peer, name(&punch.peer)).with_optional(EventValue::Via, name(&punch.via)))
+    Some(
+        values
+            .with_optional(EventValue::Peer, name(&punch.peer))
+            .with_optional(EventValue::Via, name(&punch.via)),
+    )
 }
 
 /// The fork between these tips whose shorter branch is the longest, if that has enough blocks.
 fn fork(tips: &SmallSet<(u64, BlockId)>, at_least: u64, run: RunView<'_>) -> Option<Values> {
     let tips: Vec<_> = tips.iter().rev().take(COMPARED_TIPS).copied().collect();
-    let pairs =
-        tips.iter().enumerate().flat_map(|(position, higher)| tips[position + 1..].iter().map(move |lower| (*higher, *lower)));
+    let pairs = tips.iter().enumerate().flat_map(|(position, higher)| {
+        tips[position + 1..].iter().map(move |lower| (*higher, *lower))
+    });
     let forks = pairs.filter_map(|(higher, lower)| {
         let common = run.facts.block_history.common_height(higher, lower)?;
         Some((lower.0 - common, higher.0 - common, common))
     });
-    let (shorter, longer, common) = forks.max().filter(|(shorter, ..)| *shorter >= at_least.max(1))?;
+    let (shorter, longer, common) =
+        forks.max().filter(|(shorter, ..)| *shorter >= at_least.max(1))?;
     Some(Values::default().with_fork(common).with_branches(shorter, longer))
 }

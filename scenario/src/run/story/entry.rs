@@ -14,14 +14,16 @@ pub(super) struct Entry {
     pub storyline: Storyline,
     /// The storyline that it is an alternative to, if it has `what_if`.
     pub replaces: Option<Storyline>,
-    /// From when it can occur; `None` until the entry that it follows has occurred, after its last time, and when it has expired.
+    /// From when it can occur; `None` until the entry that it follows has occurred, after its last
+    /// time, and when it has expired.
     pub due: Option<Duration>,
     pub has_occurred: bool,
     /// Whether the entry that it has to precede has occurred.
     has_expired: bool,
     /// The events that it waits for, as far as they have happened, oldest first.
     occurrences: VecDeque<Occurrence>,
-    /// Whether its condition has held since it last occurred. A state has to end before it can occur again.
+    /// Whether its condition has held since it last occurred. A state has to end before it can
+    /// occur again.
     still_holds: bool,
 }
 
@@ -52,7 +54,10 @@ impl Entry {
 
     /// Whether it is a step that hasn't occurred, and still can.
     pub(super) const fn is_awaited_step(&self) -> bool {
-        self.trigger.scene.note.is_some() && !self.trigger.repeat && !self.has_occurred && !self.has_expired
+        self.trigger.scene.note.is_some()
+            && !self.trigger.repeat
+            && !self.has_occurred
+            && !self.has_expired
     }
 
     pub(super) fn on_event(&mut self, event: &NodeEvent, run: RunView<'_>) {
@@ -87,7 +92,8 @@ impl Entry {
         values
     }
 
-    /// The same for an alternative. If its claims are false it goes on waiting, except for a time, which doesn't come again.
+    /// The same for an alternative. If its claims are false it goes on waiting, except for a time,
+    /// which doesn't come again.
     pub(super) fn takes_over(&mut self, scope: &Scope<'_>, run: RunView<'_>) -> Option<Values> {
         let due = self.due;
         let values = self.occurs(run)?;

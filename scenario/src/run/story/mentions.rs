@@ -1,4 +1,5 @@
-//! Finds what a note names: the nodes by their names, and the blocks and numbers by the values in its braces.
+//! Finds what a note names: the nodes by their names, and the blocks and numbers by the values in
+//! its braces.
 
 use super::values::{Told, Values, blocks};
 use crate::catalogue::{Measure, Unit};
@@ -8,7 +9,12 @@ use crate::preset::{Mention, StageFigure, Subject};
 use crate::values::NameTable;
 
 /// `template` is the note before its values are filled in.
-pub(super) fn of_note(template: &str, values: &Values, scope: &Scope<'_>, names: &NameTable) -> Vec<Mention> {
+pub(super) fn of_note(
+    template: &str,
+    values: &Values,
+    scope: &Scope<'_>,
+    names: &NameTable,
+) -> Vec<Mention> {
     let mut found = nodes(&values.fill(template, scope, names), names);
     for variable in named_in(template) {
         match variable {
@@ -19,7 +25,10 @@ pub(super) fn of_note(template: &str, values: &Values, scope: &Scope<'_>, names:
 
     let mut mentions: Vec<Mention> = Vec::new();
     for mention in found {
-        if mentions.iter().all(|other| other.subject != mention.subject || other.figure != mention.figure) {
+        if mentions
+            .iter()
+            .all(|other| other.subject != mention.subject || other.figure != mention.figure)
+        {
             mentions.push(mention);
         }
     }
@@ -28,9 +37,16 @@ pub(super) fn of_note(template: &str, values: &Values, scope: &Scope<'_>, names:
 
 fn nodes(note: &str, names: &NameTable) -> Vec<Mention> {
     let mut mentions = Vec::new();
-    for word in note.split(|character: char| !character.is_alphanumeric() && !"-_".contains(character)) {
+    for word in
+        note.split(|character: char| !character.is_alphanumeric() && !"-_".contains(character))
+    {
         if let Some(node) = names.node(word) {
-            mentions.push(Mention { subject: Subject::Node(node), text: word.to_owned(), label: String::new(), figure: None });
+            mentions.push(Mention {
+                subject: Subject::Node(node),
+                text: word.to_owned(),
+                label: String::new(),
+                figure: None,
+            });
         }
     }
     mentions
@@ -58,7 +74,11 @@ fn of_measure(measure: Measure, scope: &Scope<'_>, names: &NameTable) -> Option<
 fn of_event(name: EventValue, values: &Values) -> Vec<Mention> {
     let label = match name {
         // Nodes are found by their names, and a reason is no number.
-        EventValue::Node | EventValue::Peer | EventValue::Via | EventValue::Winner | EventValue::Reason => return Vec::new(),
+        EventValue::Node
+        | EventValue::Peer
+        | EventValue::Via
+        | EventValue::Winner
+        | EventValue::Reason => return Vec::new(),
         EventValue::Fork => "last common block",
         EventValue::Branches => "branch",
         EventValue::Depth => "dropped",
@@ -67,8 +87,12 @@ fn of_event(name: EventValue, values: &Values) -> Vec<Mention> {
 
     match values.get(name) {
         Some(Told::Text(text)) => vec![number(text.clone(), label)],
-        Some(Told::Height(height)) => vec![Mention { subject: Subject::Block(*height), ..number(height.to_string(), label) }],
-        Some(Told::Branches(first, second)) => vec![number(blocks(*first), label), number(blocks(*second), label)],
+        Some(Told::Height(height)) => {
+            vec![Mention { subject: Subject::Block(*height), ..number(height.to_string(), label) }]
+        }
+        Some(Told::Branches(first, second)) => {
+            vec![number(blocks(*first), label), number(blocks(*second), label)]
+        }
         None => Vec::new(),
     }
 }

@@ -1,11 +1,13 @@
-//! Plays the story of a preset: its scenes at fixed times, and the entries that wait for something to happen.
+//! Plays the story of a preset: its scenes at fixed times, and the entries that wait for something
+//! to happen.
 //!
-//! Events are noted as they arrive, but entries occur only when the runner asks, which it does at fixed times of the run. So a
-//! story and its faults are the same at any speed and on any number of threads. The scene of an entry then queues up until the runner
-//! shows it, so a presenter can hold back scenes but never a fault.
+//! Events are noted as they arrive, but entries occur only when the runner asks, which it does at
+//! fixed times of the run. So a story and its faults are the same at any speed and on any number of
+//! threads. The scene of an entry then queues up until the runner shows it, so a presenter can hold
+//! back scenes but never a fault.
 //!
-//! An entry with `what_if` turns the story to another storyline. A note whose claims don't hold ends it, because later notes build on
-//! that one. The faults go on in both cases.
+//! An entry with `what_if` turns the story to another storyline. A note whose claims don't hold
+//! ends it, because later notes build on that one. The faults go on in both cases.
 
 mod bars;
 mod conditions;
@@ -43,7 +45,8 @@ pub(super) struct RunView<'a> {
 }
 
 impl RunView<'_> {
-    /// The run with [the facts on screen](RunFacts::on_screen), on which no entry or claim may depend.
+    /// The run with [the facts on screen](RunFacts::on_screen), on which no entry or claim may
+    /// depend.
     fn on_screen(self) -> Self {
         Self { facts: self.facts.on_screen(), ..self }
     }
@@ -121,7 +124,11 @@ impl Story {
 
     /// When the next entry occurs that waits only for a time.
     pub(super) fn next_due(&self) -> Option<Duration> {
-        let times = self.entries.iter().filter(|entry| entry.trigger.when == When::Time).filter_map(|entry| entry.due);
+        let times = self
+            .entries
+            .iter()
+            .filter(|entry| entry.trigger.when == When::Time)
+            .filter_map(|entry| entry.due);
         times.chain(self.timed.front().map(|moment| moment.at)).min()
     }
 
@@ -132,7 +139,8 @@ impl Story {
         }
     }
 
-    /// Whether what it says or does depends on the counters of the nodes. They then have to be read even if nobody watches.
+    /// Whether what it says or does depends on the counters of the nodes. They then have to be read
+    /// even if nobody watches.
     pub(super) fn needs_readings(&self) -> bool {
         let mut variables = Vec::new();
         for moment in &self.timed {
@@ -161,8 +169,8 @@ impl Story {
         self.observer.commands += 1;
     }
 
-    /// The next entry that occurs now. The caller begins its fault and then [plays](Self::play) it before asking again, because its note
-    /// and the entries after it depend on that fault.
+    /// The next entry that occurs now. The caller begins its fault and then [plays](Self::play) it
+    /// before asking again, because its note and the entries after it depend on that fault.
     pub(super) fn next(&mut self, run: RunView<'_>) -> Option<Cue> {
         if let Some((position, values)) = self.next_alternative(run) {
             self.storyline = Storyline::Alternative(position);
@@ -172,7 +180,9 @@ impl Story {
             return Some(self.cue(position, values, run.elapsed));
         }
 
-        if let Some(Moment { scene, .. }) = self.timed.pop_front_if(|moment| moment.at <= run.elapsed) {
+        if let Some(Moment { scene, .. }) =
+            self.timed.pop_front_if(|moment| moment.at <= run.elapsed)
+        {
             let role = Role::of(&scene, false);
             return Some(Cue {
                 fault: None,
@@ -195,7 +205,8 @@ impl Story {
         None
     }
 
-    /// The entry with `what_if` that occurs now, and its values. It comes before the note that it replaces.
+    /// The entry with `what_if` that occurs now, and its values. It comes before the note that it
+    /// replaces.
     fn next_alternative(&mut self, run: RunView<'_>) -> Option<(usize, Values)> {
         let has_steps_left = self.has_steps_left();
         for (position, entry) in self.entries.iter_mut().enumerate() {
@@ -207,7 +218,9 @@ impl Story {
             }
 
             let selected = entry.trigger.scene.select.unwrap_or(self.observer.selected);
-            if let Some(values) = entry.takes_over(&self.observer.scope(run).with_selected(selected), run) {
+            if let Some(values) =
+                entry.takes_over(&self.observer.scope(run).with_selected(selected), run)
+            {
                 return Some((position, values));
             }
         }
@@ -230,7 +243,11 @@ impl Story {
     }
 
     /// Checks the claims of an entry, and queues its scene with the values of this moment.
-    pub(super) fn play(&mut self, Cue { mut scene, values, role, storyline, is_first, .. }: Cue, run: RunView<'_>) {
+    pub(super) fn play(
+        &mut self,
+        Cue { mut scene, values, role, storyline, is_first, .. }: Cue,
+        run: RunView<'_>,
+    ) {
         if self.departure.is_some() || storyline != self.storyline {
             return;
         }
@@ -241,13 +258,22 @@ impl Story {
         if let Some(claim) = values.false_claim(&claims, &scope, run.names) {
             let reason = values.refute(claim, &scope, run.names);
             let departure = Departure { at: run.elapsed, reason, note: scene.note };
-            return self.leave_script(departure, surprise::of_claim(claim, &scope, run.names), scene.select);
+            return self.leave_script(
+                departure,
+                surprise::of_claim(claim, &scope, run.names),
+                scene.select,
+            );
         }
         if scene == Scene::default() {
             return;
         }
 
-        let mentions = mentions::of_note(scene.note.as_deref().unwrap_or_default(), &values, &scope, run.names);
+        let mentions = mentions::of_note(
+            scene.note.as_deref().unwrap_or_default(),
+            &values,
+            &scope,
+            run.names,
+        );
         scene.note = scene.note.map(|note| values.fill(&note, &scope, run.names));
         if is_first {
             self.scenes.push(Moment { at: run.elapsed, scene: scene.clone() });
@@ -262,7 +288,8 @@ impl Story {
         }
     }
 
-    /// Why the story of a run that ends now hasn't gone by its script. A run that is cut short needn't reach all steps.
+    /// Why the story of a run that ends now hasn't gone by its script. A run that is cut short
+    /// needn't reach all steps.
     pub(super) fn final_departure(&self, now: Duration) -> Option<Departure> {
         if self.departure.is_some() || now < self.duration {
             return self.departure.clone();
@@ -276,14 +303,21 @@ impl Story {
             return None;
         }
 
-        let step = self.entries.iter().find(|entry| entry.storyline == self.storyline && entry.is_awaited_step());
+        let step = self
+            .entries
+            .iter()
+            .find(|entry| entry.storyline == self.storyline && entry.is_awaited_step());
         let (when, scene) = match step {
             Some(step) => (self.obstacle(step).trigger.when, &step.trigger.scene),
-            None => (When::Time, &self.timed.iter().find(|moment| moment.scene.note.is_some())?.scene),
+            None => {
+                (When::Time, &self.timed.iter().find(|moment| moment.scene.note.is_some())?.scene)
+            }
         };
         let reason = match when {
             When::Time => "it waits for a time that hasn't come".to_owned(),
-            event => format!("it waits for the event {:?}, which hasn't happened", event.into_str()),
+            event => {
+                format!("it waits for the event {:?}, which hasn't happened", event.into_str())
+            }
         };
         Some((when, Departure { at: now, reason, note: scene.note.clone() }))
     }
@@ -291,7 +325,9 @@ impl Story {
     /// The earliest entry that hasn't occurred, among a step and those that it comes after.
     fn obstacle<'a>(&'a self, step: &'a Entry) -> &'a Entry {
         let waits = std::iter::successors(Some(step), |later| {
-            self.entries.iter().find(|entry| later.trigger.follows(&entry.trigger) && !entry.has_occurred)
+            self.entries
+                .iter()
+                .find(|entry| later.trigger.follows(&entry.trigger) && !entry.has_occurred)
         });
         // A plan that no preset has checked may have a cycle.
         waits.take(self.entries.len()).last().unwrap_or(step)
@@ -327,7 +363,11 @@ impl Story {
 
     /// The steps that haven't occurred, and still can.
     fn awaited_steps(&self) -> usize {
-        let mut steps = self.entries.iter().filter(|entry| entry.storyline == self.storyline && entry.is_awaited_step()).count();
+        let mut steps = self
+            .entries
+            .iter()
+            .filter(|entry| entry.storyline == self.storyline && entry.is_awaited_step())
+            .count();
         if self.storyline == Storyline::Script {
             steps += self.timed.iter().filter(|moment| moment.scene.note.is_some()).count();
         }
@@ -336,7 +376,8 @@ impl Story {
 
     /// The stage with the figures of this moment, if anything on it has changed.
     pub(super) fn new_stage(&mut self, run: RunView<'_>) -> Option<Stage> {
-        let steps_left = self.awaited_steps() + self.queue.iter().filter(|queued| queued.role != Role::Aside).count();
+        let steps_left = self.awaited_steps()
+            + self.queue.iter().filter(|queued| queued.role != Role::Aside).count();
         let run = run.on_screen();
         self.staging.as_mut()?.update(steps_left as u32, self.observer.scope(run), run)
     }
@@ -344,7 +385,8 @@ impl Story {
     /// The headline, if its values have changed.
     pub(super) fn new_headline(&mut self, run: RunView<'_>) -> Option<String> {
         let headline = self.headline.as_ref()?;
-        // A sentence such as "mallory has {adversary_power}" would be false with another attacker's share in it.
+        // A sentence such as "mallory has {adversary_power}" would be false with another attacker's
+        // share in it.
         let run = if names_adversaries(headline) { run } else { run.on_screen() };
 
         let text = Values::default().fill(headline, &self.observer.scope(run), run.names);
@@ -357,13 +399,16 @@ impl Story {
 }
 
 fn names_adversaries(text: &str) -> bool {
-    named_in(text).iter().any(|variable| matches!(variable, Variable::Measure(measure) if measure.is_about_adversaries()))
+    named_in(text).iter().any(
+        |variable| matches!(variable, Variable::Measure(measure) if measure.is_about_adversaries()),
+    )
 }
 
 /// What the note and the claims of an entry name.
 fn variables_of(scene: &Scene, what_if: &[String]) -> Vec<Variable> {
     let mut variables = scene.note.as_deref().map(named_in).unwrap_or_default();
-    for claim in scene.claims.iter().chain(what_if).filter_map(|claim| claim.parse::<Claim>().ok()) {
+    for claim in scene.claims.iter().chain(what_if).filter_map(|claim| claim.parse::<Claim>().ok())
+    {
         variables.extend(claim.variables());
     }
     variables

@@ -19,14 +19,22 @@ pub(super) struct Observer {
 
 impl Observer {
     pub(super) fn new(plan: &Plan) -> Self {
-        Self { settings: PlanSettings::new(plan), selected: 0, commands: 0, last_reading: (Duration::ZERO, 0), byte_rate: None }
+        Self {
+            settings: PlanSettings::new(plan),
+            selected: 0,
+            commands: 0,
+            last_reading: (Duration::ZERO, 0),
+            byte_rate: None,
+        }
     }
 
     pub(super) fn on_reading(&mut self, run: RunView<'_>) {
         let bytes = run.facts.sent_since_start().bytes;
         let (then, before) = std::mem::replace(&mut self.last_reading, (run.elapsed, bytes));
         if run.elapsed > then {
-            self.byte_rate = Some((bytes.saturating_sub(before) as f64 / (run.elapsed - then).as_secs_f64()) as u64);
+            self.byte_rate = Some(
+                (bytes.saturating_sub(before) as f64 / (run.elapsed - then).as_secs_f64()) as u64,
+            );
         }
     }
 

@@ -20,8 +20,13 @@ impl Staging {
     /// `None` if the preset never has a stage.
     pub(super) fn new(plan: &Plan) -> Option<Self> {
         let stage = plan.stage.clone()?;
-        let scenes = plan.story.iter().map(|moment| &moment.scene).chain(plan.triggers.iter().map(|trigger| &trigger.scene));
-        let panels: Vec<_> = scenes.flat_map(|scene| &scene.stage).chain(&stage.panels).cloned().collect();
+        let scenes = plan
+            .story
+            .iter()
+            .map(|moment| &moment.scene)
+            .chain(plan.triggers.iter().map(|trigger| &trigger.scene));
+        let panels: Vec<_> =
+            scenes.flat_map(|scene| &scene.stage).chain(&stage.panels).cloned().collect();
         let figures = panels.iter().flat_map(StagePanel::figures).collect();
         Some(Self { stage, published: None, panels, figures })
     }
@@ -58,7 +63,12 @@ impl Staging {
     }
 
     /// The stage with the figures of this moment, if anything on it has changed.
-    pub(super) fn update(&mut self, steps_left: u32, scope: Scope<'_>, run: RunView<'_>) -> Option<Stage> {
+    pub(super) fn update(
+        &mut self,
+        steps_left: u32,
+        scope: Scope<'_>,
+        run: RunView<'_>,
+    ) -> Option<Stage> {
         let (told, _) = self.stage.steps;
         if !self.stage.is_off_script {
             self.stage.steps.1 = told.saturating_add(steps_left);
@@ -69,9 +79,13 @@ impl Staging {
 
         // While a presenter holds scenes back, the story may have selected another node already.
         let scope = scope.with_selected(self.stage.subject.unwrap_or(0));
-        let numbers = self.figures.iter().filter_map(|figure| Some((*figure, scope.whole(figure.measure()?)?)));
+        let numbers = self
+            .figures
+            .iter()
+            .filter_map(|figure| Some((*figure, scope.whole(figure.measure()?)?)));
         self.stage.numbers = numbers.collect();
-        self.stage.bars = self.figures.iter().filter_map(|figure| Some((*figure, bars(*figure, run)?))).collect();
+        self.stage.bars =
+            self.figures.iter().filter_map(|figure| Some((*figure, bars(*figure, run)?))).collect();
 
         if self.published.as_ref() == Some(&self.stage) {
             return None;

@@ -1,4 +1,5 @@
-//! Tells an audience what went differently from the script. They don't know the names of its values and events.
+//! Tells an audience what went differently from the script. They don't know the names of its values
+//! and events.
 
 use crate::catalogue::{Measure, Value};
 use crate::measure::Scope;

@@ -70,7 +70,8 @@ impl Values {
                     Value::Node(node) => names.of(node),
                     number => measure.describe(number),
                 }),
-                // A note at a fixed time has no event, and may have such a word in braces for reasons of its own.
+                // A note at a fixed time has no event, and may have such a word in braces for
+                // reasons of its own.
                 Variable::Event(_) if self.0.is_empty() => return None,
                 Variable::Event(name) => self.get(name).map(Told::to_string),
             };
@@ -79,15 +80,23 @@ impl Values {
     }
 
     /// The first of these claims that doesn't hold.
-    pub(super) fn false_claim<'a>(&self, claims: &'a [String], scope: &Scope<'_>, names: &NameTable) -> Option<&'a str> {
+    pub(super) fn false_claim<'a>(
+        &self,
+        claims: &'a [String],
+        scope: &Scope<'_>,
+        names: &NameTable,
+    ) -> Option<&'a str> {
         claims.iter().map(String::as_str).find(|claim| !self.bear_out(claim, scope, names))
     }
 
     fn bear_out(&self, claim: &str, scope: &Scope<'_>, names: &NameTable) -> bool {
-        claim.parse().is_ok_and(|claim: Claim| claim.holds(|variable| self.term(variable, scope, names)))
+        claim
+            .parse()
+            .is_ok_and(|claim: Claim| claim.holds(|variable| self.term(variable, scope, names)))
     }
 
-    /// A false claim, with the values that it has compared: `it needs "stale > 5", but stale is 2 blocks`.
+    /// A false claim, with the values that it has compared:
+    /// `it needs "stale > 5", but stale is 2 blocks`.
     pub(super) fn refute(&self, claim: &str, scope: &Scope<'_>, names: &NameTable) -> String {
         if claim == NEVER {
             return "a setting has replaced the event that it tells of".to_owned();

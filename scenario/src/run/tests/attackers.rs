@@ -1,4 +1,5 @@
-//! Attackers that are asked for blocks, and what people are told about those that a preset doesn't list.
+//! Attackers that are asked for blocks, and what people are told about those that a preset doesn't
+//! list.
 
 use super::*;
 use crate::preset::{Stage, StageFigure};
@@ -51,7 +52,8 @@ impl Miners {
         Self::start(&format!("adversary = [{{ nodes = \"n0\", {keys} }}]\n{SLOW_MINERS}"))
     }
 
-    /// Asks a node for blocks. Returns how many the attacker mines in the next seconds, or gives up once they are too many.
+    /// Asks a node for blocks. Returns how many the attacker mines in the next seconds, or gives up
+    /// once they are too many.
     fn request(&mut self, node: u32, blocks: usize) -> usize {
         self.mined.store(0, Ordering::Relaxed);
         for _ in 0..blocks {
@@ -68,8 +70,9 @@ impl Miners {
 fn any_attacker_obeys_a_request_for_two_blocks() {
     let mut cases = Vec::new();
 
-    let behaviors = "silent slow-loris invalid-blocks invalid-transactions header-flood withheld-bodies selfish-mining \
-                     equivocation stale-announcer ban-baiting eclipse sybil";
+    let behaviors = "silent slow-loris invalid-blocks invalid-transactions header-flood \
+                     withheld-bodies selfish-mining equivocation stale-announcer ban-baiting \
+                     eclipse sybil";
     for behavior in behaviors.split(' ') {
         cases.push((behavior, Miners::with_adversary(&format!("behavior = {behavior:?}"))));
     }
@@ -85,7 +88,8 @@ fn any_attacker_obeys_a_request_for_two_blocks() {
         ("double spend between attempts", &[ATTACKER, VICTIM, ATTACKER]),
     ];
     for (phase, earlier_miners) in phases {
-        let mut miners = Miners::with_adversary(r#"behavior = "double-spend", victim = "n1", pause = "1h""#);
+        let mut miners =
+            Miners::with_adversary(r#"behavior = "double-spend", victim = "n1", pause = "1h""#);
         for miner in earlier_miners {
             miners.request(*miner, 1);
         }
@@ -111,8 +115,8 @@ fn any_attacker_obeys_a_request_for_two_blocks() {
     assert!(disobedient.is_empty(), "{disobedient:#?}");
 }
 
-/// n0 has most of the hash power, and keeps its blocks secret from 10 s until at least 70 s. Like a user's attacker, it is no adversary
-/// of the preset.
+/// n0 has most of the hash power, and keeps its blocks secret from 10 s until at least 70 s. Like a
+/// user's attacker, it is no adversary of the preset.
 fn unlisted_attack(headline: &str, seconds: u32) -> String {
     format!(
         r#"
@@ -135,13 +139,17 @@ group = [{{ name = "strong", count = 1, hash_power = "75%" }}, {{ name = "weak",
 
 fn last_stage(run: &Run) -> Stage {
     let controls = run.observer.controls.lock().unwrap();
-    let stage = |control: &RunEvent| if let RunEvent::Stage { stage } = control { Some(stage.clone()) } else { None };
+    let stage = |control: &RunEvent| {
+        if let RunEvent::Stage { stage } = control { Some(stage.clone()) } else { None }
+    };
     controls.iter().rev().find_map(stage).unwrap()
 }
 
 fn last_headline(run: &Run) -> String {
     let controls = run.observer.controls.lock().unwrap();
-    let text = |control: &RunEvent| if let RunEvent::Headline { text } = control { Some(text.clone()) } else { None };
+    let text = |control: &RunEvent| {
+        if let RunEvent::Headline { text } = control { Some(text.clone()) } else { None }
+    };
     controls.iter().rev().find_map(text).unwrap()
 }
 
@@ -170,7 +178,12 @@ fn summary_does_not_time_the_secret_blocks_of_an_unlisted_attacker_but_the_repor
     let text = unlisted_attack("Attack", 90);
     let run = simulate(&text, 1, Speed::FULL, Vec::new());
     let preset = Preset::parse("small", &text).unwrap();
-    let report = Report { preset: &preset, plan: &Plan::new(&preset), outcome: &run.outcome, facts: run.checker.facts() };
+    let report = Report {
+        preset: &preset,
+        plan: &Plan::new(&preset),
+        outcome: &run.outcome,
+        facts: run.checker.facts(),
+    };
 
     for summary in [report.summary(run.outcome.elapsed), report.account(run.outcome.elapsed)] {
         assert!(summary.contains("1 of 1 double spend succeeded"), "{summary}");
@@ -187,7 +200,12 @@ fn summary_in_the_middle_of_a_race_has_the_honest_nodes_agree() {
     let text = unlisted_attack("Attack", 60);
     let run = simulate(&text, 1, Speed::FULL, Vec::new());
     let preset = Preset::parse("small", &text).unwrap();
-    let report = Report { preset: &preset, plan: &Plan::new(&preset), outcome: &run.outcome, facts: run.checker.facts() };
+    let report = Report {
+        preset: &preset,
+        plan: &Plan::new(&preset),
+        outcome: &run.outcome,
+        facts: run.checker.facts(),
+    };
 
     let summary = report.summary(run.outcome.elapsed);
     assert!(summary.contains("Final state: all 3 nodes"), "{summary}");

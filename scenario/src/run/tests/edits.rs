@@ -31,22 +31,37 @@ fn peers(run: &Run, node: u32) -> Vec<u32> {
 }
 
 fn mined(run: &Run, node: u32) -> usize {
-    run.events.iter().filter(|event| event.node == node && matches!(event.event, Event::BlockMined { .. })).count()
+    run.events
+        .iter()
+        .filter(|event| event.node == node && matches!(event.event, Event::BlockMined { .. }))
+        .count()
 }
 
 #[test]
 fn nodes_links_and_hash_power_change_while_a_cluster_runs() {
     let run = simulate(&quiet(), 7, Speed::FULL, inject(edits()));
-    assert_eq!([peers(&run, 0), peers(&run, 1), peers(&run, 4)], [vec![2, 4], vec![2, 4], vec![0, 1]]);
-    assert!(run.outcome.tips.is_agreed_at(10) && run.outcome.tips.groups[0].2.len() == 4, "{}", run.outcome.tips);
+    assert_eq!(
+        [peers(&run, 0), peers(&run, 1), peers(&run, 4)],
+        [vec![2, 4], vec![2, 4], vec![0, 1]]
+    );
+    assert!(
+        run.outcome.tips.is_agreed_at(10) && run.outcome.tips.groups[0].2.len() == 4,
+        "{}",
+        run.outcome.tips
+    );
     assert!(mined(&run, 4) > 2 * (0..4).map(|node| mined(&run, node)).sum::<usize>());
     assert!(run.observer.controls.lock().unwrap().contains(&RunEvent::Removed { node: 3 }));
 }
 
 #[test]
 fn saved_preset_repeats_the_changes() {
-    let (played, directory) = (simulate(&quiet(), 7, Speed::FULL, inject(edits())), tempfile::tempdir().unwrap());
-    save_preset(&Preset::parse("small", &quiet()).unwrap(), played.faults.manual_faults(), directory.path());
+    let (played, directory) =
+        (simulate(&quiet(), 7, Speed::FULL, inject(edits())), tempfile::tempdir().unwrap());
+    save_preset(
+        &Preset::parse("small", &quiet()).unwrap(),
+        played.faults.manual_faults(),
+        directory.path(),
+    );
     let saved = std::fs::read_to_string(directory.path().join("small-manual.toml")).unwrap();
     let repeated = simulate(&saved, 7, Speed::FULL, Vec::new());
     for node in [0, 1, 2, 4] {
@@ -57,7 +72,8 @@ fn saved_preset_repeats_the_changes() {
 
 #[test]
 fn changes_outlast_a_restart() {
-    let text = format!("timeline = [{{ at = \"2s\", fault = {{ restart = \"all\" }} }}]\n{}", quiet());
+    let text =
+        format!("timeline = [{{ at = \"2s\", fault = {{ restart = \"all\" }} }}]\n{}", quiet());
     let run = simulate(&text, 7, Speed::FULL, inject(edits().into_iter().take(4)));
     assert_eq!([peers(&run, 0), peers(&run, 4)], [vec![2, 3, 4], vec![0, 1]]);
     assert!(mined(&run, 4) > 20);
@@ -87,13 +103,20 @@ fn change_without_an_effect_is_rejected_with_its_reason() {
 fn cluster_on_sockets_takes_the_same_changes() {
     let text = format!("{}[[expect]]\nwhat = \"same-tip\"\n", quiet().replace("40s", "6s"));
     let preset = Preset::parse("small", &text).unwrap();
-    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
-    let mut backend = SocketBackend::in_process(&preset, ProtocolFactories::default(), Workers::new(2), runtime.handle().clone());
+    let runtime =
+        tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
+    let mut backend = SocketBackend::in_process(
+        &preset,
+        ProtocolFactories::default(),
+        Workers::new(2),
+        runtime.handle().clone(),
+    );
     let run = run(&mut backend, &Plan::new(&preset), Speed::REAL, inject(edits()));
     assert_eq!(counts(&run.outcome), (1, 0, 0), "{}", run.outcome.tips);
 
     // A miner may find another block between the verdict and the end, so the last tips can differ.
-    let mut running: Vec<u32> = run.outcome.tips.groups.iter().flat_map(|group| group.2.clone()).collect();
+    let mut running: Vec<u32> =
+        run.outcome.tips.groups.iter().flat_map(|group| group.2.clone()).collect();
     running.sort_unstable();
     assert_eq!(running, [0, 1, 2, 4]);
 }
@@ -104,9 +127,16 @@ fn node_without_hash_power_mines_on_request_and_a_saved_preset_repeats_that() {
     commands.push(UserCommand::Mine { node: 4, blocks: 3 });
     assert_eq!(mined(&simulate(&quiet(), 7, Speed::FULL, commands), 4), 3);
 
-    let entry = |text| TimelineEntry { at: Duration::from_secs(1), fault: crate::read_fault(text, 5).unwrap() };
-    let add = TimelineEntry { at: Duration::ZERO, fault: crate::read_fault("add=n4 to=n0", 4).unwrap() };
-    let (text, remark) = crate::preset_with_faults(&Preset::parse("quiet", &quiet()).unwrap(), &[add, entry("mine=3 node=n4")]);
+    let entry = |text| TimelineEntry {
+        at: Duration::from_secs(1),
+        fault: crate::read_fault(text, 5).unwrap(),
+    };
+    let add =
+        TimelineEntry { at: Duration::ZERO, fault: crate::read_fault("add=n4 to=n0", 4).unwrap() };
+    let (text, remark) = crate::preset_with_faults(
+        &Preset::parse("quiet", &quiet()).unwrap(),
+        &[add, entry("mine=3 node=n4")],
+    );
     assert_eq!(remark, "");
     assert_eq!(mined(&simulate(&text, 7, Speed::FULL, Vec::new()), 4), 3);
 }

@@ -15,7 +15,8 @@ const END: Duration = Duration::from_secs(15);
 fn play(changes: &[&str]) -> RunSnapshot {
     let changes: Vec<String> = changes.iter().copied().map(str::to_owned).collect();
     let preset = Preset::find_with("ring-8", &changes).unwrap();
-    let mut simulation = LiveSimulation::start(preset, Some(Speed::FULL), Rc::new(|_, _| String::new()));
+    let mut simulation =
+        LiveSimulation::start(preset, Some(Speed::FULL), Rc::new(|_, _| String::new()));
 
     for _ in 0..10_000 {
         simulation.turn();

@@ -36,14 +36,22 @@ fn act(earlier: Option<SavedNetwork>, act: impl FnOnce(&mut ScenarioRunner<'_>))
     let (sender, events) = channel();
     let sink: EventSink = Arc::new(move |event| drop(sender.send(event)));
     let settings = RunSettings { duration: None, speed: Speed::FULL, ..RunSettings::default() };
-    let mut runner = Scenario::new(&mut backend, &Plan::new(&preset)).settings(settings).sink(sink).into_runner();
+    let mut runner = Scenario::new(&mut backend, &Plan::new(&preset))
+        .settings(settings)
+        .sink(sink)
+        .into_runner();
     let (store, networks) = channel();
-    runner.keep_network(earlier, move |network| store.send(network.clone()).map_err(|error| error.to_string()));
+    runner.keep_network(earlier, move |network| {
+        store.send(network.clone()).map_err(|error| error.to_string())
+    });
 
     runner.start();
     act(&mut runner);
     wait_until(&mut runner, 2);
-    Remains { network: networks.try_iter().last().unwrap_or_default(), events: events.try_iter().collect() }
+    Remains {
+        network: networks.try_iter().last().unwrap_or_default(),
+        events: events.try_iter().collect(),
+    }
 }
 
 fn inject(runner: &mut ScenarioRunner<'_>, fault: Fault) {

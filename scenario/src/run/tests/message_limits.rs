@@ -2,7 +2,8 @@
 
 use super::*;
 
-/// Announcements count as unrequested, so this is the way of relaying that needs the highest limits.
+/// Announcements count as unrequested, so this is the way of relaying that needs the highest
+/// limits.
 const ANNOUNCING: &str = r#"
 title = "Announcing"
 about = "For tests."
@@ -29,7 +30,11 @@ fn has_event(run: &Run, is_wanted: impl Fn(&Event) -> bool) -> bool {
 #[test]
 fn limits_under_which_honest_nodes_ban_each_other_get_a_warning() {
     let (preset, run) = run_with("message_rate = 2");
-    assert!(preset.warnings.concat().contains("honest nodes may ban each other"), "{:?}", preset.warnings);
+    assert!(
+        preset.warnings.concat().contains("honest nodes may ban each other"),
+        "{:?}",
+        preset.warnings
+    );
     assert!(has_event(&run, |event| matches!(event, Event::Banned { .. })));
 }
 

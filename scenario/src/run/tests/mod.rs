@@ -104,7 +104,9 @@ fn counts(outcome: &Outcome) -> (usize, usize, usize) {
 impl RecordingListener {
     fn notices(&self) -> Vec<String> {
         let controls = self.controls.lock().unwrap();
-        let notice = |control: &RunEvent| if let RunEvent::Notice { text } = control { Some(text.clone()) } else { None };
+        let notice = |control: &RunEvent| {
+            if let RunEvent::Notice { text } = control { Some(text.clone()) } else { None }
+        };
         controls.iter().filter_map(notice).collect()
     }
 }
@@ -117,8 +119,14 @@ pub(crate) struct Run {
     observer: Arc<RecordingListener>,
 }
 
-pub(crate) fn run(backend: &mut dyn Backend, plan: &Plan, speed: Speed, commands: Vec<UserCommand>) -> Run {
-    let (observer, events) = (Arc::new(RecordingListener::default()), Arc::new(Mutex::new(Vec::new())));
+pub(crate) fn run(
+    backend: &mut dyn Backend,
+    plan: &Plan,
+    speed: Speed,
+    commands: Vec<UserCommand>,
+) -> Run {
+    let (observer, events) =
+        (Arc::new(RecordingListener::default()), Arc::new(Mutex::new(Vec::new())));
     let sink: EventSink = {
         let events = events.clone();
         Arc::new(move |event| events.lock().unwrap().push(event))
@@ -129,8 +137,12 @@ pub(crate) fn run(backend: &mut dyn Backend, plan: &Plan, speed: Speed, commands
         sender.send(command).unwrap();
     }
     let save: SavePreset = Box::new(|_| "saved".to_owned());
-    let runner =
-        Scenario::new(backend, plan).settings(settings).sink(sink).listener(observer.clone()).on_save(save).into_runner();
+    let runner = Scenario::new(backend, plan)
+        .settings(settings)
+        .sink(sink)
+        .listener(observer.clone())
+        .on_save(save)
+        .into_runner();
     let RunResult { outcome, checker, faults } = runner.serve(&receiver, &AtomicBool::new(false));
     backend.stop();
     let events = std::mem::take(&mut *events.lock().unwrap());
@@ -164,25 +176,39 @@ fn history_depends_on_the_seed_but_not_on_the_speed() {
     assert_eq!(one.outcome.trace_hash, paced.outcome.trace_hash);
     assert_eq!(one.outcome.lines, paced.outcome.lines);
     let reports = expectation_reports(&one);
-    assert!(reports.len() > 20 && reports == expectation_reports(&again) && reports == expectation_reports(&paced));
+    assert!(
+        reports.len() > 20
+            && reports == expectation_reports(&again)
+            && reports == expectation_reports(&paced)
+    );
     let other = simulate(SMALL, 8, Speed::FULL, Vec::new());
     assert_ne!(one.outcome.trace_hash, other.outcome.trace_hash);
 }
 
 #[test]
 fn events_that_nobody_reads_are_counted_as_if_somebody_did() {
-    let text = format!("measure_from = \"6s\"\n{SMALL}\n[[timeline]]\nat = \"20s\"\nfault = {{ restart = \"n3\" }}\n");
+    let text = format!(
+        "measure_from = \"6s\"\n{SMALL}\n[[timeline]]\nat = \"20s\"\nfault = {{ restart = \"n3\" \
+         }}\n"
+    );
     let read = simulate(&text, 7, Speed::FULL, Vec::new());
     let preset = Preset { seed: 7, ..Preset::parse("small", &text).unwrap() };
-    let (plan, mut backend) = (Plan::new(&preset), SimulationBackend::new(&NodeFactory::new(&preset, None)));
+    let (plan, mut backend) =
+        (Plan::new(&preset), SimulationBackend::new(&NodeFactory::new(&preset, None)));
     let settings = RunSettings { duration: plan.duration, ..RunSettings::default() };
-    let RunResult { outcome, checker, .. } = Scenario::new(&mut backend, &plan).settings(settings).run();
-    assert_eq!((outcome.trace_hash, &outcome.lines), (read.outcome.trace_hash, &read.outcome.lines));
+    let RunResult { outcome, checker, .. } =
+        Scenario::new(&mut backend, &plan).settings(settings).run();
+    assert_eq!(
+        (outcome.trace_hash, &outcome.lines),
+        (read.outcome.trace_hash, &read.outcome.lines)
+    );
     let (facts, expected) = (checker.facts(), read.checker.facts());
     assert_eq!(facts.event_counts(), expected.event_counts());
     assert_eq!(facts.round_trips(), expected.round_trips());
     assert!(facts.event_counts()["round-trip"] > 100 && facts.round_trips().len() >= 8);
-    let reported = read.events.iter().filter(|event| matches!(event.event, Event::RoundTrip { .. })).count() as u64;
+    let reported =
+        read.events.iter().filter(|event| matches!(event.event, Event::RoundTrip { .. })).count()
+            as u64;
     assert_eq!(facts.round_trips().values().map(|times| times.count).sum::<u64>(), reported);
 }
 
@@ -192,16 +218,21 @@ fn turn_that_ends_at_the_time_of_a_fault_has_applied_it() {
     let moment = Duration::from_secs(5);
     for seed in 0..10 {
         let preset = Preset { seed, ..Preset::parse("small", SMALL).unwrap() };
-        let (plan, mut backend) = (Plan::new(&preset), SimulationBackend::new(&NodeFactory::new(&preset, None)));
+        let (plan, mut backend) =
+            (Plan::new(&preset), SimulationBackend::new(&NodeFactory::new(&preset, None)));
         let start = backend.start_time();
         // As on a busy machine, each of the last events uses up the real time of a turn.
         let slow: EventSink = Arc::new(move |event: NodeEvent| {
-            if moment.checked_sub(event.at.since(start)).is_some_and(|left| left < Duration::from_millis(10)) {
+            if moment
+                .checked_sub(event.at.since(start))
+                .is_some_and(|left| left < Duration::from_millis(10))
+            {
                 std::thread::sleep(SIMULATION_SLICE);
             }
         });
         let settings = RunSettings { duration: plan.duration, ..RunSettings::default() };
-        let mut runner = Scenario::new(&mut backend, &plan).settings(settings).sink(slow).into_runner();
+        let mut runner =
+            Scenario::new(&mut backend, &plan).settings(settings).sink(slow).into_runner();
         runner.start();
         while runner.cluster.now().since(start) < moment {
             runner.turn();
@@ -213,7 +244,11 @@ fn turn_that_ends_at_the_time_of_a_fault_has_applied_it() {
 /// The reports of the expectations without repetitions.
 fn expectation_reports(run: &Run) -> Vec<RunEvent> {
     let controls = run.observer.controls.lock().unwrap();
-    let mut lines: Vec<_> = controls.iter().filter(|control| matches!(control, RunEvent::Expectations { .. })).cloned().collect();
+    let mut lines: Vec<_> = controls
+        .iter()
+        .filter(|control| matches!(control, RunEvent::Expectations { .. }))
+        .cloned()
+        .collect();
     lines.dedup();
     lines
 }
@@ -221,7 +256,9 @@ fn expectation_reports(run: &Run) -> Vec<RunEvent> {
 fn check_lasting_partition(seeds: std::ops::Range<u64>) {
     // Long before the deadline, and so late that often no node finds a block after it.
     for at in ["5s", "39900ms"] {
-        let text = SMALL.replace(r#"at = "5s""#, &format!("at = \"{at}\"")).replace(r#", for = "5s" }"#, " }");
+        let text = SMALL
+            .replace(r#"at = "5s""#, &format!("at = \"{at}\""))
+            .replace(r#", for = "5s" }"#, " }");
         for seed in seeds.clone() {
             let line = &simulate(&text, seed, Speed::FULL, Vec::new()).outcome.lines[0];
             assert_eq!(
@@ -269,7 +306,8 @@ fn traffic_continues_after_the_verdict() {
     let plan = Plan::new(&preset);
     let mut backend = SimulationBackend::new(&NodeFactory::new(&preset, None));
     let start = backend.start_time();
-    let (shutdown, submitted) = (Arc::new(AtomicBool::new(false)), Arc::new(Mutex::new(Vec::new())));
+    let (shutdown, submitted) =
+        (Arc::new(AtomicBool::new(false)), Arc::new(Mutex::new(Vec::new())));
     let sink: EventSink = {
         let (shutdown, submitted) = (shutdown.clone(), submitted.clone());
         Arc::new(move |event: NodeEvent| {
@@ -281,10 +319,14 @@ fn traffic_continues_after_the_verdict() {
         })
     };
     // On the dashboard, a run continues after its verdict.
-    let settings = RunSettings { duration: plan.duration, end_after_verdict: false, ..RunSettings::default() };
+    let settings =
+        RunSettings { duration: plan.duration, end_after_verdict: false, ..RunSettings::default() };
     let observer = Arc::<RecordingListener>::default();
-    let RunResult { outcome, .. } =
-        Scenario::new(&mut backend, &plan).settings(settings).sink(sink).listener(observer).run_until(&shutdown);
+    let RunResult { outcome, .. } = Scenario::new(&mut backend, &plan)
+        .settings(settings)
+        .sink(sink)
+        .listener(observer)
+        .run_until(&shutdown);
     assert!(outcome.has_verdict);
     let late = submitted.lock().unwrap().iter().filter(|at| **at > Duration::from_secs(15)).count();
     assert!((50..100).contains(&late), "{late} transfers in 15 s, at 5 per second");
@@ -293,7 +335,9 @@ fn traffic_continues_after_the_verdict() {
 #[test]
 fn without_expectations_all_running_honest_nodes_must_agree() {
     let (head, _) = SMALL.split_once("[[timeline]]").unwrap();
-    let text = head.replace("count = 4\n", "count = 6\nstarts = \"n0..n4\"\n").replace("\"40s\"", "\"15s\"")
+    let text = head
+        .replace("count = 4\n", "count = 6\nstarts = \"n0..n4\"\n")
+        .replace("\"40s\"", "\"15s\"")
         + r#"
 [[adversary]]
 nodes = "n4"
@@ -309,8 +353,15 @@ fault = { leave = "n2" }
 "#;
     let run = simulate(&text, 7, Speed::FULL, Vec::new());
     let tips = &run.outcome.tips;
-    assert!(tips.is_agreed_at(1) && tips.groups[0].2.len() == 2 && !run.outcome.has_failed(), "{tips}");
-    assert!(run.outcome.elapsed < Duration::from_secs(18), "it must not wait for nodes that are down: {:?}", run.outcome.elapsed);
+    assert!(
+        tips.is_agreed_at(1) && tips.groups[0].2.len() == 2 && !run.outcome.has_failed(),
+        "{tips}"
+    );
+    assert!(
+        run.outcome.elapsed < Duration::from_secs(18),
+        "it must not wait for nodes that are down: {:?}",
+        run.outcome.elapsed
+    );
 }
 
 #[test]
@@ -342,7 +393,9 @@ from = "500ms"
 
 #[test]
 fn overloaded_run_reports_its_lag() {
-    let lag = |speed: &str| *simulate(SMALL, 7, speed.parse().unwrap(), Vec::new()).observer.max_lag.lock().unwrap();
+    let lag = |speed: &str| {
+        *simulate(SMALL, 7, speed.parse().unwrap(), Vec::new()).observer.max_lag.lock().unwrap()
+    };
     // No machine simulates 40 s in 4 ms.
     assert!(lag("10000x") > Duration::from_millis(1));
     assert_eq!(lag("max"), Duration::ZERO);
@@ -365,19 +418,32 @@ fn peer_commands_connect_ban_and_unban() {
     let commands = vec![
         UserCommand::Connect { node: 0, address: "n2".into() },
         UserCommand::Connect { node: 0, address: "nowhere".into() },
-        UserCommand::Ban { node: 1, id: id(0), name: "n0".into(), duration: Some(Duration::from_secs(3_600)) },
+        UserCommand::Ban {
+            node: 1,
+            id: id(0),
+            name: "n0".into(),
+            duration: Some(Duration::from_secs(3_600)),
+        },
         UserCommand::Ban { node: 2, id: id(1), name: "n1".into(), duration: None },
         UserCommand::Unban { node: 2, id: id(1), name: "n1".into() },
         UserCommand::Disconnect { node: 3, id: id(2), name: "n2".into() },
     ];
     let run = simulate(SMALL, 7, Speed::FULL, commands);
     let notices = run.observer.notices();
-    assert!(notices[0].starts_with("n0 connects to ") && notices[1].starts_with("\"nowhere\": "), "{notices:?}");
-    assert_eq!(notices[2..6], ["n1 bans n0", "n2 bans n1", "n2 unbans n1", "n3 disconnects from n2"]);
+    assert!(
+        notices[0].starts_with("n0 connects to ") && notices[1].starts_with("\"nowhere\": "),
+        "{notices:?}"
+    );
+    assert_eq!(
+        notices[2..6],
+        ["n1 bans n0", "n2 bans n1", "n2 unbans n1", "n3 disconnects from n2"]
+    );
     let events = &run.events;
     let peers = |node: u32, with: u32| {
         events.iter().fold(0, |count, event| match &event.event {
-            Event::NewPeer { peer, .. } if event.node == node && peer.to_string() == id(with) => count + 1,
+            Event::NewPeer { peer, .. } if event.node == node && peer.to_string() == id(with) => {
+                count + 1
+            }
             _ => count,
         })
     };
@@ -391,10 +457,14 @@ fn peer_commands_connect_ban_and_unban() {
 
 #[test]
 fn fault_without_effect_is_listed_while_active() {
-    // While a manual partition is active, neither a cut across it nor the same partition of the timeline changes anything.
+    // While a manual partition is active, neither a cut across it nor the same partition of the
+    // timeline changes anything.
     let commands = vec![
         UserCommand::inject(Fault::separate([0, 1]), None),
-        UserCommand::inject(Fault::link(1, Some(2), LinkChange::cut()), Some(Duration::from_secs(2))),
+        UserCommand::inject(
+            Fault::link(1, Some(2), LinkChange::cut()),
+            Some(Duration::from_secs(2)),
+        ),
     ];
     let run = simulate(SMALL, 7, Speed::FULL, commands);
     let controls = run.observer.controls.lock().unwrap();
@@ -415,8 +485,9 @@ fn faults_apply_to_manually_connected_links() {
         let text = SMALL.split_once("[[timeline]]").unwrap().0.to_owned();
         let run = simulate(&text, 7, Speed::FULL, commands);
         let id = node_keys(7, 2).node_id();
-        let is_connected =
-            |event: &NodeEvent| event.node == 0 && matches!(event.event, Event::NewPeer { peer, .. } if peer == id);
+        let is_connected = |event: &NodeEvent| {
+            event.node == 0 && matches!(event.event, Event::NewPeer { peer, .. } if peer == id)
+        };
         (run.events.iter().any(is_connected), run)
     };
     let connect = || UserCommand::Connect { node: 0, address: "n2".into() };
@@ -429,8 +500,12 @@ fn faults_apply_to_manually_connected_links() {
         one_way: false,
         change: LinkChange { cut: Some(true), ..Default::default() },
     };
-    assert!(faults.inject(Duration::from_secs(40), cut, None).is_ok(), "the scheduler knows the link");
-    let (is_connected, _) = connects(vec![connect(), UserCommand::inject(Fault::separate([0]), None)]);
+    assert!(
+        faults.inject(Duration::from_secs(40), cut, None).is_ok(),
+        "the scheduler knows the link"
+    );
+    let (is_connected, _) =
+        connects(vec![connect(), UserCommand::inject(Fault::separate([0]), None)]);
     assert!(!is_connected, "the partition leaks");
 }
 
@@ -472,42 +547,74 @@ fn commands_are_carried_out_or_rejected() {
     assert!(heights[..3].iter().all(|height| *height > 0), "{heights:?}");
     assert!(heights[0] + 4 > heights[1], "n0 switched to the others' branch: {heights:?}");
     assert_eq!(run.faults.manual_faults().len(), 3);
-    assert!(run.observer.controls.lock().unwrap().iter().any(|control| matches!(control, RunEvent::Down { node: 3, .. })));
+    assert!(
+        run.observer
+            .controls
+            .lock()
+            .unwrap()
+            .iter()
+            .any(|control| matches!(control, RunEvent::Down { node: 3, .. }))
+    );
 }
 
 #[test]
 fn manual_faults_are_saved_as_a_preset() {
-    let preset = Preset { seed: 9, engine: EngineKind::Simulation, ..Preset::parse("small", SMALL).unwrap() };
+    let preset = Preset {
+        seed: 9,
+        engine: EngineKind::Simulation,
+        ..Preset::parse("small", SMALL).unwrap()
+    };
     let directory = tempfile::tempdir().unwrap();
     let mut faults = FaultScheduler::new(&Plan::new(&preset));
     faults.start();
-    faults.inject(Duration::from_secs(3), Fault::Kill(Selection::of_nodes([1])), Some(Duration::from_secs(9))).unwrap();
+    faults
+        .inject(
+            Duration::from_secs(3),
+            Fault::Kill(Selection::of_nodes([1])),
+            Some(Duration::from_secs(9)),
+        )
+        .unwrap();
     let message = save_preset(&preset, faults.manual_faults(), directory.path());
     let path = directory.path().join("small-manual.toml");
     assert_eq!(message, format!("saved as {}", path.display()));
     let saved = Preset::find(path.to_str().unwrap()).unwrap_or_else(|error| panic!("{error}"));
-    assert_eq!((saved.seed, saved.engine), (9, EngineKind::Simulation), "of the run, not of the original preset");
+    assert_eq!(
+        (saved.seed, saved.engine),
+        (9, EngineKind::Simulation),
+        "of the run, not of the original preset"
+    );
     assert_eq!(saved.timeline.len(), preset.timeline.len() + 1);
     assert_eq!(saved.timeline[0], faults.manual_faults()[0]);
     let second = save_preset(&preset, faults.manual_faults(), directory.path());
     assert!(second.ends_with("small-manual-2.toml"), "{second}");
 
-    // On the dashboard, a run continues after its end. The saved preset is extended to include faults from then.
+    // On the dashboard, a run continues after its end. The saved preset is extended to include
+    // faults from then.
     let late = Duration::from_nanos(301_234_567_891);
-    faults.inject(late, Fault::Kill(Selection::of_nodes([2])), Some(Duration::from_secs(30))).unwrap();
+    faults
+        .inject(late, Fault::Kill(Selection::of_nodes([2])), Some(Duration::from_secs(30)))
+        .unwrap();
     save_preset(&preset, faults.manual_faults(), directory.path());
-    let saved =
-        Preset::find(directory.path().join("small-manual-3.toml").to_str().unwrap()).unwrap_or_else(|error| panic!("{error}"));
+    let saved = Preset::find(directory.path().join("small-manual-3.toml").to_str().unwrap())
+        .unwrap_or_else(|error| panic!("{error}"));
     assert_eq!(saved.timeline.last().unwrap().at, Duration::from_millis(301_200));
     assert!(saved.duration.unwrap() > Duration::from_secs(331));
 
     // The preset has no link from n0 to n2.
     assert!(faults.add_link(0, 2));
     let change = LinkChange { cut: Some(true), ..Default::default() };
-    let cut = Fault::Link { from: Selection::of_nodes([0]), to: Selection::of_nodes([2]), one_way: false, change };
+    let cut = Fault::Link {
+        from: Selection::of_nodes([0]),
+        to: Selection::of_nodes([2]),
+        one_way: false,
+        change,
+    };
     faults.inject(late, cut, None).unwrap();
     let message = save_preset(&preset, faults.manual_faults(), directory.path());
-    assert!(message.ends_with("-4.toml, without the fault on a manually connected link"), "{message}");
+    assert!(
+        message.ends_with("-4.toml, without the fault on a manually connected link"),
+        "{message}"
+    );
     assert!(Preset::find(directory.path().join("small-manual-4.toml").to_str().unwrap()).is_ok());
 }
 
@@ -515,7 +622,8 @@ fn manual_faults_are_saved_as_a_preset() {
 fn peer_commands_need_a_running_node_and_are_not_saved() {
     let connect = |node| UserCommand::Connect { node, address: "127.0.0.1:9".into() };
     let kill = UserCommand::inject(Fault::Kill(1.into()), None);
-    let commands = vec![connect(0), UserCommand::SavePreset, kill, connect(1), UserCommand::SavePreset];
+    let commands =
+        vec![connect(0), UserCommand::SavePreset, kill, connect(1), UserCommand::SavePreset];
     let notices = simulate(SMALL, 7, Speed::FULL, commands).observer.notices();
     assert_eq!(notices[1], "nothing to save: a preset cannot contain the commands to single peers");
     assert_eq!(notices[3], "n1 is down already: restart it first");
@@ -558,8 +666,14 @@ fn preset_runs_on_real_sockets() {
         .replace("\"3s\" }", "\"1s\" }");
     let text = text.replace("at_least = 5\n", "at_least = 1\n");
     let preset = Preset::parse("small", &text).unwrap_or_else(|error| panic!("{error}"));
-    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
-    let mut backend = SocketBackend::in_process(&preset, ProtocolFactories::default(), Workers::new(2), runtime.handle().clone());
+    let runtime =
+        tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
+    let mut backend = SocketBackend::in_process(
+        &preset,
+        ProtocolFactories::default(),
+        Workers::new(2),
+        runtime.handle().clone(),
+    );
     let commands = vec![
         UserCommand::inject(Fault::Kill(0.into()), Some(Duration::from_secs(1))),
         UserCommand::inject(Fault::separate([1]), Some(Duration::from_secs(1))),
@@ -572,9 +686,11 @@ fn preset_runs_on_real_sockets() {
     assert!(run.observer.notices()[2].starts_with("only with --engine simulation"));
     // n0 was killed manually, n2 by the timeline.
     let is_start = |event: &&NodeEvent| matches!(event.event, Event::Started { .. });
-    let starts = |node| run.events.iter().filter(is_start).filter(|event| event.node == node).count();
+    let starts =
+        |node| run.events.iter().filter(is_start).filter(|event| event.node == node).count();
     assert_eq!([starts(0), starts(1), starts(2)], [2, 1, 2]);
-    let report = Report { preset: &preset, plan: &plan, outcome: &run.outcome, facts: run.checker.facts() };
+    let report =
+        Report { preset: &preset, plan: &plan, outcome: &run.outcome, facts: run.checker.facts() };
     let links = report.data().links;
     assert!(!links.is_empty());
     for link in links {
@@ -586,8 +702,9 @@ fn preset_runs_on_real_sockets() {
 
 #[test]
 fn mean_block_interval_equals_the_block_time() {
-    let text = "title = \"T\"\nabout = \"A\"\nseed = 3\nengine = \"simulation\"\n[nodes]\ncount = 1\n\
-                mining = { nodes = \"all\", block_time = \"1s\", tries_per_second = 100 }\n[topology]\nkind = \"line\"\n";
+    let text = "title = \"T\"\nabout = \"A\"\nseed = 3\nengine = \"simulation\"\n[nodes]\ncount = \
+                1\nmining = { nodes = \"all\", block_time = \"1s\", tries_per_second = 100 \
+                }\n[topology]\nkind = \"line\"\n";
     let preset = Preset::parse("interval", text).unwrap();
     let mut backend = SimulationBackend::new(&NodeFactory::new(&preset, None));
     backend.control(0, NodeAction::Start).unwrap();
@@ -634,10 +751,16 @@ by = "10m"
 
 #[test]
 fn runs_on_sockets_start_after_their_chain_is_mined() {
-    let preset = Preset::parse("long", &format!("{SMALL}\n[chain]\nblocks = 300\n")).unwrap_or_else(|error| panic!("{error}"));
+    let preset = Preset::parse("long", &format!("{SMALL}\n[chain]\nblocks = 300\n"))
+        .unwrap_or_else(|error| panic!("{error}"));
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     let before = system_time();
-    let backend = SocketBackend::in_process(&preset, ProtocolFactories::default(), Workers::new(1), runtime.handle().clone());
+    let backend = SocketBackend::in_process(
+        &preset,
+        ProtocolFactories::default(),
+        Workers::new(1),
+        runtime.handle().clone(),
+    );
     let now = backend.start_time() + backend.elapsed();
     let (mining, behind) = (system_time().since(before), system_time().since(now));
     assert!(behind * 2 < mining, "{behind:?} behind after mining for {mining:?}");
@@ -647,11 +770,25 @@ fn runs_on_sockets_start_after_their_chain_is_mined() {
 #[ignore = "slow: .ci/run runs it"]
 fn what_is_published_of_a_timeline_grows_no_faster_than_the_timeline() {
     let published = |entries: usize| {
-        let entry =
-            |number| format!(r#"{{ at = "{}ms", fault = {{ latency = "9ms", from = "n0", for = "5ms" }} }},"#, 10 * number);
-        let text = format!("timeline = [{}]\n{}", (1..=entries).map(entry).collect::<String>(), quiet());
-        let lines = |control: &RunEvent| if let RunEvent::Timeline { lines } = control { lines.len() } else { 0 };
-        simulate(&text, 7, Speed::FULL, Vec::new()).observer.controls.lock().unwrap().iter().map(lines).sum::<usize>()
+        let entry = |number| {
+            format!(
+                r#"{{ at = "{}ms", fault = {{ latency = "9ms", from = "n0", for = "5ms" }} }},"#,
+                10 * number
+            )
+        };
+        let text =
+            format!("timeline = [{}]\n{}", (1..=entries).map(entry).collect::<String>(), quiet());
+        let lines = |control: &RunEvent| {
+            if let RunEvent::Timeline { lines } = control { lines.len() } else { 0 }
+        };
+        simulate(&text, 7, Speed::FULL, Vec::new())
+            .observer
+            .controls
+            .lock()
+            .unwrap()
+            .iter()
+            .map(lines)
+            .sum::<usize>()
     };
     assert!(published(1_000) < 11 * published(100));
 }
@@ -662,7 +799,14 @@ fn released_constructor_gives_the_same_run_as_a_scenario() {
     let plan = Plan::new(&preset);
     let mut backend = SimulationBackend::new(&NodeFactory::new(&preset, None));
     let settings = RunSettings { duration: plan.duration, ..RunSettings::default() };
-    let runner = ScenarioRunner::new(&mut backend, &plan, settings, Vec::new(), Arc::new(()), Box::new(|_| String::new()));
+    let runner = ScenarioRunner::new(
+        &mut backend,
+        &plan,
+        settings,
+        Vec::new(),
+        Arc::new(()),
+        Box::new(|_| String::new()),
+    );
     let (outcome, ..) = runner.run(&channel::<UserCommand>().1, &AtomicBool::new(false));
 
     let result = Scenario::simulated(&preset).run();

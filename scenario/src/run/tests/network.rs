@@ -4,15 +4,26 @@ use std::collections::BTreeMap;
 
 const NODES: u32 = 20;
 
-/// A ring with long links across, on which many detours are faster. Each direction has its own latency, and only one node mines.
+/// A ring with long links across, on which many detours are faster. Each direction has its own
+/// latency, and only one node mines.
 fn table() -> String {
     let mut text = "name,hash_power,region\n".to_owned();
-    (0..NODES)
-        .for_each(|node| text += &format!("city-{node},{},{}\n", u32::from(node == 4), if node < 9 { "west" } else { "east" }));
+    (0..NODES).for_each(|node| {
+        text += &format!(
+            "city-{node},{},{}\n",
+            u32::from(node == 4),
+            if node < 9 { "west" } else { "east" }
+        )
+    });
     text += "source,target,latency_ms\n";
     for node in 0..NODES {
-        for (other, latency) in [((node + 1) % NODES, 7 + node % 5), ((node + 7) % NODES, 31 + 3 * (node % 4))] {
-            text += &format!("city-{node},city-{other},{latency}\ncity-{other},city-{node},{}\n", latency + 6);
+        for (other, latency) in
+            [((node + 1) % NODES, 7 + node % 5), ((node + 7) % NODES, 31 + 3 * (node % 4))]
+        {
+            text += &format!(
+                "city-{node},city-{other},{latency}\ncity-{other},city-{node},{}\n",
+                latency + 6
+            );
         }
     }
     text
@@ -25,7 +36,9 @@ fn shortest_times(network: &Network, from: u32) -> Vec<Duration> {
     // No path has more links than there are nodes.
     for _ in 0..NODES {
         for link in &network.links {
-            for ((a, b), conditions) in [(link.ends, link.there), ((link.ends.1, link.ends.0), link.back)] {
+            for ((a, b), conditions) in
+                [(link.ends, link.there), ((link.ends.1, link.ends.0), link.back)]
+            {
                 let time = times[a as usize].saturating_add(conditions.latency.unwrap());
                 times[b as usize] = times[b as usize].min(time);
             }
@@ -71,7 +84,10 @@ timeline = [{ at = "29s", fault = { kill = "city-7, west" } }]
             }
             Event::BlockReceived { id, .. } => {
                 let (found, expected) = (at.since(mined[id]), times[*node as usize]);
-                assert!(found >= expected && found - expected < Duration::from_millis(1), "n{node}: {found:?}, not {expected:?}");
+                assert!(
+                    found >= expected && found - expected < Duration::from_millis(1),
+                    "n{node}: {found:?}, not {expected:?}"
+                );
                 arrivals += 1;
             }
             _ => {}
@@ -85,14 +101,20 @@ timeline = [{ at = "29s", fault = { kill = "city-7, west" } }]
 
 #[test]
 fn statistics_do_not_fill_the_log_of_a_large_simulation() {
-    let text = "title = ''\nabout = ''\nseed = 1\nnodes = { count = 50, profile = 'public' }\ntopology.kind = 'ring'";
+    let text = "title = ''\nabout = ''\nseed = 1\nnodes = { count = 50, profile = 'public' \
+                }\ntopology.kind = 'ring'";
     let preset = Preset::parse("idle", text).unwrap();
     let lines = Arc::new(Mutex::new(0));
     let counted = Arc::clone(&lines);
-    let sink: EventSink =
-        Arc::new(move |event| *counted.lock().unwrap() += u32::from(matches!(event.event, Event::Statistics { .. })));
+    let sink: EventSink = Arc::new(move |event| {
+        *counted.lock().unwrap() += u32::from(matches!(event.event, Event::Statistics { .. }))
+    });
     let readers = Readers { lines: true, ..Readers::default() };
-    let settings = RunSettings { duration: Some(Duration::from_secs(1_000)), readers, ..RunSettings::default() };
+    let settings = RunSettings {
+        duration: Some(Duration::from_secs(1_000)),
+        readers,
+        ..RunSettings::default()
+    };
     let mut backend = SimulationBackend::new(&NodeFactory::new(&preset, None));
     Scenario::new(&mut backend, &Plan::new(&preset)).settings(settings).sink(sink).run();
     assert_eq!(*lines.lock().unwrap(), 2_000);

@@ -33,12 +33,16 @@ fn attempts_and_successes(run: &Run) -> (u64, u64) {
 fn majority_takes_every_payment_back_after_its_confirmations() {
     let run = attack("75%", "confirmations = 4, attempts = 5, wait = \"10ms\"", "16m");
     assert_eq!(attempts_and_successes(&run), (5, 5));
-    let depths = run.events.iter().filter(|event| event.node == 1).filter_map(|event| match event.event {
-        Event::Reorg { depth, .. } => Some(depth),
-        _ => None,
-    });
+    let depths =
+        run.events.iter().filter(|event| event.node == 1).filter_map(|event| match event.event {
+            Event::Reorg { depth, .. } => Some(depth),
+            _ => None,
+        });
     assert_eq!(depths.filter(|depth| *depth >= 4).count(), 5);
-    assert!(run.outcome.tips.is_agreed_at(1) && !run.checker.facts().event_counts().contains_key("banned"));
+    assert!(
+        run.outcome.tips.is_agreed_at(1)
+            && !run.checker.facts().event_counts().contains_key("banned")
+    );
 }
 
 #[test]
@@ -52,15 +56,23 @@ fn weak_attacker_gives_up_and_returns_to_the_public_chain() {
 #[test]
 fn attacker_succeeds_about_as_often_as_the_formula_says() {
     // Exactly 60%. `scripts/validate` has the long measurements.
-    let (attempts, successes) = attempts_and_successes(&attack("30%", "attempts = 100, give_up = 8", "2h"));
+    let (attempts, successes) =
+        attempts_and_successes(&attack("30%", "attempts = 100, give_up = 8", "2h"));
     assert!(attempts == 100 && (48..=72).contains(&successes), "{successes} of {attempts}");
 }
 
 #[test]
 fn honest_miner_attacks_once_on_command() {
-    let faults =
-        [Fault::HashPower { share: 900_000, node: 0 }, Fault::DoubleSpend { attacker: 0, attempt: DoubleSpend::against(2) }];
-    let run = simulate(&quiet(), 7, Speed::FULL, faults.map(|fault| UserCommand::inject(fault, None)).into());
+    let faults = [
+        Fault::HashPower { share: 900_000, node: 0 },
+        Fault::DoubleSpend { attacker: 0, attempt: DoubleSpend::against(2) },
+    ];
+    let run = simulate(
+        &quiet(),
+        7,
+        Speed::FULL,
+        faults.map(|fault| UserCommand::inject(fault, None)).into(),
+    );
     assert_eq!(attempts_and_successes(&run), (1, 1), "{:?}", run.observer.notices());
     assert!(run.outcome.tips.is_agreed_at(10));
 }
@@ -69,9 +81,13 @@ fn honest_miner_attacks_once_on_command() {
 fn low_fees_wait_only_while_blocks_are_full() {
     let waits = |room: u32| {
         let more = format!(
-            "chain.max_transactions = {room}\ntraffic = {{ transactions_per_second = 4.5, min_fee = 0.01, max_fee = 1 }}"
+            "chain.max_transactions = {room}\ntraffic = {{ transactions_per_second = 4.5, min_fee \
+             = 0.01, max_fee = 1 }}"
         );
-        let text = format!("{more}\n{}", quiet().replace("count = 4", "count = 24").replace("40s", "2m").replace("20ms", "1ms"));
+        let text = format!(
+            "{more}\n{}",
+            quiet().replace("count = 4", "count = 24").replace("40s", "2m").replace("20ms", "1ms")
+        );
         let run = simulate(&text, 7, Speed::FULL, Vec::new());
         let waits = &run.checker.facts().fee_waits;
         waits.of_low_fees().unwrap().div_duration_f64(waits.of_high_fees().unwrap())
@@ -108,7 +124,8 @@ fn lose_payments(observers: bool) -> ExpectationChecker {
 
 #[test]
 fn story_forgets_lost_payments_with_and_without_an_audience() {
-    let [unwatched, watched] = [false, true].map(|observers| lose_payments(observers).facts().story.clone());
+    let [unwatched, watched] =
+        [false, true].map(|observers| lose_payments(observers).facts().story.clone());
     assert_eq!(unwatched, watched);
 
     let notes: Vec<_> = watched.iter().filter_map(|moment| moment.scene.note.as_deref()).collect();

@@ -6,7 +6,9 @@ use crate::recording::{Player, Reader};
 use crate::run::save::MAX_NAME;
 use crate::run::{CommandRequest, LiveSimulation, Readers, RunSettings, Scenario, SocketBackend};
 use crate::state::diagnosis::block_time;
-use crate::state::model::{LogLevel, Misconduct, Node, PaymentStatus, RunCommand, Snapshot, UserCommand};
+use crate::state::model::{
+    LogLevel, Misconduct, Node, PaymentStatus, RunCommand, Snapshot, UserCommand,
+};
 use rumormill_node::net::Workers;
 use rumormill_node::proto::{Event, ProtocolFactories};
 use std::rc::Rc;
@@ -52,7 +54,10 @@ impl Game {
                 return;
             }
         }
-        panic!("not within {seconds} s: {:#?}", self.now.events.iter().map(|event| &event.text).collect::<Vec<_>>());
+        panic!(
+            "not within {seconds} s: {:#?}",
+            self.now.events.iter().map(|event| &event.text).collect::<Vec<_>>()
+        );
     }
 
     /// Returns the answer.
@@ -69,7 +74,11 @@ impl Game {
     /// A moment later, the hashes per second of each node.
     fn speeds(&mut self) -> Vec<u64> {
         self.wait(SECOND / 4);
-        self.now.nodes.iter().map(|node| node.mining.map_or(0, |mining| mining.tries_per_second)).collect()
+        self.now
+            .nodes
+            .iter()
+            .map(|node| node.mining.map_or(0, |mining| mining.tries_per_second))
+            .collect()
     }
 }
 
@@ -82,7 +91,9 @@ fn bans(snapshot: &Snapshot) -> usize {
 }
 
 fn is_whole(snapshot: &Snapshot) -> bool {
-    let is_well = |node: &Node| node.peers.len() == 2 && node.adversary.is_none() && node.tip == snapshot.nodes[0].tip;
+    let is_well = |node: &Node| {
+        node.peers.len() == 2 && node.adversary.is_none() && node.tip == snapshot.nodes[0].tip
+    };
     snapshot.nodes.iter().all(is_well) && bans(snapshot) == 0
 }
 
@@ -125,13 +136,17 @@ fn ban_for_a_block_that_arrives_after_the_misconduct_is_lifted_too() {
     // A block that has lost a race is never validated.
     game.send(RunCommand::Mining { node: None, is_on: false });
     let slow = crate::values::LinkChange::latency(2 * SECOND);
-    game.send(UserCommand::inject(Fault::Link { change: slow, from: 3.into(), to: 4.into(), one_way: true }, None));
+    game.send(UserCommand::inject(
+        Fault::Link { change: slow, from: 3.into(), to: 4.into(), one_way: true },
+        None,
+    ));
     game.send(misbehave(Misconduct::InvalidBlocks, 120));
     game.within(30, |now| bans(now) == 1);
 
     game.send(RunCommand::Behave(3));
     game.wait(4 * SECOND);
-    let log: Vec<_> = game.now.logs.iter().filter(|line| line.node == Some(4)).map(|line| &line.text).collect();
+    let log: Vec<_> =
+        game.now.logs.iter().filter(|line| line.node == Some(4)).map(|line| &line.text).collect();
     assert!(log.iter().any(|text| text.starts_with("banned n3")), "{log:#?}");
     assert_eq!(bans(&game.now), 0);
 }
@@ -159,7 +174,12 @@ fn pardon_waits_for_a_peer_that_is_down_and_leaves_a_ban_by_the_user() {
     // By then, the bans last ten minutes.
     game.wait(150 * SECOND);
     let id = game.now.nodes[3].id.clone();
-    game.send(UserCommand::Ban { node: 4, id, name: "n3".to_owned(), duration: Some(600 * SECOND) });
+    game.send(UserCommand::Ban {
+        node: 4,
+        id,
+        name: "n3".to_owned(),
+        duration: Some(600 * SECOND),
+    });
     game.send(UserCommand::inject(Fault::Leave(2.into()), Some(100 * SECOND)));
 
     game.send(RunCommand::Behave(3));
@@ -172,7 +192,13 @@ fn pardon_waits_for_a_peer_that_is_down_and_leaves_a_ban_by_the_user() {
 fn payment_that_the_node_rejects_is_refused_and_not_saved() {
     let mut game = Game::after(1);
     let to = game.now.nodes[1].id.clone();
-    let answer = game.send(UserCommand::Pay { node: 0, to, name: "n1".to_owned(), amount: u64::MAX / 2, fee: 1 });
+    let answer = game.send(UserCommand::Pay {
+        node: 0,
+        to,
+        name: "n1".to_owned(),
+        amount: u64::MAX / 2,
+        fee: 1,
+    });
 
     assert!(answer.starts_with("n0: "), "{answer}");
     assert_eq!(game.run.manual_changes(), []);
@@ -182,11 +208,20 @@ fn payment_that_the_node_rejects_is_refused_and_not_saved() {
 fn misconduct_is_bounded_and_refused_with_a_reason() {
     let mut game = Game::after(1);
     let longest = MAX_MISCONDUCT.as_secs() as u32;
-    assert_eq!(game.send(misbehave(Misconduct::Spam, longest)), "fault #1: n3 spams its peers for 1h");
-    assert_eq!(game.send(misbehave(Misconduct::Spam, 1)), "n3 is already misbehaving: undo fault #1 first");
+    assert_eq!(
+        game.send(misbehave(Misconduct::Spam, longest)),
+        "fault #1: n3 spams its peers for 1h"
+    );
+    assert_eq!(
+        game.send(misbehave(Misconduct::Spam, 1)),
+        "n3 is already misbehaving: undo fault #1 first"
+    );
 
     game.send(UserCommand::ClearFaults);
-    assert_eq!(game.send(misbehave(Misconduct::Spam, longest + 1)), "fault #2: n3 spams its peers for 1h (the limit)");
+    assert_eq!(
+        game.send(misbehave(Misconduct::Spam, longest + 1)),
+        "fault #2: n3 spams its peers for 1h (the limit)"
+    );
     game.send(UserCommand::Undo(None));
     assert_eq!(game.now.faults, []);
 
@@ -194,7 +229,10 @@ fn misconduct_is_bounded_and_refused_with_a_reason() {
     assert!(game.send(misbehave(Misconduct::Spam, 0)).starts_with("the duration is 0"));
     game.inject(Fault::Kill(3.into()));
     assert!(game.send(misbehave(Misconduct::Spam, 1)).starts_with("n3 is down"));
-    assert!(game.send(RunCommand::Misbehave { node: 8, how: Misconduct::Spam, duration: SECOND }).starts_with("there is no n8"));
+    assert!(
+        game.send(RunCommand::Misbehave { node: 8, how: Misconduct::Spam, duration: SECOND })
+            .starts_with("there is no n8")
+    );
 }
 
 #[test]
@@ -205,7 +243,8 @@ fn replay_shows_the_misconduct() {
     game.wait(20 * SECOND);
 
     let recording: Arc<[u8]> = game.run.take_recording().into();
-    let mut player = Player::new(|| Reader::from_bytes(Arc::clone(&recording)), LogLevel::Info).unwrap();
+    let mut player =
+        Player::new(|| Reader::from_bytes(Arc::clone(&recording)), LogLevel::Info).unwrap();
     player.seek(14 * SECOND).unwrap();
     let during = player.snapshot();
     assert_eq!(during.nodes[3].adversary.as_deref(), Some("forged-payments"));
@@ -221,9 +260,17 @@ fn node_on_sockets_is_banned_and_rejoins() {
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let preset = ring();
     let workers = Workers::new(1);
-    let mut backend = SocketBackend::in_process(&preset, ProtocolFactories::default(), workers, runtime.handle().clone());
+    let mut backend = SocketBackend::in_process(
+        &preset,
+        ProtocolFactories::default(),
+        workers,
+        runtime.handle().clone(),
+    );
     let (sender, events) = mpsc::channel();
-    let settings = RunSettings { readers: Readers { observers: true, ..Readers::default() }, ..RunSettings::default() };
+    let settings = RunSettings {
+        readers: Readers { observers: true, ..Readers::default() },
+        ..RunSettings::default()
+    };
     let scenario = Scenario::new(&mut backend, &Plan::new(&preset)).settings(settings);
     let mut runner = scenario.sink(Arc::new(move |event| drop(sender.send(event)))).into_runner();
     runner.start();
@@ -236,12 +283,18 @@ fn node_on_sockets_is_banned_and_rejoins() {
             std::thread::sleep(runner.turn().unwrap());
         }
     };
-    send_and_await(misbehave(Misconduct::ForgedPayments, 600), &mut |event| matches!(event, Event::Banned { .. }));
+    send_and_await(misbehave(Misconduct::ForgedPayments, 600), &mut |event| {
+        matches!(event, Event::Banned { .. })
+    });
     send_and_await(RunCommand::UndoLatest, &mut |event| matches!(event, Event::NewPeer { .. }));
 }
 
 fn double_spend(share: u32) -> RunCommand {
-    RunCommand::DoubleSpend { attacker: 3, attempt: DoubleSpend { give_up: 6, ..DoubleSpend::against(2) }, share }
+    RunCommand::DoubleSpend {
+        attacker: 3,
+        attempt: DoubleSpend { give_up: 6, ..DoubleSpend::against(2) },
+        share,
+    }
 }
 
 fn has_reversal(snapshot: &Snapshot) -> bool {
@@ -264,7 +317,8 @@ fn double_spend_borrows_its_hash_power_and_returns_it() {
 
 #[test]
 fn double_spend_ends_when_it_is_undone_or_its_attacker_dies() {
-    for end in [RunCommand::UndoLatest, UserCommand::inject(Fault::Restart(3.into()), None).into()] {
+    for end in [RunCommand::UndoLatest, UserCommand::inject(Fault::Restart(3.into()), None).into()]
+    {
         let mut game = Game::after(20);
         let before = game.speeds();
         let attempt = DoubleSpend { confirmations: 20, ..DoubleSpend::against(2) };
@@ -334,7 +388,11 @@ fn double_spend_without_coins_ends_too() {
     let mut game = Game::after(5);
     game.inject(Fault::Add { node: 8, to: 0.into() });
     game.wait(SECOND);
-    game.send(RunCommand::DoubleSpend { attacker: 8, attempt: DoubleSpend::against(0), share: 750_000 });
+    game.send(RunCommand::DoubleSpend {
+        attacker: 8,
+        attempt: DoubleSpend::against(0),
+        share: 750_000,
+    });
 
     game.within(30, |now| now.faults.is_empty());
     assert_eq!(game.speeds()[8], 0);
@@ -345,7 +403,11 @@ fn links_of_a_newcomer_are_slow_until_it_has_caught_up() {
     let mut game = Game::after(45);
     game.send(RunCommand::AddSlowly { to: 0.into(), bandwidth: 2_000 });
     game.wait(3 * SECOND);
-    assert!((1..game.now.nodes[0].height).contains(&game.now.nodes[8].height), "{}", game.now.nodes[8].height);
+    assert!(
+        (1..game.now.nodes[0].height).contains(&game.now.nodes[8].height),
+        "{}",
+        game.now.nodes[8].height
+    );
     assert_eq!(game.now.faults.len(), 1);
 
     game.within(20, |now| now.faults.is_empty());
@@ -359,7 +421,10 @@ fn mining_stops_and_starts_at_the_speed_that_it_had() {
     game.inject(Fault::HashPower { share: 500_000, node: 1 });
     let before = game.speeds();
 
-    assert_eq!(game.send(RunCommand::Mining { node: None, is_on: false }), "all miners stop mining");
+    assert_eq!(
+        game.send(RunCommand::Mining { node: None, is_on: false }),
+        "all miners stop mining"
+    );
     assert_eq!(game.send(RunCommand::Mining { node: Some(1), is_on: false }), "n1 isn't mining");
     game.inject(Fault::Restart(2.into()));
     assert_eq!(game.speeds(), [0; 9]);
@@ -412,7 +477,8 @@ fn only_the_latest_hundred_changes_can_be_undone() {
     for share in 1..=101 {
         game.inject(Fault::HashPower { share: share * 1_000, node: 1 });
     }
-    let undone = (0..102).filter(|_| game.send(RunCommand::UndoLatest).starts_with("undid")).count();
+    let undone =
+        (0..102).filter(|_| game.send(RunCommand::UndoLatest).starts_with("undid")).count();
     assert_eq!(undone, 100);
 }
 
@@ -438,12 +504,18 @@ fn save_takes_a_name_and_says_what_it_has_left_out() {
 fn clearing_or_undoing_nothing_leaves_the_verdict() {
     let preset = Preset::find("partition-heal").unwrap();
     let plan = Plan::new(&preset);
-    let scenario = Scenario::simulated(&preset).settings(RunSettings { allows_play: true, ..RunSettings::default() });
+    let scenario = Scenario::simulated(&preset)
+        .settings(RunSettings { allows_play: true, ..RunSettings::default() });
     let mut runner = scenario.into_runner();
     runner.start();
-    assert!(plan.timeline.iter().all(|entry| !entry.at.is_zero()), "a fault is active from the start");
+    assert!(
+        plan.timeline.iter().all(|entry| !entry.at.is_zero()),
+        "a fault is active from the start"
+    );
 
-    for command in [UserCommand::ClearFaults.into(), UserCommand::Undo(None).into(), RunCommand::UndoLatest] {
+    for command in
+        [UserCommand::ClearFaults.into(), UserCommand::Undo(None).into(), RunCommand::UndoLatest]
+    {
         runner.handle_command(command.into());
         assert!(!runner.judge.is_waived());
     }

@@ -70,13 +70,18 @@ fn run_slowly(timeline: &str) -> Outcome {
 fn nodes_that_start_late_still_get_time_to_agree() {
     let outcome = run_slowly("");
 
-    assert!(outcome.elapsed > DURATION + AGREEMENT_GRACE, "the starts must outlast the run: {:?}", outcome.elapsed);
+    assert!(
+        outcome.elapsed > DURATION + AGREEMENT_GRACE,
+        "the starts must outlast the run: {:?}",
+        outcome.elapsed
+    );
     assert!(outcome.nodes_agree() && !outcome.has_failed(), "{}", outcome.tips);
 }
 
 #[test]
 fn nodes_that_start_late_get_no_more_than_the_grace_period() {
-    let outcome = run_slowly("[[timeline]]\nat = \"0s\"\nfault = { partition = [[\"n0..n2\"], [\"n3\"]] }\n");
+    let outcome =
+        run_slowly("[[timeline]]\nat = \"0s\"\nfault = { partition = [[\"n0..n2\"], [\"n3\"]] }\n");
 
     assert!(outcome.has_failed(), "{}", outcome.tips);
     assert_eq!(outcome.elapsed, NODES * START_TIME + AGREEMENT_GRACE);

@@ -21,7 +21,8 @@ impl RunListener for Continuing {
 fn story_is_told_and_pauses_only_where_somebody_can_continue() {
     let text = SMALL.replace(
         "[[expect]]\nwhat = \"same-tip\"",
-        "[[timeline]]\nat = \"9s\"\nnote = \"Look.\"\npause = true\nselect = \"n2\"\n\n[[expect]]\nwhat = \"same-tip\"",
+        "[[timeline]]\nat = \"9s\"\nnote = \"Look.\"\npause = true\nselect = \
+         \"n2\"\n\n[[expect]]\nwhat = \"same-tip\"",
     );
     let preset = Preset::parse("small", &text).unwrap_or_else(|error| panic!("{error}"));
     let plan = Plan::new(&preset);
@@ -29,15 +30,34 @@ fn story_is_told_and_pauses_only_where_somebody_can_continue() {
         let mut backend = SimulationBackend::new(&NodeFactory::new(&preset, None));
         let settings = RunSettings { duration: plan.duration, pauses, ..RunSettings::default() };
         let (sender, commands) = channel();
-        let observer = Arc::new(Continuing { recording: RecordingListener::default(), sender: Mutex::new(sender) });
-        let runner = Scenario::new(&mut backend, &plan).settings(settings).listener(observer.clone()).into_runner();
+        let observer = Arc::new(Continuing {
+            recording: RecordingListener::default(),
+            sender: Mutex::new(sender),
+        });
+        let runner = Scenario::new(&mut backend, &plan)
+            .settings(settings)
+            .listener(observer.clone())
+            .into_runner();
         let RunResult { outcome, .. } = runner.serve(&commands, &AtomicBool::new(false));
         // The story changes nothing in the network.
-        assert_eq!(outcome.trace_hash, simulate(SMALL, 7, Speed::FULL, Vec::new()).outcome.trace_hash);
+        assert_eq!(
+            outcome.trace_hash,
+            simulate(SMALL, 7, Speed::FULL, Vec::new()).outcome.trace_hash
+        );
         let controls = observer.recording.controls.lock().unwrap();
-        let scene = Scene { note: Some("Look.".to_owned()), pause: true, select: Some(2), ..Scene::default() };
-        assert_eq!(controls.iter().filter(|control| **control == RunEvent::Scene(scene.clone())).count(), 1);
-        let has_paused = controls.iter().any(|control| matches!(control, RunEvent::Clock { mode: ClockMode::Paused, .. }));
+        let scene = Scene {
+            note: Some("Look.".to_owned()),
+            pause: true,
+            select: Some(2),
+            ..Scene::default()
+        };
+        assert_eq!(
+            controls.iter().filter(|control| **control == RunEvent::Scene(scene.clone())).count(),
+            1
+        );
+        let has_paused = controls
+            .iter()
+            .any(|control| matches!(control, RunEvent::Clock { mode: ClockMode::Paused, .. }));
         assert_eq!(has_paused, pauses);
     }
 }
@@ -45,7 +65,13 @@ fn story_is_told_and_pauses_only_where_somebody_can_continue() {
 /// The notes of a run of [`SMALL`] with this timeline in place of its own.
 fn notes(timeline: &str, speed: Speed) -> (Vec<(u64, String)>, Run) {
     let run = simulate(&format!("timeline = [{timeline}]\n{}", quiet()), 7, speed, Vec::new());
-    let notes = run.checker.facts().story.iter().filter_map(|told| Some((told.at.as_secs(), told.scene.note.clone()?))).collect();
+    let notes = run
+        .checker
+        .facts()
+        .story
+        .iter()
+        .filter_map(|told| Some((told.at.as_secs(), told.scene.note.clone()?)))
+        .collect();
     (notes, run)
 }
 
@@ -61,8 +87,17 @@ const SPLIT: &str = r#"
 #[test]
 fn entries_follow_events_and_name_their_values() {
     let (notes, run) = notes(SPLIT, Speed::FULL);
-    let [(cut, _), (forked, fork), (healed, _), (_, reorg), (agreed, last)] = &notes[..] else { panic!("{notes:?}") };
-    assert!(cut < forked && forked < healed && *healed == cut + 15 && *agreed >= healed + 5 && last == "agreed", "{notes:?}");
+    let [(cut, _), (forked, fork), (healed, _), (_, reorg), (agreed, last)] = &notes[..] else {
+        panic!("{notes:?}")
+    };
+    assert!(
+        cut < forked
+            && forked < healed
+            && *healed == cut + 15
+            && *agreed >= healed + 5
+            && last == "agreed",
+        "{notes:?}"
+    );
     let deepest = run.events.iter().filter_map(|event| match event.event {
         Event::Reorg { depth, fork_height, .. } => Some((depth, fork_height)),
         _ => None,
@@ -87,7 +122,8 @@ fn entry_no_longer_occurs_after_the_one_that_it_has_to_precede() {
 
 #[test]
 fn fault_that_follows_an_event_begins_at_the_same_time_at_any_speed() {
-    let ((fast, first), (slow, second)) = (notes(SPLIT, Speed::FULL), notes(SPLIT, "50x".parse().unwrap()));
+    let ((fast, first), (slow, second)) =
+        (notes(SPLIT, Speed::FULL), notes(SPLIT, "50x".parse().unwrap()));
     assert_eq!((fast, first.outcome.trace_hash), (slow, second.outcome.trace_hash));
     assert_ne!(first.outcome.trace_hash, notes("", Speed::FULL).1.outcome.trace_hash);
 }
@@ -102,8 +138,9 @@ fn repeated_entry_occurs_once_for_each_payment() {
     "#;
     let (_, run) = notes(timeline, Speed::FULL);
     let controls = run.observer.controls.lock().unwrap();
-    let told =
-        controls.iter().filter_map(|control| if let RunEvent::Scene(scene) = control { scene.note.as_deref() } else { None });
+    let told = controls.iter().filter_map(|control| {
+        if let RunEvent::Scene(scene) = control { scene.note.as_deref() } else { None }
+    });
     assert_eq!(told.collect::<Vec<_>>(), ["n0 paid n1 12.50, 0.25", "n0 paid n1 3.00, 0.01"]);
 }
 
@@ -134,18 +171,28 @@ fn condition_on_named_nodes_waits_for_all_of_them() {
 #[test]
 fn run_skips_past_pauses_to_an_exact_moment_and_takes_the_speed_of_its_story() {
     let timeline = "timeline = [{ at = '1s', pause = true, speed = 0.01, note = 'Look.' }]";
-    let preset = Preset::parse("small", &format!("{timeline}\n{}", quiet())).unwrap_or_else(|error| panic!("{error}"));
+    let preset = Preset::parse("small", &format!("{timeline}\n{}", quiet()))
+        .unwrap_or_else(|error| panic!("{error}"));
     for (story_sets_speed, speed) in [(true, Speed::new(1)), (false, Speed::REAL)] {
         let mut backend = SimulationBackend::new(&NodeFactory::new(&preset, None));
-        let settings = RunSettings { pauses: true, speed: Speed::REAL, story_sets_speed, ..RunSettings::default() };
-        let mut runner = Scenario::new(&mut backend, &Plan::new(&preset)).settings(settings).into_runner();
+        let settings = RunSettings {
+            pauses: true,
+            speed: Speed::REAL,
+            story_sets_speed,
+            ..RunSettings::default()
+        };
+        let mut runner =
+            Scenario::new(&mut backend, &Plan::new(&preset)).settings(settings).into_runner();
         let moment = Duration::from_micros(7_123_456);
         runner.start();
         runner.skip_to(moment);
         while !runner.presenter.pace.is_paused {
             runner.turn();
         }
-        assert_eq!((runner.cluster.backend.elapsed(), runner.presenter.pace.speed, runner.is_skipping()), (moment, speed, false));
+        assert_eq!(
+            (runner.cluster.backend.elapsed(), runner.presenter.pace.speed, runner.is_skipping()),
+            (moment, speed, false)
+        );
     }
 }
 
@@ -163,7 +210,8 @@ fn skipping_to_the_time_of_a_note_shows_that_note() {
 }
 
 fn skipped_to(preset: Preset, moment: Duration) -> Arc<crate::state::model::Snapshot> {
-    let mut simulation = crate::run::LiveSimulation::start(preset, None, std::rc::Rc::new(|_, _| String::new()));
+    let mut simulation =
+        crate::run::LiveSimulation::start(preset, None, std::rc::Rc::new(|_, _| String::new()));
     simulation.skip_to(moment);
     while simulation.is_skipping() {
         simulation.turn();
@@ -179,16 +227,22 @@ fn story_is_written_as_it_was_read() {
 
 #[test]
 fn failure_pauses_the_run_once_and_at_its_moment() {
-    let expects = "[[timeline]]\nat = '3100ms'\nfault = { restart = 'n1' }\n\
-                   [[expect]]\nwhat = 'events'\nkind = 'started'\nat_most = 4\nfrom = '1s'\n";
-    let preset = Preset::parse("small", &(quiet() + expects)).unwrap_or_else(|error| panic!("{error}"));
+    let expects = "[[timeline]]\nat = '3100ms'\nfault = { restart = 'n1' }\n[[expect]]\nwhat = \
+                   'events'\nkind = 'started'\nat_most = 4\nfrom = '1s'\n";
+    let preset =
+        Preset::parse("small", &(quiet() + expects)).unwrap_or_else(|error| panic!("{error}"));
     let mut backend = SimulationBackend::new(&NodeFactory::new(&preset, None));
     let settings = RunSettings { pauses: true, end_after_verdict: false, ..RunSettings::default() };
     let listener = Arc::new(RecordingListener::default());
-    let mut runner = Scenario::new(&mut backend, &Plan::new(&preset)).settings(settings).listener(listener.clone()).into_runner();
+    let mut runner = Scenario::new(&mut backend, &Plan::new(&preset))
+        .settings(settings)
+        .listener(listener.clone())
+        .into_runner();
     runner.start();
     let run_until = |runner: &mut ScenarioRunner<'_>, seconds| {
-        while !runner.presenter.pace.is_paused && runner.cluster.backend.elapsed().as_secs() < seconds {
+        while !runner.presenter.pace.is_paused
+            && runner.cluster.backend.elapsed().as_secs() < seconds
+        {
             runner.turn();
         }
         runner.cluster.backend.elapsed().as_millis()
@@ -196,5 +250,14 @@ fn failure_pauses_the_run_once_and_at_its_moment() {
     assert_eq!(run_until(&mut runner, 10), 3_100);
     runner.handle_command(UserCommand::TogglePause.into());
     assert!(run_until(&mut runner, 10) >= 10_000);
-    assert_eq!(listener.controls.lock().unwrap().iter().filter(|control| matches!(control, RunEvent::Failure { .. })).count(), 1);
+    assert_eq!(
+        listener
+            .controls
+            .lock()
+            .unwrap()
+            .iter()
+            .filter(|control| matches!(control, RunEvent::Failure { .. }))
+            .count(),
+        1
+    );
 }

@@ -4,17 +4,20 @@ use super::finding::Finding;
 use crate::state::model::{FaultKind, Node, NodeState, Peer, RunKind, Severity, Snapshot};
 use std::time::Duration;
 
-/// The peers of a process that has ended have lost their connections after this time, and have received its last messages.
+/// The peers of a process that has ended have lost their connections after this time, and have
+/// received its last messages.
 const LAST_WORDS: Duration = Duration::from_secs(2);
 
 /// Whether the watcher has lost a node that its peers still reach.
 pub(super) fn is_unreachable(snapshot: &Snapshot, node: &Node) -> bool {
-    if snapshot.kind != RunKind::Watch || node.state != NodeState::Down || node.has_stopped_cleanly {
+    if snapshot.kind != RunKind::Watch || node.state != NodeState::Down || node.has_stopped_cleanly
+    {
         return false;
     }
 
     let noticed = node.state_since.saturating_add(LAST_WORDS);
-    let mut answering = connections_to(snapshot, node).filter(|peer| peer.is_ready && peer.silent_since.is_none());
+    let mut answering =
+        connections_to(snapshot, node).filter(|peer| peer.is_ready && peer.silent_since.is_none());
     if node.is_silent {
         // A frozen node keeps its connections.
         answering.any(|peer| peer.heard_at > Some(noticed))
@@ -29,19 +32,29 @@ fn connections_to<'a>(snapshot: &'a Snapshot, node: &'a Node) -> impl Iterator<I
     peers.filter(|peer| peer.node == Some(node.index) || peer.address == node.name)
 }
 
-/// The node's start, or the end of its last sleep, freeze or silence. Those are the only warnings that have a length.
+/// The node's start, or the end of its last sleep, freeze or silence. Those are the only warnings
+/// that have a length.
 pub(super) fn awake_since(node: &Node) -> Duration {
     let troubles = node.record.iter().flat_map(|record| &record.troubles);
-    let absences = troubles.filter(|trouble| trouble.severity == Severity::Warning && trouble.from < trouble.until);
+    let absences = troubles
+        .filter(|trouble| trouble.severity == Severity::Warning && trouble.from < trouble.until);
     absences.map(|absence| absence.until).fold(node.started_at, Duration::max)
 }
 
 impl Snapshot {
-    /// The nodes that have mined, if the chain has halted because none of them runs. It is empty while peers that aren't observed may mine.
+    /// The nodes that have mined, if the chain has halted because none of them runs. It is empty
+    /// while peers that aren't observed may mine.
     pub(super) fn lost_miners(&self) -> Vec<&Node> {
-        let miners: Vec<&Node> = self.nodes.iter().filter(|node| node.mining.is_some_and(|it| it.tries_per_second > 0)).collect();
-        let is_gone = |node: &&Node| node.state == NodeState::Down && !node.is_silent && !is_unreachable(self, node);
-        let is_network_known = self.external_peers.is_empty() && self.nodes.iter().any(Node::is_running);
+        let miners: Vec<&Node> = self
+            .nodes
+            .iter()
+            .filter(|node| node.mining.is_some_and(|it| it.tries_per_second > 0))
+            .collect();
+        let is_gone = |node: &&Node| {
+            node.state == NodeState::Down && !node.is_silent && !is_unreachable(self, node)
+        };
+        let is_network_known =
+            self.external_peers.is_empty() && self.nodes.iter().any(Node::is_running);
         if is_network_known && miners.iter().all(is_gone) { miners } else { Vec::new() }
     }
 }

@@ -13,7 +13,8 @@ const SIMILAR_LAG: u64 = 2;
 /// Names listed in a set of nodes.
 const MAX_NAMES: usize = 6;
 
-/// The running nodes that can reach each other. A single node is a partition if a fault cuts its links.
+/// The running nodes that can reach each other. A single node is a partition if a fault cuts its
+/// links.
 pub(crate) fn partitions(snapshot: &Snapshot) -> Vec<Vec<&Node>> {
     fn find(parents: &mut [usize], mut node: usize) -> usize {
         while parents[node] != node {
@@ -23,8 +24,10 @@ pub(crate) fn partitions(snapshot: &Snapshot) -> Vec<Vec<&Node>> {
         node
     }
     let mut parents: Vec<usize> = (0..snapshot.nodes.len()).collect();
-    // In a class, the dashboard gets the blocks of all members, but does not pass them on between those that a fault separates.
-    let is_class_with_cuts = Host::deduced_from(snapshot).kind == HostKind::Class && snapshot.links.iter().any(|link| link.cut);
+    // In a class, the dashboard gets the blocks of all members, but does not pass them on between
+    // those that a fault separates.
+    let is_class_with_cuts = Host::deduced_from(snapshot).kind == HostKind::Class
+        && snapshot.links.iter().any(|link| link.cut);
     let connects = |link: &&Link| !(link.cut || is_class_with_cuts && link.from == 0);
     for link in snapshot.links.iter().filter(connects) {
         let LinkEnd::Node(to) = link.to else { continue };
@@ -38,26 +41,38 @@ pub(crate) fn partitions(snapshot: &Snapshot) -> Vec<Vec<&Node>> {
         }
     }
     let mut partitions: SmallMap<usize, Vec<&Node>> = SmallMap::new();
-    for (position, node) in snapshot.nodes.iter().enumerate().filter(|(_, node)| node.is_running()) {
+    for (position, node) in snapshot.nodes.iter().enumerate().filter(|(_, node)| node.is_running())
+    {
         partitions.get_or_default(find(&mut parents, position)).push(node);
     }
-    let partitions = partitions.into_values().filter(|nodes| nodes.len() > 1 || snapshot.has_cut_link(nodes[0].index));
+    let partitions = partitions
+        .into_values()
+        .filter(|nodes| nodes.len() > 1 || snapshot.has_cut_link(nodes[0].index));
     // At the start, only faults separate nodes: the others still connect.
-    let is_partition =
-        |nodes: &Vec<&Node>| snapshot.clock.elapsed >= WARM_UP || nodes.iter().any(|node| snapshot.has_cut_link(node.index));
+    let is_partition = |nodes: &Vec<&Node>| {
+        snapshot.clock.elapsed >= WARM_UP
+            || nodes.iter().any(|node| snapshot.has_cut_link(node.index))
+    };
     partitions.filter(is_partition).collect()
 }
 
 /// `n0, n1, n7` or `n3..n6`. Other names than these have no order, so they are not abbreviated.
 pub(super) fn names(nodes: &[&Node]) -> String {
-    let names =
-        nodes.chunk_by(|a, b| a.index + 1 == b.index && a.is_numbered() && b.is_numbered()).flat_map(|range| match range {
-            [first, .., last] if range.len() > 2 => vec![(format!("{}..{}", first.name, last.name), range.len())],
+    let names = nodes
+        .chunk_by(|a, b| a.index + 1 == b.index && a.is_numbered() && b.is_numbered())
+        .flat_map(|range| match range {
+            [first, .., last] if range.len() > 2 => {
+                vec![(format!("{}..{}", first.name, last.name), range.len())]
+            }
             _ => range.iter().map(|node| (node.name.clone(), 1)).collect(),
         });
     let (names, counts): (Vec<String>, Vec<usize>) = names.take(MAX_NAMES).unzip();
     let listed: usize = counts.iter().sum();
-    let more = if listed < nodes.len() { format!(" and {} more", nodes.len() - listed) } else { String::new() };
+    let more = if listed < nodes.len() {
+        format!(" and {} more", nodes.len() - listed)
+    } else {
+        String::new()
+    };
     format!("{}{more}", names.join(", "))
 }
 
@@ -66,7 +81,8 @@ pub(super) fn split_or_fork<'a>(survey: &Survey<'a>) -> Option<Finding<'a>> {
     let Some(sides) = &survey.sides else { return dissent(snapshot).map(Finding::Fork) };
 
     // A single node without peers has a finding of its own.
-    let parts = survey.parts.iter().filter(|nodes| nodes.len() > 1 || !has_no_peers(snapshot, nodes[0]));
+    let parts =
+        survey.parts.iter().filter(|nodes| nodes.len() > 1 || !has_no_peers(snapshot, nodes[0]));
     (parts.count() > 1).then(|| sides.finding(snapshot))
 }
 
@@ -79,7 +95,9 @@ fn block_at(node: &Node, height: u64) -> Option<(BlockId, Duration)> {
 }
 
 fn is_comparable(node: &Node) -> bool {
-    matches!(node.state, NodeState::Ok | NodeState::Lagging) && node.lag <= SIMILAR_LAG && !node.hides_blocks()
+    matches!(node.state, NodeState::Ok | NodeState::Lagging)
+        && node.lag <= SIMILAR_LAG
+        && !node.hides_blocks()
 }
 
 fn dissent(snapshot: &Snapshot) -> Option<Dissent<'_>> {
@@ -96,8 +114,13 @@ fn dissent(snapshot: &Snapshot) -> Option<Dissent<'_>> {
         }
     }
 
-    let of_majority = branches.values().min_by_key(|nodes| (Reverse(nodes.len()), nodes[0].index))?[0];
-    let nodes: Vec<&Node> = branches.into_values().filter(|nodes| nodes[0].index != of_majority.index).flatten().collect();
+    let of_majority =
+        branches.values().min_by_key(|nodes| (Reverse(nodes.len()), nodes[0].index))?[0];
+    let nodes: Vec<&Node> = branches
+        .into_values()
+        .filter(|nodes| nodes[0].index != of_majority.index)
+        .flatten()
+        .collect();
     let before = height.saturating_sub(1);
     let is_deep = match block_at(nodes.first()?, before).zip(block_at(of_majority, before)) {
         Some(((one, _), (other, _))) => one != other,

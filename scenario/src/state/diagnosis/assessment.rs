@@ -2,7 +2,10 @@
 
 use super::complaints::Complaints;
 use super::condition::{is_eclipsed, own_condition};
-use super::{Assessment, Cause, Condition, LinkTrouble, ProblemGroup, Status, Survey, WARM_UP, describe_sync, groups, status};
+use super::{
+    Assessment, Cause, Condition, LinkTrouble, ProblemGroup, Status, Survey, WARM_UP,
+    describe_sync, groups, status,
+};
 use crate::state::model::{Link, LinkEnd, Node, Problem, Snapshot};
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_map::SmallMap;
@@ -28,7 +31,8 @@ pub(crate) fn examine(snapshot: &Snapshot, since_action: Option<Duration>) -> Di
     assessment.rank_nodes(&survey);
     let is_settling = since_action.is_some_and(|time| time < WARM_UP);
     for group in &groups {
-        let is_expected = group.cause.is_intended(snapshot) || is_settling && group.cause.is_aftermath();
+        let is_expected =
+            group.cause.is_intended(snapshot) || is_settling && group.cause.is_aftermath();
         if !is_expected {
             assessment.problems.push(group.problem(snapshot));
         }
@@ -45,7 +49,13 @@ pub(crate) fn examine(snapshot: &Snapshot, since_action: Option<Duration>) -> Di
 
 fn ungrouped(problem: &Problem) -> ProblemGroup {
     let headline = problem.text.clone();
-    ProblemGroup { headline, advice: String::new(), problem: problem.clone(), parts: Vec::new(), remedy: None }
+    ProblemGroup {
+        headline,
+        advice: String::new(),
+        problem: problem.clone(),
+        parts: Vec::new(),
+        remedy: None,
+    }
 }
 
 impl Assessment {
@@ -75,18 +85,25 @@ impl Assessment {
                 node.branch.and_then(|branch| has_fork.then_some(Condition::Branch(branch))),
             ];
             let is_judged = node.is_running() && node.adversary.is_none();
-            let condition = if is_judged { others.into_iter().flatten().fold(own, Condition::min) } else { own };
+            let condition = if is_judged {
+                others.into_iter().flatten().fold(own, Condition::min)
+            } else {
+                own
+            };
 
             self.conditions.insert(node.index, condition);
             if condition == Condition::BadLinks {
                 self.reasons.insert(node.index, links.describe_those_of(node));
-            } else if let Some(complaint) = complaint.filter(|complaint| complaint.condition == condition) {
+            } else if let Some(complaint) =
+                complaint.filter(|complaint| complaint.condition == condition)
+            {
                 self.reasons.insert(node.index, complaint.describe());
             }
         }
     }
 
-    /// What is wrong now and wasn't asked for, with one entry for each incident. The worst comes first.
+    /// What is wrong now and wasn't asked for, with one entry for each incident. The worst comes
+    /// first.
     pub fn problems(&self) -> &[ProblemGroup] {
         &self.problems
     }
@@ -104,7 +121,8 @@ impl Assessment {
         counts.into_iter().collect()
     }
 
-    /// Continues the word for the condition of a node, if only others know the reason: `by 3 nodes for spamming`.
+    /// Continues the word for the condition of a node, if only others know the reason:
+    /// `by 3 nodes for spamming`.
     pub fn reason(&self, node: &Node) -> Option<String> {
         self.reasons.get(&node.index).cloned()
     }

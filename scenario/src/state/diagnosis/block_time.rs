@@ -8,11 +8,13 @@ use std::time::Duration;
 const AVERAGED_BLOCKS: usize = 20;
 /// A mean of fewer intervals is mostly chance.
 const MIN_INTERVALS: u32 = 4;
-/// After this many mean intervals without a block, the mean no longer holds. By chance, one block in 400 takes that long.
+/// After this many mean intervals without a block, the mean no longer holds. By chance, one block
+/// in 400 takes that long.
 const OVERDUE: u32 = 6;
 
-/// The mean time between the latest blocks. It follows those that all nodes have, and then a `branch`, or else the first one. Those from before a break in mining don't
-/// count. `None` if too few are left, or if the chain has halted.
+/// The mean time between the latest blocks. It follows those that all nodes have, and then a
+/// `branch`, or else the first one. Those from before a break in mining don't count. `None` if too
+/// few are left, or if the chain has halted.
 pub fn block_time(snapshot: &Snapshot, branch: Option<u8>) -> Option<Duration> {
     if !snapshot.lost_miners().is_empty() {
         return None;
@@ -21,7 +23,8 @@ pub fn block_time(snapshot: &Snapshot, branch: Option<u8>) -> Option<Duration> {
     let now = snapshot.clock.elapsed;
     let mining_time = mining_time(snapshot)?;
     let chain = snapshot.chain.iter().rev().filter(|block| is_followed(block, branch));
-    let mut blocks = chain.take_while(|block| block.age_at(now) <= mining_time).take(AVERAGED_BLOCKS);
+    let mut blocks =
+        chain.take_while(|block| block.age_at(now) <= mining_time).take(AVERAGED_BLOCKS);
     let newest = blocks.next()?;
     let oldest = blocks.last()?;
 
@@ -43,8 +46,8 @@ fn is_followed(block: &ChainBlock, branch: Option<u8>) -> bool {
     }
 }
 
-/// For how long mining has gone on without a break, as far as the view can tell: the longest time that a miner has been awake, or
-/// else any node.
+/// For how long mining has gone on without a break, as far as the view can tell: the longest time
+/// that a miner has been awake, or else any node.
 fn mining_time(snapshot: &Snapshot) -> Option<Duration> {
     let running = snapshot.nodes.iter().filter(|node| node.is_running());
     let first = running.min_by_key(|node| (node.mining.is_none(), awake_since(node)))?;
@@ -59,13 +62,24 @@ mod tests {
     const SECOND: Duration = Duration::from_secs(1);
 
     fn node(started: u32, mines: bool) -> Node {
-        Node { state: NodeState::Ok, started_at: started * SECOND, mining: mines.then(Mining::default), ..Node::default() }
+        Node {
+            state: NodeState::Ok,
+            started_at: started * SECOND,
+            mining: mines.then(Mining::default),
+            ..Node::default()
+        }
     }
 
-    /// The run at 920 s, after six blocks 2 s apart, a gap, and some blocks 4 s apart from 904 s on.
+    /// The run at 920 s, after six blocks 2 s apart, a gap, and some blocks 4 s apart from 904 s
+    /// on.
     fn with_gap(later_blocks: u32, nodes: Vec<Node>) -> Snapshot {
-        let times = (1..=6).map(|block| 2 * block).chain((1..=later_blocks).map(|block| 900 + 4 * block));
-        let chain = (1..).zip(times).map(|(height, at)| ChainBlock { height, at: at * SECOND, ..ChainBlock::default() });
+        let times =
+            (1..=6).map(|block| 2 * block).chain((1..=later_blocks).map(|block| 900 + 4 * block));
+        let chain = (1..).zip(times).map(|(height, at)| ChainBlock {
+            height,
+            at: at * SECOND,
+            ..ChainBlock::default()
+        });
         let clock = Clock { elapsed: 920 * SECOND, ..Clock::default() };
         Snapshot { chain: chain.collect(), nodes, clock, ..Snapshot::default() }
     }
@@ -77,14 +91,25 @@ mod tests {
     #[test]
     fn time_without_a_miner_is_left_out() {
         assert_eq!(after_gap(5, vec![node(900, true)]), Some(4 * SECOND));
-        assert_eq!(after_gap(5, vec![node(0, false), node(900, true), node(915, true)]), Some(4 * SECOND));
+        assert_eq!(
+            after_gap(5, vec![node(0, false), node(900, true), node(915, true)]),
+            Some(4 * SECOND)
+        );
         assert_eq!(after_gap(4, vec![node(900, true)]), None);
-        assert_eq!(after_gap(5, vec![node(0, true), node(900, true)]), Some(Duration::from_millis(91_800)));
+        assert_eq!(
+            after_gap(5, vec![node(0, true), node(900, true)]),
+            Some(Duration::from_millis(91_800))
+        );
     }
 
     #[test]
     fn sleep_is_left_out() {
-        let sleep = Trouble { from: 13 * SECOND, until: 900 * SECOND, severity: Severity::Warning, is_planned: false };
+        let sleep = Trouble {
+            from: 13 * SECOND,
+            until: 900 * SECOND,
+            severity: Severity::Warning,
+            is_planned: false,
+        };
         let reorg = Trouble { from: 915 * SECOND, until: 915 * SECOND, ..sleep };
         let record = Some(TrackRecord { troubles: vec![sleep, reorg], ..TrackRecord::default() });
         assert_eq!(after_gap(5, vec![Node { record, ..node(0, true) }]), Some(4 * SECOND));
@@ -105,10 +130,19 @@ mod tests {
         snapshot.clock.elapsed = 934 * SECOND;
         for (branch, at) in [(0, 929), (1, 934)] {
             let place = BlockPlace::Branch(branch);
-            snapshot.chain.push(ChainBlock { height: 12, at: at * SECOND, place, ..ChainBlock::default() });
+            snapshot.chain.push(ChainBlock {
+                height: 12,
+                at: at * SECOND,
+                place,
+                ..ChainBlock::default()
+            });
         }
         assert_eq!(block_time(&snapshot, Some(0)), Some(5 * SECOND));
         assert_eq!(block_time(&snapshot, Some(1)), Some(6 * SECOND));
-        assert_eq!(block_time(&snapshot, None), Some(5 * SECOND), "for a node that is down or behind the fork");
+        assert_eq!(
+            block_time(&snapshot, None),
+            Some(5 * SECOND),
+            "for a node that is down or behind the fork"
+        );
     }
 }

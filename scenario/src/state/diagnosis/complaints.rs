@@ -19,7 +19,8 @@ pub(super) struct Complaint {
 }
 
 impl Complaint {
-    /// Continues the word for its condition: `by 3 nodes for spamming`, or `alice with 900 messages a second`.
+    /// Continues the word for its condition: `by 3 nodes for spamming`, or
+    /// `alice with 900 messages a second`.
     pub(super) fn describe(&self) -> String {
         let by = if self.condition == Condition::Flooding { "" } else { "by " };
         match self.nodes {
@@ -63,7 +64,12 @@ impl Complaints {
     }
 
     fn add(&mut self, accuser: &Node, id: &str, condition: Condition, reason: &str) {
-        let first = Complaint { condition, nodes: 1, first: accuser.name.clone(), reason: reason.to_owned() };
+        let first = Complaint {
+            condition,
+            nodes: 1,
+            first: accuser.name.clone(),
+            reason: reason.to_owned(),
+        };
         let Some(known) = self.0.get_mut(id) else {
             self.0.insert(id.to_owned(), first);
             return;

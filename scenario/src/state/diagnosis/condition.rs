@@ -26,7 +26,9 @@ pub(super) fn own_condition(snapshot: &Snapshot, node: &Node) -> Condition {
         SyncStatus::Alone => Condition::Starting,
         _ if node.outdated_since.is_some() => Condition::NoNews,
         // Fetching a block or two is part of following the chain.
-        SyncStatus::Downloading if node.state == NodeState::Syncing || snapshot.is_single() => Condition::Syncing,
+        SyncStatus::Downloading if node.state == NodeState::Syncing || snapshot.is_single() => {
+            Condition::Syncing
+        }
         SyncStatus::Downloading | SyncStatus::InSync => Condition::InSync,
     };
 

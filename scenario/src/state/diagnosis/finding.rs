@@ -4,8 +4,8 @@ use super::is_settled;
 use super::links::BadLink;
 use super::readiness::{is_harmless, needs_peers};
 use crate::state::model::{
-    AbsentPeer, Ban, ExpectationLine, FaultKind, Host, HostKind, Node, Obstacle, Payment, Peer, ProblemKind, Severity, Snapshot,
-    Subject,
+    AbsentPeer, Ban, ExpectationLine, FaultKind, Host, HostKind, Node, Obstacle, Payment, Peer,
+    ProblemKind, Severity, Snapshot, Subject,
 };
 use crate::state::records::Reason;
 use rumormill_node::proto::Failure;
@@ -132,25 +132,36 @@ impl<'a> Finding<'a> {
     pub(super) fn parties(&self) -> (Option<&'a Node>, Option<&'a Peer>) {
         use Finding::*;
         match *self {
-            Down(node) | Unreachable(node) | Paused(node) | SameKey(_, node) | Failing(node, _) => (Some(node), None),
-            Unstored(node) | OddClock(node, _) | NoPeers(node, _) | Lagging(node) => (Some(node), None),
-            Syncing(node) | SyncPaused(node) | SyncStalled(node, _) | Stuck(node, _) => (Some(node), None),
+            Down(node) | Unreachable(node) | Paused(node) | SameKey(_, node) | Failing(node, _) => {
+                (Some(node), None)
+            }
+            Unstored(node) | OddClock(node, _) | NoPeers(node, _) | Lagging(node) => {
+                (Some(node), None)
+            }
+            Syncing(node) | SyncPaused(node) | SyncStalled(node, _) | Stuck(node, _) => {
+                (Some(node), None)
+            }
             Silent(ref nodes) | ClockBehindChain(ref nodes, _) => (Some(nodes[0]), None),
             Banned(ref bans) => (Some(bans[0].0), None),
             Warned(ref nodes, _) => (Some(nodes[0].0), None),
             BadLinks(node, _) => (node, None),
             BadLink(link) => (Some(link.node), link.silent_peer),
-            Penalized(node, peer, _) | FullOutbox(node, peer) | PeerSilent(node, peer, _) => (Some(node), Some(peer)),
+            Penalized(node, peer, _) | FullOutbox(node, peer) | PeerSilent(node, peer, _) => {
+                (Some(node), Some(peer))
+            }
             Flooding(node, peer) | RefusedChain(node, peer, _) => (Some(node), Some(peer)),
             ClockDiffers(node, peer) | UnprovenHeight(node, peer) => (Some(node), Some(peer)),
-            Split(..) | SlowLinks(_) | Overload | Fork(_) | NoBlocks(..) | Missed(..) | Reversed(..) => (None, None),
+            Split(..) | SlowLinks(_) | Overload | Fork(_) | NoBlocks(..) | Missed(..)
+            | Reversed(..) => (None, None),
         }
     }
 
     pub(super) fn subject(&self) -> Subject {
         match (self, self.parties()) {
             (Self::Reversed(payment, _), _) => Subject::Node(payment.node),
-            (_, (Some(node), Some(peer))) => Subject::Peer { node: node.index, connection: peer.connection },
+            (_, (Some(node), Some(peer))) => {
+                Subject::Peer { node: node.index, connection: peer.connection }
+            }
             (_, (Some(node), None)) => Subject::Node(node.index),
             _ => Subject::Cluster,
         }
@@ -171,7 +182,8 @@ impl<'a> Finding<'a> {
             Down(_) | Fork(Dissent { is_deep: true, .. }) => Severity::Critical,
             Syncing(_) | Warned(..) | OddClock(..) => Severity::Notice,
             // The node itself is healthy.
-            PeerSilent(..) | Flooding(..) | RefusedChain(..) | ClockDiffers(..) | UnprovenHeight(..) => Severity::Notice,
+            PeerSilent(..) | Flooding(..) | RefusedChain(..) | ClockDiffers(..)
+            | UnprovenHeight(..) => Severity::Notice,
             NoPeers(node, _) if !needs_peers(snapshot, node) => Severity::Notice,
             Failing(_, part) if is_harmless(part.name) => Severity::Notice,
             Banned(bans) if are_users(bans) => Severity::Notice,
@@ -190,7 +202,9 @@ impl<'a> Finding<'a> {
             Self::ClockBehindChain(..) => ProblemKind::Failure(Failure::CLOCK.to_owned()),
             Self::Split(..) => ProblemKind::Partition,
             Self::NoPeers(..) | Self::SameKey(..) => ProblemKind::NoPeers,
-            Self::BadLink(link) if link.silent_peer.is_none() => ProblemKind::LinkDropping(link.peer),
+            Self::BadLink(link) if link.silent_peer.is_none() => {
+                ProblemKind::LinkDropping(link.peer)
+            }
             Self::BadLink(_) | Self::PeerSilent(..) => ProblemKind::PeerSilent,
             Self::BadLinks(..) | Self::SlowLinks(_) => ProblemKind::SlowLinks,
             Self::Overload => ProblemKind::Overload,
@@ -219,7 +233,9 @@ impl<'a> Finding<'a> {
     pub(super) fn is_wrong_now(&self, snapshot: &Snapshot) -> bool {
         match self {
             Self::Syncing(_) | Self::Reversed(..) | Self::Warned(..) => false,
-            Self::Penalized(_, peer, loss) => peer.reputation < 0.0 && !is_settled(snapshot, loss.at),
+            Self::Penalized(_, peer, loss) => {
+                peer.reputation < 0.0 && !is_settled(snapshot, loss.at)
+            }
             _ => true,
         }
     }
@@ -235,11 +251,19 @@ impl<'a> Finding<'a> {
         // The members of a class act on their own.
         let is_cluster = Host::deduced_from(snapshot).kind == HostKind::Cluster;
         match self {
-            Self::Down(node) if is_cluster && node.reason.as_deref().map(Reason::of) == Some(Reason::Stopped) => true,
+            Self::Down(node)
+                if is_cluster
+                    && node.reason.as_deref().map(Reason::of) == Some(Reason::Stopped) =>
+            {
+                true
+            }
             Self::Down(node) => snapshot.active_fault(FaultKind::Kill, node.index).is_some(),
             Self::Paused(_) | Self::SyncPaused(_) => true,
-            Self::Split(_, Some(Barrier::Fault)) | Self::NoPeers(_, Isolation::Barrier(Barrier::Fault)) => true,
-            Self::NoBlocks(_, Standstill::NoMiner) => is_cluster && !snapshot.is_driven_by_protocol(),
+            Self::Split(_, Some(Barrier::Fault))
+            | Self::NoPeers(_, Isolation::Barrier(Barrier::Fault)) => true,
+            Self::NoBlocks(_, Standstill::NoMiner) => {
+                is_cluster && !snapshot.is_driven_by_protocol()
+            }
             Self::Banned(bans) if are_users(bans) => true,
             _ => self.other_node(snapshot).is_some_and(|other| other.adversary.is_some()),
         }

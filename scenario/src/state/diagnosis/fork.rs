@@ -10,8 +10,8 @@ use rumormill_node::small_set::SmallSet;
 const FORK_BLOCKS: u64 = 2;
 
 impl Snapshot {
-    /// The current fork. Two blocks that were found at the same time are none yet, because the next block decides between them,
-    /// unless it cannot reach both sides of a split network.
+    /// The current fork. Two blocks that were found at the same time are none yet, because the next
+    /// block decides between them, unless it cannot reach both sides of a split network.
     pub fn fork(&self) -> Option<Fork> {
         let mut ends: SmallMap<u8, u64> = SmallMap::new();
         // The others do not know of a secret branch.
@@ -31,12 +31,19 @@ impl Snapshot {
             .then_some(Fork { branches: ends.len(), since })
     }
 
-    /// The highest block that all of these nodes have: not one that is still on its way, or that has a rival.
+    /// The highest block that all of these nodes have: not one that is still on its way, or that
+    /// has a rival.
     pub fn common_height(&self, nodes: &[&Node]) -> u64 {
         let branches: SmallSet<u8> = nodes.iter().filter_map(|node| node.branch).collect();
-        let is_contested =
-            |place| branches.len() > 1 && matches!(place, BlockPlace::Branch(number) if branches.contains(&number));
-        let contested = self.chain.iter().find(|block| is_contested(block.place)).map(|block| block.height.saturating_sub(1));
+        let is_contested = |place| {
+            branches.len() > 1
+                && matches!(place, BlockPlace::Branch(number) if branches.contains(&number))
+        };
+        let contested = self
+            .chain
+            .iter()
+            .find(|block| is_contested(block.place))
+            .map(|block| block.height.saturating_sub(1));
         nodes.iter().map(|node| node.height).chain(contested).min().unwrap_or(0)
     }
 
@@ -47,7 +54,8 @@ impl Snapshot {
         sides.iter().any(|side| sides.iter().any(|other| side.is_disjoint(other)))
     }
 
-    /// The number of parts of the network that cannot reach each other, whether a fault separates them or not.
+    /// The number of parts of the network that cannot reach each other, whether a fault separates
+    /// them or not.
     pub fn parts(&self) -> usize {
         partitions(self).len()
     }

@@ -32,8 +32,15 @@ impl Group<'_> {
         let words = self.cause.words(snapshot);
         let parts: Vec<_> = self.symptoms.iter().map(|symptom| symptom.problem(snapshot)).collect();
         let mut problem = self.cause.problem(snapshot);
-        problem.severity = parts.iter().map(|part| part.severity).fold(problem.severity, Severity::max);
-        ProblemGroup { headline: words.sentence, advice: words.advice, problem, parts, remedy: words.remedy }
+        problem.severity =
+            parts.iter().map(|part| part.severity).fold(problem.severity, Severity::max);
+        ProblemGroup {
+            headline: words.sentence,
+            advice: words.advice,
+            problem,
+            parts,
+            remedy: words.remedy,
+        }
     }
 }
 
@@ -52,7 +59,9 @@ pub(super) fn group<'a>(survey: &'a Survey<'a>, mut findings: Vec<Finding<'a>>) 
 
     grouping.same_keys();
     grouping.silent_nodes();
-    grouping.lead_with(|finding| matches!(finding, Finding::Down(_) | Finding::Silent(_) | Finding::Paused(_)));
+    grouping.lead_with(|finding| {
+        matches!(finding, Finding::Down(_) | Finding::Silent(_) | Finding::Paused(_))
+    });
     grouping.lead_with(|finding| matches!(finding, Finding::Failing(_, part) if part.saves_data()));
     grouping.split(survey);
     grouping.odd_clocks();
@@ -87,7 +96,12 @@ impl<'a> Grouping<'a> {
             return;
         }
 
-        let running: Vec<&Node> = self.snapshot.nodes.iter().filter(|node| node.is_running() && !node.id.is_empty()).collect();
+        let running: Vec<&Node> = self
+            .snapshot
+            .nodes
+            .iter()
+            .filter(|node| node.is_running() && !node.id.is_empty())
+            .collect();
         for (position, copy) in running.iter().enumerate() {
             if let Some(first) = running[..position].iter().find(|first| first.id == copy.id) {
                 self.add(Finding::SameKey(first, copy));
@@ -107,20 +121,25 @@ impl<'a> Grouping<'a> {
         let Some(sides) = &survey.sides else { return };
 
         self.loose.retain(|finding| !matches!(finding, Finding::Split(..)));
-        let symptoms = self.take(&|finding| match (finding.parties().0, finding.other_node(snapshot)) {
-            (Some(node), Some(other)) => sides.are_apart(node.index, other.index),
-            (Some(node), None) => is_isolation(finding) && sides.contains(node.index),
-            _ => false,
-        });
+        let symptoms =
+            self.take(&|finding| match (finding.parties().0, finding.other_node(snapshot)) {
+                (Some(node), Some(other)) => sides.are_apart(node.index, other.index),
+                (Some(node), None) => is_isolation(finding) && sides.contains(node.index),
+                _ => false,
+            });
         self.groups.push(Group { cause: sides.finding(snapshot), symptoms });
     }
 
-    /// The node that differs from the most peers comes first, and leaves those nothing to be blamed for.
+    /// The node that differs from the most peers comes first, and leaves those nothing to be blamed
+    /// for.
     fn odd_clocks(&mut self) {
         let mut suspects = Vec::new();
         for node in &self.snapshot.nodes {
-            let others: Vec<&Peer> = node.peers.iter().filter(|peer| peer.clock_offset.is_some()).collect();
-            let is_one_way = others.iter().all(|peer| (peer.clock_offset > Some(0)) == (others[0].clock_offset > Some(0)));
+            let others: Vec<&Peer> =
+                node.peers.iter().filter(|peer| peer.clock_offset.is_some()).collect();
+            let is_one_way = others
+                .iter()
+                .all(|peer| (peer.clock_offset > Some(0)) == (others[0].clock_offset > Some(0)));
             if is_one_way && 2 * others.len() > node.peers.len() {
                 suspects.push((node, others));
             }
@@ -128,7 +147,11 @@ impl<'a> Grouping<'a> {
         suspects.shared_sort_by_key(|(_, others)| Reverse(others.len()));
 
         for (node, others) in suspects {
-            if self.loose.iter().any(|finding| is_about_clock(finding) && involves(self.snapshot, finding, node)) {
+            if self
+                .loose
+                .iter()
+                .any(|finding| is_about_clock(finding) && involves(self.snapshot, finding, node))
+            {
                 self.add(Finding::OddClock(node, others));
             }
         }
@@ -139,41 +162,70 @@ fn explains(snapshot: &Snapshot, cause: &Finding<'_>, finding: &Finding<'_>) -> 
     use Finding::*;
     let lacks_contact = is_isolation(finding) || is_about_link(finding);
     match (cause, finding) {
-        (SameKey(first, copy), _) => lacks_contact && (involves(snapshot, finding, first) || involves(snapshot, finding, copy)),
-        (Silent(nodes), Silent(_) | Unreachable(_)) => nodes.iter().any(|node| involves(snapshot, finding, node)),
-        (Silent(nodes), _) => nodes.iter().any(|node| follows_from_absence(snapshot, node, finding)),
+        (SameKey(first, copy), _) => {
+            lacks_contact
+                && (involves(snapshot, finding, first) || involves(snapshot, finding, copy))
+        }
+        (Silent(nodes), Silent(_) | Unreachable(_)) => {
+            nodes.iter().any(|node| involves(snapshot, finding, node))
+        }
+        (Silent(nodes), _) => {
+            nodes.iter().any(|node| follows_from_absence(snapshot, node, finding))
+        }
         (Down(node) | Paused(node), _) => follows_from_absence(snapshot, node, finding),
         (Failing(node, first), Failing(other, part)) if first.saves_data() => {
             node.index == other.index && (part.saves_data() || WRITING_PARTS.contains(&part.name))
         }
-        (OddClock(node, _) | BadLinks(Some(node), _), Fork(dissent)) => dissent.nodes.iter().all(|it| it.index == node.index),
-        (OddClock(_, peers), Stuck(other, Obstacle::Clock { .. })) if peers.iter().any(|it| it.node == Some(other.index)) => true,
+        (OddClock(node, _) | BadLinks(Some(node), _), Fork(dissent)) => {
+            dissent.nodes.iter().all(|it| it.index == node.index)
+        }
+        (OddClock(_, peers), Stuck(other, Obstacle::Clock { .. }))
+            if peers.iter().any(|it| it.node == Some(other.index)) =>
+        {
+            true
+        }
         // Its blocks from the future put all others behind.
         (OddClock(node, _), Lagging(other)) if node.lag == 0 && other.height < node.height => true,
-        (OddClock(node, _), _) => (is_about_clock(finding) || lacks_contact) && involves(snapshot, finding, node),
+        (OddClock(node, _), _) => {
+            (is_about_clock(finding) || lacks_contact) && involves(snapshot, finding, node)
+        }
         (BadLinks(Some(node), _), _) => lacks_contact && involves(snapshot, finding, node),
         (BadLinks(None, _), BadLink(_)) => true,
         (Banned(bans), Penalized(_, peer, _)) => bans[0].1.id == peer.id,
-        _ => cause.parties().1.zip(finding.parties().1).is_some_and(|(one, other)| one.id == other.id),
+        _ => cause
+            .parties()
+            .1
+            .zip(finding.parties().1)
+            .is_some_and(|(one, other)| one.id == other.id),
     }
 }
 
 fn follows_from_absence(snapshot: &Snapshot, absent: &Node, finding: &Finding<'_>) -> bool {
     match finding {
-        Finding::NoBlocks(..) => snapshot.lost_miners().iter().any(|miner| miner.index == absent.index),
-        Finding::NoPeers(alone, _) => alone.index == absent.index || has_lost_its_peers_with(snapshot, alone, absent),
+        Finding::NoBlocks(..) => {
+            snapshot.lost_miners().iter().any(|miner| miner.index == absent.index)
+        }
+        Finding::NoPeers(alone, _) => {
+            alone.index == absent.index || has_lost_its_peers_with(snapshot, alone, absent)
+        }
         _ => is_about_link(finding) && involves(snapshot, finding, absent),
     }
 }
 
 fn involves(snapshot: &Snapshot, finding: &Finding<'_>, node: &Node) -> bool {
-    [finding.parties().0, finding.other_node(snapshot)].into_iter().flatten().any(|party| party.index == node.index)
+    [finding.parties().0, finding.other_node(snapshot)]
+        .into_iter()
+        .flatten()
+        .any(|party| party.index == node.index)
 }
 
 /// Whether a link that carries nothing is enough to cause it.
 const fn is_about_link(finding: &Finding<'_>) -> bool {
     use Finding::{BadLink, FullOutbox, PeerSilent, Penalized, UnprovenHeight};
-    matches!(finding, BadLink(_) | PeerSilent(..) | FullOutbox(..) | Penalized(..) | UnprovenHeight(..))
+    matches!(
+        finding,
+        BadLink(_) | PeerSilent(..) | FullOutbox(..) | Penalized(..) | UnprovenHeight(..)
+    )
 }
 
 /// Whether its node lacks peers or blocks.
@@ -183,7 +235,9 @@ const fn is_isolation(finding: &Finding<'_>) -> bool {
 
 const fn is_about_clock(finding: &Finding<'_>) -> bool {
     match finding {
-        Finding::Stuck(_, obstacle) | Finding::RefusedChain(.., obstacle) => matches!(obstacle, Obstacle::Clock { .. }),
+        Finding::Stuck(_, obstacle) | Finding::RefusedChain(.., obstacle) => {
+            matches!(obstacle, Obstacle::Clock { .. })
+        }
         _ => matches!(finding, Finding::ClockDiffers(..) | Finding::ClockBehindChain(..)),
     }
 }
@@ -191,6 +245,8 @@ const fn is_about_clock(finding: &Finding<'_>) -> bool {
 /// Whether all former peers of a node are down, and `absent` is one of them.
 fn has_lost_its_peers_with(snapshot: &Snapshot, alone: &Node, absent: &Node) -> bool {
     let mut former = alone.absent_peers.iter().filter_map(|peer| peer.id.as_ref());
-    let is_down = |id: &String| snapshot.nodes.iter().any(|node| node.id == *id && node.state == NodeState::Down);
+    let is_down = |id: &String| {
+        snapshot.nodes.iter().any(|node| node.id == *id && node.state == NodeState::Down)
+    };
     former.clone().any(|id| *id == absent.id) && former.all(is_down)
 }

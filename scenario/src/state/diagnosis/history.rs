@@ -1,4 +1,5 @@
-//! Remembers what only a series of snapshots shows: when the causes of problems began and ended, and when watched nodes were in trouble.
+//! Remembers what only a series of snapshots shows: when the causes of problems began and ended,
+//! and when watched nodes were in trouble.
 
 use super::finding::{Barrier, Finding};
 use super::readiness::is_alone;
@@ -10,11 +11,13 @@ use rumormill_node::proto::Time;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// A cause is an event once it has lasted this long. A watcher sees shorter ones while it attaches to its nodes one by one.
+/// A cause is an event once it has lasted this long. A watcher sees shorter ones while it attaches
+/// to its nodes one by one.
 const LASTING: Duration = Duration::from_secs(2);
 /// Links that are bad again within this time have never been well.
 pub(super) const RELAPSE: Duration = Duration::from_secs(60);
-/// Troubles that are this close are one, which limits their number. The strip of a node can't tell them apart anyway.
+/// Troubles that are this close are one, which limits their number. The strip of a node can't tell
+/// them apart anyway.
 const SAME_TROUBLE: Duration = Duration::from_secs(10);
 /// The latest periods are kept.
 const PERIODS: usize = 32;
@@ -48,7 +51,8 @@ impl Cause {
         }
     }
 
-    /// Whether its end would show. A node that is down says nothing about its disk, and one without peers nothing about its clock.
+    /// Whether its end would show. A node that is down says nothing about its disk, and one without
+    /// peers nothing about its clock.
     fn is_observable(&self, snapshot: &Snapshot) -> bool {
         let mut nodes = self.nodes().into_iter().filter_map(|index| snapshot.node(index));
         nodes.any(|node| node.is_running() && (matches!(self, Self::Disk(_)) || !is_alone(node)))
@@ -57,9 +61,10 @@ impl Cause {
     /// The sides of a split may change while it lasts.
     fn is_same(&self, other: &Self) -> bool {
         match (self, other) {
-            (Self::Split(one) | Self::Partition(one), Self::Split(other) | Self::Partition(other)) => {
-                one.cut_off().any(|node| other.contains(node))
-            }
+            (
+                Self::Split(one) | Self::Partition(one),
+                Self::Split(other) | Self::Partition(other),
+            ) => one.cut_off().any(|node| other.contains(node)),
             _ => self == other,
         }
     }
@@ -94,7 +99,13 @@ impl History {
     }
 
     /// `now` is the time of the snapshot.
-    pub(crate) fn observe(&mut self, snapshot: &Snapshot, assessment: &Assessment, causes: Vec<Cause>, now: Time) {
+    pub(crate) fn observe(
+        &mut self,
+        snapshot: &Snapshot,
+        assessment: &Assessment,
+        causes: Vec<Cause>,
+        now: Time,
+    ) {
         let is_watcher = snapshot.kind == RunKind::Watch;
         let was_underway = is_watcher && snapshot.clock.position() < WARM_UP;
 
@@ -110,7 +121,9 @@ impl History {
     fn end_periods(&mut self, snapshot: &Snapshot, causes: &[Cause], now: Time) {
         let goes_on = |period: &Period| causes.iter().any(|cause| cause.is_same(&period.cause));
         self.recent.retain(goes_on);
-        for period in self.periods.iter_mut().filter(|period| period.ended.is_none() && !goes_on(period)) {
+        for period in
+            self.periods.iter_mut().filter(|period| period.ended.is_none() && !goes_on(period))
+        {
             if period.cause.is_observable(snapshot) {
                 period.ended = Some(now);
                 self.revision += 1;
@@ -122,16 +135,23 @@ impl History {
         let Period { cause, began: now, .. } = seen.clone();
         let gap = if matches!(cause, Cause::BadLinks(_)) { RELAPSE } else { Duration::ZERO };
         let latest = self.periods.iter_mut().rfind(|period| period.cause.is_same(&cause));
-        if let Some(period) = latest.filter(|period| period.ended.is_none_or(|ended| now.since(ended) < gap)) {
+        if let Some(period) =
+            latest.filter(|period| period.ended.is_none_or(|ended| now.since(ended) < gap))
+        {
             // The links that a fault has cut take a while to return.
-            let cause = if matches!(period.cause, Cause::Partition(_)) { period.cause.clone() } else { cause };
+            let cause = if matches!(period.cause, Cause::Partition(_)) {
+                period.cause.clone()
+            } else {
+                cause
+            };
             let extended = Period { cause, ended: None, ..*period };
             self.revision += u64::from(*period != extended);
             *period = extended;
             return;
         }
 
-        let Some(position) = self.recent.iter().position(|period| period.cause.is_same(&cause)) else {
+        let Some(position) = self.recent.iter().position(|period| period.cause.is_same(&cause))
+        else {
             return self.recent.push(seen);
         };
         if now.since(self.recent[position].began) >= LASTING {
@@ -142,7 +162,10 @@ impl History {
     }
 
     fn observe_nodes(&mut self, snapshot: &Snapshot, assessment: &Assessment) {
-        let unreachable = snapshot.nodes.iter().filter(|node| assessment.condition(node) == Condition::Unreachable);
+        let unreachable = snapshot
+            .nodes
+            .iter()
+            .filter(|node| assessment.condition(node) == Condition::Unreachable);
         let unreachable: Vec<u32> = unreachable.map(|node| node.index).collect();
         self.revision += u64::from(unreachable != self.unreachable);
         self.unreachable = unreachable;
@@ -154,19 +177,24 @@ impl History {
             troubles.retain(|trouble| trouble.until.saturating_add(TrackRecord::LENGTH) >= now);
             match assessment.condition(node) {
                 Condition::Syncing => add_trouble(troubles, Severity::Notice, now),
-                condition if condition.is_trouble() => add_trouble(troubles, Severity::Warning, now),
+                condition if condition.is_trouble() => {
+                    add_trouble(troubles, Severity::Warning, now)
+                }
                 _ => {}
             }
         }
     }
 
-    /// The record of a watched node from its journal, and the troubles that only its watcher has seen.
+    /// The record of a watched node from its journal, and the troubles that only its watcher has
+    /// seen.
     pub(crate) fn record_of(&self, snapshot: &Snapshot, node: &Node) -> Option<TrackRecord> {
         let mut record = node.record.clone().filter(|_| snapshot.kind == RunKind::Watch)?;
         // A journal tells when a node was down, but not that all was well in between.
         record.since = record.since.max(snapshot.clock.began);
         if self.unreachable.contains(&node.index) {
-            for lasting in record.troubles.iter_mut().filter(|trouble| trouble.until >= snapshot.clock.elapsed) {
+            for lasting in
+                record.troubles.iter_mut().filter(|trouble| trouble.until >= snapshot.clock.elapsed)
+            {
                 lasting.severity = Severity::Warning;
             }
         }

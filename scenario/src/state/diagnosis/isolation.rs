@@ -26,14 +26,17 @@ impl AbsentPeer {
     /// Whether no node seems to listen at its address.
     #[doc(hidden)]
     pub fn is_not_answering(&self) -> bool {
-        // A former peer keeps the reason for which it left, but only a failed dial gives it a next attempt.
+        // A former peer keeps the reason for which it left, but only a failed dial gives it a next
+        // attempt.
         let has_died = self.was_lost && self.next_attempt.is_some();
         has_died || matches!(self.reason(), None | Some(Reason::NoAnswer | Reason::Stopped))
     }
 
-    /// Whether it is on another machine and has never answered, as a node that listens only on loopback doesn't.
+    /// Whether it is on another machine and has never answered, as a node that listens only on
+    /// loopback doesn't.
     pub(super) fn may_be_on_loopback(&self) -> bool {
-        self.id.is_none() && self.address.parse().is_ok_and(|address: SocketAddr| !address.ip().is_loopback())
+        self.id.is_none()
+            && self.address.parse().is_ok_and(|address: SocketAddr| !address.ip().is_loopback())
     }
 }
 
@@ -43,17 +46,23 @@ pub fn has_no_peers(snapshot: &Snapshot, node: &Node) -> bool {
 }
 
 pub(super) fn no_peers<'a>(snapshot: &'a Snapshot, node: &'a Node) -> Option<Finding<'a>> {
-    (node.adversary.is_none() && has_no_peers(snapshot, node)).then(|| Finding::NoPeers(node, why_alone(snapshot, node)))
+    (node.adversary.is_none() && has_no_peers(snapshot, node))
+        .then(|| Finding::NoPeers(node, why_alone(snapshot, node)))
 }
 
 fn why_alone<'a>(snapshot: &'a Snapshot, node: &'a Node) -> Isolation<'a> {
     if snapshot.has_cut_link(node.index) || snapshot.is_offline() {
         return Isolation::Barrier(Barrier::Fault);
     }
-    if let Some(ban) = ban_between(snapshot, &|one, other| one == node.index || other == node.index) {
+    if let Some(ban) = ban_between(snapshot, &|one, other| one == node.index || other == node.index)
+    {
         return Isolation::Barrier(ban);
     }
-    if let Some(ban) = node.bans.iter().find(|ban| node.absent_peers.iter().any(|peer| peer.id.as_ref() == Some(&ban.id))) {
+    if let Some(ban) = node
+        .bans
+        .iter()
+        .find(|ban| node.absent_peers.iter().any(|peer| peer.id.as_ref() == Some(&ban.id)))
+    {
         return Isolation::Barrier(Barrier::Ban(node, ban));
     }
     if has_twin(node) {
@@ -70,28 +79,42 @@ fn why_alone<'a>(snapshot: &'a Snapshot, node: &'a Node) -> Isolation<'a> {
     absent.unwrap_or(Isolation::Unknown)
 }
 
-/// Whether a node has warned of another one with its key, and has had no peer for long since. It seldom repeats that warning.
+/// Whether a node has warned of another one with its key, and has had no peer for long since. It
+/// seldom repeats that warning.
 fn has_twin(node: &Node) -> bool {
-    node.warnings.iter().any(|(at, text)| Reason::of(text) == Reason::SameKey && at.saturating_add(RECENT) >= node.alone_since)
+    node.warnings.iter().any(|(at, text)| {
+        Reason::of(text) == Reason::SameKey && at.saturating_add(RECENT) >= node.alone_since
+    })
 }
 
-/// Whether a warning is about a duplicate key, and the node has since got the peers that the other one kept from it.
+/// Whether a warning is about a duplicate key, and the node has since got the peers that the other
+/// one kept from it.
 pub(super) fn is_rid_of_twin(node: &Node, at: Duration, warning: &str) -> bool {
     let mut peers = node.peers.iter().filter(|peer| peer.is_ready);
-    Reason::of(warning) == Reason::SameKey && !is_alone(node) && peers.all(|peer| peer.connected_at > at)
+    Reason::of(warning) == Reason::SameKey
+        && !is_alone(node)
+        && peers.all(|peer| peer.connected_at > at)
 }
 
 /// The first ban to end between running nodes that `are_apart`.
-pub(super) fn ban_between<'a>(snapshot: &'a Snapshot, are_apart: &dyn Fn(u32, u32) -> bool) -> Option<Barrier<'a>> {
+pub(super) fn ban_between<'a>(
+    snapshot: &'a Snapshot,
+    are_apart: &dyn Fn(u32, u32) -> bool,
+) -> Option<Barrier<'a>> {
     let running = snapshot.nodes.iter().filter(|node| node.is_running());
     let bans = running.clone().flat_map(|node| node.bans.iter().map(move |ban| (node, ban)));
     let between = bans.filter(|(node, ban)| {
-        running.clone().any(|other| other.index != node.index && are_apart(node.index, other.index) && applies_to(ban, other))
+        running.clone().any(|other| {
+            other.index != node.index
+                && are_apart(node.index, other.index)
+                && applies_to(ban, other)
+        })
     });
     let (node, ban) = between.min_by_key(|(_, ban)| ban.until)?;
     Some(Barrier::Ban(node, ban))
 }
 
 fn applies_to(ban: &Ban, node: &Node) -> bool {
-    ban.id == node.id || node.address.parse().is_ok_and(|address: SocketAddr| host_name(address.ip()) == ban.name)
+    ban.id == node.id
+        || node.address.parse().is_ok_and(|address: SocketAddr| host_name(address.ip()) == ban.name)
 }

@@ -1,4 +1,5 @@
-//! Gives each link between two observed nodes one state, including the links that have no connection at the moment.
+//! Gives each link between two observed nodes one state, including the links that have no
+//! connection at the moment.
 
 use super::{Assessment, Condition, LinkTrouble};
 use crate::state::model::{Link, LinkEnd, Node, PeerTrouble, Snapshot};
@@ -56,7 +57,10 @@ impl LinkStates {
         for link in &snapshot.links {
             let LinkEnd::Node(to) = link.to else { continue };
             if let Some((one, other)) = snapshot.node(link.from).zip(snapshot.node(to)) {
-                states.0.insert((link.from, to), of_listed(snapshot, assessment, link, [one, other], slow));
+                states.0.insert(
+                    (link.from, to),
+                    of_listed(snapshot, assessment, link, [one, other], slow),
+                );
             }
         }
 
@@ -93,7 +97,13 @@ fn ends(one: u32, other: u32) -> (u32, u32) {
     (one.min(other), one.max(other))
 }
 
-fn of_listed(snapshot: &Snapshot, assessment: &Assessment, link: &Link, [one, other]: [&Node; 2], slow: Duration) -> LinkState {
+fn of_listed(
+    snapshot: &Snapshot,
+    assessment: &Assessment,
+    link: &Link,
+    [one, other]: [&Node; 2],
+    slow: Duration,
+) -> LinkState {
     if link.cut {
         return LinkState::Cut;
     }
@@ -102,11 +112,15 @@ fn of_listed(snapshot: &Snapshot, assessment: &Assessment, link: &Link, [one, ot
     }
 
     // The end that still runs hasn't noticed yet, or the watcher has lost sight of the other one.
-    let has_absent_end = [one, other].iter().any(|end| !end.is_running() && assessment.condition(end) != Condition::Unreachable);
+    let has_absent_end = [one, other]
+        .iter()
+        .any(|end| !end.is_running() && assessment.condition(end) != Condition::Unreachable);
     match assessment.link_trouble(link) {
         Some(LinkTrouble::Dropping(_)) => LinkState::Unsteady,
         Some(_) => LinkState::Silent,
-        None if finds_silent(snapshot, one, other) || finds_silent(snapshot, other, one) => LinkState::Silent,
+        None if finds_silent(snapshot, one, other) || finds_silent(snapshot, other, one) => {
+            LinkState::Silent
+        }
         None if has_absent_end && !one.is_silent && !other.is_silent => LinkState::Lost,
         None if link.latency().is_some_and(|latency| latency > slow) => LinkState::Slow,
         None => LinkState::Open,
@@ -115,7 +129,8 @@ fn of_listed(snapshot: &Snapshot, assessment: &Assessment, link: &Link, [one, ot
 
 fn finds_silent(snapshot: &Snapshot, node: &Node, other: &Node) -> bool {
     let mut connections = node.peers.iter().filter(|peer| peer.node == Some(other.index));
-    connections.any(|peer| matches!(snapshot.peer_trouble(node, peer), Some(PeerTrouble::Silent(_))))
+    connections
+        .any(|peer| matches!(snapshot.peer_trouble(node, peer), Some(PeerTrouble::Silent(_))))
 }
 
 /// Why a node has no connection to another, if it knows a reason.
@@ -124,7 +139,10 @@ fn of_missing(snapshot: &Snapshot, node: &Node, other: &Node) -> Option<LinkStat
         return Some(LinkState::Banned);
     }
     // A link that broke because the other node went down was no fault of the link.
-    let has_broken = node.broken_links.iter().any(|broken| broken.node == Some(other.index) && broken.at > other.started_at);
+    let has_broken = node
+        .broken_links
+        .iter()
+        .any(|broken| broken.node == Some(other.index) && broken.at > other.started_at);
     has_broken.then_some(LinkState::Lost)
 }
 
@@ -138,6 +156,8 @@ pub fn slow_latency(snapshot: &Snapshot) -> Duration {
 impl Link {
     /// As configured, because that keeps still, or else as measured.
     pub fn latency(&self) -> Option<Duration> {
-        self.configured.map(|(there, back)| there.latency.max(back.latency)).or(self.rtt.map(|rtt| rtt / 2))
+        self.configured
+            .map(|(there, back)| there.latency.max(back.latency))
+            .or(self.rtt.map(|rtt| rtt / 2))
     }
 }

@@ -1,7 +1,8 @@
-//! Judges links. One that is silent or keeps dropping is a problem even while both its ends are in sync.
+//! Judges links. One that is silent or keeps dropping is a problem even while both its ends are in
+//! sync.
 //!
-//! A link isn't blamed for what a known cause explains: a node at either end that is down, frozen or an adversary, a restart of the
-//! other end, a ban, or a fault that cuts it.
+//! A link isn't blamed for what a known cause explains: a node at either end that is down, frozen
+//! or an adversary, a restart of the other end, a ban, or a fault that cuts it.
 
 use super::LinkTrouble;
 use super::absence::awake_since;
@@ -13,7 +14,8 @@ use std::time::Duration;
 
 /// How long a ping has to go unanswered. A lost packet or two delay its pong for less.
 const SILENCE: Duration = Duration::from_secs(3);
-/// A link keeps dropping once it has broken this often in the time for which a node lists its breaks.
+/// A link keeps dropping once it has broken this often in the time for which a node lists its
+/// breaks.
 const BREAKS: u64 = 3;
 /// It has recovered if it hasn't broken for this long.
 const RECOVERY: Duration = Duration::from_secs(60);
@@ -66,20 +68,24 @@ impl<'a> BadLinks<'a> {
             let mut count = |own: u32, far: FarEnd| {
                 let (all, unconnected) = bad.of_nodes.get_or_default(own);
                 *all += 1;
-                *unconnected += usize::from(!snapshot.node(own).is_some_and(|node| is_connected(node, far)));
+                *unconnected +=
+                    usize::from(!snapshot.node(own).is_some_and(|node| is_connected(node, far)));
             };
             count(*near, *far);
             if let FarEnd::Node(far) = far {
                 count(*far, FarEnd::Node(*near));
             }
         }
-        bad.hub = snapshot.nodes.iter().find(|node| bad.count() > 1 && bad.share(node).0 == bad.count());
+        bad.hub =
+            snapshot.nodes.iter().find(|node| bad.count() > 1 && bad.share(node).0 == bad.count());
         bad
     }
 
     fn add_dropping(&mut self, snapshot: &Snapshot, node: &'a Node) {
         let mut by_peer: SmallMap<NodeId, Vec<&BrokenLink>> = SmallMap::new();
-        for broken in node.broken_links.iter().filter(|broken| !is_explained(snapshot, node, broken)) {
+        for broken in
+            node.broken_links.iter().filter(|broken| !is_explained(snapshot, node, broken))
+        {
             by_peer.get_or_default(broken.peer).push(broken);
         }
 
@@ -90,13 +96,23 @@ impl<'a> BadLinks<'a> {
                 continue;
             }
 
-            let ends = last.node.map_or((node.index, FarEnd::Peer(peer)), |other| between(node.index, other));
+            let ends = last
+                .node
+                .map_or((node.index, FarEnd::Peer(peer)), |other| between(node.index, other));
             // One end can miss a connection that the other has had for a moment.
-            if matches!(self.links.get(&ends), Some(BadLink { trouble: LinkTrouble::Dropping(known), .. }) if *known >= times) {
+            if matches!(self.links.get(&ends), Some(BadLink { trouble: LinkTrouble::Dropping(known), .. }) if *known >= times)
+            {
                 continue;
             }
             let trouble = LinkTrouble::Dropping(times);
-            let link = BadLink { node, peer, name: &last.name, other: last.node, trouble, silent_peer: None };
+            let link = BadLink {
+                node,
+                peer,
+                name: &last.name,
+                other: last.node,
+                trouble,
+                silent_peer: None,
+            };
             self.links.insert(ends, link);
         }
     }
@@ -113,7 +129,14 @@ impl<'a> BadLinks<'a> {
 
             let trouble = LinkTrouble::Silent(since);
             let id = peer.id.parse().unwrap_or_default();
-            let link = BadLink { node, peer: id, name: &peer.name, other: peer.node, trouble, silent_peer: Some(peer) };
+            let link = BadLink {
+                node,
+                peer: id,
+                name: &peer.name,
+                other: peer.node,
+                trouble,
+                silent_peer: Some(peer),
+            };
             self.links.insert(ends, link);
         }
     }
@@ -175,13 +198,18 @@ fn is_judged(node: &Node) -> bool {
 /// Whether nothing that is known keeps a node from hearing another.
 fn is_open_to(snapshot: &Snapshot, node: &Node, other: u32) -> bool {
     let is_cut = snapshot.link(node.index, other).is_some_and(|link| link.cut);
-    !is_cut && !snapshot.has_ban_between(node.index, other) && snapshot.node(other).is_some_and(is_judged)
+    !is_cut
+        && !snapshot.has_ban_between(node.index, other)
+        && snapshot.node(other).is_some_and(is_judged)
 }
 
 fn is_explained(snapshot: &Snapshot, node: &Node, broken: &BrokenLink) -> bool {
     let other = broken.node.and_then(|index| snapshot.node(index));
     // The connections from before a restart or a freeze break only after it.
-    let was_away = other.into_iter().chain([node]).any(|end| broken.at <= awake_since(end).saturating_add(SILENCE));
+    let was_away = other
+        .into_iter()
+        .chain([node])
+        .any(|end| broken.at <= awake_since(end).saturating_add(SILENCE));
     was_away || broken.node.is_some_and(|other| !is_open_to(snapshot, node, other))
 }
 
@@ -221,17 +249,24 @@ mod tests {
     #[test]
     fn link_keeps_dropping_from_its_third_break_until_it_has_held_for_a_minute() {
         assert_eq!(trouble(&mut with_breaks(&[10, 20]), 21_000), None);
-        assert_eq!(trouble(&mut with_breaks(&[10, 20, 309]), 309_999), Some(LinkTrouble::Dropping(3)));
+        assert_eq!(
+            trouble(&mut with_breaks(&[10, 20, 309]), 309_999),
+            Some(LinkTrouble::Dropping(3))
+        );
         assert_eq!(trouble(&mut with_breaks(&[10, 20, 309]), 310_000), None);
 
         let mut run = with_breaks(&[10, 20, 30]);
         let snapshot = run.snapshot(89_999);
         let assessment = Assessment::new(&snapshot);
-        let conditions: Vec<_> = snapshot.nodes.iter().map(|node| assessment.condition(node)).collect();
+        let conditions: Vec<_> =
+            snapshot.nodes.iter().map(|node| assessment.condition(node)).collect();
         assert_eq!(conditions, [Condition::BadLinks, Condition::BadLinks, Condition::InSync]);
         assert_eq!(assessment.status().text, "1 bad link");
         assert_eq!(assessment.problems()[0].headline, "n0 has lost n1 3 times in 5 minutes");
-        assert_eq!(assessment.status_of(&snapshot, &snapshot.nodes[0]).text, "bad links to 1 of its 2 peers");
+        assert_eq!(
+            assessment.status_of(&snapshot, &snapshot.nodes[0]).text,
+            "bad links to 1 of its 2 peers"
+        );
         assert_eq!(trouble(&mut run, 90_000), None);
     }
 
@@ -255,7 +290,8 @@ mod tests {
     fn lasting_silence_between_two_running_nodes_is_a_problem() {
         let mut snapshot = std::sync::Arc::unwrap_or_clone(with_breaks(&[]).snapshot(20_000));
         let mut texts = |silence: Duration, is_paused: bool| {
-            let peer = snapshot.nodes[1].peers.iter_mut().find(|peer| peer.node == Some(0)).unwrap();
+            let peer =
+                snapshot.nodes[1].peers.iter_mut().find(|peer| peer.node == Some(0)).unwrap();
             peer.silent_since = Some(snapshot.clock.elapsed - silence);
             snapshot.nodes[0].is_paused = is_paused;
             diagnose(&snapshot).into_iter().map(|problem| problem.text).collect::<Vec<_>>()

@@ -2,16 +2,18 @@
 //!
 //! `examine` does it once, in these steps:
 //!
-//! 1. The detectors make a typed `Finding` of each symptom. Scripts get all of those, as the [`Problem`]s of the snapshot.
-//! 2. `groups` keeps those that are wrong now, and puts the ones of one incident under their cause. The dashboard gets each group that
-//!    the user hasn't asked for, as a [`ProblemGroup`].
+//! 1. The detectors make a typed `Finding` of each symptom. Scripts get all of those, as the
+//!    [`Problem`]s of the snapshot.
+//! 2. `groups` keeps those that are wrong now, and puts the ones of one incident under their cause.
+//!    The dashboard gets each group that the user hasn't asked for, as a [`ProblemGroup`].
 //! 3. Each node gets its worst [`Condition`], and `status` sums up the run.
 //! 4. `sentences` puts the findings into words, which nothing reads again.
 //!
-//! A `History` remembers when the causes began and ended, and `episodes` groups the events under them.
+//! A `History` remembers when the causes began and ended, and `episodes` groups the events under
+//! them.
 //!
-//! To avoid false alarms, changes within [`SETTLED`] do not count as disagreement, and two blocks found at the same time are a
-//! race until the next block, not a split.
+//! To avoid false alarms, changes within [`SETTLED`] do not count as disagreement, and two blocks
+//! found at the same time are a race until the next block, not a split.
 
 use crate::state::model::{ExpectationLine, Node, PaymentStatus, Problem, Snapshot, Verdict};
 use crate::values::format;
@@ -47,7 +49,9 @@ mod split;
 mod status;
 mod sync;
 
-pub use crate::state::model::assessment::{Assessment, LinkTrouble, ProblemGroup, Sanctions, Status};
+pub use crate::state::model::assessment::{
+    Assessment, LinkTrouble, ProblemGroup, Sanctions, Status,
+};
 pub use crate::state::model::condition::Condition;
 pub(crate) use agreement::partitions;
 pub(super) use assessment::examine;
@@ -108,7 +112,9 @@ impl<'a> Survey<'a> {
         peers::bans(snapshot, &mut findings);
         peers::complaints(snapshot, &mut findings);
         findings.extend(progress::standstill(self));
-        findings.extend(missed_expectations(snapshot).map(|(position, line)| Finding::Missed(position, line)));
+        findings.extend(
+            missed_expectations(snapshot).map(|(position, line)| Finding::Missed(position, line)),
+        );
         readiness::warnings(snapshot, &mut findings);
 
         // The sort is stable, so that lines do not jump.
@@ -119,14 +125,23 @@ impl<'a> Survey<'a> {
 
 /// The nodes' own payments come first.
 fn reversals<'a>(snapshot: &'a Snapshot, findings: &mut Vec<Finding<'a>>) {
-    let mut payments: Vec<_> = snapshot.payments.iter().filter(|it| it.warns_until > Some(snapshot.clock.elapsed)).collect();
-    payments.retain(|payment| payment.steps.iter().any(|step| matches!(step.status, PaymentStatus::Reversed { .. })));
+    let mut payments: Vec<_> = snapshot
+        .payments
+        .iter()
+        .filter(|it| it.warns_until > Some(snapshot.clock.elapsed))
+        .collect();
+    payments.retain(|payment| {
+        payment.steps.iter().any(|step| matches!(step.status, PaymentStatus::Reversed { .. }))
+    });
     payments.shared_sort_by_key(|payment| !(payment.is_received || payment.is_kept));
 
     let (listed, others) = payments.split_at(payments.len().min(LISTED_REVERSALS));
     let Some((last, first)) = listed.split_last() else { return };
     findings.extend(first.iter().map(|payment| Finding::Reversed(payment, 0)));
-    findings.push(Finding::Reversed(last, snapshot.unlisted_reversals.saturating_add(others.len() as u64)));
+    findings.push(Finding::Reversed(
+        last,
+        snapshot.unlisted_reversals.saturating_add(others.len() as u64),
+    ));
 }
 
 fn is_settled(snapshot: &Snapshot, since: Duration) -> bool {

@@ -1,4 +1,5 @@
-//! Counts what peers do about the misbehavior of the user's own node, and puts that into its status.
+//! Counts what peers do about the misbehavior of the user's own node, and puts that into its
+//! status.
 //!
 //! Snapshots alone can't tell, because the node is often back before the next one.
 
@@ -10,7 +11,8 @@ use rumormill_node::proto::{DisconnectReason, Event, Time};
 use rumormill_node::wire::GoodbyeReason;
 use std::time::Duration;
 
-/// How long after its end a misbehavior can still cause a sanction, because its messages are on their way.
+/// How long after its end a misbehavior can still cause a sanction, because its messages are on
+/// their way.
 const AFTERMATH: Duration = Duration::from_secs(5);
 
 /// The sanctions for the latest misbehavior of a node.
@@ -24,9 +26,13 @@ pub(crate) struct OwnConduct {
 impl OwnConduct {
     pub(crate) fn observe(&mut self, at: Time, event: &Event, names: &Names) {
         match event {
-            Event::Misbehaving { behavior: Some(_) } => *self = Self { sanctions: Sanctions::default(), counts_until: Time::MAX },
+            Event::Misbehaving { behavior: Some(_) } => {
+                *self = Self { sanctions: Sanctions::default(), counts_until: Time::MAX }
+            }
             Event::Misbehaving { behavior: None } => self.counts_until = at + AFTERMATH,
-            Event::Disconnected { peer, reason: DisconnectReason::Goodbye(reason), .. } if at < self.counts_until => {
+            Event::Disconnected { peer, reason: DisconnectReason::Goodbye(reason), .. }
+                if at < self.counts_until =>
+            {
                 self.count(*reason, names.peer(peer));
             }
             _ => {}
@@ -47,7 +53,8 @@ impl OwnConduct {
         }
     }
 
-    /// Adds the sanctions to the assessment of a snapshot. Scripts get the same health with and without them.
+    /// Adds the sanctions to the assessment of a snapshot. Scripts get the same health with and
+    /// without them.
     pub(crate) fn amend(&self, assessment: &mut Assessment, snapshot: &Snapshot) {
         assessment.sanctions.clone_from(&self.sanctions);
 
@@ -81,7 +88,8 @@ impl OwnConduct {
 /// `banned by ann`, if that is why a node is alone.
 fn describe_ban(node: &Node) -> Option<String> {
     // A peer that no longer answers has stopped, whatever its last word was.
-    let banning = node.absent_peers.iter().filter(|peer| peer.has_banned_node() && !peer.is_not_answering());
+    let banning =
+        node.absent_peers.iter().filter(|peer| peer.has_banned_node() && !peer.is_not_answering());
     let names: Vec<String> = banning.map(|peer| peer.name.clone()).collect();
 
     if names.is_empty() || node.peers.iter().any(|peer| peer.is_ready) {

@@ -6,17 +6,25 @@ use crate::values::format::coins;
 
 /// The warning about a node that is far behind the height that it synchronizes to.
 pub fn lag_warning(height: u64, target: u64) -> Option<String> {
-    (target.saturating_sub(height) >= FAR_BEHIND)
-        .then(|| format!("the node is at block {height} of {target}, so its balances and nonces are old"))
+    (target.saturating_sub(height) >= FAR_BEHIND).then(|| {
+        format!("the node is at block {height} of {target}, so its balances and nonces are old")
+    })
 }
 
-/// The warning about a fee that is above the amount and far above the usual one, as when the user has swapped the two. The usual fee is
-/// the median of the `waiting` payments of others.
+/// The warning about a fee that is above the amount and far above the usual one, as when the user
+/// has swapped the two. The usual fee is the median of the `waiting` payments of others.
 pub fn fee_warning(amount: u64, fee: u64, mut waiting: Vec<u64>) -> Option<String> {
     waiting.sort_unstable();
-    let usual = waiting.get(waiting.len().saturating_sub(1) / 2).map_or(DEFAULT_FEE, |median| DEFAULT_FEE.max(*median));
-    (fee > amount && fee > usual.saturating_mul(EXCESSIVE_FEE_FACTOR))
-        .then(|| format!("the fee of {} is above the amount, and far above the usual {}", coins(fee), coins(usual)))
+    let usual = waiting
+        .get(waiting.len().saturating_sub(1) / 2)
+        .map_or(DEFAULT_FEE, |median| DEFAULT_FEE.max(*median));
+    (fee > amount && fee > usual.saturating_mul(EXCESSIVE_FEE_FACTOR)).then(|| {
+        format!(
+            "the fee of {} is above the amount, and far above the usual {}",
+            coins(fee),
+            coins(usual)
+        )
+    })
 }
 
 #[cfg(test)]
@@ -25,7 +33,10 @@ mod tests {
 
     #[test]
     fn fee_is_a_mistake_only_above_both_the_amount_and_the_market() {
-        assert_eq!(fee_warning(1, 9_000, vec![]).unwrap(), "the fee of 90.00 is above the amount, and far above the usual 0.01");
+        assert_eq!(
+            fee_warning(1, 9_000, vec![]).unwrap(),
+            "the fee of 90.00 is above the amount, and far above the usual 0.01"
+        );
         assert_eq!(fee_warning(9_000, 9_000, vec![]), None);
         assert_eq!(fee_warning(1, 10, vec![0]), None);
         assert_eq!(fee_warning(1, 500, vec![60, 1, 50]), None);

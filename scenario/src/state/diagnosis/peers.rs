@@ -1,4 +1,5 @@
-//! What nodes have observed about their peers. A peer has each finding once, however many nodes agree on it.
+//! What nodes have observed about their peers. A peer has each finding once, however many nodes
+//! agree on it.
 
 use super::finding::{Finding, Loss};
 use crate::state::limits::REPUTATION_WINDOW;
@@ -30,7 +31,9 @@ pub(super) fn complaints<'a>(snapshot: &'a Snapshot, findings: &mut Vec<Finding<
     for node in &snapshot.nodes {
         for peer in &node.peers {
             if let Some(loss) = recent_loss(snapshot, peer)
-                && penalized.get(&peer.id.as_str()).is_none_or(|(_, known, _)| peer.reputation < known.reputation)
+                && penalized
+                    .get(&peer.id.as_str())
+                    .is_none_or(|(_, known, _)| peer.reputation < known.reputation)
             {
                 penalized.insert(&peer.id, (node, peer, loss));
             }
@@ -44,7 +47,9 @@ pub(super) fn complaints<'a>(snapshot: &'a Snapshot, findings: &mut Vec<Finding<
             }
         }
     }
-    findings.extend(penalized.into_values().map(|(node, peer, loss)| Finding::Penalized(node, peer, loss)));
+    findings.extend(
+        penalized.into_values().map(|(node, peer, loss)| Finding::Penalized(node, peer, loss)),
+    );
 }
 
 fn trouble<'a>(snapshot: &Snapshot, node: &'a Node, peer: &'a Peer) -> Option<Finding<'a>> {
@@ -56,16 +61,26 @@ fn trouble<'a>(snapshot: &Snapshot, node: &'a Node, peer: &'a Peer) -> Option<Fi
     if snapshot.kind == RunKind::Experiment {
         return None;
     }
-    matches!(snapshot.peer_trouble(node, peer)?, PeerTrouble::Flooding(_)).then_some(Finding::Flooding(node, peer))
+    matches!(snapshot.peer_trouble(node, peer)?, PeerTrouble::Flooding(_))
+        .then_some(Finding::Flooding(node, peer))
 }
 
 fn recent_loss<'a>(snapshot: &Snapshot, peer: &'a Peer) -> Option<Loss<'a>> {
     let since = snapshot.clock.elapsed.saturating_sub(REPUTATION_WINDOW);
-    let listed = peer.reputation_history.iter().map(|it| Loss { points: -it.delta, reason: &it.reason, at: it.at });
-    let unlisted = peer.unlisted_penalties.iter().map(|it| Loss { points: it.loss, reason: &it.reason, at: it.at });
+    let listed = peer.reputation_history.iter().map(|it| Loss {
+        points: -it.delta,
+        reason: &it.reason,
+        at: it.at,
+    });
+    let unlisted = peer.unlisted_penalties.iter().map(|it| Loss {
+        points: it.loss,
+        reason: &it.reason,
+        at: it.at,
+    });
 
     // Both are newest first.
     let recent = listed.chain(unlisted).filter(|loss| loss.points > 0.0 && loss.at >= since);
-    let sum = recent.reduce(|latest, earlier| Loss { points: latest.points + earlier.points, ..latest })?;
+    let sum = recent
+        .reduce(|latest, earlier| Loss { points: latest.points + earlier.points, ..latest })?;
     (sum.points >= REPUTATION_LOSS).then_some(sum)
 }

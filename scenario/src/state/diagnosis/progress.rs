@@ -25,7 +25,11 @@ pub(super) fn slowness(snapshot: &Snapshot) -> Option<Finding<'_>> {
         let Some(rtt) = link.rtt else { continue };
         // A delay that the preset or a fault sets doesn't count.
         let (there, back) = link.configured.unwrap_or_default();
-        if [there.latency, there.jitter, back.latency, back.jitter].into_iter().fold(rtt, Duration::saturating_sub) < SLOW_RTT {
+        if [there.latency, there.jitter, back.latency, back.jitter]
+            .into_iter()
+            .fold(rtt, Duration::saturating_sub)
+            < SLOW_RTT
+        {
             return None;
         }
         rtts.push(rtt);
@@ -35,27 +39,39 @@ pub(super) fn slowness(snapshot: &Snapshot) -> Option<Finding<'_>> {
 }
 
 impl Snapshot {
-    /// Whether blocks come from a protocol's requests, so that mining is no remedy for a chain that stands still.
+    /// Whether blocks come from a protocol's requests, so that mining is no remedy for a chain that
+    /// stands still.
     pub(super) fn is_driven_by_protocol(&self) -> bool {
-        let has_decided = self.nodes.iter().any(|node| node.has_built_blocks || node.final_height.is_some());
-        (has_decided || self.sequence.is_some()) && self.nodes.iter().all(|node| node.mining.is_none())
+        let has_decided =
+            self.nodes.iter().any(|node| node.has_built_blocks || node.final_height.is_some());
+        (has_decided || self.sequence.is_some())
+            && self.nodes.iter().all(|node| node.mining.is_none())
     }
 }
 
 pub(super) fn standstill<'a>(Survey { snapshot, sides, .. }: &Survey<'a>) -> Option<Finding<'a>> {
     let running: Vec<&Node> = snapshot.nodes.iter().filter(|node| node.is_running()).collect();
     let since = running.iter().map(|node| node.tip_since).max()?;
-    let tries = running.iter().filter(|node| !node.is_paused).map(|node| hash_rate(node)).fold(0, u64::saturating_add);
+    let tries = running
+        .iter()
+        .filter(|node| !node.is_paused)
+        .map(|node| hash_rate(node))
+        .fold(0, u64::saturating_add);
 
     // External peers may mine.
     if tries == 0 && snapshot.external_peers.is_empty() {
-        let is_overdue = !snapshot.is_chainless && since.saturating_add(NO_BLOCK) <= snapshot.clock.elapsed;
+        let is_overdue =
+            !snapshot.is_chainless && since.saturating_add(NO_BLOCK) <= snapshot.clock.elapsed;
         let has_paused_miner = running.iter().any(|node| hash_rate(node) > 0);
-        return (is_overdue && !has_paused_miner).then_some(Finding::NoBlocks(since, Standstill::NoMiner));
+        return (is_overdue && !has_paused_miner)
+            .then_some(Finding::NoBlocks(since, Standstill::NoMiner));
     }
 
-    let has_other_finding = sides.is_some() || running.iter().all(|node| clock_failure(node).is_some());
-    if has_other_finding || running.iter().any(|node| node.stall.is_none() || node.state != NodeState::Ok) {
+    let has_other_finding =
+        sides.is_some() || running.iter().all(|node| clock_failure(node).is_some());
+    if has_other_finding
+        || running.iter().any(|node| node.stall.is_none() || node.state != NodeState::Ok)
+    {
         return None;
     }
 
@@ -63,7 +79,9 @@ pub(super) fn standstill<'a>(Survey { snapshot, sides, .. }: &Survey<'a>) -> Opt
     let needed = stall.hashes.and_then(|hashes| hashes.checked_div(tries)).map(Duration::from_secs);
     let why = match (stall.ahead, needed) {
         (Some(ahead), _) => Standstill::Clock(ahead),
-        (_, Some(needed)) if needed > stall.block_time.saturating_mul(2) => Standstill::Difficulty(needed),
+        (_, Some(needed)) if needed > stall.block_time.saturating_mul(2) => {
+            Standstill::Difficulty(needed)
+        }
         _ => Standstill::Unknown,
     };
     Some(Finding::NoBlocks(since, why))

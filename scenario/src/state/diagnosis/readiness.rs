@@ -26,7 +26,8 @@ pub(super) fn is_harmless(part: &str) -> bool {
     matches!(part, RPC_PORT | OPEN_FILES | CONFIGURATION)
 }
 
-/// Whether a node needs peers: only the first node of a network does not. Of several observed nodes, all do.
+/// Whether a node needs peers: only the first node of a network does not. Of several observed
+/// nodes, all do.
 pub(super) fn needs_peers(snapshot: &Snapshot, node: &Node) -> bool {
     !node.is_first || snapshot.nodes.len() > 1
 }
@@ -41,7 +42,8 @@ pub(super) fn is_failing(node: &Node) -> bool {
     node.unstored_blocks > 0 || node.failures.iter().any(|(part, _)| !is_harmless(part))
 }
 
-/// Whether a node has caught up with its network: the one judgment behind `/ready` and `status --wait`.
+/// Whether a node has caught up with its network: the one judgment behind `/ready` and
+/// `status --wait`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
@@ -56,7 +58,8 @@ pub enum CatchUp {
     SyncPaused,
     /// It has stopped, or hasn't started yet.
     NotRunning,
-    /// It lacks blocks, or can't get new ones. A judgment that only a later version knows is read as this one.
+    /// It lacks blocks, or can't get new ones. A judgment that only a later version knows is read
+    /// as this one.
     #[serde(other)]
     Incomplete,
 }
@@ -82,20 +85,30 @@ fn explain_catch_up(snapshot: &Snapshot, node: &Node) -> String {
     let target = node.height.saturating_add(node.missing_blocks());
     let reason = match node.sync_status() {
         SyncStatus::InSync => "is in sync".to_owned(),
-        SyncStatus::Alone if target > node.height => format!("has no peers, and is {}", behind(node.missing_blocks())),
+        SyncStatus::Alone if target > node.height => {
+            format!("has no peers, and is {}", behind(node.missing_blocks()))
+        }
         SyncStatus::Alone => "has no peers".to_owned(),
         SyncStatus::NotRunning if node.state == NodeState::Starting => "is starting".to_owned(),
-        SyncStatus::NotRunning => format!("is down: {}", node.reason.as_deref().unwrap_or("unknown reason")),
+        SyncStatus::NotRunning => {
+            format!("is down: {}", node.reason.as_deref().unwrap_or("unknown reason"))
+        }
         SyncStatus::Paused if node.is_paused => "is paused".to_owned(),
         SyncStatus::Paused => "has paused its synchronization".to_owned(),
         SyncStatus::Behind => format!("is {}", behind(node.lag)),
         SyncStatus::CannotFollow => return explain_obstacle(snapshot, node).unwrap_or_default(),
-        SyncStatus::Stalled if let Some(error) = node.sync_failure() => return format!("{name}: {error}"),
-        SyncStatus::Stalled => format!("has stalled: it has {} of {target} blocks, and nothing arrives", node.height),
+        SyncStatus::Stalled if let Some(error) = node.sync_failure() => {
+            return format!("{name}: {error}");
+        }
+        SyncStatus::Stalled => {
+            format!("has stalled: it has {} of {target} blocks, and nothing arrives", node.height)
+        }
         SyncStatus::Downloading if node.state == NodeState::Ok && node.awaits_headers() => {
             "waits for the headers of a better chain that a peer claims to have".to_owned()
         }
-        SyncStatus::Downloading => format!("is synchronizing: it has {} of {target} blocks", node.height),
+        SyncStatus::Downloading => {
+            format!("is synchronizing: it has {} of {target} blocks", node.height)
+        }
     };
     format!("{name} {reason}")
 }
@@ -103,12 +116,15 @@ fn explain_catch_up(snapshot: &Snapshot, node: &Node) -> String {
 /// Why the nodes cannot be relied on, if that is so.
 pub fn unready(snapshot: &Snapshot) -> Option<String> {
     snapshot.nodes.iter().find_map(|node| match CatchUp::of(snapshot, node) {
-        CatchUp::InSync | CatchUp::First => disabling_failure(node).map(|error| format!("{}: {error}", node.name)),
+        CatchUp::InSync | CatchUp::First => {
+            disabling_failure(node).map(|error| format!("{}: {error}", node.name))
+        }
         _ => Some(explain_catch_up(snapshot, node)),
     })
 }
 
-/// What keeps a node from being relied on, whatever its height. A node that has run and was then killed hasn't failed.
+/// What keeps a node from being relied on, whatever its height. A node that has run and was then
+/// killed hasn't failed.
 pub fn disabling_failure(node: &Node) -> Option<&str> {
     if !node.is_running() {
         let has_never_started = node.state == NodeState::Down && node.id.is_empty();
@@ -146,7 +162,11 @@ pub(super) fn warnings<'a>(snapshot: &'a Snapshot, findings: &mut Vec<Finding<'a
     let mut warnings: SmallMap<&str, Vec<(&Node, Duration)>> = SmallMap::new();
     for node in snapshot.nodes.iter().filter(|node| node.is_running()) {
         let is_recent = |at: Duration| at.saturating_add(RECENT) > snapshot.clock.elapsed;
-        for (at, text) in node.warnings.iter().filter(|(at, text)| is_recent(*at) && !is_rid_of_twin(node, *at, text)) {
+        for (at, text) in node
+            .warnings
+            .iter()
+            .filter(|(at, text)| is_recent(*at) && !is_rid_of_twin(node, *at, text))
+        {
             warnings.get_or_default(text).push((node, *at));
         }
     }
@@ -166,7 +186,13 @@ mod tests {
 
     fn node(index: u32) -> Node {
         let peer = Peer { is_ready: true, ..Peer::default() };
-        Node { index, name: format!("n{index}"), state: NodeState::Ok, peers: vec![peer], ..Node::default() }
+        Node {
+            index,
+            name: format!("n{index}"),
+            state: NodeState::Ok,
+            peers: vec![peer],
+            ..Node::default()
+        }
     }
 
     fn snapshot(nodes: Vec<Node>) -> Snapshot {
@@ -181,7 +207,10 @@ mod tests {
         let alone = |is_first| Node { is_first, peers: Vec::new(), ..node(0) };
         let first = snapshot(vec![alone(true)]);
         let problems = diagnose(&first);
-        assert_eq!((problems.len(), &problems[0].kind, problems[0].severity), (1, &ProblemKind::NoPeers, Severity::Notice));
+        assert_eq!(
+            (problems.len(), &problems[0].kind, problems[0].severity),
+            (1, &ProblemKind::NoPeers, Severity::Notice)
+        );
         assert_eq!((health(&first).0, unready(&first)), (None, None));
         for snapshot in [snapshot(vec![alone(false)]), snapshot(vec![alone(true), node(1)])] {
             assert_eq!(diagnose(&snapshot)[0].severity, Severity::Warning);
@@ -210,8 +239,14 @@ mod tests {
         for phase in [SyncPhase::Synced, SyncPhase::Headers, SyncPhase::Discovering] {
             assert_eq!(reason(phase, 0), None, "{phase:?}");
         }
-        assert_eq!(reason(SyncPhase::Headers, 2_000).as_deref(), Some("n0 is synchronizing: it has 0 of 2000 blocks"));
-        assert_eq!(reason(SyncPhase::Paused, 2_000).as_deref(), Some("n0 has paused its synchronization"));
+        assert_eq!(
+            reason(SyncPhase::Headers, 2_000).as_deref(),
+            Some("n0 is synchronizing: it has 0 of 2000 blocks")
+        );
+        assert_eq!(
+            reason(SyncPhase::Paused, 2_000).as_deref(),
+            Some("n0 has paused its synchronization")
+        );
 
         let sync = Sync { phase: SyncPhase::Headers, ..Sync::default() };
         assert_eq!(unready(&snapshot(vec![Node { is_first: true, sync, ..node(0) }])), None);
@@ -221,7 +256,8 @@ mod tests {
     fn dropped_blocks_are_the_only_problem_of_a_stalled_node() {
         let failures = vec![(Failure::SYNC.to_owned(), "no peer has block 1".to_owned())];
         let sync = Sync { phase: SyncPhase::Blocks, target: 500, ..Sync::default() };
-        let snapshot = snapshot(vec![Node { state: NodeState::Syncing, failures, sync, ..node(0) }]);
+        let snapshot =
+            snapshot(vec![Node { state: NodeState::Syncing, failures, sync, ..node(0) }]);
         let texts: Vec<_> = diagnose(&snapshot).into_iter().map(|problem| problem.text).collect();
         assert_eq!(texts, ["n0: no peer has block 1"]);
         assert_eq!(unready(&snapshot).as_deref(), Some("n0: no peer has block 1"));
@@ -229,7 +265,10 @@ mod tests {
 
     #[test]
     fn failures_are_warnings_and_a_failing_store_is_not_ready() {
-        let failing = |part: &str| Node { failures: vec![(part.to_owned(), "it fails".to_owned())], ..node(0) };
+        let failing = |part: &str| Node {
+            failures: vec![(part.to_owned(), "it fails".to_owned())],
+            ..node(0)
+        };
         for (part, reason) in [("store", Some("n0: it fails")), ("mining", None)] {
             let snapshot = snapshot(vec![failing(part)]);
             let problems = diagnose(&snapshot);
@@ -253,9 +292,15 @@ mod tests {
 
     #[test]
     fn recent_warnings_are_listed_once_and_do_not_affect_the_health() {
-        let warned = |index, at, text: &str| Node { warnings: vec![(Duration::from_secs(at), text.to_owned())], ..node(index) };
-        let snapshot =
-            snapshot(vec![warned(0, NOW - 42, "wrong clock"), warned(1, NOW - 40, "wrong clock"), warned(2, 1, "old")]);
+        let warned = |index, at, text: &str| Node {
+            warnings: vec![(Duration::from_secs(at), text.to_owned())],
+            ..node(index)
+        };
+        let snapshot = snapshot(vec![
+            warned(0, NOW - 42, "wrong clock"),
+            warned(1, NOW - 40, "wrong clock"),
+            warned(2, 1, "old"),
+        ]);
         let problems = diagnose(&snapshot);
         let texts: Vec<_> = problems.iter().map(|problem| problem.text.as_str()).collect();
         assert_eq!(texts, ["n0 and 1 more, 42 s ago: wrong clock"]);

@@ -1,11 +1,13 @@
-//! Puts each finding into words. A sentence names a cause only if it was observed, and otherwise the symptom.
+//! Puts each finding into words. A sentence names a cause only if it was observed, and otherwise
+//! the symptom.
 
 use super::finding::{Barrier, Dissent, Finding, Isolation, Standstill};
 use super::payment_status::describe_payment;
 use super::{LinkTrouble, behind, time_since};
 use crate::state::limits::BREAKS_WINDOW;
 use crate::state::model::{
-    Ban, Capability, Host, Node, Obstacle, Payment, PaymentStatus, Peer, Problem, Remedy, RunKind, Snapshot,
+    Ban, Capability, Host, Node, Obstacle, Payment, PaymentStatus, Peer, Problem, Remedy, RunKind,
+    Snapshot,
 };
 use crate::state::records::Reason;
 use crate::state::topics::journal::CRASHES;
@@ -56,8 +58,15 @@ impl Words {
 impl Finding<'_> {
     pub(super) fn problem(&self, snapshot: &Snapshot) -> Problem {
         let words = self.words(snapshot);
-        let keys = words.remedy.map(|remedy| remedy.with_key(remedy.default_key())).unwrap_or_default();
-        Problem { kind: self.kind(), severity: self.severity(snapshot), text: words.text(), keys, subject: self.subject() }
+        let keys =
+            words.remedy.map(|remedy| remedy.with_key(remedy.default_key())).unwrap_or_default();
+        Problem {
+            kind: self.kind(),
+            severity: self.severity(snapshot),
+            text: words.text(),
+            keys,
+            subject: self.subject(),
+        }
     }
 
     pub(super) fn words(&self, snapshot: &Snapshot) -> Words {
@@ -67,59 +76,108 @@ impl Finding<'_> {
 
         match *self {
             Self::Down(node) => down(snapshot, node),
-            Self::Unreachable(node) => say(format!("{name} is unreachable from here, but its peers reach it"))
-                .detail(reason(node))
-                .advice("Check the way to its RPC port"),
+            Self::Unreachable(node) => {
+                say(format!("{name} is unreachable from here, but its peers reach it"))
+                    .detail(reason(node))
+                    .advice("Check the way to its RPC port")
+            }
             Self::Silent(ref nodes) => {
-                let time = time_since(snapshot, nodes.iter().map(|node| node.state_since).max().unwrap_or_default());
+                let time = time_since(
+                    snapshot,
+                    nodes.iter().map(|node| node.state_since).max().unwrap_or_default(),
+                );
                 let words = say(format!("{} answered for {time}", who(nodes, "hasn't", "haven't")));
-                if Reason::of(reason(nodes[0])) == Reason::NoAnswer { words } else { words.detail(reason(nodes[0])) }
+                if Reason::of(reason(nodes[0])) == Reason::NoAnswer {
+                    words
+                } else {
+                    words.detail(reason(nodes[0]))
+                }
             }
             Self::Paused(_) => say(format!("{name} is paused")),
-            Self::SameKey(first, _) => say(format!("{} and {name} have the same key", first.name)).advice(OWN_KEY),
-            Self::Failing(_, part) if part.saves_data() => say(format!("{name} can't save its data to disk")).detail(part.error),
+            Self::SameKey(first, _) => {
+                say(format!("{} and {name} have the same key", first.name)).advice(OWN_KEY)
+            }
+            Self::Failing(_, part) if part.saves_data() => {
+                say(format!("{name} can't save its data to disk")).detail(part.error)
+            }
             Self::Failing(_, part) if part.name == CRASHES => {
                 say(format!("{name} keeps crashing")).detail(part.error).remedy(Remedy::ShowLog)
             }
             Self::Failing(_, part) => say(format!("{name}: {}", part.error)),
-            Self::Unstored(node) => say(format!("{name} can't save {}", blocks(node.unstored_blocks))).remedy(Remedy::ShowLog),
+            Self::Unstored(node) => {
+                say(format!("{name} can't save {}", blocks(node.unstored_blocks)))
+                    .remedy(Remedy::ShowLog)
+            }
             Self::ClockBehindChain(ref nodes, error) => {
-                say(format!("{} blocks from the future", who(nodes, "has", "have"))).detail(error).advice("Check the clock")
+                say(format!("{} blocks from the future", who(nodes, "has", "have")))
+                    .detail(error)
+                    .advice("Check the clock")
             }
             Self::OddClock(_, ref peers) => odd_clock(name, peers),
 
             Self::Split(ref nodes, barrier) => cut_off(snapshot, nodes, barrier),
             Self::NoPeers(node, why) => no_peers(snapshot, node, why),
             Self::BadLink(link) => say(match link.trouble {
-                LinkTrouble::Silent(since) => format!("{name} hasn't heard from {peer} for {}", time_since(snapshot, since)),
+                LinkTrouble::Silent(since) => {
+                    format!("{name} hasn't heard from {peer} for {}", time_since(snapshot, since))
+                }
                 LinkTrouble::Dropping(times) => {
-                    format!("{name} has lost {} {times} times in {} minutes", link.name, BREAKS_WINDOW.as_secs() / 60)
+                    format!(
+                        "{name} has lost {} {times} times in {} minutes",
+                        link.name,
+                        BREAKS_WINDOW.as_secs() / 60
+                    )
                 }
             }),
-            Self::BadLinks(Some(_), count) => say(format!("{count} of {name}'s links are silent or keep dropping")),
-            Self::BadLinks(None, count) => say(format!("{count} links are silent or keep dropping")),
-            Self::SlowLinks(median) => say(format!("Every link is slow, with round trips of about {}", format::millis(median))),
+            Self::BadLinks(Some(_), count) => {
+                say(format!("{count} of {name}'s links are silent or keep dropping"))
+            }
+            Self::BadLinks(None, count) => {
+                say(format!("{count} links are silent or keep dropping"))
+            }
+            Self::SlowLinks(median) => say(format!(
+                "Every link is slow, with round trips of about {}",
+                format::millis(median)
+            )),
             Self::Overload => {
-                let words = say(format!("This machine is overloaded, so the run is {} late", format::millis(snapshot.load.lag)));
-                if snapshot.controls.speed { words.remedy(Remedy::SlowDown) } else { words.advice("Run fewer nodes") }
+                let words = say(format!(
+                    "This machine is overloaded, so the run is {} late",
+                    format::millis(snapshot.load.lag)
+                ));
+                if snapshot.controls.speed {
+                    words.remedy(Remedy::SlowDown)
+                } else {
+                    words.advice("Run fewer nodes")
+                }
             }
 
             Self::Fork(Dissent { ref nodes, height, is_deep }) => {
-                let words = say(format!("{} with the others on block {}", who(nodes, "disagrees", "disagree"), exact(height)));
+                let words = say(format!(
+                    "{} with the others on block {}",
+                    who(nodes, "disagrees", "disagree"),
+                    exact(height)
+                ));
                 if is_deep { words } else { words.advice("The next block will decide") }
             }
-            Self::Syncing(node) => say(format!("{name} is syncing, with {} to go", blocks(node.missing_blocks())))
-                .detail(&node.sync.eta.map(format::time_left).unwrap_or_default()),
-            Self::SyncPaused(_) => say(format!("{name} has its sync paused")).advice("The RPC method sync_resume continues it"),
-            Self::SyncStalled(node, since) => {
-                say(format!("{name}'s sync has stalled at block {} for {}", exact(node.height), time_since(snapshot, since)))
-                    .remedy(Remedy::ShowPeers)
+            Self::Syncing(node) => {
+                say(format!("{name} is syncing, with {} to go", blocks(node.missing_blocks())))
+                    .detail(&node.sync.eta.map(format::time_left).unwrap_or_default())
             }
+            Self::SyncPaused(_) => say(format!("{name} has its sync paused"))
+                .advice("The RPC method sync_resume continues it"),
+            Self::SyncStalled(node, since) => say(format!(
+                "{name}'s sync has stalled at block {} for {}",
+                exact(node.height),
+                time_since(snapshot, since)
+            ))
+            .remedy(Remedy::ShowPeers),
             Self::Stuck(node, obstacle) => stuck(snapshot, node, obstacle),
             Self::Lagging(node) if node.has_peer_ahead() => {
                 say(format!("{name} is {}", behind(node.lag))).remedy(Remedy::ShowPeers)
             }
-            Self::Lagging(node) => say(format!("{name} is {}, and no peer reports a newer one", behind(node.lag))),
+            Self::Lagging(node) => {
+                say(format!("{name} is {}, and no peer reports a newer one", behind(node.lag)))
+            }
             Self::NoBlocks(since, why) => no_blocks(snapshot, &time_since(snapshot, since), why),
 
             Self::Banned(ref bans) => {
@@ -131,32 +189,49 @@ impl Finding<'_> {
                     .advice(&format!("The ban ends in {}", time_left(snapshot, ban)))
                     .remedy(Remedy::ShowPeers)
             }
-            Self::Penalized(.., loss) => say(format!("{peer} is losing reputation{}", Reason::of(loss.reason).clause()))
-                .detail(&format!("{:.0} points at {name} in the last minute", loss.points)),
-            Self::FullOutbox(_, slow) => {
-                say(format!("{peer} can't keep up with {name}")).detail(&format!("{} queued", format::bytes(slow.outbox.bytes)))
+            Self::Penalized(.., loss) => {
+                say(format!("{peer} is losing reputation{}", Reason::of(loss.reason).clause()))
+                    .detail(&format!("{:.0} points at {name} in the last minute", loss.points))
             }
-            Self::PeerSilent(.., since) => say(format!("{peer} has been silent for {}", time_since(snapshot, since))),
-            Self::Flooding(_, sender) => {
-                say(format!("{peer} floods {name} with {} messages a second", exact(sender.message_rate)))
-                    .remedy(Remedy::ShowPeers)
+            Self::FullOutbox(_, slow) => say(format!("{peer} can't keep up with {name}"))
+                .detail(&format!("{} queued", format::bytes(slow.outbox.bytes))),
+            Self::PeerSilent(.., since) => {
+                say(format!("{peer} has been silent for {}", time_since(snapshot, since)))
             }
-            Self::RefusedChain(.., Obstacle::Clock { ahead, .. }) => {
-                say(format!("{peer}'s blocks are {} ahead, so {name} refuses them", format::duration(ahead)))
+            Self::Flooding(_, sender) => say(format!(
+                "{peer} floods {name} with {} messages a second",
+                exact(sender.message_rate)
+            ))
+            .remedy(Remedy::ShowPeers),
+            Self::RefusedChain(.., Obstacle::Clock { ahead, .. }) => say(format!(
+                "{peer}'s blocks are {} ahead, so {name} refuses them",
+                format::duration(ahead)
+            )),
+            Self::RefusedChain(..) => {
+                say(format!("{peer}'s chain lacks the final block of {name}"))
             }
-            Self::RefusedChain(..) => say(format!("{peer}'s chain lacks the final block of {name}")),
-            Self::ClockDiffers(_, other) => {
-                say(format!("{peer} reports a clock {} {name}'s", lead(other.clock_offset.unwrap_or(0))))
-            }
+            Self::ClockDiffers(_, other) => say(format!(
+                "{peer} reports a clock {} {name}'s",
+                lead(other.clock_offset.unwrap_or(0))
+            )),
             Self::UnprovenHeight(_, other) => {
                 say(format!("{peer} reports block {} to {name} without proof", exact(other.height)))
             }
 
-            Self::Missed(_, line) if line.measured.is_empty() => say(format!("missed: {}", line.text)),
-            Self::Missed(_, line) => say(format!("missed: {}", line.text)).detail(&format!("measured: {}", line.measured)),
-            Self::Reversed(payment, unlisted) => say(reversed(snapshot, payment, unlisted).unwrap_or_default()),
+            Self::Missed(_, line) if line.measured.is_empty() => {
+                say(format!("missed: {}", line.text))
+            }
+            Self::Missed(_, line) => say(format!("missed: {}", line.text))
+                .detail(&format!("measured: {}", line.measured)),
+            Self::Reversed(payment, unlisted) => {
+                say(reversed(snapshot, payment, unlisted).unwrap_or_default())
+            }
             Self::Warned(ref nodes, text) => {
-                let more = if nodes.len() > 1 { format!(" and {} more", nodes.len() - 1) } else { String::new() };
+                let more = if nodes.len() > 1 {
+                    format!(" and {} more", nodes.len() - 1)
+                } else {
+                    String::new()
+                };
                 say(format!("{name}{more}, {} ago: {text}", time_since(snapshot, nodes[0].1)))
             }
         }
@@ -166,7 +241,9 @@ impl Finding<'_> {
 fn down(snapshot: &Snapshot, node: &Node) -> Words {
     let name = &node.name;
     let words = match snapshot.lost_miners()[..] {
-        [only] if only.index == node.index => say(format!("{name}, the only miner, is down, so the chain has halted")),
+        [only] if only.index == node.index => {
+            say(format!("{name}, the only miner, is down, so the chain has halted"))
+        }
         _ => say(format!("{name} is down")),
     };
     let remedy = match snapshot.kind {
@@ -181,7 +258,9 @@ fn cut_off(snapshot: &Snapshot, nodes: &[&Node], barrier: Option<Barrier<'_>>) -
     let who = who(nodes, "is", "are");
     match barrier {
         Some(Barrier::Fault) => say(format!("{who} cut off by a fault")),
-        Some(Barrier::Ban(by, ban)) => say(format!("{who} cut off by bans")).advice(&describe_ban(snapshot, by, ban)),
+        Some(Barrier::Ban(by, ban)) => {
+            say(format!("{who} cut off by bans")).advice(&describe_ban(snapshot, by, ban))
+        }
         None => say(format!("{who} cut off from the others")),
     }
 }
@@ -193,18 +272,33 @@ fn no_peers(snapshot: &Snapshot, node: &Node, why: Isolation<'_>) -> Words {
         Isolation::Barrier(Barrier::Ban(by, ban)) => {
             say(alone).advice(&describe_ban(snapshot, by, ban)).remedy(Remedy::ShowPeers)
         }
-        Isolation::SameKey => say(format!("{alone}, because another node has its key")).advice(OWN_KEY),
-        Isolation::NoAddress if snapshot.is_single() && snapshot.controls.peers => say(alone).remedy(Remedy::Connect),
-        Isolation::NoAddress => say(alone).advice("Connect to it from another node, or start it with an address"),
-        Isolation::Absent(peer, reason) if snapshot.is_single() && Reason::of(reason) == Reason::NoAnswer => {
-            let advice = if peer.may_be_on_loopback() { "Is it running with --listen?" } else { "Is that node running?" };
-            say(format!("Can't reach {}", peer.address)).detail(&format!("{reason}, so {alone}")).advice(advice)
+        Isolation::SameKey => {
+            say(format!("{alone}, because another node has its key")).advice(OWN_KEY)
+        }
+        Isolation::NoAddress if snapshot.is_single() && snapshot.controls.peers => {
+            say(alone).remedy(Remedy::Connect)
+        }
+        Isolation::NoAddress => {
+            say(alone).advice("Connect to it from another node, or start it with an address")
+        }
+        Isolation::Absent(peer, reason)
+            if snapshot.is_single() && Reason::of(reason) == Reason::NoAnswer =>
+        {
+            let advice = if peer.may_be_on_loopback() {
+                "Is it running with --listen?"
+            } else {
+                "Is that node running?"
+            };
+            say(format!("Can't reach {}", peer.address))
+                .detail(&format!("{reason}, so {alone}"))
+                .advice(advice)
         }
         Isolation::Absent(peer, reason) if Reason::of(reason) == Reason::Stopped => {
             say(format!("{alone}, because {} shut down", peer.name))
         }
         Isolation::Absent(peer, _) if snapshot.is_single() && peer.has_banned_node() => {
-            say(format!("{alone}, because {} banned it", peer.name)).advice("It can reconnect when the ban ends")
+            say(format!("{alone}, because {} banned it", peer.name))
+                .advice("It can reconnect when the ban ends")
         }
         Isolation::Absent(peer, reason) => say(alone).detail(&format!("{}: {reason}", peer.name)),
         Isolation::Unknown => say(alone).remedy(Remedy::ShowLog),
@@ -215,24 +309,29 @@ fn no_peers(snapshot: &Snapshot, node: &Node, why: Isolation<'_>) -> Words {
 fn odd_clock(name: &str, peers: &[&Peer]) -> Words {
     let lead = lead(peers[0].clock_offset.unwrap_or(0).saturating_neg());
     match peers {
-        [only] => say(format!("{name}'s clock is {lead} {}'s", only.name)).advice("Check the time on both machines"),
-        _ => say(format!("{name}'s clock is {lead} the others")).advice(&format!("Check the time on {name}'s machine")),
+        [only] => say(format!("{name}'s clock is {lead} {}'s", only.name))
+            .advice("Check the time on both machines"),
+        _ => say(format!("{name}'s clock is {lead} the others"))
+            .advice(&format!("Check the time on {name}'s machine")),
     }
 }
 
 fn stuck(snapshot: &Snapshot, node: &Node, obstacle: Obstacle) -> Words {
     let name = &node.name;
     match obstacle {
-        Obstacle::Clock { ahead, .. } => {
-            say(format!("{name} is stuck, because new blocks are {} ahead of its clock", format::duration(ahead)))
-                .advice("Check the time on its machine")
+        Obstacle::Clock { ahead, .. } => say(format!(
+            "{name} is stuck, because new blocks are {} ahead of its clock",
+            format::duration(ahead)
+        ))
+        .advice("Check the time on its machine"),
+        Obstacle::FinalBlock { fork, .. } => {
+            say(format!("{name} is stuck, because its peers lack its final block"))
+                .detail(&format!("their chain left its own after block {}", exact(fork)))
+                .advice(match snapshot.kind {
+                    RunKind::Experiment => "Check how the protocol makes blocks final",
+                    _ => "If they are right, stop it and run `rumormill store clear-finality`",
+                })
         }
-        Obstacle::FinalBlock { fork, .. } => say(format!("{name} is stuck, because its peers lack its final block"))
-            .detail(&format!("their chain left its own after block {}", exact(fork)))
-            .advice(match snapshot.kind {
-                RunKind::Experiment => "Check how the protocol makes blocks final",
-                _ => "If they are right, stop it and run `rumormill store clear-finality`",
-            }),
         _ => say(format!("{name} is stuck")),
     }
 }
@@ -245,23 +344,39 @@ pub fn explain_obstacle(snapshot: &Snapshot, node: &Node) -> Option<String> {
 fn no_blocks(snapshot: &Snapshot, time: &str, why: Standstill) -> Words {
     let symptom = format!("There has been no new block for {time}");
     match why {
-        Standstill::Clock(ahead) => say(symptom)
-            .advice(&format!("The chain is {} ahead of the clock, so check this machine's time", format::duration(ahead))),
-        _ if snapshot.is_driven_by_protocol() => say(format!("The protocol has built no new block for {time}"))
-            .advice("Check its log, and whether enough of its nodes run"),
-        Standstill::NoMiner => say(format!("{symptom}, as no node is mining")).advice("Start a node that mines"),
+        Standstill::Clock(ahead) => say(symptom).advice(&format!(
+            "The chain is {} ahead of the clock, so check this machine's time",
+            format::duration(ahead)
+        )),
+        _ if snapshot.is_driven_by_protocol() => {
+            say(format!("The protocol has built no new block for {time}"))
+                .advice("Check its log, and whether enough of its nodes run")
+        }
+        Standstill::NoMiner => {
+            say(format!("{symptom}, as no node is mining")).advice("Start a node that mines")
+        }
         Standstill::Difficulty(needed) => say(symptom)
-            .detail(&format!("the miners need {} for one at this difficulty", format::duration(needed)))
-            .advice("Start more miners, or lower the difficulty by calling mining_mine every few seconds"),
+            .detail(&format!(
+                "the miners need {} for one at this difficulty",
+                format::duration(needed)
+            ))
+            .advice(
+                "Start more miners, or lower the difficulty by calling mining_mine every few \
+                 seconds",
+            ),
         Standstill::Unknown => say(symptom).advice("Is any node mining?"),
     }
 }
 
 fn reversed(snapshot: &Snapshot, payment: &Payment, unlisted: u64) -> Option<String> {
     // It may wait for a block again by now.
-    let reversal = payment.steps.iter().rfind(|step| matches!(step.status, PaymentStatus::Reversed { .. }))?;
-    let what = describe_payment(&payment.id, &payment.transfer, &reversal.status, &|it| snapshot.account_name(it).into_owned());
-    let more = if unlisted > 0 { format!("; {unlisted} more were reversed") } else { String::new() };
+    let reversal =
+        payment.steps.iter().rfind(|step| matches!(step.status, PaymentStatus::Reversed { .. }))?;
+    let what = describe_payment(&payment.id, &payment.transfer, &reversal.status, &|it| {
+        snapshot.account_name(it).into_owned()
+    });
+    let more =
+        if unlisted > 0 { format!("; {unlisted} more were reversed") } else { String::new() };
     Some(format!("{what} ({} ago){more}", time_since(snapshot, reversal.at)))
 }
 
@@ -286,7 +401,12 @@ fn lead(seconds: i64) -> String {
 }
 
 fn describe_ban(snapshot: &Snapshot, by: &Node, ban: &Ban) -> String {
-    format!("{} has banned {} for another {}", by.name, banned(snapshot, ban), time_left(snapshot, ban))
+    format!(
+        "{} has banned {} for another {}",
+        by.name,
+        banned(snapshot, ban),
+        time_left(snapshot, ban)
+    )
 }
 
 /// A node knows no name for a peer that it has never met.

@@ -22,7 +22,11 @@ impl Sides {
         let mut parts = parts.to_vec();
         parts.shared_sort_by_key(|part| Reverse(part.len()));
         let numbered = parts.iter().enumerate();
-        Some(Self(numbered.flat_map(|(side, part)| part.iter().map(move |node| (node.index, side))).collect()))
+        Some(Self(
+            numbered
+                .flat_map(|(side, part)| part.iter().map(move |node| (node.index, side)))
+                .collect(),
+        ))
     }
 
     pub(super) fn are_apart(&self, one: u32, other: u32) -> bool {

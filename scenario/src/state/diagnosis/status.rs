@@ -1,4 +1,5 @@
-//! Sums up a run: in one sentence for the header, and in a few words for `status` and RPC. Both name the same topics.
+//! Sums up a run: in one sentence for the header, and in a few words for `status` and RPC. Both
+//! name the same topics.
 
 use super::agreement::names;
 use super::finding::Finding;
@@ -12,7 +13,8 @@ use std::time::Duration;
 
 /// How long a missed expectation is the status. The run notices it within that time.
 const RECENT: Duration = Duration::from_secs(1);
-/// Characters of a status that contains a text of a protocol, so that the clock has room on a small screen.
+/// Characters of a status that contains a text of a protocol, so that the clock has room on a small
+/// screen.
 const MAX_STATUS: usize = 44;
 /// Topics that the header has room for.
 const NAMED_TOPICS: usize = 2;
@@ -62,9 +64,13 @@ impl Topic {
             Self::Nodes(Condition::Alone, _) if snapshot.nodes.len() == 1 => "no peers".to_owned(),
             Self::Nodes(condition, count) => condition.counted(count),
             Self::SameKey => "two nodes have the same key".to_owned(),
-            Self::Split if let [one, other] = &parts[..] => format!("{} | {}", names(one), names(other)),
+            Self::Split if let [one, other] = &parts[..] => {
+                format!("{} | {}", names(one), names(other))
+            }
             Self::Split => format!("{} parts", parts.len()),
-            Self::Fork(_) if let Some(fork) = snapshot.fork() => format!("fork since block {}", exact(fork.since)),
+            Self::Fork(_) if let Some(fork) = snapshot.fork() => {
+                format!("fork since block {}", exact(fork.since))
+            }
             Self::Fork(_) => "tips disagree".to_owned(),
             Self::Links => plural(links.count() as u64, "bad link", "bad links"),
             Self::Missed(count) => plural(count, "expectation", "expectations") + " missed",
@@ -74,36 +80,60 @@ impl Topic {
     /// For the header: `n2 is down`
     fn sentence(self, survey: &Survey<'_>, assessment: &Assessment) -> String {
         match self {
-            Self::Nodes(condition, 1) if let Some(node) = honest_in(survey.snapshot, assessment, condition).next() => {
+            Self::Nodes(condition, 1)
+                if let Some(node) = honest_in(survey.snapshot, assessment, condition).next() =>
+            {
                 format!("{} {} {}", node.name, condition.verbs()[0], condition.word())
             }
-            Self::Nodes(condition, count) => format!("{} nodes {} {}", exact(count), condition.verbs()[1], condition.word()),
+            Self::Nodes(condition, count) => {
+                format!("{} nodes {} {}", exact(count), condition.verbs()[1], condition.word())
+            }
             Self::Split => format!("split into {} parts", survey.parts.len()),
-            Self::Links if let Some(hub) = survey.links.hub => format!("{} has bad links", hub.name),
+            Self::Links if let Some(hub) = survey.links.hub => {
+                format!("{} has bad links", hub.name)
+            }
             _ => self.brief(survey),
         }
     }
 }
 
 /// What the others do to an adversary is no problem.
-fn honest_in<'a>(snapshot: &'a Snapshot, assessment: &Assessment, condition: Condition) -> impl Iterator<Item = &'a Node> {
-    snapshot.nodes.iter().filter(move |node| node.adversary.is_none() && assessment.condition(node) == condition)
+fn honest_in<'a>(
+    snapshot: &'a Snapshot,
+    assessment: &Assessment,
+    condition: Condition,
+) -> impl Iterator<Item = &'a Node> {
+    snapshot
+        .nodes
+        .iter()
+        .filter(move |node| node.adversary.is_none() && assessment.condition(node) == condition)
 }
 
 /// Worst first.
-pub(super) fn topics(survey: &Survey<'_>, assessment: &Assessment, groups: &[Group<'_>], problems: &[Problem]) -> Vec<Topic> {
+pub(super) fn topics(
+    survey: &Survey<'_>,
+    assessment: &Assessment,
+    groups: &[Group<'_>],
+    problems: &[Problem],
+) -> Vec<Topic> {
     let snapshot = survey.snapshot;
     let mut topics = Vec::new();
     for (condition, _) in assessment.counts() {
         // The links are named themselves, and the others are as planned.
-        let is_news = !matches!(condition, Condition::BadLinks | Condition::First | Condition::Stopped | Condition::ToStart);
+        let is_news = !matches!(
+            condition,
+            Condition::BadLinks | Condition::First | Condition::Stopped | Condition::ToStart
+        );
         let count = honest_in(snapshot, assessment, condition).count() as u64;
         if is_news && count > 0 && condition.severity().is_some() {
             topics.push(Topic::Nodes(condition, count));
         }
     }
 
-    let fork = problems.iter().find(|problem| problem.kind == ProblemKind::TipsDisagree).map(|problem| problem.severity);
+    let fork = problems
+        .iter()
+        .find(|problem| problem.kind == ProblemKind::TipsDisagree)
+        .map(|problem| problem.severity);
     if fork == Some(Severity::Critical) || snapshot.fork().is_some() {
         topics.push(Topic::Fork(fork.unwrap_or(Severity::Warning)));
     }
@@ -135,9 +165,16 @@ pub(super) fn of_run(survey: &Survey<'_>, assessment: &Assessment, topics: &[Top
         (_, None) => without_topics(snapshot, assessment),
         (_, Some(worst)) => {
             // "n2 is cut off" says all about such a split.
-            let is_split_told = topics.contains(&Topic::Nodes(Condition::CutOff, survey.parts.len().saturating_sub(1) as u64));
-            let named = topics.iter().filter(|topic| **topic != Topic::Split || !is_split_told).take(NAMED_TOPICS);
-            let sentences: Vec<String> = named.map(|topic| topic.sentence(survey, assessment)).collect();
+            let is_split_told = topics.contains(&Topic::Nodes(
+                Condition::CutOff,
+                survey.parts.len().saturating_sub(1) as u64,
+            ));
+            let named = topics
+                .iter()
+                .filter(|topic| **topic != Topic::Split || !is_split_told)
+                .take(NAMED_TOPICS);
+            let sentences: Vec<String> =
+                named.map(|topic| topic.sentence(survey, assessment)).collect();
             Status::new(worst.severity(), sentences.join(", "))
         }
     };
@@ -147,7 +184,8 @@ pub(super) fn of_run(survey: &Survey<'_>, assessment: &Assessment, topics: &[Top
     let has_warning = problems.iter().any(|group| group.problem.severity >= Severity::Warning);
     if has_warning && status.severity < Some(Severity::Warning) {
         status.severity = Some(Severity::Warning);
-        status.text = format!("{}, {}", status.text, plural(problems.len() as u64, "problem", "problems"));
+        status.text =
+            format!("{}, {}", status.text, plural(problems.len() as u64, "problem", "problems"));
     }
     status
 }
@@ -158,15 +196,20 @@ fn is_current(snapshot: &Snapshot, failure: &RunFailure) -> bool {
 }
 
 fn shortened(text: &str) -> String {
-    text.char_indices().nth(MAX_STATUS).map_or_else(|| text.to_owned(), |(end, _)| format!("{}...", &text[..end]))
+    text.char_indices()
+        .nth(MAX_STATUS)
+        .map_or_else(|| text.to_owned(), |(end, _)| format!("{}...", &text[..end]))
 }
 
 /// `all 8 nodes agree on block 120`
 fn without_topics(snapshot: &Snapshot, assessment: &Assessment) -> Status {
-    let honest: Vec<&Node> = snapshot.nodes.iter().filter(|node| node.adversary.is_none()).collect();
+    let honest: Vec<&Node> =
+        snapshot.nodes.iter().filter(|node| node.adversary.is_none()).collect();
     let running: Vec<&Node> = honest.iter().copied().filter(|node| node.is_running()).collect();
     let all = match running[..] {
-        [] if honest.iter().any(|node| node.has_stopped_cleanly) => return Status::new(Some(Severity::Notice), "stopped".into()),
+        [] if honest.iter().any(|node| node.has_stopped_cleanly) => {
+            return Status::new(Some(Severity::Notice), "stopped".into());
+        }
         [] => return Status::new(Some(Severity::Notice), "starting".to_owned()),
         [only] => return assessment.status_of(snapshot, only),
         [_, _] => "both".to_owned(),
@@ -177,16 +220,23 @@ fn without_topics(snapshot: &Snapshot, assessment: &Assessment) -> Status {
     let are_some = running.len() < honest.len();
     let text = match snapshot.common_height(&running) {
         0 if are_some => {
-            format!("{} of {} {of_honest}nodes are running", exact(running.len() as u64), exact(honest.len() as u64))
+            format!(
+                "{} of {} {of_honest}nodes are running",
+                exact(running.len() as u64),
+                exact(honest.len() as u64)
+            )
         }
         0 => format!("{all} {of_honest}nodes are running"),
-        height if are_some => format!("{all} running {of_honest}nodes agree on block {}", exact(height)),
+        height if are_some => {
+            format!("{all} running {of_honest}nodes agree on block {}", exact(height))
+        }
         height => format!("{all} {of_honest}nodes agree on block {}", exact(height)),
     };
     Status::new(None, text)
 }
 
-/// The health of the network in a few words, such as `DEGRADED 1 down, 2 behind`. Nodes that start or synchronize are healthy.
+/// The health of the network in a few words, such as `DEGRADED 1 down, 2 behind`. Nodes that start
+/// or synchronize are healthy.
 pub fn health(snapshot: &Snapshot) -> (Option<Severity>, String) {
     examine(snapshot, None).assessment.health
 }
@@ -199,12 +249,18 @@ pub(super) fn for_scripts(
     problems: &[Problem],
 ) -> (Option<Severity>, String) {
     let snapshot = survey.snapshot;
-    let severity = assessment.status().severity.max(problems.first().map(|worst| worst.severity.min(Severity::Warning)));
+    let severity = assessment
+        .status()
+        .severity
+        .max(problems.first().map(|worst| worst.severity.min(Severity::Warning)));
     if severity < Some(Severity::Warning) {
         return good_health(snapshot, assessment);
     }
 
-    let down = snapshot.nodes.iter().filter(|node| node.state == NodeState::Down && node.adversary.is_none());
+    let down = snapshot
+        .nodes
+        .iter()
+        .filter(|node| node.state == NodeState::Down && node.adversary.is_none());
     let down = down.filter(|node| !node.has_stopped_cleanly).count();
     let word = if down > 0 && down * 2 >= snapshot.nodes.len() {
         "BROKEN"
@@ -227,7 +283,9 @@ pub(super) fn for_scripts(
 }
 
 fn good_health(snapshot: &Snapshot, assessment: &Assessment) -> (Option<Severity>, String) {
-    let count = |condition| snapshot.nodes.iter().filter(|node| assessment.condition(node) == condition).count();
+    let count = |condition| {
+        snapshot.nodes.iter().filter(|node| assessment.condition(node) == condition).count()
+    };
     let connecting = count(Condition::Connecting);
     let starting = count(Condition::Starting);
     let to_start = count(Condition::ToStart);
@@ -238,10 +296,18 @@ fn good_health(snapshot: &Snapshot, assessment: &Assessment) -> (Option<Severity
     }
     // A few nodes may be meant to join later.
     if starting > 0 || to_start > 0 && to_start * 2 >= all {
-        let text = if all == 1 { "STARTING".to_owned() } else { format!("STARTING {} of {all} nodes", starting + to_start) };
+        let text = if all == 1 {
+            "STARTING".to_owned()
+        } else {
+            format!("STARTING {} of {all} nodes", starting + to_start)
+        };
         return (Some(Severity::Notice), text);
     }
-    let syncing = snapshot.nodes.iter().filter(|node| node.state == NodeState::Syncing && node.adversary.is_none()).count();
+    let syncing = snapshot
+        .nodes
+        .iter()
+        .filter(|node| node.state == NodeState::Syncing && node.adversary.is_none())
+        .count();
     match (to_start, syncing) {
         (0, 0) => (None, "HEALTHY".to_owned()),
         (0, _) => (None, format!("HEALTHY {}", Condition::Syncing.counted(syncing as u64))),
@@ -271,7 +337,11 @@ mod tests {
         run.received(1_030, 2, 1, 1, (0, 2));
         assert_eq!(text(&mut run, 1_040), "all 3 nodes agree on block 1");
         run.mined(2_000, 0, 2, 2);
-        assert_eq!(text(&mut run, 2_010), "all 3 nodes agree on block 1", "block 2 is still on its way");
+        assert_eq!(
+            text(&mut run, 2_010),
+            "all 3 nodes agree on block 1",
+            "block 2 is still on its way"
+        );
     }
 
     #[test]
@@ -311,7 +381,10 @@ mod tests {
         assert_eq!(text(&mut run, 5_000), "in sync at block 134");
 
         let status = Assessment::new(&run.snapshot(15_000)).status().clone();
-        assert_eq!((status.severity, status.text.as_str()), (None, "at block 134; a peer reports 180"));
+        assert_eq!(
+            (status.severity, status.text.as_str()),
+            (None, "at block 134; a peer reports 180")
+        );
     }
 
     #[test]
@@ -336,11 +409,18 @@ mod tests {
         run.started(0, 0, 5);
         run.connect_end(100, 0, id(7), 1, Direction::Outbound);
         run.sync(200, 0, SyncPhase::Synced, 5, 5);
-        let slept = Incident { at: run.now(1_000), what: Happening::Slept { time: Duration::from_secs(20) } };
+        let slept = Incident {
+            at: run.now(1_000),
+            what: Happening::Slept { time: Duration::from_secs(20) },
+        };
         run.apply(21_000, RunEvent::Incidents { node: 0, incidents: vec![slept] });
 
         let mut text_with = |quiet_ms| {
-            let peers = vec![PeerTraffic { connection: 1, quiet_ms: Some(quiet_ms), ..PeerTraffic::default() }];
+            let peers = vec![PeerTraffic {
+                connection: 1,
+                quiet_ms: Some(quiet_ms),
+                ..PeerTraffic::default()
+            }];
             let report = Event::TrafficStats {
                 peers,
                 duplicates: 0,

@@ -1,14 +1,16 @@
 //! Whether a node is in sync, and why not.
 //!
-//! Once a node has caught up with a peer, only verified headers decide that. What peers merely claim, about their height or their clock,
-//! then leads to a notice at most.
+//! Once a node has caught up with a peer, only verified headers decide that. What peers merely
+//! claim, about their height or their clock, then leads to a notice at most.
 
 use super::absence::is_unreachable;
 use super::condition::own_condition;
 use super::finding::Finding;
 use super::readiness::is_alone;
 use super::{Survey, has_no_peers, is_settled, time_since};
-use crate::state::model::{FaultKind, Node, NodeState, Obstacle, Peer, Snapshot, SyncPhase, SyncStatus};
+use crate::state::model::{
+    FaultKind, Node, NodeState, Obstacle, Peer, Snapshot, SyncPhase, SyncStatus,
+};
 use crate::state::topics::sync::is_searching;
 use crate::values::format::exact;
 
@@ -50,7 +52,8 @@ impl Node {
         match self.sync.phase {
             _ if self.state == NodeState::Syncing => true,
             SyncPhase::Synced | SyncPhase::Idle => false,
-            // Anyone can claim a better chain, so that changes nothing for a node that had the whole one.
+            // Anyone can claim a better chain, so that changes nothing for a node that had the
+            // whole one.
             _ if self.awaits_headers() => !self.is_first && !self.sync.was_complete,
             _ => true,
         }
@@ -67,7 +70,8 @@ pub fn describe_sync(snapshot: &Snapshot, node: &Node) -> String {
     let height = exact(node.height);
     let missing = node.missing_blocks();
     let target = exact(node.height.saturating_add(missing));
-    let at_block = if snapshot.is_chainless { String::new() } else { format!(" at block {height}") };
+    let at_block =
+        if snapshot.is_chainless { String::new() } else { format!(" at block {height}") };
 
     match node.sync_status() {
         SyncStatus::InSync | SyncStatus::Downloading if let Some(since) = node.outdated_since => {
@@ -75,14 +79,22 @@ pub fn describe_sync(snapshot: &Snapshot, node: &Node) -> String {
         }
         SyncStatus::InSync if snapshot.is_chainless => "running".to_owned(),
         SyncStatus::InSync => {
-            match node.peers.iter().filter(|peer| has_unproven_lead(snapshot, node, peer)).map(|peer| peer.height).max() {
+            match node
+                .peers
+                .iter()
+                .filter(|peer| has_unproven_lead(snapshot, node, peer))
+                .map(|peer| peer.height)
+                .max()
+            {
                 Some(reported) => format!("at block {height}; a peer reports {}", exact(reported)),
                 None => format!("in sync{at_block}"),
             }
         }
         SyncStatus::Downloading => match node.sync.phase {
             SyncPhase::State => format!("syncing the state: {}%", node.sync.state.unwrap_or(0)),
-            _ if missing == 0 && node.awaits_headers() => "syncing: looking for a longer chain".to_owned(),
+            _ if missing == 0 && node.awaits_headers() => {
+                "syncing: looking for a longer chain".to_owned()
+            }
             SyncPhase::Headers => format!("syncing headers: {}", exact(node.sync.headers)),
             _ if missing == 0 => "syncing a branch with more work".to_owned(),
             _ => format!("syncing: {height} of {target}"),
@@ -102,7 +114,9 @@ pub fn describe_sync(snapshot: &Snapshot, node: &Node) -> String {
         SyncStatus::NotRunning if node.is_silent && !is_unreachable(snapshot, node) => {
             format!("no answer for {}", time_since(snapshot, node.state_since))
         }
-        SyncStatus::NotRunning => format!("{}{}", own_condition(snapshot, node).word(), last_at_block(snapshot, node)),
+        SyncStatus::NotRunning => {
+            format!("{}{}", own_condition(snapshot, node).word(), last_at_block(snapshot, node))
+        }
     }
 }
 
@@ -126,13 +140,17 @@ pub(super) fn download(node: &Node) -> Option<Finding<'_>> {
     }
 }
 
-pub(super) fn lag<'a>(Survey { snapshot, sides, .. }: &Survey<'_>, node: &'a Node) -> Option<Finding<'a>> {
+pub(super) fn lag<'a>(
+    Survey { snapshot, sides, .. }: &Survey<'_>,
+    node: &'a Node,
+) -> Option<Finding<'a>> {
     if node.state != NodeState::Lagging || node.adversary.is_some() {
         return None;
     }
 
     let is_cut_off = sides.is_some() && !node.has_peer_ahead() && !node.peers.is_empty();
-    let is_paused = node.sync.phase == SyncPhase::Paused || snapshot.active_fault(FaultKind::Pause, node.index).is_some();
+    let is_paused = node.sync.phase == SyncPhase::Paused
+        || snapshot.active_fault(FaultKind::Pause, node.index).is_some();
     let is_stuck = matches!(node.sync_status(), SyncStatus::CannotFollow | SyncStatus::Stalled);
     let has_other_finding = is_cut_off || is_paused || is_stuck || has_no_peers(snapshot, node);
     (!has_other_finding).then_some(Finding::Lagging(node))
@@ -145,7 +163,9 @@ pub(super) fn odd_peers<'a>(snapshot: &Snapshot, node: &'a Node, findings: &mut 
         return;
     }
 
-    findings.extend(node.peers.iter().find_map(|peer| Some(Finding::RefusedChain(node, peer, peer.obstacle?))));
+    findings.extend(
+        node.peers.iter().find_map(|peer| Some(Finding::RefusedChain(node, peer, peer.obstacle?))),
+    );
     let mut followed = node.peers.iter().filter(|peer| peer.obstacle.is_none());
     if let Some(peer) = followed.clone().find(|peer| peer.clock_offset.is_some()) {
         findings.push(Finding::ClockDiffers(node, peer));
@@ -157,10 +177,16 @@ pub(super) fn odd_peers<'a>(snapshot: &Snapshot, node: &'a Node, findings: &mut 
     }
 }
 
-/// Whether a peer has long been ahead by its own account, and the node has no proof that it is right or wrong.
+/// Whether a peer has long been ahead by its own account, and the node has no proof that it is
+/// right or wrong.
 fn has_unproven_lead(snapshot: &Snapshot, node: &Node, peer: &Peer) -> bool {
-    let is_refused = matches!(peer.obstacle, Some(Obstacle::Clock { .. } | Obstacle::FinalBlock { has_more_work: true, .. }));
-    !is_refused && peer.height > node.height && peer.ahead_since.is_some_and(|since| is_settled(snapshot, since))
+    let is_refused = matches!(
+        peer.obstacle,
+        Some(Obstacle::Clock { .. } | Obstacle::FinalBlock { has_more_work: true, .. })
+    );
+    !is_refused
+        && peer.height > node.height
+        && peer.ahead_since.is_some_and(|since| is_settled(snapshot, since))
 }
 
 #[cfg(test)]
@@ -176,9 +202,12 @@ mod tests {
 
     const GOOD: Report = (None, None);
     const AHEAD: Report = (Some(300), None);
-    const FROM_THE_FUTURE: Report = (Some(300), Some(Obstacle::Clock { height: 180, ahead: Duration::from_secs(300) }));
-    const HEAVIER_RIVAL: Report = (None, Some(Obstacle::FinalBlock { fork: 9, has_more_work: true }));
-    const LIGHTER_RIVAL: Report = (None, Some(Obstacle::FinalBlock { fork: 9, has_more_work: false }));
+    const FROM_THE_FUTURE: Report =
+        (Some(300), Some(Obstacle::Clock { height: 180, ahead: Duration::from_secs(300) }));
+    const HEAVIER_RIVAL: Report =
+        (None, Some(Obstacle::FinalBlock { fork: 9, has_more_work: true }));
+    const LIGHTER_RIVAL: Report =
+        (None, Some(Obstacle::FinalBlock { fork: 9, has_more_work: false }));
 
     /// The status of a node with these peers, and why it isn't ready.
     fn judge(peers: &[Report]) -> (SyncStatus, Option<String>) {
@@ -210,7 +239,12 @@ mod tests {
 
     #[test]
     fn claims_and_a_minority_leave_a_node_ready() {
-        for peers in [&[AHEAD; 3][..], &[FROM_THE_FUTURE, GOOD], &[HEAVIER_RIVAL, AHEAD], &[LIGHTER_RIVAL; 2]] {
+        for peers in [
+            &[AHEAD; 3][..],
+            &[FROM_THE_FUTURE, GOOD],
+            &[HEAVIER_RIVAL, AHEAD],
+            &[LIGHTER_RIVAL; 2],
+        ] {
             assert_eq!(judge(peers), (SyncStatus::InSync, None), "{peers:?}");
         }
     }

@@ -1,4 +1,5 @@
-//! Routes an event to every topic. A topic's further arguments are the other topics that it reads or adds to.
+//! Routes an event to every topic. A topic's further arguments are the other topics that it reads
+//! or adds to.
 
 use super::{Fold, Novelty};
 use crate::state::records::Reason;
@@ -12,7 +13,12 @@ impl Fold {
     pub(crate) fn apply_event(&mut self, at: RunTime, index: u32, event: &Event) {
         let novelty = self.novelty(index);
         let Some(node) = self.nodes.get_mut(&index) else { return };
-        let context = &Context { at, node: index, id: node.lifecycle.id().unwrap_or_default(), names: &self.names };
+        let context = &Context {
+            at,
+            node: index,
+            id: node.lifecycle.id().unwrap_or_default(),
+            names: &self.names,
+        };
 
         // These need a connection that the event may close.
         node.absent_peers.apply(context, event, &node.connections, &node.traffic);
@@ -41,7 +47,9 @@ impl Fold {
         }
 
         self.payments.add_earlier(context, event, node.lifecycle.started_at());
-        self.payments.apply(at, index, event, |other| self.nodes.get(&other).is_some_and(|node| node.lifecycle.is_running()));
+        self.payments.apply(at, index, event, |other| {
+            self.nodes.get(&other).is_some_and(|node| node.lifecycle.is_running())
+        });
         let is_single = self.has_journals() && self.nodes.len() == 1;
         self.payments.shrink(at, is_single.then(|| context.id.account()));
 
@@ -49,7 +57,11 @@ impl Fold {
             Event::Started { .. } => self.count_running(),
             Event::Stopped => self.stop(at, index, Reason::STOPPED),
             Event::RewardsLost { .. } => self.revision += 1,
-            Event::Payment { is_received, transfer, .. } if is_single && is_income(*is_received, transfer) => self.revision += 1,
+            Event::Payment { is_received, transfer, .. }
+                if is_single && is_income(*is_received, transfer) =>
+            {
+                self.revision += 1
+            }
             _ => {}
         }
     }

@@ -36,21 +36,25 @@ impl Links {
     pub(super) fn fill(&self, snapshot: &mut Snapshot, nodes: &BTreeMap<u32, NodeTopics>) {
         let external_peers = external_peers(nodes);
         let reports = sorted_reports(nodes, &external_peers.keys().copied().zip(0..).collect());
-        let mut links: Vec<Link> = reports.chunk_by(|one, next| one.ends == next.ends).map(combine).collect();
+        let mut links: Vec<Link> =
+            reports.chunk_by(|one, next| one.ends == next.ends).map(combine).collect();
 
         // A cut link is listed even after its connection has ended.
         let connected = links.len();
         for &(from, to) in &self.cuts {
             match links[..connected].binary_search_by_key(&between(from, to), ends_of) {
                 Ok(position) => links[position].cut = true,
-                Err(_) => links.push(Link { from, to: LinkEnd::Node(to), cut: true, ..Link::default() }),
+                Err(_) => {
+                    links.push(Link { from, to: LinkEnd::Node(to), cut: true, ..Link::default() })
+                }
             }
         }
         links.sort_unstable_by_key(ends_of);
 
         for &LinkLine { from, to, there, back } in &self.conditions {
             if let Ok(position) = links.binary_search_by_key(&between(from, to), ends_of) {
-                links[position].configured = Some(if from <= to { (there, back) } else { (back, there) });
+                links[position].configured =
+                    Some(if from <= to { (there, back) } else { (back, there) });
             }
         }
 
@@ -80,7 +84,10 @@ fn external_peers(nodes: &BTreeMap<u32, NodeTopics>) -> BTreeMap<NodeId, Externa
 }
 
 /// `positions` has the position of each external peer in the snapshot.
-fn sorted_reports<'a>(nodes: &'a BTreeMap<u32, NodeTopics>, positions: &BTreeMap<NodeId, u32>) -> Vec<Report<'a>> {
+fn sorted_reports<'a>(
+    nodes: &'a BTreeMap<u32, NodeTopics>,
+    positions: &BTreeMap<NodeId, u32>,
+) -> Vec<Report<'a>> {
     let mut reports = Vec::new();
     for (&node, topics) in nodes {
         for (id, connection) in topics.connections.iter() {

@@ -1,7 +1,7 @@
 //! Folds events into the topics, and fills snapshots from them.
 //!
-//! The fold routes each event to every topic, and does what involves several of them: starting and stopping
-//! nodes, renaming them, advancing the time, and saving and restoring a history.
+//! The fold routes each event to every topic, and does what involves several of them: starting and
+//! stopping nodes, renaming them, advancing the time, and saving and restoring a history.
 
 mod apply_event;
 mod history;
@@ -85,8 +85,14 @@ impl Fold {
         // Watched nodes have started before their dashboard.
         let start = if run.kind == RunKind::Watch { Time(0) } else { run.start };
         let began = RunTime::new(run.start.since(start));
-        let mut fold =
-            Self { kind: run.kind, start, began, ticks: ticks_until(began), names: Names::of_run(run), ..Self::default() };
+        let mut fold = Self {
+            kind: run.kind,
+            start,
+            began,
+            ticks: ticks_until(began),
+            names: Names::of_run(run),
+            ..Self::default()
+        };
 
         for index in 0..saturating_u32(run.nodes.len().min(NODES)) {
             fold.nodes.insert(index, NodeTopics::default());
@@ -101,7 +107,11 @@ impl Fold {
 
     /// An empty fold with the same clock, for the watched nodes of another network.
     pub(crate) fn sibling(&self) -> Self {
-        let run = RunInfo { kind: self.kind, start: self.start + self.began.output(), ..RunInfo::default() };
+        let run = RunInfo {
+            kind: self.kind,
+            start: self.start + self.began.output(),
+            ..RunInfo::default()
+        };
         Self { ticks: self.ticks, ..Self::new(&run) }
     }
 
@@ -126,7 +136,13 @@ impl Fold {
     }
 
     /// Learns who is who from an event, so that its description already has the right names.
-    pub(crate) fn identify(&mut self, at: RunTime, index: u32, event: &Event, can_others_join: bool) {
+    pub(crate) fn identify(
+        &mut self,
+        at: RunTime,
+        index: u32,
+        event: &Event,
+        can_others_join: bool,
+    ) {
         match event {
             Event::Started { id, .. } => {
                 self.recognize_run(at, index, *id);
@@ -134,7 +150,9 @@ impl Fold {
                 self.learn_id(index, *id);
             }
             Event::Listening { address } => self.learn_address(index, *address, can_others_join),
-            Event::Connected { address, direction, .. } => self.names.note_connection(*address, *direction),
+            Event::Connected { address, direction, .. } => {
+                self.names.note_connection(*address, *direction)
+            }
             Event::NewPeer { peer, agent, address, .. } => {
                 let has_new_name = self.names.learn(*peer, agent, *address);
                 if has_new_name {
@@ -153,12 +171,21 @@ impl Fold {
         }
     }
 
-    /// A node that ran with a copy of another one's key has got its own, so its former id belongs to the other one again.
+    /// A node that ran with a copy of another one's key has got its own, so its former id belongs
+    /// to the other one again.
     fn return_shared_id(&mut self, index: u32, new: NodeId) {
-        let Some(former) = self.nodes.get(&index).and_then(|node| node.lifecycle.id()).filter(|former| *former != new) else {
+        let Some(former) = self
+            .nodes
+            .get(&index)
+            .and_then(|node| node.lifecycle.id())
+            .filter(|former| *former != new)
+        else {
             return;
         };
-        let owner = self.nodes.iter().find(|(other, node)| **other != index && node.lifecycle.id() == Some(former));
+        let owner = self
+            .nodes
+            .iter()
+            .find(|(other, node)| **other != index && node.lifecycle.id() == Some(former));
         if let Some((&owner, _)) = owner {
             self.names.set_id(owner, former);
             self.rename([former]);
@@ -173,10 +200,16 @@ impl Fold {
 
     /// Notes whether a node that is being attached reports a start that the watcher already knows.
     fn recognize_run(&mut self, at: RunTime, index: u32, id: NodeId) {
-        let Some((novelty, node)) = self.attaching.get_mut(&index).zip(self.nodes.get(&index)) else { return };
+        let Some((novelty, node)) = self.attaching.get_mut(&index).zip(self.nodes.get(&index))
+        else {
+            return;
+        };
         let difference = node.lifecycle.started_at().output().abs_diff(at.output());
-        *novelty =
-            if node.lifecycle.id() == Some(id) && difference < CLOCK_TOLERANCE { Novelty::Repeated } else { Novelty::Past };
+        *novelty = if node.lifecycle.id() == Some(id) && difference < CLOCK_TOLERANCE {
+            Novelty::Repeated
+        } else {
+            Novelty::Past
+        };
     }
 
     /// Notes whether another node has started in the place of a watched one.
@@ -204,8 +237,8 @@ impl Fold {
         self.rename(names.iter().map(|(id, _)| *id));
     }
 
-    /// Shows the current names of these nodes wherever they are peers or miners. Topics keep a name beside each id, because [`Names`]
-    /// forgets old peers.
+    /// Shows the current names of these nodes wherever they are peers or miners. Topics keep a name
+    /// beside each id, because [`Names`] forgets old peers.
     fn rename(&mut self, ids: impl IntoIterator<Item = NodeId>) {
         let ids: BTreeSet<NodeId> = ids.into_iter().collect();
         for node in self.nodes.values_mut() {
@@ -309,8 +342,8 @@ impl Fold {
         RunTime::new(Duration::from_millis(self.ticks.saturating_mul(TICK.as_millis() as u64)))
     }
 
-    /// Updates what depends on the time, in steps counted from the start of the run. A replay then shows the same as the dashboard did,
-    /// although its snapshots are taken at other moments.
+    /// Updates what depends on the time, in steps counted from the start of the run. A replay then
+    /// shows the same as the dashboard did, although its snapshots are taken at other moments.
     pub(crate) fn advance(&mut self, to: RunTime) {
         let due = ticks_until(to);
         self.ticks = self.ticks.max(due.saturating_sub(MAX_TICKS));
@@ -342,7 +375,8 @@ impl Fold {
         self.nodes.len() > 1
     }
 
-    /// The height of the best tip that is not secret. Without other nodes to compare, the height that the peers report counts.
+    /// The height of the best tip that is not secret. Without other nodes to compare, the height
+    /// that the peers report counts.
     fn best_height(&self) -> u64 {
         let public = self.running_nodes().filter(|node| !node.lifecycle.hides_blocks());
         let heights = public.filter_map(|node| {
@@ -357,7 +391,8 @@ impl Fold {
     }
 }
 
-/// The height that a node's lag is counted up to. A node that is alone on its branch misses the blocks of the others.
+/// The height that a node's lag is counted up to. A node that is alone on its branch misses the
+/// blocks of the others.
 fn goal(end: Option<&BranchEnd>, best: u64) -> u64 {
     end.filter(|end| end.is_shared).map_or(best, |end| end.height)
 }

@@ -59,7 +59,9 @@ impl NodeTopics {
 
     fn state(&self, now: RunTime, goal: u64) -> NodeState {
         match self.chain.height() {
-            Some(_) if self.lifecycle.is_running() && self.connections.obstacle().is_some() => NodeState::Lagging,
+            Some(_) if self.lifecycle.is_running() && self.connections.obstacle().is_some() => {
+                NodeState::Lagging
+            }
             Some(height) if self.lifecycle.is_running() => self.sync.node_state(now, height, goal),
             _ => self.lifecycle.state(),
         }

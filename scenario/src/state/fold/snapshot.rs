@@ -2,7 +2,9 @@
 
 use super::{Fold, NodeTopics, goal};
 use crate::state::limits::{REPORT_GAP, SAME_MOMENT, TRAFFIC_SAMPLES};
-use crate::state::model::{BlockPlace, BrokenLink, Node, RunKind, Severity, Snapshot, TrackRecord, Trouble};
+use crate::state::model::{
+    BlockPlace, BrokenLink, Node, RunKind, Severity, Snapshot, TrackRecord, Trouble,
+};
 use crate::state::topics::bounded::push_bounded;
 use crate::state::topics::journal::CRASHES;
 use crate::state::topics::time::RunTime;
@@ -21,17 +23,24 @@ impl Fold {
     /// Adds how things are at a moment to a copy of that base.
     pub(crate) fn fill(&self, snapshot: &mut Snapshot, now: RunTime) {
         snapshot.nodes = self.output_nodes(now);
-        snapshot.last_removed = self.nodes.iter().filter(|(_, node)| node.lifecycle.is_removed()).map(|(index, _)| *index).max();
+        snapshot.last_removed = self
+            .nodes
+            .iter()
+            .filter(|(_, node)| node.lifecycle.is_removed())
+            .map(|(index, _)| *index)
+            .max();
         snapshot.chain = self.tree.output();
         assign_branches(snapshot);
         self.links.fill(snapshot, &self.nodes);
 
         push_bounded(&mut snapshot.traffic, self.rate(), TRAFFIC_SAMPLES);
-        snapshot.messages =
-            self.traffic_totals.message_counts(self.nodes.values().flat_map(|node| node.traffic.received_rates()));
+        snapshot.messages = self
+            .traffic_totals
+            .message_counts(self.nodes.values().flat_map(|node| node.traffic.received_rates()));
 
         snapshot.payments = self.payments.output();
-        snapshot.waiting_payments = Some(self.payment_count.waiting(self.running_nodes().map(|node| &node.payments)));
+        snapshot.waiting_payments =
+            Some(self.payment_count.waiting(self.running_nodes().map(|node| &node.payments)));
         snapshot.unlisted_reversals = self.payments.unlisted_reversals(now);
         snapshot.next_block = self.payments.next_block();
 
@@ -43,9 +52,12 @@ impl Fold {
         let ends = if self.can_compare_nodes() { self.tree.branch_ends() } else { BTreeMap::new() };
 
         let mut nodes = Vec::with_capacity(self.nodes.len());
-        for (&index, topics) in self.nodes.iter().filter(|(_, topics)| !topics.lifecycle.is_removed()) {
+        for (&index, topics) in
+            self.nodes.iter().filter(|(_, topics)| !topics.lifecycle.is_removed())
+        {
             let name = self.names.node(index).into_owned();
-            let mut node = Node { index, name, is_unnamed: self.names.is_unnamed(index), ..Node::default() };
+            let mut node =
+                Node { index, name, is_unnamed: self.names.is_unnamed(index), ..Node::default() };
             topics.fill(&mut node, now, goal(ends.get(&index), best));
             topics.breaks.fill(&mut node, now, &self.names);
             node.broken_links.retain(|broken| !self.is_due_to_pause(index, broken));
@@ -54,9 +66,14 @@ impl Fold {
                 node.record = if node.is_running() { self.record_of_absence() } else { None };
             } else if let Some(journal) = self.journals.get(&index) {
                 node.record = Some(journal.record(self.began.output(), now.output()));
-                node.has_stopped_cleanly = topics.lifecycle.is_down() && !node.is_silent && journal.ends_cleanly();
+                node.has_stopped_cleanly =
+                    topics.lifecycle.is_down() && !node.is_silent && journal.ends_cleanly();
             }
-            if let Some(crashes) = self.journals.get(&index).and_then(|journal| journal.crash_loop(self.start + now.output())) {
+            if let Some(crashes) = self
+                .journals
+                .get(&index)
+                .and_then(|journal| journal.crash_loop(self.start + now.output()))
+            {
                 node.failures.push((CRASHES.to_owned(), format!("{crashes} times in a row")));
             }
             nodes.push(node);
@@ -66,19 +83,25 @@ impl Fold {
 
     /// A node that resumes first finds all the connections that its peers have given up meanwhile.
     fn is_due_to_pause(&self, node: u32, broken: &BrokenLink) -> bool {
-        let mut resumptions = broken.node.into_iter().chain([node]).filter_map(|end| self.resumed_at.get(&end));
+        let mut resumptions =
+            broken.node.into_iter().chain([node]).filter_map(|end| self.resumed_at.get(&end));
         resumptions.any(|at| broken.at <= at.output().saturating_add(SAME_MOMENT))
     }
 
     fn record_of_absence(&self) -> Option<TrackRecord> {
         let absence = self.last_absence.as_ref()?;
         let from = absence.start.output();
-        let trouble = Trouble { from, until: absence.end.output(), severity: Severity::Warning, is_planned: false };
+        let trouble = Trouble {
+            from,
+            until: absence.end.output(),
+            severity: Severity::Warning,
+            is_planned: false,
+        };
         Some(TrackRecord { since: from, troubles: vec![trouble], ..TrackRecord::default() })
     }
 
-    /// After a sleep, the last reports of a watched node are old until the next one arrives, and a node knows nothing about the chain
-    /// until it hears from a peer again.
+    /// After a sleep, the last reports of a watched node are old until the next one arrives, and a
+    /// node knows nothing about the chain until it hears from a peer again.
     fn outdated_since(&self, topics: &NodeTopics, node: &Node, now: RunTime) -> Option<RunTime> {
         if !node.is_running() {
             return None;
@@ -95,7 +118,12 @@ impl Fold {
 
         let (from, until) = self.journals.get(&node.index)?.last_absence()?;
         let woke_at = self.run_time(until).output();
-        let heard_at = node.peers.iter().filter(|peer| peer.is_ready).filter_map(|peer| peer.heard_at).max()?;
+        let heard_at = node
+            .peers
+            .iter()
+            .filter(|peer| peer.is_ready)
+            .filter_map(|peer| peer.heard_at)
+            .max()?;
         (heard_at < woke_at).then(|| self.run_time(from))
     }
 }

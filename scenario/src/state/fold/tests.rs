@@ -1,7 +1,9 @@
 use crate::state::limits;
 use crate::state::model::{self, BlockRange, DownloadState, NodeState, Snapshot, TrafficSample};
 use crate::testing::run::{Run, block, id};
-use rumormill_node::proto::{Condition, ConnectionId, Direction, Event, KindCount, PeerDownloads, SyncPhase};
+use rumormill_node::proto::{
+    Condition, ConnectionId, Direction, Event, KindCount, PeerDownloads, SyncPhase,
+};
 use std::time::Duration;
 
 #[test]
@@ -15,8 +17,12 @@ fn rates_are_averages_over_five_seconds() {
     run.traffic(3_000, 0, &[(4, 6_000), (999, 70)]);
     let snapshot = run.snapshot(3_000);
     let peer = &snapshot.nodes[0].peers[0];
-    assert_eq!((peer.rate, peer.bytes, peer.messages), ((2_000, 4_000), (6_000, 12_000), (60, 120)));
-    let sample = TrafficSample { bytes_in: 2_000, bytes_out: 4_000, messages_in: 20, messages_out: 40 };
+    assert_eq!(
+        (peer.rate, peer.bytes, peer.messages),
+        ((2_000, 4_000), (6_000, 12_000), (60, 120))
+    );
+    let sample =
+        TrafficSample { bytes_in: 2_000, bytes_out: 4_000, messages_in: 20, messages_out: 40 };
     assert_eq!(snapshot.nodes[0].traffic.last(), Some(&sample));
     assert_eq!(snapshot.totals.bytes_in, 7_000);
     assert_eq!(snapshot.links[0].rate, 6_000, "counted at one end");
@@ -52,9 +58,17 @@ fn rates_of_peers_add_up_to_those_of_nodes_and_of_the_network() {
             let snapshot = run.snapshot(second * 1_000 + 710 + millis / 4);
             let mut total = (0, 0);
             for node in &snapshot.nodes {
-                let sum = node.peers.iter().fold((0, 0), |sum, peer| (sum.0 + peer.rate.0, sum.1 + peer.rate.1));
+                let sum = node
+                    .peers
+                    .iter()
+                    .fold((0, 0), |sum, peer| (sum.0 + peer.rate.0, sum.1 + peer.rate.1));
                 let last = node.traffic.last().copied().unwrap_or_default();
-                assert_eq!((last.bytes_in, last.bytes_out), sum, "{} in second {second}", node.name);
+                assert_eq!(
+                    (last.bytes_in, last.bytes_out),
+                    sum,
+                    "{} in second {second}",
+                    node.name
+                );
                 total = (total.0 + sum.0, total.1 + sum.1);
             }
             let last = snapshot.traffic.last().unwrap();
@@ -87,7 +101,8 @@ fn node_is_lagging_after_a_grace_period_until_it_has_the_tip() {
     let mut run = Run::new(3);
     run.tip(1_000, 0, 5, 5);
     run.tip(1_000, 1, 4, 4);
-    let states = |snapshot: &Snapshot| snapshot.nodes.iter().map(|node| node.state).collect::<Vec<_>>();
+    let states =
+        |snapshot: &Snapshot| snapshot.nodes.iter().map(|node| node.state).collect::<Vec<_>>();
     use NodeState::{Lagging, Ok, Syncing};
     let snapshot = run.snapshot(1_100);
     assert_eq!(snapshot.nodes.iter().map(|node| node.lag).collect::<Vec<_>>(), [0, 1, 5]);
@@ -148,10 +163,23 @@ fn synchronization_has_a_rate_and_an_eta() {
 fn steps_of_a_synchronization_have_one_time_together() {
     let mut run = Run::new(1);
     use SyncPhase::{Blocks, Headers, Idle, Paused, Synced};
-    let phases = [(Idle, 0), (Headers, 2), (Blocks, 2), (Paused, 4), (Headers, 5), (Blocks, 5), (Synced, 7), (Synced, 7)];
+    let phases = [
+        (Idle, 0),
+        (Headers, 2),
+        (Blocks, 2),
+        (Paused, 4),
+        (Headers, 5),
+        (Blocks, 5),
+        (Synced, 7),
+        (Synced, 7),
+    ];
     for (second, (phase, since)) in (1..).zip(phases) {
         run.sync(second * 1_000, 0, phase, 0, 9_000);
-        assert_eq!(run.snapshot(second * 1_000).nodes[0].sync.since, Duration::from_secs(since), "{phase:?}");
+        assert_eq!(
+            run.snapshot(second * 1_000).nodes[0].sync.since,
+            Duration::from_secs(since),
+            "{phase:?}"
+        );
     }
 }
 
@@ -174,7 +202,10 @@ fn traffic_of_a_long_gap_is_not_a_rate() {
         let snapshot = run.snapshot(second * 1_000);
         (!snapshot.nodes[0].lacks_rates).then(|| snapshot.nodes[0].rate().0)
     };
-    assert_eq!([600, 601, 603, 900, 901].map(&mut rate_after), [None, Some(700), Some(700), None, Some(700)]);
+    assert_eq!(
+        [600, 601, 603, 900, 901].map(&mut rate_after),
+        [None, Some(700), Some(700), None, Some(700)]
+    );
 }
 
 #[test]
@@ -205,7 +236,11 @@ fn downloads_are_shown_until_the_node_is_synchronized() {
     run.connect(0, 0, 1, 4);
     run.connect(0, 0, 2, 5);
     run.sync(1_000, 0, SyncPhase::Headers, 10, 1_000);
-    let download = |connection, requested| PeerDownloads { connection: ConnectionId(connection), requested, window: 16 };
+    let download = |connection, requested| PeerDownloads {
+        connection: ConnectionId(connection),
+        requested,
+        window: 16,
+    };
     let downloads = Event::Downloads {
         peers: vec![download(4, 3), download(99, 1)],
         requested: vec![(11, 12), (14, 14)],
@@ -222,13 +257,19 @@ fn downloads_are_shown_until_the_node_is_synchronized() {
     let node = &snapshot.nodes[0];
     use DownloadState::{Downloaded, Requested};
     let range = |first, last, state| BlockRange { first, last, state };
-    assert_eq!(node.sync.ranges, [range(11, 12, Requested), range(13, 13, Downloaded), range(14, 14, Requested)]);
+    assert_eq!(
+        node.sync.ranges,
+        [range(11, 12, Requested), range(13, 13, Downloaded), range(14, 14, Requested)]
+    );
     assert_eq!((node.sync.start, node.sync.validated), (10, 50));
     assert!((node.sync.blocks_per_second - 10.0).abs() < 1.0, "{}", node.sync.blocks_per_second);
     let (peer, other) = (&node.peers[0], &node.peers[1]);
     assert_eq!((peer.requested_blocks, peer.received_blocks), ((3, 16), 50));
     assert!((peer.blocks_per_second - 10.0).abs() < 1.0, "{}", peer.blocks_per_second);
-    assert_eq!((other.requested_blocks, other.received_blocks, other.blocks_per_second), ((0, 0), 0, 0.0));
+    assert_eq!(
+        (other.requested_blocks, other.received_blocks, other.blocks_per_second),
+        ((0, 0), 0, 0.0)
+    );
     // It continues after a time without peers.
     run.sync(16_020, 0, SyncPhase::Idle, 60, 1_000);
     run.sync(16_040, 0, SyncPhase::Blocks, 61, 1_000);
@@ -239,7 +280,10 @@ fn downloads_are_shown_until_the_node_is_synchronized() {
     let snapshot = run.snapshot(17_000);
     let (sync, peer) = (&snapshot.nodes[0].sync, &snapshot.nodes[0].peers[0]);
     assert_eq!((sync.ranges.len(), sync.blocks_per_second), (0, 0.0));
-    assert_eq!((peer.requested_blocks, peer.received_blocks, peer.blocks_per_second), ((0, 0), 51, 0.0));
+    assert_eq!(
+        (peer.requested_blocks, peer.received_blocks, peer.blocks_per_second),
+        ((0, 0), 51, 0.0)
+    );
     run.sync(18_000, 0, SyncPhase::Blocks, 1_001, 2_000);
     run.event(18_000, 0, downloads);
     let sync = &run.snapshot(18_000).nodes[0].sync;
@@ -254,11 +298,20 @@ fn block_list_shows_where_blocks_came_from() {
     run.connect(0, 0, 1, 4);
     run.mined(1_000, 0, 11, 1);
     run.received(2_000, 0, 12, 2, (1, 4));
-    run.event(3_000, 0, Event::Reorg { depth: 2, fork_height: 1, old_tip: block(13), new_tip: block(24) });
+    run.event(
+        3_000,
+        0,
+        Event::Reorg { depth: 2, fork_height: 1, old_tip: block(13), new_tip: block(24) },
+    );
     let snapshot = run.snapshot(5_000);
-    let [received, mined] = &snapshot.nodes[0].blocks[..] else { panic!("{:?}", snapshot.nodes[0].blocks) };
+    let [received, mined] = &snapshot.nodes[0].blocks[..] else {
+        panic!("{:?}", snapshot.nodes[0].blocks)
+    };
     assert_eq!((&*mined.id, mined.from.as_deref(), &*mined.miner), ("b000000b", None, "n0"));
-    assert_eq!((&*received.id, received.from.as_deref(), &*received.miner), ("b000000c", Some("n1"), "n1"));
+    assert_eq!(
+        (&*received.id, received.from.as_deref(), &*received.miner),
+        ("b000000c", Some("n1"), "n1")
+    );
     assert_eq!(snapshot.nodes[0].reorgs, (1, 2));
     assert_eq!((snapshot.nodes[0].blocks_mined, snapshot.nodes[0].blocks_received), (1, 1));
 }
@@ -273,7 +326,8 @@ fn blocks_that_arrive_before_their_parents_are_listed() {
         run.received(1_000 + height, 0, height, height, (1, 4));
     }
     run.tip(2_000, 0, 502, 502);
-    let heights: Vec<_> = run.snapshot(3_000).nodes[0].blocks.iter().map(|line| line.height).collect();
+    let heights: Vec<_> =
+        run.snapshot(3_000).nodes[0].blocks.iter().map(|line| line.height).collect();
     assert_eq!(heights, (471..=502).rev().collect::<Vec<_>>());
 }
 
@@ -282,10 +336,24 @@ fn node_events_update_the_node() {
     let mut run = Run::new(1);
     run.event(100, 0, Event::Listening { address: "127.0.0.1:8081".parse().unwrap() });
     run.event(100, 0, Event::Mining { height: 8, difficulty: 9_000 });
-    run.event(200, 0, Event::Statistics { blocks: 7, transactions: 30, balance: 77, peers: 0, mempool: 0, unstored: 0 });
+    run.event(
+        200,
+        0,
+        Event::Statistics {
+            blocks: 7,
+            transactions: 30,
+            balance: 77,
+            peers: 0,
+            mempool: 0,
+            unstored: 0,
+        },
+    );
     let snapshot = run.snapshot(300);
     let node = &snapshot.nodes[0];
-    assert_eq!((node.address.as_str(), node.balance, node.transactions), ("127.0.0.1:8081", 77, 30));
+    assert_eq!(
+        (node.address.as_str(), node.balance, node.transactions),
+        ("127.0.0.1:8081", 77, 30)
+    );
     assert_eq!((node.max_peers, node.id.as_str()), (40, id(0).to_string().as_str()));
     let mining = node.mining.unwrap();
     assert_eq!((mining.tries_per_second, mining.difficulty), (2_000, 9_000));
@@ -295,7 +363,11 @@ fn node_events_update_the_node() {
 fn chain_is_stalled_until_the_next_block() {
     let mut run = Run::new(1);
     run.tip(100, 0, 3, 3);
-    run.event(60_000, 0, Event::ChainStalled { block_time: Duration::from_secs(4), hashes: Some(9), ahead: None });
+    run.event(
+        60_000,
+        0,
+        Event::ChainStalled { block_time: Duration::from_secs(4), hashes: Some(9), ahead: None },
+    );
     assert_eq!(run.snapshot(61_000).nodes[0].stall.unwrap().hashes, Some(9));
     run.tip(62_000, 0, 4, 4);
     assert_eq!(run.snapshot(63_000).nodes[0].stall, None);
@@ -332,7 +404,11 @@ fn messages_are_counted_by_kind_across_nodes_and_restarts() {
     count_messages(&mut run, 1_000, 1, 2, 0);
     let counts = |run: &mut Run, at| -> Vec<(String, u64, u64, u64)> {
         let snapshot = run.snapshot(at);
-        snapshot.messages.iter().map(|line| (line.kind.clone(), line.count, line.rate, line.bytes)).collect()
+        snapshot
+            .messages
+            .iter()
+            .map(|line| (line.kind.clone(), line.count, line.rate, line.bytes))
+            .collect()
     };
     let line = |kind: &str, count, rate| (kind.to_owned(), count, rate, count * 10);
     assert_eq!(counts(&mut run, 1_000), [line("block", 1, 1), line("ping", 6, 6)]);
@@ -350,11 +426,24 @@ fn messages_are_counted_by_kind_across_nodes_and_restarts() {
 }
 
 fn count_messages(run: &mut Run, millis: u64, node: u32, pings: u64, blocks: u64) {
-    let kind = |kind: &'static str, count: u64| KindCount { kind: kind.into(), count, bytes: count * 10, ..KindCount::default() };
+    let kind = |kind: &'static str, count: u64| KindCount {
+        kind: kind.into(),
+        count,
+        bytes: count * 10,
+        ..KindCount::default()
+    };
     let messages = vec![kind("ping", pings), kind("block", blocks)];
     let (peers, duplicates, mempool, mempool_bytes) = (Vec::new(), 0, 0, 0);
     let (peer_bandwidth, condition) = (None, Condition::default());
-    let stats =
-        Event::TrafficStats { peers, duplicates, mempool, mempool_bytes, messages, peer_bandwidth, condition, next_block: None };
+    let stats = Event::TrafficStats {
+        peers,
+        duplicates,
+        mempool,
+        mempool_bytes,
+        messages,
+        peer_bandwidth,
+        condition,
+        next_block: None,
+    };
     run.event(millis, node, stats);
 }

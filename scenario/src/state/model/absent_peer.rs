@@ -22,7 +22,8 @@ pub struct AbsentPeer {
     /// The connection broke, timed out, or ended with a complaint.
     #[serde(default)]
     pub was_lost: bool,
-    /// Who ended the connection; `None` if there was none, or if a node of an earlier version doesn't tell.
+    /// Who ended the connection; `None` if there was none, or if a node of an earlier version
+    /// doesn't tell.
     #[serde(default)]
     pub ended_by: Option<EndedBy>,
     /// The peer at the moment when it left.

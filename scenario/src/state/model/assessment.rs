@@ -23,7 +23,8 @@ pub struct Assessment {
     pub sanctions: Sanctions,
 }
 
-/// The drops and bans that peers have told a misbehaving node about. It can't see its reputation itself.
+/// The drops and bans that peers have told a misbehaving node about. It can't see its reputation
+/// itself.
 #[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Sanctions {

@@ -31,7 +31,8 @@ pub struct BlockLine {
     pub age: Duration,
     /// Name of the peer that sent it; `None` if the node mined it.
     pub from: Option<String>,
-    /// Peers that reported that they added the block to their main chain. They report only blocks of this node.
+    /// Peers that reported that they added the block to their main chain. They report only blocks
+    /// of this node.
     pub accepted: u32,
     /// Its whole id.
     pub hash: BlockId,
@@ -51,7 +52,8 @@ pub struct ChainBlock {
     pub height: u64,
     /// Short id.
     pub id: String,
-    /// Position of its parent in [`Snapshot::chain`](super::Snapshot::chain); `None` if the parent is not there.
+    /// Position of its parent in [`Snapshot::chain`](super::Snapshot::chain); `None` if the parent
+    /// is not there.
     pub parent: Option<usize>,
     /// Name of the miner.
     pub miner: String,
@@ -69,7 +71,8 @@ pub struct ChainBlock {
     pub age: Duration,
     /// An adversary has mined it, and no honest node has seen it.
     pub is_secret: bool,
-    /// The transfers in it, in order; `None` if they are unknown. Of very large blocks, the first ones.
+    /// The transfers in it, in order; `None` if they are unknown. Of very large blocks, the first
+    /// ones.
     pub transfers: Option<Arc<[Transfer]>>,
     pub place: BlockPlace,
     /// Indexes of the running nodes whose tip it is, sorted.
@@ -154,7 +157,8 @@ pub struct Reorg {
 }
 
 impl Reorg {
-    /// Identifies the reorg while more nodes join it: when it began, and the block that they switched to.
+    /// Identifies the reorg while more nodes join it: when it began, and the block that they
+    /// switched to.
     pub fn key(&self) -> (Duration, &str) {
         (self.at.0, &self.new.id)
     }

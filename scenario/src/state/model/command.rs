@@ -1,7 +1,7 @@
 //! Commands from the dashboard and RPC to their [`Host`](super::Host).
 //!
-//! A host matches each group without a wildcard, and refuses by name what it doesn't take. So the compiler points out every host
-//! that has yet to decide about a new command.
+//! A host matches each group without a wildcard, and refuses by name what it doesn't take. So the
+//! compiler points out every host that has yet to decide about a new command.
 
 use super::{ClassTopology, Misconduct, Transfer};
 use crate::preset::{DoubleSpend, Fault, TimedFault};
@@ -13,7 +13,8 @@ use std::time::Duration;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct EntryId(pub u64);
 
-/// A command from the user. A key, the menu, the command line and RPC differ only in their default arguments.
+/// A command from the user. A key, the menu, the command line and RPC differ only in their default
+/// arguments.
 #[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum HostCommand {
@@ -37,10 +38,11 @@ pub enum PlaybackRequest {
     Speed(u32),
     /// Go to a moment of the recording.
     Seek(Duration),
-    /// Go to the [slide](super::Snapshot::slide) with this number, and pause there. A live run can only go to its next one. Asking for
-    /// that again while it is on its way skips the wait.
+    /// Go to the [slide](super::Snapshot::slide) with this number, and pause there. A live run can
+    /// only go to its next one. Asking for that again while it is on its way skips the wait.
     Slide(u32),
-    /// Show the messages between a node and the peer with this id or address, in place of any others; `None` when the user has left.
+    /// Show the messages between a node and the peer with this id or address, in place of any
+    /// others; `None` when the user has left.
     Listen(Option<(u32, String)>),
 }
 
@@ -73,12 +75,14 @@ pub enum NodeRequest {
     /// Stop mining, or resume it at the hash rate that the node had.
     Mining { is_on: bool },
     Connect {
-        /// As typed: `127.0.0.1:8081`, a host name with a port, or the name of a node of the cluster.
+        /// As typed: `127.0.0.1:8081`, a host name with a port, or the name of a node of the
+        /// cluster.
         address: String,
     },
     /// Remove an address from the address book.
     Forget {
-        /// As typed: `127.0.0.1:8081`, a host name with a port, or the name of a node of the cluster.
+        /// As typed: `127.0.0.1:8081`, a host name with a port, or the name of a node of the
+        /// cluster.
         address: String,
     },
     Disconnect {
@@ -126,7 +130,8 @@ pub enum FaultRequest {
         /// `None`: the next free index.
         node: Option<u32>,
         to: Selection,
-        /// Bytes per second that each peer can send it until it has caught up, so that its download can be watched.
+        /// Bytes per second that each peer can send it until it has caught up, so that its download
+        /// can be watched.
         bandwidth: Option<u64>,
     },
     Undo(UndoTarget),
@@ -136,7 +141,8 @@ pub enum FaultRequest {
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum UndoTarget {
-    /// The latest one, whether it is a fault or a change. The dashboard names the one that it has offered to undo.
+    /// The latest one, whether it is a fault or a change. The dashboard names the one that it has
+    /// offered to undo.
     Latest(Option<EntryId>),
     /// The fault with this number, or else the latest fault.
     Fault(Option<u32>),
@@ -173,7 +179,9 @@ impl FaultRequest {
     /// The request for a fault as a preset has it.
     pub fn inject(kind: Fault, duration: Option<Duration>) -> Self {
         match (kind, duration) {
-            (Fault::DoubleSpend { attacker, attempt }, None) => Self::DoubleSpend { attacker, attempt, share: None },
+            (Fault::DoubleSpend { attacker, attempt }, None) => {
+                Self::DoubleSpend { attacker, attempt, share: None }
+            }
             (Fault::Add { node, to }, None) => Self::Add { node: Some(node), to, bandwidth: None },
             (kind, duration) => Self::Inject(TimedFault { kind, duration }),
         }
@@ -192,13 +200,18 @@ impl HostCommand {
 
     /// Whether the command changes what the nodes do, and not only how the run is shown or saved.
     pub const fn changes_network(&self) -> bool {
-        !matches!(self, Self::Playback(_) | Self::Run(RunRequest::SavePreset(_) | RunRequest::SaveChains))
+        !matches!(
+            self,
+            Self::Playback(_) | Self::Run(RunRequest::SavePreset(_) | RunRequest::SaveChains)
+        )
     }
 
     /// How long a fault or a ban lasts; `None` for other commands.
     pub fn duration_mut(&mut self) -> Option<&mut Option<Duration>> {
         match self {
-            Self::Fault(FaultRequest::Inject(fault)) if !fault.kind.is_edit() => Some(&mut fault.duration),
+            Self::Fault(FaultRequest::Inject(fault)) if !fault.kind.is_edit() => {
+                Some(&mut fault.duration)
+            }
             Self::Node(_, NodeRequest::Ban { duration, .. }) => Some(duration),
             _ => None,
         }

@@ -2,7 +2,8 @@
 
 use super::Severity;
 
-/// What matters most about a node. They are ordered from the worst to the best, and a node is in the first one that applies.
+/// What matters most about a node. They are ordered from the worst to the best, and a node is in
+/// the first one that applies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Condition {
@@ -61,7 +62,8 @@ pub enum Condition {
 impl Condition {
     /// What every screen and RPC call it.
     pub fn word(self) -> &'static str {
-        const BRANCHES: [&str; 6] = ["branch A", "branch B", "branch C", "branch D", "branch E", "branch F"];
+        const BRANCHES: [&str; 6] =
+            ["branch A", "branch B", "branch C", "branch D", "branch E", "branch F"];
         match self {
             Self::Down => "down",
             Self::NoAnswer => "no answer",
@@ -86,7 +88,9 @@ impl Condition {
             Self::Stopped => "stopped",
             Self::ToStart => "to start",
             Self::Adversary => "adversary",
-            Self::Branch(branch) => BRANCHES.get(usize::from(branch)).copied().unwrap_or("branch *"),
+            Self::Branch(branch) => {
+                BRANCHES.get(usize::from(branch)).copied().unwrap_or("branch *")
+            }
             Self::InSync => "in sync",
         }
     }
@@ -110,7 +114,9 @@ impl Condition {
     pub fn counted(self, count: u64) -> String {
         let count = crate::values::format::exact(count);
         match self {
-            Self::NoAnswer | Self::SyncPaused | Self::BadLinks | Self::NoNews => format!("{count} with {}", self.word()),
+            Self::NoAnswer | Self::SyncPaused | Self::BadLinks | Self::NoNews => {
+                format!("{count} with {}", self.word())
+            }
             Self::Alone => format!("{count} with no peers"),
             _ => format!("{count} {}", self.word()),
         }

@@ -5,7 +5,8 @@ use std::time::Duration;
 /// More than a wide terminal has dots in a row.
 const POINTS: usize = 512;
 
-/// The values of a figure since it was first measured. The longer the run, the further apart they are.
+/// The values of a figure since it was first measured. The longer the run, the further apart they
+/// are.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Curve {
     points: Vec<(Duration, u64)>,
@@ -20,7 +21,8 @@ impl Curve {
     }
 
     pub(in crate::state) fn add(&mut self, at: Duration, value: u64) {
-        if matches!(self.points[..], [.., (before, _), (last, _)] if last.saturating_sub(before) < self.interval) {
+        if matches!(self.points[..], [.., (before, _), (last, _)] if last.saturating_sub(before) < self.interval)
+        {
             self.points.pop();
         }
         self.points.push((at, value));
@@ -40,7 +42,10 @@ mod tests {
         let mut curve = Curve::default();
         (0..=100_000).for_each(|second| curve.add(Duration::from_secs(second), second));
         let values: Vec<_> = curve.points().iter().map(|(_, value)| *value).collect();
-        assert!((POINTS / 2..=POINTS).contains(&values.len()) && (values[0], values[values.len() - 1]) == (0, 100_000));
+        assert!(
+            (POINTS / 2..=POINTS).contains(&values.len())
+                && (values[0], values[values.len() - 1]) == (0, 100_000)
+        );
         assert!(values.windows(2).all(|pair| pair[1] - pair[0] < 1_000), "{values:?}");
     }
 }

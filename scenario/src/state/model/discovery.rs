@@ -25,8 +25,16 @@ pub struct Dials {
 
 impl Dials {
     /// Why a dial can fail.
-    pub const REASONS: [&str; 8] =
-        ["refused", "timeout", "reset", "full", "other-transport", "other-chain", "handshake", "other"];
+    pub const REASONS: [&str; 8] = [
+        "refused",
+        "timeout",
+        "reset",
+        "full",
+        "other-transport",
+        "other-chain",
+        "handshake",
+        "other",
+    ];
 }
 
 /// The most important entries of an address book.
@@ -66,16 +74,30 @@ impl KnownAddress {
             Some(AddressSource::Ipv6(start)) => {
                 format!("from {}/32", Ipv6Addr::from(u128::from(u32::from_be_bytes(*start)) << 96))
             }
-            Some(AddressSource::Node(start)) if entry.node.is_some_and(|node| node.0.starts_with(start)) => {
+            Some(AddressSource::Node(start))
+                if entry.node.is_some_and(|node| node.0.starts_with(start)) =>
+            {
                 FROM_ITSELF.to_owned()
             }
             Some(AddressSource::Node(start @ [a, b, c, d, ..])) => {
-                format!("from {}", name(start).unwrap_or_else(|| format!("{:08x}", u32::from_be_bytes([*a, *b, *c, *d]))))
+                format!(
+                    "from {}",
+                    name(start)
+                        .unwrap_or_else(|| format!("{:08x}", u32::from_be_bytes([*a, *b, *c, *d])))
+                )
             }
         };
         let BookEntry { address, node, has_answered, last_success, failures, state, .. } = *entry;
         let name = node.and_then(|node| name(&node.0));
-        Self { address: address.to_string(), name, source, has_answered, last_success, failures, state }
+        Self {
+            address: address.to_string(),
+            name,
+            source,
+            has_answered,
+            last_success,
+            failures,
+            state,
+        }
     }
 
     /// Its [`source`](Self::source) in words that follow "learned from".

@@ -19,7 +19,8 @@ pub struct RunFailure {
     pub details: String,
     /// What the nodes did that makes it a failure.
     pub marks: Vec<FailureMark>,
-    /// An expectation was missed because there was nothing to measure, and not because of a wrong value.
+    /// An expectation was missed because there was nothing to measure, and not because of a wrong
+    /// value.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_unmeasured: bool,
 }
@@ -29,7 +30,8 @@ pub struct RunFailure {
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum FailureKind {
-    /// Nodes have given a key different values, or have conflicting final blocks. It has the words of the key, without its numbers and ids.
+    /// Nodes have given a key different values, or have conflicting final blocks. It has the words
+    /// of the key, without its numbers and ids.
     Violation(String),
     /// A protocol cannot go on. It has the type of the exception.
     Error(String),
@@ -61,7 +63,8 @@ impl RunFailure {
         matches!(self.kind, FailureKind::Violation(_) | FailureKind::Error(_))
     }
 
-    /// Whether a dashboard stops at it. An alternative story is about a run that goes otherwise than its preset expects.
+    /// Whether a dashboard stops at it. An alternative story is about a run that goes otherwise
+    /// than its preset expects.
     pub fn interrupts(&self, stage: Option<&Stage>) -> bool {
         self.is_of_protocol() || stage.is_none_or(|stage| !stage.is_alternative)
     }

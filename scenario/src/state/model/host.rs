@@ -1,7 +1,7 @@
 //! What carries out the dashboard's commands, and which of them it takes.
 //!
-//! Each host declares a [`Host`] before its first snapshot. [`Host::can`] alone decides what the dashboard offers, and
-//! [`Host::reason`] is what both of them tell a user who asks for more.
+//! Each host declares a [`Host`] before its first snapshot. [`Host::can`] alone decides what the
+//! dashboard offers, and [`Host::reason`] is what both of them tell a user who asks for more.
 
 use super::{PlaybackRequest, Refusal};
 use crate::preset::EngineKind;
@@ -75,7 +75,8 @@ pub enum Capability {
     Seek,
 }
 
-/// The commands that a host can be handed. A program written for an earlier release knows only some.
+/// The commands that a host can be handed. A program written for an earlier release knows only
+/// some.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CommandSet {
@@ -137,11 +138,17 @@ impl Host {
     }
 
     pub fn class() -> Self {
-        Self::new(HostKind::Class, Abilities { faults: true, peers: true, joining: true, ..Abilities::default() })
+        Self::new(
+            HostKind::Class,
+            Abilities { faults: true, peers: true, joining: true, ..Abilities::default() },
+        )
     }
 
     pub fn single_node() -> Self {
-        Self::new(HostKind::Node, Abilities { faults: true, peers: true, traffic: true, ..Abilities::default() })
+        Self::new(
+            HostKind::Node,
+            Abilities { faults: true, peers: true, traffic: true, ..Abilities::default() },
+        )
     }
 
     pub fn browser_node() -> Self {
@@ -150,7 +157,10 @@ impl Host {
 
     /// `expects_more` says whether further nodes may appear after the first.
     pub fn watch(expects_more: bool) -> Self {
-        Self::new(HostKind::Watch, Abilities { peers: true, joining: expects_more, ..Abilities::default() })
+        Self::new(
+            HostKind::Watch,
+            Abilities { peers: true, joining: expects_more, ..Abilities::default() },
+        )
     }
 
     pub fn replay(recorded: HostKind) -> Self {
@@ -165,7 +175,9 @@ impl Host {
 
     /// Whether a dashboard with so many nodes is that of one node in a network of others.
     pub const fn is_single(&self, nodes: usize) -> bool {
-        nodes == 1 && matches!(self.kind, HostKind::Node | HostKind::Watch) && !self.abilities.joining
+        nodes == 1
+            && matches!(self.kind, HostKind::Node | HostKind::Watch)
+            && !self.abilities.joining
     }
 
     pub fn can(&self, capability: Capability) -> bool {
@@ -175,7 +187,9 @@ impl Host {
         let takes_requests = is_live && abilities.peers;
 
         match capability {
-            Capability::Mining | Capability::Misbehavior if self.commands == CommandSet::Basic => false,
+            Capability::Mining | Capability::Misbehavior if self.commands == CommandSet::Basic => {
+                false
+            }
             Capability::NodeRequests => takes_requests,
             // Members mine as their teacher says.
             Capability::Mining => takes_requests && kind != HostKind::Class,
@@ -183,7 +197,9 @@ impl Host {
             Capability::Faults => takes_faults,
             Capability::NetworkFaults => takes_faults && kind != HostKind::Node,
             Capability::ClusterFaults => takes_faults && kind == HostKind::Cluster,
-            Capability::AddNodes => self.can(Capability::ClusterFaults) || self.can(Capability::PracticePeers),
+            Capability::AddNodes => {
+                self.can(Capability::ClusterFaults) || self.can(Capability::PracticePeers)
+            }
             Capability::PracticePeers => self.obstacle_to_practice().is_none(),
             Capability::OwnFaults => takes_faults && kind == HostKind::Node,
             Capability::Misbehavior => takes_faults && kind != HostKind::Class && !self.is_public,
@@ -201,7 +217,9 @@ impl Host {
     pub fn reason(&self, capability: Capability) -> &'static str {
         let is_class = self.kind == HostKind::Class;
         match capability {
-            Capability::Pause | Capability::Step | Capability::Speed => "only with --engine simulation, or in a replay",
+            Capability::Pause | Capability::Step | Capability::Speed => {
+                "only with --engine simulation, or in a replay"
+            }
             Capability::Seek => "only in a replay",
             _ if self.is_replay => "a replay cannot be changed",
             Capability::Topology => "only in a class (watch --listen)",
@@ -209,12 +227,20 @@ impl Host {
             _ if !self.abilities.peers => READ_ONLY,
             Capability::NodeRequests => READ_ONLY,
 
-            Capability::Mining | Capability::Misbehavior if self.commands == CommandSet::Basic => "this program cannot do that",
-            Capability::AddNodes if self.kind != HostKind::Node => self.reason(Capability::ClusterFaults),
-            Capability::AddNodes | Capability::PracticePeers => self.obstacle_to_practice().unwrap_or_default(),
+            Capability::Mining | Capability::Misbehavior if self.commands == CommandSet::Basic => {
+                "this program cannot do that"
+            }
+            Capability::AddNodes if self.kind != HostKind::Node => {
+                self.reason(Capability::ClusterFaults)
+            }
+            Capability::AddNodes | Capability::PracticePeers => {
+                self.obstacle_to_practice().unwrap_or_default()
+            }
             Capability::Mining => "in a class, pause a member to stop its mining",
             Capability::InstantBlocks => NO_PROOF_OF_WORK,
-            Capability::Traffic => "only on the dashboard of `rumormill node` or `rumormill cluster`",
+            Capability::Traffic => {
+                "only on the dashboard of `rumormill node` or `rumormill cluster`"
+            }
             Capability::ClusterFaults | Capability::Misbehavior if is_class => {
                 "only in a cluster: members of a class run on other machines"
             }
@@ -257,7 +283,8 @@ impl Host {
         if self.can(capability) { Ok(()) } else { Err(self.refusal(capability)) }
     }
 
-    /// How a host that runs in real time refuses a request to change its pace; `None` for the requests that leave time alone.
+    /// How a host that runs in real time refuses a request to change its pace; `None` for the
+    /// requests that leave time alone.
     pub fn refuse_pacing(&self, request: &PlaybackRequest) -> Option<Refusal> {
         let needed = match request {
             PlaybackRequest::Quit | PlaybackRequest::Listen(_) => return None,

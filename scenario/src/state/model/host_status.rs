@@ -1,4 +1,5 @@
-//! What a host is, its answers, its next undo and its settings. Only its own dashboard needs them, so recordings and watchers don't get them.
+//! What a host is, its answers, its next undo and its settings. Only its own dashboard needs them,
+//! so recordings and watchers don't get them.
 
 use super::{Answer, EntryId, FaultKind, FaultLine, Host, Snapshot};
 use std::net::SocketAddr;
@@ -33,7 +34,8 @@ pub struct HostStatus {
     pub directions: Directions,
     /// A sentence about each of the user's clusters that `watch` can't reach.
     pub unreachable: Vec<String>,
-    /// How many of the first expectations the dashboard leaves out. Those of a protocol come after them.
+    /// How many of the first expectations the dashboard leaves out. Those of a protocol come after
+    /// them.
     pub(crate) hidden_expectations: usize,
 }
 
@@ -52,7 +54,8 @@ impl HostStatus {
         }
     }
 
-    /// The host as of one of its snapshots, whose [`controls`](Snapshot::controls) a program can narrow at any time.
+    /// The host as of one of its snapshots, whose [`controls`](Snapshot::controls) a program can
+    /// narrow at any time.
     pub fn identity(&self, snapshot: &Snapshot) -> Host {
         match self.identity {
             Some(host) => Host { abilities: snapshot.controls, ..host },
@@ -75,7 +78,8 @@ pub struct Directions {
     pub address: Option<SocketAddr>,
     /// The words that put another node on the same chain and transport.
     pub options: Vec<String>,
-    /// The ports of the peers that the user has named. Their hosts may be names, which only the node resolves.
+    /// The ports of the peers that the user has named. Their hosts may be names, which only the
+    /// node resolves.
     pub dialed_ports: Vec<u16>,
 }
 
@@ -97,7 +101,11 @@ impl Undoable {
     /// The [`name`](Self::name) of a fault that the list of faults describes with this text.
     pub(crate) fn name_of_fault(kind: FaultKind, number: u32, text: &str) -> String {
         match kind {
-            FaultKind::Kill | FaultKind::Pause | FaultKind::Other if text.chars().count() <= SHORT_TEXT => text.to_owned(),
+            FaultKind::Kill | FaultKind::Pause | FaultKind::Other
+                if text.chars().count() <= SHORT_TEXT =>
+            {
+                text.to_owned()
+            }
             FaultKind::Other => format!("fault #{number}"),
             kind => kind.into_str().to_owned(),
         }

@@ -12,7 +12,10 @@ pub(crate) fn with_short_ids(text: &str) -> String {
 pub(crate) fn replace_ids(text: &str, name: impl Fn(&NodeId) -> Option<String>) -> String {
     let replace = |piece: &str| {
         let word = piece.trim_end_matches(|c: char| !c.is_ascii_alphanumeric());
-        word.parse().ok().and_then(|id| name(&id)).map_or_else(|| piece.to_owned(), |name| name + &piece[word.len()..])
+        word.parse()
+            .ok()
+            .and_then(|id| name(&id))
+            .map_or_else(|| piece.to_owned(), |name| name + &piece[word.len()..])
     };
     text.split_inclusive(|c: char| !c.is_ascii_alphanumeric()).map(replace).collect()
 }

@@ -21,7 +21,8 @@ impl<T> Known<T> {
     }
 }
 
-/// The numbers of a [`Node`] are zero where nothing is known. Pass them through one of these methods before you show them.
+/// The numbers of a [`Node`] are zero where nothing is known. Pass them through one of these
+/// methods before you show them.
 impl Node {
     /// For a value that outlasts a run of the node, such as its height or its balance.
     pub fn lasting<T>(&self, value: T) -> Known<T> {

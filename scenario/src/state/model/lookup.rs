@@ -1,8 +1,8 @@
 //! Lookups in a snapshot.
 
 use super::{
-    BlockPlace, ChainBlock, FaultKind, FaultLine, LinkEnd, Node, Payment, PaymentStatus, Peer, Relay, RelayKind, Reorg, Snapshot,
-    SyncPhase, Totals,
+    BlockPlace, ChainBlock, FaultKind, FaultLine, LinkEnd, Node, Payment, PaymentStatus, Peer,
+    Relay, RelayKind, Reorg, Snapshot, SyncPhase, Totals,
 };
 use crate::preset::AttackKind;
 use crate::state::limits::PAYMENTS;
@@ -25,16 +25,19 @@ pub struct Fork {
 }
 
 impl Snapshot {
-    /// The work in a block and those below it, down to the last one that all nodes have; `None` if it is unknown.
+    /// The work in a block and those below it, down to the last one that all nodes have; `None` if
+    /// it is unknown.
     pub fn branch_work(&self, tip: &ChainBlock) -> Option<u64> {
-        let blocks =
-            successors(Some(tip), |block| self.chain.get(block.parent?)).take_while(|block| block.place != BlockPlace::Shared);
+        let blocks = successors(Some(tip), |block| self.chain.get(block.parent?))
+            .take_while(|block| block.place != BlockPlace::Shared);
         total_work(blocks)
     }
 
     /// The messages between a node and the peer with this id or address, if they are known.
     pub fn conversation(&self, node: u32, peer: &str) -> Option<&Arc<super::Conversation>> {
-        self.conversations.iter().find(|conversation| conversation.node == node && conversation.peer == peer)
+        self.conversations
+            .iter()
+            .find(|conversation| conversation.node == node && conversation.peer == peer)
     }
 
     /// Whether this is the run of `rumormill node`, rather than a view of it from elsewhere.
@@ -70,12 +73,17 @@ impl Snapshot {
     }
 
     pub fn node_name(&self, index: u32) -> Cow<'_, str> {
-        self.node(index).map_or_else(|| format!("n{index}").into(), |node| node.name.as_str().into())
+        self.node(index)
+            .map_or_else(|| format!("n{index}").into(), |node| node.name.as_str().into())
     }
 
     /// The latest note of the story, with its time.
     pub fn note(&self) -> Option<(Duration, &str)> {
-        let last = self.story.iter().rev().find_map(|moment| Some((moment.at, moment.scene.note.as_deref()?)));
+        let last = self
+            .story
+            .iter()
+            .rev()
+            .find_map(|moment| Some((moment.at, moment.scene.note.as_deref()?)));
         last.filter(|(_, note)| !note.is_empty())
     }
 
@@ -86,10 +94,13 @@ impl Snapshot {
         let Some(moment) = self.story.last() else { return false };
         // A note without `pause` waits too if a presenter has asked for it.
         let can_pause = moment.scene.pause || moment.scene.note.is_some();
-        can_pause && self.clock.mode == super::ClockMode::Paused && self.clock.elapsed.saturating_sub(moment.at) < PAUSE_DELAY
+        can_pause
+            && self.clock.mode == super::ClockMode::Paused
+            && self.clock.elapsed.saturating_sub(moment.at) < PAUSE_DELAY
     }
 
-    /// The name of the node that an account belongs to, `faucet`, or else the short id of the account.
+    /// The name of the node that an account belongs to, `faucet`, or else the short id of the
+    /// account.
     pub fn account_name(&self, account: &AccountId) -> Cow<'_, str> {
         static FAUCET: LazyLock<AccountId> = LazyLock::new(|| ChainSpec::lab_faucet().account_id());
         if *account == *FAUCET {
@@ -98,29 +109,45 @@ impl Snapshot {
 
         let id = NodeId(account.0).to_string();
         let node = self.nodes.iter().find(|node| node.id == id).map(|node| &node.name);
-        let peer = || self.nodes.iter().flat_map(|node| &node.peers).find(|peer| peer.id == id).map(|peer| &peer.name);
-        let absent = || self.nodes.iter().flat_map(|node| &node.absent_peers).find(|peer| peer.id.as_ref() == Some(&id));
+        let peer = || {
+            self.nodes
+                .iter()
+                .flat_map(|node| &node.peers)
+                .find(|peer| peer.id == id)
+                .map(|peer| &peer.name)
+        };
+        let absent = || {
+            self.nodes
+                .iter()
+                .flat_map(|node| &node.absent_peers)
+                .find(|peer| peer.id.as_ref() == Some(&id))
+        };
         let other = || self.others.iter().find(|(_, other)| *other == id).map(|(name, _)| name);
         let name = node.or_else(other).or_else(peer).or_else(|| absent().map(|peer| &peer.name));
         name.map_or_else(|| account.short().into(), |name| name.as_str().into())
     }
 
-    /// The blocks from that of a payment to the tip of the node that reported it; 0 if it is in no block.
+    /// The blocks from that of a payment to the tip of the node that reported it; 0 if it is in no
+    /// block.
     pub fn confirmations(&self, payment: &Payment) -> u64 {
         let PaymentStatus::Confirmed { height, .. } = payment.status else { return 0 };
         self.node(payment.node).map_or(height, |node| node.height).saturating_sub(height) + 1
     }
 
-    /// The payments with the payer and the nonce of one, itself included, oldest first. A chain can contain only one of them.
+    /// The payments with the payer and the nonce of one, itself included, oldest first. A chain can
+    /// contain only one of them.
     pub fn versions(&self, payment: &Payment) -> Vec<&Payment> {
-        let has_nonce =
-            |other: &&Payment| (other.transfer.from, other.transfer.nonce) == (payment.transfer.from, payment.transfer.nonce);
+        let has_nonce = |other: &&Payment| {
+            (other.transfer.from, other.transfer.nonce)
+                == (payment.transfer.from, payment.transfer.nonce)
+        };
         self.payments.iter().rev().map(|other| &**other).filter(has_nonce).collect()
     }
 
     /// The number of waiting payments that [`payments`](Self::payments) has no room for.
     pub fn unlisted_waiting(&self) -> u64 {
-        // A list that was never full has dropped none, and is more recent than a total that comes from a mempool.
+        // A list that was never full has dropped none, and is more recent than a total that comes
+        // from a mempool.
         if self.payments.len() < PAYMENTS {
             return 0;
         }
@@ -130,7 +157,9 @@ impl Snapshot {
 
     /// The lowest fee that replaces all versions of a payment.
     pub fn replacement_fee(&self, payment: &Payment) -> u64 {
-        Mempool::replacement_fee(self.versions(payment).iter().map(|version| version.transfer.fee).fold(0, u64::max))
+        Mempool::replacement_fee(
+            self.versions(payment).iter().map(|version| version.transfer.fee).fold(0, u64::max),
+        )
     }
 
     /// Indexes of the nodes that a node is linked with.
@@ -143,23 +172,29 @@ impl Snapshot {
         ends.collect()
     }
 
-    /// Whether one of two nodes has banned the other. They may still have a connection, for the moment that it takes to refuse it.
+    /// Whether one of two nodes has banned the other. They may still have a connection, for the
+    /// moment that it takes to refuse it.
     pub(crate) fn has_ban_between(&self, one: u32, other: u32) -> bool {
         let Some((one, other)) = self.node(one).zip(self.node(other)) else { return false };
-        one.bans.iter().any(|ban| ban.id == other.id) || other.bans.iter().any(|ban| ban.id == one.id)
+        one.bans.iter().any(|ban| ban.id == other.id)
+            || other.bans.iter().any(|ban| ban.id == one.id)
     }
 
     /// Whether a fault cuts a link of a node.
     pub fn has_cut_link(&self, node: u32) -> bool {
-        self.links.iter().any(|link| link.cut && (link.from == node || link.to == LinkEnd::Node(node)))
+        self.links
+            .iter()
+            .any(|link| link.cut && (link.from == node || link.to == LinkEnd::Node(node)))
     }
 
     /// The nodes whose links are all cut by faults.
     pub fn cut_off_nodes(&self) -> BTreeSet<u32> {
         let ends = |is_cut: bool| {
-            self.links.iter().filter(move |link| link.cut == is_cut).flat_map(|link| match link.to {
-                LinkEnd::Node(to) => vec![link.from, to],
-                LinkEnd::ExternalPeer(_) => vec![link.from],
+            self.links.iter().filter(move |link| link.cut == is_cut).flat_map(|link| {
+                match link.to {
+                    LinkEnd::Node(to) => vec![link.from, to],
+                    LinkEnd::ExternalPeer(_) => vec![link.from],
+                }
             })
         };
         let mut nodes: BTreeSet<u32> = ends(true).collect();
@@ -193,7 +228,8 @@ pub fn total_blocks<'a>(blocks: impl IntoIterator<Item = &'a ChainBlock>) -> u64
     blocks.into_iter().map(ChainBlock::span).fold(0, u64::saturating_add)
 }
 
-/// The work in some blocks and their [`earlier`](ChainBlock::earlier) ones; `None` if it is unknown.
+/// The work in some blocks and their [`earlier`](ChainBlock::earlier) ones; `None` if it is
+/// unknown.
 pub fn total_work<'a>(blocks: impl IntoIterator<Item = &'a ChainBlock>) -> Option<u64> {
     let mut sum = 0_u64;
     for block in blocks {
@@ -235,7 +271,8 @@ impl Node {
         if self.address.is_empty() { &self.name } else { &self.address }
     }
 
-    /// What programs call it: its name, or else its [default name](crate::state::default_name), because a port can change.
+    /// What programs call it: its name, or else its [default name](crate::state::default_name),
+    /// because a port can change.
     pub fn stable_name(&self) -> &str {
         if self.is_unnamed { format::short_id(&self.id) } else { &self.name }
     }
@@ -264,15 +301,16 @@ impl Node {
         self.state.is_running()
     }
 
-    /// Why its synchronization cannot continue, and what helps, if its peers have dropped the blocks that it needs.
+    /// Why its synchronization cannot continue, and what helps, if its peers have dropped the
+    /// blocks that it needs.
     pub fn sync_failure(&self) -> Option<&str> {
         let failure = self.failures.iter().find(|(part, _)| part == Failure::SYNC);
         // The download of a newer snapshot is progress.
         failure.filter(|_| self.sync.phase == SyncPhase::Blocks).map(|(_, error)| error.as_str())
     }
 
-    /// Height of its tip relative to the target of its synchronization, in percent; `None` if it has no target. It is below
-    /// 100 until the target is reached.
+    /// Height of its tip relative to the target of its synchronization, in percent; `None` if it
+    /// has no target. It is below 100 until the target is reached.
     pub fn synced_percent(&self) -> Option<u64> {
         match self.sync.phase {
             _ if !self.is_running() => None,
@@ -282,7 +320,9 @@ impl Node {
             }
             SyncPhase::Synced => Some(100),
             SyncPhase::State => self.sync.state.map(u64::from),
-            _ if self.sync.target > self.height => Some(format::percent(self.height, self.sync.target).min(99)),
+            _ if self.sync.target > self.height => {
+                Some(format::percent(self.height, self.sync.target).min(99))
+            }
             SyncPhase::Idle | SyncPhase::Discovering | SyncPhase::Headers => None,
             _ => Some(100),
         }

@@ -1,8 +1,9 @@
 //! The data that the dashboard draws.
 //!
-//! The state of a run (a cluster, a single node or a replay) gives immutable [`Snapshot`]s, and the dashboard only reads
-//! them. All times are run times: durations since the start of the run, virtual in a simulation. Watched nodes have started before
-//! their dashboard, so its run times are counted from the Unix epoch; see [`Clock::began`].
+//! The state of a run (a cluster, a single node or a replay) gives immutable [`Snapshot`]s, and the
+//! dashboard only reads them. All times are run times: durations since the start of the run,
+//! virtual in a simulation. Watched nodes have started before their dashboard, so its run times are
+//! counted from the Unix epoch; see [`Clock::began`].
 
 use crate::preset::{Moment, Stage, StageFigure};
 use serde::{Deserialize, Serialize};
@@ -47,9 +48,13 @@ pub use crate::topology::Layout;
 pub use absent_peer::{Absence, AbsentPeer, EndedBy};
 pub use answer::{Answer, Began, Receipt, Refusal, Sent, answer_text};
 pub use assessment::Remedy;
-pub use blocks::{BlockLine, BlockPlace, Branch, ChainBlock, EarlierBlocks, RefusedCopy, Reorg, branch_letter};
+pub use blocks::{
+    BlockLine, BlockPlace, Branch, ChainBlock, EarlierBlocks, RefusedCopy, Reorg, branch_letter,
+};
 pub use class::{ClassTopology, Standing};
-pub use command::{EntryId, FaultRequest, HostCommand, NodeRequest, PlaybackRequest, RunRequest, UndoTarget};
+pub use command::{
+    EntryId, FaultRequest, HostCommand, NodeRequest, PlaybackRequest, RunRequest, UndoTarget,
+};
 pub use conversation::{Conversation, ConversationFilter, ConversationLine, FieldLine, Glossary};
 pub use curve::Curve;
 pub use discovery::{AddressBook, Dials, KnownAddress};
@@ -72,9 +77,13 @@ pub use reputation::{ReputationCause, ReputationTerm};
 pub use rumormill_node::capture::Frame;
 pub use rumormill_node::chain::{AccountId, ChainId, PaymentStatus, Rival, Transfer, TxId};
 pub use rumormill_node::link::LinkConditions;
-pub use rumormill_node::proto::{DialState, Direction, KindTraffic, Obstacle, ProtocolValue, Reachability, SyncPhase, Time};
+pub use rumormill_node::proto::{
+    DialState, Direction, KindTraffic, Obstacle, ProtocolValue, Reachability, SyncPhase, Time,
+};
 pub use run_snapshot::RunSnapshot;
-pub use sequence::{Delivery, Mark, NodeValues, Sequence, SequenceEntry, SequenceMessage, SequenceRow};
+pub use sequence::{
+    Delivery, Mark, NodeValues, Sequence, SequenceEntry, SequenceMessage, SequenceRow,
+};
 pub use sync_details::{AwaitedBlock, FinishedCatchUp, Senders, SyncDetails};
 pub use sync_status::SyncStatus;
 
@@ -104,11 +113,13 @@ pub struct Snapshot {
     pub relays: Vec<Arc<Relay>>,
     /// The blocks of the last 100 heights on all branches, sorted by height and then by time.
     pub chain: Vec<ChainBlock>,
-    /// Recent payments, and older ones that [need attention](Payment::needs_attention), newest first.
+    /// Recent payments, and older ones that [need attention](Payment::needs_attention), newest
+    /// first.
     pub payments: Vec<Arc<Payment>>,
     /// Recent reorgs, newest first.
     pub reorgs: Vec<Arc<Reorg>>,
-    /// Traffic of all nodes together, one sample a second, oldest first, at most 120. The last one is the sum of those of the nodes.
+    /// Traffic of all nodes together, one sample a second, oldest first, at most 120. The last one
+    /// is the sum of those of the nodes.
     pub traffic: Vec<TrafficSample>,
     pub totals: Totals,
     pub faults: Vec<FaultLine>,
@@ -137,7 +148,8 @@ pub struct Snapshot {
     pub kind: RunKind,
     /// What custom protocols have done lately; `None` if the run has none.
     pub sequence: Option<Sequence>,
-    /// The messages on the links that are on the stage, and on the one that the user has looked at last.
+    /// The messages on the links that are on the stage, and on the one that the user has looked at
+    /// last.
     pub conversations: Vec<Arc<Conversation>>,
     /// Why the run has failed, oldest first.
     pub failures: Vec<Arc<RunFailure>>,
@@ -147,13 +159,15 @@ pub struct Snapshot {
     pub stage: Option<Arc<Stage>>,
     /// The numbers of the stage over time.
     pub curves: BTreeMap<StageFigure, Arc<Curve>>,
-    /// The number of payments that wait for a block, whether [`payments`](Self::payments) lists them or not; `None` if it is unknown.
+    /// The number of payments that wait for a block, whether [`payments`](Self::payments) lists
+    /// them or not; `None` if it is unknown.
     pub waiting_payments: Option<u64>,
     /// Recently reversed payments that [`payments`](Self::payments) has no room for.
     pub unlisted_reversals: u64,
     /// Earlier scenes that [`story`](Self::story) has no room for.
     pub unlisted_scenes: usize,
-    /// The payments that a miner has selected for its next block, in order; `None` unless the stage shows them.
+    /// The payments that a miner has selected for its next block, in order; `None` unless the stage
+    /// shows them.
     pub next_block: Option<Arc<[TxId]>>,
     /// The network of the watched nodes, if they tell it.
     pub network: Option<String>,
@@ -175,7 +189,8 @@ pub enum RunKind {
     Node,
     /// Nodes in other processes, which may have run for long.
     Watch,
-    /// Nodes that begin with the run: a cluster or a class. Recordings of earlier versions have no other kind.
+    /// Nodes that begin with the run: a cluster or a class. Recordings of earlier versions have no
+    /// other kind.
     #[default]
     #[serde(other)]
     Experiment,
@@ -223,7 +238,8 @@ pub enum ClockMode {
 pub struct Node {
     /// Its number in the cluster.
     pub index: u32,
-    /// `n0`, or a configured name. A single node without one is called by its port, such as `:8081`.
+    /// `n0`, or a configured name. A single node without one is called by its port, such as
+    /// `:8081`.
     pub name: String,
     /// 64 hex digits.
     pub id: String,
@@ -269,7 +285,8 @@ pub struct Node {
     /// Number of reorgs, and the depth of the deepest.
     pub reorgs: (u64, u64),
     pub peers: Vec<Peer>,
-    /// Peers that it dials or that have left, the latest first. Snapshots share those that have not changed.
+    /// Peers that it dials or that have left, the latest first. Snapshots share those that have not
+    /// changed.
     pub absent_peers: Vec<Arc<AbsentPeer>>,
     /// Limit of inbound and outbound connections together.
     pub max_peers: u32,
@@ -281,12 +298,15 @@ pub struct Node {
     pub warnings: Vec<(Duration, String)>,
     /// Warnings since the node started.
     pub warning_count: u64,
-    /// The node knows no address and never had a peer. It is the first of its network, and needs no peers.
+    /// The node knows no address and never had a peer. It is the first of its network, and needs no
+    /// peers.
     pub is_first: bool,
     pub bans: Vec<Ban>,
-    /// One sample a second, oldest first, at most 120. The last one is the sum of the rates of the peers.
+    /// One sample a second, oldest first, at most 120. The last one is the sum of the rates of the
+    /// peers.
     pub traffic: Vec<TrafficSample>,
-    /// Its rates of traffic and those of its peers are unknown, because they take two readings of its counters.
+    /// Its rates of traffic and those of its peers are unknown, because they take two readings of
+    /// its counters.
     pub lacks_rates: bool,
     /// The last blocks of its main chain, newest first, at most 32.
     pub blocks: Vec<BlockLine>,
@@ -302,11 +322,13 @@ pub struct Node {
     pub values: BTreeMap<String, ProtocolValue>,
     /// When it last started.
     pub started_at: Duration,
-    /// Transactions that blocks have taken since the node reported its [`mempool`](Self::mempool), which it does once a second.
+    /// Transactions that blocks have taken since the node reported its [`mempool`](Self::mempool),
+    /// which it does once a second.
     pub left_mempool: u64,
     /// It is down because it does not answer, so it may still run.
     pub is_silent: bool,
-    /// It is watched, and does not tell what happened before: its numbers of blocks and reorgs are too low.
+    /// It is watched, and does not tell what happened before: its numbers of blocks and reorgs are
+    /// too low.
     pub lacks_history: bool,
     /// Only watched nodes have one, and others that run after a sleep or a freeze.
     #[serde(skip)]
@@ -321,7 +343,8 @@ pub struct Node {
     pub is_unnamed: bool,
     /// Further bans that [`bans`](Self::bans) has no room for.
     pub unlisted_bans: u64,
-    /// How many payments it would put into its next block, as of its last report; `None` if it doesn't tell.
+    /// How many payments it would put into its next block, as of its last report; `None` if it
+    /// doesn't tell.
     pub next_block: Option<u64>,
     /// A protocol has had it build a block.
     pub has_built_blocks: bool,
@@ -333,13 +356,26 @@ pub struct Node {
     /// The connections to peers that have broken in the last minutes, oldest first.
     #[serde(skip)]
     pub broken_links: Vec<BrokenLink>,
-    /// Since when nothing new is known about its chain, because its machine or that of its watcher has been asleep or frozen.
+    /// Since when nothing new is known about its chain, because its machine or that of its watcher
+    /// has been asleep or frozen.
     #[serde(skip)]
     pub outdated_since: Option<Duration>,
 }
 
 /// Ordered from good to bad.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, IntoStaticStr, Serialize, Deserialize)]
+#[derive(
+    Clone,
+    Copy,
+    Debug,
+    Default,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    IntoStaticStr,
+    Serialize,
+    Deserialize,
+)]
 #[strum(serialize_all = "kebab-case", const_into_str)]
 pub enum NodeState {
     /// No event received yet.
@@ -388,7 +424,8 @@ pub struct Sync {
     pub history: u64,
     /// Height at which the synchronization began.
     pub start: u64,
-    /// Blocks above the tip that are requested or waiting for validation, in order and without gaps between equal states.
+    /// Blocks above the tip that are requested or waiting for validation, in order and without gaps
+    /// between equal states.
     pub ranges: Vec<BlockRange>,
     /// When the download last made progress, if that was too long ago.
     pub stalled_since: Option<Duration>,
@@ -460,7 +497,8 @@ pub enum Verdict {
     Pending,
     Met,
     Missed,
-    /// It was not met, in a run that the user has changed. The preset promises nothing about such a run.
+    /// It was not met, in a run that the user has changed. The preset promises nothing about such a
+    /// run.
     Ungraded,
 }
 
@@ -474,7 +512,8 @@ pub struct MessageCount {
     pub rate: u64,
     /// Bytes received since the start.
     pub bytes: u64,
-    /// Messages sent since the start, each receiver counted. Those that a full outbox dropped later are included.
+    /// Messages sent since the start, each receiver counted. Those that a full outbox dropped later
+    /// are included.
     pub sent: u64,
     /// What was received since the start and was not new.
     pub duplicates: u64,
@@ -516,9 +555,11 @@ pub struct Totals {
     pub combined_reorgs: u64,
     pub bytes_in: u64,
     pub messages_in: u64,
-    /// Copies and announced payments that their receiver knew already. One message can contain many.
+    /// Copies and announced payments that their receiver knew already. One message can contain
+    /// many.
     pub duplicates: u64,
-    /// Packets lost on links, which are sent again, and messages dropped from full outboxes, which are not.
+    /// Packets lost on links, which are sent again, and messages dropped from full outboxes, which
+    /// are not.
     pub drops: u64,
 }
 
@@ -528,12 +569,14 @@ pub struct FaultLine {
     /// Shown to the user; unique within a run.
     pub number: u32,
     pub kind: FaultKind,
-    /// The nodes that it kills, pauses, cuts off from others, or has misbehave; empty for other kinds.
+    /// The nodes that it kills, pauses, cuts off from others, or has misbehave; empty for other
+    /// kinds.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub nodes: Vec<u32>,
     /// `loss 20% n5 -> n6`
     pub text: String,
-    /// The entry of a preset's timeline that injects this fault: `{ at = "5s", fault = { kill = "n2", for = "3s" } }`.
+    /// The entry of a preset's timeline that injects this fault:
+    /// `{ at = "5s", fault = { kill = "n2", for = "3s" } }`.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub preset: String,
     pub since: Duration,
@@ -568,7 +611,20 @@ pub enum FaultKind {
 }
 
 /// Ordered from severe to verbose.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, EnumString, IntoStaticStr)]
+#[derive(
+    Clone,
+    Copy,
+    Debug,
+    Default,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Serialize,
+    Deserialize,
+    EnumString,
+    IntoStaticStr,
+)]
 #[strum(serialize_all = "kebab-case", const_into_str)]
 pub enum LogLevel {
     Error,
@@ -591,7 +647,8 @@ pub struct LogLine {
     /// `sync`, `peers`, `mining`…
     pub target: String,
     pub text: String,
-    /// For a line of the node's previous run, how long before this run it was written. [`at`](Self::at) is then zero.
+    /// For a line of the node's previous run, how long before this run it was written.
+    /// [`at`](Self::at) is then zero.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub before_start: Option<Duration>,
 }

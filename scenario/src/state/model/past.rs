@@ -15,7 +15,8 @@ pub struct Past {
     pub events: Arc<[EventGroup]>,
     /// The same as each of several watched nodes sees it, by the node's index.
     pub events_of_nodes: BTreeMap<u32, Arc<[EventGroup]>>,
-    /// The [record](super::Node::record) of each watched node, with the times at which its watcher has seen it in trouble.
+    /// The [record](super::Node::record) of each watched node, with the times at which its watcher
+    /// has seen it in trouble.
     pub records: BTreeMap<u32, TrackRecord>,
     /// Where that has left the network.
     #[doc(hidden)]

@@ -15,18 +15,21 @@ pub struct Payment {
     pub at: Duration,
     /// Index of the node that it was submitted to, if that is observed.
     pub sent_by: Option<u32>,
-    /// Whether a user made it through an observed node, which keeps it. Generated traffic is not kept.
+    /// Whether a user made it through an observed node, which keeps it. Generated traffic is not
+    /// kept.
     pub is_kept: bool,
     /// Whether it pays an observed node.
     pub is_received: bool,
     /// Observed nodes that have accepted it, and the time from the first to the last.
     pub reached: (u32, Duration),
     pub status: PaymentStatus,
-    /// The node that reported the status: the receiver if it is observed, because in a fork it has the most to lose.
+    /// The node that reported the status: the receiver if it is observed, because in a fork it has
+    /// the most to lose.
     pub node: u32,
     /// Every status so far, oldest first. Of a long life, the latest ones.
     pub steps: Vec<PaymentStep>,
-    /// Until when its reversal is a problem; `None` if it was not reversed, or is confirmed or replaced since.
+    /// Until when its reversal is a problem; `None` if it was not reversed, or is confirmed or
+    /// replaced since.
     pub warns_until: Option<Duration>,
 }
 
@@ -49,7 +52,8 @@ pub enum Involvement {
 }
 
 impl Payment {
-    /// `own` is the account of a single node. The nodes of a cluster pay each other all the time, so it has none.
+    /// `own` is the account of a single node. The nodes of a cluster pay each other all the time,
+    /// so it has none.
     #[doc(hidden)]
     pub fn involvement(&self, own: Option<AccountId>) -> Involvement {
         let is_payer = own == Some(self.transfer.from);

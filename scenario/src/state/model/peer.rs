@@ -26,7 +26,8 @@ pub struct Peer {
     pub agent: String,
     /// Protocol version in use.
     pub version: u32,
-    /// Balance of its account at this node's tip, in hundredths of a coin. Nodes of a cluster do not report it.
+    /// Balance of its account at this node's tip, in hundredths of a coin. Nodes of a cluster do
+    /// not report it.
     pub balance: Option<u64>,
     /// The height of its tip, as the peer has last told or shown it. It is only for display.
     pub height: u64,
@@ -56,7 +57,8 @@ pub struct Peer {
     pub last_received: Option<String>,
     pub connected_at: Duration,
     pub outbox: Outbox,
-    /// Blocks, transactions and published messages from the peer that the node did not relay, by reason.
+    /// Blocks, transactions and published messages from the peer that the node did not relay, by
+    /// reason.
     pub drops: Vec<(String, u64)>,
     /// How long the peer took to confirm the last message with a receipt.
     pub receipt: Option<Duration>,
@@ -66,11 +68,14 @@ pub struct Peer {
     pub rate_used: u8,
     /// Whether hole punching made the connection.
     pub is_punched: bool,
-    /// Bytes per second in both directions together: a sample for each five seconds of the last minute, oldest first.
+    /// Bytes per second in both directions together: a sample for each five seconds of the last
+    /// minute, oldest first.
     pub rate_history: Vec<u64>,
-    /// Penalties of about the last minute that [`reputation_history`](Self::reputation_history) has no room for, newest first.
+    /// Penalties of about the last minute that [`reputation_history`](Self::reputation_history) has
+    /// no room for, newest first.
     pub unlisted_penalties: Vec<Penalties>,
-    /// Its [`name`](Self::name) comes from the cluster or class. Otherwise it is the peer's own claim, its address or its short id.
+    /// Its [`name`](Self::name) comes from the cluster or class. Otherwise it is the peer's own
+    /// claim, its address or its short id.
     pub has_given_name: bool,
     /// It doesn't report its tip, so its [`height`](Self::height) may be too low.
     pub is_height_lower_bound: bool,
@@ -78,15 +83,18 @@ pub struct Peer {
     pub ahead_since: Option<Duration>,
     /// Since when it has sent nothing, if a pong is overdue.
     pub silent_since: Option<Duration>,
-    /// How many seconds its clock is ahead, if the clocks differ enough for one side to refuse the other's blocks.
+    /// How many seconds its clock is ahead, if the clocks differ enough for one side to refuse the
+    /// other's blocks.
     pub clock_offset: Option<i64>,
     /// Why the node cannot follow its chain.
     pub obstacle: Option<Obstacle>,
-    /// When anything last arrived from it, as of the node's last report; `None` if the node doesn't tell.
+    /// When anything last arrived from it, as of the node's last report; `None` if the node doesn't
+    /// tell.
     pub heard_at: Option<Duration>,
     /// Its messages by kind since the connection was made; `None` if the node doesn't count them.
     pub kinds: Option<Arc<[KindTraffic]>>,
-    /// The requests that it has answered in time, and all that it has answered or missed; `None` if the node doesn't count them.
+    /// The requests that it has answered in time, and all that it has answered or missed; `None` if
+    /// the node doesn't count them.
     pub requests: Option<(u64, u64)>,
     /// The terms that add up to its [`reputation`](Self::reputation), the penalties first.
     pub reputation_terms: Vec<ReputationTerm>,
@@ -105,7 +113,8 @@ impl Peer {
         (self.blocks_per_second > 0.0).then_some(self.blocks_per_second)
     }
 
-    /// Whether this is a practice peer of `node`. Anybody can claim that, so it also has to connect from the node's own machine.
+    /// Whether this is a practice peer of `node`. Anybody can claim that, so it also has to connect
+    /// from the node's own machine.
     #[doc(hidden)]
     pub fn is_practice_peer_of(&self, node: &Node) -> bool {
         if !self.agent.starts_with(Self::PRACTICE_PROGRAM) {

@@ -6,7 +6,8 @@ use std::time::Duration;
 
 /// Reputation from which on a peer has made more than a small mistake.
 const POOR_REPUTATION: f64 = -4.0;
-/// A flood has at least this many messages per second, and this many times as many as a usual peer sends.
+/// A flood has at least this many messages per second, and this many times as many as a usual peer
+/// sends.
 const FLOOD_RATE: u64 = 200;
 const FLOOD_FACTOR: u64 = 10;
 /// Rates are averages that lag by a second, so they show a download for this long after its end.
@@ -21,7 +22,8 @@ pub enum PeerTrouble {
     Silent(Duration),
     /// Penalties have given it a poor reputation.
     Penalized,
-    /// It sends far more messages than the others: this many per second. Those of custom protocols cost no reputation.
+    /// It sends far more messages than the others: this many per second. Those of custom protocols
+    /// cost no reputation.
     Flooding(u64),
     /// The node refuses its chain, or their clocks differ too much.
     Incompatible,
@@ -33,9 +35,17 @@ impl Peer {
     /// The reason for which it has lost the most reputation.
     pub fn worst_penalty(&self) -> Option<&str> {
         match self.reputation_terms.first() {
-            Some(ReputationTerm { cause: ReputationCause::Conduct { reason, .. }, points }) if *points < 0.0 => Some(reason),
+            Some(ReputationTerm { cause: ReputationCause::Conduct { reason, .. }, points })
+                if *points < 0.0 =>
+            {
+                Some(reason)
+            }
             // The history of an earlier release has no sums.
-            _ => self.reputation_history.iter().find(|change| change.delta < 0.0).map(|change| change.reason.as_str()),
+            _ => self
+                .reputation_history
+                .iter()
+                .find(|change| change.delta < 0.0)
+                .map(|change| change.reason.as_str()),
         }
     }
 }
@@ -61,7 +71,10 @@ impl Snapshot {
     /// Whether the rates of a link still include a download that one of its ends has just finished.
     fn counts_download(&self, node: &Node, peer: &Peer) -> bool {
         let own = (node.sync.downloaded >= DOWNLOAD_BLOCKS).then_some(node.sync.since);
-        [own, peer.downloaded_at].into_iter().flatten().any(|at| self.clock.elapsed.saturating_sub(at) <= DOWNLOAD_ECHO)
+        [own, peer.downloaded_at]
+            .into_iter()
+            .flatten()
+            .any(|at| self.clock.elapsed.saturating_sub(at) <= DOWNLOAD_ECHO)
     }
 
     /// A peer is behind only if it lacks a block that it has had the time to fetch and to report.
@@ -85,10 +98,12 @@ fn is_flooding(node: &Node, peer: &Peer) -> bool {
         return false;
     }
 
-    let others = node.peers.iter().filter(|other| other.is_ready && other.connection != peer.connection);
+    let others =
+        node.peers.iter().filter(|other| other.is_ready && other.connection != peer.connection);
     let mut rates: Vec<u64> = others.map(|other| other.message_rate).collect();
     rates.sort_unstable();
-    rates.len() >= MIN_OTHERS && rates[rates.len() / 2].saturating_mul(FLOOD_FACTOR) <= peer.message_rate
+    rates.len() >= MIN_OTHERS
+        && rates[rates.len() / 2].saturating_mul(FLOOD_FACTOR) <= peer.message_rate
 }
 
 #[cfg(test)]
@@ -97,17 +112,31 @@ mod tests {
     use crate::state::model::{BlockLine, Clock, Sync};
     use crate::testing::run::Run;
 
-    /// The trouble of the first peer of a node that has had block 9 since second 10, and block 10 since second 19.
+    /// The trouble of the first peer of a node that has had block 9 since second 10, and block 10
+    /// since second 19.
     fn trouble(first: Peer, other_rates: &[u64], now: Duration) -> Option<PeerTrouble> {
-        let other = |(connection, rate): (u64, &u64)| Peer { connection, is_ready: true, message_rate: *rate, ..Peer::default() };
-        let block = |(height, second)| BlockLine { height, at: Duration::from_secs(second), ..BlockLine::default() };
+        let other = |(connection, rate): (u64, &u64)| Peer {
+            connection,
+            is_ready: true,
+            message_rate: *rate,
+            ..Peer::default()
+        };
+        let block = |(height, second)| BlockLine {
+            height,
+            at: Duration::from_secs(second),
+            ..BlockLine::default()
+        };
         let node = Node {
             height: 10,
             blocks: [(10, 19), (9, 10)].map(block).into(),
-            peers: [Peer { is_ready: true, ..first }].into_iter().chain((1..).zip(other_rates).map(other)).collect(),
+            peers: [Peer { is_ready: true, ..first }]
+                .into_iter()
+                .chain((1..).zip(other_rates).map(other))
+                .collect(),
             ..Node::default()
         };
-        let snapshot = Snapshot { clock: Clock { elapsed: now, ..Clock::default() }, ..Snapshot::default() };
+        let snapshot =
+            Snapshot { clock: Clock { elapsed: now, ..Clock::default() }, ..Snapshot::default() };
         snapshot.peer_trouble(&node, &node.peers[0])
     }
 
@@ -124,7 +153,8 @@ mod tests {
     #[test]
     fn flood_is_much_more_than_the_other_peers_send() {
         let is_flood = |message_rate, height, others: &[u64]| {
-            trouble(Peer { message_rate, height, ..Peer::default() }, others, Duration::ZERO).is_some()
+            trouble(Peer { message_rate, height, ..Peer::default() }, others, Duration::ZERO)
+                .is_some()
         };
         assert!(is_flood(FLOOD_RATE, 10, &[0, 20]));
         assert!(!is_flood(FLOOD_RATE - 1, 10, &[0, 0]));
@@ -135,9 +165,17 @@ mod tests {
 
     #[test]
     fn download_that_has_just_ended_is_no_flood() {
-        let peer = Peer { message_rate: FLOOD_RATE, height: 10, downloaded_at: Some(Duration::ZERO), ..Peer::default() };
+        let peer = Peer {
+            message_rate: FLOOD_RATE,
+            height: 10,
+            downloaded_at: Some(Duration::ZERO),
+            ..Peer::default()
+        };
         assert_eq!(trouble(peer.clone(), &[0, 0], DOWNLOAD_ECHO), None);
-        assert_eq!(trouble(peer, &[0, 0], DOWNLOAD_ECHO + Duration::from_millis(1)), Some(PeerTrouble::Flooding(FLOOD_RATE)));
+        assert_eq!(
+            trouble(peer, &[0, 0], DOWNLOAD_ECHO + Duration::from_millis(1)),
+            Some(PeerTrouble::Flooding(FLOOD_RATE))
+        );
     }
 
     #[test]
@@ -157,10 +195,16 @@ mod tests {
 
     #[test]
     fn own_download_explains_a_rate_only_if_it_was_large() {
-        let peer = |connection, message_rate| Peer { connection, message_rate, is_ready: true, ..Peer::default() };
+        let peer = |connection, message_rate| Peer {
+            connection,
+            message_rate,
+            is_ready: true,
+            ..Peer::default()
+        };
         let is_flood = |downloaded| {
             let peers = vec![peer(0, FLOOD_RATE), peer(1, 0), peer(2, 0)];
-            let node = Node { peers, sync: Sync { downloaded, ..Sync::default() }, ..Node::default() };
+            let node =
+                Node { peers, sync: Sync { downloaded, ..Sync::default() }, ..Node::default() };
             Snapshot::default().peer_trouble(&node, &node.peers[0]).is_some()
         };
         assert_eq!([DOWNLOAD_BLOCKS - 1, DOWNLOAD_BLOCKS].map(is_flood), [true, false]);
@@ -168,7 +212,12 @@ mod tests {
 
     #[test]
     fn small_mistake_is_no_trouble() {
-        let with = |reputation| trouble(Peer { reputation, height: 10, ..Peer::default() }, &[], Duration::ZERO);
-        assert_eq!([with(POOR_REPUTATION + 0.01), with(POOR_REPUTATION)], [None, Some(PeerTrouble::Penalized)]);
+        let with = |reputation| {
+            trouble(Peer { reputation, height: 10, ..Peer::default() }, &[], Duration::ZERO)
+        };
+        assert_eq!(
+            [with(POOR_REPUTATION + 0.01), with(POOR_REPUTATION)],
+            [None, Some(PeerTrouble::Penalized)]
+        );
     }
 }

@@ -10,7 +10,8 @@ pub struct Problem {
     pub severity: Severity,
     /// `n2 is down (its process has ended)`
     pub text: String,
-    /// The keys of the dashboard that help while the subject is selected: `Press r to restart it`. May be empty.
+    /// The keys of the dashboard that help while the subject is selected: `Press r to restart it`.
+    /// May be empty.
     pub keys: String,
     /// What Enter opens.
     pub subject: Subject,
@@ -19,7 +20,11 @@ pub struct Problem {
 impl Problem {
     /// The text and the keys, for the dashboard.
     pub fn text_with_keys(&self) -> String {
-        if self.keys.is_empty() { self.text.clone() } else { format!("{}. {}", self.text, self.keys) }
+        if self.keys.is_empty() {
+            self.text.clone()
+        } else {
+            format!("{}. {}", self.text, self.keys)
+        }
     }
 }
 

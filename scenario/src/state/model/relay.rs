@@ -15,7 +15,8 @@ pub struct Relay {
     pub id: String,
     /// Height of a block.
     pub height: Option<u64>,
-    /// Names of the nodes from the origin to the last receiver. [`Relay::GAP`] stands for those that are unknown.
+    /// Names of the nodes from the origin to the last receiver. [`Relay::GAP`] stands for those
+    /// that are unknown.
     pub path: Vec<String>,
     /// Time from the first arrival until half of the nodes that have it had it.
     pub p50: Duration,
@@ -33,13 +34,15 @@ pub struct Relay {
     pub drops: Vec<(String, u64)>,
     /// Details such as `14 addresses` or `depth 2`.
     pub note: String,
-    /// Its times are not counted from its creation: it came from a node that is not observed, or was not when it sent it.
+    /// Its times are not counted from its creation: it came from a node that is not observed, or
+    /// was not when it sent it.
     pub has_unknown_start: bool,
     /// The copies that arrived after the first one.
     pub duplicates: u64,
     /// Further peers that [`sent_to`](Self::sent_to) has no room for.
     pub unlisted_receivers: u64,
-    /// The [`id_prefix`](rumormill_node::util::id_prefix) of the block, transaction or message; `None` for other entries.
+    /// The [`id_prefix`](rumormill_node::util::id_prefix) of the block, transaction or message;
+    /// `None` for other entries.
     pub key: Option<u64>,
 }
 
@@ -47,7 +50,8 @@ impl Relay {
     /// An unknown part of a path.
     pub const GAP: &str = "...";
 
-    /// Shorter times are errors of measurement: the clocks of several machines are too imprecise for a fast network.
+    /// Shorter times are errors of measurement: the clocks of several machines are too imprecise
+    /// for a fast network.
     pub const SHORTEST_TIME: Duration = Duration::from_micros(100);
 
     /// Whether it is known how long it took from its origin to the nodes.
@@ -67,7 +71,20 @@ pub struct Hop {
     pub after: Duration,
 }
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, IntoStaticStr, VariantArray, Serialize, Deserialize)]
+#[derive(
+    Clone,
+    Copy,
+    Debug,
+    Default,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    IntoStaticStr,
+    VariantArray,
+    Serialize,
+    Deserialize,
+)]
 #[strum(serialize_all = "UPPERCASE", const_into_str)]
 pub enum RelayKind {
     #[default]

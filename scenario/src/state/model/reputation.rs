@@ -23,12 +23,14 @@ pub enum ReputationCause {
 }
 
 impl ReputationCause {
-    /// The most points that it earns in an hour, if there is such a limit. Its count then leaves out what went beyond that.
+    /// The most points that it earns in an hour, if there is such a limit. Its count then leaves
+    /// out what went beyond that.
     pub fn hourly_limit(&self) -> Option<f64> {
         let Self::Conduct { reason, .. } = self else { return None };
         // Histories and RPC identify a cause by its name.
         let contributions = [Contribution::Block, Contribution::Transactions(1)];
-        let contribution = contributions.into_iter().find(|contribution| contribution.to_string() == *reason)?;
+        let contribution =
+            contributions.into_iter().find(|contribution| contribution.to_string() == *reason)?;
         Some(f64::from(contribution.hourly_limit()?) / 100.0)
     }
 }

@@ -21,7 +21,8 @@ pub struct RunSnapshot {
     /// Why each invalid block is invalid. Its place only says that it is on no main chain.
     #[doc(hidden)]
     pub flaws: Arc<SmallMap<BlockId, String>>,
-    /// The name of each rumor's sender, by the [key](super::Relay::key) of its relay, whose note is the text.
+    /// The name of each rumor's sender, by the [key](super::Relay::key) of its relay, whose note is
+    /// the text.
     #[doc(hidden)]
     pub rumor_senders: Arc<SmallMap<u64, String>>,
 }

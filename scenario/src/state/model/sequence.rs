@@ -1,4 +1,5 @@
-//! The sequence diagram of custom protocols or of one conversation, and the texts that the dashboard and reports show for it.
+//! The sequence diagram of custom protocols or of one conversation, and the texts that the
+//! dashboard and reports show for it.
 
 use super::ids::with_short_ids;
 use super::{ConversationLine, ProtocolValue, RunFailure, Severity};
@@ -45,7 +46,8 @@ pub struct SequenceRow {
 pub enum SequenceEntry {
     /// A message, at the time at which it was sent if that is known.
     Message(SequenceMessage),
-    /// The arrival of a message of an earlier row: out of its order, after its receiver has changed, or a second time.
+    /// The arrival of a message of an earlier row: out of its order, after its receiver has
+    /// changed, or a second time.
     Arrival(SequenceMessage),
     /// Something that happened on one node.
     Mark {
@@ -107,11 +109,13 @@ pub struct SequenceMessage {
     pub is_followed: bool,
     /// The captured frames that it stands for. Its `data` is then their summary.
     pub frames: Vec<Arc<ConversationLine>>,
-    /// The equal messages to other nodes that left at the same moment. Together they are a broadcast.
+    /// The equal messages to other nodes that left at the same moment. Together they are a
+    /// broadcast.
     pub copies: Vec<Self>,
     /// The receivers at which it arrives in a later row.
     pub late_receivers: Vec<String>,
-    /// Whether a receiver has set a value, stored, claimed or reported something while it handled the message.
+    /// Whether a receiver has set a value, stored, claimed or reported something while it handled
+    /// the message.
     pub has_effect: bool,
 }
 
@@ -124,7 +128,8 @@ pub enum Delivery {
 }
 
 impl Sequence {
-    /// The values of a node after the row at a position; `None` if it was down. Those before a gap are unknown, so there are none.
+    /// The values of a node after the row at a position; `None` if it was down. Those before a gap
+    /// are unknown, so there are none.
     pub fn values_at(&self, node: &str, position: usize) -> Option<NodeValues> {
         if self.rows.iter().skip(position).any(|row| matches!(row.entry, SequenceEntry::Gap(_))) {
             return Some(NodeValues::new());
@@ -141,8 +146,9 @@ impl Sequence {
         values
     }
 
-    /// For each row, whether it only repeats a message, as a heartbeat does: the same has been sent with the same fate, since then there
-    /// was no fault and no mark on either node, and it has neither changed its receiver nor drawn a new answer.
+    /// For each row, whether it only repeats a message, as a heartbeat does: the same has been sent
+    /// with the same fate, since then there was no fault and no mark on either node, and it has
+    /// neither changed its receiver nor drawn a new answer.
     pub fn repeats(&self) -> Vec<bool> {
         // A conversation has folded its own repeats.
         if self.ends.is_some() {
@@ -150,22 +156,28 @@ impl Sequence {
         }
 
         let mut repeats = self.seen_before();
-        // Backwards, because the message that explains a new answer is then new itself, and needs its own cause.
+        // Backwards, because the message that explains a new answer is then new itself, and needs
+        // its own cause.
         let mut answers = SmallSet::new();
         for (row, is_repeat) in self.rows.iter().zip(&mut repeats).rev() {
             let Some(message) = row.entry.message() else { continue };
-            let is_answered = |part: &SequenceMessage| part.arrivals.iter().any(|(node, at)| answers.contains(&(node, *at)));
+            let is_answered = |part: &SequenceMessage| {
+                part.arrivals.iter().any(|(node, at)| answers.contains(&(node, *at)))
+            };
             if message.parts().any(|part| part.has_effect || is_answered(part)) {
                 *is_repeat = false;
             }
-            if let (SequenceEntry::Message(SequenceMessage { from, sent: Some(sent), .. }), false) = (&row.entry, *is_repeat) {
+            if let (SequenceEntry::Message(SequenceMessage { from, sent: Some(sent), .. }), false) =
+                (&row.entry, *is_repeat)
+            {
                 answers.insert((from, *sent));
             }
         }
         repeats
     }
 
-    /// For each row, whether its message or its timer has been seen since the last fault and the last marks on its nodes.
+    /// For each row, whether its message or its timer has been seen since the last fault and the
+    /// last marks on its nodes.
     fn seen_before(&self) -> Vec<bool> {
         let mut seen = SmallMap::new();
         let mut timers = SmallMap::new();
@@ -179,8 +191,12 @@ impl Sequence {
                 SequenceEntry::Message(message) | SequenceEntry::Arrival(message) => {
                     let mut is_known = true;
                     for SequenceMessage { from, to, kind, data, loss, .. } in message.parts() {
-                        let last_mark = marked.get(from).max(to.as_ref().and_then(|to| marked.get(to))).copied();
-                        is_known &= seen.insert((from, to, kind, data, loss), position) > last_fault.max(last_mark);
+                        let last_mark = marked
+                            .get(from)
+                            .max(to.as_ref().and_then(|to| marked.get(to)))
+                            .copied();
+                        is_known &= seen.insert((from, to, kind, data, loss), position)
+                            > last_fault.max(last_mark);
                     }
 
                     // A message that is shown must be seen to arrive.
@@ -193,44 +209,63 @@ impl Sequence {
                     result[position] = is_known;
                 }
                 SequenceEntry::Mark { node, mark: Mark::Timer(name) } => {
-                    let is_known = timers.insert((node, name), position) > last_fault.max(marked.get(node).copied());
+                    let is_known = timers.insert((node, name), position)
+                        > last_fault.max(marked.get(node).copied());
                     result[position] = is_known && !self.is_followed_by_effect(position, node);
                 }
                 SequenceEntry::Mark { node, .. } => _ = marked.insert(node, position),
-                SequenceEntry::Fault(_) | SequenceEntry::Failure(_) | SequenceEntry::Gap(_) => last_fault = Some(position),
+                SequenceEntry::Fault(_) | SequenceEntry::Failure(_) | SequenceEntry::Gap(_) => {
+                    last_fault = Some(position)
+                }
             }
         }
         result
     }
 
-    /// Whether the row of a timer is followed by a mark that it has caused. A claim has none, unless it is part of a failure.
+    /// Whether the row of a timer is followed by a mark that it has caused. A claim has none,
+    /// unless it is part of a failure.
     fn is_followed_by_effect(&self, position: usize, node: &str) -> bool {
         let at = self.rows[position].at;
         let mut same_moment = self.rows[position + 1..].iter().take_while(|row| row.at == at);
-        same_moment.any(|row| matches!(&row.entry, SequenceEntry::Mark { node: own, .. } if own == node))
+        same_moment
+            .any(|row| matches!(&row.entry, SequenceEntry::Mark { node: own, .. } if own == node))
     }
 }
 
 impl SequenceEntry {
     pub fn message(&self) -> Option<&SequenceMessage> {
-        if let Self::Message(message) | Self::Arrival(message) = self { Some(message) } else { None }
+        if let Self::Message(message) | Self::Arrival(message) = self {
+            Some(message)
+        } else {
+            None
+        }
     }
 
     /// The nodes that take part in it, a sender first.
     pub fn nodes(&self) -> impl Iterator<Item = &String> {
         let own = if let Self::Mark { node, .. } = self { Some(node) } else { None };
-        own.into_iter()
-            .chain(self.message().into_iter().flat_map(|message| std::iter::once(&message.from).chain(message.receivers())))
+        own.into_iter().chain(
+            self.message()
+                .into_iter()
+                .flat_map(|message| std::iter::once(&message.from).chain(message.receivers())),
+        )
     }
 
     /// What the diagram writes: the main part, and the data of a message in short.
     pub fn label(&self) -> (String, String) {
         match self {
-            Self::Message(message) if !message.frames.is_empty() => (message.kind.clone(), message.data.clone()),
-            Self::Message(message) => (message.kind.clone(), message.brief_data()),
-            Self::Arrival(message) => {
-                (format!("{}: {}", if message.arrivals.len() > 1 { "again" } else { "late" }, message.kind), message.brief_data())
+            Self::Message(message) if !message.frames.is_empty() => {
+                (message.kind.clone(), message.data.clone())
             }
+            Self::Message(message) => (message.kind.clone(), message.brief_data()),
+            Self::Arrival(message) => (
+                format!(
+                    "{}: {}",
+                    if message.arrivals.len() > 1 { "again" } else { "late" },
+                    message.kind
+                ),
+                message.brief_data(),
+            ),
             Self::Mark { mark, .. } => (mark.label(), String::new()),
             Self::Fault(text) | Self::Gap(text) => (text.clone(), String::new()),
             Self::Failure(failure) => (failure.text.clone(), String::new()),
@@ -247,7 +282,11 @@ impl Mark {
                 all.insert(kept).extend(values.iter().cloned());
             }
             Self::Down(_) => *all = None,
-            Self::Report(_) | Self::Evidence(_) | Self::Link { .. } | Self::Note { .. } | Self::Timer(_) => {}
+            Self::Report(_)
+            | Self::Evidence(_)
+            | Self::Link { .. }
+            | Self::Note { .. }
+            | Self::Timer(_) => {}
         }
     }
 
@@ -255,13 +294,23 @@ impl Mark {
     fn label(&self) -> String {
         match self {
             Self::Values { values, before_restart } => {
-                let changed =
-                    values.iter().filter(|(name, value)| before_restart.as_ref().is_none_or(|old| old.get(name) != Some(value)));
-                let texts =
-                    changed.map(|(name, value)| if name == "role" { value.to_string() } else { format!("{name} {value}") });
-                before_restart.iter().map(|_| "restarted".to_owned()).chain(texts).collect::<Vec<_>>().join(", ")
+                let changed = values.iter().filter(|(name, value)| {
+                    before_restart.as_ref().is_none_or(|old| old.get(name) != Some(value))
+                });
+                let texts = changed.map(|(name, value)| {
+                    if name == "role" { value.to_string() } else { format!("{name} {value}") }
+                });
+                before_restart
+                    .iter()
+                    .map(|_| "restarted".to_owned())
+                    .chain(texts)
+                    .collect::<Vec<_>>()
+                    .join(", ")
             }
-            Self::Report(text) | Self::Down(text) | Self::Evidence(text) | Self::Note { text, .. } => text.clone(),
+            Self::Report(text)
+            | Self::Down(text)
+            | Self::Evidence(text)
+            | Self::Note { text, .. } => text.clone(),
             Self::Timer(name) => format!("timer {name}"),
             Self::Link { peer, is_up: true } => format!("connected to {peer}"),
             Self::Link { peer, is_up: false } => format!("disconnected from {peer}"),
@@ -277,7 +326,8 @@ impl SequenceMessage {
 
     /// The same, each with what its row shows of the message.
     pub fn deliveries(&self) -> impl Iterator<Item = (&String, Delivery)> {
-        self.parts().flat_map(|part| part.own_receivers().map(move |node| (node, part.delivery_to(node))))
+        self.parts()
+            .flat_map(|part| part.own_receivers().map(move |node| (node, part.delivery_to(node))))
     }
 
     /// Itself and its copies.
@@ -339,7 +389,10 @@ impl SequenceMessage {
             if !self.is_followed {
                 return format!("sent to {all} nodes");
             }
-            return format!("reached {} of {all} nodes", self.parts().filter(|part| !part.arrivals.is_empty()).count());
+            return format!(
+                "reached {} of {all} nodes",
+                self.parts().filter(|part| !part.arrivals.is_empty()).count()
+            );
         }
 
         let took = |at: &Duration| self.sent.map(|sent| format::millis(at.saturating_sub(sent)));
@@ -350,38 +403,57 @@ impl SequenceMessage {
                 let time = took(last).map(|time| format!(" in {time}")).unwrap_or_default();
                 format!("reached {}{time}", format::plural(all.len() as u64, "node", "nodes"))
             }
-            ([(_, first), ..], None) => took(first).map_or_else(|| "received".to_owned(), |time| format!("took {time}")),
+            ([(_, first), ..], None) => {
+                took(first).map_or_else(|| "received".to_owned(), |time| format!("took {time}"))
+            }
         }
     }
 
     /// Lines about when and why it was sent, and what became of it. `time` formats a run time.
     pub fn history(&self, time: &dyn Fn(Duration) -> String) -> Vec<String> {
-        let cause = self.cause.as_ref().map(|cause| format!(", while {} handled {cause}", self.from)).unwrap_or_default();
+        let cause = self
+            .cause
+            .as_ref()
+            .map(|cause| format!(", while {} handled {cause}", self.from))
+            .unwrap_or_default();
         let verb = if self.to.is_some() { "sent" } else { "published" };
         let ends = self.parts().map(|part| match &part.to {
             Some(to) if self.is_for_many() => format!("{to}: {}", part.ending(time)),
             _ => part.ending(time),
         });
-        self.sent.map(|sent| format!("{verb} at {}{cause}", time(sent))).into_iter().chain(ends).collect()
+        self.sent
+            .map(|sent| format!("{verb} at {}{cause}", time(sent)))
+            .into_iter()
+            .chain(ends)
+            .collect()
     }
 
     /// What became of it, without its copies.
     fn ending(&self, time: &dyn Fn(Duration) -> String) -> String {
-        let arrivals =
-            self.arrivals.iter().map(|(node, at)| if self.to.is_some() { time(*at) } else { format!("{node} at {}", time(*at)) });
+        let arrivals = self.arrivals.iter().map(|(node, at)| {
+            if self.to.is_some() { time(*at) } else { format!("{node} at {}", time(*at)) }
+        });
         match (&self.loss, arrivals.collect::<Vec<_>>()) {
             (Some(reason), _) => format!("lost, because {reason}"),
-            (None, arrivals) if arrivals.is_empty() && self.is_followed => "it has not arrived so far".to_owned(),
-            (None, arrivals) if arrivals.is_empty() => "only its receiver knows whether it has arrived".to_owned(),
-            (None, arrivals) if self.to.is_some() => format!("arrived at {}", arrivals.join(", and again at ")),
+            (None, arrivals) if arrivals.is_empty() && self.is_followed => {
+                "it has not arrived so far".to_owned()
+            }
+            (None, arrivals) if arrivals.is_empty() => {
+                "only its receiver knows whether it has arrived".to_owned()
+            }
+            (None, arrivals) if self.to.is_some() => {
+                format!("arrived at {}", arrivals.join(", and again at "))
+            }
             (None, arrivals) => format!("reached {}", arrivals.join(", ")),
         }
     }
 }
 
-/// JSON, which may be cut, with other punctuation outside of its strings. `replacement` gets a character and the depth of its brackets.
+/// JSON, which may be cut, with other punctuation outside of its strings. `replacement` gets a
+/// character and the depth of its brackets.
 fn punctuated(json: &str, replacement: impl Fn(char, usize) -> Option<&'static str>) -> String {
-    let (mut text, mut depth, mut is_in_string, mut is_escaped) = (String::new(), 0_usize, false, false);
+    let (mut text, mut depth, mut is_in_string, mut is_escaped) =
+        (String::new(), 0_usize, false, false);
     for character in json.chars() {
         let is_text = is_escaped || is_in_string && character != '"';
         is_escaped = is_text && !is_escaped && character == '\\';
@@ -412,7 +484,10 @@ mod tests {
         };
         assert_eq!(
             texts(r#"{"term":2,"log":[[1,"a,\":b"]],"cut":{"x":1,…"#),
-            [r#"term=2 log=[[1,a,\":b]] cut={x:1,…"#, r#"{"term": 2, "log": [[1, "a,\":b"]], "cut": {"x": 1, …"#]
+            [
+                r#"term=2 log=[[1,a,\":b]] cut={x:1,…"#,
+                r#"{"term": 2, "log": [[1, "a,\":b"]], "cut": {"x": 1, …"#
+            ]
         );
         assert_eq!(texts("null"), ["", "null"]);
         assert_eq!(texts(&format!("[\"00{}\",1]", "ab".repeat(31)))[0], "[abababab,1]");

@@ -17,7 +17,8 @@ pub struct SyncDetails {
     pub awaited: Option<AwaitedBlock>,
     /// The latest catch-up of more than a few blocks.
     pub last: Option<FinishedCatchUp>,
-    /// How many blocks the node has lacked from each time on, oldest first. A single block counts as none, because it may be on its way.
+    /// How many blocks the node has lacked from each time on, oldest first. A single block counts
+    /// as none, because it may be on its way.
     pub lag: Vec<(Duration, u64)>,
 }
 
@@ -43,8 +44,8 @@ pub struct AwaitedBlock {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct FinishedCatchUp {
-    /// The height above which blocks were downloaded, and the node's height afterwards. The first is below the node's earlier height if
-    /// the download has replaced some of its blocks.
+    /// The height above which blocks were downloaded, and the node's height afterwards. The first
+    /// is below the node's earlier height if the download has replaced some of its blocks.
     pub heights: (u64, u64),
     /// The blocks that peers have sent.
     pub blocks: u64,
@@ -58,8 +59,8 @@ const CELLS: u64 = 1_024;
 /// Peers that it tells apart. A cell has a byte.
 const NAMES: usize = u8::MAX as usize;
 
-/// Who has sent the blocks of a download. It takes the same room for any number of them: neighbors share a cell, which has the sender of
-/// one of them.
+/// Who has sent the blocks of a download. It takes the same room for any number of them: neighbors
+/// share a cell, which has the sender of one of them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Senders {
     /// The height of the first block.
@@ -83,7 +84,11 @@ impl Senders {
         let Some(number) = self.number_of(name) else { return };
         while self.cell(offset) >= CELLS {
             self.shift += 1;
-            self.cells = self.cells.chunks(2).map(|pair| pair.iter().copied().find(|number| *number > 0).unwrap_or(0)).collect();
+            self.cells = self
+                .cells
+                .chunks(2)
+                .map(|pair| pair.iter().copied().find(|number| *number > 0).unwrap_or(0))
+                .collect();
         }
 
         let cell = self.cell(offset) as usize;
@@ -102,7 +107,8 @@ impl Senders {
         self.names.get(position).map(String::as_str)
     }
 
-    /// Makes room for a block that replaces one of the node's own. The senders of a fork deeper than the cells stay unknown.
+    /// Makes room for a block that replaces one of the node's own. The senders of a fork deeper
+    /// than the cells stay unknown.
     fn extend_down_to(&mut self, height: u64) {
         let gap = self.first.saturating_sub(height);
         if self.cells.is_empty() {
@@ -118,7 +124,8 @@ impl Senders {
     }
 
     fn number_of(&mut self, name: &str) -> Option<u8> {
-        let position = self.names.iter().position(|known| known == name).unwrap_or(self.names.len());
+        let position =
+            self.names.iter().position(|known| known == name).unwrap_or(self.names.len());
         if position == self.names.len() && position < NAMES {
             self.names.push(name.to_owned());
         }
@@ -139,7 +146,10 @@ mod tests {
         assert_eq!((senders.of(10), senders.of(11 + CELLS)), (None, None));
 
         senders.add(11 + CELLS, "carol");
-        assert_eq!([11, 12, 11 + CELLS].map(|height| senders.of(height)), [Some("bob"), Some("bob"), Some("carol")]);
+        assert_eq!(
+            [11, 12, 11 + CELLS].map(|height| senders.of(height)),
+            [Some("bob"), Some("bob"), Some("carol")]
+        );
 
         senders.add(u64::MAX, "dave");
         assert_eq!(senders.of(u64::MAX), Some("dave"));
@@ -152,7 +162,10 @@ mod tests {
         senders.add(4_000, "alice");
         senders.add(4_001 - CELLS, "bob");
         senders.add(4_000 - CELLS, "carol");
-        assert_eq!([4_000, 4_001 - CELLS, 4_000 - CELLS].map(|height| senders.of(height)), [Some("alice"), Some("bob"), None]);
+        assert_eq!(
+            [4_000, 4_001 - CELLS, 4_000 - CELLS].map(|height| senders.of(height)),
+            [Some("alice"), Some("bob"), None]
+        );
     }
 
     #[test]
@@ -165,7 +178,10 @@ mod tests {
     #[test]
     fn lag_lasts_until_its_next_change() {
         let at = Duration::from_secs;
-        let details = SyncDetails { lag: vec![(at(5), 90), (at(10), 40), (at(20), 0)], ..SyncDetails::default() };
+        let details = SyncDetails {
+            lag: vec![(at(5), 90), (at(10), 40), (at(20), 0)],
+            ..SyncDetails::default()
+        };
         let highest = |from, until| details.highest_lag(at(from), at(until));
         assert_eq!(
             [highest(0, 4), highest(4, 6), highest(9, 11), highest(12, 13), highest(30, 31)],

@@ -2,7 +2,8 @@
 
 use strum::{IntoStaticStr, VariantArray};
 
-/// The one answer that the header, `status`, RPC, metrics and `/ready` give; see [`Node::sync_status`](super::Node::sync_status).
+/// The one answer that the header, `status`, RPC, metrics and `/ready` give; see
+/// [`Node::sync_status`](super::Node::sync_status).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, IntoStaticStr, VariantArray)]
 #[strum(serialize_all = "kebab-case", const_into_str)]
 #[non_exhaustive]
@@ -17,7 +18,8 @@ pub enum SyncStatus {
     Behind,
     /// It has no peers.
     Alone,
-    /// It refuses a proven, better chain, and most of its peers side with that chain; [`Sync::obstacle`](super::Sync::obstacle) says why.
+    /// It refuses a proven, better chain, and most of its peers side with that chain;
+    /// [`Sync::obstacle`](super::Sync::obstacle) says why.
     CannotFollow,
     /// A fault has paused the node, or the user its synchronization.
     Paused,

@@ -54,7 +54,8 @@ impl ConversationReader {
         &self.last.peer
     }
 
-    /// What to ask next; `None` for a peer of which only a host name or a banned IP address is known.
+    /// What to ask next; `None` for a peer of which only a host name or a banned IP address is
+    /// known.
     pub fn query(&self) -> Option<Query> {
         Some(Query { remote: Some(Remote::parse(&self.last.peer)?), after: self.after })
     }

@@ -1,4 +1,5 @@
-//! The events that describe the current state of nodes, for a subscriber that starts later than the nodes.
+//! The events that describe the current state of nodes, for a subscriber that starts later than the
+//! nodes.
 
 use super::{Record, RunEvent};
 use crate::state::limits::PAYMENTS;
@@ -51,7 +52,8 @@ pub struct CurrentEvents {
     lines: HashMap<Key, (u64, Record)>,
     /// By node, and whether they are the transfers in the blocks.
     blocks: HashMap<(u32, bool), VecDeque<BlockEntry>>,
-    /// The last status of recent payments: of those that need attention, and of the others, which are frequent.
+    /// The last status of recent payments: of those that need attention, and of the others, which
+    /// are frequent.
     payments: [VecDeque<(u32, TxId, u64, Record)>; 2],
     /// The names of the values of protocols, in the order in which they appeared.
     value_names: Vec<String>,
@@ -71,15 +73,20 @@ impl CurrentEvents {
                         self.blocks.retain(|(of, _), _| *of != node);
                         Subject::Node
                     }
-                    Event::Disconnected { connection, .. } => return self.remove(node, Subject::Connection(*connection)),
+                    Event::Disconnected { connection, .. } => {
+                        return self.remove(node, Subject::Connection(*connection));
+                    }
                     Event::Unbanned { peer } => return self.remove(node, Subject::Peer(*peer)),
-                    Event::AddressUnbanned { address } => return self.remove(node, Subject::Address(*address)),
+                    Event::AddressUnbanned { address } => {
+                        return self.remove(node, Subject::Address(*address));
+                    }
                     Event::BlockMined { id, .. } | Event::BlockReceived { id, .. } => {
                         return self.add_block((node, false), *id, line);
                     }
                     Event::Transfers { id, .. } => return self.add_block((node, true), *id, line),
                     Event::Payment { id, status, is_kept, .. } => {
-                        let is_rare = *is_kept && status.is_open() || matches!(status, PaymentStatus::Reversed { .. });
+                        let is_rare = *is_kept && status.is_open()
+                            || matches!(status, PaymentStatus::Reversed { .. });
                         return self.add_payment(node, *id, is_rare, line);
                     }
                     Event::Connected { connection, .. }
@@ -93,10 +100,15 @@ impl CurrentEvents {
                     | Event::Outbox { connection, .. }
                     | Event::Loss { connection, .. } => Subject::Connection(*connection),
                     Event::Value { name, .. } => {
-                        if self.value_names.len() < VALUE_NAMES && !self.value_names.contains(name) {
+                        if self.value_names.len() < VALUE_NAMES && !self.value_names.contains(name)
+                        {
                             self.value_names.push(name.clone());
                         }
-                        let Some(position) = self.value_names.iter().position(|known| known == name) else { return };
+                        let Some(position) =
+                            self.value_names.iter().position(|known| known == name)
+                        else {
+                            return;
+                        };
                         Subject::Value(position)
                     }
                     Event::Banned { peer, .. } | Event::Pardoned { peer } => Subject::Peer(*peer),
@@ -125,8 +137,13 @@ impl CurrentEvents {
                 Key::Event(node, subject, discriminant(&event.event))
             }
             Record::Control { control, .. } => match control {
-                RunEvent::Log { .. } | RunEvent::Notice { .. } | RunEvent::Lost { .. } | RunEvent::End => return,
-                RunEvent::Incidents { .. } | RunEvent::Attached { .. } | RunEvent::History { .. } => return,
+                RunEvent::Log { .. }
+                | RunEvent::Notice { .. }
+                | RunEvent::Lost { .. }
+                | RunEvent::End => return,
+                RunEvent::Incidents { .. }
+                | RunEvent::Attached { .. }
+                | RunEvent::History { .. } => return,
                 RunEvent::Captured(_) => return,
                 _ => Key::RunEvent(control.node(), discriminant(control)),
             },
@@ -135,7 +152,9 @@ impl CurrentEvents {
     }
 
     fn remove(&mut self, node: u32, subject: Subject) {
-        self.lines.retain(|key, _| !matches!(key, Key::Event(of, about, _) if *of == node && *about == subject));
+        self.lines.retain(
+            |key, _| !matches!(key, Key::Event(of, about, _) if *of == node && *about == subject),
+        );
     }
 
     fn add_block(&mut self, list: (u32, bool), id: BlockId, line: &Record) {
@@ -149,7 +168,9 @@ impl CurrentEvents {
     }
 
     fn add_payment(&mut self, node: u32, id: TxId, is_rare: bool, line: &Record) {
-        self.payments.iter_mut().for_each(|payments| payments.retain(|(of, known, ..)| (*of, *known) != (node, id)));
+        self.payments
+            .iter_mut()
+            .for_each(|payments| payments.retain(|(of, known, ..)| (*of, *known) != (node, id)));
         let payments = &mut self.payments[usize::from(!is_rare)];
         payments.push_back((node, id, self.count, line.clone()));
         if payments.len() > PAYMENTS {
@@ -161,7 +182,13 @@ impl CurrentEvents {
     pub fn lines(&self) -> Vec<&Record> {
         let blocks = self.blocks.values().flatten().map(|(_, number, line)| (*number, line));
         let payments = self.payments.iter().flatten().map(|(.., number, line)| (*number, line));
-        let mut lines: Vec<_> = self.lines.values().map(|(number, line)| (*number, line)).chain(blocks).chain(payments).collect();
+        let mut lines: Vec<_> = self
+            .lines
+            .values()
+            .map(|(number, line)| (*number, line))
+            .chain(blocks)
+            .chain(payments)
+            .collect();
         lines.shared_sort_by_key(|(number, _)| *number);
         lines.into_iter().map(|(_, line)| line).collect()
     }
@@ -177,12 +204,24 @@ mod tests {
     }
 
     fn started() -> Event {
-        Event::Started { id: NodeId::default(), height: 0, tip: BlockId::default(), balance: 0, max_peers: 1, mining: None }
+        Event::Started {
+            id: NodeId::default(),
+            height: 0,
+            tip: BlockId::default(),
+            balance: 0,
+            max_peers: 1,
+            mining: None,
+        }
     }
 
     fn connected(number: u64) -> Event {
         let (connection, peer) = (ConnectionId(number), NodeId([number as u8; 32]));
-        Event::Connected { connection, address: ([127, 0, 0, 1], 1).into(), direction: Direction::Inbound, peer }
+        Event::Connected {
+            connection,
+            address: ([127, 0, 0, 1], 1).into(),
+            direction: Direction::Inbound,
+            peer,
+        }
     }
 
     fn tip(height: u64) -> Event {
@@ -204,12 +243,20 @@ mod tests {
         add(&mut events, 6, tip(2));
         add(&mut events, 7, Event::Warning { text: "no state".to_owned() });
         assert_eq!(times(&events), [1, 2, 3, 5, 6]);
-        let (connection, peer, address) = (ConnectionId(1), NodeId::default(), ([127, 0, 0, 1], 1).into());
+        let (connection, peer, address) =
+            (ConnectionId(1), NodeId::default(), ([127, 0, 0, 1], 1).into());
         let reason = rumormill_node::proto::DisconnectReason::ClosedByPeer;
         add(
             &mut events,
             8,
-            Event::Disconnected { connection, peer, address, reason, query: false, traffic: PeerTraffic::default() },
+            Event::Disconnected {
+                connection,
+                peer,
+                address,
+                reason,
+                query: false,
+                traffic: PeerTraffic::default(),
+            },
         );
         assert_eq!(times(&events), [1, 3, 6]);
         add(&mut events, 9, started());

@@ -19,18 +19,25 @@ pub struct Incident {
 }
 
 impl Incident {
-    /// The sleep or freeze that has delayed a thread which wakes up every second. Its beat began `at`, took as long as `waited`, and
-    /// ended `now`. A computer that sleeps does not count the time that threads wait.
+    /// The sleep or freeze that has delayed a thread which wakes up every second. Its beat began
+    /// `at`, took as long as `waited`, and ended `now`. A computer that sleeps does not count the
+    /// time that threads wait.
     pub fn of_late_beat(at: Time, waited: Duration, now: Time) -> Option<Self> {
         let time = now.since(at);
-        let what = if time.saturating_sub(waited) >= LATE_BEAT { Happening::Slept { time } } else { Happening::Frozen { time } };
+        let what = if time.saturating_sub(waited) >= LATE_BEAT {
+            Happening::Slept { time }
+        } else {
+            Happening::Frozen { time }
+        };
         (time >= LATE_BEAT).then_some(Self { at, what })
     }
 
     /// Its beginning and its end, if it is a sleep or a freeze.
     pub(crate) fn absence(&self) -> Option<(Time, Time)> {
         match self.what {
-            Happening::Slept { time } | Happening::Frozen { time } => Some((self.at, self.at + time)),
+            Happening::Slept { time } | Happening::Frozen { time } => {
+                Some((self.at, self.at + time))
+            }
             _ => None,
         }
     }

@@ -14,7 +14,8 @@ pub(crate) use reason::Reason;
 
 use crate::preset::{NodeRole, Preset, Scene, Stage};
 use crate::state::model::{
-    ClockMode, ExpectationLine, FaultLine, LinkConditions, LogLevel, RunFailure, RunKind, Standing, TimelineLine,
+    ClockMode, ExpectationLine, FaultLine, LinkConditions, LogLevel, RunFailure, RunKind, Standing,
+    TimelineLine,
 };
 use crate::topology::Layout;
 use crate::values::Speed;
@@ -106,7 +107,8 @@ impl RunInfo {
             roles: preset.roles(),
             layout: preset.layout(),
             has_streams: !preset.chain.streams.is_empty(),
-            is_chainless: preset.chain.blocks == 0 && (0..nodes).all(|node| preset.hash_rate(node).is_none()),
+            is_chainless: preset.chain.blocks == 0
+                && (0..nodes).all(|node| preset.hash_rate(node).is_none()),
             stage: Stage::new(preset),
             ..Self::default()
         }
@@ -124,9 +126,11 @@ pub struct LinkLine {
     pub back: LinkConditions,
 }
 
-/// An event of the run itself, which no node reports. One that describes a state replaces the previous one of its kind. Recordings and
-/// RPC call it a control.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, strum::IntoStaticStr, strum::VariantNames)]
+/// An event of the run itself, which no node reports. One that describes a state replaces the
+/// previous one of its kind. Recordings and RPC call it a control.
+#[derive(
+    Clone, Debug, PartialEq, Eq, Serialize, Deserialize, strum::IntoStaticStr, strum::VariantNames,
+)]
 #[serde(tag = "control", rename_all = "kebab-case")]
 #[strum(serialize_all = "kebab-case")]
 pub enum RunEvent {
@@ -134,7 +138,8 @@ pub enum RunEvent {
     Faults { faults: Vec<FaultLine> },
     /// All pairs of nodes whose link is cut by a fault.
     Cuts { pairs: Vec<(u32, u32)> },
-    /// The timeline of the scenario: all of it at the start and the end, and in between what is near the present.
+    /// The timeline of the scenario: all of it at the start and the end, and in between what is
+    /// near the present.
     Timeline { lines: Vec<TimelineLine> },
     /// All expectations of the scenario.
     Expectations { lines: Vec<ExpectationLine> },
@@ -173,10 +178,11 @@ pub enum RunEvent {
     Silent { node: u32, reason: String },
     /// What a node has to add to its journal: its earlier runs, or a time in which it did not run.
     Incidents { node: u32, incidents: Vec<Incident> },
-    /// A watcher has subscribed. The events of the node up to its next [`RunEvent::History`] happened before that.
+    /// A watcher has subscribed. The events of the node up to its next [`RunEvent::History`]
+    /// happened before that.
     Attached { node: u32 },
-    /// What the dashboard of a node knows at this moment; null if the node does not tell. It has no fixed format, and a program that
-    /// cannot read it takes it as null.
+    /// What the dashboard of a node knows at this moment; null if the node does not tell. It has no
+    /// fixed format, and a program that cannot read it takes it as null.
     History { node: u32, history: serde_json::Value },
     /// The run has failed, at this moment or a little earlier.
     Failure { failure: RunFailure },
@@ -184,7 +190,8 @@ pub enum RunEvent {
     Stage { stage: Stage },
     /// A watched node belongs to this network. Nodes are compared only with those of the same one.
     Network { node: u32, name: String },
-    /// A watched node cannot be reached, but its data directory can. The journal ends with its stop, its crash or its silence.
+    /// A watched node cannot be reached, but its data directory can. The journal ends with its
+    /// stop, its crash or its silence.
     Offline { node: u32, id: NodeId, address: SocketAddr, incidents: Vec<Incident> },
     /// A single node or a cluster has started or stopped its automatic payments.
     SamplePayments { is_on: bool },
@@ -198,7 +205,8 @@ impl RunEvent {
         Self::Log { level: LogLevel::Warn, node: None, target: FAULTS.to_owned(), text }
     }
 
-    /// The same in one short sentence, which goes to the dashboard's events instead of the log. It comes before that line.
+    /// The same in one short sentence, which goes to the dashboard's events instead of the log. It
+    /// comes before that line.
     pub(crate) fn action(node: Option<u32>, text: String) -> Self {
         Self::Log { level: LogLevel::Debug, node, target: EVENTS.to_owned(), text }
     }
@@ -206,11 +214,28 @@ impl RunEvent {
     /// Whether it describes a state rather than an event.
     pub fn is_state(&self) -> bool {
         match self {
-            Self::Faults { .. } | Self::Cuts { .. } | Self::Timeline { .. } | Self::Expectations { .. } => true,
-            Self::Clock { .. } | Self::Links { .. } | Self::Ranking { .. } | Self::Headline { .. } => true,
-            Self::Down { .. } | Self::Named { .. } | Self::Paused { .. } | Self::Log { .. } | Self::Scene(_) => false,
-            Self::Notice { .. } | Self::Lost { .. } | Self::PeerNames { .. } | Self::Removed { .. } | Self::End => false,
-            Self::Silent { .. } | Self::Incidents { .. } | Self::Attached { .. } | Self::Failure { .. } => false,
+            Self::Faults { .. }
+            | Self::Cuts { .. }
+            | Self::Timeline { .. }
+            | Self::Expectations { .. } => true,
+            Self::Clock { .. }
+            | Self::Links { .. }
+            | Self::Ranking { .. }
+            | Self::Headline { .. } => true,
+            Self::Down { .. }
+            | Self::Named { .. }
+            | Self::Paused { .. }
+            | Self::Log { .. }
+            | Self::Scene(_) => false,
+            Self::Notice { .. }
+            | Self::Lost { .. }
+            | Self::PeerNames { .. }
+            | Self::Removed { .. }
+            | Self::End => false,
+            Self::Silent { .. }
+            | Self::Incidents { .. }
+            | Self::Attached { .. }
+            | Self::Failure { .. } => false,
             Self::History { .. } | Self::Stage { .. } | Self::SamplePayments { .. } => true,
             Self::Network { .. } | Self::Offline { .. } | Self::Captured(_) => false,
         }
@@ -224,23 +249,37 @@ impl RunEvent {
     /// The node that it is about.
     pub fn node(&self) -> Option<u32> {
         match self {
-            Self::Down { node, .. } | Self::Named { node, .. } | Self::Paused { node, .. } | Self::Removed { node } => {
-                Some(*node)
-            }
-            Self::Silent { node, .. } | Self::Incidents { node, .. } | Self::Attached { node } | Self::History { node, .. } => {
-                Some(*node)
-            }
+            Self::Down { node, .. }
+            | Self::Named { node, .. }
+            | Self::Paused { node, .. }
+            | Self::Removed { node } => Some(*node),
+            Self::Silent { node, .. }
+            | Self::Incidents { node, .. }
+            | Self::Attached { node }
+            | Self::History { node, .. } => Some(*node),
             Self::Network { node, .. } | Self::Offline { node, .. } => Some(*node),
             Self::Log { node, .. } => *node,
-            Self::Faults { .. } | Self::Cuts { .. } | Self::Timeline { .. } | Self::Expectations { .. } => None,
-            Self::Clock { .. } | Self::Links { .. } | Self::Ranking { .. } | Self::PeerNames { .. } | Self::Scene(_) => None,
-            Self::Notice { .. } | Self::Lost { .. } | Self::Headline { .. } | Self::Failure { .. } | Self::End => None,
+            Self::Faults { .. }
+            | Self::Cuts { .. }
+            | Self::Timeline { .. }
+            | Self::Expectations { .. } => None,
+            Self::Clock { .. }
+            | Self::Links { .. }
+            | Self::Ranking { .. }
+            | Self::PeerNames { .. }
+            | Self::Scene(_) => None,
+            Self::Notice { .. }
+            | Self::Lost { .. }
+            | Self::Headline { .. }
+            | Self::Failure { .. }
+            | Self::End => None,
             Self::Stage { .. } | Self::SamplePayments { .. } | Self::Captured(_) => None,
         }
     }
 }
 
-/// One item in the stream of a run: an event of a node, or one of the run itself. A recording has a line for each.
+/// One item in the stream of a run: an event of a node, or one of the run itself. A recording has a
+/// line for each.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Record {
     Event(NodeEvent),

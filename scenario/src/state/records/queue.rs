@@ -9,8 +9,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Condvar, Mutex, PoisonError};
 use std::time::Duration;
 
-/// Producers push under a short lock, and the consumer swaps its buffer with the content of the queue. When the queue is full,
-/// items are dropped and counted, those of low priority first.
+/// Producers push under a short lock, and the consumer swaps its buffer with the content of the
+/// queue. When the queue is full, items are dropped and counted, those of low priority first.
 pub struct Queue<T> {
     state: Mutex<Content<T>>,
     filled: Condvar,
@@ -30,12 +30,21 @@ pub type EventQueue = Queue<Record>;
 impl<T> Queue<T> {
     pub fn with_capacity(capacity: usize) -> Arc<Self> {
         let state = Content { items: Vec::new(), dropped: 0, closed: false };
-        Arc::new(Self { state: Mutex::new(state), filled: Condvar::new(), drained: Condvar::new(), capacity: capacity.max(1) })
+        Arc::new(Self {
+            state: Mutex::new(state),
+            filled: Condvar::new(),
+            drained: Condvar::new(),
+            capacity: capacity.max(1),
+        })
     }
 
     /// Adds an item, unless the queue is full or closed. Returns whether it was added.
     pub fn try_push(&self, item: T, low_priority: bool) -> bool {
-        let room = if low_priority { self.capacity - self.capacity / QUEUE_RESERVE } else { self.capacity };
+        let room = if low_priority {
+            self.capacity - self.capacity / QUEUE_RESERVE
+        } else {
+            self.capacity
+        };
         let mut state = lock(&self.state);
         if state.closed {
             return false;
@@ -58,7 +67,8 @@ impl<T> Queue<T> {
         (self.capacity / 4).max(1)
     }
 
-    /// Replaces the content of `buffer` by all items, and returns how many were dropped since the last call.
+    /// Replaces the content of `buffer` by all items, and returns how many were dropped since the
+    /// last call.
     pub fn drain(&self, buffer: &mut Vec<T>) -> u64 {
         // Releases the memory of a burst step by step.
         let used = buffer.len();
@@ -86,16 +96,26 @@ impl<T> Queue<T> {
 
     fn wait_for(&self, count: usize, timeout: Duration) -> bool {
         let is_waiting = |state: &mut Content<T>| state.items.len() < count && !state.closed;
-        let (state, _) =
-            self.filled.wait_timeout_while(lock(&self.state), timeout, is_waiting).unwrap_or_else(PoisonError::into_inner);
+        let (state, _) = self
+            .filled
+            .wait_timeout_while(lock(&self.state), timeout, is_waiting)
+            .unwrap_or_else(PoisonError::into_inner);
         !state.items.is_empty()
     }
 
-    /// Blocks until at most this share of the queue is filled (one in `share`), the queue is closed, or `cancelled` is set.
+    /// Blocks until at most this share of the queue is filled (one in `share`), the queue is
+    /// closed, or `cancelled` is set.
     pub fn wait_for_room(&self, share: usize, cancelled: &AtomicBool) {
         let mut state = lock(&self.state);
-        while state.items.len() > self.capacity / share && !state.closed && !cancelled.load(Ordering::Acquire) {
-            state = self.drained.wait_timeout(state, ROOM_POLL).unwrap_or_else(PoisonError::into_inner).0;
+        while state.items.len() > self.capacity / share
+            && !state.closed
+            && !cancelled.load(Ordering::Acquire)
+        {
+            state = self
+                .drained
+                .wait_timeout(state, ROOM_POLL)
+                .unwrap_or_else(PoisonError::into_inner)
+                .0;
         }
     }
 
@@ -122,7 +142,10 @@ impl EventQueue {
     }
 
     /// A sink that ignores the events that are not needed.
-    pub fn sink_for(self: &Arc<Self>, is_needed: impl Fn(&Event) -> bool + Send + Sync + 'static) -> EventSink {
+    pub fn sink_for(
+        self: &Arc<Self>,
+        is_needed: impl Fn(&Event) -> bool + Send + Sync + 'static,
+    ) -> EventSink {
         let queue = Arc::clone(self);
         Arc::new(move |event| {
             if is_needed(&event.event) {

@@ -33,7 +33,10 @@ static KNOWN: LazyLock<Vec<(String, Reason)>> = LazyLock::new(|| {
     ];
     for (misbehavior, words) in OFFENSES {
         known.push((misbehavior.to_string(), Reason::Offense(words)));
-        known.push((DisconnectReason::LowReputation(misbehavior).to_string(), Reason::Offense(words)));
+        known.push((
+            DisconnectReason::LowReputation(misbehavior).to_string(),
+            Reason::Offense(words),
+        ));
     }
     known
 });
@@ -63,7 +66,9 @@ impl Reason {
     pub(crate) fn of(stored: &str) -> Self {
         match KNOWN.iter().find(|(text, _)| text == stored) {
             Some((_, reason)) => *reason,
-            None if stored.starts_with("no pong within") || stored.starts_with("no answer") => Self::NoAnswer,
+            None if stored.starts_with("no pong within") || stored.starts_with("no answer") => {
+                Self::NoAnswer
+            }
             None if stored.starts_with("duplicate node key") => Self::SameKey,
             None => Self::Other,
         }

@@ -22,7 +22,9 @@ impl RunState {
         let at = self.fold.run_time(now);
         match control {
             RunEvent::Network { node, name } => self.set_network(now, *node, name),
-            _ if let Some(other) = control.node().and_then(|node| self.other_network(node)) => other.apply(now, control),
+            _ if let Some(other) = control.node().and_then(|node| self.other_network(node)) => {
+                other.apply(now, control)
+            }
 
             RunEvent::Faults { faults } => self.base.faults.clone_from(faults),
             RunEvent::Timeline { lines } => self.base.timeline.clone_from(lines),
@@ -33,7 +35,11 @@ impl RunState {
             RunEvent::Scene(scene) => {
                 self.base.slide = self.base.slide.saturating_add(scene.note.is_some().into());
                 self.base.unlisted_scenes += usize::from(self.base.story.len() >= MOMENTS);
-                push_bounded(&mut self.base.story, Moment { at: at.output(), scene: scene.clone() }, MOMENTS);
+                push_bounded(
+                    &mut self.base.story,
+                    Moment { at: at.output(), scene: scene.clone() },
+                    MOMENTS,
+                );
             }
             RunEvent::Stage { stage } => self.set_stage(at, stage),
             RunEvent::SamplePayments { is_on } => self.base.sends_sample_payments = *is_on,
@@ -47,14 +53,17 @@ impl RunState {
             RunEvent::Links { links } => self.fold.links.set_conditions(links),
             RunEvent::Named { node, name } => self.fold.set_name(*node, name),
             RunEvent::PeerNames { names } => {
-                self.base.others = names.iter().map(|(id, name)| (shown_name(id, name), id.to_string())).collect();
+                self.base.others =
+                    names.iter().map(|(id, name)| (shown_name(id, name), id.to_string())).collect();
                 self.fold.set_peer_names(names);
             }
 
             RunEvent::Down { node, reason } => self.set_down(now, *node, reason),
             RunEvent::Silent { node, reason } => self.set_silent(now, *node, reason),
             RunEvent::Paused { node, paused } => self.set_paused(now, *node, *paused),
-            RunEvent::Offline { node, id, address, incidents } => self.set_offline(at, *node, *id, *address, incidents),
+            RunEvent::Offline { node, id, address, incidents } => {
+                self.set_offline(at, *node, *id, *address, incidents)
+            }
             RunEvent::Removed { node } => {
                 self.fold.advance(at);
                 self.fold.remove(at, *node);
@@ -71,10 +80,17 @@ impl RunState {
             }
             RunEvent::Attached { node } => self.fold.begin_attaching(*node),
             RunEvent::History { node, history } => {
-                self.fold.finish_attaching(now, *node, History::read(history, at, self.log_level), self.is_single());
+                self.fold.finish_attaching(
+                    now,
+                    *node,
+                    History::read(history, at, self.log_level),
+                    self.is_single(),
+                );
             }
 
-            RunEvent::Log { node, target, text, .. } if target == EVENTS => self.events.add_action(now, *node, text),
+            RunEvent::Log { node, target, text, .. } if target == EVENTS => {
+                self.events.add_action(now, *node, text)
+            }
             RunEvent::Log { level, node, target, text } => {
                 if target == FAULTS {
                     self.events.add_fault(setting(self.host(), &self.fold), now, text);
@@ -83,7 +99,10 @@ impl RunState {
                 self.log(now, *level, *node, target, text);
             }
             RunEvent::Lost { count } => {
-                let text = format!("{} arrived too fast to be processed, and are missing", plural(*count, "event", "events"));
+                let text = format!(
+                    "{} arrived too fast to be processed, and are missing",
+                    plural(*count, "event", "events")
+                );
                 self.log(now, LogLevel::Warn, None, "telemetry", &text);
                 self.fold.note_loss(at, &text);
             }
@@ -117,11 +136,20 @@ impl RunState {
         if *is_first || !conversations.iter().any(is_it) {
             // The user looks at one conversation at a time.
             conversations.retain(|known| !is_it(known) && (known.is_on_stage || *is_on_stage));
-            let new = Conversation { node: *node, peer: peer.clone(), is_on_stage: *is_on_stage, ..Conversation::default() };
+            let new = Conversation {
+                node: *node,
+                peer: peer.clone(),
+                is_on_stage: *is_on_stage,
+                ..Conversation::default()
+            };
             push_bounded(conversations, Arc::new(new), CONVERSATIONS + 1);
         }
 
-        let Some(conversation) = conversations.iter_mut().find(|known| is_it(known)).map(Arc::make_mut) else { return };
+        let Some(conversation) =
+            conversations.iter_mut().find(|known| is_it(known)).map(Arc::make_mut)
+        else {
+            return;
+        };
         conversation.error = error.as_deref().map(sanitize);
         conversation.extend(entries, |at| self.fold.run_time(at).output());
         conversation.trim();
@@ -141,13 +169,26 @@ impl RunState {
         self.fold.advance(at);
         self.fail_handovers(at, index);
         self.fold.stop(at, index, reason);
-        self.add_incident(index, Incident { at: now, what: Happening::Down { reason: reason.to_owned() } });
+        self.add_incident(
+            index,
+            Incident { at: now, what: Happening::Down { reason: reason.to_owned() } },
+        );
         self.log(now, LogLevel::Warn, Some(index), "node", &format!("down: {reason}"));
     }
 
-    /// The journal of a watched node tells what became of it and when, which replaces what its watcher has guessed.
-    fn set_offline(&mut self, at: RunTime, index: u32, id: NodeId, address: SocketAddr, incidents: &[Incident]) {
-        let is_end = |incident: &&Incident| incident.what.ending().is_some() || incident.what == Happening::Silent { time: None };
+    /// The journal of a watched node tells what became of it and when, which replaces what its
+    /// watcher has guessed.
+    fn set_offline(
+        &mut self,
+        at: RunTime,
+        index: u32,
+        id: NodeId,
+        address: SocketAddr,
+        incidents: &[Incident],
+    ) {
+        let is_end = |incident: &&Incident| {
+            incident.what.ending().is_some() || incident.what == Happening::Silent { time: None }
+        };
         let Some(end) = incidents.iter().rfind(is_end) else { return };
         let since = self.fold.run_time(end.at).min(at);
         let ending = end.what.ending();
@@ -175,7 +216,8 @@ impl RunState {
         self.fold.advance(at);
         let Some(node) = self.fold.node_mut(index) else { return };
         let was_running = node.lifecycle.is_running();
-        let since = if was_running { node.traffic.last_report() } else { node.lifecycle.silent_since() };
+        let since =
+            if was_running { node.traffic.last_report() } else { node.lifecycle.silent_since() };
         let since = since.unwrap_or(at);
 
         self.fold.stop(at, index, reason);
@@ -184,7 +226,13 @@ impl RunState {
         }
 
         if was_running {
-            self.add_incident(index, Incident { at: self.fold.start() + since.output(), what: Happening::Silent { time: None } });
+            self.add_incident(
+                index,
+                Incident {
+                    at: self.fold.start() + since.output(),
+                    what: Happening::Silent { time: None },
+                },
+            );
         }
         self.log(now, LogLevel::Warn, Some(index), "node", &format!("no answer: {reason}"));
     }
@@ -197,6 +245,12 @@ impl RunState {
                 self.fold.resumed_at.insert(index, self.fold.run_time(now));
             }
         }
-        self.log(now, LogLevel::Warn, Some(index), "node", if is_paused { "paused" } else { "resumed" });
+        self.log(
+            now,
+            LogLevel::Warn,
+            Some(index),
+            "node",
+            if is_paused { "paused" } else { "resumed" },
+        );
     }
 }

@@ -5,7 +5,8 @@ use crate::state::records::{CurrentEvents, EventQueue, Record, RunEvent, RunInfo
 use rumormill_node::proto::Time;
 use std::sync::Arc;
 
-/// The consumer of an [`EventQueue`]. The program calls it on a thread, and the browser page before each frame.
+/// The consumer of an [`EventQueue`]. The program calls it on a thread, and the browser page before
+/// each frame.
 pub struct EventFold {
     pub state: RunState,
     queue: Arc<EventQueue>,
@@ -26,7 +27,8 @@ impl EventFold {
         Self { current: Some(CurrentEvents::default()), ..self }
     }
 
-    /// Folds all records that have arrived, and passes each on. If the queue has dropped some, a [`RunEvent::Lost`] at `now` follows.
+    /// Folds all records that have arrived, and passes each on. If the queue has dropped some, a
+    /// [`RunEvent::Lost`] at `now` follows.
     pub fn catch_up(&mut self, now: Time, mut pass_on: impl FnMut(&Record)) {
         let count = self.queue.drain(&mut self.buffer);
         if count > 0 {
@@ -62,7 +64,10 @@ mod tests {
             fold.catch_up(Time(now), |record| passed.push(record.clone()));
         }
         let record = |at, control| Record::Control { at: Time(at), control };
-        assert_eq!(passed, [record(1, named(0)), record(1, named(1)), record(2, RunEvent::Lost { count: 3 })]);
+        assert_eq!(
+            passed,
+            [record(1, named(0)), record(1, named(1)), record(2, RunEvent::Lost { count: 3 })]
+        );
         assert_eq!(fold.current().cloned().collect::<Vec<_>>(), passed[..2]);
         assert_eq!(fold.state.snapshot(Time(3)).node_name(1), "node-1");
     }

@@ -10,7 +10,9 @@ use crate::limits::{MAX_PAYMENT, MAX_SAMPLE_PAYMENT};
 use crate::preset::Stage;
 use crate::state::diagnosis::{Assessment, History, OwnConduct, examine};
 use crate::state::fold::{Fold, Novelty};
-use crate::state::model::{Clock, Host, HostKind, HostReport, HostStatus, LogLevel, Past, RunKind, RunSnapshot, Snapshot};
+use crate::state::model::{
+    Clock, Host, HostKind, HostReport, HostStatus, LogLevel, Past, RunKind, RunSnapshot, Snapshot,
+};
 use crate::state::records::{Incident, Record, RunInfo};
 use crate::state::topics::journal::Journal;
 use crate::state::topics::log::{LogEntry, is_users_payment};
@@ -26,8 +28,8 @@ use std::time::Duration;
 /// The state of a run. A clone can be used to return to a moment.
 #[derive(Clone, Default)]
 pub struct RunState {
-    /// What each snapshot starts from: whatever the runner and the program say about the run. Its totals, reorgs and traffic are copies,
-    /// as of the last snapshot.
+    /// What each snapshot starts from: whatever the runner and the program say about the run. Its
+    /// totals, reorgs and traffic are copies, as of the last snapshot.
     pub base: Snapshot,
     /// More verbose log lines are omitted.
     pub log_level: LogLevel,
@@ -74,7 +76,8 @@ impl RunState {
         }
     }
 
-    /// Call it after the records that came before the report, so that a snapshot with a receipt also lists its fault.
+    /// Call it after the records that came before the report, so that a snapshot with a receipt
+    /// also lists its fault.
     #[doc(hidden)]
     pub fn report(&mut self, report: HostReport) {
         if let HostReport::Identity(host) = report {
@@ -106,7 +109,8 @@ impl RunState {
 
         let Some(node) = self.fold.node_mut(index) else { return };
         // The tasks of a killed node can still emit events.
-        let is_leftover = node.lifecycle.is_down() && !matches!(event, Event::Started { .. } | Event::Listening { .. });
+        let is_leftover = node.lifecycle.is_down()
+            && !matches!(event, Event::Started { .. } | Event::Listening { .. });
         let novelty = self.fold.novelty(index);
         if novelty != Novelty::Repeated {
             self.log_event(at, index, event);
@@ -116,7 +120,8 @@ impl RunState {
         }
 
         self.fail_handovers(at, index);
-        // An event is described before it is applied, while the connection that it closes still has a name.
+        // An event is described before it is applied, while the connection that it closes still has
+        // a name.
         let happening = incidents::happening(setting(self.host(), &self.fold), at, index, event);
         self.fold.apply_event(at, index, event);
         if self.base.is_own_node() {
@@ -133,9 +138,12 @@ impl RunState {
         }
     }
 
-    /// Reports the peers whose connection was closed as a duplicate, and whose other one has not taken over in time.
+    /// Reports the peers whose connection was closed as a duplicate, and whose other one has not
+    /// taken over in time.
     fn fail_handovers(&mut self, now: RunTime, index: u32) {
-        while let Some((at, what)) = self.fold.nodes.get_mut(&index).and_then(|node| node.absent_peers.fail_handover(now)) {
+        while let Some((at, what)) =
+            self.fold.nodes.get_mut(&index).and_then(|node| node.absent_peers.fail_handover(now))
+        {
             self.add_incident(index, Incident { at: self.fold.start() + at.output(), what });
         }
     }
@@ -149,13 +157,20 @@ impl RunState {
         }
 
         let mut text = wording::describe_repeatable(event, &self.fold.names).unwrap_or_else(|| {
-            wording::describe(event, &self.fold.names, &|connection| match node.connections.get(connection) {
+            wording::describe(event, &self.fold.names, &|connection| match node
+                .connections
+                .get(connection)
+            {
                 Some(open) => open.name().to_owned(),
                 None => format!("connection {}", connection.0),
             })
         });
         text.extend(self.routine.summary(index, event));
-        let generated = if setting(self.host(), &self.fold).is_cluster { MAX_PAYMENT } else { MAX_SAMPLE_PAYMENT };
+        let generated = if setting(self.host(), &self.fold).is_cluster {
+            MAX_PAYMENT
+        } else {
+            MAX_SAMPLE_PAYMENT
+        };
         let is_users_payment = is_users_payment(event, generated);
         self.fold.log.add(LogEntry {
             at,
@@ -185,7 +200,8 @@ impl RunState {
     }
 
     fn add_incident(&mut self, index: u32, incident: Incident) {
-        let is_news = self.fold.novelty(index) == Novelty::Live && !self.echoes.is_echo(&self.fold.names, index, &incident.what);
+        let is_news = self.fold.novelty(index) == Novelty::Live
+            && !self.echoes.is_echo(&self.fold.names, index, &incident.what);
         if is_news && let Some(note) = feed::incident_note(&self.fold, index, &incident) {
             self.fold.relays.add_note(note);
         }
@@ -202,8 +218,9 @@ impl RunState {
         self.fold.journals().get(&index).map_or(&[], Journal::incidents)
     }
 
-    /// The content of a [`RunEvent::History`](crate::state::RunEvent::History); `None` unless this is the run of a single node. It is
-    /// text, because a tree of JSON values would take ten times the memory.
+    /// The content of a [`RunEvent::History`](crate::state::RunEvent::History); `None` unless this
+    /// is the run of a single node. It is text, because a tree of JSON values would take ten times
+    /// the memory.
     pub fn history(&mut self, now: Time) -> Option<Box<RawValue>> {
         self.fold.advance(self.fold.run_time(now));
         self.fold.save(now)
@@ -268,7 +285,9 @@ impl RunState {
         let snapshot = self.snapshot_without(self.host.hidden_expectations, now);
 
         let mut sync_details = BTreeMap::new();
-        for node in snapshot.networks().flat_map(|network| &network.nodes).filter(|node| node.is_running()) {
+        for node in
+            snapshot.networks().flat_map(|network| &network.nodes).filter(|node| node.is_running())
+        {
             if let Some(topics) = self.home_of(node.index).fold.nodes.get(&node.index) {
                 sync_details.insert(node.index, topics.sync.details(node));
             }
@@ -309,7 +328,11 @@ impl RunState {
 }
 
 fn setting(host: Host, fold: &Fold) -> Setting<'_> {
-    Setting { fold, is_single: host.is_single(fold.nodes.len()), is_cluster: host.kind == HostKind::Cluster }
+    Setting {
+        fold,
+        is_single: host.is_single(fold.nodes.len()),
+        is_cluster: host.kind == HostKind::Cluster,
+    }
 }
 
 fn opened(stage: &Stage) -> Option<Arc<Stage>> {

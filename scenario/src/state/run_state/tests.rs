@@ -1,15 +1,16 @@
 use super::*;
 use crate::state::diagnosis::diagnose;
 use crate::state::model::{
-    self, ClockMode, ExpectationLine, FaultLine, LinkConditions, Outbox, RelayKind, TimelineLine, Verdict,
+    self, ClockMode, ExpectationLine, FaultLine, LinkConditions, Outbox, RelayKind, TimelineLine,
+    Verdict,
 };
 use crate::state::model::{LinkEnd, NodeState};
 use crate::state::{LinkLine, RunEvent, limits};
 use crate::testing::run::{Run, block, id};
 use rumormill_node::chain::{AccountId, NodeId};
 use rumormill_node::proto::{
-    BanReason, ConnectionId, Contribution, Direction, Misbehavior, NamedCount, OutboxStats, ReputationReason, Requested,
-    StoredBlock, SyncPhase,
+    BanReason, ConnectionId, Contribution, Direction, Misbehavior, NamedCount, OutboxStats,
+    ReputationReason, Requested, StoredBlock, SyncPhase,
 };
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -21,8 +22,19 @@ fn controls_appear_in_snapshots() {
     run.connect(10, 0, 1, 1);
     let text = "n0 killed".to_owned();
     let timeline = vec![TimelineLine { at: SECOND, text: text.clone(), done: false, more: 0 }];
-    let expectations = vec![ExpectationLine { text: "one tip".to_owned(), verdict: Verdict::Met, measured: "3 s".to_owned() }];
-    let fault = FaultLine { number: 1, nodes: vec![0], text, since: SECOND, until: Some(SECOND * 3), ..FaultLine::default() };
+    let expectations = vec![ExpectationLine {
+        text: "one tip".to_owned(),
+        verdict: Verdict::Met,
+        measured: "3 s".to_owned(),
+    }];
+    let fault = FaultLine {
+        number: 1,
+        nodes: vec![0],
+        text,
+        since: SECOND,
+        until: Some(SECOND * 3),
+        ..FaultLine::default()
+    };
     let there = LinkConditions { latency: SECOND, ..LinkConditions::default() };
     let link = |from, to| LinkLine { from, to, there, ..LinkLine::default() };
     for control in [
@@ -42,7 +54,11 @@ fn controls_appear_in_snapshots() {
     assert_eq!(snapshot.notice, Some((SECOND / 2, "saved".to_owned())));
     assert_eq!((snapshot.clock.mode, snapshot.clock.speed_percent), (ClockMode::Paused, 250));
     assert_eq!(snapshot.links.len(), 1);
-    assert_eq!(snapshot.links[0].configured, Some((LinkConditions::default(), there)), "sorted like the ends of the link");
+    assert_eq!(
+        snapshot.links[0].configured,
+        Some((LinkConditions::default(), there)),
+        "sorted like the ends of the link"
+    );
 }
 
 #[test]
@@ -52,7 +68,12 @@ fn controls_are_logged() {
         RunEvent::Down { node: 1, reason: "killed manually".to_owned() },
         RunEvent::Paused { node: 0, paused: true },
         RunEvent::Lost { count: 3 },
-        RunEvent::Log { level: LogLevel::Warn, node: Some(0), target: "net".to_owned(), text: "custom".to_owned() },
+        RunEvent::Log {
+            level: LogLevel::Warn,
+            node: Some(0),
+            target: "net".to_owned(),
+            text: "custom".to_owned(),
+        },
         RunEvent::End,
     ] {
         run.apply(500, control);
@@ -60,11 +81,18 @@ fn controls_are_logged() {
     let snapshot = run.snapshot(1_000);
     assert_eq!(snapshot.nodes[0].state, NodeState::Ok, "a paused node is not down");
     for text in ["down: killed manually", "paused", "3 events", "custom"] {
-        let is_logged = snapshot.logs.iter().any(|line| line.text.contains(text) && line.level == LogLevel::Warn);
+        let is_logged = snapshot
+            .logs
+            .iter()
+            .any(|line| line.text.contains(text) && line.level == LogLevel::Warn);
         assert!(is_logged, "{text}: {:?}", snapshot.logs);
     }
     run.apply(1_000, RunEvent::Paused { node: 1, paused: false });
-    assert_eq!(run.snapshot(1_000).nodes[1].reason.as_deref(), Some("killed manually"), "it is still down");
+    assert_eq!(
+        run.snapshot(1_000).nodes[1].reason.as_deref(),
+        Some("killed manually"),
+        "it is still down"
+    );
 }
 
 #[test]
@@ -82,18 +110,52 @@ fn node_is_starting_until_its_first_event() {
 fn peer_events_update_the_connection() {
     let mut run = Run::new(2);
     run.connect(1_000, 0, 1, 4);
-    run.event(1_500, 0, Event::RoundTrip { connection: ConnectionId(4), time: Duration::from_micros(1_500) });
+    run.event(
+        1_500,
+        0,
+        Event::RoundTrip { connection: ConnectionId(4), time: Duration::from_micros(1_500) },
+    );
     run.event(1_600, 0, Event::PeerHeight { connection: ConnectionId(4), height: 12 });
-    run.event(1_700, 0, Event::RequestSent { connection: ConnectionId(4), request: Requested::Block(12) });
+    run.event(
+        1_700,
+        0,
+        Event::RequestSent { connection: ConnectionId(4), request: Requested::Block(12) },
+    );
     for (delta, value) in [(200, 200), (-2_000, -1_800)] {
-        run.event(1_800, 0, Event::Reputation { connection: ConnectionId(4), peer: id(1), delta, value, reason: MALFORMED });
+        run.event(
+            1_800,
+            0,
+            Event::Reputation {
+                connection: ConnectionId(4),
+                peer: id(1),
+                delta,
+                value,
+                reason: MALFORMED,
+            },
+        );
     }
-    run.event(1_900, 0, Event::Health { scores: vec![(ConnectionId(4), 87), (ConnectionId(5), 1)] });
-    run.event(1_900, 0, Event::AddressesReceived { connection: ConnectionId(4), count: 14, known: 20 });
+    run.event(
+        1_900,
+        0,
+        Event::Health { scores: vec![(ConnectionId(4), 87), (ConnectionId(5), 1)] },
+    );
+    run.event(
+        1_900,
+        0,
+        Event::AddressesReceived { connection: ConnectionId(4), count: 14, known: 20 },
+    );
     let counts = vec![NamedCount { name: "lookups".into(), count: 3 }];
     run.event(1_900, 0, Event::Connectivity { known: 20, tried: 9, counts });
     let address = "10.0.0.9".parse().unwrap();
-    run.event(1_900, 0, Event::AddressBanned { address, reason: BanReason::TooManyBannedIds, time: Duration::from_secs(9) });
+    run.event(
+        1_900,
+        0,
+        Event::AddressBanned {
+            address,
+            reason: BanReason::TooManyBannedIds,
+            time: Duration::from_secs(9),
+        },
+    );
     let snapshot = run.snapshot(2_000);
     let peer = &snapshot.nodes[0].peers[0];
     assert_eq!((peer.connection, peer.node, peer.name.as_str()), (4, Some(1), "n1"));
@@ -109,7 +171,10 @@ fn peer_events_update_the_connection() {
     let node = &snapshot.nodes[0];
     assert_eq!((node.known_addresses, node.tried_addresses), (20, 9));
     assert_eq!(node.connectivity, [("lookups".to_owned(), 3)]);
-    assert_eq!((node.bans[0].id.as_str(), node.bans[0].until), ("10.0.0.9", Duration::from_millis(10_900)));
+    assert_eq!(
+        (node.bans[0].id.as_str(), node.bans[0].until),
+        ("10.0.0.9", Duration::from_millis(10_900))
+    );
     run.event(2_000, 0, Event::AddressUnbanned { address });
     assert!(run.snapshot(2_100).nodes[0].bans.is_empty());
     assert_eq!(snapshot.links.len(), 1);
@@ -124,8 +189,22 @@ fn late_event_of_an_old_connection_does_not_affect_the_new_one() {
     run.connect(2_000, 0, 1, 5);
     run.disconnect(2_100, 0, 1, 4);
     run.disconnect(2_200, 0, 1, 4);
-    run.event(2_300, 0, Event::RoundTrip { connection: ConnectionId(4), time: Duration::from_secs(9) });
-    run.event(2_300, 0, Event::Reputation { connection: ConnectionId(4), peer: id(1), delta: -1, value: -1, reason: MALFORMED });
+    run.event(
+        2_300,
+        0,
+        Event::RoundTrip { connection: ConnectionId(4), time: Duration::from_secs(9) },
+    );
+    run.event(
+        2_300,
+        0,
+        Event::Reputation {
+            connection: ConnectionId(4),
+            peer: id(1),
+            delta: -1,
+            value: -1,
+            reason: MALFORMED,
+        },
+    );
     let snapshot = run.snapshot(3_000);
     let peers = &snapshot.nodes[0].peers;
     assert_eq!(peers.len(), 1);
@@ -151,7 +230,11 @@ fn reputation_decays_between_events() {
     for (minutes, value) in [(0, 8.0), (5, 6.0), (10, 4.0), (20, 2.0), (600, 0.0)] {
         let snapshot = run.snapshot(2_000 + minutes * 60_000);
         let peer = &snapshot.nodes[0].peers[0];
-        assert_eq!((peer.reputation, peer.reputation_history[0].value), (value, 8.0), "after {minutes} min");
+        assert_eq!(
+            (peer.reputation, peer.reputation_history[0].value),
+            (value, 8.0),
+            "after {minutes} min"
+        );
     }
 }
 
@@ -184,7 +267,11 @@ fn reconnecting_peer_keeps_its_reputation_until_its_ban_ends() {
     run.event(
         2_600,
         0,
-        Event::Banned { peer: id(1), reason: BanReason::Misbehavior(Misbehavior::MalformedFrame), time: Duration::from_secs(10) },
+        Event::Banned {
+            peer: id(1),
+            reason: BanReason::Misbehavior(Misbehavior::MalformedFrame),
+            time: Duration::from_secs(10),
+        },
     );
     run.disconnect(2_700, 0, 1, 6);
     run.event(12_700, 0, Event::Unbanned { peer: id(1) });
@@ -201,7 +288,8 @@ fn connection_between_nodes_is_listed_once() {
     run.connect_end(3_000, 0, id(77), 9, Direction::Inbound);
     run.disconnect(4_000, 0, 77, 9);
     let snapshot = run.snapshot(5_000);
-    let lines: Vec<_> = snapshot.relays.iter().map(|relay| (relay.kind, relay.path.join(">"))).collect();
+    let lines: Vec<_> =
+        snapshot.relays.iter().map(|relay| (relay.kind, relay.path.join(">"))).collect();
     let external_peer = ":8077";
     assert_eq!(
         lines,
@@ -265,18 +353,26 @@ fn bans_are_listed_until_they_end() {
         },
     );
     for (peer, seconds) in [(1, 10), (50, 60), (51, 600)] {
-        let (reason, time) = (BanReason::Misbehavior(Misbehavior::MalformedFrame), Duration::from_secs(seconds));
+        let (reason, time) =
+            (BanReason::Misbehavior(Misbehavior::MalformedFrame), Duration::from_secs(seconds));
         run.event(1_000, 0, Event::Banned { peer: id(peer), reason, time });
     }
     let snapshot = run.snapshot(2_000);
     assert_eq!(snapshot.nodes[0].bans.len(), 3);
     assert_eq!(snapshot.nodes[0].bans[0].name, "n1");
     assert_eq!(snapshot.nodes[0].bans[0].until, Duration::from_secs(11));
-    let ban = snapshot.relays.iter().find(|relay| relay.path == ["n0", "n1"] && relay.kind == RelayKind::Ban).unwrap();
+    let ban = snapshot
+        .relays
+        .iter()
+        .find(|relay| relay.path == ["n0", "n1"] && relay.kind == RelayKind::Ban)
+        .unwrap();
     assert_eq!(ban.note, "sent a malformed frame, 10 s, reputation 41 -> -52");
     run.event(3_000, 0, Event::Unbanned { peer: id(51) });
     let snapshot = run.snapshot(12_000);
-    assert_eq!(snapshot.nodes[0].bans.iter().map(|ban| ban.name.clone()).collect::<Vec<_>>(), [id(50).short()]);
+    assert_eq!(
+        snapshot.nodes[0].bans.iter().map(|ban| ban.name.clone()).collect::<Vec<_>>(),
+        [id(50).short()]
+    );
 }
 
 #[test]
@@ -284,8 +380,22 @@ fn ban_by_the_user_names_no_change_of_the_reputation() {
     let mut run = Run::new(2);
     run.connect(0, 0, 1, 4);
     let reason = ReputationReason::Contribution(Contribution::Block);
-    run.event(900, 0, Event::Reputation { connection: ConnectionId(4), peer: id(1), delta: 100, value: 100, reason });
-    run.event(1_000, 0, Event::Banned { peer: id(1), reason: BanReason::UserRequest, time: SECOND * 10 });
+    run.event(
+        900,
+        0,
+        Event::Reputation {
+            connection: ConnectionId(4),
+            peer: id(1),
+            delta: 100,
+            value: 100,
+            reason,
+        },
+    );
+    run.event(
+        1_000,
+        0,
+        Event::Banned { peer: id(1), reason: BanReason::UserRequest, time: SECOND * 10 },
+    );
     let snapshot = run.snapshot(2_000);
     let ban = snapshot.relays.iter().find(|relay| relay.kind == RelayKind::Ban).unwrap();
     assert!(ban.note.ends_with("10 s"), "{}", ban.note);
@@ -326,11 +436,15 @@ fn external_peers_are_sorted_and_linked() {
     }
     run.connect_end(100, 1, id(80), 1, Direction::Outbound);
     let snapshot = run.snapshot(200);
-    let names: Vec<_> = snapshot.external_peers.iter().map(|external_peer| external_peer.name.clone()).collect();
+    let names: Vec<_> =
+        snapshot.external_peers.iter().map(|external_peer| external_peer.name.clone()).collect();
     assert_eq!(names, [":8080", ":8085", ":8090"]);
     let links: Vec<_> = snapshot.links.iter().map(|link| (link.from, link.to)).collect();
     use LinkEnd::ExternalPeer;
-    assert_eq!(links, [(0, ExternalPeer(0)), (0, ExternalPeer(1)), (0, ExternalPeer(2)), (1, ExternalPeer(0))]);
+    assert_eq!(
+        links,
+        [(0, ExternalPeer(0)), (0, ExternalPeer(1)), (0, ExternalPeer(2)), (1, ExternalPeer(0))]
+    );
 }
 
 #[test]
@@ -363,14 +477,19 @@ fn debug_lines_do_not_displace_warnings() {
         run.event(2 + number, 0, Event::Mining { height: number, difficulty: 1 });
     }
     let snapshot = run.snapshot(6_000);
-    assert!(snapshot.logs.iter().any(|line| line.text == "important" && line.level == LogLevel::Warn));
+    assert!(
+        snapshot.logs.iter().any(|line| line.text == "important" && line.level == LogLevel::Warn)
+    );
     assert!(snapshot.logs.windows(2).all(|pair| pair[0].at <= pair[1].at));
     for number in 0..5_000 {
         run.event(7_000, 0, Event::Warning { text: format!("{number}") });
     }
     let snapshot = run.snapshot(8_000);
     let count = |level| snapshot.logs.iter().filter(|line| line.level == level).count();
-    assert_eq!([LogLevel::Warn, LogLevel::Debug].map(count), [limits::LOG_LINES, limits::DEBUG_LOG_LINES]);
+    assert_eq!(
+        [LogLevel::Warn, LogLevel::Debug].map(count),
+        [limits::LOG_LINES, limits::DEBUG_LOG_LINES]
+    );
     run.run_state.log_level = LogLevel::Warn;
     run.event(9_000, 0, Event::Mining { height: 77, difficulty: 7_777 });
     assert!(!run.snapshot(9_000).logs.iter().any(|line| line.text.contains("7777")));
@@ -380,17 +499,32 @@ fn debug_lines_do_not_displace_warnings() {
 fn generated_payments_displace_no_warning_and_no_payment_of_a_user() {
     use rumormill_node::chain::{BlockId, ChainSpec, PaymentStatus, Transfer, TxId};
     let received = |amount| {
-        let transfer =
-            Transfer { chain: ChainSpec::lab().chain, from: id(8).account(), to: id(9).account(), amount, fee: 1, nonce: 0 };
+        let transfer = Transfer {
+            chain: ChainSpec::lab().chain,
+            from: id(8).account(),
+            to: id(9).account(),
+            amount,
+            fee: 1,
+            nonce: 0,
+        };
         let status = PaymentStatus::Confirmed { block: BlockId([1; 32]), height: 1 };
-        Event::Payment { id: TxId([1; 32]), transfer, status, is_kept: false, is_received: true, age: Duration::ZERO }
+        Event::Payment {
+            id: TxId([1; 32]),
+            transfer,
+            status,
+            is_kept: false,
+            is_received: true,
+            age: Duration::ZERO,
+        }
     };
     let mut run = Run::new(1);
     run.event(1, 0, Event::Warning { text: "important".into() });
     run.event(1, 0, received(1_250));
     (0..2 * limits::LOG_LINES).for_each(|_| run.event(2, 0, received(25)));
     let logs = &run.snapshot(3).logs;
-    assert!(["important", "12.50"].iter().all(|text| logs.iter().any(|line| line.text.contains(text))));
+    assert!(
+        ["important", "12.50"].iter().all(|text| logs.iter().any(|line| line.text.contains(text)))
+    );
 }
 
 #[test]
@@ -402,7 +536,10 @@ fn blocks_of_a_synchronization_do_not_displace_other_log_lines() {
     run.body(3_000, 0, 1_000, 1_000, (1, 4));
     let snapshot = run.snapshot(3_000);
     let blocks = snapshot.logs.iter().filter(|line| line.text.starts_with("received block"));
-    assert_eq!(blocks.map(|line| line.level).collect::<Vec<_>>(), [LogLevel::Debug, LogLevel::Info]);
+    assert_eq!(
+        blocks.map(|line| line.level).collect::<Vec<_>>(),
+        [LogLevel::Debug, LogLevel::Info]
+    );
 }
 
 #[test]
@@ -431,11 +568,13 @@ fn packet_loss_covers_both_directions_and_a_recent_window() {
     run.connect(0, 0, 1, 4);
     run.connect(0, 1, 2, 5);
     run.connect_end(0, 2, id(9), 6, Direction::Outbound);
-    let loss = |connection, sent, lost| Event::Loss { connection: ConnectionId(connection), sent, lost };
+    let loss =
+        |connection, sent, lost| Event::Loss { connection: ConnectionId(connection), sent, lost };
     run.event(1_000, 0, loss(4, 100, 10));
     run.event(1_000, 1, loss(4, 300, 90));
     run.event(2_000, 2, loss(6, 50, 0));
-    let lost = |snapshot: &Snapshot| snapshot.links.iter().map(|link| link.lost).collect::<Vec<_>>();
+    let lost =
+        |snapshot: &Snapshot| snapshot.links.iter().map(|link| link.lost).collect::<Vec<_>>();
     let snapshot = run.snapshot(2_000);
     assert_eq!(lost(&snapshot), [Some(250_000), None, Some(0)]);
     assert_eq!(snapshot.totals.drops, 100);
@@ -447,7 +586,10 @@ fn packet_loss_covers_both_directions_and_a_recent_window() {
     // Unknown connections and falling counters are ignored.
     run.event(62_000, 0, loss(77, 9, 9));
     run.event(62_000, 0, loss(4, 1, 0));
-    assert_eq!((lost(&run.snapshot(62_000)), run.snapshot(62_000).totals.drops), (vec![None, None, None], 105));
+    assert_eq!(
+        (lost(&run.snapshot(62_000)), run.snapshot(62_000).totals.drops),
+        (vec![None, None, None], 105)
+    );
 }
 
 #[test]
@@ -456,7 +598,10 @@ fn dropped_messages_are_counted_over_all_connections() {
     run.connect(0, 0, 1, 4);
     let outbox = |dropped| {
         let age = Duration::from_secs(2);
-        Event::Outbox { connection: ConnectionId(4), stats: OutboxStats { messages: 1_000, bytes: 9, age, dropped } }
+        Event::Outbox {
+            connection: ConnectionId(4),
+            stats: OutboxStats { messages: 1_000, bytes: 9, age, dropped },
+        }
     };
     run.event(1_000, 0, outbox(3));
     run.event(2_000, 0, outbox(10));
@@ -490,7 +635,8 @@ fn stored_blocks_are_shown() {
     // The miner starts later.
     run.started(1_100, 1, 0);
     let snapshot = run.snapshot(2_000);
-    let heights = |blocks: &[model::BlockLine]| blocks.iter().map(|block| block.height).collect::<Vec<_>>();
+    let heights =
+        |blocks: &[model::BlockLine]| blocks.iter().map(|block| block.height).collect::<Vec<_>>();
     assert_eq!(heights(&snapshot.nodes[0].blocks), [3, 2, 1]);
     assert_eq!(snapshot.chain.iter().map(|block| &*block.miner).collect::<Vec<_>>(), ["n1"; 3]);
     assert_eq!((snapshot.chain[2].transactions, snapshot.chain[2].size), (7, 900));
@@ -501,7 +647,8 @@ fn single_node_is_called_by_its_port_and_its_stored_blocks_keep_their_age() {
     use crate::state::default_name;
     use rumormill_node::chain::{AccountId, BlockId};
     let (id, tip) = (NodeId([7; 32]), BlockId([1; 32]));
-    let mut state = RunState::new(&RunInfo { nodes: vec![default_name(&id)], ..RunInfo::default() });
+    let mut state =
+        RunState::new(&RunInfo { nodes: vec![default_name(&id)], ..RunInfo::default() });
     let age = Duration::from_secs(600);
     let stored = StoredBlock {
         transactions: 0,
@@ -530,8 +677,18 @@ fn single_node_is_called_by_its_port_and_its_stored_blocks_keep_their_age() {
 #[test]
 fn people_see_the_start_of_an_id_and_programs_the_same_name_as_ever() {
     let id = NodeId([7; 32]);
-    let mut state = RunState::new(&RunInfo { nodes: vec![crate::state::default_name(&id)], ..RunInfo::default() });
-    let event = Event::Started { id, height: 0, tip: Default::default(), balance: 0, max_peers: 8, mining: None };
+    let mut state = RunState::new(&RunInfo {
+        nodes: vec![crate::state::default_name(&id)],
+        ..RunInfo::default()
+    });
+    let event = Event::Started {
+        id,
+        height: 0,
+        tip: Default::default(),
+        balance: 0,
+        max_peers: 8,
+        mining: None,
+    };
     state.observe(&NodeEvent { at: Time::default(), node: 0, event });
     let node = &state.snapshot(Time::default()).nodes[0];
     assert_eq!((&*node.name, node.stable_name()), ("07070707", "70707070"));

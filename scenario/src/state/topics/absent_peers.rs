@@ -1,7 +1,8 @@
 //! The peers that a node isn't connected to: those that it dials, and those that left.
 //!
-//! If two nodes have two connections, one is closed, often before the handshake of the other is complete. Such a *handover* is no
-//! departure, unless the peer is still missing after [`HANDOVER`].
+//! If two nodes have two connections, one is closed, often before the handshake of the other is
+//! complete. Such a *handover* is no departure, unless the peer is still missing after
+//! [`HANDOVER`].
 
 use crate::state::limits::{FORMER_PEERS, HANDOVER, UNREACHED_PEERS};
 use crate::state::model::{self, Absence, EndedBy, Node, Peer};
@@ -10,7 +11,9 @@ use crate::state::topics::context::Context;
 use crate::state::topics::messages::{LinkTraffic, Traffic};
 use crate::state::topics::names::address_name;
 use crate::state::topics::output::Shared;
-use crate::state::topics::peers::{Connection, Connections, ended_by, is_handover, is_orderly, is_other_chain, why_left};
+use crate::state::topics::peers::{
+    Connection, Connections, ended_by, is_handover, is_orderly, is_other_chain, why_left,
+};
 use crate::state::topics::time::RunTime;
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{ConnectionId, DialError, DisconnectReason, Event};
@@ -47,37 +50,60 @@ struct LastSeen {
 
 impl AbsentPeers {
     /// `connections` and `links` are those from before the event.
-    pub(crate) fn apply(&mut self, context: &Context<'_>, event: &Event, connections: &Connections, links: &Traffic) {
+    pub(crate) fn apply(
+        &mut self,
+        context: &Context<'_>,
+        event: &Event,
+        connections: &Connections,
+        links: &Traffic,
+    ) {
         let at = context.at;
         match event {
             Event::Started { .. } => self.0.clear(),
             // The peer has dialed in meanwhile.
-            Event::Connecting { address } | Event::DialFailed { address, .. } if connections.has_peer_at(*address) => {}
+            Event::Connecting { address } | Event::DialFailed { address, .. }
+                if connections.has_peer_at(*address) => {}
             Event::PunchFailed { peer, .. } if connections.has_peer(*peer) => {}
 
-            Event::Connecting { address } => self.note_attempt(AbsentPeer::new(at, *address, Absence::Dialing), false),
+            Event::Connecting { address } => {
+                self.note_attempt(AbsentPeer::new(at, *address, Absence::Dialing), false)
+            }
             Event::DialFailed { address, reason, retry_in } => {
-                let mut attempt = AbsentPeer::new(at, *address, Absence::Refused(reason.to_string()));
+                let mut attempt =
+                    AbsentPeer::new(at, *address, Absence::Refused(reason.to_string()));
                 attempt.next_attempt = Some(at + *retry_in);
                 self.note_attempt(attempt, matches!(reason, DialError::Incompatible(_)));
             }
             Event::PunchFailed { peer, address, reason, pause, .. } => {
-                let mut attempt = AbsentPeer::new(at, *address, Absence::Refused(format!("hole punching failed: {reason}")));
+                let mut attempt = AbsentPeer::new(
+                    at,
+                    *address,
+                    Absence::Refused(format!("hole punching failed: {reason}")),
+                );
                 attempt.id = Some(*peer);
                 attempt.next_attempt = pause.map(|pause| at + pause);
                 self.0.retain(|known| known.id != attempt.id);
                 self.insert(attempt);
             }
             Event::AddressForgotten { address } => self.remove(*address),
-            Event::NewPeer { peer, address, .. } => self.0.retain(|known| known.id != Some(*peer) && known.address != *address),
+            Event::NewPeer { peer, address, .. } => {
+                self.0.retain(|known| known.id != Some(*peer) && known.address != *address)
+            }
             Event::Disconnected { connection, address, reason, traffic, .. }
                 if let Some(closed) = connections.get(*connection) =>
             {
                 if connections.is_duplicate(*connection) {
                     self.remove(closed.address());
                 } else if closed.is_ready() {
-                    let traffic = links.link(*connection).map(|link| link.closed(at, traffic)).unwrap_or_default();
-                    self.note_departure(at, LastSeen { number: *connection, connection: closed.clone(), traffic }, reason);
+                    let traffic = links
+                        .link(*connection)
+                        .map(|link| link.closed(at, traffic))
+                        .unwrap_or_default();
+                    self.note_departure(
+                        at,
+                        LastSeen { number: *connection, connection: closed.clone(), traffic },
+                        reason,
+                    );
                 } else if closed.is_outbound() && !connections.has_peer_at(*address) {
                     self.note_failed_handshake(at, *address, reason);
                 }
@@ -102,21 +128,36 @@ impl AbsentPeers {
         self.0.iter().any(|known| known.id == Some(id) && known.is_in_handover())
     }
 
-    /// Gives up on a handover that has taken too long. Returns the departure, with the time at which the connection ended.
+    /// Gives up on a handover that has taken too long. Returns the departure, with the time at
+    /// which the connection ended.
     pub(crate) fn fail_handover(&mut self, now: RunTime) -> Option<(RunTime, Happening)> {
-        let peer = self.0.iter_mut().rfind(|known| known.is_in_handover() && now.since(known.since) >= HANDOVER)?.edit();
+        let peer = self
+            .0
+            .iter_mut()
+            .rfind(|known| known.is_in_handover() && now.since(known.since) >= HANDOVER)?
+            .edit();
         peer.is_in_handover = Some(false);
 
         let (Absence::Left(reason) | Absence::Refused(reason)) = &peer.absence else { return None };
         let named = peer.last_seen.as_ref()?.connection.named();
-        Some((peer.since, Happening::Left { peer: named, reason: reason.clone(), ended_by: peer.ended_by }))
+        Some((
+            peer.since,
+            Happening::Left { peer: named, reason: reason.clone(), ended_by: peer.ended_by },
+        ))
     }
 
-    fn note_failed_handshake(&mut self, at: RunTime, address: SocketAddr, reason: &DisconnectReason) {
+    fn note_failed_handshake(
+        &mut self,
+        at: RunTime,
+        address: SocketAddr,
+        reason: &DisconnectReason,
+    ) {
         let has_other_chain = is_other_chain(reason);
         let text = match reason {
             DisconnectReason::Refused { text, .. } if has_other_chain => text.clone(),
-            DisconnectReason::WrongChain { .. } => "it uses a different --network or --chain".to_owned(),
+            DisconnectReason::WrongChain { .. } => {
+                "it uses a different --network or --chain".to_owned()
+            }
             _ => reason.to_string(),
         };
         let is_better_reason = has_other_chain || Reason::of(&text) == Reason::Banned;
@@ -126,8 +167,9 @@ impl AbsentPeers {
         );
     }
 
-    /// Why a peer left, or why the last attempt failed, says more than that the node dials again. Only a peer that has returned with other
-    /// settings, or has banned the node, has a better reason.
+    /// Why a peer left, or why the last attempt failed, says more than that the node dials again.
+    /// Only a peer that has returned with other settings, or has banned the node, has a better
+    /// reason.
     fn note_attempt(&mut self, attempt: AbsentPeer, is_better_reason: bool) {
         let Some(known) = self.0.iter_mut().find(|known| known.address == attempt.address) else {
             return self.insert(attempt);
@@ -135,7 +177,9 @@ impl AbsentPeers {
 
         let known = known.edit();
         known.next_attempt = attempt.next_attempt;
-        if is_better_reason || attempt.absence != Absence::Dialing && !matches!(known.absence, Absence::Left(_)) {
+        if is_better_reason
+            || attempt.absence != Absence::Dialing && !matches!(known.absence, Absence::Left(_))
+        {
             known.absence = attempt.absence;
             known.has_other_chain = attempt.has_other_chain;
         }
@@ -147,7 +191,8 @@ impl AbsentPeers {
         self.0.insert(0, Shared::new(peer));
 
         let limit = if is_former { FORMER_PEERS } else { UNREACHED_PEERS };
-        let mut alike = self.0.iter().enumerate().filter(|(_, known)| known.id.is_some() == is_former);
+        let mut alike =
+            self.0.iter().enumerate().filter(|(_, known)| known.id.is_some() == is_former);
         if let Some((oldest, _)) = alike.nth(limit) {
             self.0.remove(oldest);
         }
@@ -199,7 +244,10 @@ impl AbsentPeer {
             has_other_chain: self.has_other_chain,
             was_lost: self.was_lost == Some(true),
             ended_by: self.ended_by,
-            last_seen: self.last_seen.as_ref().map(|last_seen| Box::new(last_seen.output(self.since))),
+            last_seen: self
+                .last_seen
+                .as_ref()
+                .map(|last_seen| Box::new(last_seen.output(self.since))),
         }
     }
 }
@@ -232,9 +280,12 @@ mod tests {
         }
 
         let snapshot = run.snapshot(400);
-        let (former, unreached): (Vec<_>, Vec<_>) = snapshot.nodes[0].absent_peers.iter().partition(|peer| peer.id.is_some());
+        let (former, unreached): (Vec<_>, Vec<_>) =
+            snapshot.nodes[0].absent_peers.iter().partition(|peer| peer.id.is_some());
         assert_eq!((former.len(), unreached.len()), (FORMER_PEERS, UNREACHED_PEERS));
-        assert!(former.iter().all(|peer| peer.last_seen.as_ref().is_some_and(|seen| Some(&seen.id) == peer.id.as_ref())));
+        assert!(former.iter().all(|peer| {
+            peer.last_seen.as_ref().is_some_and(|seen| Some(&seen.id) == peer.id.as_ref())
+        }));
     }
 
     #[test]
@@ -249,14 +300,24 @@ mod tests {
         run.disconnect(1_000, 0, 7, 1);
         run.event(2_000, 0, Event::Connecting { address });
         let snapshot = run.snapshot(2_500);
-        let [peer] = &snapshot.nodes[0].absent_peers[..] else { panic!("{:?}", snapshot.nodes[0].absent_peers) };
+        let [peer] = &snapshot.nodes[0].absent_peers[..] else {
+            panic!("{:?}", snapshot.nodes[0].absent_peers)
+        };
         assert_eq!((peer.name.as_str(), peer.since), (":8007", Duration::from_secs(1)));
         assert!(matches!(peer.absence, Absence::Left(_)), "{peer:?}");
 
         run.connect_end(3_000, 0, id(7), 2, Direction::Inbound);
         assert_eq!(run.snapshot(3_500).nodes[0].absent_peers, []);
 
-        run.event(4_000, 0, Event::DialFailed { address, reason: DialError::TimedOut, retry_in: Duration::from_secs(1) });
+        run.event(
+            4_000,
+            0,
+            Event::DialFailed {
+                address,
+                reason: DialError::TimedOut,
+                retry_in: Duration::from_secs(1),
+            },
+        );
         assert_eq!(run.snapshot(4_500).nodes[0].absent_peers, [], "its own dial was faster");
     }
 }

@@ -28,11 +28,15 @@ impl Condition {
             Event::Statistics { unstored, .. } => self.unstored_blocks = *unstored,
             Event::TrafficStats { condition, .. } => {
                 self.is_first = condition.is_first;
-                let current = condition.failures.iter().map(|failure| (sanitize(&failure.part), sanitize(&failure.error)));
+                let current = condition
+                    .failures
+                    .iter()
+                    .map(|failure| (sanitize(&failure.part), sanitize(&failure.error)));
                 let earlier = std::mem::replace(&mut self.failures, current.collect());
 
-                // A failure first arrives as a warning, which shouldn't be shown twice, and whose advice mustn't outlast it. That
-                // still happens if a failure is over before the next reading.
+                // A failure first arrives as a warning, which shouldn't be shown twice, and whose
+                // advice mustn't outlast it. That still happens if a failure is over before the
+                // next reading.
                 for (_, error) in earlier.iter().chain(&self.failures) {
                     self.warnings.retain(|(_, text)| !is_part_of(text, error));
                 }
@@ -56,16 +60,19 @@ impl Condition {
 
     pub(crate) fn fill(&self, node: &mut Node) {
         node.failures.clone_from(&self.failures);
-        node.warnings = self.warnings.iter().map(|(at, text)| (at.output(), text.clone())).collect();
+        node.warnings =
+            self.warnings.iter().map(|(at, text)| (at.output(), text.clone())).collect();
         node.warning_count = self.warning_count;
         node.unstored_blocks = self.unstored_blocks;
         node.is_first = self.is_first;
     }
 }
 
-/// Whether a failure's error contains a warning. Figures don't count, because a failure keeps them up to date while it lasts.
+/// Whether a failure's error contains a warning. Figures don't count, because a failure keeps them
+/// up to date while it lasts.
 fn is_part_of(warning: &str, error: &str) -> bool {
-    let without_figures = |text: &str| text.replace(|character: char| character.is_ascii_digit(), "");
+    let without_figures =
+        |text: &str| text.replace(|character: char| character.is_ascii_digit(), "");
     without_figures(error).contains(&without_figures(warning))
 }
 
@@ -75,7 +82,10 @@ mod tests {
     use rumormill_node::proto::{self, Event, Failure};
 
     fn reading(errors: &[&str]) -> Event {
-        let failures = errors.iter().map(|error| Failure { part: Failure::STORE.into(), error: (*error).to_owned() }).collect();
+        let failures = errors
+            .iter()
+            .map(|error| Failure { part: Failure::STORE.into(), error: (*error).to_owned() })
+            .collect();
         Event::TrafficStats {
             peers: Vec::new(),
             duplicates: 0,
@@ -100,7 +110,8 @@ mod tests {
         run.event(3_000, 0, reading(&[]));
 
         let snapshot = run.snapshot(3_000);
-        let warnings: Vec<&str> = snapshot.nodes[0].warnings.iter().map(|(_, text)| text.as_str()).collect();
+        let warnings: Vec<&str> =
+            snapshot.nodes[0].warnings.iter().map(|(_, text)| text.as_str()).collect();
         assert_eq!(warnings, ["the clock differs", "the store works again"]);
     }
 }

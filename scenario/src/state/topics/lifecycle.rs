@@ -27,7 +27,8 @@ pub(crate) struct Lifecycle {
     is_paused: bool,
     is_removed: bool,
     lacks_history: bool,
-    /// What an otherwise honest node does at the moment. Only a single node has a history, and that never misbehaves.
+    /// What an otherwise honest node does at the moment. Only a single node has a history, and that
+    /// never misbehaves.
     #[serde(skip)]
     misconduct: Option<String>,
 }
@@ -51,7 +52,9 @@ impl Lifecycle {
             Event::Listening { address } => self.address = Some(Formatted::new(*address)),
             Event::Misbehaving { behavior } => self.misconduct = behavior.as_deref().map(sanitize),
             // The recordings of earlier releases have only this.
-            Event::DoubleSpend { .. } => self.misconduct = Some(AttackKind::DOUBLE_SPEND.to_owned()),
+            Event::DoubleSpend { .. } => {
+                self.misconduct = Some(AttackKind::DOUBLE_SPEND.to_owned())
+            }
             _ => {}
         }
     }
@@ -146,7 +149,8 @@ impl Lifecycle {
         node.group.clone_from(&self.group);
         node.adversary = self.behavior().map(str::to_owned);
         node.state = state;
-        node.state_since = if state == self.state { self.state_since.output() } else { now.output() };
+        node.state_since =
+            if state == self.state { self.state_since.output() } else { now.output() };
         node.started_at = self.started_at.output();
         node.reason.clone_from(&self.reason);
         node.is_silent = self.is_silent;

@@ -1,8 +1,10 @@
-//! The latest log lines of a run. Each kind has a limit of its own, so that routine lines displace no warnings, no payments of users,
-//! and nothing that a node said just before it ended.
+//! The latest log lines of a run. Each kind has a limit of its own, so that routine lines displace
+//! no warnings, no payments of users, and nothing that a node said just before it ended.
 
 use super::time::RunTime;
-use crate::state::limits::{DEBUG_LOG_LINES, HISTORY_LOG_BYTES, LAST_LINES, LAST_LINES_OF_ALL, LOG_LINES, LOGGED_NODES};
+use crate::state::limits::{
+    DEBUG_LOG_LINES, HISTORY_LOG_BYTES, LAST_LINES, LAST_LINES_OF_ALL, LOG_LINES, LOGGED_NODES,
+};
 use crate::state::model::{LogLevel, LogLine};
 use rumormill_node::proto::Event;
 use rumormill_node::shared_sort::SharedSort;
@@ -12,13 +14,14 @@ use std::sync::Arc;
 use std::time::Duration;
 use strum::VariantArray;
 
-/// Whether an event is about a payment that a user has submitted to the node, or about one to the node that is too large to be
-/// generated traffic, which pays at most `generated`.
+/// Whether an event is about a payment that a user has submitted to the node, or about one to the
+/// node that is too large to be generated traffic, which pays at most `generated`.
 pub fn is_users_payment(event: &Event, generated: u64) -> bool {
     matches!(event, Event::Payment { is_kept, is_received, transfer, .. } if *is_kept || *is_received && transfer.amount > generated)
 }
 
-/// Whether a line of the level info is about a block or a payment, or counts them. Histories hold lines as text.
+/// Whether a line of the level info is about a block or a payment, or counts them. Histories hold
+/// lines as text.
 fn is_routine(target: &str, text: &str) -> bool {
     match target {
         "chain" | "pool" | "payments" => true,
@@ -87,8 +90,23 @@ impl LogBuffer {
         self.add_as(Kind::of(&entry), entry);
     }
 
-    fn add_as(&mut self, kind: Kind, LogEntry { at, level, node, target, text, before_start, .. }: LogEntry) {
-        self.push(kind, Arc::new(LogLine { number: self.next, at: at.output(), level, node, target, text, before_start }));
+    fn add_as(
+        &mut self,
+        kind: Kind,
+        LogEntry { at, level, node, target, text, before_start, .. }: LogEntry,
+    ) {
+        self.push(
+            kind,
+            Arc::new(LogLine {
+                number: self.next,
+                at: at.output(),
+                level,
+                node,
+                target,
+                text,
+                before_start,
+            }),
+        );
         self.next += 1;
     }
 
@@ -124,7 +142,8 @@ impl LogBuffer {
 
         let is_last = |line: &Arc<LogLine>| line.node == Some(node) && line.number >= first;
         for kind in kinds {
-            let (last, others): (VecDeque<_>, _) = std::mem::take(&mut self.lines[kind as usize]).into_iter().partition(is_last);
+            let (last, others): (VecDeque<_>, _) =
+                std::mem::take(&mut self.lines[kind as usize]).into_iter().partition(is_last);
             self.lines[kind as usize] = others;
             for line in last {
                 self.push(Kind::Last, line);
@@ -135,7 +154,8 @@ impl LogBuffer {
     /// All lines, oldest first.
     fn entries(&self) -> Vec<(Kind, LogEntry)> {
         let by_kind = Kind::VARIANTS.iter().zip(&self.lines);
-        let mut lines: Vec<_> = by_kind.flat_map(|(kind, lines)| lines.iter().map(|line| (*kind, line))).collect();
+        let mut lines: Vec<_> =
+            by_kind.flat_map(|(kind, lines)| lines.iter().map(|line| (*kind, line))).collect();
         lines.shared_sort_by_key(|(_, line)| line.number);
 
         let entries = lines.into_iter().map(|(kind, line)| {
@@ -170,8 +190,8 @@ impl LogBuffer {
         kept
     }
 
-    /// Replaces the lines of a watched node's current run with those from its history. What the watcher has seen of earlier runs stays,
-    /// because the last lines before a crash matter most.
+    /// Replaces the lines of a watched node's current run with those from its history. What the
+    /// watcher has seen of earlier runs stays, because the last lines before a crash matter most.
     pub(crate) fn restore(&mut self, saved: Vec<LogEntry>, node: u32, started_at: RunTime) {
         let mut entries = self.entries();
         entries.retain(|(_, entry)| entry.node != Some(node) || entry.at < started_at);
@@ -183,7 +203,10 @@ impl LogBuffer {
             }
             // A watcher's clock reaches back to before the start of the node.
             let at = entry.at - entry.before_start.unwrap_or_default();
-            entries.push((Kind::of(&entry), LogEntry { at, node: Some(node), before_start: None, ..entry }));
+            entries.push((
+                Kind::of(&entry),
+                LogEntry { at, node: Some(node), before_start: None, ..entry },
+            ));
         }
         self.replace(entries);
     }
@@ -231,7 +254,11 @@ mod tests {
     }
 
     fn texts(log: &LogBuffer, node: u32) -> Vec<String> {
-        log.output().iter().filter(|line| line.node == Some(node)).map(|line| line.text.clone()).collect()
+        log.output()
+            .iter()
+            .filter(|line| line.node == Some(node))
+            .map(|line| line.text.clone())
+            .collect()
     }
 
     #[test]
@@ -242,7 +269,10 @@ mod tests {
         log.sort();
         add_lines(&mut log, 0, 3 * LOG_LINES);
 
-        assert_eq!(texts(&log, 1), (1..=LAST_LINES).map(|line| line.to_string()).collect::<Vec<_>>());
+        assert_eq!(
+            texts(&log, 1),
+            (1..=LAST_LINES).map(|line| line.to_string()).collect::<Vec<_>>()
+        );
         assert_eq!(texts(&log, 0).len(), LOG_LINES);
     }
 
@@ -251,16 +281,27 @@ mod tests {
         let mut run = Run::new(2);
         run.connect(100, 0, 1, 1);
         run.event(200, 0, Event::MiningChanged { tries_per_second: None });
-        let others = run.snapshot(300).logs.iter().filter(|line| line.level == LogLevel::Info).count();
+        let others =
+            run.snapshot(300).logs.iter().filter(|line| line.level == LogLevel::Info).count();
 
         for height in 1..=LOG_LINES as u64 + 1 {
             run.mined(1_000 * height, 1, height, height);
-            let statistics = Event::Statistics { blocks: height, transactions: 0, balance: 0, peers: 1, mempool: 0, unstored: 0 };
+            let statistics = Event::Statistics {
+                blocks: height,
+                transactions: 0,
+                balance: 0,
+                peers: 1,
+                mempool: 0,
+                unstored: 0,
+            };
             run.event(1_000 * height, 1, statistics);
         }
         let logs = run.snapshot(10_000_000).logs.clone();
         assert_eq!(logs.iter().filter(|line| line.is_routine()).count(), LOG_LINES);
-        assert_eq!(logs.iter().filter(|line| line.level == LogLevel::Info && !line.is_routine()).count(), others);
+        assert_eq!(
+            logs.iter().filter(|line| line.level == LogLevel::Info && !line.is_routine()).count(),
+            others
+        );
     }
 
     #[test]

@@ -6,8 +6,8 @@
 //! - `fill`, or `output` for rows, writes the data into the public [`model`](crate::state::model).
 //! - Its serde form is its part of the history that a watcher receives.
 //!
-//! Ids are typed, and every saved timestamp is a [`RunTime`](time::RunTime). Lists are bounded, so a total is never their length: it has
-//! its own counter.
+//! Ids are typed, and every saved timestamp is a [`RunTime`](time::RunTime). Lists are bounded, so
+//! a total is never their length: it has its own counter.
 
 pub(super) mod absent_peers;
 pub(super) mod bounded;

@@ -14,14 +14,15 @@ use std::net::SocketAddr;
 /// Longest name of a node, in characters: what a table's column holds.
 pub const MAX_NAME: usize = crate::limits::MAX_NODE_NAME;
 
-/// Whether the name of a node can contain a character. Its letters are Latin, because other scripts have letters that look the same.
+/// Whether the name of a node can contain a character. Its letters are Latin, because other scripts
+/// have letters that look the same.
 pub fn is_in_name(character: char) -> bool {
     let has_accent = matches!(character, 'À'..='ž' | 'Ș'..='ț') && character.is_alphabetic();
     character.is_ascii_alphanumeric() || has_accent || matches!(character, '-' | '_' | '.')
 }
 
-/// What JSON and metrics call a node without a name: eight digits of its id, without leading zeros. People see its port or its
-/// [short id](NodeId::short).
+/// What JSON and metrics call a node without a name: eight digits of its id, without leading zeros.
+/// People see its port or its [short id](NodeId::short).
 pub fn default_name(id: &NodeId) -> String {
     short_id(&id.to_string()).to_owned()
 }
@@ -50,7 +51,9 @@ pub fn practice_agent(name: &str) -> String {
 /// The program in a user agent, and the name if it has a valid one.
 pub(crate) fn split_agent(agent: &str) -> (&str, Option<&str>) {
     let parts = agent.strip_suffix(')').and_then(|rest| rest.rsplit_once(" ("));
-    let valid = parts.filter(|(_, name)| (1..=MAX_NAME).contains(&name.chars().count()) && name.chars().all(is_in_name));
+    let valid = parts.filter(|(_, name)| {
+        (1..=MAX_NAME).contains(&name.chars().count()) && name.chars().all(is_in_name)
+    });
     valid.map_or((agent, None), |(program, name)| (program, Some(name)))
 }
 
@@ -82,7 +85,8 @@ pub struct Names {
     nodes: Vec<String>,
     /// The observed nodes that have no name of their own, by index.
     unnamed: SmallMap<u32, CalledBy>,
-    /// Where the user has said that watched nodes are, by index. Each has that as its name until it answers.
+    /// Where the user has said that watched nodes are, by index. Each has that as its name until it
+    /// answers.
     typed: SmallMap<u32, (String, u16)>,
     // The random order of the maps has no effect on any result.
     ids: HashMap<NodeId, u32>,
@@ -131,7 +135,8 @@ impl Names {
         self.ids.insert(id, index) != Some(index)
     }
 
-    /// Calls an observed node by the address that the user has typed, or else by its short id, if it has its [`default_name`].
+    /// Calls an observed node by the address that the user has typed, or else by its short id, if
+    /// it has its [`default_name`].
     pub(crate) fn name_by_id(&mut self, index: u32, id: NodeId) {
         let (new_name, called_by) = match self.typed_address(index) {
             Some(address) => (address, CalledBy::TypedAddress),
@@ -150,15 +155,24 @@ impl Names {
     /// It has a port only if several nodes share its host.
     fn typed_address(&self, index: u32) -> Option<String> {
         let (host, port) = self.typed.get(&index)?;
-        let is_shared = self.typed.iter().any(|(other, (other_host, _))| *other != index && other_host == host);
+        let is_shared =
+            self.typed.iter().any(|(other, (other_host, _))| *other != index && other_host == host);
         Some(if is_shared { format!("{host}:{port}") } else { host.clone() })
     }
 
-    /// Calls an observed node by its port, if its name is just its short id. Returns its id if so. `is_alone`: no other nodes will be
-    /// observed. Otherwise a port identifies only a node on loopback.
-    pub(crate) fn name_by_port(&mut self, index: u32, address: SocketAddr, is_alone: bool) -> Option<NodeId> {
+    /// Calls an observed node by its port, if its name is just its short id. Returns its id if so.
+    /// `is_alone`: no other nodes will be observed. Otherwise a port identifies only a node on
+    /// loopback.
+    pub(crate) fn name_by_port(
+        &mut self,
+        index: u32,
+        address: SocketAddr,
+        is_alone: bool,
+    ) -> Option<NodeId> {
         let port = format!(":{}", address.port());
-        if !((is_alone && self.nodes.len() == 1) || (address.ip().is_loopback() && !self.nodes.contains(&port))) {
+        if !((is_alone && self.nodes.len() == 1)
+            || (address.ip().is_loopback() && !self.nodes.contains(&port)))
+        {
             return None;
         }
         let CalledBy::Id(id) = *self.unnamed.get(&index)? else { return None };
@@ -175,7 +189,9 @@ impl Names {
                 self.name_by_id(node, *id);
             }
             Event::Listening { address } => _ = self.name_by_port(node, *address, true),
-            Event::Connected { address, direction, .. } => self.note_connection(*address, *direction),
+            Event::Connected { address, direction, .. } => {
+                self.note_connection(*address, *direction)
+            }
             Event::NewPeer { peer, agent, address, .. } => _ = self.learn(*peer, agent, *address),
             _ => {}
         }
@@ -185,7 +201,8 @@ impl Names {
         self.unnamed.contains_key(&index)
     }
 
-    /// A peer that doesn't say where it listens is reported with the address that it dialed from, which [`Names::learn`] must recognize.
+    /// A peer that doesn't say where it listens is reported with the address that it dialed from,
+    /// which [`Names::learn`] must recognize.
     pub(crate) fn note_connection(&mut self, address: SocketAddr, direction: Direction) {
         if direction == Direction::Outbound {
             return;
@@ -196,15 +213,17 @@ impl Names {
         self.sources.push_back(address);
     }
 
-    /// Calls a peer by the name in its user agent, or else by its address, which is only the port on this machine. A name is a
-    /// claim: if another node has it, the start of the id is added. Returns whether the peer is neither observed nor in a class.
+    /// Calls a peer by the name in its user agent, or else by its address, which is only the port
+    /// on this machine. A name is a claim: if another node has it, the start of the id is added.
+    /// Returns whether the peer is neither observed nor in a class.
     pub fn learn(&mut self, id: NodeId, agent: &str, address: SocketAddr) -> bool {
         if self.ids.contains_key(&id) || self.peers.contains_key(&id) {
             return false;
         }
 
         let position = self.learned.iter().position(|(known, _)| *known == id);
-        let earlier = position.and_then(|position| self.learned.remove(position)).map(|(_, name)| name);
+        let earlier =
+            position.and_then(|position| self.learned.remove(position)).map(|(_, name)| name);
         let name = match split_agent(agent) {
             (_, Some(name)) if self.is_taken(name) => format!("{name}#{}", &id.to_string()[..4]),
             (_, Some(name)) => name.to_owned(),
@@ -214,7 +233,8 @@ impl Names {
         true
     }
 
-    /// The port that a peer dials from changes with each connection, so it must not change the peer's name.
+    /// The port that a peer dials from changes with each connection, so it must not change the
+    /// peer's name.
     fn name_by_address(&self, id: NodeId, address: SocketAddr, earlier: Option<String>) -> String {
         let only_dials = self.sources.contains(&address);
         let host = address.ip().to_canonical().to_string();
@@ -235,36 +255,52 @@ impl Names {
 
     /// The nodes that are not observed, with their names.
     pub(crate) fn others(&self) -> Vec<(NodeId, String)> {
-        let given: SmallMap<_, _> =
-            self.peers.iter().map(|(id, name)| (*id, name.clone().unwrap_or_else(|| id.short()))).collect();
+        let given: SmallMap<_, _> = self
+            .peers
+            .iter()
+            .map(|(id, name)| (*id, name.clone().unwrap_or_else(|| id.short())))
+            .collect();
         self.learned.iter().cloned().chain(given).collect()
     }
 
-    /// Calls a peer as a watched node does, unless it is observed itself or another one has that name.
+    /// Calls a peer as a watched node does, unless it is observed itself or another one has that
+    /// name.
     pub(crate) fn adopt(&mut self, id: NodeId, name: String) {
         if !self.ids.contains_key(&id) {
             self.learned.retain(|(known, _)| *known != id);
-            let name = if self.is_taken(&name) { format!("{name}#{}", &id.to_string()[..4]) } else { name };
+            let name = if self.is_taken(&name) {
+                format!("{name}#{}", &id.to_string()[..4])
+            } else {
+                name
+            };
             self.remember(id, name);
         }
     }
 
     /// The name of the known node whose id begins with these bytes.
     pub(crate) fn starting_with(&self, start: &[u8]) -> Option<String> {
-        let ids = self.ids.keys().chain(self.peers.keys()).chain(self.learned.iter().map(|(id, _)| id));
+        let ids =
+            self.ids.keys().chain(self.peers.keys()).chain(self.learned.iter().map(|(id, _)| id));
         ids.filter(|id| id.0.starts_with(start)).min().map(|id| self.peer(id))
     }
 
     fn is_taken(&self, name: &str) -> bool {
         let learned = self.learned.iter().map(|(_, name)| name);
-        let known = self.nodes.iter().chain(self.peers.values().flatten()).chain(learned).map(String::as_str);
+        let known = self
+            .nodes
+            .iter()
+            .chain(self.peers.values().flatten())
+            .chain(learned)
+            .map(String::as_str);
         // The dashboard of a node calls it `you`.
         known.chain(["you"]).any(|known| known.eq_ignore_ascii_case(name))
     }
 
     /// The name of an observed node, or `n` and its index.
     pub fn node(&self, index: u32) -> Cow<'_, str> {
-        self.nodes.get(index as usize).map_or_else(|| format!("n{index}").into(), |name| name.as_str().into())
+        self.nodes
+            .get(index as usize)
+            .map_or_else(|| format!("n{index}").into(), |name| name.as_str().into())
     }
 
     /// The number of observed nodes.
@@ -278,8 +314,15 @@ impl Names {
 
     /// The name of a node if it is known, or else the short id.
     pub fn peer(&self, id: &NodeId) -> String {
-        let learned = || self.learned.iter().rev().find(|(known, _)| known == id).map(|(_, name)| name);
-        let other = || self.peers.get(id).map_or_else(learned, Option::as_ref).cloned().unwrap_or_else(|| id.short());
+        let learned =
+            || self.learned.iter().rev().find(|(known, _)| known == id).map(|(_, name)| name);
+        let other = || {
+            self.peers
+                .get(id)
+                .map_or_else(learned, Option::as_ref)
+                .cloned()
+                .unwrap_or_else(|| id.short())
+        };
         self.index_of(id).map_or_else(other, |index| self.node(index).into_owned())
     }
 
@@ -295,15 +338,19 @@ impl Names {
         NamedPeer { id, name: self.peer(&id) }
     }
 
-    /// A text with each word of 64 hexadecimal digits replaced by the name of that node, or else shortened.
+    /// A text with each word of 64 hexadecimal digits replaced by the name of that node, or else
+    /// shortened.
     pub fn replace_ids(&self, text: &str) -> String {
         replace_ids(text, |id| Some(self.peer(id)))
     }
 
-    /// The same for the ids of known nodes alone. Other such words, like a hash that a program prints, stay whole.
+    /// The same for the ids of known nodes alone. Other such words, like a hash that a program
+    /// prints, stay whole.
     pub(crate) fn replace_known_ids(&self, text: &str) -> String {
         let is_known = |id: &NodeId| {
-            self.index_of(id).is_some() || self.peers.contains_key(id) || self.learned.iter().any(|(known, _)| known == id)
+            self.index_of(id).is_some()
+                || self.peers.contains_key(id)
+                || self.learned.iter().any(|(known, _)| known == id)
         };
         replace_ids(text, |id| is_known(id).then(|| self.peer(id)))
     }
@@ -327,16 +374,24 @@ mod tests {
     #[test]
     fn peer_is_called_by_its_name_or_its_address() {
         let mut names = Names::default();
-        assert_eq!(learn(&mut names, 1, &agent_with_name("rumormill/1", "alice"), "127.0.0.1:8081"), "alice");
+        assert_eq!(
+            learn(&mut names, 1, &agent_with_name("rumormill/1", "alice"), "127.0.0.1:8081"),
+            "alice"
+        );
         assert_eq!(learn(&mut names, 2, "rumormill/1", "127.0.0.1:8082"), ":8082");
-        assert_eq!(learn(&mut names, 3, "other/1 (not a name)", "192.0.2.1:8080"), "192.0.2.1:8080");
+        assert_eq!(
+            learn(&mut names, 3, "other/1 (not a name)", "192.0.2.1:8080"),
+            "192.0.2.1:8080"
+        );
     }
 
     #[test]
     fn several_nodes_are_called_by_their_ports_only_where_these_tell_them_apart() {
         let ids = [1, 2, 3, 4].map(|number| NodeId([number * 17; 32]));
         let mut names = Names::new(&ids.map(|id| id.short()));
-        for (index, (id, address)) in (0..).zip(ids.iter().zip(["127.0.0.1:1", "127.0.0.1:2", "127.0.0.2:2", "0.0.0.0:3"])) {
+        for (index, (id, address)) in
+            (0..).zip(ids.iter().zip(["127.0.0.1:1", "127.0.0.1:2", "127.0.0.2:2", "0.0.0.0:3"]))
+        {
             names.set_id(index, *id);
             names.name_by_id(index, *id);
             names.name_by_port(index, address.parse().unwrap(), false);
@@ -346,7 +401,13 @@ mod tests {
 
     #[test]
     fn watched_node_without_a_name_goes_by_the_address_that_was_typed() {
-        let typed = ["192.0.2.1:8080", "lab.example:8080", "http://lab.example:9081/", "192.0.2.4:8080", "localhost:8080"];
+        let typed = [
+            "192.0.2.1:8080",
+            "lab.example:8080",
+            "http://lab.example:9081/",
+            "192.0.2.4:8080",
+            "localhost:8080",
+        ];
         let mut names = Names::default();
         for (index, address) in (0..).zip(typed) {
             names.set_name(index, address);
@@ -357,7 +418,10 @@ mod tests {
             names.set_name(index, &if index == 3 { "dave".to_owned() } else { default_name(&id) });
             names.name_by_id(index, id);
         }
-        assert_eq!(names.nodes, ["192.0.2.1", "lab.example:8080", "lab.example:9081", "dave", "55555555"]);
+        assert_eq!(
+            names.nodes,
+            ["192.0.2.1", "lab.example:8080", "lab.example:9081", "dave", "55555555"]
+        );
         assert!(names.is_unnamed(0), "scripts still get its id");
     }
 
@@ -367,7 +431,11 @@ mod tests {
         assert_eq!(learn(&mut names, 1, "x (Alice)", "127.0.0.1:1"), "Alice#0101");
         assert_eq!(learn(&mut names, 2, "x (bob)", "127.0.0.1:2"), "bob");
         assert_eq!(learn(&mut names, 3, "x (bob)", "127.0.0.1:3"), "bob#0303");
-        assert_eq!(learn(&mut names, 2, "x (bob)", "127.0.0.1:2"), "bob", "it keeps its name when it returns");
+        assert_eq!(
+            learn(&mut names, 2, "x (bob)", "127.0.0.1:2"),
+            "bob",
+            "it keeps its name when it returns"
+        );
         assert_eq!(learn(&mut names, 4, "x (You)", "127.0.0.1:4"), "You#0404");
     }
 
@@ -375,7 +443,15 @@ mod tests {
     fn dial_in(names: &mut Names, number: u8, address: &str) -> String {
         let peer = NodeId([number; 32]);
         let connection = rumormill_node::proto::ConnectionId(1);
-        names.follow(0, &Event::Connected { connection, address: address.parse().unwrap(), direction: Direction::Inbound, peer });
+        names.follow(
+            0,
+            &Event::Connected {
+                connection,
+                address: address.parse().unwrap(),
+                direction: Direction::Inbound,
+                peer,
+            },
+        );
         learn(names, number, "x", address)
     }
 
@@ -385,12 +461,19 @@ mod tests {
         for port in [40_001, 40_002] {
             assert_eq!(dial_in(&mut names, 1, &format!("192.0.2.7:{port}")), "192.0.2.7");
             assert_eq!(dial_in(&mut names, 2, &format!("192.0.2.7:{}", port + 10)), "02020202");
-            assert_eq!(dial_in(&mut names, 3, &format!("[2001:db8::1:2:34]:{port}")), "2001:db8::1:2:34");
+            assert_eq!(
+                dial_in(&mut names, 3, &format!("[2001:db8::1:2:34]:{port}")),
+                "2001:db8::1:2:34"
+            );
             assert_eq!(dial_in(&mut names, 4, &format!("[2001:db8::1:2:345]:{port}")), "04040404");
             assert_eq!(dial_in(&mut names, 5, &format!("127.0.0.1:{port}")), ":40001");
         }
 
-        assert_eq!(learn(&mut names, 1, "x", "192.0.2.7:8081"), "192.0.2.7", "it has begun to listen");
+        assert_eq!(
+            learn(&mut names, 1, "x", "192.0.2.7:8081"),
+            "192.0.2.7",
+            "it has begun to listen"
+        );
         assert_eq!(learn(&mut names, 1, "x (bob)", "192.0.2.7:8081"), "bob");
         assert_eq!(learn(&mut names, 5, "x", "127.0.0.1:8085"), ":8085");
     }

@@ -7,7 +7,8 @@ use std::time::Duration;
 
 /// A moment, counted from the start of the run.
 ///
-/// It is saved as an object of its own, so that [`shift_all`] finds every timestamp in a history without a list of the fields.
+/// It is saved as an object of its own, so that [`shift_all`] finds every timestamp in a history
+/// without a list of the fields.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct RunTime {
     run_time: Duration,
@@ -76,7 +77,8 @@ mod tests {
     #[test]
     fn timestamps_are_shifted_at_any_depth_and_durations_are_not() {
         let second = |count| RunTime::new(Duration::from_secs(count));
-        let saved = |at| json!({ "peers": [{ "new_field": second(at), "rtt": Duration::from_secs(3) }] });
+        let saved =
+            |at| json!({ "peers": [{ "new_field": second(at), "rtt": Duration::from_secs(3) }] });
 
         let mut shifted = saved(3);
         shift_all(&mut shifted, second(10), second(1_000));

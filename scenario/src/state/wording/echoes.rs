@@ -1,4 +1,5 @@
-//! Both ends of a link report that it came up or went down. If both are observed, only the first report is news.
+//! Both ends of a link report that it came up or went down. If both are observed, only the first
+//! report is news.
 
 use crate::state::records::Happening;
 use crate::state::topics::names::Names;
@@ -17,7 +18,8 @@ pub(crate) struct Echoes {
 }
 
 impl Echoes {
-    /// Whether a node only confirms what its peer has reported. Call it for each incident, in their order.
+    /// Whether a node only confirms what its peer has reported. Call it for each incident, in their
+    /// order.
     pub(crate) fn is_echo(&mut self, names: &Names, node: u32, what: &Happening) -> bool {
         let (peer, change) = match what {
             Happening::Joined { peer } => (peer, Change::Up),

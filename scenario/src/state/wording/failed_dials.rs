@@ -1,7 +1,8 @@
 //! Keeps the dials of addresses that don't answer from filling a log.
 //!
-//! A dial also fails if its connection ends before the handshake, as when the peer has no free slot. A log tells when an address
-//! first fails, and when it fails for another reason. The repeats are counted, and the next warning about a dial mentions their number.
+//! A dial also fails if its connection ends before the handshake, as when the peer has no free
+//! slot. A log tells when an address first fails, and when it fails for another reason. The repeats
+//! are counted, and the next warning about a dial mentions their number.
 
 use crate::values::format::plural;
 use rumormill_node::proto::{ConnectionId, DialError, Direction, DisconnectReason, Event, Time};
@@ -11,7 +12,8 @@ use std::time::Duration;
 
 /// After this time without a warning, a repeat is worth one.
 const REMINDER: Duration = Duration::from_secs(600);
-/// Failing addresses that are remembered. Peers can name any number of them, so further ones count as repeats.
+/// Failing addresses that are remembered. Peers can name any number of them, so further ones count
+/// as repeats.
 const MAX_ADDRESSES: usize = 4_096;
 /// An address that hasn't been dialed for this long makes room for another one.
 const MEMORY: Duration = Duration::from_secs(3_600);
@@ -42,7 +44,8 @@ pub(super) struct FailedDials {
     /// The last failure, by node and address.
     failures: BTreeMap<(u32, SocketAddr), Failure>,
     repeats: BTreeMap<u32, Omitted>,
-    /// The dialed address of each connection that is waiting for its handshake, by node and connection.
+    /// The dialed address of each connection that is waiting for its handshake, by node and
+    /// connection.
     handshakes: BTreeMap<(u32, ConnectionId), SocketAddr>,
     /// Whether the latest event was a failed dial.
     has_just_failed: bool,
@@ -53,13 +56,17 @@ impl FailedDials {
     pub(super) fn is_repeat(&mut self, at: Time, node: u32, event: &Event) -> bool {
         self.has_just_failed = false;
         match event {
-            Event::Connecting { address } => return self.is_full() || self.failures.contains_key(&(node, *address)),
+            Event::Connecting { address } => {
+                return self.is_full() || self.failures.contains_key(&(node, *address));
+            }
             Event::DialFailed { address, reason, .. } => {
                 return self.fail(at, node, *address, Reason::NotConnected(reason.clone()));
             }
             Event::Connected { connection, address, direction: Direction::Outbound, .. } => {
                 self.handshakes.insert((node, *connection), *address);
-                if let Some(Failure { reason: Reason::NoHandshake(_), .. }) = self.failures.get(&(node, *address)) {
+                if let Some(Failure { reason: Reason::NoHandshake(_), .. }) =
+                    self.failures.get(&(node, *address))
+                {
                     // The last dial got this far too.
                     return true;
                 }
@@ -86,12 +93,18 @@ impl FailedDials {
 
     /// What to append to the line of the latest event.
     pub(super) fn summary(&self, node: u32, event: &Event) -> Option<String> {
-        if !self.has_just_failed || !matches!(event, Event::DialFailed { .. } | Event::Disconnected { .. }) {
+        if !self.has_just_failed
+            || !matches!(event, Event::DialFailed { .. } | Event::Disconnected { .. })
+        {
             return None;
         }
 
-        let repeats = self.repeats.get(&node).filter(|repeats| repeats.count == 0 && repeats.reported > 0)?;
-        Some(format!(" ({} since the last warning)", plural(repeats.reported, "more failed dial", "more failed dials")))
+        let repeats =
+            self.repeats.get(&node).filter(|repeats| repeats.count == 0 && repeats.reported > 0)?;
+        Some(format!(
+            " ({} since the last warning)",
+            plural(repeats.reported, "more failed dial", "more failed dials")
+        ))
     }
 
     /// Returns whether the failure is left out.
@@ -144,13 +157,15 @@ mod tests {
         ([127, 0, 0, 1], number as u16 + 1).into()
     }
 
-    /// The lines of one failed dial: whether it is announced, whether its failure is, and the summary.
+    /// The lines of one failed dial: whether it is announced, whether its failure is, and the
+    /// summary.
     fn dial(dials: &mut FailedDials, second: u64, number: usize) -> (bool, bool, Option<String>) {
         let at = Time::from_millis(second * 1_000);
         let address = address(number);
         let is_announced = !dials.is_repeat(at, 0, &Event::Connecting { address });
 
-        let failed = Event::DialFailed { address, reason: DialError::Refused, retry_in: Duration::ZERO };
+        let failed =
+            Event::DialFailed { address, reason: DialError::Refused, retry_in: Duration::ZERO };
         let is_logged = !dials.is_repeat(at, 0, &failed);
         (is_announced, is_logged, dials.summary(0, &failed))
     }

@@ -13,7 +13,8 @@ use rumormill_node::proto::Event;
 use rumormill_node::shared_sort::SharedSort;
 use std::sync::Arc;
 
-/// The row for an incident. The fold already has its effect, and adds the details that a journal doesn't keep.
+/// The row for an incident. The fold already has its effect, and adds the details that a journal
+/// doesn't keep.
 pub(crate) fn incident_note(fold: &Fold, index: u32, incident: &Incident) -> Option<Note> {
     let node = fold.nodes.get(&index)?;
     let own = &*fold.names.node(index);
@@ -23,13 +24,29 @@ pub(crate) fn incident_note(fold: &Fold, index: u32, incident: &Incident) -> Opt
         Happening::Joined { peer } => {
             let open = node.connections.ready_with(peer.id)?;
             let path = if open.is_outbound() { [own, &peer.name] } else { [&peer.name, own] };
-            note(at, RelayKind::Connect, &path, if open.is_punched() { "by hole punching" } else { open.agent() })
+            note(
+                at,
+                RelayKind::Connect,
+                &path,
+                if open.is_punched() { "by hole punching" } else { open.agent() },
+            )
         }
-        Happening::Left { peer, reason, .. } => note(at, RelayKind::Disconnect, &[own, &peer.name], reason),
+        Happening::Left { peer, reason, .. } => {
+            note(at, RelayKind::Disconnect, &[own, &peer.name], reason)
+        }
         Happening::Banned { peer, reason, is_by_user } => {
             let time = duration(node.bans.end_of_latest()?.since(at));
-            let penalty = if *is_by_user { None } else { node.connections.with_peer(peer.id).and_then(last_penalty) };
-            note(at, RelayKind::Ban, &[own, &peer.name], &format!("{reason}, {time}{}", penalty.unwrap_or_default()))
+            let penalty = if *is_by_user {
+                None
+            } else {
+                node.connections.with_peer(peer.id).and_then(last_penalty)
+            };
+            note(
+                at,
+                RelayKind::Ban,
+                &[own, &peer.name],
+                &format!("{reason}, {time}{}", penalty.unwrap_or_default()),
+            )
         }
         Happening::AddressBanned { address, reason, .. } => {
             let time = duration(node.bans.end_of_latest()?.since(at));
@@ -44,21 +61,39 @@ pub(crate) fn incident_note(fold: &Fold, index: u32, incident: &Incident) -> Opt
 pub(crate) fn addresses_note(fold: &Fold, at: RunTime, index: u32, event: &Event) -> Option<Note> {
     let Event::AddressesReceived { connection, count, .. } = event else { return None };
     let sender = fold.nodes.get(&index)?.connections.get(*connection)?.name();
-    Some(note(at, RelayKind::Peers, &[sender, &fold.names.node(index)], &plural(*count as u64, "address", "addresses")))
+    Some(note(
+        at,
+        RelayKind::Peers,
+        &[sender, &fold.names.node(index)],
+        &plural(*count as u64, "address", "addresses"),
+    ))
 }
 
 fn note(at: RunTime, kind: RelayKind, path: &[&str], text: &str) -> Note {
-    Note { at, kind, path: path.iter().map(|name| (*name).to_owned()).collect(), text: text.to_owned() }
+    Note {
+        at,
+        kind,
+        path: path.iter().map(|name| (*name).to_owned()).collect(),
+        text: text.to_owned(),
+    }
 }
 
 /// The last change of a reputation, if it is a penalty.
 fn last_penalty(open: &Connection) -> Option<String> {
     let change = open.last_reputation_change().filter(|change| change.delta < 0)?;
-    Some(format!(", reputation {} -> {}", hundredths(change.value.saturating_sub(change.delta)), hundredths(change.value)))
+    Some(format!(
+        ", reputation {} -> {}",
+        hundredths(change.value.saturating_sub(change.delta)),
+        hundredths(change.value)
+    ))
 }
 
 /// The whole feed, newest first.
-pub(crate) fn with_reorgs(mut rows: Vec<Arc<Relay>>, reorgs: &[Arc<Reorg>], names: &Names) -> Vec<Arc<Relay>> {
+pub(crate) fn with_reorgs(
+    mut rows: Vec<Arc<Relay>>,
+    reorgs: &[Arc<Reorg>],
+    names: &Names,
+) -> Vec<Arc<Relay>> {
     rows.extend(reorgs.iter().rev().map(|reorg| Arc::new(reorg_row(reorg, names))));
     // The sort is stable, so that rows of the same time don't jump.
     rows.shared_sort_by_key(|row| row.at);

@@ -45,13 +45,22 @@ mod tests {
     fn connection_without_a_reported_dial_is_a_feeler() {
         let address = ([127, 0, 0, 1], 8080).into();
         let connection = ConnectionId(1);
-        let connected = Event::Connected { connection, address, direction: Direction::Outbound, peer: id(1) };
+        let connected =
+            Event::Connected { connection, address, direction: Direction::Outbound, peer: id(1) };
         let mut feelers = Feelers::default();
         assert!(!feelers.is_of_feeler(0, &Event::Connecting { address }));
 
-        for (reason, expected) in [(DisconnectReason::ClosedByPeer, false), (DisconnectReason::FeelerAnswered, true)] {
-            let ended =
-                Event::Disconnected { connection, peer: id(1), address, reason, query: false, traffic: PeerTraffic::default() };
+        for (reason, expected) in
+            [(DisconnectReason::ClosedByPeer, false), (DisconnectReason::FeelerAnswered, true)]
+        {
+            let ended = Event::Disconnected {
+                connection,
+                peer: id(1),
+                address,
+                reason,
+                query: false,
+                traffic: PeerTraffic::default(),
+            };
             assert_eq!(feelers.is_of_feeler(0, &connected), expected);
             assert_eq!(feelers.is_of_feeler(0, &ended), expected);
         }

@@ -18,7 +18,8 @@ enum Kind {
     Refusal,
     /// A peer has come or gone.
     Connection,
-    /// News of a payment to the node that costs its payer next to nothing: it's small, or no block has it.
+    /// News of a payment to the node that costs its payer next to nothing: it's small, or no block
+    /// has it.
     Payment,
 }
 
@@ -27,14 +28,18 @@ impl Kind {
         match event {
             Event::Rumor { .. } => Some(Self::Rumor),
             Event::Disconnected { query: true, .. } => None,
-            Event::Disconnected { reason: DisconnectReason::NoFreeSlot | DisconnectReason::AddressLimit, .. } => {
-                Some(Self::Refusal)
-            }
+            Event::Disconnected {
+                reason: DisconnectReason::NoFreeSlot | DisconnectReason::AddressLimit,
+                ..
+            } => Some(Self::Refusal),
             Event::Disconnected { .. } | Event::NewPeer { .. } => Some(Self::Connection),
             // A pending payment has no line.
             Event::Payment { status: PaymentStatus::Pending, .. } => None,
             Event::Payment { is_received: true, is_kept: false, status, transfer, .. } => {
-                let was_mined = matches!(status, PaymentStatus::Confirmed { .. } | PaymentStatus::Reversed { .. });
+                let was_mined = matches!(
+                    status,
+                    PaymentStatus::Confirmed { .. } | PaymentStatus::Reversed { .. }
+                );
                 (!was_mined || transfer.amount <= MAX_SAMPLE_PAYMENT).then_some(Self::Payment)
             }
             _ => None,
@@ -68,7 +73,8 @@ pub(super) struct Floods {
 }
 
 impl Floods {
-    /// Whether an event exceeds the rate of its kind. Call it for the events that would have a line, in their order.
+    /// Whether an event exceeds the rate of its kind. Call it for the events that would have a
+    /// line, in their order.
     pub(super) fn is_excess(&mut self, at: Time, node: u32, event: &Event) -> bool {
         let Some(kind) = Kind::of(event) else { return false };
         let flood = self.by_node.entry((node, kind)).or_default();
@@ -85,6 +91,8 @@ impl Floods {
     /// What to append to the line of the latest event.
     pub(super) fn summary(&self, node: u32, event: &Event) -> Option<String> {
         let flood = self.by_node.get(&(node, Kind::of(event)?))?;
-        (flood.reported > 0).then(|| format!(" ({} left out)", plural(flood.reported, "similar line", "similar lines")))
+        (flood.reported > 0).then(|| {
+            format!(" ({} left out)", plural(flood.reported, "similar line", "similar lines"))
+        })
     }
 }

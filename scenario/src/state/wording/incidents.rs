@@ -1,4 +1,5 @@
-//! Picks out the events that an operator wants to know about later, and gives their reasons in words.
+//! Picks out the events that an operator wants to know about later, and gives their reasons in
+//! words.
 
 use super::Setting;
 use super::labels::describe;
@@ -10,9 +11,14 @@ use crate::state::topics::time::RunTime;
 use crate::values::format::coins;
 use rumormill_node::proto::{BanReason, DisconnectReason, Event, host_name};
 
-/// What an event of a node means; `None` unless it is an incident. The fold must not have its effect yet, or a connection that it
-/// closes would be gone.
-pub(crate) fn happening(setting: Setting<'_>, at: RunTime, index: u32, event: &Event) -> Option<Happening> {
+/// What an event of a node means; `None` unless it is an incident. The fold must not have its
+/// effect yet, or a connection that it closes would be gone.
+pub(crate) fn happening(
+    setting: Setting<'_>,
+    at: RunTime,
+    index: u32,
+    event: &Event,
+) -> Option<Happening> {
     let Setting { fold, is_cluster, .. } = setting;
     let node = fold.nodes.get(&index)?;
     let names = &fold.names;
@@ -21,7 +27,8 @@ pub(crate) fn happening(setting: Setting<'_>, at: RunTime, index: u32, event: &E
 
     match event {
         Event::Started { .. } => {
-            // The nodes of a preset start at once, and the members of a class may have run for long.
+            // The nodes of a preset start at once, and the members of a class may have run for
+            // long.
             let is_late = is_cluster && at.output() >= SAME_MOMENT;
             (has_journal || is_late || node.lifecycle.is_down()).then_some(Happening::Started)
         }
@@ -36,21 +43,41 @@ pub(crate) fn happening(setting: Setting<'_>, at: RunTime, index: u32, event: &E
         // A handover becomes a departure only if it fails, which `AbsentPeers` finds out.
         Event::Disconnected { reason, .. } if is_handover(reason) => None,
         // The node's stop and its ban of the peer are incidents of their own.
-        Event::Disconnected { reason: DisconnectReason::ShuttingDown | DisconnectReason::Banned(_), .. } => None,
-        Event::Disconnected { connection, peer, reason, .. } if node.connections.get(*connection)?.is_ready() => {
-            Some(Happening::Left { peer: names.named(*peer), reason: why_left(reason), ended_by: Some(ended_by(reason)) })
+        Event::Disconnected {
+            reason: DisconnectReason::ShuttingDown | DisconnectReason::Banned(_),
+            ..
+        } => None,
+        Event::Disconnected { connection, peer, reason, .. }
+            if node.connections.get(*connection)?.is_ready() =>
+        {
+            Some(Happening::Left {
+                peer: names.named(*peer),
+                reason: why_left(reason),
+                ended_by: Some(ended_by(reason)),
+            })
         }
         // A good peer can afford a mistake.
         Event::Reputation { connection, delta: ..0, value: ..0, reason, .. } => {
-            Some(Happening::Penalized { peer: names.named(node.connections.get(*connection)?.id()), reason: reason.to_string() })
+            Some(Happening::Penalized {
+                peer: names.named(node.connections.get(*connection)?.id()),
+                reason: reason.to_string(),
+            })
         }
         Event::Banned { peer, reason, .. } => {
             let is_by_user = *reason == BanReason::UserRequest;
-            Some(Happening::Banned { peer: names.named(*peer), reason: reason.to_string(), is_by_user })
+            Some(Happening::Banned {
+                peer: names.named(*peer),
+                reason: reason.to_string(),
+                is_by_user,
+            })
         }
         Event::AddressBanned { address, reason, .. } => {
             let is_by_user = *reason == BanReason::UserRequest;
-            Some(Happening::AddressBanned { address: host_name(*address), reason: reason.to_string(), is_by_user })
+            Some(Happening::AddressBanned {
+                address: host_name(*address),
+                reason: reason.to_string(),
+                is_by_user,
+            })
         }
         Event::Unbanned { peer } => Some(Happening::Unbanned { peer: names.named(*peer) }),
         Event::Sync { phase: SyncPhase::Synced, .. } => {
@@ -58,11 +85,18 @@ pub(crate) fn happening(setting: Setting<'_>, at: RunTime, index: u32, event: &E
             (blocks > HISTORY_BLOCKS).then_some(Happening::Downloaded { blocks, time })
         }
         // Two miners often find a block at the same time.
-        Event::Reorg { depth: depth @ 2.., .. } if has_journal => Some(Happening::Reorg { depth: *depth }),
+        Event::Reorg { depth: depth @ 2.., .. } if has_journal => {
+            Some(Happening::Reorg { depth: *depth })
+        }
         // After a start, a node repeats earlier reversals with their age.
-        Event::Payment { id, transfer, status: PaymentStatus::Reversed { .. }, is_kept, is_received, age }
-            if (*is_kept || *is_received) && age.is_zero() =>
-        {
+        Event::Payment {
+            id,
+            transfer,
+            status: PaymentStatus::Reversed { .. },
+            is_kept,
+            is_received,
+            age,
+        } if (*is_kept || *is_received) && age.is_zero() => {
             let from = names.account(&transfer.from);
             let to = names.account(&transfer.to);
             Some(Happening::Reversed {
@@ -71,7 +105,9 @@ pub(crate) fn happening(setting: Setting<'_>, at: RunTime, index: u32, event: &E
             })
         }
         // Its sentence names no connection.
-        Event::DoubleSpend { .. } => Some(Happening::Attacked { text: describe(event, names, &|_| String::new()) }),
+        Event::DoubleSpend { .. } => {
+            Some(Happening::Attacked { text: describe(event, names, &|_| String::new()) })
+        }
         _ => None,
     }
 }

@@ -1,4 +1,5 @@
-//! The level and the sentence of each event, for log lines. Neither depends on earlier events, except for names.
+//! The level and the sentence of each event, for log lines. Neither depends on earlier events,
+//! except for names.
 
 use crate::state::diagnosis::payment_status::describe_payment;
 use crate::state::model::LogLevel;
@@ -7,32 +8,42 @@ use crate::state::topics::sync::is_history;
 use crate::values::format::{coins, millis, plural};
 use rumormill_node::chain::PaymentStatus;
 use rumormill_node::proto::{
-    ConnectionId, Direction, DoubleSpendStage, Event, MessageContent, MessageStep, Reachability, SyncPhase, host_name,
+    ConnectionId, Direction, DoubleSpendStage, Event, MessageContent, MessageStep, Reachability,
+    SyncPhase, host_name,
 };
 use rumormill_node::util::sanitize;
 use serde_json::Value;
 use std::time::Duration;
 
-/// Level and topic of an event's log line; `None` for events that are only drawn. `sync_target` is the height up to which the node
-/// synchronizes, or 0: blocks far below it get a lower level than new ones.
+/// Level and topic of an event's log line; `None` for events that are only drawn. `sync_target` is
+/// the height up to which the node synchronizes, or 0: blocks far below it get a lower level than
+/// new ones.
 #[allow(unreachable_patterns, reason = "for events that are not listed yet")]
 pub fn level(event: &Event, sync_target: u64) -> Option<(LogLevel, &'static str)> {
     use LogLevel::{Debug, Info, Trace, Warn};
     Some(match event {
         Event::Started { .. } | Event::Stopped | Event::Statistics { .. } => (Info, "node"),
         Event::Warning { .. } => (Warn, "node"),
-        Event::Reachability { reachability: Reachability::Blocked { .. } | Reachability::WrongFamily { .. } } => (Warn, "net"),
+        Event::Reachability {
+            reachability: Reachability::Blocked { .. } | Reachability::WrongFamily { .. },
+        } => (Warn, "net"),
         Event::AddressForgotten { .. } => (Info, "peers"),
-        Event::Listening { .. } | Event::Mapped { .. } | Event::Reachability { .. } | Event::Punched { .. } => (Info, "net"),
+        Event::Listening { .. }
+        | Event::Mapped { .. }
+        | Event::Reachability { .. }
+        | Event::Punched { .. } => (Info, "net"),
         Event::PunchFailed { pause, .. } => (if pause.is_some() { Warn } else { Info }, "net"),
         Event::Unmapped { .. } | Event::DialFailed { .. } => (Warn, "net"),
         Event::Connecting { .. } => (Debug, "net"),
-        // An inbound connection is reported as a new peer, or with the reason for its end. Queries are not.
-        Event::Connected { direction: Direction::Inbound, .. } | Event::Disconnected { query: true, .. } => (Debug, "net"),
+        // An inbound connection is reported as a new peer, or with the reason for its end. Queries
+        // are not.
+        Event::Connected { direction: Direction::Inbound, .. }
+        | Event::Disconnected { query: true, .. } => (Debug, "net"),
         Event::Connected { .. } | Event::Disconnected { .. } => (Info, "net"),
-        Event::NewPeer { .. } | Event::Pardoned { .. } | Event::Unbanned { .. } | Event::AddressUnbanned { .. } => {
-            (Info, "peers")
-        }
+        Event::NewPeer { .. }
+        | Event::Pardoned { .. }
+        | Event::Unbanned { .. }
+        | Event::AddressUnbanned { .. } => (Info, "peers"),
         Event::Banned { .. } | Event::AddressBanned { .. } => (Warn, "peers"),
         Event::Reputation { delta, .. } => (if *delta < 0 { Warn } else { Debug }, "peers"),
         Event::Health { .. } | Event::Connectivity { .. } => (Debug, "peers"),
@@ -48,9 +59,13 @@ pub fn level(event: &Event, sync_target: u64) -> Option<(LogLevel, &'static str)
         Event::BlockAccepted { .. } => (Debug, "chain"),
         Event::Reorg { .. } | Event::BlockInvalid { .. } => (Warn, "chain"),
         Event::TipChanged { .. } => (Debug, "chain"),
-        Event::TransactionAccepted { from, .. } => (if from.is_none() { Info } else { Debug }, "pool"),
+        Event::TransactionAccepted { from, .. } => {
+            (if from.is_none() { Info } else { Debug }, "pool")
+        }
         Event::TransactionRejected { .. } => (Warn, "pool"),
-        Event::Payment { status, is_kept, is_received, .. } => (payment_level(status, *is_kept, *is_received), "payments"),
+        Event::Payment { status, is_kept, is_received, .. } => {
+            (payment_level(status, *is_kept, *is_received), "payments")
+        }
         Event::Rumor { .. } => (Info, "relay"),
         Event::Published { .. } | Event::Dropped { .. } => (Debug, "relay"),
         Event::DoubleSpend { .. } | Event::Misbehaving { .. } => (Warn, "attack"),
@@ -58,7 +73,10 @@ pub fn level(event: &Event, sync_target: u64) -> Option<(LogLevel, &'static str)
         Event::Finalized { .. } => (Info, "chain"),
         Event::DecisionRefused { .. } => (Warn, "protocol"),
         Event::ProtocolFailed { .. } => (LogLevel::Error, "protocol"),
-        Event::Value { .. } | Event::BlockBuilt { .. } | Event::BlockFetched { .. } | Event::Agreed { .. } => (Debug, "protocol"),
+        Event::Value { .. }
+        | Event::BlockBuilt { .. }
+        | Event::BlockFetched { .. }
+        | Event::Agreed { .. } => (Debug, "protocol"),
         Event::ProtocolMessage(_) => (Trace, "protocol"),
         Event::RequestSent { .. } | Event::Sync { .. } => (Debug, "sync"),
         Event::StoredBlocks { .. }
@@ -88,13 +106,18 @@ fn payment_level(status: &PaymentStatus, is_kept: bool, is_received: bool) -> Lo
         PaymentStatus::Reversed { .. } => LogLevel::Warn,
         // Its submission has a line already.
         PaymentStatus::Pending => LogLevel::Debug,
-        PaymentStatus::Unaffordable | PaymentStatus::Conflict { .. } | PaymentStatus::Unknown if is_kept => LogLevel::Warn,
+        PaymentStatus::Unaffordable | PaymentStatus::Conflict { .. } | PaymentStatus::Unknown
+            if is_kept =>
+        {
+            LogLevel::Warn
+        }
         _ if is_kept || is_received => LogLevel::Info,
         _ => LogLevel::Debug,
     }
 }
 
-/// The line for the Logs view, if it differs from [`describe`]. That view counts equal lines, so these leave out what changes each time.
+/// The line for the Logs view, if it differs from [`describe`]. That view counts equal lines, so
+/// these leave out what changes each time.
 pub(crate) fn describe_repeatable(event: &Event, names: &Names) -> Option<String> {
     let line = match event {
         Event::NewPeer { peer, address, agent, .. } => {
@@ -104,20 +127,33 @@ pub(crate) fn describe_repeatable(event: &Event, names: &Names) -> Option<String
             format!("disconnected from {} ({}): {reason}", names.peer(peer), address.ip())
         }
         Event::Reputation { peer, delta: delta @ ..0, reason, .. } => {
-            format!("{} lost {} reputation: {reason}", names.peer(peer), hundredths(delta.saturating_neg()))
+            format!(
+                "{} lost {} reputation: {reason}",
+                names.peer(peer),
+                hundredths(delta.saturating_neg())
+            )
         }
         _ => return None,
     };
     Some(sanitize(&line))
 }
 
-/// Describes an event without the name of its node; empty for events without a [`level`]. `peer_name` returns the name of a
-/// connection's peer.
-pub fn describe(event: &Event, names: &Names, peer_name: &dyn Fn(ConnectionId) -> String) -> String {
-    let in_stream = |stream: u8| if names.has_streams || stream > 0 { format!(", stream {stream}") } else { String::new() };
+/// Describes an event without the name of its node; empty for events without a [`level`].
+/// `peer_name` returns the name of a connection's peer.
+pub fn describe(
+    event: &Event,
+    names: &Names,
+    peer_name: &dyn Fn(ConnectionId) -> String,
+) -> String {
+    let in_stream = |stream: u8| {
+        if names.has_streams || stream > 0 { format!(", stream {stream}") } else { String::new() }
+    };
     let text = match event {
         Event::Started { id, height, mining, .. } => {
-            let mining = mining.map_or_else(|| "not mining".to_owned(), |tries| format!("mining at {tries} hashes per second"));
+            let mining = mining.map_or_else(
+                || "not mining".to_owned(),
+                |tries| format!("mining at {tries} hashes per second"),
+            );
             format!("started as {} at height {height}, {mining}", id.short())
         }
         Event::Listening { address } => format!("listening on {address}"),
@@ -125,16 +161,24 @@ pub fn describe(event: &Event, names: &Names, peer_name: &dyn Fn(ConnectionId) -
         Event::Unmapped { address } => format!("no longer reachable from outside at {address}"),
         Event::Reachability { reachability } => reachability.to_string(),
         Event::Punched { peer, via, .. } => {
-            format!("hole punching to {} succeeded, with the help of {}", names.peer(peer), names.peer(via))
+            format!(
+                "hole punching to {} succeeded, with the help of {}",
+                names.peer(peer),
+                names.peer(via)
+            )
         }
         Event::PunchFailed { peer, address, reason, pause, .. } => {
-            let pause = pause.map_or_else(String::new, |pause| format!("; trying again in {}", duration(pause)));
+            let pause = pause
+                .map_or_else(String::new, |pause| format!("; trying again in {}", duration(pause)));
             format!("hole punching to {} ({address}) failed: {reason}{pause}", names.peer(peer))
         }
         Event::AddressForgotten { address } => format!("forgot the address {address}"),
         Event::Connecting { address } => format!("connecting to {address}"),
         Event::DialFailed { address, reason, retry_in } => {
-            format!("cannot connect to {address}: {reason}; trying again in {}", duration(*retry_in))
+            format!(
+                "cannot connect to {address}: {reason}; trying again in {}",
+                duration(*retry_in)
+            )
         }
         Event::Connected { address, direction, peer, .. } => {
             let preposition = if *direction == Direction::Outbound { "to" } else { "from" };
@@ -142,7 +186,10 @@ pub fn describe(event: &Event, names: &Names, peer_name: &dyn Fn(ConnectionId) -
         }
         Event::NewPeer { peer, address, agent, version, height, .. } => {
             let (agent, _) = split_agent(agent);
-            format!("new peer {} at {address}: {agent}, protocol {version}, height {height}", names.peer(peer))
+            format!(
+                "new peer {} at {address}: {agent}, protocol {version}, height {height}",
+                names.peer(peer)
+            )
         }
         Event::Disconnected { peer, address, query: true, .. } => {
             format!("inbound query of {} ({address}) ended", names.peer(peer))
@@ -150,60 +197,111 @@ pub fn describe(event: &Event, names: &Names, peer_name: &dyn Fn(ConnectionId) -
         Event::Disconnected { peer, address, reason, .. } => {
             format!("disconnected from {} ({address}): {reason}", names.peer(peer))
         }
-        Event::RoundTrip { connection, time } => format!("round trip to {}: {}", peer_name(*connection), duration(*time)),
-        Event::PeerHeight { connection, height } => format!("{} is at height {height}", peer_name(*connection)),
+        Event::RoundTrip { connection, time } => {
+            format!("round trip to {}: {}", peer_name(*connection), duration(*time))
+        }
+        Event::PeerHeight { connection, height } => {
+            format!("{} is at height {height}", peer_name(*connection))
+        }
         Event::Reputation { peer, delta, value, reason, .. } => {
             let (before, after) = (hundredths(value.saturating_sub(*delta)), hundredths(*value));
             format!("reputation of {}: {before} -> {after}: {reason}", names.peer(peer))
         }
-        Event::Banned { peer, reason, time } => format!("banned {} for {}: {reason}", names.peer(peer), duration(*time)),
-        Event::Pardoned { peer } => format!("pardoned {}, whose reputation starts again at 0", names.peer(peer)),
+        Event::Banned { peer, reason, time } => {
+            format!("banned {} for {}: {reason}", names.peer(peer), duration(*time))
+        }
+        Event::Pardoned { peer } => {
+            format!("pardoned {}, whose reputation starts again at 0", names.peer(peer))
+        }
         Event::Unbanned { peer } => format!("the ban of {} has ended", names.peer(peer)),
         Event::AddressBanned { address, reason, time } => {
             format!("banned the address {} for {}: {reason}", host_name(*address), duration(*time))
         }
-        Event::AddressUnbanned { address } => format!("the ban of the address {} has ended", host_name(*address)),
+        Event::AddressUnbanned { address } => {
+            format!("the ban of the address {} has ended", host_name(*address))
+        }
         Event::Health { scores } => {
-            let scores = scores.iter().map(|(connection, score)| format!("{} {score}%", peer_name(*connection)));
+            let scores = scores
+                .iter()
+                .map(|(connection, score)| format!("{} {score}%", peer_name(*connection)));
             format!("health: {}", scores.collect::<Vec<_>>().join(", "))
         }
         Event::Connectivity { known, tried, counts } => {
-            let counts: String = counts.iter().map(|count| format!(", {} {}", count.name, count.count)).collect();
+            let counts: String =
+                counts.iter().map(|count| format!(", {} {}", count.name, count.count)).collect();
             format!("{}, {tried} tried{counts}", plural(*known as u64, "address", "addresses"))
         }
         Event::AddressesReceived { connection, count, known } => {
-            format!("{} from {}, {known} known", plural(*count as u64, "address", "addresses"), peer_name(*connection))
+            format!(
+                "{} from {}, {known} known",
+                plural(*count as u64, "address", "addresses"),
+                peer_name(*connection)
+            )
         }
         Event::BlockMined { id, height, transactions, reward, stream, .. } => {
             let transactions = plural(*transactions as u64, "transaction", "transactions");
-            format!("mined block {height} ({}): {transactions}, reward {}{}", id.short(), coins(*reward), in_stream(*stream))
+            format!(
+                "mined block {height} ({}): {transactions}, reward {}{}",
+                id.short(),
+                coins(*reward),
+                in_stream(*stream)
+            )
         }
         Event::BlockReceived { id, height, transactions, peer, stream, .. } => {
             let transactions = plural(*transactions as u64, "transaction", "transactions");
-            format!("received block {height} ({}) from {}: {transactions}{}", id.short(), names.peer(peer), in_stream(*stream))
+            format!(
+                "received block {height} ({}) from {}: {transactions}{}",
+                id.short(),
+                names.peer(peer),
+                in_stream(*stream)
+            )
         }
         Event::TipChanged { id, height, .. } => format!("tip is block {height} ({})", id.short()),
         Event::Reorg { depth, fork_height, old_tip, new_tip } => {
             let blocks = plural(*depth, "block", "blocks");
-            format!("reorg: left {blocks} above {fork_height}, tip {} -> {}", old_tip.short(), new_tip.short())
+            format!(
+                "reorg: left {blocks} above {fork_height}, tip {} -> {}",
+                old_tip.short(),
+                new_tip.short()
+            )
         }
         Event::RewardsLost { blocks, amount, is_lower_bound, .. } => {
             let at_least = if *is_lower_bound { "at least " } else { "" };
-            format!("lost {at_least}{} in rewards: a reorg dropped {blocks} of this node's blocks", coins(*amount))
+            format!(
+                "lost {at_least}{} in rewards: a reorg dropped {blocks} of this node's blocks",
+                coins(*amount)
+            )
         }
-        Event::BlockInvalid { id, reason, .. } => format!("block {} is invalid: {reason}", id.short()),
+        Event::BlockInvalid { id, reason, .. } => {
+            format!("block {} is invalid: {reason}", id.short())
+        }
         Event::TransactionAccepted { id, from: Some(connection) } => {
             format!("transaction {} from {}", id.short(), peer_name(*connection))
         }
-        Event::TransactionAccepted { id, from: None } => format!("submitted transaction {}", id.short()),
-        Event::TransactionRejected { id, reason } => format!("transaction {} rejected: {reason}", id.short()),
-        Event::Payment { id, transfer, status: PaymentStatus::Confirmed { height, .. }, is_received: true, .. } => {
+        Event::TransactionAccepted { id, from: None } => {
+            format!("submitted transaction {}", id.short())
+        }
+        Event::TransactionRejected { id, reason } => {
+            format!("transaction {} rejected: {reason}", id.short())
+        }
+        Event::Payment {
+            id,
+            transfer,
+            status: PaymentStatus::Confirmed { height, .. },
+            is_received: true,
+            ..
+        } => {
             let (amount, from) = (coins(transfer.amount), names.account(&transfer.from));
             format!("received {amount} from {from}: payment {} is in block {height}", id.short())
         }
-        Event::Payment { id, transfer, status, .. } => describe_payment(id, transfer, status, &|account| names.account(account)),
+        Event::Payment { id, transfer, status, .. } => {
+            describe_payment(id, transfer, status, &|account| names.account(account))
+        }
         Event::Published { topic, kind, bytes, from, .. } => {
-            let source = from.map_or_else(|| "published".to_owned(), |from| format!("received from {}", peer_name(from)));
+            let source = from.map_or_else(
+                || "published".to_owned(),
+                |from| format!("received from {}", peer_name(from)),
+            );
             match *bytes as u64 {
                 0 => format!("{topic} {kind} {source}"),
                 bytes => format!("{topic} {kind} {source}: {}", plural(bytes, "byte", "bytes")),
@@ -221,28 +319,46 @@ pub fn describe(event: &Event, names: &Names, peer_name: &dyn Fn(ConnectionId) -
         }
         Event::Misbehaving { behavior: Some(behavior) } => format!("misbehaves: {behavior}"),
         Event::Misbehaving { behavior: None } => "behaves again".to_owned(),
-        Event::Custom { protocol, text } => format!("{protocol}: {}", names.replace_known_ids(&text.replace('\t', "    "))),
-        Event::Agreed { protocol, key, value } => {
-            names.replace_known_ids(&format!("{protocol}: all nodes must agree that {key} is {value}"))
+        Event::Custom { protocol, text } => {
+            format!("{protocol}: {}", names.replace_known_ids(&text.replace('\t', "    ")))
         }
+        Event::Agreed { protocol, key, value } => names
+            .replace_known_ids(&format!("{protocol}: all nodes must agree that {key} is {value}")),
         Event::ProtocolMessage(step) => describe_step(step, names).unwrap_or_else(|| values(event)),
         Event::Delivery { peer, result, .. } => match result.confirmed_after {
-            Some(time) => format!("{} confirmed a message after {}", names.peer(peer), millis(time)),
+            Some(time) => {
+                format!("{} confirmed a message after {}", names.peer(peer), millis(time))
+            }
             None => format!("{} did not confirm a message in time", names.peer(peer)),
         },
         Event::ProtocolFailed { protocol, text, .. } => format!("{protocol} has failed: {text}"),
-        Event::BlockFetched { id, height } => format!("fetched block {height} {} on request", id.short()),
+        Event::BlockFetched { id, height } => {
+            format!("fetched block {height} {} on request", id.short())
+        }
         Event::Finalized { id, height } => format!("block {height} {} is final", id.short()),
-        Event::BlockBuilt { id, height } => format!("built block {height} {} on request", id.short()),
+        Event::BlockBuilt { id, height } => {
+            format!("built block {height} {} on request", id.short())
+        }
         Event::DecisionRefused { refusal } => refusal.to_string(),
-        Event::Value { name, value } => format!("{name} is {}", names.replace_ids(&value.to_string())),
-        Event::RequestSent { connection, request } => format!("requested {request} from {}", peer_name(*connection)),
-        Event::Mining { height, difficulty } => format!("working on block {height}, difficulty {difficulty}"),
-        Event::MiningChanged { tries_per_second: Some(tries) } => format!("mining at {tries} hashes per second"),
+        Event::Value { name, value } => {
+            format!("{name} is {}", names.replace_ids(&value.to_string()))
+        }
+        Event::RequestSent { connection, request } => {
+            format!("requested {request} from {}", peer_name(*connection))
+        }
+        Event::Mining { height, difficulty } => {
+            format!("working on block {height}, difficulty {difficulty}")
+        }
+        Event::MiningChanged { tries_per_second: Some(tries) } => {
+            format!("mining at {tries} hashes per second")
+        }
         Event::MiningChanged { tries_per_second: None } => "stopped mining".to_owned(),
         Event::ChainStalled { .. } => "no new block for much longer than the block time".to_owned(),
         Event::Sync { phase, height, headers, target, from, .. } => {
-            format!("sync: {}", describe_sync(*phase, *height, *headers, *target, from.map(peer_name)))
+            format!(
+                "sync: {}",
+                describe_sync(*phase, *height, *headers, *target, from.map(peer_name))
+            )
         }
         Event::Statistics { blocks, transactions, balance, peers, mempool, unstored } => format!(
             "{}, {}, balance {}, {}, {mempool} in the mempool{}",
@@ -262,25 +378,44 @@ pub fn describe(event: &Event, names: &Names, peer_name: &dyn Fn(ConnectionId) -
 }
 
 /// `secret` and `public` are the lengths of the two branches.
-fn describe_double_spend(stage: DoubleSpendStage, victim: &str, amount: u64, secret: u64, public: u64) -> String {
+fn describe_double_spend(
+    stage: DoubleSpendStage,
+    victim: &str,
+    amount: u64,
+    secret: u64,
+    public: u64,
+) -> String {
     let amount = coins(amount);
     let secret = plural(secret, "secret block", "secret blocks");
     match stage {
-        DoubleSpendStage::Paid => format!("pays {victim} {amount}, and has {secret} in which it keeps these coins"),
-        DoubleSpendStage::Published => format!("publishes {secret} against {public}, to take {amount} back from {victim}"),
-        DoubleSpendStage::GaveUp => format!("gives up with {secret} against {public}: {victim} keeps {amount}"),
+        DoubleSpendStage::Paid => {
+            format!("pays {victim} {amount}, and has {secret} in which it keeps these coins")
+        }
+        DoubleSpendStage::Published => {
+            format!("publishes {secret} against {public}, to take {amount} back from {victim}")
+        }
+        DoubleSpendStage::GaveUp => {
+            format!("gives up with {secret} against {public}: {victim} keeps {amount}")
+        }
     }
 }
 
 /// `source` is the peer that sends the headers.
-fn describe_sync(phase: SyncPhase, height: u64, headers: u64, target: u64, source: Option<String>) -> String {
+fn describe_sync(
+    phase: SyncPhase,
+    height: u64,
+    headers: u64,
+    target: u64,
+    source: Option<String>,
+) -> String {
     match phase {
         SyncPhase::Idle => "waiting for peers".to_owned(),
         SyncPhase::Discovering => "looking for a longer chain".to_owned(),
         SyncPhase::Headers => {
             let from = source.map_or_else(String::new, |source| format!(" from {source}"));
             // How many there are is unknown until the first ones arrive.
-            let progress = if target > height { format!(" {headers} of {target}") } else { String::new() };
+            let progress =
+                if target > height { format!(" {headers} of {target}") } else { String::new() };
             format!("headers{progress}{from}")
         }
         SyncPhase::State => format!("state at block {target}"),
@@ -296,10 +431,13 @@ fn describe_step(step: &MessageStep, names: &Names) -> Option<String> {
         format!("{protocol}: {kind} {way}: {}", names.replace_known_ids(data))
     };
     Some(match step {
-        MessageStep::Sent { to, content, .. } => {
-            line(content, format!("to {}", to.map_or_else(|| "all".to_owned(), |to| names.peer(&to))))
+        MessageStep::Sent { to, content, .. } => line(
+            content,
+            format!("to {}", to.map_or_else(|| "all".to_owned(), |to| names.peer(&to))),
+        ),
+        MessageStep::Received { from, content, .. } => {
+            line(content, format!("from {}", names.peer(from)))
         }
-        MessageStep::Received { from, content, .. } => line(content, format!("from {}", names.peer(from))),
         MessageStep::Lost { reason, .. } => format!("its last message is lost, because {reason}"),
         MessageStep::Duplicated { .. } => "the link duplicates its last message".to_owned(),
         MessageStep::Timer { name } => format!("the timer {name} has fired"),
@@ -315,7 +453,8 @@ fn values(event: &Event) -> String {
         let value = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
         format!("{} {value}", name.replace('_', " "))
     });
-    let (name, values) = (<&str>::from(event).replace('-', " "), values.collect::<Vec<_>>().join(", "));
+    let (name, values) =
+        (<&str>::from(event).replace('-', " "), values.collect::<Vec<_>>().join(", "));
     if values.is_empty() { name } else { format!("{name}: {values}") }
 }
 
@@ -349,8 +488,14 @@ mod tests {
     #[test]
     fn event_without_a_sentence_shows_its_values() {
         assert_eq!(values(&Event::Stopped), "stopped");
-        assert_eq!(values(&Event::Mining { height: 13, difficulty: 9 }), "mining: height 13, difficulty 9");
-        assert_eq!(values(&Event::Warning { text: "the disk is full".to_owned() }), "warning: text the disk is full");
+        assert_eq!(
+            values(&Event::Mining { height: 13, difficulty: 9 }),
+            "mining: height 13, difficulty 9"
+        );
+        assert_eq!(
+            values(&Event::Warning { text: "the disk is full".to_owned() }),
+            "warning: text the disk is full"
+        );
         let mining = Event::MiningChanged { tries_per_second: Some(9) };
         assert_eq!(values(&mining), "mining changed: tries per second 9");
     }

@@ -1,6 +1,8 @@
-//! Puts events into words: log lines, incidents and their sentences, notes in the feed, and the output of a run without a dashboard.
+//! Puts events into words: log lines, incidents and their sentences, notes in the feed, and the
+//! output of a run without a dashboard.
 //!
-//! It reads the fold, and never changes it. What it writes is for people, and no code parses it back.
+//! It reads the fold, and never changes it. What it writes is for people, and no code parses it
+//! back.
 //!
 //! An event can become a sentence in two ways:
 //!

@@ -1,6 +1,8 @@
-//! Finds the events that repeat what a log has said: dials that fail as they did before, feelers, and floods from peers.
+//! Finds the events that repeat what a log has said: dials that fail as they did before, feelers,
+//! and floods from peers.
 //!
-//! Printed lines, the log file and the Logs view all show these only at the debug level. JSON lines and recordings keep every event.
+//! Printed lines, the log file and the Logs view all show these only at the debug level. JSON lines
+//! and recordings keep every event.
 
 use super::failed_dials::FailedDials;
 use super::feelers::Feelers;
@@ -17,7 +19,9 @@ pub(super) struct Repeats {
 impl Repeats {
     /// Call it for each event, in their order.
     pub(super) fn is_repeat(&mut self, at: Time, node: u32, event: &Event) -> bool {
-        self.feelers.is_of_feeler(node, event) || self.dials.is_repeat(at, node, event) || self.floods.is_excess(at, node, event)
+        self.feelers.is_of_feeler(node, event)
+            || self.dials.is_repeat(at, node, event)
+            || self.floods.is_excess(at, node, event)
     }
 
     /// What to append to the line of the latest event, if it stands for others that were left out.
@@ -44,22 +48,54 @@ mod tests {
 
     fn disconnected(reason: DisconnectReason) -> Event {
         let traffic = PeerTraffic::default();
-        Event::Disconnected { connection: CONNECTION, peer: id(1), address: ADDRESS, reason, query: false, traffic }
+        Event::Disconnected {
+            connection: CONNECTION,
+            peer: id(1),
+            address: ADDRESS,
+            reason,
+            query: false,
+            traffic,
+        }
     }
 
     fn new_peer() -> Event {
-        Event::NewPeer { connection: CONNECTION, peer: id(1), address: ADDRESS, agent: String::new(), version: 1, height: 0 }
+        Event::NewPeer {
+            connection: CONNECTION,
+            peer: id(1),
+            address: ADDRESS,
+            agent: String::new(),
+            version: 1,
+            height: 0,
+        }
     }
 
     fn received(amount: u64, status: PaymentStatus) -> Event {
-        let transfer = Transfer { chain: ChainId(1), from: id(1).account(), to: id(2).account(), amount, fee: 0, nonce: 0 };
-        Event::Payment { id: TxId([1; 32]), transfer, status, is_kept: false, is_received: true, age: Duration::ZERO }
+        let transfer = Transfer {
+            chain: ChainId(1),
+            from: id(1).account(),
+            to: id(2).account(),
+            amount,
+            fee: 0,
+            nonce: 0,
+        };
+        Event::Payment {
+            id: TxId([1; 32]),
+            transfer,
+            status,
+            is_kept: false,
+            is_received: true,
+            age: Duration::ZERO,
+        }
     }
 
     /// The number of lines for a dial that connects, and goes on with these events.
     fn dial(repeats: &mut Repeats, at: Time, rest: &[Event]) -> usize {
-        let connected =
-            Event::Connected { connection: CONNECTION, address: ADDRESS, direction: Direction::Outbound, peer: id(1) };
+        let connected = Event::Connected {
+            connection: CONNECTION,
+            address: ADDRESS,
+            direction: Direction::Outbound,
+            peer: id(1),
+        };
         let start = [Event::Connecting { address: ADDRESS }, connected];
         start.iter().chain(rest).filter(|event| !repeats.is_repeat(at, 0, event)).count()
     }
@@ -72,7 +108,10 @@ mod tests {
         assert_eq!(dial(&mut repeats, second(599), &refused), 0);
 
         assert_eq!(dial(&mut repeats, second(600), &refused), 1);
-        assert_eq!(repeats.summary(0, &refused[0]).unwrap(), " (1 more failed dial since the last warning)");
+        assert_eq!(
+            repeats.summary(0, &refused[0]).unwrap(),
+            " (1 more failed dial since the last warning)"
+        );
 
         let session = [new_peer(), disconnected(DisconnectReason::ClosedByPeer)];
         assert_eq!(dial(&mut repeats, second(601), &session), 2);
@@ -104,7 +143,8 @@ mod tests {
     #[test]
     fn large_payment_in_a_block_always_has_its_line() {
         let mut repeats = Repeats::default();
-        let payment = received(5_000, PaymentStatus::Confirmed { block: Default::default(), height: 1 });
+        let payment =
+            received(5_000, PaymentStatus::Confirmed { block: Default::default(), height: 1 });
         assert!((0..2_000).all(|_| !repeats.is_repeat(second(0), 0, &payment)));
     }
 }

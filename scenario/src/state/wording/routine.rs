@@ -6,7 +6,8 @@ use rumormill_node::chain::TxId;
 use rumormill_node::proto::{Event, Time};
 use std::collections::VecDeque;
 
-/// Payments of users that are remembered until their submission, which the node reports just after their status.
+/// Payments of users that are remembered until their submission, which the node reports just after
+/// their status.
 const MAX_PAYMENTS: usize = 64;
 
 /// What a log has said lately.
@@ -17,14 +18,17 @@ pub struct Routine {
 }
 
 impl Routine {
-    /// The level of an event's line: `usual`, or debug if the event is routine. Call it for each event, in their order.
+    /// The level of an event's line: `usual`, or debug if the event is routine. Call it for each
+    /// event, in their order.
     pub fn level(&mut self, at: Time, node: u32, event: &Event, usual: LogLevel) -> LogLevel {
         match event {
             Event::Payment { id, is_kept: true, .. } => {
                 self.users_payments.truncate(MAX_PAYMENTS - 1);
                 self.users_payments.push_front(*id);
             }
-            Event::TransactionAccepted { id, from: None } if !self.users_payments.contains(id) => return LogLevel::Debug,
+            Event::TransactionAccepted { id, from: None } if !self.users_payments.contains(id) => {
+                return LogLevel::Debug;
+            }
             _ => {}
         }
         if self.repeats.is_repeat(at, node, event) { LogLevel::Debug } else { usual }
@@ -47,7 +51,12 @@ mod tests {
     fn failed_dial_is_news_with_another_reason_after_a_success_and_after_a_while() {
         let address = ([127, 0, 0, 1], 8080).into();
         let failed = |reason| Event::DialFailed { address, reason, retry_in: Duration::ZERO };
-        let connected = Event::Connected { connection: ConnectionId(1), address, direction: Direction::Outbound, peer: id(1) };
+        let connected = Event::Connected {
+            connection: ConnectionId(1),
+            address,
+            direction: Direction::Outbound,
+            peer: id(1),
+        };
 
         let mut routine = Routine::default();
         for (second, node, event, expected) in [
@@ -60,7 +69,8 @@ mod tests {
             (603, 0, failed(DialError::Refused), LogLevel::Debug),
             (604, 0, failed(DialError::Refused), LogLevel::Warn),
         ] {
-            let level = routine.level(Time::from_millis(second * 1_000), node, &event, LogLevel::Warn);
+            let level =
+                routine.level(Time::from_millis(second * 1_000), node, &event, LogLevel::Warn);
             assert_eq!(level, expected, "at {second}");
         }
     }

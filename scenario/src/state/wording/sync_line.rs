@@ -22,7 +22,9 @@ pub(super) struct SyncLine<'a> {
 
 impl SyncLine<'_> {
     fn percent(&self) -> u64 {
-        let of_target = |height: u64| (u128::from(height) * 100 / u128::from(self.target.max(1))).min(100) as u64;
+        let of_target = |height: u64| {
+            (u128::from(height) * 100 / u128::from(self.target.max(1))).min(100) as u64
+        };
         match self.phase {
             // How many there are is unknown until the first ones arrive.
             SyncPhase::Discovering | SyncPhase::Headers if self.target <= self.height => 0,
@@ -32,7 +34,8 @@ impl SyncLine<'_> {
         }
     }
 
-    /// Percentage, speed and remaining time, as far as they are known: `43%, 850 blocks/s, 13 s left`.
+    /// Percentage, speed and remaining time, as far as they are known:
+    /// `43%, 850 blocks/s, 13 s left`.
     pub(super) fn details(&self, now: RunTime) -> String {
         let mut text = format!("{}%", self.percent());
         if matches!(self.phase, SyncPhase::Blocks | SyncPhase::Validating)
@@ -58,7 +61,10 @@ impl SyncLine<'_> {
         let details = self.details(now);
         let room = columns.saturating_sub(node.len() + what.len() + details.len() + 7);
         if room < BAR.0 {
-            return format!("{node} {what} {details}").chars().take(columns.saturating_sub(1)).collect();
+            return format!("{node} {what} {details}")
+                .chars()
+                .take(columns.saturating_sub(1))
+                .collect();
         }
         let room = room.min(BAR.1);
         format!("{node} {what} {} {details}", progress_bar(room, self.percent(), 100))
@@ -92,7 +98,10 @@ mod tests {
     #[test]
     fn details_name_percentage_speed_and_remaining_time() {
         let (progress, now) = (halfway(), at(10));
-        assert_eq!(status(SyncPhase::Blocks, &progress).details(now), "25%, 500 blocks/s, 30s left");
+        assert_eq!(
+            status(SyncPhase::Blocks, &progress).details(now),
+            "25%, 500 blocks/s, 30s left"
+        );
         assert_eq!(status(SyncPhase::Headers, &progress).details(now), "75%");
         assert_eq!(status(SyncPhase::State, &progress).details(now), "7%");
         assert_eq!(status(SyncPhase::Blocks, &Progress::default()).details(now), "25%");
@@ -135,7 +144,8 @@ mod tests {
     fn bar_fits_the_terminal() {
         let (progress, now) = (halfway(), at(10));
         let status = status(SyncPhase::Blocks, &progress);
-        let bar = format!("n0 blocks [{}{}] 25%, 500 blocks/s, 30s left", "#".repeat(10), "-".repeat(30));
+        let bar =
+            format!("n0 blocks [{}{}] 25%, 500 blocks/s, 30s left", "#".repeat(10), "-".repeat(30));
         assert_eq!(status.bar("n0", now, 120), bar);
         for columns in 0..120 {
             assert!(status.bar("n0", now, columns).len() < columns.max(1), "{columns} columns");

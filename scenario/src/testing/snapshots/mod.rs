@@ -1,5 +1,6 @@
-//! Sample snapshots: eight nodes in a ring, of which one is down, one synchronizes, and one lags and has a low reputation, with a
-//! ban and two faults. They depend only on the tick, so they are reproducible.
+//! Sample snapshots: eight nodes in a ring, of which one is down, one synchronizes, and one lags
+//! and has a low reputation, with a ban and two faults. They depend only on the tick, so they are
+//! reproducible.
 
 use crate::state::diagnosis::diagnose;
 use crate::state::model::*;
@@ -89,7 +90,12 @@ fn peer(of: u32, to: u32, tick: u64, tip: u64) -> Peer {
                 value: 86.0,
                 reason: "malformed frame".into(),
             },
-            ReputationChange { at: seconds(tick.saturating_sub(30)), delta: 1.0, value: 98.0, reason: "useful block".into() },
+            ReputationChange {
+                at: seconds(tick.saturating_sub(30)),
+                delta: 1.0,
+                value: 98.0,
+                reason: "useful block".into(),
+            },
         ]
     } else {
         vec![ReputationChange {
@@ -130,7 +136,10 @@ fn peer(of: u32, to: u32, tick: u64, tip: u64) -> Peer {
         drops: vec![("duplicate".into(), seed % 50)],
         health: Some((70 + seed % 7 * 5) as u8),
         rate_used: (seed % 7) as u8,
-        rate_history: (0..12).rev().map(|back| wave(seed, tick.saturating_sub(back * 5)) * 2_400).collect(),
+        rate_history: (0..12)
+            .rev()
+            .map(|back| wave(seed, tick.saturating_sub(back * 5)) * 2_400)
+            .collect(),
         ..Peer::default()
     }
 }
@@ -162,7 +171,11 @@ pub fn cluster(count: u32, tick: u64) -> Snapshot {
             let seed = u64::from(index);
             let runs = state != NodeState::Down;
             let peers = (0..count)
-                .filter(|other| runs && *other != index && linked(index, *other, count) && !(has_problems && *other == DOWN))
+                .filter(|other| {
+                    runs && *other != index
+                        && linked(index, *other, count)
+                        && !(has_problems && *other == DOWN)
+                })
                 .map(|other| peer(index, other, tick, heights(other)))
                 .collect();
             Node {
@@ -171,14 +184,22 @@ pub fn cluster(count: u32, tick: u64) -> Snapshot {
                 id: id(seed),
                 address: format!("127.0.0.1:{}", 8080 + index),
                 state,
-                state_since: seconds(if runs { tick.saturating_sub(20) } else { tick.saturating_sub(12) }),
+                state_since: seconds(if runs {
+                    tick.saturating_sub(20)
+                } else {
+                    tick.saturating_sub(12)
+                }),
                 reason: (!runs).then(|| "killed manually".into()),
                 height,
                 tip: id(height),
                 lag: best - height,
                 tip_since: seconds(tick - tick % 5),
                 sync: Sync {
-                    phase: if state == NodeState::Syncing { SyncPhase::Blocks } else { SyncPhase::Synced },
+                    phase: if state == NodeState::Syncing {
+                        SyncPhase::Blocks
+                    } else {
+                        SyncPhase::Synced
+                    },
                     since: seconds(tick.saturating_sub(20)),
                     target: best,
                     headers: best,
@@ -192,7 +213,8 @@ pub fn cluster(count: u32, tick: u64) -> Snapshot {
                 peer_bandwidth: Some(1 << 20),
                 mempool: (120 + wave(seed, tick), 48_000 + wave(seed, tick) * 300),
                 balance: 125_050 + seed * 1_000,
-                mining: (index % 2 == 0).then_some(Mining { tries_per_second: 1_000, difficulty: 20_000 }),
+                mining: (index % 2 == 0)
+                    .then_some(Mining { tries_per_second: 1_000, difficulty: 20_000 }),
                 blocks_mined: tick / 40 + seed,
                 blocks_received: tick / 6,
                 transactions: 480_000 + tick * 20,
@@ -226,7 +248,8 @@ pub fn cluster(count: u32, tick: u64) -> Snapshot {
                             transactions: (at % 90) as u32,
                             size: 800 + at % 90 * 220,
                             at: seconds((tick - tick % 5).saturating_sub(back * 5)),
-                            from: (miner != seed).then(|| format!("n{}", (seed + 1) % u64::from(count))),
+                            from: (miner != seed)
+                                .then(|| format!("n{}", (seed + 1) % u64::from(count))),
                             accepted: 0,
                             hash: hash(at),
                         }
@@ -249,7 +272,8 @@ pub fn cluster(count: u32, tick: u64) -> Snapshot {
         let near = (from + 1..count).filter(|to| linked(from, *to, count));
         for to in near.filter(|to| !has_problems || (from != DOWN && *to != DOWN)) {
             let seed = u64::from(from * 31 + to);
-            let rate = if (from, to) == (3, 4) { 980_000 } else { 20_000 + wave(seed, tick) * 2_500 };
+            let rate =
+                if (from, to) == (3, 4) { 980_000 } else { 20_000 + wave(seed, tick) * 2_500 };
             links.push(Link {
                 from,
                 to: LinkEnd::Node(to),
@@ -304,7 +328,14 @@ pub fn cluster(count: u32, tick: u64) -> Snapshot {
         timeline: if has_problems { timeline(tick) } else { Vec::new() },
         expectations: if has_problems { expectations(tick) } else { Vec::new() },
         messages: messages(tick),
-        controls: Abilities { faults: has_problems, peers: true, pause: true, step: true, speed: true, ..Abilities::default() },
+        controls: Abilities {
+            faults: has_problems,
+            peers: true,
+            pause: true,
+            step: true,
+            speed: true,
+            ..Abilities::default()
+        },
         logs: logs(tick),
         events: if has_problems { events(tick) } else { Vec::new() },
         load: Load { cpu_percent: Some(24.0), lag: Duration::ZERO },
@@ -357,7 +388,14 @@ pub fn regions(tick: u64) -> Snapshot {
     snapshot
 }
 
-pub fn fault(number: u32, kind: FaultKind, nodes: &[u32], text: &str, since: u64, until: Option<u64>) -> FaultLine {
+pub fn fault(
+    number: u32,
+    kind: FaultKind,
+    nodes: &[u32],
+    text: &str,
+    since: u64,
+    until: Option<u64>,
+) -> FaultLine {
     FaultLine {
         number,
         kind,
@@ -375,7 +413,8 @@ pub fn downloading(tick: u64) -> Snapshot {
     let mut snapshot = cluster(8, tick);
     let best = snapshot.nodes[0].height;
     let (start, height) = (3_112, (3_112 + tick * 24).min(best - 60));
-    let range = |first, last, state| BlockRange { first: height + first, last: height + last, state };
+    let range =
+        |first, last, state| BlockRange { first: height + first, last: height + last, state };
     let node = &mut snapshot.nodes[SYNCING as usize];
     (node.height, node.lag, node.tip) = (height, best - height, id(height));
     node.sync = Sync {
@@ -394,21 +433,28 @@ pub fn downloading(tick: u64) -> Snapshot {
         ],
         ..node.sync.clone()
     };
-    node.peers = [(0, (16, 16), 11.2), (1, (16, 16), 8.0), (4, (9, 16), 4.6), (LAGGING, (2, 4), 0.2)]
-        .map(|(other, requested_blocks, blocks_per_second)| Peer {
-            requested_blocks,
-            blocks_per_second,
-            received_blocks: (blocks_per_second * tick as f64) as u64,
-            last_request: Some(format!("block {}", height + 54 - u64::from(other))),
-            last_received: Some(format!("block {}", height + 14 - u64::from(other))),
-            ..peer(SYNCING, other, tick, best)
-        })
-        .to_vec();
+    node.peers =
+        [(0, (16, 16), 11.2), (1, (16, 16), 8.0), (4, (9, 16), 4.6), (LAGGING, (2, 4), 0.2)]
+            .map(|(other, requested_blocks, blocks_per_second)| Peer {
+                requested_blocks,
+                blocks_per_second,
+                received_blocks: (blocks_per_second * tick as f64) as u64,
+                last_request: Some(format!("block {}", height + 54 - u64::from(other))),
+                last_received: Some(format!("block {}", height + 14 - u64::from(other))),
+                ..peer(SYNCING, other, tick, best)
+            })
+            .to_vec();
     let node = &mut snapshot.nodes[7];
     (node.state, node.height, node.lag) = (NodeState::Syncing, 0, best);
     let from = Some("n0".into());
-    node.sync =
-        Sync { phase: SyncPhase::Headers, headers: 4_000, target: best, from, since: seconds(tick - 2), ..Sync::default() };
+    node.sync = Sync {
+        phase: SyncPhase::Headers,
+        headers: 4_000,
+        target: best,
+        from,
+        since: seconds(tick - 2),
+        ..Sync::default()
+    };
     snapshot.problems = diagnose(&snapshot);
     snapshot
 }
@@ -457,7 +503,10 @@ fn configured(from: u32, to: u32) -> (LinkConditions, LinkConditions) {
     let plain = LinkConditions { latency: Duration::from_millis(4), ..LinkConditions::default() };
     match (from, to) {
         (5, 6) => (LinkConditions { loss: 200_000, ..plain }, plain),
-        (6, 7) => (LinkConditions { bandwidth: Some(50_000), ..plain }, LinkConditions { bandwidth: Some(50_000), ..plain }),
+        (6, 7) => (
+            LinkConditions { bandwidth: Some(50_000), ..plain },
+            LinkConditions { bandwidth: Some(50_000), ..plain },
+        ),
         (4, 5) => (LinkConditions { cut: true, ..plain }, LinkConditions { cut: true, ..plain }),
         _ => (plain, plain),
     }
@@ -479,7 +528,12 @@ fn timeline(tick: u64) -> Vec<TimelineLine> {
         (570, "undo: everything"),
     ]
     .into_iter()
-    .map(|(at, text)| TimelineLine { at: seconds(at), text: text.into(), done: at <= tick, more: 0 })
+    .map(|(at, text)| TimelineLine {
+        at: seconds(at),
+        text: text.into(),
+        done: at <= tick,
+        more: 0,
+    })
     .collect()
 }
 
@@ -507,12 +561,24 @@ fn events(tick: u64) -> Vec<Arc<RecentEvent>> {
 }
 
 fn expectations(tick: u64) -> Vec<ExpectationLine> {
-    let line = |text: &str, verdict, measured: String| ExpectationLine { text: text.into(), verdict, measured };
+    let line = |text: &str, verdict, measured: String| ExpectationLine {
+        text: text.into(),
+        verdict,
+        measured,
+    };
     vec![
-        line("all honest nodes agree within 60 s of the last fault", Verdict::Pending, format!("2 groups for {} s", tick % 60)),
+        line(
+            "all honest nodes agree within 60 s of the last fault",
+            Verdict::Pending,
+            format!("2 groups for {} s", tick % 60),
+        ),
         line("no node is more than 50 blocks behind", Verdict::Met, "40 at most, n2".into()),
         line("no honest node is banned", Verdict::Missed, "4be19c02 by n3 at 3:31".into()),
-        line("a block reaches 95 of a hundred nodes within 2 s", Verdict::Met, "p95 118 ms over 44 blocks".into()),
+        line(
+            "a block reaches 95 of a hundred nodes within 2 s",
+            Verdict::Met,
+            "p95 118 ms over 44 blocks".into(),
+        ),
         line("no reorganization deeper than 6", Verdict::Met, "2 at most".into()),
     ]
 }
@@ -540,7 +606,11 @@ fn messages(tick: u64) -> Vec<MessageCount> {
             bytes: rate * tick * size,
             sent: rate * tick,
             duplicates: rate / 9,
-            dropped: if kind == "ping" { [("rate limit exceeded".to_owned(), tick)].into() } else { BTreeMap::new() },
+            dropped: if kind == "ping" {
+                [("rate limit exceeded".to_owned(), tick)].into()
+            } else {
+                BTreeMap::new()
+            },
         }
     })
     .collect()
@@ -552,8 +622,11 @@ fn hops(origin: u64, count: u32, reached: u32, step: u64) -> Vec<Hop> {
     let mut hops = vec![Hop { node: at(0), from: None, after: Duration::ZERO }];
     let mut offsets = vec![(1, 0), (-1, 0), (4, 0), (3, 4), (2, 1), (-2, -1), (-3, 4)];
     offsets.retain(|(to, _): &(i64, i64)| at(*to) != DOWN);
-    for (position, (to, from)) in offsets.into_iter().enumerate().take(reached.saturating_sub(1) as usize) {
-        let after = Duration::from_micros((position as u64 + 1) * step * 900 + position as u64 * 731 % 400);
+    for (position, (to, from)) in
+        offsets.into_iter().enumerate().take(reached.saturating_sub(1) as usize)
+    {
+        let after =
+            Duration::from_micros((position as u64 + 1) * step * 900 + position as u64 * 731 % 400);
         hops.push(Hop { node: at(to), from: Some(at(from)), after });
     }
     hops
@@ -565,7 +638,8 @@ fn relays(tick: u64, best: u64, count: u32) -> Vec<Arc<Relay>> {
     let with_percentiles = |relay: Relay| {
         let mut times: Vec<_> = relay.hops.iter().map(|hop| hop.after).collect();
         times.sort_unstable();
-        let percentile = |percent: usize| times.get(times.len() * percent / 100).copied().unwrap_or_default();
+        let percentile =
+            |percent: usize| times.get(times.len() * percent / 100).copied().unwrap_or_default();
         Relay { p50: percentile(50), p95: percentile(95), ..relay }
     };
     (0..40)
@@ -584,7 +658,11 @@ fn relays(tick: u64, best: u64, count: u32) -> Vec<Arc<Relay>> {
                     height: Some(best - back / 5),
                     path: vec![name(at), name(at + 1), name(at + 4), name(at + 3)],
                     took: Duration::from_millis(51 + at % 70),
-                    hops: if count == 8 { hops(at, count, running, 10 + at % 7) } else { Vec::new() },
+                    hops: if count == 8 {
+                        hops(at, count, running, 10 + at % 7)
+                    } else {
+                        Vec::new()
+                    },
                     ..base
                 },
                 1 => Relay {
@@ -606,7 +684,11 @@ fn relays(tick: u64, best: u64, count: u32) -> Vec<Arc<Relay>> {
                     path: vec![name(at + 5), name(at + 6)],
                     took: Duration::from_millis(12 + at % 40),
                     seen: (2 + (at % 5) as u32, running),
-                    hops: if count == 8 { hops(at + 5, count, 2 + (at % 5) as u32, 3 + at % 5) } else { Vec::new() },
+                    hops: if count == 8 {
+                        hops(at + 5, count, 2 + (at % 5) as u32, 3 + at % 5)
+                    } else {
+                        Vec::new()
+                    },
                     ..base
                 },
             }
@@ -621,10 +703,20 @@ fn logs(tick: u64) -> Vec<Arc<LogLine>> {
         .map(|back| {
             let at = tick.saturating_sub(back);
             let (level, target, text) = match at % 7 {
-                0 => (LogLevel::Warn, "peers", format!("n6 sent a malformed frame: reputation 86 -> 74 ({at})")),
-                1 => (LogLevel::Debug, "relay", format!("inventory of {} transactions to 5 peers", at % 40)),
+                0 => (
+                    LogLevel::Warn,
+                    "peers",
+                    format!("n6 sent a malformed frame: reputation 86 -> 74 ({at})"),
+                ),
+                1 => (
+                    LogLevel::Debug,
+                    "relay",
+                    format!("inventory of {} transactions to 5 peers", at % 40),
+                ),
                 2 => (LogLevel::Info, "sync", format!("block {} is the new tip", 11_967 + at / 5)),
-                3 if at % 2 == 0 => (LogLevel::Error, "net", "n2 closed the connection: reset by peer".into()),
+                3 if at % 2 == 0 => {
+                    (LogLevel::Error, "net", "n2 closed the connection: reset by peer".into())
+                }
                 4 => (LogLevel::Info, "mining", format!("working on block {}", 11_968 + at / 5)),
                 _ => (LogLevel::Debug, "net", format!("ping answered in {} ms", 8 + at % 20)),
             };

@@ -5,7 +5,9 @@ use super::near_matrix::is_total;
 use super::remarks::{Remarks, Unit};
 use super::values::{Numbers, Quantity, Signed, Unclear, is_infinite, is_missing, without_numpy};
 use super::{Conditions, Link, Mistake, Network, Node, limits};
-use crate::limits::{MAX_BANDWIDTH, MAX_LINK_LATENCY, MAX_SIMULATED_NODES, MIN_BANDWIDTH, MIN_SEND_BANDWIDTH};
+use crate::limits::{
+    MAX_BANDWIDTH, MAX_LINK_LATENCY, MAX_SIMULATED_NODES, MIN_BANDWIDTH, MIN_SEND_BANDWIDTH,
+};
 use crate::values::decimal::Decimal;
 use crate::values::format;
 use crate::values::parse::split_unit;
@@ -24,7 +26,8 @@ pub(super) struct Values<'t> {
 }
 
 impl<'t> Values<'t> {
-    /// Sets a value that is written at a position. Empty values, and what programs write for them, are left out.
+    /// Sets a value that is written at a position. Empty values, and what programs write for them,
+    /// are left out.
     pub(super) fn set(&mut self, column: Column, text: impl Into<Cow<'t, str>>, at: usize) {
         let text = match text.into() {
             Cow::Borrowed(text) => Cow::Borrowed(text.trim()),
@@ -53,7 +56,10 @@ impl<'t> Values<'t> {
     fn text(&mut self, field: Field) -> Result<Option<(String, usize)>, Mistake> {
         let Some((_, text, at)) = self.slots[field as usize].take() else { return Ok(None) };
         if text.chars().count() > limits::NAME {
-            return Err(Mistake::new(at, format!("a name has more than {} characters", limits::NAME)));
+            return Err(Mistake::new(
+                at,
+                format!("a name has more than {} characters", limits::NAME),
+            ));
         }
         // The labels of drawings can have several lines.
         let text = if text.contains(['\n', '\r', '\t']) {
@@ -70,7 +76,11 @@ impl<'t> Values<'t> {
     /// A coordinate of at most this size. Anything else is none, because only some presets need it.
     fn degrees(&self, field: Field, most: f64) -> Option<f64> {
         let (_, text, _) = self.slots[field as usize].as_ref()?;
-        without_numpy(text).replace(',', ".").parse().ok().filter(|degrees: &f64| degrees.abs() <= most)
+        without_numpy(text)
+            .replace(',', ".")
+            .parse()
+            .ok()
+            .filter(|degrees: &f64| degrees.abs() <= most)
     }
 }
 
@@ -122,9 +132,12 @@ pub(super) struct Builder {
 }
 
 impl Builder {
-    /// A builder with which to read the file again, if its numbers show that the last letter of a name such as `delays` is a unit.
+    /// A builder with which to read the file again, if its numbers show that the last letter of a
+    /// name such as `delays` is a unit.
     pub(super) fn with_seconds(&self) -> Option<Self> {
-        let are_seconds = self.without_unit.map(|highest| highest.is_some_and(|highest| highest.value < highest.seconds_below));
+        let are_seconds = self
+            .without_unit
+            .map(|highest| highest.is_some_and(|highest| highest.value < highest.seconds_below));
         are_seconds.contains(&true).then(|| Self { are_seconds, ..Self::default() })
     }
 
@@ -132,12 +145,16 @@ impl Builder {
     pub(super) fn name(&mut self, name: &str, column: Option<Column>) {
         if let Some(column) = column {
             self.remarks.name(column, name);
-        } else if !is_drawing(name) && !self.unused.iter().any(|known| known == name) && self.unused.len() < limits::DEPTH {
+        } else if !is_drawing(name)
+            && !self.unused.iter().any(|known| known == name)
+            && self.unused.len() < limits::DEPTH
+        {
             self.unused.push(name.to_owned());
         }
     }
 
-    /// Whether a link can be expected to lead to this id. If the file has described its nodes, only these count.
+    /// Whether a link can be expected to lead to this id. If the file has described its nodes, only
+    /// these count.
     pub(super) fn is_likely_node(&self, id: &str) -> bool {
         self.ids.contains_key(id) || self.described == 0 && is_common_node_name(id)
     }
@@ -146,8 +163,12 @@ impl Builder {
     pub(super) fn check_header(&mut self, names: &[&str]) {
         let [source, target] = names else { return };
         if names.iter().any(|name| is_common_node_name(name) && self.ids.contains_key(*name)) {
-            let what = format!("{source:?} and {target:?} are read as a header, but could be a link");
-            self.remarks.warnings.push((what, "begin the links with a header that calls the columns source and target"));
+            let what =
+                format!("{source:?} and {target:?} are read as a header, but could be a link");
+            self.remarks.warnings.push((
+                what,
+                "begin the links with a header that calls the columns source and target",
+            ));
         }
     }
 
@@ -159,16 +180,23 @@ impl Builder {
         };
         let index = self.index(&id, at)?;
         if self.nodes[index as usize].described.is_some() {
-            return Err(Mistake::new(place, format!("the node {id:?} is listed twice: remove one of them")));
+            return Err(Mistake::new(
+                place,
+                format!("the node {id:?} is listed twice: remove one of them"),
+            ));
         }
         let both = self.bandwidth(&mut values, Field::Bandwidth, MIN_SEND_BANDWIDTH)?;
         let node = Node {
             name: name.unwrap_or(id),
             region: values.text(Field::Region)?.map(|(region, _)| region),
-            hash_power: self.number(&mut values, Field::HashPower)?.map(|(power, ..)| power.to_f64()),
+            hash_power: self
+                .number(&mut values, Field::HashPower)?
+                .map(|(power, ..)| power.to_f64()),
             upload: self.bandwidth(&mut values, Field::Upload, MIN_SEND_BANDWIDTH)?.or(both),
             download: self.bandwidth(&mut values, Field::Download, MIN_SEND_BANDWIDTH)?.or(both),
-            place: values.degrees(Field::Latitude, 90.0).zip(values.degrees(Field::Longitude, 360.0)),
+            place: values
+                .degrees(Field::Latitude, 90.0)
+                .zip(values.degrees(Field::Longitude, 360.0)),
         };
         let draft = &mut self.nodes[index as usize];
         (draft.node, draft.described) = (node, Some(self.described));
@@ -176,13 +204,22 @@ impl Builder {
         Ok(())
     }
 
-    /// Adds a link that is described at a position. `is_directed` says whether it is one direction, if the link itself does not.
-    pub(super) fn link(&mut self, mut values: Values<'_>, is_directed: bool, at: usize) -> Result<(), Mistake> {
+    /// Adds a link that is described at a position. `is_directed` says whether it is one direction,
+    /// if the link itself does not.
+    pub(super) fn link(
+        &mut self,
+        mut values: Values<'_>,
+        is_directed: bool,
+        at: usize,
+    ) -> Result<(), Mistake> {
         if let Some((_, source, _)) = &values.slots[Field::Source as usize]
             && !values.has(Field::Target)
             && is_total(source)
         {
-            return Err(Mistake::new(at, format!("the row {source:?} is a total, not a link: remove it")));
+            return Err(Mistake::new(
+                at,
+                format!("the row {source:?} is a total, not a link: remove it"),
+            ));
         }
         let mut end = |field, name| match values.text(field)? {
             Some((id, at)) => self.index(&id, at),
@@ -208,7 +245,10 @@ impl Builder {
             self.directions.push(Direction { from, to, is_both: !directed, conditions });
         }
         if self.directions.len() > 2 * limits::LINKS {
-            return Err(Mistake::new(at, format!("the network has more than {} links", limits::LINKS)));
+            return Err(Mistake::new(
+                at,
+                format!("the network has more than {} links", limits::LINKS),
+            ));
         }
         Ok(())
     }
@@ -220,7 +260,10 @@ impl Builder {
         }
         let index = self.nodes.len() as u32;
         if index == MAX_SIMULATED_NODES {
-            return Err(Mistake::new(at, format!("the network has more than {MAX_SIMULATED_NODES} nodes")));
+            return Err(Mistake::new(
+                at,
+                format!("the network has more than {MAX_SIMULATED_NODES} nodes"),
+            ));
         }
         self.ids.insert(id.to_owned(), index);
         let node = Node { name: id.to_owned(), ..Node::default() };
@@ -229,35 +272,61 @@ impl Builder {
     }
 
     /// A number that is not negative, in its basic unit, where it is, and where its unit came from.
-    fn number(&mut self, values: &mut Values<'_>, field: Field) -> Result<Option<(Decimal, usize, Unit)>, Mistake> {
+    fn number(
+        &mut self,
+        values: &mut Values<'_>,
+        field: Field,
+    ) -> Result<Option<(Decimal, usize, Unit)>, Mistake> {
         let Some((column, text, at)) = values.slots[field as usize].take() else { return Ok(None) };
         let Some(quantity) = field.quantity() else { return Ok(None) };
         let (number, own_unit) = split_unit(without_numpy(&text));
-        let wrong = |problem: &str| Mistake::new(at, format!("{text:?} is {problem}: write {}", example(quantity)));
+        let wrong = |problem: &str| {
+            Mistake::new(at, format!("{text:?} is {problem}: write {}", example(quantity)))
+        };
         if number.is_empty() {
             return Err(wrong("not a number"));
         }
         let (slot, second) = (usize::from(field == Field::Jitter), Decimal::new(1, 9));
         let unit_column = field.unit().and_then(|unit| values.slots[unit as usize].as_ref());
-        let (factor, unit) = match (column.factor, unit_column.filter(|(unit, ..)| self.remarks.applies(unit, &column))) {
-            _ if !own_unit.is_empty() => {
-                (Some(quantity.value_factor(own_unit).ok_or_else(|| wrong("no value with a known unit"))?), Unit::Value)
-            }
+        let (factor, unit) = match (
+            column.factor,
+            unit_column.filter(|(unit, ..)| self.remarks.applies(unit, &column)),
+        ) {
+            _ if !own_unit.is_empty() => (
+                Some(
+                    quantity
+                        .value_factor(own_unit)
+                        .ok_or_else(|| wrong("no value with a known unit"))?,
+                ),
+                Unit::Value,
+            ),
             (Some(factor), _) => (Some(factor), Unit::Name(factor)),
             (None, Some((_, unit, at))) => {
-                let unknown = || Mistake::new(*at, format!("{unit:?} is no known unit: write {}", example(quantity)));
+                let unknown = || {
+                    Mistake::new(
+                        *at,
+                        format!("{unit:?} is no known unit: write {}", example(quantity)),
+                    )
+                };
                 (Some(quantity.value_factor(unit).ok_or_else(unknown)?), Unit::OtherColumn)
             }
-            (None, None) if quantity == Quantity::Time && self.are_seconds[slot] => (Some(second), Unit::Name(second)),
+            (None, None) if quantity == Quantity::Time && self.are_seconds[slot] => {
+                (Some(second), Unit::Name(second))
+            }
             (None, None) => (None, Unit::Assumed),
         };
-        let Signed { is_negative, magnitude: number } = self.numbers.parse(number, at).ok_or_else(|| wrong("not a number"))?;
+        let Signed { is_negative, magnitude: number } =
+            self.numbers.parse(number, at).ok_or_else(|| wrong("not a number"))?;
         if is_negative {
             return Err(wrong("negative"));
         }
         if factor.is_none() && quantity == Quantity::Time {
             let seconds_below = column.seconds_below.unwrap_or_default();
-            let highest = self.without_unit[slot].get_or_insert(Highest { value: 0.0, first_at: at, seconds_below });
+            let highest = self.without_unit[slot].get_or_insert(Highest {
+                value: 0.0,
+                first_at: at,
+                seconds_below,
+            });
             highest.seconds_below = highest.seconds_below.min(seconds_below);
             highest.value = highest.value.max(number.to_f64());
         }
@@ -266,16 +335,22 @@ impl Builder {
         }
         let value = number.times(factor.unwrap_or(quantity.default_factor()));
         self.remarks.add(column, value.to_f64(), unit);
-        Ok(Some((if column.is_round_trip { value.times(Decimal::new(5, -1)) } else { value }, at, unit)))
+        Ok(Some((
+            if column.is_round_trip { value.times(Decimal::new(5, -1)) } else { value },
+            at,
+            unit,
+        )))
     }
 
     fn time(&mut self, values: &mut Values<'_>, field: Field) -> Result<Option<Duration>, Mistake> {
         let Some((nanos, at, _)) = self.number(values, field)? else { return Ok(None) };
         let time = nanos.round().map(Duration::from_nanos).filter(|time| *time <= MAX_LINK_LATENCY);
         if time.is_none() {
-            let (seconds, limit) = (nanos.times(Decimal::new(1, -9)).to_f64(), MAX_LINK_LATENCY.as_secs());
+            let (seconds, limit) =
+                (nanos.times(Decimal::new(1, -9)).to_f64(), MAX_LINK_LATENCY.as_secs());
             let cause = format!(
-                "{seconds} s is too long: above {limit} s nodes cannot connect. Without a unit, times are in milliseconds"
+                "{seconds} s is too long: above {limit} s nodes cannot connect. Without a unit, \
+                 times are in milliseconds"
             );
             return Err(Mistake::new(at, cause));
         }
@@ -284,12 +359,22 @@ impl Builder {
 
     fn loss(&mut self, values: &mut Values<'_>) -> Result<Option<u32>, Mistake> {
         let Some((parts, at, _)) = self.number(values, Field::Loss)? else { return Ok(None) };
-        parts.round().filter(|parts| *parts <= MILLION).map(Some).ok_or_else(|| Mistake::new(at, "more than 100% is lost"))
+        parts
+            .round()
+            .filter(|parts| *parts <= MILLION)
+            .map(Some)
+            .ok_or_else(|| Mistake::new(at, "more than 100% is lost"))
     }
 
-    fn bandwidth(&mut self, values: &mut Values<'_>, field: Field, least: u64) -> Result<Option<u64>, Mistake> {
+    fn bandwidth(
+        &mut self,
+        values: &mut Values<'_>,
+        field: Field,
+        least: u64,
+    ) -> Result<Option<u64>, Mistake> {
         let Some((rate, at, unit)) = self.number(values, field)? else { return Ok(None) };
-        // Backbones are faster than the limit, but without a unit such a number is rather one in bit/s.
+        // Backbones are faster than the limit, but without a unit such a number is rather one in
+        // bit/s.
         if unit != Unit::Assumed && rate.to_f64() > MAX_BANDWIDTH as f64 {
             self.too_fast += 1;
             return Ok(Some(MAX_BANDWIDTH));
@@ -298,7 +383,8 @@ impl Builder {
         if bytes.is_none() {
             let kbits = least as f64 / 125.0;
             let cause = format!(
-                "a bandwidth of {} Mbit/s is impossible: wanted are {kbits} kbit/s to 100 Gbit/s. Without a unit, it is in Mbit/s",
+                "a bandwidth of {} Mbit/s is impossible: wanted are {kbits} kbit/s to 100 Gbit/s. \
+                 Without a unit, it is in Mbit/s",
                 rate.times(Decimal::new(8, -6)).to_f64()
             );
             return Err(Mistake::new(at, cause));
@@ -308,23 +394,33 @@ impl Builder {
 
     /// The network, if its parts fit together.
     pub(super) fn finish(mut self) -> Result<(Network, Remarks), Mistake> {
-        if let Some(Unclear { at, text, is_probably_decimal }) = std::mem::take(&mut self.numbers).unclear() {
+        if let Some(Unclear { at, text, is_probably_decimal }) =
+            std::mem::take(&mut self.numbers).unclear()
+        {
             let plain = text.replace([',', '.'], "");
             let decimal = text.replace(',', ".");
             if !is_probably_decimal {
-                return Err(Mistake::new(at, format!("{text:?} can mean {plain} or {decimal}0: write one of these")));
+                return Err(Mistake::new(
+                    at,
+                    format!("{text:?} can mean {plain} or {decimal}0: write one of these"),
+                ));
             }
             let what = format!("{text:?} is read as a number with three decimals, not as {plain}");
             self.remarks.warnings.push((what, "write large numbers without a thousands separator"));
         }
         for (name, highest) in ["latency", "jitter"].into_iter().zip(self.without_unit) {
-            if let Some(Highest { first_at: at, .. }) = highest.filter(|highest| highest.value > 0.0 && highest.value < 1.0) {
+            if let Some(Highest { first_at: at, .. }) =
+                highest.filter(|highest| highest.value > 0.0 && highest.value < 1.0)
+            {
                 let cause = format!(
-                    "no {name} has a unit, and all are below 1: rename `{name}` to `{name}_s` if they are in seconds, or to `{name}_ms`"
+                    "no {name} has a unit, and all are below 1: rename `{name}` to `{name}_s` if \
+                     they are in seconds, or to `{name}_ms`"
                 );
                 return Err(Mistake::new(at, cause));
             }
-            if highest.is_some_and(|highest| highest.seconds_below > 0.0 && highest.value <= MAX_LINK_LATENCY.as_secs_f64()) {
+            if highest.is_some_and(|highest| {
+                highest.seconds_below > 0.0 && highest.value <= MAX_LINK_LATENCY.as_secs_f64()
+            }) {
                 let what = format!("the {name} is read in ms, although its name ends with s");
                 self.remarks.warnings.push((what, "end the name with `_ms` or `_sec`"));
             }
@@ -337,16 +433,30 @@ impl Builder {
         self.sort_nodes();
         let links = self.links();
         if self.too_fast > 0 {
-            let what = format!("{} above 100 Gbit/s", format::plural(self.too_fast, "bandwidth is", "bandwidths are"));
+            let what = format!(
+                "{} above 100 Gbit/s",
+                format::plural(self.too_fast, "bandwidth is", "bandwidths are")
+            );
             self.remarks.warnings.push((what, "the run uses 100 Gbit/s, which is the limit"));
         }
         if links.len() > limits::LINKS {
-            return Err(Mistake::new(0, format!("the network has {} links, and {} are possible", links.len(), limits::LINKS)));
+            return Err(Mistake::new(
+                0,
+                format!(
+                    "the network has {} links, and {} are possible",
+                    links.len(),
+                    limits::LINKS
+                ),
+            ));
         }
         let has_latency = links.iter().any(|link| link.there.latency.is_some());
         self.unused.retain(|name| !has_latency || !name.eq_ignore_ascii_case("weight"));
         Ok((
-            Network { nodes: self.nodes.into_iter().map(|draft| draft.node).collect(), links, unused: self.unused },
+            Network {
+                nodes: self.nodes.into_iter().map(|draft| draft.node).collect(),
+                links,
+                unused: self.unused,
+            },
             self.remarks,
         ))
     }
@@ -356,26 +466,37 @@ impl Builder {
         let is_missing = |draft: &&Draft| self.described > 0 && draft.described.is_none();
         let Some(Draft { id, at, .. }) = self.nodes.iter().find(is_missing) else { return Ok(()) };
         let described = || self.nodes.iter().filter(|draft| draft.described.is_some());
-        let advice = match (described().find(|draft| draft.node.name == *id), nearest(id, described().map(|draft| &*draft.id))) {
-            (Some(named), _) => format!("that is the name of {:?}, and links need its id", named.id),
+        let advice = match (
+            described().find(|draft| draft.node.name == *id),
+            nearest(id, described().map(|draft| &*draft.id)),
+        ) {
+            (Some(named), _) => {
+                format!("that is the name of {:?}, and links need its id", named.id)
+            }
             (None, Some(meant)) => format!("did you mean {meant:?}?"),
             (None, None) => "add it to the nodes, or remove the link".to_owned(),
         };
-        Err(Mistake::new(*at, format!("a link leads to the node {id:?}, which does not exist: {advice}")))
+        Err(Mistake::new(
+            *at,
+            format!("a link leads to the node {id:?}, which does not exist: {advice}"),
+        ))
     }
 
-    /// Puts the nodes in the order of their numbers, if their names differ in nothing else: `7`, `n7`, `node-7`. Others are in the
-    /// order of the file.
+    /// Puts the nodes in the order of their numbers, if their names differ in nothing else: `7`,
+    /// `n7`, `node-7`. Others are in the order of the file.
     fn sort_nodes(&mut self) {
         let prefix = self.nodes[0].node.name.trim_end_matches(|c: char| c.is_ascii_digit());
         let number = |draft: &Draft| draft.node.name.strip_prefix(prefix)?.parse::<u64>().ok();
         let numbers: Option<Vec<_>> = self.nodes.iter().map(number).collect();
         let mut order: Vec<usize> = (0..self.nodes.len()).collect();
-        order.shared_sort_by_key(|index| (numbers.as_ref().map(|numbers| numbers[*index]), self.nodes[*index].described));
+        order.shared_sort_by_key(|index| {
+            (numbers.as_ref().map(|numbers| numbers[*index]), self.nodes[*index].described)
+        });
         let mut places = vec![0; order.len()];
         (0..).zip(&order).for_each(|(place, index)| places[*index] = place);
         for direction in &mut self.directions {
-            (direction.from, direction.to) = (places[direction.from as usize], places[direction.to as usize]);
+            (direction.from, direction.to) =
+                (places[direction.from as usize], places[direction.to as usize]);
         }
         let mut nodes: Vec<_> = places.into_iter().zip(std::mem::take(&mut self.nodes)).collect();
         nodes.shared_sort_by_key(|(place, _)| *place);
@@ -393,26 +514,40 @@ impl Builder {
 
     /// Joins the directions between the same nodes. One that is missing is like the other.
     ///
-    /// Of parallel links the best one counts. Their bandwidths do not add up, because a connection takes only one of them.
+    /// Of parallel links the best one counts. Their bandwidths do not add up, because a connection
+    /// takes only one of them.
     fn links(&mut self) -> Vec<Link> {
-        let ends = |direction: &Direction| (direction.from.min(direction.to), direction.from.max(direction.to));
-        let cost = |link: &Conditions| (link.latency.unwrap_or(Duration::MAX), Reverse(link.bandwidth), link.loss, link.jitter);
+        let ends = |direction: &Direction| {
+            (direction.from.min(direction.to), direction.from.max(direction.to))
+        };
+        let cost = |link: &Conditions| {
+            (link.latency.unwrap_or(Duration::MAX), Reverse(link.bandwidth), link.loss, link.jitter)
+        };
         self.directions.shared_sort_by_key(ends);
         let (mut links, mut parallel) = (Vec::new(), Vec::new());
         for same in self.directions.chunk_by(|a, b| ends(a) == ends(b)) {
             let towards = |is_back: bool| {
-                same.iter().filter(move |link| link.is_both || (link.from > link.to) == is_back).map(|link| link.conditions)
+                same.iter()
+                    .filter(move |link| link.is_both || (link.from > link.to) == is_back)
+                    .map(|link| link.conditions)
             };
             let [there, back] = [false, true].map(|is_back| towards(is_back).min_by_key(cost));
-            let (there, back) = (there.or(back).unwrap_or_default(), back.or(there).unwrap_or_default());
+            let (there, back) =
+                (there.or(back).unwrap_or_default(), back.or(there).unwrap_or_default());
             links.push(Link { ends: ends(&same[0]), there, back });
-            parallel.extend((towards(false).count().max(towards(true).count()) > 1).then_some(ends(&same[0])));
+            parallel.extend(
+                (towards(false).count().max(towards(true).count()) > 1).then_some(ends(&same[0])),
+            );
         }
         if let Some(&(from, to)) = parallel.first() {
             let [from, to] = [from, to].map(|node| &self.nodes[node as usize].node.name);
-            let pairs = format::plural(parallel.len() as u64, "pair of nodes has", "pairs of nodes have");
-            let rule = "they are merged: the link with the lowest latency counts, or else that with the highest bandwidth";
-            self.remarks.warnings.push((format!("{pairs} parallel links, such as {from} and {to}"), rule));
+            let pairs =
+                format::plural(parallel.len() as u64, "pair of nodes has", "pairs of nodes have");
+            let rule = "they are merged: the link with the lowest latency counts, or else that \
+                        with the highest bandwidth";
+            self.remarks
+                .warnings
+                .push((format!("{pairs} parallel links, such as {from} and {to}"), rule));
         }
         links
     }

@@ -62,7 +62,8 @@ pub(crate) struct Column {
     pub is_of_links: bool,
     /// The factor of the unit in its name.
     pub factor: Option<Decimal>,
-    /// Its name ends with an `s` that may be a plural. That is its unit if all numbers are below this.
+    /// Its name ends with an `s` that may be a plural. That is its unit if all numbers are below
+    /// this.
     pub seconds_below: Option<f64>,
     /// It has round trips, which are twice the latency.
     pub is_round_trip: bool,
@@ -78,11 +79,32 @@ type Names = &'static [(Field, &'static [&'static str])];
 const OF_NODES: Names = &[
     (Field::Id, &["id", "nodeid", "vertexid", "node", "index", "key"]),
     (Field::Name, &["name", "label", "nodename", "nodelabel", "hostname", "title"]),
-    (Field::Region, &["region", "location", "continent", "country", "countrycode", "city", "datacenter", "zone"]),
+    (
+        Field::Region,
+        &[
+            "region",
+            "location",
+            "continent",
+            "country",
+            "countrycode",
+            "city",
+            "datacenter",
+            "zone",
+        ],
+    ),
     (Field::HashPower, &["hashpower", "hashrate", "hashshare", "miningpower", "power", "stake"]),
     (
         Field::Upload,
-        &["hostbandwidthup", "uploadbandwidth", "bandwidthup", "upload", "uplink", "uploadspeed", "bandwidthout", "up"],
+        &[
+            "hostbandwidthup",
+            "uploadbandwidth",
+            "bandwidthup",
+            "upload",
+            "uplink",
+            "uploadspeed",
+            "bandwidthout",
+            "up",
+        ],
     ),
     (
         Field::Download,
@@ -105,7 +127,19 @@ const OF_NODES: Names = &[
 const OF_LINKS: Names = &[
     (
         Field::Source,
-        &["source", "src", "from", "sourceid", "sourcenode", "fromnode", "fromid", "fromnodeid", "node1", "nodea", "u"],
+        &[
+            "source",
+            "src",
+            "from",
+            "sourceid",
+            "sourcenode",
+            "fromnode",
+            "fromid",
+            "fromnodeid",
+            "node1",
+            "nodea",
+            "u",
+        ],
     ),
     (
         Field::Target,
@@ -126,27 +160,74 @@ const OF_LINKS: Names = &[
         ],
     ),
     (Field::Directed, &["directed", "type", "isdirected"]),
-    (Field::Latency, &["latency", "onewaylatency", "onewaydelay", "owd", "linklatency", "delay", "linkdelay", "lag"]),
+    (
+        Field::Latency,
+        &[
+            "latency",
+            "onewaylatency",
+            "onewaydelay",
+            "owd",
+            "linklatency",
+            "delay",
+            "linkdelay",
+            "lag",
+        ],
+    ),
     (Field::Jitter, &["jitter", "latencyjitter", "delayjitter", "delayvariation", "pdv"]),
     (Field::Loss, &["packetloss", "loss", "packetlossrate", "lossrate", "plr", "droprate"]),
-    (Field::Bandwidth, &["bandwidth", "bandwith", "bw", "capacity", "throughput", "datarate", "bitrate", "linkspeed"]),
-    (Field::LatencyUnit, &["latencyunit", "latencyunits", "delayunit", "delayunits", "rttunit", "rttunits"]),
-    (Field::BandwidthUnit, &["bandwidthunit", "bandwidthunits", "capacityunit", "capacityunits", "linkspeedunits"]),
+    (
+        Field::Bandwidth,
+        &[
+            "bandwidth",
+            "bandwith",
+            "bw",
+            "capacity",
+            "throughput",
+            "datarate",
+            "bitrate",
+            "linkspeed",
+        ],
+    ),
+    (
+        Field::LatencyUnit,
+        &["latencyunit", "latencyunits", "delayunit", "delayunits", "rttunit", "rttunits"],
+    ),
+    (
+        Field::BandwidthUnit,
+        &["bandwidthunit", "bandwidthunits", "capacityunit", "capacityunits", "linkspeedunits"],
+    ),
 ];
 
 /// Times from one node to another and back.
 const ROUND_TRIPS: &[&str] = &["rtt", "roundtriptime", "roundtrip", "ping", "pingtime"];
 
 /// Names that most programs write, and that describe no network.
-const DRAWING: &[&str] =
-    &["", "id", "edgeid", "label", "edgelabel", "name", "key", "x", "y", "z", "r", "g", "b", "size", "color", "timeset"];
+const DRAWING: &[&str] = &[
+    "",
+    "id",
+    "edgeid",
+    "label",
+    "edgelabel",
+    "name",
+    "key",
+    "x",
+    "y",
+    "z",
+    "r",
+    "g",
+    "b",
+    "size",
+    "color",
+    "timeset",
+];
 
 impl Column {
     pub(crate) fn of_nodes(name: &str) -> Option<Self> {
         Self::find(name, OF_NODES, false)
     }
 
-    /// Shadow 1 has two names whose numbers are in KiB/s. In GML, they are what igraph makes of `bandwidth_up` and `bandwidth_down`.
+    /// Shadow 1 has two names whose numbers are in KiB/s. In GML, they are what igraph makes of
+    /// `bandwidth_up` and `bandwidth_down`.
     pub(super) fn of_graphml_nodes(name: &str) -> Option<Self> {
         let mut column = Self::of_nodes(name)?;
         if matches!(name, "bandwidthup" | "bandwidthdown") {
@@ -158,7 +239,10 @@ impl Column {
     pub(crate) fn of_links(name: &str) -> Option<Self> {
         // The Internet Topology Zoo has this exact value beside `LinkSpeed`, which is a label.
         if compact(name) == "linkspeedraw" {
-            return Some(Self { factor: Some(Decimal::new(125, -3)), ..Self::plain(Field::Bandwidth, true) });
+            return Some(Self {
+                factor: Some(Decimal::new(125, -3)),
+                ..Self::plain(Field::Bandwidth, true)
+            });
         }
         Self::find(name, OF_LINKS, true).or_else(|| {
             let column = recognize(name, ROUND_TRIPS, Self::plain(Field::Latency, true))?;
@@ -168,29 +252,48 @@ impl Column {
 
     /// A column without a unit, which counts more than all others.
     pub(crate) fn plain(field: Field, is_of_links: bool) -> Self {
-        Self { field, is_of_links, factor: None, seconds_below: None, is_round_trip: false, rank: 0, stem: "" }
+        Self {
+            field,
+            is_of_links,
+            factor: None,
+            seconds_below: None,
+            is_round_trip: false,
+            rank: 0,
+            stem: "",
+        }
     }
 
-    /// Whether this column of units is named after another column, as `LinkSpeedUnits` is after `LinkSpeed`.
+    /// Whether this column of units is named after another column, as `LinkSpeedUnits` is after
+    /// `LinkSpeed`.
     pub(super) fn is_unit_of(&self, other: &Self) -> bool {
-        other.field.unit() == Some(self.field) && !other.stem.is_empty() && self.stem.starts_with(other.stem)
+        other.field.unit() == Some(self.field)
+            && !other.stem.is_empty()
+            && self.stem.starts_with(other.stem)
     }
 
     fn find(name: &str, names: Names, is_of_links: bool) -> Option<Self> {
-        names.iter().find_map(|(field, known)| recognize(name, known, Self::plain(*field, is_of_links)))
+        names
+            .iter()
+            .find_map(|(field, known)| recognize(name, known, Self::plain(*field, is_of_links)))
     }
 }
 
-/// Whether a table can have this name for the ids or names of its nodes, or for the sources of its links.
+/// Whether a table can have this name for the ids or names of its nodes, or for the sources of its
+/// links.
 pub(super) fn names_nodes(name: &str) -> bool {
     let name = compact(name);
-    let mut lists = OF_NODES.iter().chain(OF_LINKS).filter(|(field, _)| matches!(field, Field::Id | Field::Name | Field::Source));
+    let mut lists = OF_NODES
+        .iter()
+        .chain(OF_LINKS)
+        .filter(|(field, _)| matches!(field, Field::Id | Field::Name | Field::Source));
     lists.any(|(_, known)| known.contains(&&*name))
 }
 
 /// Whether these are the columns of a table of links.
 pub(super) fn has_both_ends(columns: &[Option<Column>]) -> bool {
-    [Field::Source, Field::Target].iter().all(|end| columns.iter().flatten().any(|column| column.field == *end))
+    [Field::Source, Field::Target]
+        .iter()
+        .all(|end| columns.iter().flatten().any(|column| column.field == *end))
 }
 
 /// Whether this name for an end of links is also a common name for a node.
@@ -207,8 +310,9 @@ fn compact(name: &str) -> String {
     name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
 }
 
-/// What a name is, if it is in a list, with the unit behind it: `latency_ms`, `Latency (ms)`, `bandwidthMbps`, `avg_rtt`. Nothing depends
-/// on underscores, because igraph removes them when it writes GML.
+/// What a name is, if it is in a list, with the unit behind it: `latency_ms`, `Latency (ms)`,
+/// `bandwidthMbps`, `avg_rtt`. Nothing depends on underscores, because igraph removes them when it
+/// writes GML.
 fn recognize(name: &str, known: &[&'static str], plain: Column) -> Option<Column> {
     const SEPARATORS: [char; 6] = [' ', '_', '-', '.', '(', '['];
     let whole = compact(name);
@@ -225,19 +329,35 @@ fn recognize(name: &str, known: &[&'static str], plain: Column) -> Option<Column
         let plain = Column { stem: known, ..plain };
         // The unit as it is written: its letters can be upper-case.
         let skipped = whole.chars().count() - start.chars().count() + known.len();
-        let behind = name.char_indices().filter(|(_, c)| c.is_alphanumeric()).nth(skipped).map_or(name.len(), |(at, _)| at);
+        let behind = name
+            .char_indices()
+            .filter(|(_, c)| c.is_alphanumeric())
+            .nth(skipped)
+            .map_or(name.len(), |(at, _)| at);
         // A sign such as % is no letter.
         let behind = if behind == name.len() { name.find(['%']).unwrap_or(behind) } else { behind };
         let mut unit = name[behind..].trim_end_matches([' ', '_', '-', ')', ']', '.', ':']);
         if unit == "s" && name[..behind].ends_with(char::is_alphanumeric) {
-            // `delays` can be several, or `delay_s`. `latencys` is no word, so it has seconds wherever that is possible.
-            let seconds_below = if known.ends_with("cy") { MAX_LINK_LATENCY.as_secs_f64() } else { 1.0 };
-            return Some(Column { rank, seconds_below: (quantity == Quantity::Time).then_some(seconds_below), ..plain });
+            // `delays` can be several, or `delay_s`. `latencys` is no word, so it has seconds
+            // wherever that is possible.
+            let seconds_below =
+                if known.ends_with("cy") { MAX_LINK_LATENCY.as_secs_f64() } else { 1.0 };
+            return Some(Column {
+                rank,
+                seconds_below: (quantity == Quantity::Time).then_some(seconds_below),
+                ..plain
+            });
         }
         for word in average.into_iter().chain(["in"]) {
-            let rest = unit.split_at_checked(word.len()).filter(|(start, _)| start.eq_ignore_ascii_case(word));
+            let rest = unit
+                .split_at_checked(word.len())
+                .filter(|(start, _)| start.eq_ignore_ascii_case(word));
             unit = rest.map_or(unit, |(_, rest)| rest.trim_start_matches(SEPARATORS));
         }
-        Some(Column { rank, factor: if unit.is_empty() { None } else { Some(quantity.factor(unit)?) }, ..plain })
+        Some(Column {
+            rank,
+            factor: if unit.is_empty() { None } else { Some(quantity.factor(unit)?) },
+            ..plain
+        })
     })
 }

@@ -1,4 +1,5 @@
-//! Edge lists, as NetworkX, igraph and SNAP write them: a link in each line, usually without a header.
+//! Edge lists, as NetworkX, igraph and SNAP write them: a link in each line, usually without a
+//! header.
 
 use super::builder::{Builder, Values};
 use super::columns::{Column, Field, has_both_ends, is_common_node_name};
@@ -25,8 +26,9 @@ impl Line<'_> {
 
 /// The lines that aren't comments, with their positions.
 fn raw_lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
-    let positions =
-        text.split_inclusive('\n').scan(0, |end, line| Some((std::mem::replace(end, *end + line.len()), line.trim())));
+    let positions = text
+        .split_inclusive('\n')
+        .scan(0, |end, line| Some((std::mem::replace(end, *end + line.len()), line.trim())));
     positions.filter(|(_, line)| !line.is_empty() && !line.starts_with(['#', '%']))
 }
 
@@ -34,24 +36,32 @@ fn lines(text: &str) -> impl Iterator<Item = Line<'_>> {
     let has_commas_in_names = has_commas_in_names(text);
     raw_lines(text).map(move |(at, line)| {
         let (cells, attributes) = line.split_once('{').unwrap_or((line, ""));
-        let cells = match [';', '\t', ','].into_iter().find(|delimiter| cells.contains(*delimiter)) {
+        let cells = match [';', '\t', ','].into_iter().find(|delimiter| cells.contains(*delimiter))
+        {
             Some(',') if has_commas_in_names || has_commas_only_in_numbers(cells) => {
                 cells.split_whitespace().map(unquote).collect()
             }
             Some(delimiter) => cells.trim_end().split_terminator(delimiter).map(unquote).collect(),
             None => cells.split_whitespace().map(unquote).collect(),
         };
-        Line { at, cells, attributes: attributes.trim_end_matches('}'), has_braces: line.contains('{') }
+        Line {
+            at,
+            cells,
+            attributes: attributes.trim_end_matches('}'),
+            has_braces: line.contains('{'),
+        }
     })
 }
 
-/// Whether all lines are links if spaces separate their cells, but not if commas do, as in `Salem,+OR Dover,+DE 30`.
+/// Whether all lines are links if spaces separate their cells, but not if commas do, as in
+/// `Salem,+OR Dover,+DE 30`.
 fn has_commas_in_names(text: &str) -> bool {
     let mut fits_commas = true;
     for (_, line) in raw_lines(text) {
         let line = line.split('{').next().unwrap_or_default();
         let words: Vec<_> = line.split_whitespace().collect();
-        if !is_link(&words) || words.iter().any(|word| word.starts_with(',') || word.ends_with(',')) {
+        if !is_link(&words) || words.iter().any(|word| word.starts_with(',') || word.ends_with(','))
+        {
             return false;
         }
         fits_commas &= is_link(&line.split(',').map(unquote).collect::<Vec<_>>());
@@ -70,8 +80,8 @@ fn split_outside_numbers(text: &str) -> Vec<&str> {
     let mut parts = Vec::new();
     let mut start = 0;
     for (at, _) in text.match_indices(',') {
-        let is_in_number =
-            text[..at].ends_with(|c: char| c.is_ascii_digit()) && text[at + 1..].starts_with(|c: char| c.is_ascii_digit());
+        let is_in_number = text[..at].ends_with(|c: char| c.is_ascii_digit())
+            && text[at + 1..].starts_with(|c: char| c.is_ascii_digit());
         if !is_in_number {
             parts.push(&text[start..at]);
             start = at + 1;
@@ -91,15 +101,19 @@ fn unquote(text: &str) -> &str {
     text.trim().trim_matches(['"', '\''])
 }
 
-/// The columns that a line names, if it is a header. Only those with spaces between their names get here.
+/// The columns that a line names, if it is a header. Only those with spaces between their names get
+/// here.
 fn header(line: &Line<'_>) -> Option<Vec<Option<Column>>> {
     let columns: Vec<_> = line.cells.iter().map(|name| Column::of_links(name)).collect();
     has_both_ends(&columns).then_some(columns)
 }
 
-/// Whether the line at a position is a link, although its nodes have the names of columns, as in `node1 node2 10`.
+/// Whether the line at a position is a link, although its nodes have the names of columns, as in
+/// `node1 node2 10`.
 pub(super) fn has_link_at(text: &str, at: usize) -> bool {
-    let Some((index, line)) = lines(text).enumerate().find(|(_, line)| line.at == at) else { return false };
+    let Some((index, line)) = lines(text).enumerate().find(|(_, line)| line.at == at) else {
+        return false;
+    };
     if !is_link(&line.cells) || !line.ends().iter().all(|end| is_common_node_name(end)) {
         return false;
     }
@@ -109,22 +123,29 @@ pub(super) fn has_link_at(text: &str, at: usize) -> bool {
         return true;
     }
     let has_values = line.has_braces || line.cells[2..].iter().any(|cell| !cell.is_empty());
-    has_values && lines(text).any(|other| other.cells != line.cells && other.shares_node_with(&line))
+    has_values
+        && lines(text).any(|other| other.cells != line.cells && other.shares_node_with(&line))
 }
 
 /// Whether a text begins as an edge list does. A header with unknown names must not become a link.
 pub(super) fn is_edge_list(text: &str) -> bool {
-    let Some(first) = lines(text).next().filter(|first| first.cells.len() >= 2) else { return false };
-    let has_only_numbers = first.cells[2..].iter().all(|cell| is_missing(cell) || cell.replace(',', "").parse::<f64>().is_ok());
+    let Some(first) = lines(text).next().filter(|first| first.cells.len() >= 2) else {
+        return false;
+    };
+    let has_only_numbers = first.cells[2..]
+        .iter()
+        .all(|cell| is_missing(cell) || cell.replace(',', "").parse::<f64>().is_ok());
     let is_connected = || lines(text).skip(1).any(|line| line.shares_node_with(&first));
-    let has_numbered_nodes = first.cells[..2].iter().all(|node| node.parse::<u64>().is_ok()) && lines(text).nth(1).is_some();
+    let has_numbered_nodes = first.cells[..2].iter().all(|node| node.parse::<u64>().is_ok())
+        && lines(text).nth(1).is_some();
     header(&first).is_some() || has_only_numbers && (has_numbered_nodes || is_connected())
 }
 
 pub(super) fn read(text: &str, mut builder: Builder) -> Result<Builder, Mistake> {
     let mut lines = lines(text).peekable();
     let named = lines.next_if(|line| header(line).is_some() && !has_link_at(text, line.at));
-    let mut columns = [Field::Source, Field::Target].map(|field| Some(Column::plain(field, true))).to_vec();
+    let mut columns =
+        [Field::Source, Field::Target].map(|field| Some(Column::plain(field, true))).to_vec();
     if let Some(line) = &named {
         columns = header(line).unwrap_or(columns);
         line.cells.iter().zip(&columns).for_each(|(name, column)| builder.name(name, *column));
@@ -134,17 +155,27 @@ pub(super) fn read(text: &str, mut builder: Builder) -> Result<Builder, Mistake>
     for Line { at, cells, attributes, .. } in lines {
         let mut values = Values::default();
         has_unnamed_cells |= cells.len() > columns.len();
-        cells.into_iter().zip(&columns).filter_map(|(cell, column)| Some((cell, (*column)?))).for_each(|(cell, column)| {
-            values.set(column, cell, at);
-        });
-        for (name, value) in split_outside_numbers(attributes).into_iter().filter_map(|pair| pair.split_once(':')) {
-            let name = unquote(name);
-            let column = keys.iter().find(|(known, _)| *known == name).map(|(_, column)| *column).unwrap_or_else(|| {
-                let column = Column::of_links(name);
-                builder.name(name, column);
-                keys.extend((keys.len() < limits::DEPTH).then_some((name, column)));
-                column
+        cells
+            .into_iter()
+            .zip(&columns)
+            .filter_map(|(cell, column)| Some((cell, (*column)?)))
+            .for_each(|(cell, column)| {
+                values.set(column, cell, at);
             });
+        for (name, value) in
+            split_outside_numbers(attributes).into_iter().filter_map(|pair| pair.split_once(':'))
+        {
+            let name = unquote(name);
+            let column = keys
+                .iter()
+                .find(|(known, _)| *known == name)
+                .map(|(_, column)| *column)
+                .unwrap_or_else(|| {
+                    let column = Column::of_links(name);
+                    builder.name(name, column);
+                    keys.extend((keys.len() < limits::DEPTH).then_some((name, column)));
+                    column
+                });
             column.into_iter().for_each(|column| values.set(column, unquote(value), at));
         }
         builder.link(values, true, at)?;
@@ -153,8 +184,12 @@ pub(super) fn read(text: &str, mut builder: Builder) -> Result<Builder, Mistake>
         builder.check_header(&line.cells);
     }
     if has_unnamed_cells {
-        let fix = "to use them, begin the file with the names of all columns, such as source,target,latency_ms";
-        builder.remarks.warnings.push(("the file has columns without a name, which are not used".to_owned(), fix));
+        let fix = "to use them, begin the file with the names of all columns, such as \
+                   source,target,latency_ms";
+        builder
+            .remarks
+            .warnings
+            .push(("the file has columns without a name, which are not used".to_owned(), fix));
     }
     Ok(builder)
 }

@@ -40,13 +40,17 @@ impl<'t> Tokens<'t> {
             Some(']') => (Token::Close, 1),
             Some('"') => {
                 let end = rest[1..].find('"').filter(|length| *length <= limits::VALUE);
-                let end = end.ok_or_else(|| Mistake::new(at, "this text does not end: is a quotation mark missing?"))?;
+                let end = end.ok_or_else(|| {
+                    Mistake::new(at, "this text does not end: is a quotation mark missing?")
+                })?;
                 // Programs escape characters as in HTML. Some do not, and write a plain ampersand.
                 let inner = &rest[1..=end];
                 (Token::Quoted(unescape(inner).unwrap_or(Cow::Borrowed(inner))), end + 2)
             }
             Some(_) => {
-                let length = rest.find(|c: char| c.is_whitespace() || matches!(c, '[' | ']' | '"')).unwrap_or(rest.len());
+                let length = rest
+                    .find(|c: char| c.is_whitespace() || matches!(c, '[' | ']' | '"'))
+                    .unwrap_or(rest.len());
                 (Token::Word(&rest[..length]), length)
             }
         };
@@ -60,8 +64,13 @@ impl<'t> Tokens<'t> {
             Some((Token::Word(key), at)) => Ok(Some((key, at))),
             Some((Token::Close, _)) if depth > 0 => Ok(None),
             None if depth == 0 => Ok(None),
-            None => Err(Mistake::new(self.at, "the file ends within a list: a ] is missing, or the file is not complete")),
-            Some((_, at)) => Err(Mistake::new(at, "here should be a name such as node, id or latency")),
+            None => Err(Mistake::new(
+                self.at,
+                "the file ends within a list: a ] is missing, or the file is not complete",
+            )),
+            Some((_, at)) => {
+                Err(Mistake::new(at, "here should be a name such as node, id or latency"))
+            }
         }
     }
 
@@ -120,9 +129,14 @@ pub(super) fn read(text: &str, mut builder: Builder) -> Result<Builder, Mistake>
     while let Some((key, at)) = tokens.key(0)? {
         match tokens.value()? {
             None if key.eq_ignore_ascii_case("graph") && network.is_some() => {
-                return Err(Mistake::new(at, "the file has a second graph: save each in its own file"));
+                return Err(Mistake::new(
+                    at,
+                    "the file has a second graph: save each in its own file",
+                ));
             }
-            None if key.eq_ignore_ascii_case("graph") => network = Some(read_graph(&mut tokens, std::mem::take(&mut builder))?),
+            None if key.eq_ignore_ascii_case("graph") => {
+                network = Some(read_graph(&mut tokens, std::mem::take(&mut builder))?)
+            }
             None => tokens.skip_list()?,
             Some(_) => {}
         }
@@ -153,7 +167,11 @@ fn read_graph(tokens: &mut Tokens<'_>, mut builder: Builder) -> Result<Builder, 
 }
 
 /// Reads the values of a node or link.
-fn read_values<'t>(tokens: &mut Tokens<'t>, builder: &mut Builder, keys: &mut Keys<'t>) -> Result<Values<'t>, Mistake> {
+fn read_values<'t>(
+    tokens: &mut Tokens<'t>,
+    builder: &mut Builder,
+    keys: &mut Keys<'t>,
+) -> Result<Values<'t>, Mistake> {
     let mut values = Values::default();
     while let Some((key, _)) = tokens.key(2)? {
         let Some((text, at)) = tokens.value()? else {

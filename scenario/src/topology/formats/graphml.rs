@@ -35,7 +35,8 @@ struct GraphReader {
     /// The columns of the last key, for nodes and for links.
     key: [Option<Column>; 2],
     open: Option<Element>,
-    /// The columns of the value whose text follows, for nodes and for links, and what there is of it.
+    /// The columns of the value whose text follows, for nodes and for links, and what there is of
+    /// it.
     text: Option<([Option<Column>; 2], String, usize)>,
 }
 
@@ -45,7 +46,9 @@ pub(super) fn read(text: &str, builder: Builder) -> Result<Builder, Mistake> {
     let mut depth = 0;
     loop {
         let at = reader.buffer_position() as usize;
-        let event = reader.read_event().map_err(|error| Mistake::new(reader.error_position() as usize, syntax(&error)))?;
+        let event = reader
+            .read_event()
+            .map_err(|error| Mistake::new(reader.error_position() as usize, syntax(&error)))?;
         match event {
             Event::Start(tag) => {
                 depth += 1;
@@ -67,14 +70,28 @@ pub(super) fn read(text: &str, builder: Builder) -> Result<Builder, Mistake> {
             Event::GeneralRef(reference) => {
                 let character = reference.resolve_char_ref().ok().flatten().map(String::from);
                 let name = reference.into_inner();
-                let text = character.or_else(|| resolve_predefined_entity(&name).map(str::to_owned));
-                state.add(&text.ok_or_else(|| Mistake::new(at, format!("unknown entity &{name};")))?, at)?;
+                let text =
+                    character.or_else(|| resolve_predefined_entity(&name).map(str::to_owned));
+                state.add(
+                    &text.ok_or_else(|| Mistake::new(at, format!("unknown entity &{name};")))?,
+                    at,
+                )?;
             }
             Event::DocType(declaration) if declaration.contains("<!ENTITY") => {
-                return Err(Mistake::new(at, "the file defines entities, which are not allowed: save it without them"));
+                return Err(Mistake::new(
+                    at,
+                    "the file defines entities, which are not allowed: save it without them",
+                ));
             }
-            Event::Eof if depth > 0 => return Err(Mistake::new(at, "the file is not complete: the last element does not end")),
-            Event::Eof if !state.has_graph => return Err(Mistake::new(0, "the file has no <graph>")),
+            Event::Eof if depth > 0 => {
+                return Err(Mistake::new(
+                    at,
+                    "the file is not complete: the last element does not end",
+                ));
+            }
+            Event::Eof if !state.has_graph => {
+                return Err(Mistake::new(0, "the file has no <graph>"));
+            }
             Event::Eof => return Ok(state.builder),
             _ => {}
         }
@@ -96,8 +113,10 @@ impl Attributes {
         // Many attributes take long to compare with each other, and the first of a name counts.
         let mut attributes = tag.attributes();
         let attributes = attributes.with_checks(false).map(|attribute| {
-            let attribute = attribute.map_err(|error| Mistake::new(at, format!("invalid XML: {error}")))?;
-            let value = unescape(&attribute.value).map_err(|error| Mistake::new(at, format!("invalid XML: {error}")))?;
+            let attribute =
+                attribute.map_err(|error| Mistake::new(at, format!("invalid XML: {error}")))?;
+            let value = unescape(&attribute.value)
+                .map_err(|error| Mistake::new(at, format!("invalid XML: {error}")))?;
             Ok((attribute.key.as_ref().to_owned(), value.into_owned()))
         });
         Ok(Self(attributes.collect::<Result<_, _>>()?))
@@ -113,7 +132,11 @@ impl GraphReader {
         let name = tag.local_name();
         let name = name.as_ref();
         if depth == 1 && name != "graphml" {
-            let advice = if name == "gexf" { "export the network as GraphML" } else { "wanted is <graphml>" };
+            let advice = if name == "gexf" {
+                "export the network as GraphML"
+            } else {
+                "wanted is <graphml>"
+            };
             return Err(Mistake::new(at, format!("the file begins with <{name}>: {advice}")));
         }
         if !matches!(name, "key" | "default" | "graph" | "node" | "edge" | "hyperedge" | "data") {
@@ -124,10 +147,16 @@ impl GraphReader {
             "key" => self.key(&attributes),
             "default" => self.text = Some((self.key, String::new(), at)),
             "graph" if self.open.is_some() => {
-                return Err(Mistake::new(at, "a node contains a graph: save the network without groups"));
+                return Err(Mistake::new(
+                    at,
+                    "a node contains a graph: save the network without groups",
+                ));
             }
             "graph" if self.has_graph => {
-                return Err(Mistake::new(at, "the file has a second graph: save each in its own file"));
+                return Err(Mistake::new(
+                    at,
+                    "the file has a second graph: save each in its own file",
+                ));
             }
             "graph" => {
                 self.has_graph = true;
@@ -135,11 +164,16 @@ impl GraphReader {
             }
             "data" => {
                 let key = attributes.get("key").unwrap_or_default();
-                let columns = [&self.of_nodes, &self.of_links].map(|keys| keys.columns.get(key).copied());
+                let columns =
+                    [&self.of_nodes, &self.of_links].map(|keys| keys.columns.get(key).copied());
                 self.text = self.open.is_some().then(|| (columns, String::new(), at));
             }
-            "hyperedge" => return Err(Mistake::new(at, "links of more than two nodes are not possible")),
-            _ if self.open.is_some() => return Err(Mistake::new(at, "a node or edge is within another one")),
+            "hyperedge" => {
+                return Err(Mistake::new(at, "links of more than two nodes are not possible"));
+            }
+            _ if self.open.is_some() => {
+                return Err(Mistake::new(at, "a node or edge is within another one"));
+            }
             _ => self.open = Some(self.element(name == "edge", &attributes, at)),
         }
         Ok(())
@@ -148,13 +182,18 @@ impl GraphReader {
     /// Begins a node or a link.
     fn element(&self, is_link: bool, attributes: &Attributes, at: usize) -> Element {
         let mut values = Values::default();
-        let ends: &[_] = if is_link { &[(Field::Source, "source"), (Field::Target, "target")] } else { &[(Field::Id, "id")] };
+        let ends: &[_] = if is_link {
+            &[(Field::Source, "source"), (Field::Target, "target")]
+        } else {
+            &[(Field::Id, "id")]
+        };
         for (field, name) in ends {
             if let Some(value) = attributes.get(name) {
                 values.set(Column::plain(*field, is_link), value.to_owned(), at);
             }
         }
-        let is_directed = attributes.get("directed").map_or(self.is_directed, |directed| directed == "true");
+        let is_directed =
+            attributes.get("directed").map_or(self.is_directed, |directed| directed == "true");
         Element { is_link, is_directed, values, at }
     }
 
@@ -169,7 +208,10 @@ impl GraphReader {
         let column = |element: &str, column: Option<Column>| {
             column.filter(|column| (of == element || of == "all") && !ends.contains(&column.field))
         };
-        let columns = [column("node", Column::of_graphml_nodes(name)), column("edge", Column::of_links(name))];
+        let columns = [
+            column("node", Column::of_graphml_nodes(name)),
+            column("edge", Column::of_links(name)),
+        ];
         for (keys, column) in [&mut self.of_nodes, &mut self.of_links].into_iter().zip(columns) {
             keys.columns.extend(column.map(|column| (id.to_owned(), column)));
         }
@@ -198,7 +240,9 @@ impl GraphReader {
         match name {
             "default" => {
                 let Some((columns, text, at)) = self.text.take() else { return Ok(()) };
-                for (keys, column) in [&mut self.of_nodes, &mut self.of_links].into_iter().zip(columns) {
+                for (keys, column) in
+                    [&mut self.of_nodes, &mut self.of_links].into_iter().zip(columns)
+                {
                     keys.defaults.extend(column.map(|column| (column, text.clone(), at)));
                 }
             }
@@ -210,14 +254,21 @@ impl GraphReader {
                 }
             }
             "node" | "edge" => {
-                let Some(Element { is_link, is_directed, mut values, at }) = self.open.take() else { return Ok(()) };
+                let Some(Element { is_link, is_directed, mut values, at }) = self.open.take()
+                else {
+                    return Ok(());
+                };
                 let keys = if is_link { &self.of_links } else { &self.of_nodes };
                 for (column, text, at) in &keys.defaults {
                     if !values.has(column.field) {
                         values.set(*column, text.clone(), *at);
                     }
                 }
-                if is_link { self.builder.link(values, is_directed, at)? } else { self.builder.node(values, at)? }
+                if is_link {
+                    self.builder.link(values, is_directed, at)?
+                } else {
+                    self.builder.node(values, at)?
+                }
             }
             _ => {}
         }

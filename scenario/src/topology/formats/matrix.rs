@@ -1,7 +1,8 @@
-//! Square latency matrices: a row for each sender and a column for each receiver, with or without labels.
+//! Square latency matrices: a row for each sender and a column for each receiver, with or without
+//! labels.
 //!
-//! A short edge list can be square too. A table is a matrix if its rows and columns have the same labels, or else if its numbers make
-//! no sense as an edge list: see [`Matrix::is_unambiguous`].
+//! A short edge list can be square too. A table is a matrix if its rows and columns have the same
+//! labels, or else if its numbers make no sense as an edge list: see [`Matrix::is_unambiguous`].
 
 use super::Mistake;
 use super::builder::{Builder, Values};
@@ -36,7 +37,9 @@ impl Matrix {
         let (_, first) = lines(text).next()?;
         match delimiter(first) {
             // The commas may be those of numbers, as in `0 1,200 80`.
-            Some(b',') => Self::with_delimiter(text, Some(b',')).or_else(|| Self::with_delimiter(text, None)),
+            Some(b',') => {
+                Self::with_delimiter(text, Some(b',')).or_else(|| Self::with_delimiter(text, None))
+            }
             other => Self::with_delimiter(text, other),
         }
     }
@@ -52,7 +55,9 @@ impl Matrix {
         let rows = lines(text).map(|(at, line)| Some(Row { at, cells: split(line, delimiter)? }));
         let mut rows: Vec<Row> = rows.collect::<Option<_>>()?;
 
-        if rows.iter().all(|row| row.cells.len() > 2 && row.cells.iter().next_back() == Some("")) && width > size {
+        if rows.iter().all(|row| row.cells.len() > 2 && row.cells.iter().next_back() == Some(""))
+            && width > size
+        {
             for row in &mut rows {
                 row.cells.truncate(row.cells.len() - 1);
             }
@@ -71,7 +76,11 @@ impl Matrix {
 
         let row_labels: Vec<String> = rows.iter().map(|row| row.cells[0].to_owned()).collect();
         let receivers: Vec<String> = match (has_header, indent) {
-            (true, _) => top.iter().skip(top.len().checked_sub(count)?).map(|label| spelled_as(label, &row_labels)).collect(),
+            (true, _) => top
+                .iter()
+                .skip(top.len().checked_sub(count)?)
+                .map(|label| spelled_as(label, &row_labels))
+                .collect(),
             (false, 1) => row_labels.clone(),
             (false, _) => (0..count).map(|node| format!("n{node}")).collect(),
         };
@@ -81,12 +90,16 @@ impl Matrix {
             return None;
         }
 
-        let corner = if has_header && top.len() > count { top[0].to_owned() } else { String::new() };
+        let corner =
+            if has_header && top.len() > count { top[0].to_owned() } else { String::new() };
         let matrix = Self { rows, indent, senders, receivers, corner, delimiter };
         let names_ends = has_both_ends(&top.iter().map(Column::of_links).collect::<Vec<_>>());
-        let may_name_nodes = top.iter().all(|name| Column::of_links(name).is_none() || is_common_node_name(name));
-        let is_table_of_links = names_ends && !(may_name_nodes && matrix.has_empty_diagonal() && matrix.is_symmetric());
-        (has_header && indent == 1 || !is_table_of_links && matrix.is_unambiguous()).then_some(matrix)
+        let may_name_nodes =
+            top.iter().all(|name| Column::of_links(name).is_none() || is_common_node_name(name));
+        let is_table_of_links =
+            names_ends && !(may_name_nodes && matrix.has_empty_diagonal() && matrix.is_symmetric());
+        (has_header && indent == 1 || !is_table_of_links && matrix.is_unambiguous())
+            .then_some(matrix)
     }
 
     fn has_empty_diagonal(&self) -> bool {
@@ -106,39 +119,48 @@ impl Matrix {
         (0..count).flat_map(move |from| (0..count).map(move |to| (from, to)))
     }
 
-    /// Whether it shows that its numbers are latencies: by an empty diagonal, by symmetry, by its width, or by fractions in the columns where
-    /// an edge list has its nodes.
+    /// Whether it shows that its numbers are latencies: by an empty diagonal, by symmetry, by its
+    /// width, or by fractions in the columns where an edge list has its nodes.
     fn is_unambiguous(&self) -> bool {
         let count = self.rows.len();
         let mut ends = self.rows.iter().flat_map(|row| row.cells.iter().take(2));
-        let has_fractions = ends.any(|cell| number(cell).is_some_and(|number| number.fract() != 0.0));
-        let is_closest_to_itself = self
-            .positions()
-            .all(|(from, to)| is_no_link(self.cell(from, to)) || number(self.cell(from, from)) <= number(self.cell(from, to)));
+        let has_fractions =
+            ends.any(|cell| number(cell).is_some_and(|number| number.fract() != 0.0));
+        let is_closest_to_itself = self.positions().all(|(from, to)| {
+            is_no_link(self.cell(from, to))
+                || number(self.cell(from, from)) <= number(self.cell(from, to))
+        });
         // With two columns, `0 1` and `1 0` are the two directions of a link.
-        let has_shape =
-            count > 2 && (self.has_empty_diagonal() || self.is_symmetric() && is_closest_to_itself) || count > EDGE_COLUMNS;
+        let has_shape = count > 2
+            && (self.has_empty_diagonal() || self.is_symmetric() && is_closest_to_itself)
+            || count > EDGE_COLUMNS;
         // A single typo is reported, instead of turning the matrix into an edge list.
         let words = self.positions().filter(|(from, to)| !is_value(self.cell(*from, *to))).count();
         (has_fractions || has_shape) && words <= 1
     }
 
-    /// With both a row and a column of totals a matrix is still square, and they would become a node.
+    /// With both a row and a column of totals a matrix is still square, and they would become a
+    /// node.
     fn check_totals(&self) -> Result<(), Mistake> {
         let last = self.rows.len() - 1;
-        let has_sums = (0..=last).all(|to| ends_with_sum(&(0..=last).map(|from| self.cell(from, to)).collect::<Vec<_>>()));
+        let has_sums = (0..=last).all(|to| {
+            ends_with_sum(&(0..=last).map(|from| self.cell(from, to)).collect::<Vec<_>>())
+        });
         let label = &self.senders[last];
         if last < 2 || !has_sums && !is_total(label) {
             return Ok(());
         }
-        let cause = format!("the last row and column of the matrix ({label:?}) are totals, not a node: remove them");
+        let cause = format!(
+            "the last row and column of the matrix ({label:?}) are totals, not a node: remove them"
+        );
         Err(Mistake::new(self.rows[last].at, cause))
     }
 
     pub(super) fn read(&self, mut builder: Builder) -> Result<Builder, Mistake> {
         self.check_totals()?;
         builder.numbers.delimiter = self.delimiter;
-        let corner = Column::of_links(&self.corner).or_else(|| Column::of_links(&format!("latency_{}", self.corner)));
+        let corner = Column::of_links(&self.corner)
+            .or_else(|| Column::of_links(&format!("latency_{}", self.corner)));
         let (name, column) = match corner.filter(|column| column.field.quantity().is_some()) {
             Some(column) if !self.corner.is_empty() => (self.corner.as_str(), column),
             _ => ("matrix", Column::plain(Field::Latency, true)),
@@ -167,8 +189,14 @@ impl Matrix {
 
 /// The lines that are neither blank nor comments, with their positions.
 pub(super) fn lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
-    let all = text.split_inclusive('\n').scan(0, |end, line| Some((std::mem::replace(end, *end + line.len()), line)));
-    all.filter(|(_, line)| !line.trim().trim_matches([',', ';']).is_empty() && !is_comment(line) && !line.starts_with("sep="))
+    let all = text
+        .split_inclusive('\n')
+        .scan(0, |end, line| Some((std::mem::replace(end, *end + line.len()), line)));
+    all.filter(|(_, line)| {
+        !line.trim().trim_matches([',', ';']).is_empty()
+            && !is_comment(line)
+            && !line.starts_with("sep=")
+    })
 }
 
 /// A row can start with one of a spreadsheet's errors, which look like comments.
@@ -187,18 +215,30 @@ pub(super) fn split(line: &str, delimiter: Option<u8>) -> Option<StringRecord> {
     let Some(delimiter) = delimiter else {
         return Some(line.split_whitespace().map(|cell| cell.trim_matches('"')).collect());
     };
-    let mut reader = ReaderBuilder::new().delimiter(delimiter).has_headers(false).trim(Trim::All).from_reader(line.as_bytes());
+    let mut reader = ReaderBuilder::new()
+        .delimiter(delimiter)
+        .has_headers(false)
+        .trim(Trim::All)
+        .from_reader(line.as_bytes());
     reader.records().next()?.ok()
 }
 
-/// Whether the first of this many rows has labels. pandas and R number the columns if they have no names.
+/// Whether the first of this many rows has labels. pandas and R number the columns if they have no
+/// names.
 fn is_header(top: &StringRecord, rows: usize) -> bool {
     let corner = usize::from(rows == top.len());
     let labels = || top.iter().skip(corner);
-    let is_numbered = [0, 1].into_iter().any(|first| labels().zip(first..).all(|(label, number)| label.parse() == Ok(number)));
+    let is_numbered = [0, 1]
+        .into_iter()
+        .any(|first| labels().zip(first..).all(|(label, number)| label.parse() == Ok(number)));
     // A mistyped zero, such as `about 0`, must not turn the first row of latencies into ids.
-    let ends_with_number = top[0].split_whitespace().next_back().is_some_and(|word| word.chars().all(char::is_numeric));
-    let has_ids = !is_value(&top[0]) && !ends_with_number && labels().all(|label| label.parse::<u64>().is_ok());
+    let ends_with_number = top[0]
+        .split_whitespace()
+        .next_back()
+        .is_some_and(|word| word.chars().all(char::is_numeric));
+    let has_ids = !is_value(&top[0])
+        && !ends_with_number
+        && labels().all(|label| label.parse::<u64>().is_ok());
     let has_room = rows > top.len() || rows == top.len() && number(&top[0]).is_none();
     has_room && (is_numbered || has_ids || !labels().all(is_value))
 }
@@ -206,7 +246,9 @@ fn is_header(top: &StringRecord, rows: usize) -> bool {
 /// The label of a column as its row has it. Headers are often capitalized.
 fn spelled_as(label: &str, row_labels: &[String]) -> String {
     let same = row_labels.iter().find(|known| *known == label);
-    same.or_else(|| row_labels.iter().find(|known| known.eq_ignore_ascii_case(label))).map_or(label, String::as_str).to_owned()
+    same.or_else(|| row_labels.iter().find(|known| known.eq_ignore_ascii_case(label)))
+        .map_or(label, String::as_str)
+        .to_owned()
 }
 
 pub(super) fn number(cell: &str) -> Option<f64> {

@@ -1,7 +1,8 @@
-//! Files that describe a network, as other programs and people write them: CSV, GraphML and GML. All of them are read into one
-//! [`Network`], which can be written as GraphML and CSV.
+//! Files that describe a network, as other programs and people write them: CSV, GraphML and GML.
+//! All of them are read into one [`Network`], which can be written as GraphML and CSV.
 //!
-//! - `csv`, `edge_list`, `matrix`, `graphml`, `gml`: the formats, each read as nodes and links with named values
+//! - `csv`, `edge_list`, `matrix`, `graphml`, `gml`: the formats, each read as nodes and links with
+//!   named values
 //! - `near_matrix`: says what keeps a table from being a matrix
 //! - `columns`, `values`: which values have a meaning here, and their units
 //! - `builder`: joins nodes and links to a network, and checks it
@@ -33,16 +34,19 @@ use std::time::Duration;
 
 /// Limits of network files, each with its unit and reason.
 pub mod limits {
-    /// Size of a file in bytes. GraphML with 600,000 directions and four conditions for each takes 150 MB.
+    /// Size of a file in bytes. GraphML with 600,000 directions and four conditions for each takes
+    /// 150 MB.
     pub const FILE: u64 = 256 << 20;
 
     /// Links of a network. Networks that were measured have up to 300,000.
     pub const LINKS: usize = 500_000;
 
-    /// Length of a name in characters. Longer ones are descriptions, and no table has room for them.
+    /// Length of a name in characters. Longer ones are descriptions, and no table has room for
+    /// them.
     pub const NAME: usize = 100;
 
-    /// Length of one value, and of an XML tag, in bytes. More is a quotation mark that is missing, or an attack.
+    /// Length of one value, and of an XML tag, in bytes. More is a quotation mark that is missing,
+    /// or an attack.
     pub const VALUE: usize = 64 << 10;
 
     /// Depth of lists in GML, and of elements in GraphML. Drawing programs nest ten.
@@ -119,7 +123,8 @@ impl Mistake {
 }
 
 impl Network {
-    /// Reads a file, whose content determines the format. Also returns the SHA-256 of the file, or of its content if it is compressed.
+    /// Reads a file, whose content determines the format. Also returns the SHA-256 of the file, or
+    /// of its content if it is compressed.
     ///
     /// # Errors
     /// If it cannot be read, or is not a valid network.
@@ -127,11 +132,18 @@ impl Network {
         Self::read_with_remarks(path).map(|(network, _, hash)| (network, hash))
     }
 
-    pub(crate) fn read_with_remarks(path: &Path) -> Result<(Self, Remarks, Hash256), NetworkFileError> {
+    pub(crate) fn read_with_remarks(
+        path: &Path,
+    ) -> Result<(Self, Remarks, Hash256), NetworkFileError> {
         let name = path.to_string_lossy();
-        let whole = |cause: String| NetworkFileError { file: name.clone().into_owned(), place: String::new(), cause };
+        let whole = |cause: String| NetworkFileError {
+            file: name.clone().into_owned(),
+            place: String::new(),
+            cause,
+        };
         let input = File::open(path).and_then(TextReader::new);
-        let mut input = input.map_err(|error| whole(format!("cannot read the network: {error}")))?;
+        let mut input =
+            input.map_err(|error| whole(format!("cannot read the network: {error}")))?;
         let mut bytes = Vec::new();
         let result = input.by_ref().take(limits::FILE + 1).read_to_end(&mut bytes);
         result.map_err(|error| whole(format!("cannot read the network: {error}")))?;
@@ -158,14 +170,18 @@ impl Network {
             start if gml::is_gml(start) => gml::read(text, builder),
             _ if let Some(matrix) = matrix::Matrix::recognize(text) => matrix.read(builder),
             _ if let Some(mistake) = near_matrix::find_mistake(text) => Err(mistake),
-            _ if !csv::has_header(text) && edge_list::is_edge_list(text) => edge_list::read(text, builder),
+            _ if !csv::has_header(text) && edge_list::is_edge_list(text) => {
+                edge_list::read(text, builder)
+            }
             _ => csv::read(text, builder),
         };
-        let parts = read(Builder::default()).and_then(|parts| parts.with_seconds().map_or(Ok(parts), read));
+        let parts =
+            read(Builder::default()).and_then(|parts| parts.with_seconds().map_or(Ok(parts), read));
         parts.and_then(Builder::finish).map_err(|Mistake { at, cause }| {
             let before = &text[..text.floor_char_boundary(at)];
             let line_start = before.rfind('\n').map_or(0, |end| end + 1);
-            let (line, column) = (before.matches('\n').count() + 1, before[line_start..].chars().count() + 1);
+            let (line, column) =
+                (before.matches('\n').count() + 1, before[line_start..].chars().count() + 1);
             NetworkFileError { file: name.to_owned(), place: format!(":{line}:{column}"), cause }
         })
     }
@@ -184,15 +200,20 @@ const WINDOWS_1252: &str = "€\u{81}‚ƒ„…†‡ˆ‰Š‹Œ\u{8d}Ž\u{8f}
 /// The text in a file. What is not UTF-8 is Windows-1252: spreadsheets save CSV like that.
 fn decode(bytes: Vec<u8>) -> Result<String, String> {
     let advice = match &bytes[..] {
-        [0x1f, 0x8b, ..] | [0xfd, b'7', b'z', ..] | [b'B', b'Z', b'h', ..] | [0x28, 0xb5, 0x2f, 0xfd, ..] => {
-            "the file is compressed: unpack it first"
+        [0x1f, 0x8b, ..]
+        | [0xfd, b'7', b'z', ..]
+        | [b'B', b'Z', b'h', ..]
+        | [0x28, 0xb5, 0x2f, 0xfd, ..] => "the file is compressed: unpack it first",
+        [b'P', b'K', 3, 4, ..] | [0xd0, 0xcf, 0x11, 0xe0, ..] => {
+            "the file is a workbook or an archive: save its table as CSV"
         }
-        [b'P', b'K', 3, 4, ..] | [0xd0, 0xcf, 0x11, 0xe0, ..] => "the file is a workbook or an archive: save its table as CSV",
-        bytes if bytes.contains(&0) => "the file is not text: save the network as CSV, GraphML or GML",
+        bytes if bytes.contains(&0) => {
+            "the file is not text: save the network as CSV, GraphML or GML"
+        }
         _ => {
-            return Ok(
-                String::from_utf8(bytes).unwrap_or_else(|error| error.as_bytes().iter().map(|byte| western(*byte)).collect())
-            );
+            return Ok(String::from_utf8(bytes).unwrap_or_else(|error| {
+                error.as_bytes().iter().map(|byte| western(*byte)).collect()
+            }));
         }
     };
     Err(advice.to_owned())
@@ -200,7 +221,10 @@ fn decode(bytes: Vec<u8>) -> Result<String, String> {
 
 fn western(byte: u8) -> char {
     match byte {
-        0x80..=0x9f => WINDOWS_1252.chars().nth(usize::from(byte - 0x80)).unwrap_or(char::REPLACEMENT_CHARACTER),
+        0x80..=0x9f => WINDOWS_1252
+            .chars()
+            .nth(usize::from(byte - 0x80))
+            .unwrap_or(char::REPLACEMENT_CHARACTER),
         _ => char::from(byte),
     }
 }

@@ -1,4 +1,5 @@
-//! Tables that are meant as a matrix but aren't one, usually because of a title, a total or a misspelled label.
+//! Tables that are meant as a matrix but aren't one, usually because of a title, a total or a
+//! misspelled label.
 //!
 //! Such a table would otherwise be read as an edge list, or get an error about a missing header.
 
@@ -25,13 +26,20 @@ pub(super) fn find_mistake(text: &str) -> Option<Mistake> {
             return None;
         }
 
-        let mistake = rows_from(text, at).and_then(|rows| in_labels(&rows).or_else(|| in_shape(&rows)));
+        let mistake =
+            rows_from(text, at).and_then(|rows| in_labels(&rows).or_else(|| in_shape(&rows)));
         if skipped == 0 && mistake.is_some() {
             return mistake;
         }
-        if skipped > 0 && is_title(title) && (mistake.is_some() || Matrix::recognize(&text[at..]).is_some()) {
+        if skipped > 0
+            && is_title(title)
+            && (mistake.is_some() || Matrix::recognize(&text[at..]).is_some())
+        {
             let title = title.trim().trim_matches([',', ';']);
-            let cause = format!("{} is a title above the matrix: remove this line, or start it with #", quoted(title));
+            let cause = format!(
+                "{} is a title above the matrix: remove this line, or start it with #",
+                quoted(title)
+            );
             return Some(Mistake::new(title_at, cause));
         }
     }
@@ -67,7 +75,8 @@ fn rows_from(text: &str, start: usize) -> Option<Vec<Row>> {
     Some(rows)
 }
 
-/// A line of an edge list has only numbers after its two ends, and at least one if it's as wide as a matrix.
+/// A line of an edge list has only numbers after its two ends, and at least one if it's as wide as
+/// a matrix.
 fn is_title(line: &str) -> bool {
     let Some(cells) = split(line, delimiter(line)) else { return false };
     let cells: Vec<_> = cells.iter().filter(|cell| !cell.is_empty()).collect();
@@ -78,13 +87,17 @@ fn is_title(line: &str) -> bool {
 /// The mistake in a table of numbers whose rows and columns mostly have the same labels.
 fn in_labels(rows: &[Row]) -> Option<Mistake> {
     let (header, body) = rows.split_first()?;
-    if number(header.cells.get(0)?).is_some() || body.iter().filter(|row| has_numbers(row)).count() * 2 <= body.len() {
+    if number(header.cells.get(0)?).is_some()
+        || body.iter().filter(|row| has_numbers(row)).count() * 2 <= body.len()
+    {
         return None;
     }
 
-    let row_labels: SmallSet<String> = body.iter().map(|row| row.cells[0].to_ascii_lowercase()).collect();
+    let row_labels: SmallSet<String> =
+        body.iter().map(|row| row.cells[0].to_ascii_lowercase()).collect();
     let corner = usize::from(!is_among(&row_labels, &header.cells[0]));
-    let columns: Vec<&str> = header.cells.iter().skip(corner).filter(|label| !label.is_empty()).collect();
+    let columns: Vec<&str> =
+        header.cells.iter().skip(corner).filter(|label| !label.is_empty()).collect();
     let matching = columns.iter().filter(|label| is_among(&row_labels, label)).count();
     // A number can match by chance.
     let enough = if columns.iter().any(|label| is_value(label)) { 2 } else { 1 };
@@ -92,19 +105,23 @@ fn in_labels(rows: &[Row]) -> Option<Mistake> {
         return None;
     }
 
-    let column_labels: SmallSet<String> = columns.iter().map(|label| label.to_ascii_lowercase()).collect();
+    let column_labels: SmallSet<String> =
+        columns.iter().map(|label| label.to_ascii_lowercase()).collect();
     let lone_row = body.iter().find(|row| !is_among(&column_labels, &row.cells[0]));
     let lone_column = columns.iter().find(|label| !is_among(&row_labels, label));
     match (lone_row, lone_column) {
         (Some(row), Some(column)) if !is_total(&row.cells[0]) && !is_total(column) => {
             let cause = format!(
-                "the matrix has a row {} and a column {}, which don't match: give a node the same label in both places",
+                "the matrix has a row {} and a column {}, which don't match: give a node the same \
+                 label in both places",
                 quoted(&row.cells[0]),
                 quoted(column)
             );
             Some(Mistake::new(row.at, cause))
         }
-        (_, Some(column)) if lone_row.is_none() || is_total(column) => Some(unmatched(header.at, column, "column", "row")),
+        (_, Some(column)) if lone_row.is_none() || is_total(column) => {
+            Some(unmatched(header.at, column, "column", "row"))
+        }
         (Some(row), _) => Some(unmatched(row.at, &row.cells[0], "row", "column")),
         _ => in_labeled_rows(body, columns.len()),
     }
@@ -136,13 +153,16 @@ fn in_labeled_rows(body: &[Row], columns: usize) -> Option<Mistake> {
     for row in body {
         let label = quoted(&row.cells[0]);
         if !seen.insert(&row.cells[0]) {
-            return Some(Mistake::new(row.at, format!("the matrix has two rows {label}: give each node its own label")));
+            return Some(Mistake::new(
+                row.at,
+                format!("the matrix has two rows {label}: give each node its own label"),
+            ));
         }
         let values = row.cells.len() - 1;
         if values < columns || row.cells.iter().skip(1 + columns).any(|cell| !cell.is_empty()) {
             let cause = format!(
-                "the row {label} needs one value for each of the {columns} columns, but has {values}: write 0 where there is no \
-                 link, and no commas in numbers"
+                "the row {label} needs one value for each of the {columns} columns, but has \
+                 {values}: write 0 where there is no link, and no commas in numbers"
             );
             return Some(Mistake::new(row.at, cause));
         }
@@ -150,40 +170,56 @@ fn in_labeled_rows(body: &[Row], columns: usize) -> Option<Mistake> {
     None
 }
 
-/// The mistake in a table whose numbers look like latencies. It may have labels on its rows or its columns.
+/// The mistake in a table whose numbers look like latencies. It may have labels on its rows or its
+/// columns.
 fn in_shape(rows: &[Row]) -> Option<Mistake> {
-    let header = rows.first().filter(|top| top.cells.len() >= MIN_SIDE && !top.cells.iter().any(is_value));
+    let header =
+        rows.first().filter(|top| top.cells.len() >= MIN_SIDE && !top.cells.iter().any(is_value));
     let body = &rows[usize::from(header.is_some())..];
     let indent = usize::from(!body.iter().any(|row| row.cells.get(0).is_none_or(is_value)));
-    let table: Vec<Vec<&str>> = body.iter().map(|row| row.cells.iter().skip(indent).collect()).collect();
+    let table: Vec<Vec<&str>> =
+        body.iter().map(|row| row.cells.iter().skip(indent).collect()).collect();
     let width = table.first()?.len();
     let side = width.min(table.len());
-    if side < MIN_SIDE || table[..side].iter().any(|row| row.len() != width) || !has_latencies(&table, side) {
+    if side < MIN_SIDE
+        || table[..side].iter().any(|row| row.len() != width)
+        || !has_latencies(&table, side)
+    {
         return None;
     }
 
     if let Some(row) = body.get(side) {
         let start = quoted(&row.cells[0]);
         let cause = format!(
-            "the matrix has {side} columns, so the row that starts with {start} is one too many: remove it if it's a total"
+            "the matrix has {side} columns, so the row that starts with {start} is one too many: \
+             remove it if it's a total"
         );
         return Some(Mistake::new(row.at, cause));
     }
     if width > side {
-        let start = quoted(header.and_then(|header| header.cells.iter().next_back()).unwrap_or(table[0][side]));
+        let start = quoted(
+            header.and_then(|header| header.cells.iter().next_back()).unwrap_or(table[0][side]),
+        );
         let cause = format!(
-            "the matrix has {side} rows, so the column that starts with {start} is one too many: remove it if it's a total"
+            "the matrix has {side} rows, so the column that starts with {start} is one too many: \
+             remove it if it's a total"
         );
         return Some(Mistake::new(rows[0].at, cause));
     }
     body.iter().find_map(|row| {
         let word = row.cells.iter().skip(indent).find(|cell| !is_value(cell))?;
-        Some(Mistake::new(row.at, format!("{} in the matrix is not a number: write a time such as 20 or 20ms", quoted(word))))
+        Some(Mistake::new(
+            row.at,
+            format!(
+                "{} in the matrix is not a number: write a time such as 20 or 20ms",
+                quoted(word)
+            ),
+        ))
     })
 }
 
-/// Whether the top left square has an empty diagonal and mostly numbers elsewhere. The smallest one can do so by chance, so it also
-/// has to be symmetric, or be followed by its sums.
+/// Whether the top left square has an empty diagonal and mostly numbers elsewhere. The smallest one
+/// can do so by chance, so it also has to be symmetric, or be followed by its sums.
 fn has_latencies(table: &[Vec<&str>], side: usize) -> bool {
     let mut links = 0;
     let mut is_symmetric = true;
@@ -206,7 +242,9 @@ fn has_totals(table: &[Vec<&str>], side: usize) -> bool {
     if table[0].len() > side {
         return table.iter().all(|row| ends_with_sum(row));
     }
-    (0..side).all(|to| ends_with_sum(&table.iter().filter_map(|row| row.get(to).copied()).collect::<Vec<_>>()))
+    (0..side).all(|to| {
+        ends_with_sum(&table.iter().filter_map(|row| row.get(to).copied()).collect::<Vec<_>>())
+    })
 }
 
 /// A text of the file, short enough for a message.

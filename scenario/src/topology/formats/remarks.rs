@@ -1,4 +1,5 @@
-//! What users have to know about how a file was read: which column became what, in which unit, and what was changed.
+//! What users have to know about how a file was read: which column became what, in which unit, and
+//! what was changed.
 
 use super::columns::{Column, Field};
 use super::limits;
@@ -35,26 +36,39 @@ pub(crate) enum Unit {
 impl Remarks {
     /// Notes the name of a column.
     pub(crate) fn name(&mut self, column: Column, name: &str) {
-        if self.columns.len() < limits::DEPTH && self.columns.iter().all(|usage| usage.column != column) {
-            self.columns.push(Usage { column, name: name.to_owned(), range: None, units: Vec::new() });
+        if self.columns.len() < limits::DEPTH
+            && self.columns.iter().all(|usage| usage.column != column)
+        {
+            self.columns.push(Usage {
+                column,
+                name: name.to_owned(),
+                range: None,
+                units: Vec::new(),
+            });
         }
     }
 
-    /// Whether a column of units applies to a column of numbers: unless it is named after another one in the file.
+    /// Whether a column of units applies to a column of numbers: unless it is named after another
+    /// one in the file.
     pub(super) fn applies(&self, unit: &Column, numbers: &Column) -> bool {
         unit.is_unit_of(numbers) || !self.columns.iter().any(|usage| unit.is_unit_of(&usage.column))
     }
 
     /// Notes a value that counts.
     pub(crate) fn add(&mut self, column: Column, value: f64, unit: Unit) {
-        let Some(usage) = self.columns.iter_mut().find(|usage| usage.column == column) else { return };
-        usage.range = Some(usage.range.map_or((value, value), |(low, high)| (low.min(value), high.max(value))));
+        let Some(usage) = self.columns.iter_mut().find(|usage| usage.column == column) else {
+            return;
+        };
+        usage.range = Some(
+            usage.range.map_or((value, value), |(low, high)| (low.min(value), high.max(value))),
+        );
         if !usage.units.contains(&unit) {
             usage.units.push(unit);
         }
     }
 
-    /// A sentence for each column with numbers: `` `delay` is the latency of links, in ms (assumed): 11 ms to 118 ms ``.
+    /// A sentence for each column with numbers: `` `delay` is the latency of links, in ms
+    /// (assumed): 11 ms to 118 ms ``.
     pub(crate) fn columns(&self) -> impl Iterator<Item = String> {
         self.columns.iter().filter_map(Usage::describe)
     }
@@ -62,7 +76,8 @@ impl Remarks {
 
 impl Usage {
     fn describe(&self) -> Option<String> {
-        let (Self { column, name, .. }, (low, high), quantity) = (self, self.range?, self.column.field.quantity()?);
+        let (Self { column, name, .. }, (low, high), quantity) =
+            (self, self.range?, self.column.field.quantity()?);
         let named = |factor| quantity.unit_name(factor).unwrap_or("the unit in its name");
         let unit = |unit: &Unit| match unit {
             _ if quantity == Quantity::Relative => "relative to each other".to_owned(),
@@ -74,11 +89,18 @@ impl Usage {
         let mut units: Vec<_> = self.units.iter().map(unit).collect();
         units.dedup();
         let what = match column.field {
-            Field::Latency if column.is_round_trip => "the round trip of links, and half of it their latency".to_owned(),
-            field => format!("the {field} of {}", if column.is_of_links { "links" } else { "nodes" }),
+            Field::Latency if column.is_round_trip => {
+                "the round trip of links, and half of it their latency".to_owned()
+            }
+            field => {
+                format!("the {field} of {}", if column.is_of_links { "links" } else { "nodes" })
+            }
         };
-        let range =
-            if low < high { format!("{} to {}", quantity.format(low), quantity.format(high)) } else { quantity.format(low) };
+        let range = if low < high {
+            format!("{} to {}", quantity.format(low), quantity.format(high))
+        } else {
+            quantity.format(low)
+        };
         Some(format!("`{name}` is {what}, {}: {range}", units.join(" or ")))
     }
 }

@@ -20,23 +20,48 @@ impl Network {
         let (is_directed, directions) = self.directions();
         let mut text =
             "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<graphml xmlns=\"http://graphml.graphdrawing.org/xmlns\">\n".to_owned();
-        for (name, element) in OF_NODES.map(|name| (name, "node")).into_iter().chain(OF_LINKS.map(|name| (name, "edge"))) {
+        for (name, element) in OF_NODES
+            .map(|name| (name, "node"))
+            .into_iter()
+            .chain(OF_LINKS.map(|name| (name, "edge")))
+        {
             let kind = if name == "region" { "string" } else { "double" };
-            let _ = writeln!(text, "  <key id=\"{name}\" for=\"{element}\" attr.name=\"{name}\" attr.type=\"{kind}\"/>");
+            let _ = writeln!(
+                text,
+                "  <key id=\"{name}\" for=\"{element}\" attr.name=\"{name}\" \
+                 attr.type=\"{kind}\"/>"
+            );
         }
-        let _ = writeln!(text, "  <graph edgedefault=\"{}directed\">", if is_directed { "" } else { "un" });
+        let _ = writeln!(
+            text,
+            "  <graph edgedefault=\"{}directed\">",
+            if is_directed { "" } else { "un" }
+        );
         let mut element = |start: String, end: &str, values: Named| {
-            let data = values.iter().map(|(name, value)| format!("<data key=\"{name}\">{}</data>", escape(value.as_str())));
+            let data = values.iter().map(|(name, value)| {
+                format!("<data key=\"{name}\">{}</data>", escape(value.as_str()))
+            });
             let data: String = data.collect();
-            let _ =
-                if data.is_empty() { writeln!(text, "    <{start}/>") } else { writeln!(text, "    <{start}>{data}</{end}>") };
+            let _ = if data.is_empty() {
+                writeln!(text, "    <{start}/>")
+            } else {
+                writeln!(text, "    <{start}>{data}</{end}>")
+            };
         };
-        self.nodes
-            .iter()
-            .for_each(|node| element(format!("node id=\"{}\"", escape(node.name.as_str())), "node", node_values(node)));
+        self.nodes.iter().for_each(|node| {
+            element(
+                format!("node id=\"{}\"", escape(node.name.as_str())),
+                "node",
+                node_values(node),
+            )
+        });
         for (from, to, conditions) in directions {
             let [from, to] = [from, to].map(|node| escape(self.nodes[node as usize].name.as_str()));
-            element(format!("edge source=\"{from}\" target=\"{to}\""), "edge", link_values(&conditions));
+            element(
+                format!("edge source=\"{from}\" target=\"{to}\""),
+                "edge",
+                link_values(&conditions),
+            );
         }
         text + "  </graph>\n</graphml>\n"
     }
@@ -44,15 +69,25 @@ impl Network {
     /// The network as CSV: a table of nodes, and after an empty line one of links.
     pub fn to_csv(&self) -> String {
         let values = |names: [&'static str; 4], values: &Named| {
-            names.map(|name| values.iter().find(|(known, _)| *known == name).map_or_else(String::new, |(_, value)| mark(value)))
+            names.map(|name| {
+                values
+                    .iter()
+                    .find(|(known, _)| *known == name)
+                    .map_or_else(String::new, |(_, value)| mark(value))
+            })
         };
-        let nodes = self.nodes.iter().map(|node| [&[mark(&node.name)][..], &values(OF_NODES, &node_values(node))].concat());
+        let nodes = self
+            .nodes
+            .iter()
+            .map(|node| [&[mark(&node.name)][..], &values(OF_NODES, &node_values(node))].concat());
         let link = |(from, to, conditions): (u32, u32, Conditions)| {
             let ends = [from, to].map(|node| mark(&self.nodes[node as usize].name));
             [&ends[..], &values(OF_LINKS, &link_values(&conditions))].concat()
         };
         let nodes = table([&["name"][..], &OF_NODES].concat(), nodes);
-        nodes + "\n" + &table([&["source", "target"][..], &OF_LINKS].concat(), self.directions().1.map(link))
+        nodes
+            + "\n"
+            + &table([&["source", "target"][..], &OF_LINKS].concat(), self.directions().1.map(link))
     }
 
     /// Each direction of each link, or each link once if all are the same in both directions.
@@ -60,7 +95,11 @@ impl Network {
         let is_directed = self.links.iter().any(|link| link.there != link.back);
         let both = move |link: &Link| {
             let (low, high) = link.ends;
-            [(low, high, link.there), (high, low, link.back)].into_iter().take(if is_directed { 2 } else { 1 })
+            [(low, high, link.there), (high, low, link.back)].into_iter().take(if is_directed {
+                2
+            } else {
+                1
+            })
         };
         (is_directed, self.links.iter().flat_map(both))
     }
@@ -76,12 +115,19 @@ fn table(header: Vec<&str>, rows: impl Iterator<Item = Vec<String>>) -> String {
 
 fn node_values(node: &Node) -> Named {
     let rate = |rate: Option<u64>| rate.map(|rate| decimal(rate.saturating_mul(8), 6));
-    let values = [node.region.clone(), node.hash_power.map(|power| power.to_string()), rate(node.upload), rate(node.download)];
+    let values = [
+        node.region.clone(),
+        node.hash_power.map(|power| power.to_string()),
+        rate(node.upload),
+        rate(node.download),
+    ];
     OF_NODES.into_iter().zip(values).filter_map(|(name, value)| Some((name, value?))).collect()
 }
 
 fn link_values(conditions: &Conditions) -> Named {
-    let time = |time: Option<Duration>| time.map(|time| decimal(u64::try_from(time.as_nanos()).unwrap_or(u64::MAX), 6));
+    let time = |time: Option<Duration>| {
+        time.map(|time| decimal(u64::try_from(time.as_nanos()).unwrap_or(u64::MAX), 6))
+    };
     let values = [
         time(conditions.latency),
         time(conditions.jitter),

@@ -1,7 +1,8 @@
 //! Decides whether a command means the cluster that a directory holds.
 //!
-//! It does if it arrives at the stored preset, apart from the notes. But a release may change a built-in preset, so it also does if it
-//! repeats the command that created the cluster. Either way, the cluster runs with the stored preset.
+//! It does if it arrives at the stored preset, apart from the notes. But a release may change a
+//! built-in preset, so it also does if it repeats the command that created the cluster. Either way,
+//! the cluster runs with the stored preset.
 
 use super::portable_text;
 use crate::error::CliError;
@@ -22,18 +23,22 @@ pub(super) fn check_same_cluster(
 ) -> Result<(), CliError> {
     let Some(difference) = difference(stored, given) else { return Ok(()) };
 
-    let is_same_source = arguments.is_built_in && stored.name == given.name && has_same_network_file(stored, given);
+    let is_same_source =
+        arguments.is_built_in && stored.name == given.name && has_same_network_file(stored, given);
     let has_same_arguments = || match &description.command {
         Some(first) => first == arguments,
-        None => has_same_network(stored, given) && is_in_force(path, description, stored, &arguments.set),
+        None => {
+            has_same_network(stored, given)
+                && is_in_force(path, description, stored, &arguments.set)
+        }
     };
     if is_same_source && has_same_arguments() {
         return Ok(());
     }
 
     Err(CliError::Usage(sanitize(&format!(
-        "--data-dir {}: its cluster was created with {difference}. To resume it, omit PRESET, --set, --seed and --transport. For a \
-         new cluster, choose another directory",
+        "--data-dir {}: its cluster was created with {difference}. To resume it, omit PRESET, \
+         --set, --seed and --transport. For a new cluster, choose another directory",
         path.display()
     ))))
 }
@@ -42,8 +47,8 @@ fn has_same_network_file(stored: &Preset, given: &Preset) -> bool {
     stored.topology.file().map(|file| file.hash()) == given.topology.file().map(|file| file.hash())
 }
 
-/// Whether two presets agree in what no release has changed in a built-in one. If the directory doesn't record its command, a difference
-/// there is the only sign of an omitted `--set`.
+/// Whether two presets agree in what no release has changed in a built-in one. If the directory
+/// doesn't record its command, a difference there is the only sign of an omitted `--set`.
 fn has_same_network(stored: &Preset, given: &Preset) -> bool {
     let with_given_network = Preset {
         seed: given.seed,
@@ -57,20 +62,29 @@ fn has_same_network(stored: &Preset, given: &Preset) -> bool {
 }
 
 /// Whether the stored preset has the values of `--set` already.
-fn is_in_force(path: &Path, description: &Description, stored: &Preset, changes: &[String]) -> bool {
-    // The topologies have been compared, and the path of a network file would lead elsewhere from the directory.
-    let changes: Vec<_> = changes.iter().filter(|change| !change.starts_with("topology")).cloned().collect();
+fn is_in_force(
+    path: &Path,
+    description: &Description,
+    stored: &Preset,
+    changes: &[String],
+) -> bool {
+    // The topologies have been compared, and the path of a network file would lead elsewhere from
+    // the directory.
+    let changes: Vec<_> =
+        changes.iter().filter(|change| !change.starts_with("topology")).cloned().collect();
     let Ok(changed) = description.preset(path, &changes) else { return false };
 
     // `--seed`, `--transport` and `--data-dir` override the changes.
-    let changed = Preset { seed: stored.seed, transport: stored.transport, engine: stored.engine, ..changed };
+    let changed =
+        Preset { seed: stored.seed, transport: stored.transport, engine: stored.engine, ..changed };
     difference(stored, &changed).is_none()
 }
 
 /// What sets the stored preset apart from the given one: `seed = 1, not 2`.
 fn difference(stored: &Preset, given: &Preset) -> Option<String> {
     let is_stored_automatic = stored.relay.fan_out == Relay::AUTOMATIC_FAN_OUT;
-    let relay = if is_stored_automatic { given.relay.as_stored_before_0_1_7() } else { given.relay };
+    let relay =
+        if is_stored_automatic { given.relay.as_stored_before_0_1_7() } else { given.relay };
     let given = &Preset { relay, ..given.clone() };
 
     let texts = [stored, given].map(|preset| portable_text(&without_notes(preset)));
@@ -92,10 +106,14 @@ fn first_difference(prefix: &str, stored: &toml::Table, given: &toml::Table) -> 
     let empty = toml::Table::new();
 
     match (stored.get(key), given.get(key)) {
-        (Some(Value::Table(stored)), Some(Value::Table(given))) => first_difference(&format!("{path}."), stored, given),
+        (Some(Value::Table(stored)), Some(Value::Table(given))) => {
+            first_difference(&format!("{path}."), stored, given)
+        }
         (Some(Value::Table(stored)), None) => first_difference(&format!("{path}."), stored, &empty),
         (None, Some(Value::Table(given))) => first_difference(&format!("{path}."), &empty, given),
-        (Some(Value::Array(_)), _) | (_, Some(Value::Array(_))) => Some(format!("other entries in {path}")),
+        (Some(Value::Array(_)), _) | (_, Some(Value::Array(_))) => {
+            Some(format!("other entries in {path}"))
+        }
         (Some(stored), Some(given)) => Some(format!("{path} = {stored}, not {given}")),
         (Some(stored), None) => Some(format!("{path} = {stored}")),
         (None, given) => Some(format!("the default {path}, not {}", given?)),
@@ -105,8 +123,13 @@ fn first_difference(prefix: &str, stored: &toml::Table, given: &toml::Table) -> 
 /// A preset without what only presents its run, which any release may change in a built-in one.
 fn without_notes(preset: &Preset) -> Preset {
     let faults = preset.triggers.iter().filter(|trigger| trigger.fault.is_some());
-    let triggers =
-        faults.map(|trigger| Trigger { scene: Scene::default(), name: None, after: None, before: None, ..trigger.clone() });
+    let triggers = faults.map(|trigger| Trigger {
+        scene: Scene::default(),
+        name: None,
+        after: None,
+        before: None,
+        ..trigger.clone()
+    });
     Preset {
         title: String::new(),
         about: String::new(),

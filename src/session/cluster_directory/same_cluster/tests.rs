@@ -6,10 +6,15 @@ const FIRST_RELEASE_WITH_DIRECTORIES: &str = "f7991058";
 
 /// A command with a built-in preset.
 fn command(set: &[&str]) -> PresetArguments {
-    PresetArguments { is_built_in: true, set: set.iter().map(|&line| line.to_owned()).collect(), ..PresetArguments::default() }
+    PresetArguments {
+        is_built_in: true,
+        set: set.iter().map(|&line| line.to_owned()).collect(),
+        ..PresetArguments::default()
+    }
 }
 
-/// What a command with `--data-dir` makes of a built-in preset or a file. `None` if that can't be stored.
+/// What a command with `--data-dir` makes of a built-in preset or a file. `None` if that can't be
+/// stored.
 fn preset_of(source: &str, arguments: &PresetArguments) -> Option<Preset> {
     let mut preset = Preset::find_with(source, &arguments.set).ok()?;
     preset.seed = arguments.seed.unwrap_or(preset.seed);
@@ -19,16 +24,27 @@ fn preset_of(source: &str, arguments: &PresetArguments) -> Option<Preset> {
 }
 
 fn describe(preset: &Preset, first_command: Option<PresetArguments>) -> Description {
-    let mut description = Description::new(Path::new("lab"), preset.name.clone(), portable_text(preset), command(&[]), 0);
+    let mut description = Description::new(
+        Path::new("lab"),
+        preset.name.clone(),
+        portable_text(preset),
+        command(&[]),
+        0,
+    );
     description.command = first_command;
     description
 }
 
-fn resume(description: &Description, name: &str, arguments: &PresetArguments) -> Result<(), String> {
+fn resume(
+    description: &Description,
+    name: &str,
+    arguments: &PresetArguments,
+) -> Result<(), String> {
     let path = Path::new("lab");
     let stored = description.preset(path, &[]).unwrap();
     let given = preset_of(name, arguments).unwrap();
-    check_same_cluster(path, description, &stored, &given, arguments).map_err(|error| error.to_string())
+    check_same_cluster(path, description, &stored, &given, arguments)
+        .map_err(|error| error.to_string())
 }
 
 #[test]
@@ -38,12 +54,17 @@ fn command_resumes_the_cluster_of_any_release() {
     let commands = [command(&[]), command(&["links.latency = '7ms'", "topology.kind = 'line'"])];
 
     let mut resumed = [0; 2];
-    for release in releases.lines().skip_while(|release| *release != FIRST_RELEASE_WITH_DIRECTORIES) {
+    for release in releases.lines().skip_while(|release| *release != FIRST_RELEASE_WITH_DIRECTORIES)
+    {
         for (name, _) in BUILT_IN {
             let file = fixtures.join(format!("{release}/presets/{name}.toml"));
             for (arguments, count) in commands.iter().zip(&mut resumed) {
                 let Some(released) = preset_of(file.to_str().unwrap(), arguments) else { continue };
-                assert_eq!(resume(&describe(&released, None), name, arguments), Ok(()), "{name} of {release}");
+                assert_eq!(
+                    resume(&describe(&released, None), name, arguments),
+                    Ok(()),
+                    "{name} of {release}"
+                );
                 *count += 1;
             }
         }
@@ -55,7 +76,9 @@ fn command_resumes_the_cluster_of_any_release() {
 fn command_resumes_its_cluster_after_the_built_in_preset_has_been_tuned() {
     let arguments = command(&["nodes.count = 4", "links.latency = '7ms'"]);
     let mut earlier = arguments.clone();
-    earlier.set.extend(["relay.fan_out = 1", "nodes.mining.block_time = '9s'", "expect = []"].map(str::to_owned));
+    earlier.set.extend(
+        ["relay.fan_out = 1", "nodes.mining.block_time = '9s'", "expect = []"].map(str::to_owned),
+    );
     let stored = preset_of("ring-8", &earlier).unwrap();
 
     for first_command in [Some(arguments.clone()), None] {
@@ -63,7 +86,10 @@ fn command_resumes_its_cluster_after_the_built_in_preset_has_been_tuned() {
     }
 
     let with_former_seed = Preset { seed: 1, ..stored };
-    assert_eq!(resume(&describe(&with_former_seed, Some(arguments.clone())), "ring-8", &arguments), Ok(()));
+    assert_eq!(
+        resume(&describe(&with_former_seed, Some(arguments.clone())), "ring-8", &arguments),
+        Ok(())
+    );
 }
 
 #[test]
@@ -103,7 +129,8 @@ fn recorded_command_tells_an_omitted_value_and_a_file_from_tuning() {
     let from_file = PresetArguments { is_built_in: false, ..command(&[]) };
 
     for first_command in [first, from_file] {
-        let error = resume(&describe(&stored, Some(first_command)), "ring-8", &command(&[])).unwrap_err();
+        let error =
+            resume(&describe(&stored, Some(first_command)), "ring-8", &command(&[])).unwrap_err();
         assert!(error.contains("created with relay.fan_out = 1"), "{error}");
     }
 }

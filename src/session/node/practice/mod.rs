@@ -1,6 +1,8 @@
-//! Practice peers: ordinary nodes that run in this process, so that somebody who is alone has peers to watch.
+//! Practice peers: ordinary nodes that run in this process, so that somebody who is alone has peers
+//! to watch.
 //!
-//! They keep everything in memory, don't listen, and dial only the user's node. So no other node ever learns of them.
+//! They keep everything in memory, don't listen, and dial only the user's node. So no other node
+//! ever learns of them.
 
 use super::sample_payments::{self, RESERVE};
 use crate::rpc::reachable;
@@ -17,14 +19,16 @@ use std::time::Duration;
 use tokio::time::{Instant, Interval};
 
 const MAX_PEERS: usize = 5;
-/// The hashes per second that all practice peers share. With more, the user's side of a fork would outweigh a friend's.
+/// The hashes per second that all practice peers share. With more, the user's side of a fork would
+/// outweigh a friend's.
 const TOTAL_HASH_RATE: u64 = Mining::DEFAULT_TRIES / 4;
 /// The time between two payments of one practice peer.
 const PAYMENT_INTERVAL: Duration = Duration::from_secs(3);
-/// A practice peer doesn't listen, so only it can restore the connection. It has to be quick, or a spammer's reputation recovers
-/// between the drops and never falls far enough for a ban.
+/// A practice peer doesn't listen, so only it can restore the connection. It has to be quick, or a
+/// spammer's reputation recovers between the drops and never falls far enough for a ban.
 const LONGEST_REDIAL_PAUSE: Duration = Duration::from_millis(500);
-/// What a practice peer takes from the faucet when it runs low, in hundredths of a coin. Its first block can be minutes away.
+/// What a practice peer takes from the faucet when it runs low, in hundredths of a coin. Its first
+/// block can be minutes away.
 const POCKET_MONEY: u64 = 5_000;
 
 /// What a practice peer has to know about the user's node, besides its address.
@@ -70,7 +74,10 @@ impl<'a> PracticePeers<'a> {
             .config(self.config(&name)?)
             .transport(self.plan.transport)
             .workers(Workers::new(1));
-        let node = builder.spawn().await.map_err(|error| format!("cannot start a practice peer: {error}"))?;
+        let node = builder
+            .spawn()
+            .await
+            .map_err(|error| format!("cannot start a practice peer: {error}"))?;
 
         self.last_number = number;
         self.peers.push(PracticePeer { number, node });
@@ -84,14 +91,20 @@ impl<'a> PracticePeers<'a> {
             return Err(format!("you have {MAX_PEERS} practice peers already, which is the limit"));
         }
         if self.peers.len() >= max_inbound {
-            return Err(format!("--max-inbound is {max_inbound}, which leaves no room for another practice peer"));
+            return Err(format!(
+                "--max-inbound is {max_inbound}, which leaves no room for another practice peer"
+            ));
         }
         Ok(())
     }
 
-    /// The configuration of a practice peer. It mines only once [`Self::share_out_work`] has given it a rate.
+    /// The configuration of a practice peer. It mines only once [`Self::share_out_work`] has given
+    /// it a rate.
     fn config(&self, name: &str) -> Result<Config, String> {
-        let listening = self.own.address().ok_or("your node doesn't listen, so a practice peer cannot connect")?;
+        let listening = self
+            .own
+            .address()
+            .ok_or("your node doesn't listen, so a practice peer cannot connect")?;
         let address = reachable(listening);
 
         let mut config = Config {
@@ -113,7 +126,9 @@ impl<'a> PracticePeers<'a> {
     }
 
     pub(super) async fn remove(&mut self, number: u32) {
-        let Some(position) = self.peers.iter().position(|peer| peer.number == number) else { return };
+        let Some(position) = self.peers.iter().position(|peer| peer.number == number) else {
+            return;
+        };
 
         // Stopping fails only if a node cannot store its chain, and this one stores nothing.
         let _ = self.peers.remove(position).node.stop().await;
@@ -129,7 +144,8 @@ impl<'a> PracticePeers<'a> {
         }
 
         let interval = PAYMENT_INTERVAL.checked_div(count);
-        self.payment_timer = interval.map(|interval| timer::every(interval, Instant::now() + interval / 3));
+        self.payment_timer =
+            interval.map(|interval| timer::every(interval, Instant::now() + interval / 3));
     }
 
     /// Waits until it is the next peer's turn to pay.
@@ -165,7 +181,8 @@ impl<'a> PracticePeers<'a> {
     }
 }
 
-/// Has the faucet pay a node, unless one of the faucet's payments is waiting for a block. That may well be the last one to this node.
+/// Has the faucet pay a node, unless one of the faucet's payments is waiting for a block. That may
+/// well be the last one to this node.
 async fn draw_from_faucet(node: &Node, spec: &ChainSpec) -> Result<(), RequestError> {
     let faucet = ChainSpec::lab_faucet();
     let from = faucet.account_id();
@@ -174,7 +191,14 @@ async fn draw_from_faucet(node: &Node, spec: &ChainSpec) -> Result<(), RequestEr
         return Ok(());
     }
 
-    let transfer = Transfer { chain: spec.chain, from, to: node.id().account(), amount: POCKET_MONEY, fee: DEFAULT_FEE, nonce };
+    let transfer = Transfer {
+        chain: spec.chain,
+        from,
+        to: node.id().account(),
+        amount: POCKET_MONEY,
+        fee: DEFAULT_FEE,
+        nonce,
+    };
     node.submit(transfer.sign(&faucet)).await?;
     Ok(())
 }

@@ -6,7 +6,12 @@ use std::net::Ipv4Addr;
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 fn plan(transport: Transport) -> PracticePlan {
-    PracticePlan { spec: ChainSpec::lab().into(), transport, max_inbound: Config::default().max_inbound, is_pruned: false }
+    PracticePlan {
+        spec: ChainSpec::lab().into(),
+        transport,
+        max_inbound: Config::default().max_inbound,
+        is_pruned: false,
+    }
 }
 
 fn listening_node() -> NodeBuilder {
@@ -22,7 +27,8 @@ async fn wait_until(what: &str, mut is_done: impl AsyncFnMut() -> bool) {
 }
 
 async fn wait_for_peers(node: &Node, count: usize) {
-    wait_until("the peers are connected", async || node.peers().await.unwrap().len() == count).await;
+    wait_until("the peers are connected", async || node.peers().await.unwrap().len() == count)
+        .await;
 }
 
 async fn hash_rate(practice: &PracticePeers<'_>) -> u64 {
@@ -61,7 +67,8 @@ async fn handful_of_peers_shares_a_quarter_of_the_default_hash_rate() {
 #[tokio::test(flavor = "multi_thread")]
 async fn peer_is_refused_without_an_inbound_slot() {
     let own = listening_node().spawn().await.unwrap();
-    let mut practice = PracticePeers::new(PracticePlan { max_inbound: 1, ..plan(Transport::default()) }, &own);
+    let mut practice =
+        PracticePeers::new(PracticePlan { max_inbound: 1, ..plan(Transport::default()) }, &own);
 
     practice.add().await.unwrap();
     assert!(practice.add().await.unwrap_err().to_string().contains("--max-inbound is 1"));

@@ -1,4 +1,5 @@
-//! One table of commands, run against every host. Each has a node called n0 that mines with 500 hashes per second.
+//! One table of commands, run against every host. Each has a node called n0 that mines with 500
+//! hashes per second.
 
 mod rigs;
 
@@ -7,8 +8,9 @@ use rigs::{Kind, RATE, Rig};
 use rumormill_node::chain::NodeId;
 use rumormill_scenario::preset::{DoubleSpend, Fault};
 use rumormill_scenario::state::model::{
-    Capability, ClassTopology, ClockMode, FaultRequest, Host, HostCommand, Misconduct, Node, NodeRequest, PlaybackRequest,
-    Refusal, RelayKind, RunRequest, Snapshot, UndoTarget, answer_text,
+    Capability, ClassTopology, ClockMode, FaultRequest, Host, HostCommand, Misconduct, Node,
+    NodeRequest, PlaybackRequest, Refusal, RelayKind, RunRequest, Snapshot, UndoTarget,
+    answer_text,
 };
 use rumormill_scenario::values::{LinkChange, Selection};
 use std::net::TcpListener;
@@ -43,7 +45,12 @@ impl Row {
     }
 
     fn mining(is_on: bool, answer: &str) -> Self {
-        Self::new(HostCommand::Node(0, NodeRequest::Mining { is_on }), WITH_MINING, Capability::Mining, answer)
+        Self::new(
+            HostCommand::Node(0, NodeRequest::Mining { is_on }),
+            WITH_MINING,
+            Capability::Mining,
+            answer,
+        )
     }
 
     fn undo(target: UndoTarget, answer: &str) -> Self {
@@ -68,7 +75,11 @@ fn has_message(run: &Snapshot, note: &str) -> bool {
 }
 
 fn ban_bob(seconds: u64) -> NodeRequest {
-    NodeRequest::Ban { id: BOB.to_string(), name: "bob".to_owned(), duration: Some(Duration::from_secs(seconds)) }
+    NodeRequest::Ban {
+        id: BOB.to_string(),
+        name: "bob".to_owned(),
+        duration: Some(Duration::from_secs(seconds)),
+    }
 }
 
 fn unban_bob() -> NodeRequest {
@@ -78,66 +89,105 @@ fn unban_bob() -> NodeRequest {
 /// Something listens at `silent`, and never answers.
 fn node_rows(silent: &str) -> Vec<Row> {
     let address = silent.to_owned();
-    let pay = |amount| NodeRequest::Pay { to: BOB.to_string(), name: "bob".to_owned(), amount, fee: 1 };
+    let pay =
+        |amount| NodeRequest::Pay { to: BOB.to_string(), name: "bob".to_owned(), amount, fee: 1 };
     vec![
         Row::mining(true, "n0 is mining already"),
         Row::mining(false, "n0 stops mining").then(|run| hash_rate(run) == 0),
         Row::mining(false, "n0 isn't mining"),
         Row::mining(true, "n0 starts mining").then(|run| hash_rate(run) == RATE),
         Row::mining(false, "n0 stops mining").then(|run| hash_rate(run) == 0),
-        Row::undo(UndoTarget::Latest(None), "undid the last change: n0 stops mining").then(|run| hash_rate(run) == RATE),
+        Row::undo(UndoTarget::Latest(None), "undid the last change: n0 stops mining")
+            .then(|run| hash_rate(run) == RATE),
         Row::of_node(NodeRequest::Mine { blocks: 2 }, "n0 mines 2 blocks")
             .then(|run| n0(run).blocks_mined >= 2 && n0(run).balance > 0),
-        Row::of_node(pay(250), "n0 pays 2.50 coins to bob").then(|run| run.payments.iter().any(|it| it.transfer.amount == 250)),
+        Row::of_node(pay(250), "n0 pays 2.50 coins to bob")
+            .then(|run| run.payments.iter().any(|it| it.transfer.amount == 250)),
         Row::of_node(pay(u64::MAX / 2), "n0: "),
         Row::of_node(NodeRequest::Publish, "n0 publishes a message of 1 KiB")
             .then(|run| run.logs.iter().any(|line| line.text.contains("1,024 bytes"))),
         Row::of_node(NodeRequest::Rumor { text: "0xab".to_owned() }, "n0 spreads your rumor")
             .then(|run| has_message(run, "0xab")),
         Row::of_node(NodeRequest::Connect { address: "nowhere".to_owned() }, "\"nowhere\": "),
-        Row::of_node(NodeRequest::Connect { address: address.clone() }, &format!("n0 connects to {silent}")),
+        Row::of_node(
+            NodeRequest::Connect { address: address.clone() },
+            &format!("n0 connects to {silent}"),
+        ),
         Row::of_node(NodeRequest::Forget { address }, &format!("n0 forgets {silent}")),
-        Row::of_node(NodeRequest::Disconnect { id: BOB.to_string(), name: "bob".to_owned() }, "n0 disconnects from bob"),
+        Row::of_node(
+            NodeRequest::Disconnect { id: BOB.to_string(), name: "bob".to_owned() },
+            "n0 disconnects from bob",
+        ),
         Row::of_node(ban_bob(600), "n0 bans bob").then(|run| n0(run).bans.len() == 1),
         Row::of_node(unban_bob(), "n0 unbans bob").then(|run| n0(run).bans.is_empty()),
         Row::of_node(ban_bob(600), "n0 bans bob").then(|run| n0(run).bans.len() == 1),
-        Row::undo(UndoTarget::AllFaults, "there is no fault to undo").then(|run| n0(run).bans.len() == 1),
-        Row::undo(UndoTarget::Fault(None), "no fault is active").then(|run| n0(run).bans.len() == 1),
-        Row::undo(UndoTarget::Latest(None), "undid the last change: n0 bans bob").then(|run| n0(run).bans.is_empty()),
+        Row::undo(UndoTarget::AllFaults, "there is no fault to undo")
+            .then(|run| n0(run).bans.len() == 1),
+        Row::undo(UndoTarget::Fault(None), "no fault is active")
+            .then(|run| n0(run).bans.len() == 1),
+        Row::undo(UndoTarget::Latest(None), "undid the last change: n0 bans bob")
+            .then(|run| n0(run).bans.is_empty()),
     ]
 }
 
 fn fault_rows() -> Vec<Row> {
-    let slow = HostCommand::inject(Fault::link(0, None, LinkChange::latency(Duration::from_millis(200))), None);
-    let spam = FaultRequest::Misbehave { node: 0, how: Misconduct::Spam, duration: Duration::from_secs(600) };
-    let attack = FaultRequest::DoubleSpend { attacker: 0, attempt: DoubleSpend::against(0), share: None };
-    let add = FaultRequest::Add { node: None, to: Selection::of_nodes([0]), bandwidth: Some(1_000) };
-    let of_cluster = |command, answer| Row::new(command, ONLY_CLUSTER, Capability::ClusterFaults, answer);
+    let slow = HostCommand::inject(
+        Fault::link(0, None, LinkChange::latency(Duration::from_millis(200))),
+        None,
+    );
+    let spam = FaultRequest::Misbehave {
+        node: 0,
+        how: Misconduct::Spam,
+        duration: Duration::from_secs(600),
+    };
+    let attack =
+        FaultRequest::DoubleSpend { attacker: 0, attempt: DoubleSpend::against(0), share: None };
+    let add =
+        FaultRequest::Add { node: None, to: Selection::of_nodes([0]), bandwidth: Some(1_000) };
+    let of_cluster =
+        |command, answer| Row::new(command, ONLY_CLUSTER, Capability::ClusterFaults, answer);
     vec![
-        Row::new(slow, WITH_UNDO, Capability::Faults, "fault #1: latency 200ms").then(|run| run.faults.len() == 1),
+        Row::new(slow, WITH_UNDO, Capability::Faults, "fault #1: latency 200ms")
+            .then(|run| run.faults.len() == 1),
         Row::new(HostCommand::Fault(spam), WITH_UNDO, Capability::Misbehavior, "fault #2: ")
             .then(|run| n0(run).adversary.is_some()),
-        Row::undo(UndoTarget::Misbehavior(0), "undid fault #2: ").then(|run| n0(run).adversary.is_none()),
+        Row::undo(UndoTarget::Misbehavior(0), "undid fault #2: ")
+            .then(|run| n0(run).adversary.is_none()),
         Row::undo(UndoTarget::Pause(0), "n0 is not paused"),
         Row::undo(UndoTarget::Fault(Some(2)), "fault #2 is not active"),
-        Row::undo(UndoTarget::AllFaults, "undid fault #1: latency 200ms").then(|run| run.faults.is_empty()),
+        Row::undo(UndoTarget::AllFaults, "undid fault #1: latency 200ms")
+            .then(|run| run.faults.is_empty()),
         of_cluster(HostCommand::Fault(attack), "choose two different nodes"),
-        Row::new(HostCommand::Fault(add), WITH_UNDO, Capability::AddNodes, "")
-            .then(|run| run.nodes.len() == 3 || n0(run).peers.iter().any(|peer| peer.is_practice_peer_of(n0(run)))),
-        of_cluster(HostCommand::inject(Fault::Kill(1.into()), None), "fault #4: kill n1").then(|run| !run.nodes[1].is_running()),
+        Row::new(HostCommand::Fault(add), WITH_UNDO, Capability::AddNodes, "").then(|run| {
+            run.nodes.len() == 3
+                || n0(run).peers.iter().any(|peer| peer.is_practice_peer_of(n0(run)))
+        }),
+        of_cluster(HostCommand::inject(Fault::Kill(1.into()), None), "fault #4: kill n1")
+            .then(|run| !run.nodes[1].is_running()),
     ]
 }
 
 fn run_rows() -> Vec<Row> {
-    let row = |request, takers, needs, answer| Row::new(HostCommand::Run(request), takers, needs, answer);
-    let of_cluster = |request, answer| row(request, ONLY_CLUSTER, Capability::ClusterFaults, answer);
+    let row =
+        |request, takers, needs, answer| Row::new(HostCommand::Run(request), takers, needs, answer);
+    let of_cluster =
+        |request, answer| row(request, ONLY_CLUSTER, Capability::ClusterFaults, answer);
     vec![
-        row(RunRequest::AllMining { is_on: false }, WITH_MINING, Capability::Mining, "").then(|run| hash_rate(run) == 0),
-        row(RunRequest::AllMining { is_on: true }, WITH_MINING, Capability::Mining, "").then(|run| hash_rate(run) == RATE),
-        row(RunRequest::ToggleTraffic, WITH_UNDO, Capability::Traffic, "").then(|run| run.sends_sample_payments),
-        row(RunRequest::Topology(ClassTopology::Ring), &[Kind::Class], Capability::Topology, "topology ring"),
+        row(RunRequest::AllMining { is_on: false }, WITH_MINING, Capability::Mining, "")
+            .then(|run| hash_rate(run) == 0),
+        row(RunRequest::AllMining { is_on: true }, WITH_MINING, Capability::Mining, "")
+            .then(|run| hash_rate(run) == RATE),
+        row(RunRequest::ToggleTraffic, WITH_UNDO, Capability::Traffic, "")
+            .then(|run| run.sends_sample_payments),
+        row(
+            RunRequest::Topology(ClassTopology::Ring),
+            &[Kind::Class],
+            Capability::Topology,
+            "topology ring",
+        ),
         row(RunRequest::Dismiss(0), &[Kind::Watch], Capability::Dismiss, "n0 is running"),
-        of_cluster(RunRequest::HashRate { node: 0, rate: 77 }, "n0 starts mining").then(|run| hash_rate(run) == 77),
+        of_cluster(RunRequest::HashRate { node: 0, rate: 77 }, "n0 starts mining")
+            .then(|run| hash_rate(run) == 77),
         of_cluster(RunRequest::SavePreset(None), "saved"),
         of_cluster(RunRequest::SaveChains, "saved snapshot 1"),
         of_cluster(RunRequest::RestoreChains(Some(2)), "there is no snapshot 2"),
@@ -149,9 +199,11 @@ fn playback_rows() -> Vec<Row> {
     let row = |request, takers, needs| Row::new(HostCommand::Playback(request), takers, needs, "");
     vec![
         row(PlaybackRequest::Seek(Duration::ZERO), &[Kind::Replay], Capability::Seek),
-        row(PlaybackRequest::Speed(200), WITH_PACE, Capability::Speed).then(|run| run.clock.speed_percent == 200),
+        row(PlaybackRequest::Speed(200), WITH_PACE, Capability::Speed)
+            .then(|run| run.clock.speed_percent == 200),
         row(PlaybackRequest::TogglePause, WITH_PACE, Capability::Pause),
-        row(PlaybackRequest::Step, WITH_PACE, Capability::Step).then(|run| run.clock.mode == ClockMode::Paused),
+        row(PlaybackRequest::Step, WITH_PACE, Capability::Step)
+            .then(|run| run.clock.mode == ClockMode::Paused),
     ]
 }
 
@@ -169,9 +221,14 @@ async fn check_table(kind: Kind) {
     let parts = rigs::Parts::start(kind).await;
     let mut rig = parts.rig().await;
     let host = rig.host();
-    assert_eq!(Host::deduced_from(&rig.snapshot()).kind, host.kind, "a recording would be taken for another host");
+    assert_eq!(
+        Host::deduced_from(&rig.snapshot()).kind,
+        host.kind,
+        "a recording would be taken for another host"
+    );
 
-    for row in [node_rows(&silent), fault_rows(), run_rows(), playback_rows()].into_iter().flatten() {
+    for row in [node_rows(&silent), fault_rows(), run_rows(), playback_rows()].into_iter().flatten()
+    {
         let answer = rig.perform(row.command.clone()).await;
         let context = format!("{kind:?} answers {:?} with {answer:?}", row.command);
         let is_unsupported = matches!(answer, Some(Err(Refusal::Unsupported(_))));
@@ -239,7 +296,10 @@ async fn two_dashboards_of_one_node_agree_on_its_hash_rate_and_its_bans() {
     watcher.perform(request(ban_bob(6_000))).await.unwrap().unwrap();
 
     // The watcher has overridden both changes.
-    assert_eq!(own.perform(undo).await, Some(Err(Refusal::Needless("there is nothing to undo".to_owned()))));
+    assert_eq!(
+        own.perform(undo).await,
+        Some(Err(Refusal::Needless("there is nothing to undo".to_owned())))
+    );
     assert_eq!(hash_rate(&own.snapshot()), RATE);
     assert_eq!(n0(&own.snapshot()).bans.len(), 1);
 }

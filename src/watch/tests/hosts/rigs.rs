@@ -17,7 +17,9 @@ use rumormill_node::{Node, Simulation};
 use rumormill_scenario::class::{Aggregator, Class, Members};
 use rumormill_scenario::recording::{Player, Reader};
 use rumormill_scenario::run::{BrowserHost, LiveSimulation, OwnFaults};
-use rumormill_scenario::state::model::{Answer, ClassTopology, Host, HostCommand, LogLevel, Refusal, RunKind, Snapshot};
+use rumormill_scenario::state::model::{
+    Answer, ClassTopology, Host, HostCommand, LogLevel, Refusal, RunKind, Snapshot,
+};
 use rumormill_scenario::state::{RunEvent, RunInfo, tee};
 use rumormill_scenario::{NodeClients, Preset};
 use std::cell::Cell;
@@ -51,7 +53,11 @@ pub(super) enum Kind {
 }
 
 fn config() -> Config {
-    Config { mining: Some(Mining { tries_per_second: RATE }), reports_transfers: true, ..Config::default() }
+    Config {
+        mining: Some(Mining { tries_per_second: RATE }),
+        reports_transfers: true,
+        ..Config::default()
+    }
 }
 
 fn outputs(kind: RunKind, nodes: &[&str]) -> Arc<Outputs> {
@@ -67,7 +73,10 @@ fn snapshot(outputs: &Outputs) -> Arc<Snapshot> {
 async fn start_node(outputs: &Outputs) -> (Node, UnboundedReceiver<NodeEvent>) {
     let keys = KeyPair::from_seed([1; 32]);
     let (sink, changes) = tap_changes(tee(outputs.sinks()));
-    let builder = Node::builder(ChainSpec::lab()).config(config()).keys(keys.clone()).behavior(OwnFaults::behavior(keys));
+    let builder = Node::builder(ChainSpec::lab())
+        .config(config())
+        .keys(keys.clone())
+        .behavior(OwnFaults::behavior(keys));
     let node = builder.listen(([127, 0, 0, 1], 0)).event_sink(0, sink).spawn().await.unwrap();
 
     wait_until("the node runs", || snapshot(outputs).nodes[0].is_running()).await;
@@ -75,7 +84,11 @@ async fn start_node(outputs: &Outputs) -> (Node, UnboundedReceiver<NodeEvent>) {
 }
 
 fn start_cluster() -> LiveSimulation {
-    LiveSimulation::start(Preset::parse("pair", PRESET).unwrap(), None, Rc::new(|_, _| "saved".to_owned()))
+    LiveSimulation::start(
+        Preset::parse("pair", PRESET).unwrap(),
+        None,
+        Rc::new(|_, _| "saved".to_owned()),
+    )
 }
 
 fn advance(run: &mut LiveSimulation, by: Duration) {
@@ -99,7 +112,8 @@ pub(super) struct Parts {
 impl Parts {
     pub(super) async fn start(kind: Kind) -> Self {
         let has_own_session = matches!(kind, Kind::Node | Kind::Watch);
-        let outputs = outputs(if has_own_session { RunKind::Node } else { RunKind::Experiment }, &["n0"]);
+        let outputs =
+            outputs(if has_own_session { RunKind::Node } else { RunKind::Experiment }, &["n0"]);
         if !has_own_session {
             return Self { kind, outputs, node: None, changes: Cell::new(None), server: None };
         }
@@ -109,11 +123,25 @@ impl Parts {
         nodes.insert(0, NodeClient::clone(&node));
 
         let directory = tempfile::tempdir().unwrap();
-        let listener = ListenAddress { address: ([127, 0, 0, 1], 0).into(), any_port: true }.bind().unwrap();
+        let listener =
+            ListenAddress { address: ([127, 0, 0, 1], 0).into(), any_port: true }.bind().unwrap();
         let run = outputs.state.clone().unwrap();
-        let context = Context { run, nodes, commands: None, set_log_level: None, is_readonly: false };
-        let server = RpcServer::start(listener, node.address(), RpcDirectory::of_node(directory.path()), context).unwrap();
-        Self { kind, outputs, node: Some(node), changes: Cell::new(Some(changes)), server: Some((server, directory)) }
+        let context =
+            Context { run, nodes, commands: None, set_log_level: None, is_readonly: false };
+        let server = RpcServer::start(
+            listener,
+            node.address(),
+            RpcDirectory::of_node(directory.path()),
+            context,
+        )
+        .unwrap();
+        Self {
+            kind,
+            outputs,
+            node: Some(node),
+            changes: Cell::new(Some(changes)),
+            server: Some((server, directory)),
+        }
     }
 
     pub(super) async fn rig(&self) -> Rig<'_> {
@@ -124,32 +152,57 @@ impl Parts {
                 Rig { outputs: &self.outputs, inner: Inner::Cluster(Box::new(run)) }
             }
             Kind::Node => self.own_dashboard(),
-            Kind::Watch => Rig { outputs: &self.outputs, inner: Inner::Watch(self.watcher().await) },
+            Kind::Watch => {
+                Rig { outputs: &self.outputs, inner: Inner::Watch(self.watcher().await) }
+            }
             Kind::Class => Rig { outputs: &self.outputs, inner: self.class().await },
             Kind::Browser => Rig { outputs: &self.outputs, inner: self.browser() },
-            Kind::Replay => Rig { outputs: &self.outputs, inner: Inner::Replay(Box::new(replay())) },
+            Kind::Replay => {
+                Rig { outputs: &self.outputs, inner: Inner::Replay(Box::new(replay())) }
+            }
         }
     }
 
     pub(super) fn own_dashboard(&self) -> Rig<'_> {
-        let practice =
-            PracticePlan { spec: ChainSpec::lab().into(), transport: Transport::default(), max_inbound: 1, is_pruned: false };
-        let host =
-            NodeHost::new(Host::single_node(), self.node.as_ref().unwrap(), "n0".to_owned(), None, practice, &self.outputs);
-        Rig { outputs: &self.outputs, inner: Inner::Node(Box::new(host), self.changes.take().unwrap()) }
+        let practice = PracticePlan {
+            spec: ChainSpec::lab().into(),
+            transport: Transport::default(),
+            max_inbound: 1,
+            is_pruned: false,
+        };
+        let host = NodeHost::new(
+            Host::single_node(),
+            self.node.as_ref().unwrap(),
+            "n0".to_owned(),
+            None,
+            practice,
+            &self.outputs,
+        );
+        Rig {
+            outputs: &self.outputs,
+            inner: Inner::Node(Box::new(host), self.changes.take().unwrap()),
+        }
     }
 
     async fn watcher(&self) -> WatchHost {
         let outputs = outputs(RunKind::Watch, &[]);
         let events = tee(outputs.sinks());
         let for_records = Arc::clone(&outputs);
-        let aggregator = Aggregator::new(move |record| pass_on(record, &events, &for_records), 0, now);
+        let aggregator =
+            Aggregator::new(move |record| pass_on(record, &events, &for_records), 0, now);
 
         let (_, directory) = self.server.as_ref().unwrap();
         let commands = NodeCommands::default();
-        tokio::spawn(follow(directory.path().to_str().unwrap().to_owned(), None, aggregator.clone(), commands.clone()));
-        wait_until("the watcher sees n0", || snapshot(&outputs).nodes.iter().any(|node| node.is_running() && node.name == "n0"))
-            .await;
+        tokio::spawn(follow(
+            directory.path().to_str().unwrap().to_owned(),
+            None,
+            aggregator.clone(),
+            commands.clone(),
+        ));
+        wait_until("the watcher sees n0", || {
+            snapshot(&outputs).nodes.iter().any(|node| node.is_running() && node.name == "n0")
+        })
+        .await;
         WatchHost { host: Host::watch(false), commands, aggregator, outputs }
     }
 
@@ -162,14 +215,26 @@ impl Parts {
         let class = Class::new(Members::default(), ClassTopology::Free, outputs.start);
         let remote = RemoteNodes::new(Host::class(), Vec::new(), None, aggregator.clone());
         let teacher = Teacher { node, class, remote, report: None, outputs: Arc::clone(&outputs) };
-        Inner::Class(Box::new(teacher), WatchHost { host: Host::class(), commands: NodeCommands::default(), aggregator, outputs })
+        Inner::Class(
+            Box::new(teacher),
+            WatchHost {
+                host: Host::class(),
+                commands: NodeCommands::default(),
+                aggregator,
+                outputs,
+            },
+        )
     }
 
     fn browser(&self) -> Inner<'_> {
         let mut simulation = Simulation::new(Arc::new(ChainSpec::lab()), 1);
         simulation.start_at(self.outputs.start);
         simulation.set_events(tee(self.outputs.sinks()));
-        simulation.add_stopped(config(), KeyPair::from_seed([1; 32]), Box::new(MemoryStore::default()));
+        simulation.add_stopped(
+            config(),
+            KeyPair::from_seed([1; 32]),
+            Box::new(MemoryStore::default()),
+        );
         simulation.restart(0).unwrap();
         simulation.run_for(STEP);
         Inner::Browser(BrowserHost::new("n0".to_owned()), Box::new(simulation))

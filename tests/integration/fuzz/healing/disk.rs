@@ -1,4 +1,5 @@
-//! A store whose blocks can't be read for a while, as when a full disk keeps the database from being reopened.
+//! A store whose blocks can't be read for a while, as when a full disk keeps the database from
+//! being reopened.
 
 use rumormill_node::chain::{Block, BlockId, Stored};
 use rumormill_node::store::{Batch, MemoryStore, SharedStore, Store, StoreError};

@@ -1,11 +1,13 @@
-//! Published messages beyond the rate limits: an honest burst reaches the whole core, and a spammer is banned.
+//! Published messages beyond the rate limits: an honest burst reaches the whole core, and a spammer
+//! is banned.
 
 use super::promises::Broken;
 use rumormill_node::chain::{KeyPair, NodeId};
 use rumormill_node::link::LinkConditions;
 use rumormill_node::proto::limits::PROTOCOL_BURST;
 use rumormill_node::proto::{
-    Command, Config, Discovery, DropReason, Event, Input, NodeBehavior, NodeEvent, Output, Priority, State, Time,
+    Command, Config, Discovery, DropReason, Event, Input, NodeBehavior, NodeEvent, Output,
+    Priority, State, Time,
 };
 use rumormill_node::sim::Simulation;
 use rumormill_node::store::MemoryStore;
@@ -29,7 +31,9 @@ pub(super) fn check(simulation: &mut Simulation, core: Range<u32>) -> Result<(),
     simulation.set_event_filter(Arc::new(|event| {
         matches!(
             event.event,
-            Event::Published { .. } | Event::Banned { .. } | Event::Dropped { reason: DropReason::RateLimited, .. }
+            Event::Published { .. }
+                | Event::Banned { .. }
+                | Event::Dropped { reason: DropReason::RateLimited, .. }
         )
     }));
 
@@ -38,12 +42,24 @@ pub(super) fn check(simulation: &mut Simulation, core: Range<u32>) -> Result<(),
     check_spam(simulation, &events, entry)
 }
 
-fn check_burst(simulation: &mut Simulation, events: &Receiver<NodeEvent>, entry: usize, core: Range<u32>) -> Result<(), Broken> {
+fn check_burst(
+    simulation: &mut Simulation,
+    events: &Receiver<NodeEvent>,
+    entry: usize,
+    core: Range<u32>,
+) -> Result<(), Broken> {
     let publisher = add_stranger(simulation, entry);
     simulation.restart(publisher).unwrap();
     simulation.run_for(5 * SECOND);
     for _ in 0..BURST_MESSAGES {
-        simulation.command(publisher, Command::Publish { topic: String::new(), kind: String::new(), data: vec![0; BURST_BYTES] });
+        simulation.command(
+            publisher,
+            Command::Publish {
+                topic: String::new(),
+                kind: String::new(),
+                data: vec![0; BURST_BYTES],
+            },
+        );
     }
 
     let mut missing = BURST_MESSAGES * core.len();
@@ -54,7 +70,9 @@ fn check_burst(simulation: &mut Simulation, events: &Receiver<NodeEvent>, entry:
             match event {
                 Event::Published { .. } if core.contains(&node) => missing -= 1,
                 Event::Dropped { .. } => was_limited = true,
-                Event::Banned { reason, .. } => return Err(Broken::Ban { node, reason: reason.to_string() }),
+                Event::Banned { reason, .. } => {
+                    return Err(Broken::Ban { node, reason: reason.to_string() });
+                }
                 _ => {}
             }
         }
@@ -66,7 +84,11 @@ fn check_burst(simulation: &mut Simulation, events: &Receiver<NodeEvent>, entry:
     Err(Broken::Messages { missing })
 }
 
-fn check_spam(simulation: &mut Simulation, events: &Receiver<NodeEvent>, entry: usize) -> Result<(), Broken> {
+fn check_spam(
+    simulation: &mut Simulation,
+    events: &Receiver<NodeEvent>,
+    entry: usize,
+) -> Result<(), Broken> {
     let spammer = add_stranger(simulation, entry);
     simulation.set_behavior(spammer, Some(Arc::new(|node| Box::new(Spammer { node, nonce: 0 }))));
     simulation.restart(spammer).unwrap();
@@ -77,7 +99,9 @@ fn check_spam(simulation: &mut Simulation, events: &Receiver<NodeEvent>, entry: 
         for NodeEvent { node, event, .. } in events.try_iter() {
             match event {
                 Event::Banned { peer, .. } if peer == id => return Ok(()),
-                Event::Banned { reason, .. } => return Err(Broken::Ban { node, reason: reason.to_string() }),
+                Event::Banned { reason, .. } => {
+                    return Err(Broken::Ban { node, reason: reason.to_string() });
+                }
                 _ => {}
             }
         }
@@ -87,7 +111,11 @@ fn check_spam(simulation: &mut Simulation, events: &Receiver<NodeEvent>, entry: 
 
 /// Adds a stopped node whose only peer will be `entry`.
 fn add_stranger(simulation: &mut Simulation, entry: usize) -> usize {
-    let config = Config { bootstrap: vec![simulation.address_of(entry)], discovery: Discovery::FIXED, ..Config::default() };
+    let config = Config {
+        bootstrap: vec![simulation.address_of(entry)],
+        discovery: Discovery::FIXED,
+        ..Config::default()
+    };
     let keys = KeyPair::from_seed([simulation.len() as u8; 32]);
     let stranger = simulation.add_stopped(config, keys, Box::new(MemoryStore::new()));
     simulation.stop_listening(stranger);
@@ -110,7 +138,9 @@ impl NodeBehavior for Spammer {
     fn handle(&mut self, now: Time, input: Input, out: &mut Vec<Output>) {
         self.node.handle(now, input, out);
         let Some(to) = out.iter().find_map(|output| match output {
-            Output::Send { to, message, .. } if matches!(**message, Message::Ping { .. }) => Some(to.clone()),
+            Output::Send { to, message, .. } if matches!(**message, Message::Ping { .. }) => {
+                Some(to.clone())
+            }
             _ => None,
         }) else {
             return;
@@ -125,7 +155,11 @@ impl NodeBehavior for Spammer {
                 kind: String::new(),
                 data: Vec::new().into(),
             };
-            out.push(Output::Send { to: to.clone(), message: Arc::new(message), priority: Priority::Low });
+            out.push(Output::Send {
+                to: to.clone(),
+                message: Arc::new(message),
+                priority: Priority::Low,
+            });
         }
     }
 

@@ -1,7 +1,7 @@
 //! A load that a network carried before a fault, it carries again afterwards.
 //!
-//! In these trials, the uplinks are full and the traffic never stops. So the repairs compete with new items, and a network that wastes
-//! more bytes the further it's behind would never catch up.
+//! In these trials, the uplinks are full and the traffic never stops. So the repairs compete with
+//! new items, and a network that wastes more bytes the further it's behind would never catch up.
 
 use rumormill_node::link::LinkConditions;
 use rumormill_node::proto::{Bandwidth, Command, Config, Mining};
@@ -66,8 +66,12 @@ impl Trial {
 
     /// Returns what went wrong, if anything.
     pub(super) fn play(&self) -> Result<(), String> {
-        let config = Config { bandwidth: Bandwidth { total: Some(UPLINK), peer: None }, ..Config::default() };
-        let mut network = Network::new(random_links(self.shape.nodes, self.shape.dials, 10..=40), &config);
+        let config = Config {
+            bandwidth: Bandwidth { total: Some(UPLINK), peer: None },
+            ..Config::default()
+        };
+        let mut network =
+            Network::new(random_links(self.shape.nodes, self.shape.dials, 10..=40), &config);
         network.sim.command(1, Command::Mine(Some(MINER)));
 
         network.send(self.load, self.items_in(WARM_UP_SECONDS));
@@ -90,11 +94,17 @@ impl Trial {
         let outcome = network.measure(self.load, items);
 
         // A payment that a block brings first counts as missed.
-        let most_missed = if matches!(self.load.item, Item::Payment) { items * self.shape.nodes / 20 } else { 0 };
-        if outcome.median <= LONGEST_MEDIAN && outcome.missed <= most_missed { Ok(()) } else { Err(outcome) }
+        let most_missed =
+            if matches!(self.load.item, Item::Payment) { items * self.shape.nodes / 20 } else { 0 };
+        if outcome.median <= LONGEST_MEDIAN && outcome.missed <= most_missed {
+            Ok(())
+        } else {
+            Err(outcome)
+        }
     }
 
-    /// A fault of some nodes hits the upper half, which has neither the single sender nor the miner.
+    /// A fault of some nodes hits the upper half, which has neither the single sender nor the
+    /// miner.
     fn set_fault(&self, network: &mut Network, is_on: bool) {
         let half: Vec<_> = (self.shape.nodes / 2..self.shape.nodes).collect();
         match self.fault {
@@ -102,7 +112,11 @@ impl Trial {
             Fault::Split => network.sim.partition(&[]),
             Fault::SlowLinks => {
                 let bandwidth = is_on.then_some(SLOW_LINK);
-                network.change_links(|latency| LinkConditions { latency, bandwidth, ..LinkConditions::default() });
+                network.change_links(|latency| LinkConditions {
+                    latency,
+                    bandwidth,
+                    ..LinkConditions::default()
+                });
             }
             Fault::Pause => {
                 for node in half {

@@ -1,12 +1,15 @@
 //! Once its faults end, a network heals.
 //!
-//! These scenarios are harsher than the others, and cross the nodes' limits. After their faults, the traffic stops and a connected *core*
-//! of the nodes works again. All others stay broken, so that no lucky restart repairs anything. The core then has to keep the
-//! `promises` within [`Trial::healing_time`]. In some trials, nodes prune their blocks, or their `disk` fails to read them.
-//! Some end with a `flood` of published messages. In the trials of `load`, the lines are full and the traffic doesn't stop.
-//! Some have large blocks on shared uplinks, and `forks` has the extremes. A penalty that no fault explains fails a trial.
+//! These scenarios are harsher than the others, and cross the nodes' limits. After their faults,
+//! the traffic stops and a connected *core* of the nodes works again. All others stay broken, so
+//! that no lucky restart repairs anything. The core then has to keep the `promises` within
+//! [`Trial::healing_time`]. In some trials, nodes prune their blocks, or their `disk` fails to read
+//! them. Some end with a `flood` of published messages. In the trials of `load`, the lines are full
+//! and the traffic doesn't stop. Some have large blocks on shared uplinks, and `forks` has the
+//! extremes. A penalty that no fault explains fails a trial.
 //!
-//! To repeat one seed: `SEEDS=7..8 cargo test --test integration by_hand_many_networks_heal -- --ignored --nocapture`
+//! To repeat one seed: `SEEDS=7..8 cargo test --test integration by_hand_many_networks_heal --
+//! --ignored --nocapture`
 
 mod disk;
 mod flood;
@@ -25,7 +28,11 @@ fn check_seeds(seeds: impl IntoIterator<Item = u64>) {
     for seed in seeds {
         let trial = Trial::draw(seed);
         match run::play(&trial) {
-            Ok(time) => println!("seed {seed} heals in {} s with {:?} timing", time.as_secs(), trial.profile),
+            Ok(time) => println!(
+                "seed {seed} heals in {} s with {:?} timing",
+                time.as_secs(),
+                trial.profile
+            ),
             Err(broken) => {
                 println!("seed {seed} fails: {broken}\n{trial}");
                 failures.push(seed);
@@ -36,8 +43,10 @@ fn check_seeds(seeds: impl IntoIterator<Item = u64>) {
 }
 
 fn check_loads(trials: impl IntoIterator<Item = load::Trial>) {
-    let failures: Vec<_> =
-        trials.into_iter().filter_map(|trial| Some(format!("{trial:?} fails {}", trial.play().err()?))).collect();
+    let failures: Vec<_> = trials
+        .into_iter()
+        .filter_map(|trial| Some(format!("{trial:?} fails {}", trial.play().err()?)))
+        .collect();
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
 
@@ -47,8 +56,8 @@ fn seeds_from_environment() -> Option<Range<u64>> {
     Some(first.parse().unwrap()..end.parse().unwrap())
 }
 
-/// Between them, these lose payments, announcements, stored blocks and published messages. The last two have a long split, with failing
-/// reads and with pruning.
+/// Between them, these lose payments, announcements, stored blocks and published messages. The last
+/// two have a long split, with failing reads and with pruning.
 #[test]
 fn networks_heal() {
     check_seeds([1, 3, 4, 20, 29, 54]);

@@ -20,7 +20,10 @@ pub(super) enum Broken {
     Store { node: u32, height: u64 },
     #[error("n{node} has banned or dropped an honest peer: {reason}")]
     Ban { node: u32, reason: String },
-    #[error("at {at:?}, n{node} has penalized n{peer}, although neither they nor their link had a fault: {reason}")]
+    #[error(
+        "at {at:?}, n{node} has penalized n{peer}, although neither they nor their link had a \
+         fault: {reason}"
+    )]
     Penalty { at: Duration, node: u32, peer: u32, reason: String },
     #[error("n{node} exceeds a limit: {limit}")]
     Limit { node: u32, limit: String },
@@ -54,12 +57,15 @@ impl Promises {
             let state = state_of(player, node);
             work = work.max(state.ledger().tip().work);
             height = height.max(state.ledger().tip().height);
-            pooled.extend(state.mempool().transactions().map(|transaction| (node, transaction.transfer)));
+            pooled.extend(
+                state.mempool().transactions().map(|transaction| (node, transaction.transfer)),
+            );
         }
         Self { core, has_pruning: trial.has_pruning, work, height, acknowledged, pooled }
     }
 
-    /// A mempool drops what a new tip makes unaffordable, which after a reorg can be a later block. Only a user's payment comes back if its payer gets coins again.
+    /// A mempool drops what a new tip makes unaffordable, which after a reorg can be a later block.
+    /// Only a user's payment comes back if its payer gets coins again.
     pub(super) fn excuse(&mut self, dropped: &[Transfer]) {
         self.pooled.retain(|(_, transfer)| !dropped.contains(transfer));
     }
@@ -84,7 +90,8 @@ impl Promises {
     }
 
     fn check_agreement(&self, player: &Player) -> Result<(), Broken> {
-        let tips: BTreeSet<_> = self.core.iter().map(|node| state_of(player, *node).ledger().tip().id).collect();
+        let tips: BTreeSet<_> =
+            self.core.iter().map(|node| state_of(player, *node).ledger().tip().id).collect();
         if tips.len() > 1 {
             return Err(Broken::Split(describe_tips(player.simulation(), &self.core)));
         }

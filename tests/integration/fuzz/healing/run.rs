@@ -32,9 +32,11 @@ pub(super) fn play(trial: &Trial) -> Result<Duration, Broken> {
     }
 
     run.player.stop_traffic();
-    let mut promises = Promises::new(&run.player, trial, run.acknowledged.values().copied().collect());
+    let mut promises =
+        Promises::new(&run.player, trial, run.acknowledged.values().copied().collect());
     if trial.pauses_mining {
-        let miners: Vec<_> = trial.core.clone().map(|node| (node, state_of(&run.player, node).mining())).collect();
+        let miners: Vec<_> =
+            trial.core.clone().map(|node| (node, state_of(&run.player, node).mining())).collect();
         for (node, _) in &miners {
             run.player.command(*node, Command::Mine(None));
         }
@@ -117,7 +119,8 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// A user pays a little. Now and then, a node spends nearly all that it has instead, which depends on its latest blocks.
+    /// A user pays a little. Now and then, a node spends nearly all that it has instead, which
+    /// depends on its latest blocks.
     fn pay(&mut self) {
         let node = self.rng.random_range(self.trial.core.clone());
         let to = self.ids[self.rng.random_range(0..self.ids.len())].account();
@@ -135,8 +138,13 @@ impl<'a> Run<'a> {
     /// A node acknowledges a user's payment once it's stored.
     fn note_acknowledged(&mut self) {
         for node in self.trial.core.clone() {
-            let Some(stored) = self.player.store(node).clone().load_without_headers().unwrap() else { continue };
-            for (id, payment) in stored.payments.payments.iter().filter(|(_, payment)| payment.is_kept) {
+            let Some(stored) = self.player.store(node).clone().load_without_headers().unwrap()
+            else {
+                continue;
+            };
+            for (id, payment) in
+                stored.payments.payments.iter().filter(|(_, payment)| payment.is_kept)
+            {
                 self.acknowledged.insert(*id, (node, payment.transaction.transfer));
                 if let PaymentStatus::Confirmed { block, .. } = payment.status {
                     self.mined_in.insert(*id, block);
@@ -145,21 +153,28 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// Only a block of the main chain counts as pruned. Once a block is dropped, its node has to return the payments first.
+    /// Only a block of the main chain counts as pruned. Once a block is dropped, its node has to
+    /// return the payments first.
     fn note_pruned(&mut self) {
         for (id, block) in &self.mined_in {
             let (node, transfer) = self.acknowledged[id];
             let Some(state) = self.player.simulation().node(node as usize) else { continue };
             let ledger = state.ledger();
 
-            let is_on_main = ledger.header(block).is_some_and(|header| ledger.at_height(header.height) == Some(*block));
+            let is_on_main = ledger
+                .header(block)
+                .is_some_and(|header| ledger.at_height(header.height) == Some(*block));
             if is_on_main && !ledger.has_body(block) && !self.pruned.contains(&transfer) {
                 self.pruned.push(transfer);
             }
         }
     }
 
-    fn wait_for(&mut self, promises: &mut Promises, check: fn(&Promises, &Player) -> Result<(), Broken>) -> Result<(), Broken> {
+    fn wait_for(
+        &mut self,
+        promises: &mut Promises,
+        check: fn(&Promises, &Player) -> Result<(), Broken>,
+    ) -> Result<(), Broken> {
         loop {
             self.advance()?;
             promises.excuse(&self.dropped_by_blocks);
@@ -176,7 +191,8 @@ impl<'a> Run<'a> {
     fn advance(&mut self) -> Result<(), Broken> {
         for _ in 0..STEPS_PER_ROUND {
             self.update_deafness();
-            self.reads_fail.store(self.trial.failing_reads().contains(&self.now), Ordering::Relaxed);
+            self.reads_fail
+                .store(self.trial.failing_reads().contains(&self.now), Ordering::Relaxed);
             self.now += STEP;
             self.player.run_until(self.now);
             if self.trial.has_pruning {
@@ -188,7 +204,12 @@ impl<'a> Run<'a> {
         }
 
         for node in self.trial.core.clone() {
-            if let Some(limit) = self.player.simulation().node(node as usize).and_then(|state| state.exceeded_limit()) {
+            if let Some(limit) = self
+                .player
+                .simulation()
+                .node(node as usize)
+                .and_then(|state| state.exceeded_limit())
+            {
                 return Err(Broken::Limit { node, limit });
             }
         }
@@ -239,7 +260,10 @@ impl<'a> Run<'a> {
     fn on_deep_reorg(&mut self, node: u32) {
         let index = node as usize;
         let simulation = self.player.simulation_mut();
-        if self.trial.quirks[index].stops_after_reorg && self.now < self.trial.duration && simulation.node(index).is_some() {
+        if self.trial.quirks[index].stops_after_reorg
+            && self.now < self.trial.duration
+            && simulation.node(index).is_some()
+        {
             simulation.command(index, Command::Shutdown);
             simulation.run_for(Duration::from_millis(1));
             simulation.restart(index).unwrap();

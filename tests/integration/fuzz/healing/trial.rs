@@ -21,13 +21,15 @@ const WARM_UP: Duration = MINUTE;
 /// Time after the long outage in which nodes can still stop, while they catch up.
 const AFTERMATH: Duration = Duration::from_secs(30);
 
-/// Each side of such a split mines more blocks than a node keeps when it prunes, or follows a payment for.
+/// Each side of such a split mines more blocks than a node keeps when it prunes, or follows a
+/// payment for.
 const LONG_OUTAGE: Duration = Duration::from_secs(1_200);
 
 /// The blocks that a pruning node is told to keep.
 const KEPT_BLOCKS: u64 = 100;
 
-/// Public timing needs longer faults to have any effect, so everything happens this many times slower.
+/// Public timing needs longer faults to have any effect, so everything happens this many times
+/// slower.
 const PUBLIC_PACE: u32 = 5;
 
 /// That of the worst links, which also lose 3% of their packets.
@@ -54,7 +56,8 @@ pub(super) struct Trial {
     pub quirks: Vec<Quirks>,
     /// Whether the core has to agree on the best chain before anybody mines on it.
     pub pauses_mining: bool,
-    /// Whether some nodes prune. All then use snapshots, because they may find no peer with the blocks that they lack.
+    /// Whether some nodes prune. All then use snapshots, because they may find no peer with the
+    /// blocks that they lack.
     pub has_pruning: bool,
     /// A flood is expensive to simulate, so few trials have one.
     pub ends_with_flood: bool,
@@ -67,7 +70,8 @@ pub(super) struct Quirks {
     /// It misses all announcements for this long before the faults end.
     pub deafness: Duration,
     pub stops_after_reorg: bool,
-    /// The node's disk fails to read blocks around the end of the long outage, when the reorgs happen.
+    /// The node's disk fails to read blocks around the end of the long outage, when the reorgs
+    /// happen.
     pub has_failing_reads: bool,
     prunes: bool,
     uses_snapshot: bool,
@@ -119,7 +123,11 @@ impl Trial {
         let mut scenario = Scenario {
             nodes,
             miners: if is_long { core.clone().collect() } else { draw_miners(rng, &core) },
-            edges: if loses_bootstrap { (1..nodes).map(|node| (0, node)).collect() } else { edges(rng, core.end, nodes) },
+            edges: if loses_bootstrap {
+                (1..nodes).map(|node| (0, node)).collect()
+            } else {
+                edges(rng, core.end, nodes)
+            },
             timeline: draw_faults(rng, nodes, &core, outage),
             adversaries: Vec::new(),
             duration: WARM_UP + outage + AFTERMATH,
@@ -136,7 +144,8 @@ impl Trial {
         preset.chain.max_transactions = pick(rng, &[100, 10_000]);
         preset.traffic.transactions_per_second =
             MOST_PAYMENTS * pick(rng, &[0.0, 0.1, 0.3, 1.0]) / scenario.duration.as_secs_f64();
-        // A flood needs unlimited uplinks, and on the worst links, large blocks would spread more slowly than they're mined.
+        // A flood needs unlimited uplinks, and on the worst links, large blocks would spread more
+        // slowly than they're mined.
         let ends_with_flood = seed.is_multiple_of(10);
         if seed % 3 == 1 && !ends_with_flood && scenario.links.latency < WORST_LATENCY {
             preset.chain.padding = Some(LARGE_BLOCK_BYTES);
@@ -165,18 +174,21 @@ impl Trial {
         trial
     }
 
-    /// One node that returns a payment hides that the others have lost it. So in a long split, the nodes of a half are alike: no disk
-    /// can be read, or the upper half prunes, so that the lower one has to jump to a snapshot.
+    /// One node that returns a payment hides that the others have lost it. So in a long split, the
+    /// nodes of a half are alike: no disk can be read, or the upper half prunes, so that the lower
+    /// one has to jump to a snapshot.
     fn draw_disks(&mut self, rng: &mut ChaCha8Rng, is_long: bool) {
         for (node, quirks) in (0..).zip(&mut self.quirks) {
-            let may_prune = if is_long { node >= middle(&self.core) } else { rng.random_ratio(3, 4) };
+            let may_prune =
+                if is_long { node >= middle(&self.core) } else { rng.random_ratio(3, 4) };
             quirks.prunes = self.has_pruning && may_prune;
             quirks.uses_snapshot |= self.has_pruning;
             quirks.has_failing_reads = (is_long && !self.has_pruning) || rng.random();
         }
     }
 
-    /// When the disks that fail read no block: from just before the long outage ends until all faults have ended.
+    /// When the disks that fail read no block: from just before the long outage ends until all
+    /// faults have ended.
     pub(super) fn failing_reads(&self) -> Range<Duration> {
         let pace = if self.profile == NetworkProfile::Public { PUBLIC_PACE } else { 1 };
         self.duration - (AFTERMATH + 10 * SECOND) * pace..self.duration
@@ -184,14 +196,16 @@ impl Trial {
 
     /// Whether a fault of two nodes, or of the link between them, is in force or has just ended.
     pub(super) fn has_fault_between(&self, pair: [u32; 2], now: Duration) -> bool {
-        let is_recent = |start, end: Duration| (start..end.saturating_add(LATE_BLAME)).contains(&now);
+        let is_recent =
+            |start, end: Duration| (start..end.saturating_add(LATE_BLAME)).contains(&now);
         let is_in_timeline = self.preset.timeline.iter().any(|entry| {
             let end = entry.fault.duration.map_or(Duration::MAX, |duration| entry.at + duration);
             is_recent(entry.at, end) && affects(&entry.fault.kind, pair)
         });
 
         let reads = self.failing_reads();
-        let has_failed_reads = pair.iter().any(|node| self.quirks[*node as usize].has_failing_reads);
+        let has_failed_reads =
+            pair.iter().any(|node| self.quirks[*node as usize].has_failing_reads);
         is_in_timeline || has_failed_reads && is_recent(reads.start, reads.end)
     }
 
@@ -221,7 +235,11 @@ impl Trial {
 
 impl fmt::Display for Trial {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(f, "# The core is {:?} from {:?} on. Mining pauses: {}", self.core, self.duration, self.pauses_mining)?;
+        writeln!(
+            f,
+            "# The core is {:?} from {:?} on. Mining pauses: {}",
+            self.core, self.duration, self.pauses_mining
+        )?;
         for (node, quirks) in self.quirks.iter().enumerate() {
             writeln!(f, "# n{node}: {quirks:?}")?;
         }
@@ -231,9 +249,17 @@ impl fmt::Display for Trial {
 
 fn affects(fault: &Fault, [a, b]: [u32; 2]) -> bool {
     match fault {
-        Fault::Partition { groups } => groups.iter().any(|group| group.contains(a) != group.contains(b)),
-        Fault::Link { from, to, .. } => from.contains(a) && to.contains(b) || from.contains(b) && to.contains(a),
-        other => other.clone().selections_mut().iter().any(|nodes| nodes.contains(a) || nodes.contains(b)),
+        Fault::Partition { groups } => {
+            groups.iter().any(|group| group.contains(a) != group.contains(b))
+        }
+        Fault::Link { from, to, .. } => {
+            from.contains(a) && to.contains(b) || from.contains(b) && to.contains(a)
+        }
+        other => other
+            .clone()
+            .selections_mut()
+            .iter()
+            .any(|nodes| nodes.contains(a) || nodes.contains(b)),
     }
 }
 
@@ -241,15 +267,22 @@ fn draw_miners(rng: &mut ChaCha8Rng, core: &Range<u32>) -> Vec<u32> {
     if rng.random() { vec![rng.random_range(core.clone())] } else { core.clone().collect() }
 }
 
-/// One long partition, the short faults of any scenario, and an endless one for each node outside the core.
-fn draw_faults(rng: &mut ChaCha8Rng, nodes: u32, core: &Range<u32>, outage: Duration) -> Vec<TimelineEntry> {
+/// One long partition, the short faults of any scenario, and an endless one for each node outside
+/// the core.
+fn draw_faults(
+    rng: &mut ChaCha8Rng,
+    nodes: u32,
+    core: &Range<u32>,
+    outage: Duration,
+) -> Vec<TimelineEntry> {
     let mut faults = timeline(rng, nodes, outage + AFTERMATH);
     for fault in &mut faults {
         fault.at += WARM_UP;
     }
 
     let is_long = outage == LONG_OUTAGE;
-    let end_of_side = if is_long { middle(core) } else { pick(rng, &[core.start + 1, middle(core)]) };
+    let end_of_side =
+        if is_long { middle(core) } else { pick(rng, &[core.start + 1, middle(core)]) };
     let side = Selection::of_nodes(0..end_of_side);
     faults.push(entry(WARM_UP, Fault::Partition { groups: vec![side.clone()] }, Some(outage)));
     if is_long || rng.random_ratio(1, 3) {
@@ -259,7 +292,14 @@ fn draw_faults(rng: &mut ChaCha8Rng, nodes: u32, core: &Range<u32>, outage: Dura
 
     for node in (0..nodes).filter(|node| !core.contains(node)) {
         let node = Selection::of_nodes([node]);
-        let fault = pick(rng, &[Fault::Kill(node.clone()), Fault::Pause(node.clone()), Fault::Partition { groups: vec![node] }]);
+        let fault = pick(
+            rng,
+            &[
+                Fault::Kill(node.clone()),
+                Fault::Pause(node.clone()),
+                Fault::Partition { groups: vec![node] },
+            ],
+        );
         faults.push(entry(WARM_UP + rng.random_range(Duration::ZERO..outage), fault, None));
     }
     faults.sort_by_key(|fault| fault.at);

@@ -1,13 +1,16 @@
 //! What has happened to a node, as its inputs, its outputs and its ledger show it.
 
 use rumormill_node::chain::{Block, BlockId, NodeId, Tip};
-use rumormill_node::proto::{CloseReason, Command, ConnectionId, DisconnectReason, Event, Input, Output, State, Time};
+use rumormill_node::proto::{
+    CloseReason, Command, ConnectionId, DisconnectReason, Event, Input, Output, State, Time,
+};
 use rumormill_node::wire::{GoodbyeReason, Message};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// A peer whose connection was closed as a duplicate hasn't left if the other connection works within this time.
+/// A peer whose connection was closed as a duplicate hasn't left if the other connection works
+/// within this time.
 pub(super) const HANDOVER: Duration = Duration::from_secs(5);
 
 #[derive(Default)]
@@ -82,9 +85,17 @@ impl Diary {
                 self.lines.insert(*connection, Line { peer: *peer, is_ready: false, end: None });
             }
             Input::Received { connection, message, .. } => match **message {
-                Message::Handshake { .. } | Message::HandshakeAck { .. } => return Some(*connection),
+                Message::Handshake { .. } | Message::HandshakeAck { .. } => {
+                    return Some(*connection);
+                }
                 Message::Goodbye { reason } => {
-                    self.note_end(*connection, End { is_duplicate: reason == GoodbyeReason::Duplicate, ..End::by(Side::Peer) });
+                    self.note_end(
+                        *connection,
+                        End {
+                            is_duplicate: reason == GoodbyeReason::Duplicate,
+                            ..End::by(Side::Peer)
+                        },
+                    );
                 }
                 Message::Error { .. } => self.note_end(*connection, End::by(Side::Peer)),
                 _ => {}
@@ -99,10 +110,19 @@ impl Diary {
         None
     }
 
-    pub(super) fn note_outputs(&mut self, now: Time, outputs: &[Output], handshake: Option<ConnectionId>, node: &State) {
+    pub(super) fn note_outputs(
+        &mut self,
+        now: Time,
+        outputs: &[Output],
+        handshake: Option<ConnectionId>,
+        node: &State,
+    ) {
         for output in outputs {
             match output {
-                Output::Close { connection, reason: CloseReason::Graceful(why) | CloseReason::Abrupt(why) } => {
+                Output::Close {
+                    connection,
+                    reason: CloseReason::Graceful(why) | CloseReason::Abrupt(why),
+                } => {
                     let is_duplicate = *why == DisconnectReason::Duplicate;
                     let is_ban = matches!(why, DisconnectReason::Banned(_));
                     self.note_end(*connection, End { by: Side::Node, is_duplicate, is_ban });
@@ -114,7 +134,9 @@ impl Diary {
         }
 
         let Some(connection) = handshake else { return };
-        let Some(&Line { peer, is_ready: false, end: None }) = self.lines.get(&connection) else { return };
+        let Some(&Line { peer, is_ready: false, end: None }) = self.lines.get(&connection) else {
+            return;
+        };
         if node.ready_peers().contains(&peer) {
             if !self.has_peer(peer) {
                 self.join(now, peer);
@@ -132,9 +154,11 @@ impl Diary {
             && ledger.at_height(header.height) != Some(id)
         {
             if header.miner == node.id().account() {
-                let transactions = self.bodies.get(&id).into_iter().flat_map(|block| &block.transactions);
+                let transactions =
+                    self.bodies.get(&id).into_iter().flat_map(|block| &block.transactions);
                 let fees: u64 = transactions.map(|transaction| transaction.transfer.fee).sum();
-                self.lost_rewards.push((now, ledger.spec().stream(header.stream).unwrap().reward + fees));
+                self.lost_rewards
+                    .push((now, ledger.spec().stream(header.stream).unwrap().reward + fees));
             }
             id = header.parent;
             depth += 1;
@@ -177,10 +201,15 @@ impl Diary {
             DisconnectReason::OutboxFull => Side::Node,
             _ => Side::Neither,
         };
-        self.contacts.push(Contact { at: now, peer: line.peer, end: Some(line.end.unwrap_or(End::by(by))) });
+        self.contacts.push(Contact {
+            at: now,
+            peer: line.peer,
+            end: Some(line.end.unwrap_or(End::by(by))),
+        });
     }
 
-    /// Its contacts, without those that may yet turn out to be handovers, or whose run ended before that was clear.
+    /// Its contacts, without those that may yet turn out to be handovers, or whose run ended before
+    /// that was clear.
     pub(super) fn settled_contacts(&self, now: Time) -> impl Iterator<Item = &Contact> {
         self.contacts.iter().filter(move |contact| {
             let run_ends = self.kills.iter().chain(&self.stops).filter(|end| **end >= contact.at);

@@ -1,11 +1,12 @@
 //! Compares what users are told with what really happens in the simulation.
 //!
-//! Once a second, the oracle takes snapshots of the cluster's view, of each node's own view, and of watchers that attach late. It
-//! checks their claims against the nodes' ledgers and mempools, and against what the links carried. It must share no logic with the
-//! state of a run, so it never reads an event.
+//! Once a second, the oracle takes snapshots of the cluster's view, of each node's own view, and of
+//! watchers that attach late. It checks their claims against the nodes' ledgers and mempools, and
+//! against what the links carried. It must share no logic with the state of a run, so it never
+//! reads an event.
 //!
-//! To check more seeds: `SCENARIOS=1000 cargo test --release --test integration oracle -- --ignored --nocapture`. `FIRST_SEED`
-//! says where to begin.
+//! To check more seeds: `SCENARIOS=1000 cargo test --release --test integration oracle -- --ignored
+//! --nocapture`. `FIRST_SEED` says where to begin.
 //!
 //! | File | Job |
 //! |---|---|
@@ -49,7 +50,8 @@ use std::thread;
 use strum::VariantArray;
 use views::Viewer;
 
-/// Panics with the smallest scenario in which the same claim is false, if one is false in this scenario.
+/// Panics with the smallest scenario in which the same claim is false, if one is false in this
+/// scenario.
 fn check_scenario(scenario: &Scenario) -> Findings {
     let findings = examine(scenario);
     let Some(claim) = findings.false_claims.keys().next() else { return findings };
@@ -60,7 +62,8 @@ fn check_scenario(scenario: &Scenario) -> Findings {
         steps <= MAX_SHRINK_STEPS && examine(candidate).false_claims.contains_key(claim)
     });
     panic!(
-        "seed {} ({:?}) shows something false:\n{findings}The smallest scenario that does so:\n{}\n{}",
+        "seed {} ({:?}) shows something false:\n{findings}The smallest scenario that does \
+         so:\n{}\n{}",
         scenario.seed,
         scenario.situation,
         examine(&smallest),
@@ -68,7 +71,8 @@ fn check_scenario(scenario: &Scenario) -> Findings {
     );
 }
 
-/// Also fails if a claim never came up where it should have, because a check that never runs proves nothing.
+/// Also fails if a claim never came up where it should have, because a check that never runs proves
+/// nothing.
 fn check_seeds(seeds: Range<u64>) {
     let mut counts: BTreeMap<(Situation, Claim, Viewer), u64> = BTreeMap::new();
     for scenario in seeds.map(situations::generate) {
@@ -85,7 +89,10 @@ fn check_seeds(seeds: Range<u64>) {
     }
     for claim in Claim::VARIANTS {
         for viewer in claim.viewers() {
-            assert!(counts.keys().any(|key| (key.1, key.2) == (*claim, *viewer)), "{claim:?} never came up for {viewer:?}");
+            assert!(
+                counts.keys().any(|key| (key.1, key.2) == (*claim, *viewer)),
+                "{claim:?} never came up for {viewer:?}"
+            );
         }
     }
 }
@@ -99,7 +106,10 @@ fn what_users_are_told_is_true() {
     for situation in [OneNode, SecondNodeJoins, Download, Bans, CleanStop, LostPayments] {
         let checked = check_scenario(&situations::generate(situation as u64)).checked;
         for claim in situation.claims() {
-            assert!(checked.keys().any(|(found, _)| *found == claim), "{claim:?} never came up in {situation:?}");
+            assert!(
+                checked.keys().any(|(found, _)| *found == claim),
+                "{claim:?} never came up in {situation:?}"
+            );
         }
     }
 }
@@ -119,7 +129,9 @@ fn by_hand_what_users_are_told_is_true_in_a_thousand_scenarios() {
     let next = AtomicU64::new(first);
     let failed = Mutex::new(Vec::new());
     let search = || {
-        for seed in repeat_with(|| next.fetch_add(1, Ordering::Relaxed)).take_while(|seed| *seed < first + count) {
+        for seed in repeat_with(|| next.fetch_add(1, Ordering::Relaxed))
+            .take_while(|seed| *seed < first + count)
+        {
             let scenario = situations::generate(seed);
             let findings = examine(&scenario);
             if !findings.false_claims.is_empty() {

@@ -65,7 +65,8 @@ impl Operator {
         let id = self.sources[&node].id;
         let address = SocketAddr::from(([127, 0, 0, 1], 8080 + node as u16));
         if self.leave(node) {
-            self.state.apply(now, &RunEvent::Offline { node, id, address, incidents: journal.to_vec() });
+            self.state
+                .apply(now, &RunEvent::Offline { node, id, address, incidents: journal.to_vec() });
         }
     }
 

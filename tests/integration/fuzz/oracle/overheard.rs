@@ -1,4 +1,5 @@
-//! Reads the capture of the first node as a dashboard does, and sums up what it shows of each connection.
+//! Reads the capture of the first node as a dashboard does, and sums up what it shows of each
+//! connection.
 
 use rumormill_node::capture::Query;
 use rumormill_scenario::state::model::Conversation;
@@ -25,7 +26,8 @@ pub(super) struct Overheard {
 
 impl Overheard {
     pub(super) fn read(&mut self, backend: &mut SimulationBackend) {
-        let entries = backend.captured(NODE, Query { remote: None, after: self.after }).unwrap_or_default();
+        let entries =
+            backend.captured(NODE, Query { remote: None, after: self.after }).unwrap_or_default();
         self.after = entries.last().map_or(self.after, |entry| entry.number);
 
         let mut conversation = Conversation::default();
@@ -36,7 +38,8 @@ impl Overheard {
             heard.has_gap |= frame.index != heard.frames;
             heard.frames += 1;
             if !frame.is_sent {
-                *heard.kinds.entry(line.kind().trim_start_matches("tip-")).or_default() += u64::from(frame.size);
+                *heard.kinds.entry(line.kind().trim_start_matches("tip-")).or_default() +=
+                    u64::from(frame.size);
             }
         }
     }

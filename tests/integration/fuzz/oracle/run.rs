@@ -1,4 +1,5 @@
-//! Runs a scenario with the program's own runner, and stops once a second to compare the views with the truth.
+//! Runs a scenario with the program's own runner, and stops once a second to compare the views with
+//! the truth.
 
 use super::super::finality;
 use super::super::scenario::Scenario;
@@ -9,11 +10,14 @@ use super::truth::{Applied, Timeline, Truth};
 use super::views::Views;
 use super::wiretap::{Disguise, Tape, Wiretap};
 use rumormill_node::chain::NodeId;
-use rumormill_node::proto::{Command, Counters, EventSink, NodeBehavior, ProtocolFactories, State, Time, rumor};
+use rumormill_node::proto::{
+    Command, Counters, EventSink, NodeBehavior, ProtocolFactories, State, Time, rumor,
+};
 use rumormill_scenario::preset::{EngineKind, StagePanel};
 use rumormill_scenario::state::{Record, RunEvent};
 use rumormill_scenario::{
-    Backend, NodeAction, NodeFactory, NodePlan, Plan, Readers, RunListener, RunSettings, SimulationBackend,
+    Backend, NodeAction, NodeFactory, NodePlan, Plan, Readers, RunListener, RunSettings,
+    SimulationBackend,
 };
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -75,7 +79,9 @@ pub(super) fn examine(scenario: &Scenario) -> Findings {
         factory.protocols = finality::protocols(scenario);
     }
     let for_nodes = (scenario.clone(), tapes.clone());
-    factory.adjust(move |node, plan| adjust(&for_nodes.0, node, Arc::clone(&for_nodes.1[node as usize]), plan));
+    factory.adjust(move |node, plan| {
+        adjust(&for_nodes.0, node, Arc::clone(&for_nodes.1[node as usize]), plan)
+    });
 
     let mut backend = SimulationBackend::new(&factory);
     backend.set_threads(1);
@@ -91,7 +97,11 @@ pub(super) fn examine(scenario: &Scenario) -> Findings {
         timeline: Timeline::default(),
         overheard: Overheard::default(),
         inbox: Arc::clone(&inbox),
-        views: Views::new(&preset, start, start + scenario.duration * (1 + scenario.seed % 4) as u32 / 5),
+        views: Views::new(
+            &preset,
+            start,
+            start + scenario.duration * (1 + scenario.seed % 4) as u32 / 5,
+        ),
         findings: Findings::default(),
         next_check: INTERVAL,
         is_over: &is_over,
@@ -115,7 +125,8 @@ pub(super) fn examine(scenario: &Scenario) -> Findings {
     oracle.findings
 }
 
-/// A single node reports more than one in a cluster does. Large networks would take too long that way.
+/// A single node reports more than one in a cluster does. Large networks would take too long that
+/// way.
 pub(super) const fn reports_transfers(scenario: &Scenario, node: u32) -> bool {
     node == 0 || scenario.nodes < 6
 }
@@ -128,7 +139,8 @@ fn adjust(scenario: &Scenario, node: u32, tape: Arc<Mutex<Tape>>, plan: &mut Nod
         plan.config.sync.keep_blocks = Some(100);
     }
     if node == 0 && situation == Situation::ConflictingFinality {
-        plan.behavior = ProtocolFactories::default().with(|| Stubborn).behavior(plan.behavior.take());
+        plan.behavior =
+            ProtocolFactories::default().with(|| Stubborn).behavior(plan.behavior.take());
     }
 
     let inner = plan.behavior.take().expect("every node of a cluster has a behavior");
@@ -151,10 +163,14 @@ impl Oracle<'_> {
     }
 
     fn spread_rumor(&mut self) {
-        let Some(author) = self.scenario.situation.rumor_author(self.scenario.nodes) else { return };
+        let Some(author) = self.scenario.situation.rumor_author(self.scenario.nodes) else {
+            return;
+        };
         let second = self.next_check.as_secs();
 
-        if second.is_multiple_of(RUMOR_INTERVAL.as_secs()) && self.backend.simulation().node(author as usize).is_some() {
+        if second.is_multiple_of(RUMOR_INTERVAL.as_secs())
+            && self.backend.simulation().node(author as usize).is_some()
+        {
             let command = rumor::command(&format!("it's second {second}"));
             self.backend.control(author, NodeAction::Command(command)).unwrap();
         }
@@ -195,7 +211,8 @@ impl Backend for Oracle<'_> {
             }
             self.spread_rumor();
             self.next_check += INTERVAL;
-            self.is_over.store(self.next_check > self.scenario.duration + AFTERMATH, Ordering::Relaxed);
+            self.is_over
+                .store(self.next_check > self.scenario.duration + AFTERMATH, Ordering::Relaxed);
         }
         self.backend.run_until(until, &mut || true)
     }
@@ -208,7 +225,9 @@ impl Backend for Oracle<'_> {
             NodeAction::Pause(true) => {
                 self.applied.paused.insert(node);
             }
-            NodeAction::Pause(false) | NodeAction::Kill | NodeAction::Command(Command::Shutdown) => {
+            NodeAction::Pause(false)
+            | NodeAction::Kill
+            | NodeAction::Command(Command::Shutdown) => {
                 self.applied.paused.remove(&node);
             }
             NodeAction::DiskFull(true) => {
@@ -220,7 +239,12 @@ impl Backend for Oracle<'_> {
             _ => {}
         }
         if matches!(control, NodeAction::Kill) {
-            self.tapes[node as usize].lock().unwrap().diary.kills.push(self.backend.simulation().now());
+            self.tapes[node as usize]
+                .lock()
+                .unwrap()
+                .diary
+                .kills
+                .push(self.backend.simulation().now());
         }
 
         let is_start = matches!(control, NodeAction::Start);

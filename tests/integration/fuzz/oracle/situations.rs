@@ -84,7 +84,9 @@ impl Situation {
         use Claim::*;
         let special: &[Claim] = match self {
             Self::OneNode => return vec![Tip, Lifecycle, Alone, Mempool],
-            Self::Random | Self::FortyNodes => &[PeerHeight, InSync, Agreement, Path, PathTime, Reputation],
+            Self::Random | Self::FortyNodes => {
+                &[PeerHeight, InSync, Agreement, Path, PathTime, Reputation]
+            }
             Self::SecondNodeJoins => &[Alone, Downloaded, AddressBook, RumorWaits],
             Self::DeadNodes => &[ProblemCause, FaultShown],
             Self::StillChain => &[InSync, FaultShown],
@@ -100,8 +102,19 @@ impl Situation {
             Self::OldPeers => &[HeightBound],
             Self::SteadyDownload => &[SteadySpeed, Rate],
             Self::Liars => &[Ready, UnprovenHeight],
-            Self::SimultaneousDials => &[Handover, Arrival, Departure, DepartureListed, StartsAndEnds, Repeats],
-            Self::LostPayments => &[Waiting, TrafficTotals, ReorgTotals, StageFigure, Curve, OwnPayments, PaidYou, RumorSent],
+            Self::SimultaneousDials => {
+                &[Handover, Arrival, Departure, DepartureListed, StartsAndEnds, Repeats]
+            }
+            Self::LostPayments => &[
+                Waiting,
+                TrafficTotals,
+                ReorgTotals,
+                StageFigure,
+                Curve,
+                OwnPayments,
+                PaidYou,
+                RumorSent,
+            ],
             Self::LossyLinks => &[SilentLink, DroppingLink],
             Self::Bans => &[BanAsCause, SplitOnce, Grouping, Headline],
             Self::CleanStop => &[OldValues, Agreement],
@@ -139,10 +152,16 @@ impl Situation {
         }
     }
 
-    /// Whether somebody watches all nodes, as `watch` does. That takes too long for every situation.
+    /// Whether somebody watches all nodes, as `watch` does. That takes too long for every
+    /// situation.
     pub(super) const fn has_operator(self) -> bool {
-        use Situation::{Bans, CleanStop, EarlyCrash, FrozenSource, LossyLinks, LossyNode, RollingRestart};
-        matches!(self, LossyLinks | Bans | CleanStop | EarlyCrash | FrozenSource | RollingRestart | LossyNode)
+        use Situation::{
+            Bans, CleanStop, EarlyCrash, FrozenSource, LossyLinks, LossyNode, RollingRestart,
+        };
+        matches!(
+            self,
+            LossyLinks | Bans | CleanStop | EarlyCrash | FrozenSource | RollingRestart | LossyNode
+        )
     }
 
     /// The users who ban a node at [`BAN_TIME`], and those nodes.
@@ -182,7 +201,11 @@ pub(super) fn generate(seed: u64) -> Scenario {
         Situation::OneNode => network(calm, 1, rng),
         Situation::SecondNodeJoins => {
             let late = Fault::Leave(Selection::of_nodes([1]));
-            Scenario { timeline: vec![entry(0, late, Some(60))], duration: 70 * SECOND, ..network(calm, 2, rng) }
+            Scenario {
+                timeline: vec![entry(0, late, Some(60))],
+                duration: 70 * SECOND,
+                ..network(calm, 2, rng)
+            }
         }
         Situation::DeadNodes => {
             let mut scenario = network(random, 13, rng);
@@ -191,24 +214,37 @@ pub(super) fn generate(seed: u64) -> Scenario {
             scenario.timeline.sort_by_key(|entry| entry.at);
             scenario
         }
-        Situation::FortyNodes => Scenario { duration: 15 * SECOND, transactions_per_second: 1, ..network(calm, 40, rng) },
+        Situation::FortyNodes => {
+            Scenario { duration: 15 * SECOND, transactions_per_second: 1, ..network(calm, 40, rng) }
+        }
         Situation::StillChain => Scenario { miners: Vec::new(), adversaries: Vec::new(), ..random },
         Situation::Download | Situation::PrunedSource => download(calm, None, rng),
         Situation::SteadyDownload => {
             let links = LinkConditions::default();
-            Scenario { miners: Vec::new(), transactions_per_second: 0, duration: 5 * SECOND, links, ..network(calm, 2, rng) }
+            Scenario {
+                miners: Vec::new(),
+                transactions_per_second: 0,
+                duration: 5 * SECOND,
+                links,
+                ..network(calm, 2, rng)
+            }
         }
         Situation::FrozenSource => download(calm, Some(Fault::Pause(first())), rng),
         Situation::DeadSource => download(calm, Some(Fault::Kill(first())), rng),
         Situation::SlowClock | Situation::FastClock => {
             let minutes = rng.random_range(3..=10);
-            let millis = 60_000 * if situation == Situation::SlowClock { -minutes } else { minutes };
+            let millis =
+                60_000 * if situation == Situation::SlowClock { -minutes } else { minutes };
             let mut scenario = network(calm, rng.random_range(3..=6), rng);
             // The chain that comes from the future must be the better one.
             if situation == Situation::SlowClock {
                 scenario.miners = (rng.random_range(0..=1)..scenario.nodes).collect();
             }
-            let fault = entry(rng.random_range(0..15), Fault::ClockSkew { nodes: first(), millis }, Some(60));
+            let fault = entry(
+                rng.random_range(0..15),
+                Fault::ClockSkew { nodes: first(), millis },
+                Some(60),
+            );
             Scenario { timeline: vec![fault], duration: 80 * SECOND, ..scenario }
         }
         Situation::ConflictingFinality | Situation::LowerReorg => {
@@ -227,19 +263,48 @@ pub(super) fn generate(seed: u64) -> Scenario {
         }
         Situation::LossyLinks => {
             let change = LinkChange { loss: Some(450_000), ..LinkChange::default() };
-            let fault = Fault::Link { change, from: Selection::All, to: Selection::All, one_way: false };
-            Scenario { timeline: vec![entry(5, fault, Some(120))], duration: 130 * SECOND, ..network(calm, 4, rng) }
+            let fault =
+                Fault::Link { change, from: Selection::All, to: Selection::All, one_way: false };
+            Scenario {
+                timeline: vec![entry(5, fault, Some(120))],
+                duration: 130 * SECOND,
+                ..network(calm, 4, rng)
+            }
         }
-        Situation::Bans => Scenario { duration: 20 * SECOND, links: near(), ..mesh(calm, rng.random_range(3..=5), rng) },
+        Situation::Bans => Scenario {
+            duration: 20 * SECOND,
+            links: near(),
+            ..mesh(calm, rng.random_range(3..=5), rng)
+        },
         Situation::RollingRestart => {
-            let restarts = (0..4).map(|node| entry(10 + 15 * node, Fault::Leave(Selection::of_nodes([node])), Some(2)));
-            Scenario { timeline: restarts.collect(), duration: 60 * SECOND, links: near(), ..mesh(calm, 4, rng) }
+            let restarts = (0..4).map(|node| {
+                entry(10 + 15 * node, Fault::Leave(Selection::of_nodes([node])), Some(2))
+            });
+            Scenario {
+                timeline: restarts.collect(),
+                duration: 60 * SECOND,
+                links: near(),
+                ..mesh(calm, 4, rng)
+            }
         }
         Situation::LossyNode => {
             let change = LinkChange { loss: Some(333_000), ..LinkChange::default() };
-            let kind = Fault::Link { change, from: Selection::of_nodes([LOSSY_NODE]), to: Selection::All, one_way: false };
-            let loss = TimelineEntry { at: LOSS.start, fault: TimedFault { kind, duration: Some(LOSS.end - LOSS.start) } };
-            Scenario { timeline: vec![loss], duration: LOSS.end, links: near(), ..mesh(calm, 5, rng) }
+            let kind = Fault::Link {
+                change,
+                from: Selection::of_nodes([LOSSY_NODE]),
+                to: Selection::All,
+                one_way: false,
+            };
+            let loss = TimelineEntry {
+                at: LOSS.start,
+                fault: TimedFault { kind, duration: Some(LOSS.end - LOSS.start) },
+            };
+            Scenario {
+                timeline: vec![loss],
+                duration: LOSS.end,
+                links: near(),
+                ..mesh(calm, 5, rng)
+            }
         }
         Situation::CleanStop => {
             let stop = entry(rng.random_range(5..30), Fault::Leave(Selection::of_nodes([1])), None);
@@ -253,25 +318,51 @@ pub(super) fn generate(seed: u64) -> Scenario {
         Situation::SlowHeaders => {
             let change = LinkChange { bandwidth: Some(700), ..LinkChange::default() };
             let fault = Fault::Link { change, from: first(), to: Selection::All, one_way: true };
-            let scenario = Scenario { links: LinkConditions::default(), transactions_per_second: 0, ..network(calm, 2, rng) };
-            Scenario { miners: vec![0], timeline: vec![entry(0, fault, Some(140))], duration: 145 * SECOND, ..scenario }
+            let scenario = Scenario {
+                links: LinkConditions::default(),
+                transactions_per_second: 0,
+                ..network(calm, 2, rng)
+            };
+            Scenario {
+                miners: vec![0],
+                timeline: vec![entry(0, fault, Some(140))],
+                duration: 145 * SECOND,
+                ..scenario
+            }
         }
         Situation::WithheldBodies => {
-            let adversary = Adversaries { nodes: Selection::of_nodes([3]), attack: AttackKind::WithheldBodies };
+            let adversary =
+                Adversaries { nodes: Selection::of_nodes([3]), attack: AttackKind::WithheldBodies };
             let edges = vec![(0, 1), (0, 2), (0, 3), (1, 2), (1, 3), (2, 3)];
-            Scenario { edges, adversaries: vec![adversary], duration: 60 * SECOND, ..network(calm, 4, rng) }
+            Scenario {
+                edges,
+                adversaries: vec![adversary],
+                duration: 60 * SECOND,
+                ..network(calm, 4, rng)
+            }
         }
         Situation::PaymentFlood => {
             let links = LinkConditions::default();
-            Scenario { transactions_per_second: 30, duration: 15 * SECOND, links, ..network(calm, 3, rng) }
+            Scenario {
+                transactions_per_second: 30,
+                duration: 15 * SECOND,
+                links,
+                ..network(calm, 3, rng)
+            }
         }
         Situation::SimultaneousDials => staggered_restarts(network(calm, 3, rng), rng),
         Situation::LostPayments => {
             let scenario = network(calm, rng.random_range(3..=5), rng);
             let last = Selection::of_nodes([scenario.nodes - 1]);
             let cut = entry(5, Fault::Partition { groups: vec![last.clone()] }, Some(25));
-            let kill = entry(rng.random_range(20..30), Fault::Kill(last), Some(rng.random_range(1..15)));
-            Scenario { timeline: vec![cut, kill], transactions_per_second: 4, duration: 45 * SECOND, ..scenario }
+            let kill =
+                entry(rng.random_range(20..30), Fault::Kill(last), Some(rng.random_range(1..15)));
+            Scenario {
+                timeline: vec![cut, kill],
+                transactions_per_second: 4,
+                duration: 45 * SECOND,
+                ..scenario
+            }
         }
     }
 }
@@ -287,7 +378,12 @@ fn staggered_restarts(scenario: Scenario, rng: &mut ChaCha8Rng) -> Scenario {
             timeline.push(kill);
         }
     }
-    Scenario { timeline, duration: 40 * SECOND, links: LinkConditions { latency, ..LinkConditions::default() }, ..scenario }
+    Scenario {
+        timeline,
+        duration: 40 * SECOND,
+        links: LinkConditions { latency, ..LinkConditions::default() },
+        ..scenario
+    }
 }
 
 /// Replaces the network by one of honest nodes, of which the first two mine.
@@ -316,12 +412,16 @@ fn near() -> LinkConditions {
 
 /// `n1` downloads from `n0`, which a fault may strike for good.
 fn download(scenario: Scenario, fault: Option<Fault>, rng: &mut ChaCha8Rng) -> Scenario {
-    let timeline = fault.into_iter().map(|fault| entry(rng.random_range(6..15), fault, None)).collect();
+    let timeline =
+        fault.into_iter().map(|fault| entry(rng.random_range(6..15), fault, None)).collect();
     Scenario { timeline, duration: 45 * SECOND, ..network(scenario, 2, rng) }
 }
 
 fn entry(at: u32, kind: Fault, seconds: Option<u32>) -> TimelineEntry {
-    TimelineEntry { at: at * SECOND, fault: TimedFault { kind, duration: seconds.map(|seconds| seconds * SECOND) } }
+    TimelineEntry {
+        at: at * SECOND,
+        fault: TimedFault { kind, duration: seconds.map(|seconds| seconds * SECOND) },
+    }
 }
 
 /// Makes the tip final again and again, without asking anybody.

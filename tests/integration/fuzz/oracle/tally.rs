@@ -10,7 +10,8 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(super) struct Tally {
     /// What the connections that have ended had carried.
     closed: Sums,
-    /// What all connections had carried when the node was last asked. Nobody can ask a node that is paused.
+    /// What all connections had carried when the node was last asked. Nobody can ask a node that is
+    /// paused.
     pub asked: Sums,
     /// The bytes that it had sent, each time that it was asked.
     pub sent_by_time: BTreeMap<Time, u64>,
@@ -20,7 +21,8 @@ pub(super) struct Tally {
     pub mined: BTreeMap<BlockId, u64>,
     /// Those that haven't yet.
     found: BTreeSet<BlockId>,
-    /// The payments in each block that has joined its main chain, by the height and the id of that block.
+    /// The payments in each block that has joined its main chain, by the height and the id of that
+    /// block.
     pub payments: BTreeMap<(u64, BlockId), Vec<TxId>>,
     tip: BlockId,
 }
@@ -87,7 +89,8 @@ impl Tally {
                 && let Some(body) = ledger.body(&id)
                 && !body.transactions.is_empty()
             {
-                self.payments.insert((height, id), body.transactions.iter().map(Transaction::id).collect());
+                self.payments
+                    .insert((height, id), body.transactions.iter().map(Transaction::id).collect());
             }
         }
 
@@ -115,7 +118,9 @@ impl Tape {
     pub(super) fn tally_input(&mut self, now: Time, input: &Input) {
         let tally = self.tallies.last_mut().expect("the node has started");
         match input {
-            Input::Disconnected { connection, .. } if let Some(wire) = self.run.wires.get(connection) => {
+            Input::Disconnected { connection, .. }
+                if let Some(wire) = self.run.wires.get(connection) =>
+            {
                 tally.closed.add_wire(wire)
             }
             Input::Command(Command::Read(Counters::Traffic)) => {

@@ -1,5 +1,5 @@
-//! What the header, the line above the keys and Events say while something happens. The approved transcripts are in
-//! `tests/transcripts`, and each should be enough to retell its story.
+//! What the header, the line above the keys and Events say while something happens. The approved
+//! transcripts are in `tests/transcripts`, and each should be enough to retell its story.
 
 use super::play::table::{Table, play};
 use super::run::Inbox;
@@ -10,7 +10,9 @@ use rumormill_node::proto::Time;
 use rumormill_scenario::state::model::{Past, RunSnapshot};
 use rumormill_scenario::state::{Record, RunEvent};
 use rumormill_scenario::values::format;
-use rumormill_scenario::{Backend, NodeFactory, Plan, Preset, Readers, RunSettings, Scenario, SimulationBackend};
+use rumormill_scenario::{
+    Backend, NodeFactory, Plan, Preset, Readers, RunSettings, Scenario, SimulationBackend,
+};
 use rumormill_ui::{App, Options};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -31,16 +33,25 @@ impl Transcript {
     fn look(&mut self, at: Duration, app: &mut App, past: &Past) {
         let mut buffer = Buffer::empty(SCREEN);
         app.draw(SCREEN, &mut buffer);
-        let line: String = (0..SCREEN.width).map(|column| buffer[(column, SCREEN.height - 2)].symbol()).collect();
-        let parts: Vec<&str> = line.split("  ").map(str::trim).filter(|part| !part.is_empty()).collect();
+        let line: String =
+            (0..SCREEN.width).map(|column| buffer[(column, SCREEN.height - 2)].symbol()).collect();
+        let parts: Vec<&str> =
+            line.split("  ").map(str::trim).filter(|part| !part.is_empty()).collect();
 
         self.note(at, "header", &past.assessment.as_ref().unwrap().status().text);
-        self.note(at, "line", &if parts.is_empty() { "(empty)".to_owned() } else { parts.join("   ") });
+        self.note(
+            at,
+            "line",
+            &if parts.is_empty() { "(empty)".to_owned() } else { parts.join("   ") },
+        );
         self.past = past.clone();
     }
 
     fn note(&mut self, at: Duration, place: &'static str, text: &str) {
-        let words: String = text.split(' ').filter(|word| word.len() > 1 && word.starts_with(char::is_alphabetic)).collect();
+        let words: String = text
+            .split(' ')
+            .filter(|word| word.len() > 1 && word.starts_with(char::is_alphabetic))
+            .collect();
         if self.latest.insert(place, words.clone()) != Some(words) {
             self.lines.push(format!("{:>5}  {place:6}  {text}", format::minutes(at)));
         }
@@ -49,7 +60,11 @@ impl Transcript {
     fn approve(mut self, name: &str, start: Time) {
         self.lines.push("\nEvents, oldest first".to_owned());
         for group in self.past.events.iter().rev() {
-            self.lines.push(format!("{:>5}  {}", format::minutes(group.event.time.since(start)), group.event.text));
+            self.lines.push(format!(
+                "{:>5}  {}",
+                format::minutes(group.event.time.since(start)),
+                group.event.text
+            ));
         }
         insta::with_settings!({ snapshot_path => "../../../transcripts", prepend_module_to_snapshot => false, omit_expression => true }, {
             insta::assert_snapshot!(name, self.lines.join("\n"));
@@ -57,7 +72,8 @@ impl Transcript {
     }
 }
 
-/// Chooses entries from the menu of n3 in the default cluster, and watches for some seconds after each.
+/// Chooses entries from the menu of n3 in the default cluster, and watches for some seconds after
+/// each.
 fn act(name: &str, steps: &[(&str, u32)]) {
     play(4, (SCREEN.width, SCREEN.height), |table: &mut Table<'_>| {
         let mut transcript = Transcript::default();
@@ -72,10 +88,14 @@ fn act(name: &str, steps: &[(&str, u32)]) {
     });
 }
 
-/// Runs a preset whose faults stand for accidents, because neither the last node's own dashboard nor `watch` knows of them. The viewer
-/// begins to look at a certain second.
+/// Runs a preset whose faults stand for accidents, because neither the last node's own dashboard
+/// nor `watch` knows of them. The viewer begins to look at a certain second.
 fn observe(name: &str, viewer: Viewer, begins: u32, tables: &str) {
-    let preset = Preset::parse(name, &format!("title = ''\nabout = ''\nseed = 1\nengine = 'simulation'\n{tables}")).unwrap();
+    let preset = Preset::parse(
+        name,
+        &format!("title = ''\nabout = ''\nseed = 1\nengine = 'simulation'\n{tables}"),
+    )
+    .unwrap();
     let plan = Plan::new(&preset);
     let mut backend = SimulationBackend::new(&NodeFactory::new(&preset, None));
     let start = backend.start_time();
@@ -83,9 +103,15 @@ fn observe(name: &str, viewer: Viewer, begins: u32, tables: &str) {
     views.add_operator(plan.count);
 
     let inbox = Arc::new(Inbox::default());
-    let settings = RunSettings { readers: Readers { observers: true, ..Readers::default() }, ..RunSettings::default() };
-    let mut runner =
-        Scenario::new(&mut backend, &plan).settings(settings).sink(inbox.sink()).listener(inbox.clone()).into_runner();
+    let settings = RunSettings {
+        readers: Readers { observers: true, ..Readers::default() },
+        ..RunSettings::default()
+    };
+    let mut runner = Scenario::new(&mut backend, &plan)
+        .settings(settings)
+        .sink(inbox.sink())
+        .listener(inbox.clone())
+        .into_runner();
     runner.start();
 
     let mut app = App::new(Options::default());
@@ -104,7 +130,10 @@ fn observe(name: &str, viewer: Viewer, begins: u32, tables: &str) {
         }
 
         for view in views.look(start + at, |node| frozen != Some(node)) {
-            if view.viewer == viewer && view.only.is_none_or(|node| node + 1 == plan.count) && at >= begins * SECOND {
+            if view.viewer == viewer
+                && view.only.is_none_or(|node| node + 1 == plan.count)
+                && at >= begins * SECOND
+            {
                 let mut run = RunSnapshot::from(view.snapshot);
                 run.pasts = [view.past.clone()].into();
                 app.set_run_snapshot(run);
@@ -142,11 +171,22 @@ fn further_actions() {
 
 #[test]
 fn incidents_of_a_single_node() {
-    let crashes: String =
-        (1..=6).map(|crash| format!("{{ at = '{crash}0s', fault = {{ kill = 'n1', for = '1s' }} }},")).collect();
+    let crashes: String = (1..=6)
+        .map(|crash| format!("{{ at = '{crash}0s', fault = {{ kill = 'n1', for = '1s' }} }},"))
+        .collect();
     observe("crash-loop", Viewer::Node, 5, &mesh(2, "130s", &crashes));
-    observe("full-disk", Viewer::Node, 5, &mesh(2, "60s", "{ at = '10s', fault = { disk_full = 'n1', for = '30s' } }"));
-    observe("peer-stops", Viewer::Node, 5, &mesh(2, "60s", "{ at = '10s', fault = { leave = 'n0', for = '20s' } }"));
+    observe(
+        "full-disk",
+        Viewer::Node,
+        5,
+        &mesh(2, "60s", "{ at = '10s', fault = { disk_full = 'n1', for = '30s' } }"),
+    );
+    observe(
+        "peer-stops",
+        Viewer::Node,
+        5,
+        &mesh(2, "60s", "{ at = '10s', fault = { leave = 'n0', for = '20s' } }"),
+    );
 
     let slow_sync = "duration = '40s'
         nodes = { count = 3, mining = { nodes = 'n0', block_time = '4s', tries_per_second = 50 } }
@@ -160,7 +200,12 @@ fn incidents_of_a_single_node() {
 fn incidents_among_watched_nodes() {
     let clock = "{ at = '10s', fault = { clock_skew = '1h', nodes = 'n5' } }";
     observe("wrong-clock", Viewer::Operator, 3, &mesh(12, "70s", clock));
-    observe("frozen-node", Viewer::Operator, 3, &mesh(5, "50s", "{ at = '10s', fault = { pause = 'n2', for = '15s' } }"));
+    observe(
+        "frozen-node",
+        Viewer::Operator,
+        3,
+        &mesh(5, "50s", "{ at = '10s', fault = { pause = 'n2', for = '15s' } }"),
+    );
 
     let split = "{ at = '10s', fault = { partition = ['n3..n4'], for = '110s' } }";
     observe("watch-starts-in-a-split", Viewer::Operator, 100, &mesh(5, "170s", split));

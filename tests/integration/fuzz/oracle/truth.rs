@@ -79,7 +79,8 @@ impl Truth<'_> {
     }
 
     pub(super) fn index(&self, id: &NodeId) -> u32 {
-        self.ids.iter().position(|known| known == id).expect("all peers are nodes of the scenario") as u32
+        self.ids.iter().position(|known| known == id).expect("all peers are nodes of the scenario")
+            as u32
     }
 
     pub(super) fn running(&self) -> impl Iterator<Item = (u32, &State)> {
@@ -87,7 +88,11 @@ impl Truth<'_> {
     }
 
     pub(super) fn peers(&self, index: u32) -> Vec<u32> {
-        self.node(index).iter().flat_map(|node| node.ready_peers()).map(|id| self.index(&id)).collect()
+        self.node(index)
+            .iter()
+            .flat_map(|node| node.ready_peers())
+            .map(|id| self.index(&id))
+            .collect()
     }
 
     pub(super) fn holds(&self, fact: Fact) -> bool {
@@ -105,7 +110,8 @@ impl Truth<'_> {
     /// Adds the present to the timeline.
     pub(super) fn observe(&mut self) {
         let now = self.now();
-        let facts: BTreeSet<Fact> = self.running().flat_map(|(index, node)| self.facts_of(index, node)).collect();
+        let facts: BTreeSet<Fact> =
+            self.running().flat_map(|(index, node)| self.facts_of(index, node)).collect();
 
         self.timeline.true_since.retain(|fact, _| facts.contains(fact));
         for fact in facts {
@@ -132,8 +138,14 @@ impl Truth<'_> {
             let lead = latest_missing_time(ledger, other.ledger()) as i64 - clock;
             let offset = self.tape(peer).run.clock_skew_ms - skew;
             facts.extend([
-                (Fact::InTouch(index, peer), peers.contains(&peer) && self.is_undisturbed(index, peer)),
-                (Fact::FromTheFuture(index, peer), tip.work > ledger.tip().work && lead > CLOCK_LIMIT_MS),
+                (
+                    Fact::InTouch(index, peer),
+                    peers.contains(&peer) && self.is_undisturbed(index, peer),
+                ),
+                (
+                    Fact::FromTheFuture(index, peer),
+                    tip.work > ledger.tip().work && lead > CLOCK_LIMIT_MS,
+                ),
                 (Fact::Rival(index, peer), lacks_final_block(ledger, other.ledger())),
                 (Fact::ClocksDiffer(index, peer), offset.abs() > CLOCK_LIMIT_MS),
                 (Fact::ClockIsBehind(index, peer), offset > CLOCK_LIMIT_MS),
@@ -143,14 +155,20 @@ impl Truth<'_> {
     }
 
     fn is_undisturbed(&self, one: u32, other: u32) -> bool {
-        let is_usual = |from: u32, to: u32| self.simulation.link(from as usize, to as usize) == self.scenario.links;
+        let is_usual = |from: u32, to: u32| {
+            self.simulation.link(from as usize, to as usize) == self.scenario.links
+        };
         let is_paused = self.applied.paused.contains(&one) || self.applied.paused.contains(&other);
-        !is_paused && is_usual(one, other) && is_usual(other, one) && self.peers(other).contains(&one)
+        !is_paused
+            && is_usual(one, other)
+            && is_usual(other, one)
+            && self.peers(other).contains(&one)
     }
 }
 
 fn lacks_final_block(own: &Ledger, other: &Ledger) -> bool {
-    own.final_block().is_some_and(|block| last_common_height(own, other) < block.height.min(other.tip().height))
+    own.final_block()
+        .is_some_and(|block| last_common_height(own, other) < block.height.min(other.tip().height))
 }
 
 /// The time of the tip, or the earliest one of the next block if that is later.
@@ -158,10 +176,15 @@ fn chain_time(ledger: &Ledger) -> u64 {
     ledger.tip().time.max(ledger.mining_job(AccountId::default()).earliest_time)
 }
 
-/// The latest time of a block that only the other ledger's main chain has. That need not be the time of its tip.
+/// The latest time of a block that only the other ledger's main chain has. That need not be the
+/// time of its tip.
 fn latest_missing_time(own: &Ledger, other: &Ledger) -> u64 {
     let missing = last_common_height(own, other) + 1..=other.tip().height;
-    missing.filter_map(|height| other.header(&other.at_height(height)?)).map(|header| header.time).max().unwrap_or(0)
+    missing
+        .filter_map(|height| other.header(&other.at_height(height)?))
+        .map(|header| header.time)
+        .max()
+        .unwrap_or(0)
 }
 
 pub(super) fn last_common_height(one: &Ledger, other: &Ledger) -> u64 {

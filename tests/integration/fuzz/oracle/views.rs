@@ -6,7 +6,9 @@ use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::Preset;
 use rumormill_scenario::state::diagnosis::Assessment;
 use rumormill_scenario::state::model::{LogLevel, Past, RunKind, Snapshot};
-use rumormill_scenario::state::{CurrentEvents, Happening, Incident, Record, RunEvent, RunInfo, RunState};
+use rumormill_scenario::state::{
+    CurrentEvents, Happening, Incident, Record, RunEvent, RunInfo, RunState,
+};
 use rumormill_scenario::values::Speed;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -74,7 +76,8 @@ impl Views {
 
     pub(super) fn add_operator(&mut self, nodes: u32) {
         let nodes = (0..nodes).map(|node| format!("n{node}")).collect();
-        let info = RunInfo { kind: RunKind::Watch, nodes, start: self.watch_from, ..RunInfo::default() };
+        let info =
+            RunInfo { kind: RunKind::Watch, nodes, start: self.watch_from, ..RunInfo::default() };
         self.operator = Some(Operator::new(quiet_state(&info)));
     }
 
@@ -85,7 +88,9 @@ impl Views {
         self.cluster.update(&record);
         match record {
             Record::Event(event) => self.pass_to_node(event),
-            Record::Control { at, control: RunEvent::Down { node, .. } } => self.end(at, node, Some(Happening::Crashed)),
+            Record::Control { at, control: RunEvent::Down { node, .. } } => {
+                self.end(at, node, Some(Happening::Crashed))
+            }
             Record::Control { .. } => {}
         }
     }
@@ -94,7 +99,13 @@ impl Views {
         if matches!(event, Event::Started { .. }) {
             self.end(at, node, Some(Happening::Crashed));
             let mut state = single_state(RunKind::Node, node, at);
-            state.apply(at, &RunEvent::Incidents { node: 0, incidents: self.journals.remove(&node).unwrap_or_default() });
+            state.apply(
+                at,
+                &RunEvent::Incidents {
+                    node: 0,
+                    incidents: self.journals.remove(&node).unwrap_or_default(),
+                },
+            );
             self.own.insert(node, state);
         }
 
@@ -126,24 +137,34 @@ impl Views {
             && std::mem::take(&mut self.is_attached)
             && let Some(watcher) = &mut self.watcher
         {
-            watcher.apply(at, &RunEvent::Down { node: 0, reason: "the connection was closed".to_owned() });
+            watcher.apply(
+                at,
+                &RunEvent::Down { node: 0, reason: "the connection was closed".to_owned() },
+            );
         }
     }
 
     fn attach(&mut self, now: Time) {
-        let Some(history) = self.own.get_mut(&WATCHED).and_then(|state| state.history(now)) else { return };
-        let watcher = self.watcher.get_or_insert_with(|| single_state(RunKind::Watch, WATCHED, now));
+        let Some(history) = self.own.get_mut(&WATCHED).and_then(|state| state.history(now)) else {
+            return;
+        };
+        let watcher =
+            self.watcher.get_or_insert_with(|| single_state(RunKind::Watch, WATCHED, now));
 
         watcher.apply(now, &RunEvent::Attached { node: 0 });
         for record in self.current.lines() {
             watcher.update(record);
         }
         self.while_attaching = Some(watcher.snapshot(now));
-        watcher.apply(now, &RunEvent::History { node: 0, history: serde_json::from_str(history.get()).unwrap() });
+        watcher.apply(
+            now,
+            &RunEvent::History { node: 0, history: serde_json::from_str(history.get()).unwrap() },
+        );
         self.is_attached = true;
     }
 
-    /// `is_awake` tells whether a node's process gets any time. Otherwise it neither draws nor answers a watcher.
+    /// `is_awake` tells whether a node's process gets any time. Otherwise it neither draws nor
+    /// answers a watcher.
     pub(super) fn look(&mut self, now: Time, is_awake: impl Fn(u32) -> bool) -> Vec<View> {
         if !self.is_attached && now >= self.watch_from && is_awake(WATCHED) {
             self.attach(now);
@@ -157,7 +178,10 @@ impl Views {
             && let Some(watcher) = &mut self.watcher
         {
             let while_attaching = self.while_attaching.take();
-            views.push(View { while_attaching, ..view(Viewer::Watcher, watcher, Some(WATCHED), now) });
+            views.push(View {
+                while_attaching,
+                ..view(Viewer::Watcher, watcher, Some(WATCHED), now)
+            });
         }
         views.extend(self.look_at_all(now, is_awake));
         views

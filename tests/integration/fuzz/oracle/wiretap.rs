@@ -3,7 +3,9 @@
 use super::diary::Diary;
 use super::tally::Tally;
 use rumormill_node::chain::{BlockId, NodeId, Tip};
-use rumormill_node::proto::{Backlog, Command, ConnectionId, Event, Input, NodeBehavior, Output, Priority, State, Time};
+use rumormill_node::proto::{
+    Backlog, Command, ConnectionId, Event, Input, NodeBehavior, Output, Priority, State, Time,
+};
 use rumormill_node::util::id_prefix;
 use rumormill_node::wire::{Capabilities, Message, encoded_len};
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,7 +23,8 @@ pub(super) struct Tape {
     pub tips: Vec<(Time, Tip)>,
     /// When each new block arrived from a peer.
     pub blocks: Vec<Time>,
-    /// When each peer has delivered each block and transaction, which is known by the start of its id.
+    /// When each peer has delivered each block and transaction, which is known by the start of its
+    /// id.
     pub deliveries: BTreeMap<(u64, NodeId), Vec<Time>>,
     /// The data of the published messages that have arrived.
     pub published: BTreeSet<Vec<u8>>,
@@ -106,7 +109,8 @@ impl NodeBehavior for Wiretap {
 
         let ledger = self.node.state().ledger();
         let is_message = matches!(input, Input::Received { .. });
-        let new_block = delivered_block(&input).filter(|id| !ledger.has_body(id) && !ledger.is_valid(id));
+        let new_block =
+            delivered_block(&input).filter(|id| !ledger.has_body(id) && !ledger.is_valid(id));
         let headers = ledger.headers();
         let old_tip = ledger.tip();
         let first_output = out.len();
@@ -166,7 +170,8 @@ impl NodeBehavior for Wiretap {
 impl Disguise {
     fn hide_capabilities(self, message: &mut Arc<Message>) {
         if self.is_old
-            && let Message::Handshake { hello } | Message::HandshakeAck { hello, .. } = Arc::make_mut(message)
+            && let Message::Handshake { hello } | Message::HandshakeAck { hello, .. } =
+                Arc::make_mut(message)
         {
             hello.capabilities.0 &= !Capabilities::TIP_PONGS.0;
         }
@@ -186,7 +191,11 @@ impl Tape {
         let tip = node.ledger().tip();
         if self.tips.last().is_none_or(|(_, last)| last.id != tip.id) {
             self.tips.push((now, tip));
-            self.balance = node.ledger().state().get(&node.id().account()).map_or(0, |account| account.balance);
+            self.balance = node
+                .ledger()
+                .state()
+                .get(&node.id().account())
+                .map_or(0, |account| account.balance);
         }
     }
 
@@ -194,28 +203,43 @@ impl Tape {
         let run = &mut self.run;
         match input {
             Input::Connected { connection, peer, .. } => {
-                run.wires.insert(*connection, Wire { peer: *peer, opened: now, last_input: now, ..Wire::default() });
+                run.wires.insert(
+                    *connection,
+                    Wire { peer: *peer, opened: now, last_input: now, ..Wire::default() },
+                );
                 run.last_progress = now;
             }
             Input::Disconnected { connection, .. } => {
                 run.wires.remove(connection);
             }
-            Input::ReceivedChunk { connection } if let Some(wire) = run.wires.get_mut(connection) => {
+            Input::ReceivedChunk { connection }
+                if let Some(wire) = run.wires.get_mut(connection) =>
+            {
                 wire.last_input = now;
                 run.last_progress = now;
             }
-            Input::Shortened { connection, message } if let Some(wire) = run.wires.get_mut(connection) => {
-                let sent = rumormill_node::proto::shortened(message).expect("the driver has shortened it");
+            Input::Shortened { connection, message }
+                if let Some(wire) = run.wires.get_mut(connection) =>
+            {
+                let sent =
+                    rumormill_node::proto::shortened(message).expect("the driver has shortened it");
                 wire.bytes.1 += encoded_len(&sent) as u64;
                 wire.bytes.1 -= encoded_len(message) as u64;
                 wire.kind(&sent).1 += encoded_len(&sent) as u64;
                 wire.kind(message).1 -= encoded_len(message) as u64;
             }
-            Input::Unknown { connection, bytes, .. } if let Some(wire) = run.wires.get_mut(connection) => wire.count(now, *bytes),
-            Input::Received { connection, message, bytes } if let Some(wire) = run.wires.get_mut(connection) => {
+            Input::Unknown { connection, bytes, .. }
+                if let Some(wire) = run.wires.get_mut(connection) =>
+            {
+                wire.count(now, *bytes)
+            }
+            Input::Received { connection, message, bytes }
+                if let Some(wire) = run.wires.get_mut(connection) =>
+            {
                 wire.receive(now, message, *bytes);
                 *run.kinds.entry(kind_name(message)).or_default() += 1;
-                // A download from a new peer begins with its handshake, which a lossy link can delay by seconds.
+                // A download from a new peer begins with its handshake, which a lossy link can
+                // delay by seconds.
                 if matches!(&**message, Message::Handshake { .. } | Message::HandshakeAck { .. }) {
                     run.last_progress = now;
                 }
@@ -250,7 +274,13 @@ impl Tape {
     fn note_conduct(&mut self, event: &Event) {
         match event {
             Event::Reputation { peer, delta, reason, .. } => {
-                let (count, sum) = self.run.conduct.entry(*peer).or_default().entry(reason.to_string()).or_default();
+                let (count, sum) = self
+                    .run
+                    .conduct
+                    .entry(*peer)
+                    .or_default()
+                    .entry(reason.to_string())
+                    .or_default();
                 *count += 1;
                 *sum += i64::from(*delta);
             }
@@ -303,7 +333,9 @@ impl Wire {
             }
             Message::NewBlock { block } => self.announced = block.header.height,
             Message::CompactBlock { answer: false, header, .. } => self.announced = header.height,
-            Message::Headers { answer: false, headers } if let Some(header) = headers.last() => self.announced = header.height,
+            Message::Headers { answer: false, headers } if let Some(header) = headers.last() => {
+                self.announced = header.height
+            }
             _ => {}
         }
     }

@@ -1,4 +1,5 @@
-//! The public paths of releases. They only have to compile: cargo-semver-checks does not see what one crate re-exports from another.
+//! The public paths of releases. They only have to compile: cargo-semver-checks does not see what
+//! one crate re-exports from another.
 //!
 //! Each module of a release has its own block, so that equal names do not collide.
 #![allow(deprecated, unused_imports, reason = "the imports are the test")]

@@ -1,11 +1,14 @@
-//! The public paths of `rumormill` and `rumormill-ui` in `113ffc67`, except those that the changelog names as removed.
+//! The public paths of `rumormill` and `rumormill-ui` in `113ffc67`, except those that the
+//! changelog names as removed.
 
 mod rumormill_cli {
     use rumormill::cli::{Arguments, configuration_table, main, main_with};
 }
 
 mod rumormill_diagnostics {
-    use rumormill::diagnostics::{Diagnostic, Report, Span, describe, nearest, number, read_text, whole};
+    use rumormill::diagnostics::{
+        Diagnostic, Report, Span, describe, nearest, number, read_text, whole,
+    };
 }
 
 mod rumormill_export {
@@ -14,8 +17,9 @@ mod rumormill_export {
 
 mod rumormill_rpc {
     use rumormill::rpc::{
-        AccountInfo, Context, Endpoint, EventLine, History, ListenAddress, NodeStatus, PORT_OFFSET, RpcDirectory, RpcServer,
-        TOKEN_VARIABLE, TransactionInfo, documentation, new_token, token_variable,
+        AccountInfo, Context, Endpoint, EventLine, History, ListenAddress, NodeStatus, PORT_OFFSET,
+        RpcDirectory, RpcServer, TOKEN_VARIABLE, TransactionInfo, documentation, new_token,
+        token_variable,
     };
 }
 
@@ -25,12 +29,14 @@ mod rumormill_rpc_client {
 
 mod rumormill_scenario {
     use rumormill::scenario::{
-        Action, BUILT_IN, Backend, CHILD_COMMAND, Chain, CommandRequest, DEFAULT, EVENTS, Expectation, Group, LinkRule, Links,
-        Mining, NetworkProfile, NodeClients, NodeControl, NodeFactory, NodePlan, Nodes, Outcome, Payment, PeerCommand, Plan,
-        Preset, PresetError, Profile, Region, Relay, RunDirectory, RunObserver, RunSettings, SavePreset, ScenarioRunner, Seal,
-        Selection, Settings, SimulationBackend, SocketBackend, Speed, SyncMode, Topology, TrafficRate, TransactionRelay, Tuning,
-        What, bandwidth_of, format_duration, genesis_spec, node_keys, node_seed, peer_command, read_setup, reorg, run_child,
-        save_preset, schema, size_of, supported_controls, system_time,
+        Action, BUILT_IN, Backend, CHILD_COMMAND, Chain, CommandRequest, DEFAULT, EVENTS,
+        Expectation, Group, LinkRule, Links, Mining, NetworkProfile, NodeClients, NodeControl,
+        NodeFactory, NodePlan, Nodes, Outcome, Payment, PeerCommand, Plan, Preset, PresetError,
+        Profile, Region, Relay, RunDirectory, RunObserver, RunSettings, SavePreset, ScenarioRunner,
+        Seal, Selection, Settings, SimulationBackend, SocketBackend, Speed, SyncMode, Topology,
+        TrafficRate, TransactionRelay, Tuning, What, bandwidth_of, format_duration, genesis_spec,
+        node_keys, node_seed, peer_command, read_setup, reorg, run_child, save_preset, schema,
+        size_of, supported_controls, system_time,
     };
 }
 
@@ -46,11 +52,13 @@ mod rumormill_scenario_faults {
 
 mod rumormill_scenario_limits {
     use rumormill::scenario::limits::{
-        AGREEMENT_GRACE, ALLOCATION, CHILD_REQUESTS, CHILD_START_TIMEOUT, CHILD_STDERR_TAIL, MAX_BANDWIDTH, MAX_BLOCK_TIME,
-        MAX_BLOCK_TRANSACTIONS, MAX_CHANNEL_LINE, MAX_CLOCK_SKEW, MAX_CONNECTIONS, MAX_DURATION, MAX_FAULTS, MAX_FEE, MAX_FILE,
-        MAX_LATENCY, MAX_LINK_LATENCY, MAX_LINKS, MAX_MESHED, MAX_NETWORKS, MAX_NODES, MAX_PAYMENT, MAX_PRELOADED_BLOCKS,
-        MAX_REWARD, MAX_SIMULATED_NODES, MAX_SPAM, MAX_TRANSACTIONS_PER_SECOND, MAX_TRIES, MIN_BANDWIDTH, MIN_BLOCK_TIME,
-        MIN_SEND_BANDWIDTH, REORG_BLOCKS, REORG_TIMEOUT, SETTLING_BLOCKS, SIMULATED_TRIES, STOP,
+        AGREEMENT_GRACE, ALLOCATION, CHILD_REQUESTS, CHILD_START_TIMEOUT, CHILD_STDERR_TAIL,
+        MAX_BANDWIDTH, MAX_BLOCK_TIME, MAX_BLOCK_TRANSACTIONS, MAX_CHANNEL_LINE, MAX_CLOCK_SKEW,
+        MAX_CONNECTIONS, MAX_DURATION, MAX_FAULTS, MAX_FEE, MAX_FILE, MAX_LATENCY,
+        MAX_LINK_LATENCY, MAX_LINKS, MAX_MESHED, MAX_NETWORKS, MAX_NODES, MAX_PAYMENT,
+        MAX_PRELOADED_BLOCKS, MAX_REWARD, MAX_SIMULATED_NODES, MAX_SPAM,
+        MAX_TRANSACTIONS_PER_SECOND, MAX_TRIES, MIN_BANDWIDTH, MIN_BLOCK_TIME, MIN_SEND_BANDWIDTH,
+        REORG_BLOCKS, REORG_TIMEOUT, SETTLING_BLOCKS, SIMULATED_TRIES, STOP,
     };
 }
 
@@ -59,23 +67,27 @@ mod rumormill_scenario_report {
 }
 
 mod rumormill_scenario_timeline {
-    use rumormill::scenario::timeline::{Adversaries, AttackKind, EngineKind, Fault, LinkChange, TimedFault, TimelineEntry};
+    use rumormill::scenario::timeline::{
+        Adversaries, AttackKind, EngineKind, Fault, LinkChange, TimedFault, TimelineEntry,
+    };
 }
 
 mod rumormill_telemetry {
     use rumormill::telemetry::{
-        Control, CurrentEvents, EventQueue, Format, Line, Lines, LinkLine, LoadMeter, Names, NodeRole, Observer, Player, Reader,
-        Recorder, RecordingError, RunInfo, Speed, SpeedMeter, peek, resident_memory, tee,
+        Control, CurrentEvents, EventQueue, Format, Line, Lines, LinkLine, LoadMeter, Names,
+        NodeRole, Observer, Player, Reader, Recorder, RecordingError, RunInfo, Speed, SpeedMeter,
+        peek, resident_memory, tee,
     };
 }
 
 mod rumormill_telemetry_limits {
     use rumormill::telemetry::limits::{
-        BANS, BUFFER_CAPACITY, COUNTERS, DEBUG_LOG_LINES, DOWNLOAD_RANGES, HISTORY_BLOCKS, KINDS, LAG_BLOCKS, LAG_GRACE,
-        LOG_BYTES, LOG_FILES, LOG_LINES, LOSS_SAMPLES, LOSS_WINDOW, MAIN_BLOCKS, MAX_HOPS, MAX_PATH, MAX_TICKS, MIN_SPEED_TIME,
-        NODE_BLOCKS, NODES, PROGRESS_INTERVAL, QUEUE_EVENTS, QUEUE_RESERVE, RATE_SECONDS, RELAYS, REMEMBERED_PEERS,
-        REPUTATION_CHANGES, ROOM_POLL, RTT_SAMPLES, SPEED_WINDOW, SPEEDS, STATS_GAP, SYNC_SAMPLE, SYNC_SMOOTHING, TICK,
-        TRAFFIC_SAMPLES, TREE_BLOCKS, TREE_HEIGHTS,
+        BANS, BUFFER_CAPACITY, COUNTERS, DEBUG_LOG_LINES, DOWNLOAD_RANGES, HISTORY_BLOCKS, KINDS,
+        LAG_BLOCKS, LAG_GRACE, LOG_BYTES, LOG_FILES, LOG_LINES, LOSS_SAMPLES, LOSS_WINDOW,
+        MAIN_BLOCKS, MAX_HOPS, MAX_PATH, MAX_TICKS, MIN_SPEED_TIME, NODE_BLOCKS, NODES,
+        PROGRESS_INTERVAL, QUEUE_EVENTS, QUEUE_RESERVE, RATE_SECONDS, RELAYS, REMEMBERED_PEERS,
+        REPUTATION_CHANGES, ROOM_POLL, RTT_SAMPLES, SPEED_WINDOW, SPEEDS, STATS_GAP, SYNC_SAMPLE,
+        SYNC_SMOOTHING, TICK, TRAFFIC_SAMPLES, TREE_BLOCKS, TREE_HEIGHTS,
     };
 }
 
@@ -91,8 +103,8 @@ mod rumormill_telemetry_recording {
 
 mod rumormill_telemetry_recording_limits {
     use rumormill::telemetry::recording::limits::{
-        CHECKPOINT_LINES, CHECKPOINT_NODES, CHECKPOINTS, FINISH_TIMEOUT, FLUSH_INTERVAL, MARK_GAP, MARKS, MAX_LINE_BYTES,
-        QUEUE_LINES, READ_BYTES, SEEK_LINES, VERSION, WRITE_BYTES,
+        CHECKPOINT_LINES, CHECKPOINT_NODES, CHECKPOINTS, FINISH_TIMEOUT, FLUSH_INTERVAL, MARK_GAP,
+        MARKS, MAX_LINE_BYTES, QUEUE_LINES, READ_BYTES, SEEK_LINES, VERSION, WRITE_BYTES,
     };
 }
 
@@ -106,8 +118,8 @@ mod rumormill_watch {
 
 mod ui {
     use rumormill_ui::{
-        GlyphSet, Key, KeyMap, Options, ThemeName, key_table_markdown, restore_terminal, resume, run, short_id, tables,
-        terminal_columns,
+        GlyphSet, Key, KeyMap, Options, ThemeName, key_table_markdown, restore_terminal, resume,
+        run, short_id, tables, terminal_columns,
     };
 }
 
@@ -117,17 +129,19 @@ mod ui_diagnosis {
 
 mod ui_format {
     use rumormill_ui::format::{
-        BYTES_WIDTH, COUNT_WIDTH, DURATION_WIDTH, MILLIS_WIDTH, RATE_WIDTH, bytes, clock, coins, count, duration, exact, millis,
-        minutes, moment, percent, percentile, plural, rate, share, speed,
+        BYTES_WIDTH, COUNT_WIDTH, DURATION_WIDTH, MILLIS_WIDTH, RATE_WIDTH, bytes, clock, coins,
+        count, duration, exact, millis, minutes, moment, percent, percentile, plural, rate, share,
+        speed,
     };
 }
 
 mod ui_model {
     use rumormill_ui::model::{
-        Ban, BlockLine, BlockPlace, BlockRange, ChainBlock, Clock, ClockMode, Controls, Direction, DownloadState,
-        ExpectationLine, ExternalPeer, Fault, FaultKind, Hop, Link, LinkConditions, LinkEnd, Load, LogLevel, LogLine,
-        MessageCount, Mining, Node, NodeState, Outbox, Peer, Problem, ProblemKind, Recording, Relay, RelayKind, ReputationChange,
-        Severity, Snapshot, Subject, Sync, SyncPhase, TimelineLine, Totals, TrafficSample, UserCommand, Verdict,
+        Ban, BlockLine, BlockPlace, BlockRange, ChainBlock, Clock, ClockMode, Controls, Direction,
+        DownloadState, ExpectationLine, ExternalPeer, Fault, FaultKind, Hop, Link, LinkConditions,
+        LinkEnd, Load, LogLevel, LogLine, MessageCount, Mining, Node, NodeState, Outbox, Peer,
+        Problem, ProblemKind, Recording, Relay, RelayKind, ReputationChange, Severity, Snapshot,
+        Subject, Sync, SyncPhase, TimelineLine, Totals, TrafficSample, UserCommand, Verdict,
     };
 }
 

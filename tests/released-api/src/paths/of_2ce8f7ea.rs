@@ -6,8 +6,8 @@ mod rumormill_watch {
 
 mod scenario_state_model {
     use rumormill_scenario::state::model::{
-        AccountId, ChainId, Direction, LinkConditions, PaymentStatus, ProtocolValue, Reachability, Rival, SyncPhase, Transfer,
-        TxId,
+        AccountId, ChainId, Direction, LinkConditions, PaymentStatus, ProtocolValue, Reachability,
+        Rival, SyncPhase, Transfer, TxId,
     };
 }
 

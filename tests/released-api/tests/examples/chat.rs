@@ -19,13 +19,24 @@ impl Protocol for Chat {
     }
 
     fn on_published(&mut self, _: &mut ProtocolContext<'_>, _: NodeId, name: &str, text: &[u8]) {
-        println!("{}", rumormill_node::util::sanitize(&format!("{name}: {}", String::from_utf8_lossy(text))));
+        println!(
+            "{}",
+            rumormill_node::util::sanitize(&format!("{name}: {}", String::from_utf8_lossy(text)))
+        );
     }
 }
 
 /// Publishes each line of `input`.
-async fn chat(name: &str, port: u16, peers: Vec<SocketAddr>, input: impl BufRead) -> Result<(), Box<dyn Error>> {
-    let builder = Node::builder(ChainSpec::lab()).listen(([127, 0, 0, 1], port)).bootstrap(peers).protocol(Chat);
+async fn chat(
+    name: &str,
+    port: u16,
+    peers: Vec<SocketAddr>,
+    input: impl BufRead,
+) -> Result<(), Box<dyn Error>> {
+    let builder = Node::builder(ChainSpec::lab())
+        .listen(([127, 0, 0, 1], port))
+        .bootstrap(peers)
+        .protocol(Chat);
     let node = builder.spawn().await?;
     if let Some(address) = node.address() {
         println!("Others can join with the address {address}. Ctrl-D ends the chat.");

@@ -2,8 +2,9 @@
 //
 //     cargo run --example leader_election -- cluster partition-heal
 //
-// The running node with the highest id is the leader and publishes a heartbeat every second. A node that receives none for some
-// time becomes the leader until it receives a heartbeat from a higher id. The topology colors each node by its leader.
+// The running node with the highest id is the leader and publishes a heartbeat every second. A node
+// that receives none for some time becomes the leader until it receives a heartbeat from a higher
+// id. The topology colors each node by its leader.
 
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{Protocol, ProtocolContext, ProtocolFactories, Time};

@@ -1,4 +1,5 @@
-//! The examples of `113ffc67`, and those that a later release changed, with its commit in their name. They only have to compile.
+//! The examples of `113ffc67`, and those that a later release changed, with its commit in their
+//! name. They only have to compile.
 #![allow(dead_code, missing_docs, reason = "nothing runs them")]
 
 mod chat;

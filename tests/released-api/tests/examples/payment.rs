@@ -18,8 +18,12 @@ async fn main() -> Result<(), Box<dyn Error>> {
     // One miner at this rate finds a block every 200 ms.
     let spec = ChainSpec::lab().with_miners(200, 10_000);
     // The first block of the lab chain gives all coins to the faucet.
-    let alice =
-        Node::builder(spec.clone()).keys(ChainSpec::lab_faucet()).listen(([127, 0, 0, 1], 0)).mine(10_000).spawn().await?;
+    let alice = Node::builder(spec.clone())
+        .keys(ChainSpec::lab_faucet())
+        .listen(([127, 0, 0, 1], 0))
+        .mine(10_000)
+        .spawn()
+        .await?;
     let bob = Node::builder(spec).bootstrap(alice.address()).spawn().await?;
 
     alice.transfer(bob.id().account(), 1_000, 10).await?;

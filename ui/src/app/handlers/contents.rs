@@ -1,4 +1,5 @@
-//! The data in the views: which network and which messages they show, from when they count, and copying from them.
+//! The data in the views: which network and which messages they show, from when they count, and
+//! copying from them.
 
 use crate::input::outcome::Outcome;
 use crate::keys::Action;
@@ -12,7 +13,9 @@ pub(crate) fn perform(action: Action, view: &dyn View, ui: &mut UiState) -> Outc
         Action::Copy => Outcome::Copy(view.selection_text(ui)),
         Action::ResetCounters => {
             ui.reset_counters();
-            Outcome::Done("the counters of messages, duplicates, drops and reorgs start from zero".to_owned())
+            Outcome::Done(
+                "the counters of messages, duplicates, drops and reorgs start from zero".to_owned(),
+            )
         }
         Action::NextNetwork => next_network(ui),
         Action::Diagram => toggle_diagram(ui),
@@ -21,17 +24,28 @@ pub(crate) fn perform(action: Action, view: &dyn View, ui: &mut UiState) -> Outc
 }
 
 fn next_network(ui: &mut UiState) -> Outcome {
-    if ui.next_network() { Outcome::Nothing } else { Outcome::rejected("all watched nodes are on one network") }
+    if ui.next_network() {
+        Outcome::Nothing
+    } else {
+        Outcome::rejected("all watched nodes are on one network")
+    }
 }
 
-/// Switches between the sequence diagram and the relayed messages. The messages on a link have no such choice.
+/// Switches between the sequence diagram and the relayed messages. The messages on a link have no
+/// such choice.
 fn toggle_diagram(ui: &UiState) -> Outcome {
     if ui.listening().is_some() {
         return Outcome::Nothing;
     }
     if ui.snapshot.sequence.is_none() {
-        return Outcome::rejected("the diagram shows the messages of custom protocols, and this run has none");
+        return Outcome::rejected(
+            "the diagram shows the messages of custom protocols, and this run has none",
+        );
     }
 
-    Outcome::Switch(if ui.shows_diagram() { Screen::Relays } else { Screen::View(ViewId::Messages) })
+    Outcome::Switch(if ui.shows_diagram() {
+        Screen::Relays
+    } else {
+        Screen::View(ViewId::Messages)
+    })
 }

@@ -8,7 +8,8 @@ use crate::state::location::Overlay;
 use crate::views::help::Help;
 use crate::widgets::list::row_step;
 
-/// Whether the open help keeps an action from the view behind it, as it does those that move by rows.
+/// Whether the open help keeps an action from the view behind it, as it does those that move by
+/// rows.
 pub(super) const fn takes(action: Action) -> bool {
     matches!(action, Action::Back | Action::NextPanel | Action::PreviousPanel)
 }

@@ -9,13 +9,19 @@ pub(crate) enum Effect {
     /// It has moved the selection.
     Nothing,
     Close,
-    /// The menu closes, and this action is performed: the selected entry, or the one whose key was pressed.
+    /// The menu closes, and this action is performed: the selected entry, or the one whose key was
+    /// pressed.
     Perform(Action),
     /// It has its usual effect, and the menu stays open.
     Elsewhere,
 }
 
-pub(crate) fn perform(action: Action, menu: &mut menu::Menu, entries: &[Entry], page_rows: u16) -> Effect {
+pub(crate) fn perform(
+    action: Action,
+    menu: &mut menu::Menu,
+    entries: &[Entry],
+    page_rows: u16,
+) -> Effect {
     use Action::*;
     match action {
         Menu | Back => return Effect::Close,

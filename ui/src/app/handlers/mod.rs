@@ -16,7 +16,8 @@ pub(super) mod typing;
 
 use crate::keys::{Action, InputMode};
 
-/// Who performs an action. Unless it says otherwise, that is `perform` in the module of the same name.
+/// Who performs an action. Unless it says otherwise, that is `perform` in the module of the same
+/// name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Handler {
     /// Commands for the run that are the same in every view.
@@ -25,15 +26,16 @@ pub(super) enum Handler {
     Playback,
     /// Which screen is open, and which of its panels has the focus.
     Pages,
-    /// The selected row of the panel with the focus: [`Pages::move_selection`](pages::Pages::move_selection).
+    /// The selected row of the panel with the focus:
+    /// [`Pages::move_selection`](pages::Pages::move_selection).
     Rows,
     Help,
     /// The data in the views.
     Contents,
     /// The order and the columns of a table.
     Table,
-    /// Whatever depends on the open view: [`View::perform`](crate::views::View::perform). Views pass the keys of faults on to
-    /// `input::fault_keys`, with what they have selected.
+    /// Whatever depends on the open view: [`View::perform`](crate::views::View::perform). Views
+    /// pass the keys of faults on to `input::fault_keys`, with what they have selected.
     View,
     /// A command, a filter or a rumor.
     Typing,
@@ -49,7 +51,8 @@ pub(super) enum Handler {
 }
 
 impl Handler {
-    /// What covers the views takes the actions that it has a use for. All others have one handler each.
+    /// What covers the views takes the actions that it has a use for. All others have one handler
+    /// each.
     pub(super) fn of(action: Action, mode: InputMode) -> Self {
         let usual = Self::usual(action);
         match mode {
@@ -69,7 +72,9 @@ impl Handler {
             SeekBack | SeekForward | PreviousMark | NextMark | Home | End => Self::Playback,
             NextStep | PreviousStep | Autoplay => Self::Playback,
 
-            Show(_) | NextView | PreviousView | NextPanel | PreviousPanel | Enlarge | Back => Self::Pages,
+            Show(_) | NextView | PreviousView | NextPanel | PreviousPanel | Enlarge | Back => {
+                Self::Pages
+            }
             Up | Down | PageUp | PageDown | HalfPageUp | HalfPageDown | First | Last => Self::Rows,
             Help => Self::Help,
             Copy | ResetCounters | NextNetwork | Diagram => Self::Contents,
@@ -84,10 +89,14 @@ impl Handler {
 
             Filter | CommandLine | Accept | CancelInput => Self::Typing,
             Complete | PreviousCandidate | PreviousCommand | NextCommand => Self::Typing,
-            CursorLeft | CursorRight | WordLeft | WordRight | CursorToStart | CursorToEnd => Self::Typing,
-            DeleteInputCharacter | DeleteNextCharacter | DeleteWord | DeleteNextWord | DeleteToEnd | EmptyInput => Self::Typing,
+            CursorLeft | CursorRight | WordLeft | WordRight | CursorToStart | CursorToEnd => {
+                Self::Typing
+            }
+            DeleteInputCharacter | DeleteNextCharacter | DeleteWord | DeleteNextWord
+            | DeleteToEnd | EmptyInput => Self::Typing,
 
-            Confirm | Cancel | PreviousField | NextField | Decrease | Increase | DeleteCharacter => Self::PopUp,
+            Confirm | Cancel | PreviousField | NextField | Decrease | Increase
+            | DeleteCharacter => Self::PopUp,
             Problems => Self::Problems,
             Menu => Self::Menu,
             Presets => Self::Picker,
@@ -119,7 +128,13 @@ mod tests {
     #[test]
     fn help_takes_the_keys_that_would_move_in_the_view_behind_it() {
         let actions = [Action::Down, Action::NextPanel, Action::Pause];
-        assert_eq!(handlers(InputMode::View(ViewId::Logs), actions), [Handler::Rows, Handler::Pages, Handler::Playback]);
-        assert_eq!(handlers(InputMode::Help, actions), [Handler::Help, Handler::Help, Handler::Playback]);
+        assert_eq!(
+            handlers(InputMode::View(ViewId::Logs), actions),
+            [Handler::Rows, Handler::Pages, Handler::Playback]
+        );
+        assert_eq!(
+            handlers(InputMode::Help, actions),
+            [Handler::Help, Handler::Help, Handler::Playback]
+        );
     }
 }

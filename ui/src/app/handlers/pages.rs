@@ -1,6 +1,8 @@
-//! The pages that draw the screens, and the keys that go from screen to screen and from panel to panel.
+//! The pages that draw the screens, and the keys that go from screen to screen and from panel to
+//! panel.
 //!
-//! Going back undoes one thing at a time: an enlarged panel, what the view has selected, the filter, the focus, and the screen.
+//! Going back undoes one thing at a time: an enlarged panel, what the view has selected, the
+//! filter, the focus, and the screen.
 
 use crate::input::outcome::Outcome;
 use crate::keys::Action;
@@ -79,14 +81,21 @@ impl Pages {
         match action {
             Action::Show(other) => return Outcome::open_view(other),
             Action::NextView => return Outcome::Switch(Screen::View(view.step(1, ui))),
-            Action::PreviousView => return Outcome::Switch(Screen::View(view.step(ViewId::ALL.len() - 1, ui))),
+            Action::PreviousView => {
+                return Outcome::Switch(Screen::View(view.step(ViewId::ALL.len() - 1, ui)));
+            }
             Action::NextPanel if self.view(ui).step_sideways(ui, 1) => {}
             Action::PreviousPanel if self.view(ui).step_sideways(ui, -1) => {}
             Action::NextPanel => self.move_focus(1, ui),
             Action::PreviousPanel => self.move_focus(view.panels() - 1, ui),
             Action::Enlarge => ui.here_mut().enlarged = !ui.here().enlarged,
             // These have a single panel, and so nothing to undo first.
-            Action::Back if matches!(ui.screen(), Screen::Trace(_) | Screen::Block(_) | Screen::Reorg(_)) => {
+            Action::Back
+                if matches!(
+                    ui.screen(),
+                    Screen::Trace(_) | Screen::Block(_) | Screen::Reorg(_)
+                ) =>
+            {
                 return Outcome::Leave;
             }
             Action::Back if ui.here().enlarged => ui.here_mut().enlarged = false,

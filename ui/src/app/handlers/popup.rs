@@ -8,7 +8,12 @@ use crate::state::UiState;
 use crate::views::View;
 use rumormill_scenario::state::model::{HostCommand, NodeRequest};
 
-pub(crate) fn perform(action: Action, open: &mut Option<PopUp>, view: &mut dyn View, ui: &UiState) -> Outcome {
+pub(crate) fn perform(
+    action: Action,
+    open: &mut Option<PopUp>,
+    view: &mut dyn View,
+    ui: &UiState,
+) -> Outcome {
     let Some(popup) = open else { return Outcome::Nothing };
     match action {
         Action::Cancel => *open = None,
@@ -25,7 +30,8 @@ pub(crate) fn perform(action: Action, open: &mut Option<PopUp>, view: &mut dyn V
     Outcome::Nothing
 }
 
-/// A pop-up is the form for a payment, has the details of a command, or chooses what its view shows.
+/// A pop-up is the form for a payment, has the details of a command, or chooses what its view
+/// shows.
 fn submit(popup: &PopUp, view: &mut dyn View, ui: &UiState) -> Result<Outcome, Mistake> {
     if popup.is_form {
         return payment::submit(popup, ui);

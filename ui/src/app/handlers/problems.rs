@@ -17,8 +17,8 @@ pub(crate) enum Purpose {
     List,
     /// It has its usual effect, and the list stays open.
     Elsewhere,
-    /// It closes the list, and applies to the subject of the selected problem. So the keys that a problem names never apply to another
-    /// node.
+    /// It closes the list, and applies to the subject of the selected problem. So the keys that a
+    /// problem names never apply to another node.
     Subject,
 }
 
@@ -27,7 +27,9 @@ impl Purpose {
         use Action::*;
         match action {
             Problems | Back => Self::Close,
-            Copy | Up | Down | PageUp | PageDown | HalfPageUp | HalfPageDown | First | Last => Self::List,
+            Copy | Up | Down | PageUp | PageDown | HalfPageUp | HalfPageDown | First | Last => {
+                Self::List
+            }
             Pause | Step | Faster | Slower | Freeze | Redraw => Self::Elsewhere,
             _ => Self::Subject,
         }
@@ -40,7 +42,12 @@ pub(crate) fn home(ui: &UiState) -> ViewId {
 }
 
 /// Performs an action for the [list](Purpose::List).
-pub(crate) fn perform(action: Action, list: &mut Problems, page_rows: u16, ui: &UiState) -> Outcome {
+pub(crate) fn perform(
+    action: Action,
+    list: &mut Problems,
+    page_rows: u16,
+    ui: &UiState,
+) -> Outcome {
     if action == Action::Copy {
         return Outcome::Copy(list.selected(ui).map(|problem| problem.text.clone()));
     }
@@ -51,9 +58,13 @@ pub(crate) fn perform(action: Action, list: &mut Problems, page_rows: u16, ui: &
     Outcome::Nothing
 }
 
-/// Selects the subject of a problem in the [`home`] view. Returns what to perform there: the same action, except that Enter opens the
-/// view with the subject's details.
-pub(crate) fn select_subject(problem: Option<&Problem>, action: Action, ui: &mut UiState) -> Action {
+/// Selects the subject of a problem in the [`home`] view. Returns what to perform there: the same
+/// action, except that Enter opens the view with the subject's details.
+pub(crate) fn select_subject(
+    problem: Option<&Problem>,
+    action: Action,
+    ui: &mut UiState,
+) -> Action {
     ui.set_focus(0);
     ui.here_mut().link_to = None;
     if let Some(node) = problem.and_then(node_of) {
@@ -70,7 +81,9 @@ pub(crate) fn select_subject(problem: Option<&Problem>, action: Action, ui: &mut
             ViewId::Peers
         }
         // Enter on its row opens its last log lines.
-        Some((_, Subject::Node(_))) if ui.selected_node().is_some_and(is_watched_and_down) => return action,
+        Some((_, Subject::Node(_))) if ui.selected_node().is_some_and(is_watched_and_down) => {
+            return action;
+        }
         Some((_, Subject::Node(_))) => ViewId::Node,
         Some((_, Subject::Cluster)) | None => home(ui),
     };

@@ -8,7 +8,9 @@ use crate::state::UiState;
 use crate::state::peer_rows::PeerRow;
 use crate::views::View;
 use rumormill_scenario::preset::Fault;
-use rumormill_scenario::state::model::{FaultRequest, HostCommand, NodeRequest, PlaybackRequest, RunRequest};
+use rumormill_scenario::state::model::{
+    FaultRequest, HostCommand, NodeRequest, PlaybackRequest, RunRequest,
+};
 
 pub(crate) fn perform(action: Action, view: &dyn View, ui: &UiState) -> Outcome {
     match action {
@@ -21,16 +23,20 @@ pub(crate) fn perform(action: Action, view: &dyn View, ui: &UiState) -> Outcome 
             let peer = view.selected_peer(ui).and_then(PeerRow::last_seen);
             Outcome::Prompt(payment::form(ui, peer))
         }
-        Action::Spam | Action::InvalidBlocks | Action::ForgedPayments | Action::Mining | Action::AllMining => {
-            play_keys::outcome(action, ui)
-        }
+        Action::Spam
+        | Action::InvalidBlocks
+        | Action::ForgedPayments
+        | Action::Mining
+        | Action::AllMining => play_keys::outcome(action, ui),
         _ => Outcome::Nothing,
     }
 }
 
-/// Replaces what the user has typed for an address by the one that it stands for, if the dashboard knows it.
+/// Replaces what the user has typed for an address by the one that it stands for, if the dashboard
+/// knows it.
 pub(crate) fn with_known_address(mut command: HostCommand, ui: &UiState) -> HostCommand {
-    if let HostCommand::Node(_, NodeRequest::Connect { address } | NodeRequest::Forget { address }) = &mut command
+    if let HostCommand::Node(_, NodeRequest::Connect { address } | NodeRequest::Forget { address }) =
+        &mut command
         && let Some(known) = find_address(address, ui)
     {
         *address = known;
@@ -41,7 +47,10 @@ pub(crate) fn with_known_address(mut command: HostCommand, ui: &UiState) -> Host
 /// Whether a command is what nodes are marked for.
 pub(crate) const fn uses_up_marks(command: &HostCommand) -> bool {
     let HostCommand::Fault(FaultRequest::Inject(fault)) = command else {
-        return matches!(command, HostCommand::Fault(FaultRequest::Add { .. } | FaultRequest::DoubleSpend { .. }));
+        return matches!(
+            command,
+            HostCommand::Fault(FaultRequest::Add { .. } | FaultRequest::DoubleSpend { .. })
+        );
     };
     matches!(fault.kind, Fault::Connect { .. } | Fault::Unlink { .. } | Fault::Partition { .. })
 }

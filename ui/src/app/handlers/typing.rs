@@ -1,7 +1,8 @@
-//! The text that the user types: a command or a filter in the last line, or the rumors of a single node.
+//! The text that the user types: a command or a filter in the last line, or the rumors of a single
+//! node.
 //!
-//! A command takes effect when it is accepted. A filter follows each key, so cancelling it applies the empty text. The line
-//! for rumors stays open after each one.
+//! A command takes effect when it is accepted. A filter follows each key, so cancelling it applies
+//! the empty text. The line for rumors stays open after each one.
 
 use super::pages::Pages;
 use crate::input::command_line::{self, CommandLine};
@@ -42,7 +43,8 @@ impl Typing {
         })
     }
 
-    /// Opens the line for rumors in the Node view, which has to be shown. A filter of its panel would hide them.
+    /// Opens the line for rumors in the Node view, which has to be shown. A filter of its panel
+    /// would hide them.
     pub(crate) fn open_rumor_line(&mut self, pages: &mut Pages, ui: &mut UiState) {
         ui.set_focus(node::RELAYS);
         if let Some(filter) = pages.filter(ui) {
@@ -65,14 +67,21 @@ impl Typing {
         }
     }
 
-    pub(crate) fn perform(&mut self, action: Action, pages: &mut Pages, ui: &mut UiState) -> Outcome {
+    pub(crate) fn perform(
+        &mut self,
+        action: Action,
+        pages: &mut Pages,
+        ui: &mut UiState,
+    ) -> Outcome {
         match action {
             Action::CommandLine => {
                 self.command_line.clear();
                 self.text = Some(Text::Command);
             }
             Action::Filter => {
-                let Some(filter) = pages.filter(ui) else { return Outcome::rejected("this view has no filter") };
+                let Some(filter) = pages.filter(ui) else {
+                    return Outcome::rejected("this view has no filter");
+                };
                 self.text = Some(Text::Filter(InputLine::new(filter.clone())));
             }
             Action::Accept => return self.accept(pages, ui),
@@ -80,8 +89,12 @@ impl Typing {
                 self.edit(pages, ui, &mut |line| *line = InputLine::default());
                 self.close();
             }
-            Action::PreviousCommand | Action::NextCommand => self.command_line.recall(action == Action::PreviousCommand),
-            Action::Complete | Action::PreviousCandidate => self.command_line.complete(ui, action == Action::Complete),
+            Action::PreviousCommand | Action::NextCommand => {
+                self.command_line.recall(action == Action::PreviousCommand)
+            }
+            Action::Complete | Action::PreviousCandidate => {
+                self.command_line.complete(ui, action == Action::Complete)
+            }
             _ => self.edit(pages, ui, &mut |line| line.edit(action)),
         }
         Outcome::Nothing
@@ -111,7 +124,9 @@ impl Typing {
     fn accept(&mut self, pages: &mut Pages, ui: &mut UiState) -> Outcome {
         let outcome = match &mut self.text {
             Some(Text::Rumor(rumor)) => return rumor.send(ui.node),
-            Some(Text::Command) => command_line::run(self.command_line.accept(), ui).unwrap_or_else(Outcome::Rejected),
+            Some(Text::Command) => {
+                command_line::run(self.command_line.accept(), ui).unwrap_or_else(Outcome::Rejected)
+            }
             Some(Text::Filter(_)) => {
                 pages.view(ui).focused(ui);
                 Outcome::Nothing
@@ -128,7 +143,13 @@ impl Typing {
     }
 
     /// Draws the last line, and the candidates for a command over the page.
-    pub(crate) fn draw(&self, ctx: &mut RenderContext<'_>, last_line: Rect, page: Rect, mode: InputMode) {
+    pub(crate) fn draw(
+        &self,
+        ctx: &mut RenderContext<'_>,
+        last_line: Rect,
+        page: Rect,
+        mode: InputMode,
+    ) {
         match &self.text {
             Some(Text::Command) => {
                 footer::input(ctx, last_line, ":", self.command_line.line(), mode);

@@ -3,7 +3,8 @@
 use super::menu::keys;
 use super::*;
 use rumormill_scenario::state::model::{
-    Answer, Began, EntryId, HostReport, Problem, ProblemKind, Receipt, Refusal, RunKind, Severity, Subject, Undoable,
+    Answer, Began, EntryId, HostReport, Problem, ProblemKind, Receipt, Refusal, RunKind, Severity,
+    Subject, Undoable,
 };
 
 const PROBLEM: &str = "alice has no peers";
@@ -69,7 +70,10 @@ fn outcome_of_an_earlier_action_leaves_the_answer_to_a_later_one() {
     keys(&mut app, ":mining off\n");
     keys(&mut app, ":connect 127.0.0.1:9000\n");
 
-    let snapshot = with_answers(stopped_miner(), [Ok(stop_receipt()), Ok(Receipt::plain("connecting to 127.0.0.1:9000"))]);
+    let snapshot = with_answers(
+        stopped_miner(),
+        [Ok(stop_receipt()), Ok(Receipt::plain("connecting to 127.0.0.1:9000"))],
+    );
     let lines = last_lines(&mut app, &snapshot);
     assert!(lines.contains("connecting to"), "{lines}");
 }
@@ -92,14 +96,22 @@ fn refusal_stays_although_something_else_has_the_same_effect() {
 
     let mut snapshot = stopped_miner();
     snapshot.notice = Some((snapshot.clock.elapsed, "another client has stopped it".to_owned()));
-    let lines = last_lines(&mut app, &with_answers(snapshot, [Err(Refusal::Unsupported("this run is read-only (--readonly)"))]));
+    let lines = last_lines(
+        &mut app,
+        &with_answers(snapshot, [Err(Refusal::Unsupported("this run is read-only (--readonly)"))]),
+    );
     assert!(lines.contains("this run is read-only"), "{lines}");
 }
 
 #[test]
 fn undo_names_what_the_screen_offers_unless_the_user_is_ahead_of_it() {
     let id = Some(EntryId(7));
-    let offer = Undoable { id, fault: None, name: "hash power".to_owned(), text: "n0 gets 30% of the hash power".to_owned() };
+    let offer = Undoable {
+        id,
+        fault: None,
+        name: "hash power".to_owned(),
+        text: "n0 gets 30% of the hash power".to_owned(),
+    };
     let mut run = snapshots::snapshot(snapshots::TICK).into_run();
     Arc::make_mut(&mut run.host).update(HostReport::NextUndo(Some(offer)));
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, run);

@@ -8,7 +8,8 @@ use std::ops::RangeInclusive;
 
 const SIZE: (u16, u16) = (130, 40);
 
-/// The node mines a block without payments. The numbers of blocks on the main chain are their heights.
+/// The node mines a block without payments. The numbers of blocks on the main chain are their
+/// heights.
 fn mine_empty_block(run: &mut Run, number: u64, height: u64) {
     let event = Event::BlockMined {
         id: block(number),
@@ -92,12 +93,19 @@ fn clicked_run_stays_selected_while_it_grows_and_opens_its_newest_block() {
     run.mined(12_000, 0, 12, 12);
     show(&mut app, run.run_snapshot(13_000));
     press(&mut app, "\n");
-    assert!(matches!(app.ui.screen(), Screen::Trace(relay) if relay.height == Some(11)), "{:?}", app.ui.screen());
+    assert!(
+        matches!(app.ui.screen(), Screen::Trace(relay) if relay.height == Some(11)),
+        "{:?}",
+        app.ui.screen()
+    );
 }
 
 #[test]
 fn blocks_that_the_chain_no_longer_has_are_not_called_empty() {
     let mut run = node_with_peers(1);
     mine_empty_blocks(&mut run, 1..=120);
-    assert_eq!(block_rows(&mut showing(run.run_snapshot(121_000))), ["blocks 21 to 120, empty", "blocks 1 to 20"]);
+    assert_eq!(
+        block_rows(&mut showing(run.run_snapshot(121_000))),
+        ["blocks 21 to 120, empty", "blocks 1 to 20"]
+    );
 }

@@ -5,7 +5,8 @@ use crate::style::palette::ColorDepth;
 use std::collections::HashSet;
 use strum::VariantArray;
 
-const PAGES: [&str; 14] = ["", "2", "3", "4", "4jj\n", "5", "5\n", "6", "7", "8", "?", "t", "vx", "E"];
+const PAGES: [&str; 14] =
+    ["", "2", "3", "4", "4jj\n", "5", "5\n", "6", "7", "8", "?", "t", "vx", "E"];
 
 fn app_with_colors(theme: ThemeName, colors: ColorDepth, snapshot: Snapshot) -> App {
     let mut app = App::new(Options { theme, colors, ..Options::default() });
@@ -25,13 +26,20 @@ fn pages(theme: ThemeName, colors: ColorDepth) -> [Buffer; PAGES.len()] {
 /// The colors that a word has on a page.
 fn colors_of(word: &str, buf: &Buffer) -> HashSet<Color> {
     let cells = buf.content().windows(word.len());
-    cells.filter(|cells| cells.iter().map(|cell| cell.symbol()).collect::<String>() == word).map(|cells| cells[0].fg).collect()
+    cells
+        .filter(|cells| cells.iter().map(|cell| cell.symbol()).collect::<String>() == word)
+        .map(|cells| cells[0].fg)
+        .collect()
 }
 
 #[test]
 fn mono_theme_has_no_colors() {
     for buf in pages(ThemeName::Mono, ColorDepth::Rgb) {
-        assert!(buf.content().iter().all(|cell| cell.fg == Color::Reset && cell.bg == Color::Reset), "{}", text(&buf));
+        assert!(
+            buf.content().iter().all(|cell| cell.fg == Color::Reset && cell.bg == Color::Reset),
+            "{}",
+            text(&buf)
+        );
     }
 }
 
@@ -45,21 +53,32 @@ fn every_theme_has_only_legible_ones_of_sixteen_colors() {
 
 #[test]
 fn palettes_keep_to_the_colors_of_the_terminal() {
-    for buf in [ThemeName::Dark, ThemeName::Light].into_iter().flat_map(|theme| pages(theme, ColorDepth::Indexed)) {
+    for buf in [ThemeName::Dark, ThemeName::Light]
+        .into_iter()
+        .flat_map(|theme| pages(theme, ColorDepth::Indexed))
+    {
         let mut colors = buf.content().iter().flat_map(|cell| [cell.fg, cell.bg]);
-        assert!(colors.all(|color| matches!(color, Color::Reset | Color::Indexed(16..))), "{}", text(&buf));
+        assert!(
+            colors.all(|color| matches!(color, Color::Reset | Color::Indexed(16..))),
+            "{}",
+            text(&buf)
+        );
     }
 }
 
 #[test]
 fn selected_row_has_a_mark_and_a_background() {
-    let themes = ThemeName::VARIANTS.iter().flat_map(|theme| [ColorDepth::Sixteen, ColorDepth::Rgb].map(|depth| (*theme, depth)));
+    let themes = ThemeName::VARIANTS
+        .iter()
+        .flat_map(|theme| [ColorDepth::Sixteen, ColorDepth::Rgb].map(|depth| (*theme, depth)));
     for (theme, colors) in themes {
         let mut app = app_with_colors(theme, colors, snapshots::snapshot(snapshots::TICK));
         press(&mut app, "3j");
         let buf = drawn(&mut app, 80, 24);
         let row = (0..24).find(|y| buf[(0, *y)].symbol() == "▎").expect("a mark");
-        let has_background = |x| buf[(x, row)].modifier.contains(Modifier::REVERSED) || buf[(x, row)].bg != Color::Reset;
+        let has_background = |x| {
+            buf[(x, row)].modifier.contains(Modifier::REVERSED) || buf[(x, row)].bg != Color::Reset
+        };
         assert!((0..80).all(has_background), "{theme}");
     }
 }

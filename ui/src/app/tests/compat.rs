@@ -69,7 +69,11 @@ fn respond_returns_the_commands_of_its_release() {
         ("save demo", RunCommand::SaveAs("demo".to_owned())),
         ("undo", RunCommand::UndoLatest),
     ] {
-        assert_eq!(older_cluster().respond(&Gesture::Command(typed.to_owned())), Some(command), "{typed}");
+        assert_eq!(
+            older_cluster().respond(&Gesture::Command(typed.to_owned())),
+            Some(command),
+            "{typed}"
+        );
     }
 }
 
@@ -84,7 +88,10 @@ fn undo_in_a_class_is_a_command_that_a_class_takes() {
 fn controls_of_a_page_send_commands() {
     let mut app = older_cluster();
     assert_eq!(app.trigger("restart"), Some(UserCommand::inject(Fault::Restart(0.into()), None)));
-    assert_eq!(app.run_command("restart n2"), Some(UserCommand::inject(Fault::Restart(2.into()), None)));
+    assert_eq!(
+        app.run_command("restart n2"),
+        Some(UserCommand::inject(Fault::Restart(2.into()), None))
+    );
 }
 
 #[test]

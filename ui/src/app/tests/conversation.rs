@@ -8,7 +8,8 @@ use std::time::Duration;
 const BOB: u32 = 2;
 
 fn handshake() -> RunSnapshot {
-    static RUN: LazyLock<RunSnapshot> = LazyLock::new(|| played("handshake", Duration::from_secs(10)));
+    static RUN: LazyLock<RunSnapshot> =
+        LazyLock::new(|| played("handshake", Duration::from_secs(10)));
     RUN.clone()
 }
 
@@ -48,7 +49,9 @@ fn approved_screens() {
 
 #[test]
 fn enter_on_a_peer_or_a_link_asks_for_its_messages_until_the_user_leaves() {
-    for (keys, node, peer) in [("2", 0, 1), ("3j", 0, 2), ("5\n", 0, 1), ("1oo", 0, 2), ("7Wj", 0, 2)] {
+    for (keys, node, peer) in
+        [("2", 0, 1), ("3j", 0, 2), ("5\n", 0, 1), ("1oo", 0, 2), ("7Wj", 0, 2)]
+    {
         let mut app = demo(GlyphSet::Unicode);
         press(&mut app, "1");
         app.ui.select_node(0);
@@ -56,14 +59,25 @@ fn enter_on_a_peer_or_a_link_asks_for_its_messages_until_the_user_leaves() {
         let view = app.ui.view();
 
         let id = app.ui.snapshot.nodes[peer].id.clone();
-        assert_eq!(press(&mut app, "\n"), Some(HostCommand::Playback(PlaybackRequest::Listen(Some((node, id))))), "{keys}");
+        assert_eq!(
+            press(&mut app, "\n"),
+            Some(HostCommand::Playback(PlaybackRequest::Listen(Some((node, id))))),
+            "{keys}"
+        );
         assert!(screen(&mut app, 80, 24).contains("asking the node"));
-        assert_eq!(press_code(&mut app, KeyCode::Esc), Some(HostCommand::Playback(PlaybackRequest::Listen(None))), "{keys}");
+        assert_eq!(
+            press_code(&mut app, KeyCode::Esc),
+            Some(HostCommand::Playback(PlaybackRequest::Listen(None))),
+            "{keys}"
+        );
         assert_eq!(app.ui.view(), view);
     }
 
     for key in ["4", "6"] {
-        assert_eq!(press(&mut opened(GlyphSet::Unicode), key), Some(HostCommand::Playback(PlaybackRequest::Listen(None))));
+        assert_eq!(
+            press(&mut opened(GlyphSet::Unicode), key),
+            Some(HostCommand::Playback(PlaybackRequest::Listen(None)))
+        );
     }
 }
 
@@ -106,14 +120,19 @@ fn pings_and_the_messages_of_a_run_are_one_step_away() {
 
 #[test]
 fn each_byte_has_the_color_of_its_field() {
-    let mut app = App::new(Options { theme: ThemeName::Dark, colors: ColorDepth::Rgb, ..Options::default() });
+    let mut app =
+        App::new(Options { theme: ThemeName::Dark, colors: ColorDepth::Rgb, ..Options::default() });
     show(&mut app, handshake());
     open(&mut app);
     press(&mut app, "g");
     let buffer = drawn(&mut app, 130, 40);
     let color_of = |wanted: &str| {
         let page = text(&buffer);
-        let (y, line) = page.lines().enumerate().find(|(_, line)| line.contains(wanted)).unwrap_or_else(|| panic!("{page}"));
+        let (y, line) = page
+            .lines()
+            .enumerate()
+            .find(|(_, line)| line.contains(wanted))
+            .unwrap_or_else(|| panic!("{page}"));
         let x = line[..line.find(wanted).unwrap()].chars().count();
         buffer[(x as u16, y as u16)].fg
     };
@@ -127,7 +146,9 @@ fn it_is_drawn_at_any_size_and_in_ascii() {
     let mut app = opened(GlyphSet::Ascii);
     for keys in ["", "gj", "\n", "\n", "Z"] {
         press(&mut app, keys);
-        for (width, height) in [(1, 1), (20, 5), (40, 10), (60, 15), (109, 30), (110, 30), (200, 55)] {
+        for (width, height) in
+            [(1, 1), (20, 5), (40, 10), (60, 15), (109, 30), (110, 30), (200, 55)]
+        {
             assert!(screen(&mut app, width, height).is_ascii());
         }
     }
@@ -138,7 +159,8 @@ fn first_key_lands_on_the_handshake_whose_fields_are_in_words() {
     let mut app = opened(GlyphSet::Unicode);
     press(&mut app, "g");
     let page = screen(&mut app, 200, 55);
-    for expected in ["dialed 10.0.0.1", "Opens the conversation", "178 bytes follow", "compression"] {
+    for expected in ["dialed 10.0.0.1", "Opens the conversation", "178 bytes follow", "compression"]
+    {
         assert!(page.contains(expected), "{expected} in\n{page}");
     }
 

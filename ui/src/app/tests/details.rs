@@ -2,20 +2,24 @@
 
 use super::*;
 use rumormill_scenario::state::model::{
-    Ban, BlockPlace, ChainBlock, ExpectationLine, LinkEnd, MessageCount, Problem, ProblemKind, Relay, RelayKind, Severity,
-    Subject, Verdict,
+    Ban, BlockPlace, ChainBlock, ExpectationLine, LinkEnd, MessageCount, Problem, ProblemKind,
+    Relay, RelayKind, Severity, Subject, Verdict,
 };
 
 #[test]
 fn selection_is_explained() {
-    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshots::partitioned(snapshots::TICK));
+    let mut app =
+        app_with(ThemeName::Default, GlyphSet::Unicode, snapshots::partitioned(snapshots::TICK));
     let mut snapshot = Snapshot::clone(&app.ui.snapshot);
     // They would come first.
     snapshot.problems.clear();
     show(&mut app, snapshot);
     assert!(!page(&mut app).contains("branch A: "), "only a new selection is explained");
     press(&mut app, "j");
-    assert!(text(&drawn(&mut app, 80, 24)).contains("n1 branch A: the blocks that a node follows during a fork"));
+    assert!(
+        text(&drawn(&mut app, 80, 24))
+            .contains("n1 branch A: the blocks that a node follows during a fork")
+    );
     press(&mut app, "sss");
     assert!(page(&mut app).contains("behind: blocks that a node does not have yet"));
     press(&mut app, "6");
@@ -34,7 +38,11 @@ fn selection_is_explained() {
 #[test]
 fn columns_of_peers_do_not_touch() {
     let mut snapshot = snapshots::cluster(8, snapshots::TICK);
-    snapshot.nodes.iter_mut().flat_map(|node| &mut node.peers).for_each(|peer| peer.name = "dashboard".into());
+    snapshot
+        .nodes
+        .iter_mut()
+        .flat_map(|node| &mut node.peers)
+        .for_each(|peer| peer.name = "dashboard".into());
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     press(&mut app, "3");
     for width in 60..=140 {
@@ -51,7 +59,11 @@ fn reorg_is_one_row_that_opens() {
     press(&mut app, "6ww\n");
     let shown = page(&mut app);
     assert!(shown.contains(&format!("Reorg above block {}", reorg.fork)), "{shown}");
-    assert!(shown.contains(&reorg.old.blocks[0].id) && shown.contains(&reorg.new.blocks[0].id) && shown.contains("dropped:"));
+    assert!(
+        shown.contains(&reorg.old.blocks[0].id)
+            && shown.contains(&reorg.new.blocks[0].id)
+            && shown.contains("dropped:")
+    );
     press_code(&mut app, KeyCode::Esc);
     assert!(page(&mut app).contains("Tips"));
     // The same from the list of messages, to which Esc returns.
@@ -66,7 +78,8 @@ fn thousands_of_transactions_can_be_scrolled() {
     let mut snapshot = snapshots::cluster(8, snapshots::TICK);
     let block = snapshot.chain.last_mut().unwrap();
     let transfer = block.transfers.as_deref().unwrap()[0];
-    let transfers = (0..5_000).map(|nonce| rumormill_scenario::state::model::Transfer { nonce, ..transfer });
+    let transfers =
+        (0..5_000).map(|nonce| rumormill_scenario::state::model::Transfer { nonce, ..transfer });
     (block.transfers, block.transactions) = (Some(transfers.collect()), 5_000);
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     press(&mut app, "6\n");
@@ -76,22 +89,30 @@ fn thousands_of_transactions_can_be_scrolled() {
     assert!(shown.contains("5000  n0       →  n1"), "{shown}");
 }
 
-/// A text in the narrower page that is two neighbors of the wide page without a gap, such as 24739 for 247 and 39.
+/// A text in the narrower page that is two neighbors of the wide page without a gap, such as 24739
+/// for 247 and 39.
 fn run_together(wide: &str, narrow: &str) -> Option<String> {
     let mut joined = std::collections::BTreeSet::new();
     for line in wide.lines() {
         let words: Vec<&str> = line.split_whitespace().collect();
         joined.extend(words.windows(2).map(|pair| pair.concat()));
     }
-    let mut words = narrow.split_whitespace().filter(|word| word.len() > 3 && word.chars().all(|c| c.is_ascii_alphanumeric()));
-    words.find(|word| joined.contains(*word) && !wide.split_whitespace().any(|known| known == *word)).map(str::to_owned)
+    let mut words = narrow
+        .split_whitespace()
+        .filter(|word| word.len() > 3 && word.chars().all(|c| c.is_ascii_alphanumeric()));
+    words
+        .find(|word| joined.contains(*word) && !wide.split_whitespace().any(|known| known == *word))
+        .map(str::to_owned)
 }
 
 #[test]
 #[ignore = "slow: .ci/run runs it"]
 fn columns_do_not_run_together() {
-    let snapshots =
-        [snapshots::partitioned(snapshots::TICK), snapshots::downloading(snapshots::TICK), snapshots::regions(snapshots::TICK)];
+    let snapshots = [
+        snapshots::partitioned(snapshots::TICK),
+        snapshots::downloading(snapshots::TICK),
+        snapshots::regions(snapshots::TICK),
+    ];
     for snapshot in snapshots {
         for keys in ["1", "2", "3", "4", "5", "5\n", "6", "6\n", "7", "8"] {
             let mut app = app_with(ThemeName::Default, GlyphSet::Ascii, snapshot.clone());
@@ -115,7 +136,8 @@ fn seek_bar_keeps_its_length() {
         if !marks {
             recording.marks.clear();
         }
-        let page = text(&drawn(&mut app_with(ThemeName::Default, GlyphSet::Unicode, replay), 100, 30));
+        let page =
+            text(&drawn(&mut app_with(ThemeName::Default, GlyphSet::Unicode, replay), 100, 30));
         let line = page.lines().nth(2).unwrap().to_owned();
         line.chars().filter(|symbol| "━─●┃┿┼".contains(*symbol)).count()
     };
@@ -131,8 +153,12 @@ fn row_of_a_slow_stream_says_where_its_last_block_is() {
     let mut snapshot = snapshots::cluster(5, snapshots::TICK);
     snapshot.chain.iter_mut().for_each(|block| block.stream = 2);
     snapshot.chain[0].stream = 1;
-    let oldest = format!("the last block of this stream is {}, by {}", snapshot.chain[0].height, snapshot.chain[0].miner);
-    let page = text(&drawn(&mut app_with(ThemeName::Default, GlyphSet::Unicode, snapshot), 100, 30));
+    let oldest = format!(
+        "the last block of this stream is {}, by {}",
+        snapshot.chain[0].height, snapshot.chain[0].miner
+    );
+    let page =
+        text(&drawn(&mut app_with(ThemeName::Default, GlyphSet::Unicode, snapshot), 100, 30));
     assert!(page.contains("this stream has no recent block") && page.contains(&oldest), "{page}");
 }
 
@@ -165,7 +191,8 @@ fn regions_are_named_on_the_first_page() {
     for (node, region) in snapshot.nodes.iter_mut().zip(regions.iter().cycle()) {
         node.group = Some((*region).to_owned());
     }
-    let shown = text(&drawn(&mut app_with(ThemeName::Default, GlyphSet::Unicode, snapshot), 100, 30));
+    let shown =
+        text(&drawn(&mut app_with(ThemeName::Default, GlyphSet::Unicode, snapshot), 100, 30));
     assert!(regions.iter().all(|region| shown.contains(region)), "{shown}");
 }
 
@@ -193,7 +220,10 @@ fn footer_invites_play_on_narrow_screens() {
 
         let shown = text(&drawn(&mut app, 80, 24));
         let footer = shown.lines().last().unwrap();
-        assert!(["p cut off", offer, "? help"].iter().all(|hint| footer.contains(hint)), "{footer}");
+        assert!(
+            ["p cut off", offer, "? help"].iter().all(|hint| footer.contains(hint)),
+            "{footer}"
+        );
     }
 }
 
@@ -235,7 +265,8 @@ fn problem(text: &str, keys: &str) -> Problem {
 fn long_problem_is_one_key_away_on_narrow_screens() {
     let app_of = |keys: &str| {
         let mut snapshot = snapshots::cluster(12, snapshots::TICK);
-        snapshot.problems = vec![problem("n6..n11 are cut off from n0..n5: links cut by fault #1", keys)];
+        snapshot.problems =
+            vec![problem("n6..n11 are cut off from n0..n5: links cut by fault #1", keys)];
         app_with(ThemeName::Default, GlyphSet::Unicode, snapshot)
     };
     let shown = text(&drawn(&mut app_of("u undoes it"), 80, 24));
@@ -268,14 +299,32 @@ fn bans_do_not_displace_blocks() {
 #[test]
 fn kinds_of_messages_add_up_on_narrow_screens() {
     let mut snapshot = snapshots::cluster(5, snapshots::TICK);
-    let kinds = ["announce", "block", "block-accepted", "compact-block", "get-compact-block", "get-data", "get-headers"];
-    let more = ["handshake", "handshake-ack", "headers", "new-block", "ping", "pong", "transaction"];
-    let count = |kind: &str| MessageCount { kind: kind.to_owned(), count: 1_200, ..MessageCount::default() };
+    let kinds = [
+        "announce",
+        "block",
+        "block-accepted",
+        "compact-block",
+        "get-compact-block",
+        "get-data",
+        "get-headers",
+    ];
+    let more =
+        ["handshake", "handshake-ack", "headers", "new-block", "ping", "pong", "transaction"];
+    let count = |kind: &str| MessageCount {
+        kind: kind.to_owned(),
+        count: 1_200,
+        ..MessageCount::default()
+    };
     snapshot.messages = kinds.iter().chain(&more).map(|kind| count(kind)).collect();
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     press(&mut app, "4");
     let shown = text(&drawn(&mut app, 80, 24));
-    let count_of = |name: &str| shown.lines().find(|line| line.starts_with(name)).and_then(|line| line.split_whitespace().last());
+    let count_of = |name: &str| {
+        shown
+            .lines()
+            .find(|line| line.starts_with(name))
+            .and_then(|line| line.split_whitespace().last())
+    };
     assert_eq!(count_of(" announce "), Some("1.2k"), "{shown}");
     assert_eq!(count_of(" 11 other kinds "), Some("13.2k"), "{shown}");
     assert_eq!(count_of(" total "), Some("16.8k"), "{shown}");
@@ -288,14 +337,22 @@ fn narrow_screens_tell_which_peers_are_adversaries() {
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     press(&mut app, "3");
     let shown = text(&drawn(&mut app, 80, 24));
-    assert!(shown.contains("◆ n1") && shown.contains("● n4") && shown.contains("1 attacker"), "{shown}");
+    assert!(
+        shown.contains("◆ n1") && shown.contains("● n4") && shown.contains("1 attacker"),
+        "{shown}"
+    );
 }
 
 #[test]
 fn reason_of_a_ban_is_shown_in_full() {
     let mut snapshot = snapshots::cluster(5, snapshots::TICK);
     let reason = "sent a reason that is just as long";
-    let ban = Ban { id: "4be19c02".repeat(8), name: "n11".to_owned(), reason: reason.to_owned(), ..Ban::default() };
+    let ban = Ban {
+        id: "4be19c02".repeat(8),
+        name: "n11".to_owned(),
+        reason: reason.to_owned(),
+        ..Ban::default()
+    };
     snapshot.nodes[0].bans = vec![ban];
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     press(&mut app, "3");
@@ -308,7 +365,11 @@ fn reason_of_a_ban_is_shown_in_full() {
 #[test]
 fn columns_of_nodes_do_not_touch_the_frame() {
     for count in [3, 12, 36] {
-        let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshots::cluster(count, snapshots::TICK));
+        let mut app = app_with(
+            ThemeName::Default,
+            GlyphSet::Unicode,
+            snapshots::cluster(count, snapshots::TICK),
+        );
         for width in 100..=140 {
             let shown = text(&drawn(&mut app, width, 30));
             let row = shown.lines().find(|line| line.contains("▎● n0 ")).unwrap();
@@ -326,21 +387,32 @@ fn long_expectation_is_shown_in_full_on_narrow_screens() {
         verdict: Verdict::Pending,
         measured: "31.3%: too few blocks to decide".to_owned(),
     };
-    let snapshot = Snapshot { expectations: vec![line.clone(); 2], ..snapshots::cluster(5, snapshots::TICK) };
+    let snapshot =
+        Snapshot { expectations: vec![line.clone(); 2], ..snapshots::cluster(5, snapshots::TICK) };
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     press(&mut app, "7");
     let shown = text(&drawn(&mut app, 80, 24));
-    assert_eq!((shown.matches(&line.text).count(), shown.matches(&line.measured).count()), (2, 2), "{shown}");
+    assert_eq!(
+        (shown.matches(&line.text).count(), shown.matches(&line.measured).count()),
+        (2, 2),
+        "{shown}"
+    );
 }
 
 #[test]
 fn qr_code_keeps_its_lines() {
-    let snapshot = Snapshot { about: "Open it\n██▄ ▀██\n██  ███".into(), ..snapshots::snapshot(1) };
+    let snapshot = Snapshot {
+        about: "Open it\n██▄ ▀██\n██  ███".into(), ..snapshots::snapshot(1)
+    };
     let mut app = app();
     show(&mut app, snapshot.clone());
     let shown = page(&mut app);
-    let rows: Vec<_> = shown.lines().skip_while(|line| !line.contains("Open it")).skip(1).take(2).collect();
-    assert!(rows.len() == 2 && rows[0].contains("██▄ ▀██") && rows[1].contains("██  ███"), "{shown}");
+    let rows: Vec<_> =
+        shown.lines().skip_while(|line| !line.contains("Open it")).skip(1).take(2).collect();
+    assert!(
+        rows.len() == 2 && rows[0].contains("██▄ ▀██") && rows[1].contains("██  ███"),
+        "{shown}"
+    );
     let shown = page(&mut app_with(ThemeName::Default, GlyphSet::Ascii, snapshot));
     assert!(shown.contains("Open it") && !shown.contains('█'), "{shown}");
 }
@@ -366,7 +438,10 @@ fn screen_readers_hear_what_a_key_changes() {
     assert!(app.announcement(&buf, true).starts_with("Help"));
     press_code(&mut app, KeyCode::Esc);
     let mut broken = app.ui.snapshot.as_ref().clone();
-    broken.nodes.iter_mut().for_each(|node| node.state = rumormill_scenario::state::model::NodeState::Down);
+    broken
+        .nodes
+        .iter_mut()
+        .for_each(|node| node.state = rumormill_scenario::state::model::NodeState::Down);
     show(&mut app, broken);
     let buf = drawn(&mut app, 120, 40);
     assert!(app.announcement(&buf, false).starts_with("8 nodes are down"));
@@ -378,7 +453,8 @@ fn cards_mark_the_blocks_that_are_final_for_the_selected_node() {
     let mut snapshot = snapshots::single_node(snapshots::TICK);
     let height = snapshot.nodes[0].height - 2;
     snapshot.nodes[0].final_height = Some(height);
-    let shown = text(&drawn(&mut app_with(ThemeName::Default, GlyphSet::Unicode, snapshot), 130, 40));
+    let shown =
+        text(&drawn(&mut app_with(ThemeName::Default, GlyphSet::Unicode, snapshot), 130, 40));
     let is_marked = |height: u64| shown.contains(&format!(" {height} ✓ "));
     assert!(is_marked(height - 1) && is_marked(height) && !is_marked(height + 1), "{shown}");
     assert!(shown.contains(&format!("✓ final up to {height}")), "{shown}");

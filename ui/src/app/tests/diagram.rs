@@ -22,11 +22,25 @@ fn elections(count: u32) -> Run {
     exchange(&mut run, 120, (1, 0), "vote", r#"{"term":2,"granted":true}"#);
     run.value(140, 0, "role", "leader");
     run.report(140, 0, "leads term 2");
-    [200, 300, 400]
-        .into_iter()
-        .for_each(|at| exchange(&mut run, at, (0, 1), "heartbeat", r#"{"term":2,"entries":[],"a_long_name":12345678}"#));
+    [200, 300, 400].into_iter().for_each(|at| {
+        exchange(
+            &mut run,
+            at,
+            (0, 1),
+            "heartbeat",
+            r#"{"term":2,"entries":[],"a_long_name":12345678}"#,
+        )
+    });
     run.sent(440, (0, 1), 440, "append", "[1]");
-    run.apply(450, RunEvent::Log { level: LogLevel::Warn, node: None, target: "faults".to_owned(), text: "kill n1".to_owned() });
+    run.apply(
+        450,
+        RunEvent::Log {
+            level: LogLevel::Warn,
+            node: None,
+            target: "faults".to_owned(),
+            text: "kill n1".to_owned(),
+        },
+    );
     run.apply(450, RunEvent::Down { node: 1, reason: "killed".to_owned() });
     run.started_without_mining(500, 1);
     run.value(500, 1, "role", "follower");
@@ -81,12 +95,16 @@ fn diagram_matches_snapshots() {
     run.apply(650, RunEvent::Clock { mode: ClockMode::Paused, speed_percent: 100 });
     let failed = simulated(&mut run, 650);
     let draw = |glyphs, keys| pages(ThemeName::Default, glyphs, &failed, keys, text);
-    insta::assert_snapshot!("diagram", [draw(GlyphSet::Unicode, ""), draw(GlyphSet::Ascii, "kkkk\n")].concat());
+    insta::assert_snapshot!(
+        "diagram",
+        [draw(GlyphSet::Unicode, ""), draw(GlyphSet::Ascii, "kkkk\n")].concat()
+    );
 }
 
 #[test]
 fn cluster_without_blocks_says_nothing_about_them() {
-    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, simulated(&mut elections(3), 60_000));
+    let mut app =
+        app_with(ThemeName::Default, GlyphSet::Unicode, simulated(&mut elections(3), 60_000));
     for keys in ["1", "2"] {
         press(&mut app, keys);
         let page = page(&mut app).replace("6 Chain", "").to_lowercase();
@@ -106,12 +124,20 @@ fn selected_message_has_the_values_of_its_moment_and_stays_in_place() {
     let mut app = diagram(&mut run);
     press(&mut app, "gjjjjj");
     let before = page(&mut app);
-    for part in ["vote, from n1 to n0", r#"{"term": 2, "granted": true}"#, "took 20 ms", "Values at 0.120", "n0    candidate"] {
+    for part in [
+        "vote, from n1 to n0",
+        r#"{"term": 2, "granted": true}"#,
+        "took 20 ms",
+        "Values at 0.120",
+        "n0    candidate",
+    ] {
         assert!(before.contains(part), "{part}: {before}");
     }
     (700..800).for_each(|at| run.value(at, 2, "epoch", at));
     show(&mut app, simulated(&mut run, 800));
-    let place = |page: &str| page.lines().position(|line| line.contains("0.120") && line.contains("granted=true"));
+    let place = |page: &str| {
+        page.lines().position(|line| line.contains("0.120") && line.contains("granted=true"))
+    };
     assert_eq!(place(&page(&mut app)), place(&before));
     press(&mut app, "G");
     assert!(page(&mut app).contains("Values at 0.799"));
@@ -131,7 +157,10 @@ fn repeats_and_kinds_can_be_hidden() {
     press(&mut app, "-\n");
     assert!(heartbeats(&mut app) == 0 && page(&mut app).contains("4 messages hidden"));
     press(&mut app, "/granted\n");
-    assert!(!page(&mut app).contains("request_vote") && page(&mut app).contains("vote term=2 granted=true"));
+    assert!(
+        !page(&mut app).contains("request_vote")
+            && page(&mut app).contains("vote term=2 granted=true")
+    );
 }
 
 #[test]
@@ -147,7 +176,12 @@ fn nodes_of_a_large_cluster_can_be_chosen() {
     assert!(choose(&mut app, "n2,n99").contains("there is no node n99"));
     press_code(&mut app, KeyCode::Esc);
     let page = choose(&mut app, "n2,n30..n31");
-    assert!(["3 of 40 nodes", "request_vote to n1", "vote from n1"].iter().all(|part| page.contains(part)), "{page}");
+    assert!(
+        ["3 of 40 nodes", "request_vote to n1", "vote from n1"]
+            .iter()
+            .all(|part| page.contains(part)),
+        "{page}"
+    );
     assert!(!page.contains("candidate"), "{page}");
 }
 
@@ -163,15 +197,26 @@ fn failure_among_real_nodes_freezes_the_screen() {
 
 #[test]
 fn missed_expectation_without_a_protocol_opens_the_expectations() {
-    let mut state = RunState::new(&RunInfo { nodes: vec!["n0".to_owned(), "n1".to_owned()], ..RunInfo::default() });
-    let failure =
-        RunFailure::new(Duration::ZERO, FailureKind::Expectation("a".to_owned()), "it is missed".to_owned(), String::new());
+    let mut state = RunState::new(&RunInfo {
+        nodes: vec!["n0".to_owned(), "n1".to_owned()],
+        ..RunInfo::default()
+    });
+    let failure = RunFailure::new(
+        Duration::ZERO,
+        FailureKind::Expectation("a".to_owned()),
+        "it is missed".to_owned(),
+        String::new(),
+    );
     state.apply(Default::default(), &RunEvent::Failure { failure });
     for (pause, view) in [(true, ViewId::Faults), (false, ViewId::Cluster)] {
         state.base.controls = Abilities { pause, ..Abilities::default() };
         let snapshot = state.run_snapshot(Default::default());
         let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
-        assert!(app.ui.view() == view && !app.playback.is_frozen() && page(&mut app).contains("it is missed"));
+        assert!(
+            app.ui.view() == view
+                && !app.playback.is_frozen()
+                && page(&mut app).contains("it is missed")
+        );
     }
 }
 
@@ -187,7 +232,10 @@ fn diagram_fits_any_screen() {
         for keys in ["1", "4", "4k\n", "4ww"] {
             let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot.clone());
             press(&mut app, keys);
-            for (width, height) in (1..130).step_by(3).flat_map(|width| [1, 2, 5, 16, 31].map(|height| (width, height))) {
+            for (width, height) in (1..130)
+                .step_by(3)
+                .flat_map(|width| [1, 2, 5, 16, 31].map(|height| (width, height)))
+            {
                 assert!(!text(&drawn(&mut app, width, height)).contains('\u{1b}'));
             }
         }

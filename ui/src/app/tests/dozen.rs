@@ -38,7 +38,11 @@ fn last_peers_are_in_sight_when_they_are_in_trouble() {
             press(&mut app, view);
             press(&mut app, "g");
             let page = screen(&mut app, size);
-            for expected in [format!("▲ :80{count}"), format!("✗ :80{}", count - 1), "1 penalized · 1 gone".to_owned()] {
+            for expected in [
+                format!("▲ :80{count}"),
+                format!("✗ :80{}", count - 1),
+                "1 penalized · 1 gone".to_owned(),
+            ] {
                 assert!(page.contains(&expected), "{expected} in\n{page}");
             }
             let is_complete = (1..=count).all(|peer| page.contains(&format!(":{}", 8_000 + peer)));
@@ -53,12 +57,21 @@ fn peers_view_explains_a_peer_and_stays_on_it_when_it_leaves() {
     run.penalize(1_000, 0, 7, 7);
     let mut app = showing(run.run_snapshot(61_000));
     press(&mut app, "3");
-    insta::assert_snapshot!("twelve_peers", SCREENS[..2].iter().map(|size| screen(&mut app, *size)).collect::<String>());
+    insta::assert_snapshot!(
+        "twelve_peers",
+        SCREENS[..2].iter().map(|size| screen(&mut app, *size)).collect::<String>()
+    );
 
     run.disconnect(62_000, 0, 7, 7);
     show(&mut app, run.run_snapshot(65_000));
     let page = screen(&mut app, (130, 40));
-    for expected in ["─ :8007 ─", "left 3 s ago", "Why its reputation was", "-9.5 in total", "-10.0 2× sent spam"] {
+    for expected in [
+        "─ :8007 ─",
+        "left 3 s ago",
+        "Why its reputation was",
+        "-9.5 in total",
+        "-10.0 2× sent spam",
+    ] {
         assert!(page.contains(expected), "{expected} in\n{page}");
     }
     assert_eq!(press(&mut app, "X"), None, "no other peer is disconnected in its place");
@@ -66,12 +79,18 @@ fn peers_view_explains_a_peer_and_stays_on_it_when_it_leaves() {
 
 pub(super) fn thirteen_nodes() -> Run {
     let names: Vec<String> = (0..13).map(|node| format!("node{node}")).collect();
-    let mut run = Run::of_kind(RunKind::Watch, &names.iter().map(String::as_str).collect::<Vec<_>>(), 1_700_000_000);
+    let mut run = Run::of_kind(
+        RunKind::Watch,
+        &names.iter().map(String::as_str).collect::<Vec<_>>(),
+        1_700_000_000,
+    );
     run.run_state.base.controls = Abilities { peers: true, joining: true, ..Abilities::default() };
     for node in 0..13 {
         run.started(0, node, 0);
     }
-    for (number, (one, other)) in (1..).zip((0..13).flat_map(|one| (0..one).map(move |other| (one, other)))) {
+    for (number, (one, other)) in
+        (1..).zip((0..13).flat_map(|one| (0..one).map(move |other| (one, other))))
+    {
         run.connect(100, one, other, number);
     }
     run
@@ -128,7 +147,12 @@ fn event_opens_the_log_of_its_node_at_its_time() {
     for line in 0..200 {
         run.apply(
             10_000 + line,
-            RunEvent::Log { level: LogLevel::Info, node: Some(12), target: String::new(), text: "routine".to_owned() },
+            RunEvent::Log {
+                level: LogLevel::Info,
+                node: Some(12),
+                target: String::new(),
+                text: "routine".to_owned(),
+            },
         );
     }
     let mut app = showing(run.run_snapshot(20_000));
@@ -143,8 +167,11 @@ fn event_opens_the_log_of_its_node_at_its_time() {
 
 #[test]
 fn short_help_fits_a_small_screen_and_has_only_keys_that_work() {
-    let kinds =
-        [snapshots::partitioned(snapshots::TICK), snapshots::single_node(snapshots::TICK), snapshots::replay(snapshots::TICK)];
+    let kinds = [
+        snapshots::partitioned(snapshots::TICK),
+        snapshots::single_node(snapshots::TICK),
+        snapshots::replay(snapshots::TICK),
+    ];
     for snapshot in kinds {
         let first = showing(snapshot.clone());
         for view in ViewId::ALL.iter().filter(|view| view.applies_to(&first.ui)) {
@@ -152,7 +179,9 @@ fn short_help_fits_a_small_screen_and_has_only_keys_that_work() {
             press(&mut app, &format!("{}?", view.digit()));
             let page = screen(&mut app, (80, 24));
 
-            let has_menu = snapshot.controls.peers && snapshot.recording.is_none() && "1237".contains(app.ui.view().digit());
+            let has_menu = snapshot.controls.peers
+                && snapshot.recording.is_none()
+                && "1237".contains(app.ui.view().digit());
             assert_eq!(page.contains("menu of actions"), has_menu, "{page}");
             let help: String = page.lines().skip_while(|line| !line.contains("Help")).collect();
             assert!(help.contains("q quit") && !help.contains(" more"), "{page}");
@@ -165,7 +194,8 @@ fn short_help_fits_a_small_screen_and_has_only_keys_that_work() {
 
 #[test]
 fn short_help_of_a_cluster_has_its_main_actions() {
-    let mut app = showing(Snapshot { faults: Vec::new(), ..snapshots::partitioned(snapshots::TICK) });
+    let mut app =
+        showing(Snapshot { faults: Vec::new(), ..snapshots::partitioned(snapshots::TICK) });
     press(&mut app, "?");
     let page = screen(&mut app, (80, 24));
     for entry in ["M spread a rumor", "x kill the node", "u undo your action"] {
@@ -178,8 +208,12 @@ fn form_proposes_the_selected_peer_and_shows_a_mistake_at_its_field() {
     let mut app = showing(node_with_peers(3).run_snapshot(1_000));
     press(&mut app, "j$1,50\n");
     let page = screen(&mut app, (80, 24));
-    let lines: Vec<&str> = page.lines().skip_while(|line| !line.contains("receiver :8002")).collect();
-    assert!(lines[1].contains("> amount   1,50") && lines[2].contains("the amount is a number"), "{page}");
+    let lines: Vec<&str> =
+        page.lines().skip_while(|line| !line.contains("receiver :8002")).collect();
+    assert!(
+        lines[1].contains("> amount   1,50") && lines[2].contains("the amount is a number"),
+        "{page}"
+    );
 }
 
 #[test]
@@ -200,11 +234,18 @@ fn paste_is_taken_whole_or_refused() {
     };
 
     let fitting = paste(":", &"x".repeat(MAX_TEXT));
-    assert_eq!((fitting.typing.command_line.line().text().len(), fitting.notices.message), (MAX_TEXT, None));
+    assert_eq!(
+        (fitting.typing.command_line.line().text().len(), fitting.notices.message),
+        (MAX_TEXT, None)
+    );
     let too_long = paste(":", &"x".repeat(MAX_TEXT + 1));
-    assert!(too_long.typing.command_line.line().text().is_empty() && too_long.notices.message.is_some());
+    assert!(
+        too_long.typing.command_line.line().text().is_empty() && too_long.notices.message.is_some()
+    );
 
-    for (keys, pasted) in [("$", "bob 12"), ("$", &"x".repeat(MAX_TEXT + 1)), ("l", "1.5"), ("d", "101")] {
+    for (keys, pasted) in
+        [("$", "bob 12"), ("$", &"x".repeat(MAX_TEXT + 1)), ("l", "1.5"), ("d", "101")]
+    {
         let popup = paste(keys, pasted).popup.unwrap();
         assert!(popup.error().is_some_and(|error| error.contains("nothing was")), "{pasted}");
         assert_eq!(popup.fields[0].text(), paste(keys, "").popup.unwrap().fields[0].text());
@@ -226,12 +267,16 @@ fn peer_can_be_named_wherever_an_address_is_expected() {
     let mut run = node_with_peers(2);
     run.disconnect(500, 0, 2, 2);
     let mut app = showing(run.run_snapshot(1_000));
-    let expected = HostCommand::Node(0, NodeRequest::Connect { address: "127.0.0.1:8002".to_owned() });
+    let expected =
+        HostCommand::Node(0, NodeRequest::Connect { address: "127.0.0.1:8002".to_owned() });
     assert_eq!(app.command_for(&Gesture::Command("connect :8002".to_owned())), Some(expected));
 
     assert_eq!(app.command_for(&Gesture::Command("pay 8001 1,50".to_owned())), None);
     assert!(
-        app.notices.message.as_ref().is_some_and(|message| message.starts_with("1,50 is no amount")),
+        app.notices
+            .message
+            .as_ref()
+            .is_some_and(|message| message.starts_with("1,50 is no amount")),
         "{:?}",
         app.notices.message
     );
@@ -259,7 +304,12 @@ fn sync_view_does_not_make_up_progress() {
     let mut app = showing(snapshot);
     press(&mut app, "5a");
     let page = screen(&mut app, (130, 40));
-    let row = |name: &str| page.lines().skip(1).find(|line| line.contains(name)).unwrap_or_else(|| panic!("{name} in\n{page}"));
+    let row = |name: &str| {
+        page.lines()
+            .skip(1)
+            .find(|line| line.contains(name))
+            .unwrap_or_else(|| panic!("{name} in\n{page}"))
+    };
     assert!(row(" node1 ").contains(" 0% "), "{page}");
     assert!(row(" late ").contains("connecting") && !row(" late ").contains('0'), "{page}");
 }

@@ -1,4 +1,5 @@
-//! Drives the dashboard through the same entry points as the program. Only the tests in `compat` use those of earlier releases.
+//! Drives the dashboard through the same entry points as the program. Only the tests in `compat`
+//! use those of earlier releases.
 
 use super::*;
 use rumormill_scenario::Preset;
@@ -16,14 +17,17 @@ impl Sample for RunSnapshot {
     }
 }
 
-/// A run always supplies a past and sync details. Without them, the panels would draw their fallbacks for older programs.
+/// A run always supplies a past and sync details. Without them, the panels would draw their
+/// fallbacks for older programs.
 impl Sample for Snapshot {
     fn into_run(self) -> RunSnapshot {
         let mut run = RunSnapshot::from(Arc::new(self));
         run.pasts = run.networks().map(past_of).collect();
 
-        let running = run.networks().flat_map(|network| &network.nodes).filter(|node| node.is_running());
-        run.sync_details = Arc::new(running.map(|node| (node.index, SyncDetails::default())).collect());
+        let running =
+            run.networks().flat_map(|network| &network.nodes).filter(|node| node.is_running());
+        run.sync_details =
+            Arc::new(running.map(|node| (node.index, SyncDetails::default())).collect());
         run
     }
 }
@@ -54,8 +58,10 @@ pub(super) fn app_with(theme: ThemeName, glyphs: GlyphSet, sample: impl Sample) 
     let run = sample.into_run();
     let mut app = App::new(options(theme, glyphs));
 
-    let is_live_cluster =
-        run.kind == RunKind::Experiment && run.seed.is_some() && run.recording.is_none() && run.ranking.is_none();
+    let is_live_cluster = run.kind == RunKind::Experiment
+        && run.seed.is_some()
+        && run.recording.is_none()
+        && run.ranking.is_none();
     if is_live_cluster {
         app.set_switching(Switching::Allowed);
     }
@@ -81,7 +87,8 @@ pub(super) fn press_code(app: &mut App, code: KeyCode) -> Option<HostCommand> {
 /// Presses the first key of an action and returns its command.
 pub(super) fn act(app: &mut App, action: Action) -> Option<HostCommand> {
     let mode = app.input_mode();
-    let mut enabled = app.keys.bindings().iter().filter(|binding| binding.is_enabled(mode, app.ui.key_context()));
+    let mut enabled =
+        app.keys.bindings().iter().filter(|binding| binding.is_enabled(mode, app.ui.key_context()));
     let Some(binding) = enabled.find(|binding| binding.action == action) else {
         panic!("{action:?} has no key in {mode:?}");
     };

@@ -20,7 +20,11 @@ fn split() -> Run {
     for node in 0..2 {
         for peer in 2..13 {
             let time = Duration::from_secs(600);
-            run.event(10_000, node, Event::Banned { peer: id(peer), reason: BanReason::UserRequest, time });
+            run.event(
+                10_000,
+                node,
+                Event::Banned { peer: id(peer), reason: BanReason::UserRequest, time },
+            );
         }
     }
     run
@@ -65,7 +69,10 @@ fn links_view_explains_the_selected_link() {
     let mut app = watching(&mut split(), 11_000);
     press(&mut app, "7");
     let page = screen(&mut app, SMALL);
-    assert!(page.contains("node0 and node2 are kept apart by a ban"), "the worst link comes first:\n{page}");
+    assert!(
+        page.contains("node0 and node2 are kept apart by a ban"),
+        "the worst link comes first:\n{page}"
+    );
     assert!(page.contains("node0 has banned node2 for another 9m 59s"), "{page}");
     assert!(page.contains("←→ column"), "{page}");
 

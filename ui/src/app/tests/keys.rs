@@ -13,7 +13,9 @@ fn check_key(action: Action) {
     let mut app = app();
     page(&mut app);
     match action {
-        Action::Quit => assert_eq!(act(&mut app, action), Some(HostCommand::Playback(PlaybackRequest::Quit))),
+        Action::Quit => {
+            assert_eq!(act(&mut app, action), Some(HostCommand::Playback(PlaybackRequest::Quit)))
+        }
         Action::Help => {
             act(&mut app, action);
             assert!(page(&mut app).contains("Esc closes"));
@@ -22,7 +24,9 @@ fn check_key(action: Action) {
             act(&mut app, action);
             assert!(!page(&mut app).contains("Esc closes"));
         }
-        Action::Suspend => assert!(app.is_suspend(&Input::Key(Key { code: KeyCode::Char('z'), control: true }))),
+        Action::Suspend => {
+            assert!(app.is_suspend(&Input::Key(Key { code: KeyCode::Char('z'), control: true })))
+        }
         Action::Freeze => {
             act(&mut app, action);
             assert!(page(&mut app).contains("FROZEN"));
@@ -34,14 +38,24 @@ fn check_key(action: Action) {
         }
         Action::NextView | Action::PreviousView => {
             act(&mut app, action);
-            assert_eq!(app.ui.view(), if action == Action::NextView { ViewId::Node } else { ViewId::Payments });
+            assert_eq!(
+                app.ui.view(),
+                if action == Action::NextView { ViewId::Node } else { ViewId::Payments }
+            );
         }
         Action::Stage => super::stage::check_return(action),
-        Action::NextStep | Action::PreviousStep | Action::Autoplay => super::stage::check_slide_key(action),
+        Action::NextStep | Action::PreviousStep | Action::Autoplay => {
+            super::stage::check_slide_key(action)
+        }
         // They need real blocks, which `tests/integration/stories/controls.rs` has.
         Action::EditPayment | Action::Remine => {}
         // The tests of the menu have them.
-        Action::Menu | Action::Mining | Action::AllMining | Action::Spam | Action::InvalidBlocks | Action::ForgedPayments => {}
+        Action::Menu
+        | Action::Mining
+        | Action::AllMining
+        | Action::Spam
+        | Action::InvalidBlocks
+        | Action::ForgedPayments => {}
         Action::Show(view) => {
             act(&mut app, action);
             assert_eq!(app.ui.view(), view);
@@ -65,11 +79,16 @@ fn check_key(action: Action) {
             assert_eq!(app.ui.node, 0);
         }
         Action::HalfPageDown | Action::HalfPageUp => {
-            let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshots::cluster(100, snapshots::TICK));
+            let mut app = app_with(
+                ThemeName::Default,
+                GlyphSet::Unicode,
+                snapshots::cluster(100, snapshots::TICK),
+            );
             app.ui.node = 50;
             page(&mut app);
             act(&mut app, action);
-            let half = if action == Action::HalfPageDown { app.ui.node - 50 } else { 50 - app.ui.node };
+            let half =
+                if action == Action::HalfPageDown { app.ui.node - 50 } else { 50 - app.ui.node };
             assert_eq!(half, u32::from(app.pages.rows / 2));
             assert!(half > 3);
         }
@@ -92,7 +111,11 @@ fn check_key(action: Action) {
         Action::Problems => {
             act(&mut app, action);
             act(&mut app, Action::Enter);
-            assert_eq!((app.ui.view(), app.ui.node), (ViewId::Node, 2), "the first problem is about n2");
+            assert_eq!(
+                (app.ui.view(), app.ui.node),
+                (ViewId::Node, 2),
+                "the first problem is about n2"
+            );
         }
         Action::PreviousPanel => {
             act(&mut app, Action::NextPanel);
@@ -135,7 +158,10 @@ fn check_key(action: Action) {
             assert!(page(&mut app).contains("Events"));
         }
         Action::Ranking => {
-            show(&mut app, Snapshot { ranking: Some(Vec::new()), ..snapshots::snapshot(snapshots::TICK) });
+            show(
+                &mut app,
+                Snapshot { ranking: Some(Vec::new()), ..snapshots::snapshot(snapshots::TICK) },
+            );
             act(&mut app, action);
             let ranking = page(&mut app);
             assert!(ranking.contains("no members yet") && !ranking.contains("Events"));
@@ -217,7 +243,10 @@ fn check_key(action: Action) {
             act(&mut app, Action::Filter);
             press(&mut app, "block");
             act(&mut app, action);
-            assert_eq!(app.pages.view(&app.ui).filter(&app.ui).map(|filter| filter.clone()), Some(String::new()));
+            assert_eq!(
+                app.pages.view(&app.ui).filter(&app.ui).map(|filter| filter.clone()),
+                Some(String::new())
+            );
             assert!(!app.typing.is_active());
         }
         Action::CursorLeft => check_edit(action, "ab cX d"),
@@ -237,12 +266,19 @@ fn check_key(action: Action) {
             assert_eq!(press(&mut app, "\n"), None, "without a history, nothing is recalled");
             press(&mut app, ":n1\n:n2\n:n2\n:typed");
             let [up, down] = [Action::PreviousCommand, Action::NextCommand];
-            for (action, text) in [(up, "n2"), (up, "n1"), (up, "n1"), (down, "n2"), (down, "typed"), (down, "typed")] {
+            for (action, text) in
+                [(up, "n2"), (up, "n1"), (up, "n1"), (down, "n2"), (down, "typed"), (down, "typed")]
+            {
                 act(&mut app, action);
                 assert_eq!(app.typing.command_line.line().text(), text);
             }
         }
-        Action::Redraw => assert!(app.is_for_terminal(&Input::Key(Key { code: KeyCode::Char('l'), control: true }), action)),
+        Action::Redraw => {
+            assert!(app.is_for_terminal(
+                &Input::Key(Key { code: KeyCode::Char('l'), control: true }),
+                action
+            ))
+        }
         Action::Follow => {
             act(&mut app, Action::Show(ViewId::Logs));
             assert!(page(&mut app).contains("following"));
@@ -280,20 +316,29 @@ fn check_key(action: Action) {
             act(&mut app, Action::Show(ViewId::Messages));
             act(&mut app, action);
             let shown = page(&mut app);
-            assert!(shown.contains(" BLOCK ") && shown.contains(" ■ ") && !shown.contains(" ◇ "), "{shown}");
+            assert!(
+                shown.contains(" BLOCK ") && shown.contains(" ■ ") && !shown.contains(" ◇ "),
+                "{shown}"
+            );
         }
         Action::Home => {
             app.ui.node = 7;
             act(&mut app, action);
             assert_eq!(app.ui.node, 0);
             show(&mut app, snapshots::replay(snapshots::TICK));
-            assert_eq!(act(&mut app, action), Some(HostCommand::Playback(PlaybackRequest::Seek(Duration::ZERO))));
+            assert_eq!(
+                act(&mut app, action),
+                Some(HostCommand::Playback(PlaybackRequest::Seek(Duration::ZERO)))
+            );
         }
         Action::End => {
             act(&mut app, action);
             assert_eq!(app.ui.node, 7);
             show(&mut app, snapshots::replay(snapshots::TICK));
-            assert_eq!(act(&mut app, action), Some(HostCommand::Playback(PlaybackRequest::Seek(Duration::from_secs(600)))));
+            assert_eq!(
+                act(&mut app, action),
+                Some(HostCommand::Playback(PlaybackRequest::Seek(Duration::from_secs(600))))
+            );
         }
         other => check_run_key(&mut app, other),
     }
@@ -301,9 +346,11 @@ fn check_key(action: Action) {
 
 fn check_run_key(app: &mut App, action: Action) {
     let duration = Some(Duration::from_secs(30));
-    let link = |fault| HostCommand::inject(Fault::link(0, None, fault), Some(Duration::from_secs(60)));
+    let link =
+        |fault| HostCommand::inject(Fault::link(0, None, fault), Some(Duration::from_secs(60)));
     let replay = || snapshots::replay(snapshots::TICK);
-    let seek = |seconds| Some(HostCommand::Playback(PlaybackRequest::Seek(Duration::from_secs(seconds))));
+    let seek =
+        |seconds| Some(HostCommand::Playback(PlaybackRequest::Seek(Duration::from_secs(seconds))));
     match action {
         Action::Kill
         | Action::PauseNode
@@ -317,7 +364,9 @@ fn check_run_key(app: &mut App, action: Action) {
                 Action::Kill => HostCommand::inject(Fault::Kill(0.into()), duration),
                 Action::PauseNode => HostCommand::inject(Fault::Pause(0.into()), duration),
                 Action::Cut => link(LinkChange::cut()),
-                Action::Partition => HostCommand::inject(Fault::separate([0]), Some(Duration::from_secs(60))),
+                Action::Partition => {
+                    HostCommand::inject(Fault::separate([0]), Some(Duration::from_secs(60)))
+                }
                 Action::Latency => link(LinkChange::latency(Duration::from_millis(200))),
                 Action::Loss => link(LinkChange::loss(200_000)),
                 _ => link(LinkChange::bandwidth(50_000)),
@@ -325,16 +374,25 @@ fn check_run_key(app: &mut App, action: Action) {
             assert_eq!(act(app, Action::Confirm), Some(wanted));
             assert_eq!(app.input_mode(), InputMode::View(ViewId::Cluster));
         }
-        Action::Restart => assert_eq!(act(app, action), Some(HostCommand::inject(Fault::Restart(0.into()), None))),
+        Action::Restart => {
+            assert_eq!(act(app, action), Some(HostCommand::inject(Fault::Restart(0.into()), None)))
+        }
         Action::AddNode => {
             press(app, "jvjj");
-            let Some(HostCommand::Fault(FaultRequest::Add { to, .. })) = act(app, action) else { panic!("no node is added") };
+            let Some(HostCommand::Fault(FaultRequest::Add { to, .. })) = act(app, action) else {
+                panic!("no node is added")
+            };
             assert_eq!(to, Selection::of_nodes([1, 3]));
         }
         Action::DoubleSpend => {
             assert_eq!(act(app, action), None, "it opens a pop-up");
-            let attempt = DoubleSpend { wait: Duration::from_secs(6), give_up: 6, ..DoubleSpend::against(1) };
-            let attack = HostCommand::Fault(FaultRequest::DoubleSpend { attacker: 0, attempt, share: Some(750_000) });
+            let attempt =
+                DoubleSpend { wait: Duration::from_secs(6), give_up: 6, ..DoubleSpend::against(1) };
+            let attack = HostCommand::Fault(FaultRequest::DoubleSpend {
+                attacker: 0,
+                attempt,
+                share: Some(750_000),
+            });
             assert_eq!(act(app, Action::Confirm), Some(attack));
         }
         Action::RemoveNode | Action::HashPower => {
@@ -349,9 +407,15 @@ fn check_run_key(app: &mut App, action: Action) {
             assert_eq!(act(app, action), None);
             assert!(page(app).contains("mark one node with v"));
             press(app, "vj");
-            assert_eq!(act(app, action), Some(HostCommand::inject(Fault::Unlink { from: 1, to: 0 }, None)));
+            assert_eq!(
+                act(app, action),
+                Some(HostCommand::inject(Fault::Unlink { from: 1, to: 0 }, None))
+            );
             press(app, "gvjjj");
-            assert_eq!(act(app, action), Some(HostCommand::inject(Fault::Connect { from: 3, to: 0 }, None)));
+            assert_eq!(
+                act(app, action),
+                Some(HostCommand::inject(Fault::Connect { from: 3, to: 0 }, None))
+            );
         }
         Action::NextLink => {
             for to in [Some(1), Some(4), Some(7), None] {
@@ -373,9 +437,14 @@ fn check_run_key(app: &mut App, action: Action) {
             assert!(page(app).contains("2 marked"));
             act(app, action);
             act(app, Action::Partition);
-            assert_eq!(act(app, Action::Confirm), Some(HostCommand::inject(Fault::separate([0]), LINK_FAULT)));
+            assert_eq!(
+                act(app, Action::Confirm),
+                Some(HostCommand::inject(Fault::separate([0]), LINK_FAULT))
+            );
         }
-        Action::Undo => assert_eq!(act(app, action), Some(HostCommand::undo(UndoTarget::Latest(None)))),
+        Action::Undo => {
+            assert_eq!(act(app, action), Some(HostCommand::undo(UndoTarget::Latest(None))))
+        }
         Action::UndoSelected => {
             act(app, Action::Show(ViewId::Faults));
             assert_eq!(act(app, action), Some(HostCommand::undo(UndoTarget::Fault(Some(1)))));
@@ -394,12 +463,18 @@ fn check_run_key(app: &mut App, action: Action) {
         }
         Action::Mine => {
             app.ui.node = 3;
-            assert_eq!(act(app, action), Some(HostCommand::Node(3, NodeRequest::Mine { blocks: 1 })));
+            assert_eq!(
+                act(app, action),
+                Some(HostCommand::Node(3, NodeRequest::Mine { blocks: 1 }))
+            );
         }
         Action::Publish => {
             app.ui.node = 3;
             act(app, action);
-            assert_eq!(press(app, "hi all\n"), Some(HostCommand::Node(3, NodeRequest::Rumor { text: "hi all".to_owned() })));
+            assert_eq!(
+                press(app, "hi all\n"),
+                Some(HostCommand::Node(3, NodeRequest::Rumor { text: "hi all".to_owned() }))
+            );
         }
         Action::Connect => {
             app.ui.node = 3;
@@ -409,7 +484,9 @@ fn check_run_key(app: &mut App, action: Action) {
             assert_eq!(act(app, Action::Confirm), None, "the address is empty");
             assert!(page(app).contains("type the address first"));
             for character in "10.0.0.1:80-81x".chars() {
-                app.command_for(&Input::Key(Key { code: KeyCode::Char(character), control: false }).into());
+                app.command_for(
+                    &Input::Key(Key { code: KeyCode::Char(character), control: false }).into(),
+                );
             }
             for _ in 0..4 {
                 act(app, Action::DeleteInputCharacter);
@@ -423,26 +500,32 @@ fn check_run_key(app: &mut App, action: Action) {
         Action::Forget => {
             let mut snapshot = Snapshot::clone(&app.ui.snapshot);
             let address = "127.0.0.1:9999".to_owned();
-            snapshot.nodes[0].absent_peers = vec![Arc::new(rumormill_scenario::state::model::AbsentPeer {
-                name: ":9999".into(),
-                id: None,
-                address: address.clone(),
-                absence: rumormill_scenario::state::model::Absence::Dialing,
-                since: Duration::ZERO,
-                next_attempt: None,
-                has_other_chain: false,
-                last_seen: None,
-                was_lost: false,
-                ended_by: None,
-            })];
+            snapshot.nodes[0].absent_peers =
+                vec![Arc::new(rumormill_scenario::state::model::AbsentPeer {
+                    name: ":9999".into(),
+                    id: None,
+                    address: address.clone(),
+                    absence: rumormill_scenario::state::model::Absence::Dialing,
+                    since: Duration::ZERO,
+                    next_attempt: None,
+                    has_other_chain: false,
+                    last_seen: None,
+                    was_lost: false,
+                    ended_by: None,
+                })];
             show(app, snapshot);
             act(app, Action::Show(ViewId::Peers));
             assert_eq!(act(app, action), None, "it opens a pop-up");
-            assert_eq!(act(app, Action::Confirm), Some(HostCommand::Node(0, NodeRequest::Forget { address })));
+            assert_eq!(
+                act(app, Action::Confirm),
+                Some(HostCommand::Node(0, NodeRequest::Forget { address }))
+            );
         }
         Action::Disconnect => {
             act(app, Action::Show(ViewId::Peers));
-            assert!(matches!(act(app, action), Some(HostCommand::Node(0, NodeRequest::Disconnect { id, .. })) if id.len() == 64));
+            assert!(
+                matches!(act(app, action), Some(HostCommand::Node(0, NodeRequest::Disconnect { id, .. })) if id.len() == 64)
+            );
         }
         Action::Ban => {
             act(app, Action::Show(ViewId::Peers));
@@ -452,23 +535,37 @@ fn check_run_key(app: &mut App, action: Action) {
             act(app, Action::Confirm).map_or_else(
                 || panic!("no command"),
                 |command| {
-                    assert!(matches!(command, HostCommand::Node(0, NodeRequest::Ban { duration: Some(_), .. })), "{command:?}")
+                    assert!(
+                        matches!(
+                            command,
+                            HostCommand::Node(0, NodeRequest::Ban { duration: Some(_), .. })
+                        ),
+                        "{command:?}"
+                    )
                 },
             );
         }
         Action::Unban => {
             app.ui.node = 3;
             act(app, Action::Show(ViewId::Peers));
-            assert!(matches!(act(app, action), Some(HostCommand::Node(3, NodeRequest::Unban { .. }))), "it has only one");
+            assert!(
+                matches!(act(app, action), Some(HostCommand::Node(3, NodeRequest::Unban { .. }))),
+                "it has only one"
+            );
             let mut snapshot = Snapshot::clone(&app.ui.snapshot);
             let bans = &mut snapshot.nodes[3].bans;
-            bans.push(rumormill_scenario::state::model::Ban { id: "ab".repeat(32), ..bans[0].clone() });
+            bans.push(rumormill_scenario::state::model::Ban {
+                id: "ab".repeat(32),
+                ..bans[0].clone()
+            });
             show(app, snapshot);
             act(app, Action::First);
             assert_eq!(act(app, action), None);
             assert!(page(app).contains("select a ban first"));
             act(app, Action::Last);
-            assert!(matches!(act(app, action), Some(HostCommand::Node(3, NodeRequest::Unban { id, .. })) if id.len() == 64));
+            assert!(
+                matches!(act(app, action), Some(HostCommand::Node(3, NodeRequest::Unban { id, .. })) if id.len() == 64)
+            );
             press(app, "kk");
             assert_eq!(act(app, action), None, "a peer is selected again");
         }
@@ -487,13 +584,25 @@ fn check_run_key(app: &mut App, action: Action) {
             show(app, payments::node_with_versions());
             act(app, Action::Show(ViewId::Payments));
             assert_eq!(act(app, action), None);
-            let title = if action == Action::Bump { "Bump the cancellation 33333333" } else { "Cancel 11111111 of 12.50" };
+            let title = if action == Action::Bump {
+                "Bump the cancellation 33333333"
+            } else {
+                "Cancel 11111111 of 12.50"
+            };
             assert!(page(app).contains(title), "{}", page(app));
         }
-        Action::Pause => assert_eq!(act(app, action), Some(HostCommand::Playback(PlaybackRequest::TogglePause))),
-        Action::Step => assert_eq!(act(app, action), Some(HostCommand::Playback(PlaybackRequest::Step))),
-        Action::Faster => assert_eq!(act(app, action), Some(HostCommand::Playback(PlaybackRequest::Speed(200)))),
-        Action::Slower => assert_eq!(act(app, action), Some(HostCommand::Playback(PlaybackRequest::Speed(50)))),
+        Action::Pause => {
+            assert_eq!(act(app, action), Some(HostCommand::Playback(PlaybackRequest::TogglePause)))
+        }
+        Action::Step => {
+            assert_eq!(act(app, action), Some(HostCommand::Playback(PlaybackRequest::Step)))
+        }
+        Action::Faster => {
+            assert_eq!(act(app, action), Some(HostCommand::Playback(PlaybackRequest::Speed(200))))
+        }
+        Action::Slower => {
+            assert_eq!(act(app, action), Some(HostCommand::Playback(PlaybackRequest::Speed(50))))
+        }
         Action::SeekBack | Action::SeekForward | Action::PreviousMark | Action::NextMark => {
             show(app, replay());
             let wanted = match action {
@@ -506,7 +615,8 @@ fn check_run_key(app: &mut App, action: Action) {
         }
         Action::Dismiss => {
             let controls = Abilities::default();
-            let mut snapshot = Snapshot { kind: RunKind::Watch, controls, ..Snapshot::clone(&app.ui.snapshot) };
+            let mut snapshot =
+                Snapshot { kind: RunKind::Watch, controls, ..Snapshot::clone(&app.ui.snapshot) };
             snapshot.nodes[0].state = NodeState::Down;
             show(app, snapshot);
             assert_eq!(act(app, action), Some(HostCommand::Run(RunRequest::Dismiss(0))));
@@ -545,10 +655,11 @@ fn check_run_key(app: &mut App, action: Action) {
     }
 }
 
-/// Performs an action with the cursor before the `d` of `ab c d`, and types `X`. Each key of the action has to work in a filter and in
-/// a command.
+/// Performs an action with the cursor before the `d` of `ab c d`, and types `X`. Each key of the
+/// action has to work in a filter and in a command.
 fn check_edit(action: Action, expected: &str) {
-    let keys = KeyMap::default().bindings().iter().find(|binding| binding.action == action).unwrap().keys;
+    let keys =
+        KeyMap::default().bindings().iter().find(|binding| binding.action == action).unwrap().keys;
     for (key, prompt) in keys.iter().flat_map(|key| [(key, "/"), (key, ":")]) {
         let mut app = app();
         press(&mut app, prompt);
@@ -561,7 +672,10 @@ fn check_edit(action: Action, expected: &str) {
             "{key:?}:\n{}",
             page(&mut app)
         );
-        assert_eq!(app.pages.view(&app.ui).filter(&app.ui).unwrap(), if prompt == "/" { expected } else { "" });
+        assert_eq!(
+            app.pages.view(&app.ui).filter(&app.ui).unwrap(),
+            if prompt == "/" { expected } else { "" }
+        );
     }
 }
 
@@ -580,7 +694,8 @@ fn field_of_a_form_is_edited_like_a_command_and_scrolls_with_its_cursor() {
 /// Hides a column and shows it again.
 fn check_columns(app: &mut App) {
     let fields = app.popup.as_ref().expect("a pop-up").fields.iter();
-    let position = fields.map(|field| &field.name).position(|name| name == "in/s").expect("the column");
+    let position =
+        fields.map(|field| &field.name).position(|name| name == "in/s").expect("the column");
     for (key, is_shown) in [(Action::Decrease, false), (Action::Increase, true)] {
         (0..position).for_each(|_| drop(act(app, Action::NextField)));
         act(app, key);
@@ -598,7 +713,9 @@ fn check_popup_key(app: &mut App, action: Action) {
             assert_eq!(act(app, action), None);
             assert!(!page(app).contains("Latency on"));
         }
-        Action::Confirm => assert!(matches!(act(app, action), Some(HostCommand::Fault(FaultRequest::Inject(_))))),
+        Action::Confirm => {
+            assert!(matches!(act(app, action), Some(HostCommand::Fault(FaultRequest::Inject(_)))))
+        }
         Action::PreviousField | Action::NextField => {
             act(app, action);
             press(app, "77");
@@ -635,7 +752,10 @@ fn popup_receives_all_keys() {
     assert_eq!(app.ui.view(), ViewId::Cluster);
     let control_c = Key { code: KeyCode::Char('c'), control: true };
     assert_eq!(app.command_for(&Input::Key(control_c).into()), None);
-    assert_eq!(app.command_for(&Input::Key(control_c).into()), Some(HostCommand::Playback(PlaybackRequest::Quit)));
+    assert_eq!(
+        app.command_for(&Input::Key(control_c).into()),
+        Some(HostCommand::Playback(PlaybackRequest::Quit))
+    );
 }
 
 #[test]
@@ -644,9 +764,13 @@ fn readonly_runs_and_replays_have_no_fault_keys() {
     (snapshot.controls.faults, snapshot.controls.peers) = (false, false);
     snapshot.problems = diagnose(&snapshot);
     let mut readonly = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
-    let mut replay = app_with(ThemeName::Default, GlyphSet::Unicode, snapshots::replay(snapshots::TICK));
+    let mut replay =
+        app_with(ThemeName::Default, GlyphSet::Unicode, snapshots::replay(snapshots::TICK));
     for app in [&mut readonly, &mut replay] {
-        for key in ["x", "r", "z", "c", "p", "l", "d", "b", "u", "7U", "7C", "7e", "1A", "D", "H", "!", "3Gn"] {
+        for key in [
+            "x", "r", "z", "c", "p", "l", "d", "b", "u", "7U", "7C", "7e", "1A", "D", "H", "!",
+            "3Gn",
+        ] {
             assert_eq!(press(app, key), None, "{key}");
             assert_eq!(app.popup, None, "{key}");
         }
@@ -670,7 +794,10 @@ fn link_to_an_external_peer_cannot_be_changed() {
     press(&mut app, "3l");
     assert!(page(&mut app).contains("is not a node of this run"));
     press(&mut app, "k");
-    assert!(!page(&mut app).contains("is not a node of this run"), "the message disappears with the next key");
+    assert!(
+        !page(&mut app).contains("is not a node of this run"),
+        "the message disappears with the next key"
+    );
 }
 
 #[test]
@@ -683,7 +810,9 @@ fn notice_disappears_after_some_time() {
     };
     show(&mut app, with_notice(221));
     let shown = page(&mut app);
-    let [footer, line] = shown.lines().rev().take(2).collect::<Vec<_>>()[..] else { panic!("{shown}") };
+    let [footer, line] = shown.lines().rev().take(2).collect::<Vec<_>>()[..] else {
+        panic!("{shown}")
+    };
     assert!(line.contains("n2 killed for 30 s (fault #3)") && footer.contains("q quit"), "{shown}");
     for tick in 222..250 {
         show(&mut app, with_notice(tick));
@@ -703,7 +832,10 @@ fn description_is_shown_at_the_start() {
     show(&mut app, about(1));
     let shown = page(&mut app);
     assert!(shown.lines().next().unwrap().contains("Ring of eight"), "{shown}");
-    assert!(shown.contains("A block goes round both ways.") && shown.contains("Watch it."), "{shown}");
+    assert!(
+        shown.contains("A block goes round both ways.") && shown.contains("Watch it."),
+        "{shown}"
+    );
     for tick in 2..70 {
         show(&mut app, about(tick));
     }
@@ -720,7 +852,9 @@ fn selected_message_keeps_its_row() {
     press(&mut app, "4jjjjjjjjjj");
     let selected = |page: &str| {
         let found = page.lines().enumerate().find(|(_, line)| line.starts_with("│▎"));
-        found.map(|(row, line)| (row, line.chars().take(60).collect::<String>())).expect("a chosen row")
+        found
+            .map(|(row, line)| (row, line.chars().take(60).collect::<String>()))
+            .expect("a chosen row")
     };
     let before = selected(&page(&mut app));
     let mut newer = snapshots::snapshot(snapshots::TICK);
@@ -751,20 +885,28 @@ fn wheel_scrolls_the_panel_under_the_mouse() {
     let wheel = |app: &mut App, column: u16, row: u16| {
         app.command_for(&Input::Wheel { column, row, up: false }.into());
     };
-    let selected_fault = |page: &str| page.lines().find(|line| line.contains("▎ #")).map(str::to_owned);
+    let selected_fault =
+        |page: &str| page.lines().find(|line| line.contains("▎ #")).map(str::to_owned);
     let before = page(&mut app);
     let links = before.lines().position(|line| line.contains("Links")).expect("the links") as u16;
     wheel(&mut app, 90, links + 2);
     let after = page(&mut app);
     assert_ne!(before, after);
     press_code(&mut app, KeyCode::Esc);
-    assert_eq!(selected_fault(&page(&mut app)), selected_fault(&before), "the faults stay where they are");
+    assert_eq!(
+        selected_fault(&page(&mut app)),
+        selected_fault(&before),
+        "the faults stay where they are"
+    );
     press(&mut app, "1");
     page(&mut app);
     press(&mut app, "w");
-    let nodes = page(&mut app).lines().position(|line| line.contains("Nodes")).expect("the panel") as u16;
+    let nodes =
+        page(&mut app).lines().position(|line| line.contains("Nodes")).expect("the panel") as u16;
     wheel(&mut app, 70, nodes + 2);
     let name = format!(" n{} ", app.ui.node);
-    let marked = page(&mut app).lines().any(|line| line.split('│').any(|row| row.starts_with('▎') && row.contains(&name)));
+    let marked = page(&mut app)
+        .lines()
+        .any(|line| line.split('│').any(|row| row.starts_with('▎') && row.contains(&name)));
     assert!(marked && app.ui.node != 0, "keys apply to the highlighted node");
 }

@@ -10,7 +10,8 @@ const SCREENS: [(u16, u16); 4] = [(200, 55), (130, 40), (100, 30), (80, 24)];
 /// The areas of the panels of all views, on screens of all sizes.
 fn panels(app: &mut App) -> Vec<(ViewId, (u16, u16), Vec<Rect>)> {
     let mut panels = Vec::new();
-    let views: Vec<_> = ViewId::ALL.iter().copied().filter(|view| view.applies_to(&app.ui)).collect();
+    let views: Vec<_> =
+        ViewId::ALL.iter().copied().filter(|view| view.applies_to(&app.ui)).collect();
     for (view, screen) in views.into_iter().flat_map(|view| SCREENS.map(|screen| (view, screen))) {
         open_with_all_nodes(app, view);
         drawn(app, screen.0, screen.1);
@@ -44,7 +45,10 @@ fn problem_fork_and_new_node_move_no_panel_of_a_cluster() {
     let healthy = run.run_snapshot(2_000);
     assert_eq!(healthy.problems, []);
 
-    run.apply(3_000, RunEvent::Down { node: 3, reason: "a reason that is too long for a line ".repeat(9) });
+    run.apply(
+        3_000,
+        RunEvent::Down { node: 3, reason: "a reason that is too long for a line ".repeat(9) },
+    );
     let problem = run.run_snapshot(3_100);
     assert!(!problem.problems.is_empty());
 
@@ -57,7 +61,12 @@ fn problem_fork_and_new_node_move_no_panel_of_a_cluster() {
 
     run.started(6_000, 4, 0);
     run.connect(6_000, 4, 0, 4);
-    assert_still([("healthy", healthy), ("a problem", problem), ("a fork", fork), ("a new node", run.run_snapshot(7_000))]);
+    assert_still([
+        ("healthy", healthy),
+        ("a problem", problem),
+        ("a fork", fork),
+        ("a new node", run.run_snapshot(7_000)),
+    ]);
 }
 
 #[test]
@@ -117,7 +126,10 @@ fn added_node_and_link_move_no_node() {
             show(&mut app, snapshot);
             drawn(&mut app, 130, 40);
             // The topology is drawn first.
-            let nodes = app.hits.iter().filter(|(area, hit)| matches!(hit, Hit::Node(_)) && area.width < 10);
+            let nodes = app
+                .hits
+                .iter()
+                .filter(|(area, hit)| matches!(hit, Hit::Node(_)) && area.width < 10);
             nodes.map(|(area, _)| *area).collect::<Vec<_>>()
         };
         let before = places(run.run_snapshot(100));
@@ -135,7 +147,9 @@ fn added_node_and_link_move_no_node() {
 #[test]
 fn dense_network_shows_the_links_of_the_selected_node() {
     let mut run = Run::new(16);
-    for (number, (one, other)) in (0..).zip((0..16).flat_map(|one| (0..one).map(move |other| (one, other)))) {
+    for (number, (one, other)) in
+        (0..).zip((0..16).flat_map(|one| (0..one).map(move |other| (one, other))))
+    {
         run.connect(10, one, other, number);
     }
     let mut app = App::new(Options::default());
@@ -146,11 +160,15 @@ fn dense_network_shows_the_links_of_the_selected_node() {
     assert_eq!(app.ui.node, 5);
     let second = page(&mut app);
     assert!(
-        first.contains("links of n0") && first.contains("105 links not drawn") && second.contains("links of n5"),
+        first.contains("links of n0")
+            && first.contains("105 links not drawn")
+            && second.contains("links of n5"),
         "{first}{second}"
     );
 
-    let lines = |page: &str| page.chars().filter(|cell| ('\u{2801}'..='\u{28ff}').contains(cell)).collect::<String>();
+    let lines = |page: &str| {
+        page.chars().filter(|cell| ('\u{2801}'..='\u{28ff}').contains(cell)).collect::<String>()
+    };
     assert_ne!(lines(&first), lines(&second));
     assert!(lines(&first).chars().count() < 120 * 36 / 5, "most of the drawing is empty:\n{first}");
 }

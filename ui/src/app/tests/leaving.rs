@@ -4,7 +4,8 @@ use super::*;
 
 #[test]
 fn esc_or_q_closes_whatever_covers_a_view() {
-    let described = Snapshot { about: "A ring of nodes.".to_owned(), ..snapshots::snapshot(snapshots::TICK) };
+    let described =
+        Snapshot { about: "A ring of nodes.".to_owned(), ..snapshots::snapshot(snapshots::TICK) };
     for opener in ["?", "??", "f", "E", "O", "i", "x", "l", "|"] {
         for closer in [KeyCode::Esc, KeyCode::Char('q')] {
             let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, described.clone());
@@ -18,21 +19,29 @@ fn esc_or_q_closes_whatever_covers_a_view() {
 
             assert_eq!(press_code(&mut app, closer), None, "{opener}");
             assert_eq!(page(&mut app), plain, "{opener}");
-            assert_eq!(press(&mut app, "q"), Some(HostCommand::Playback(PlaybackRequest::Quit)), "{opener}");
+            assert_eq!(
+                press(&mut app, "q"),
+                Some(HostCommand::Playback(PlaybackRequest::Quit)),
+                "{opener}"
+            );
         }
     }
 }
 
 #[test]
 fn q_quits_over_what_the_user_has_not_opened() {
-    let described = Snapshot { about: "A ring of nodes.".to_owned(), ..snapshots::snapshot(snapshots::TICK) };
+    let described =
+        Snapshot { about: "A ring of nodes.".to_owned(), ..snapshots::snapshot(snapshots::TICK) };
     let mut introduced = app_with(ThemeName::Default, GlyphSet::Unicode, described);
     assert!(page(&mut introduced).contains("A ring of nodes."));
     assert_eq!(press(&mut introduced, "q"), Some(HostCommand::Playback(PlaybackRequest::Quit)));
 
     let mut choosing = App::default();
     choosing.set_switching(Switching::BeforeFirstRun);
-    assert_eq!(press(&mut choosing, "/ring\nq"), Some(HostCommand::Playback(PlaybackRequest::Quit)));
+    assert_eq!(
+        press(&mut choosing, "/ring\nq"),
+        Some(HostCommand::Playback(PlaybackRequest::Quit))
+    );
 }
 
 #[test]

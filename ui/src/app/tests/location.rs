@@ -1,11 +1,13 @@
-//! Going back finds a screen as it was left, and nothing that was chosen on it outlives its purpose.
+//! Going back finds a screen as it was left, and nothing that was chosen on it outlives its
+//! purpose.
 
 use super::*;
 use rumormill_scenario::preset::Fault;
 
 /// Presses keys, with `<` for Esc, and draws a frame before each.
 fn after(keys: &str) -> App {
-    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshots::cluster(8, snapshots::TICK));
+    let mut app =
+        app_with(ThemeName::Default, GlyphSet::Unicode, snapshots::cluster(8, snapshots::TICK));
     for key in keys.chars() {
         page(&mut app);
         match key {
@@ -40,7 +42,10 @@ fn marks_outlast_a_cancelled_dialog_another_action_and_a_look_elsewhere() {
 
 #[test]
 fn marks_do_not_apply_on_a_screen_that_does_not_show_them() {
-    let Some(HostCommand::Fault(FaultRequest::Inject(fault))) = press(&mut after("vj\n"), "p\n") else { panic!("no fault") };
+    let Some(HostCommand::Fault(FaultRequest::Inject(fault))) = press(&mut after("vj\n"), "p\n")
+    else {
+        panic!("no fault")
+    };
     assert_eq!(fault.kind, Fault::separate([1]));
 }
 
@@ -66,7 +71,10 @@ fn escape_returns_to_a_detail_but_the_digit_opens_its_view() {
         let detail = after(&format!("{digit}{keys}")).ui.screen().clone();
         assert!(detail.is_detail(), "{digit}{keys:?}");
         assert_eq!(after(&format!("{digit}{keys}8<")).ui.screen(), &detail);
-        assert_eq!(after(&format!("{digit}{keys}8{digit}")).ui.screen(), &Screen::View(detail.view()));
+        assert_eq!(
+            after(&format!("{digit}{keys}8{digit}")).ui.screen(),
+            &Screen::View(detail.view())
+        );
     }
 }
 
@@ -127,5 +135,8 @@ fn going_back_restores_an_enlarged_panel() {
 #[test]
 fn going_back_to_a_link_listens_again() {
     let command = press_code(&mut after("3\n8"), KeyCode::Esc);
-    assert!(matches!(command, Some(HostCommand::Playback(PlaybackRequest::Listen(Some(_))))), "{command:?}");
+    assert!(
+        matches!(command, Some(HostCommand::Playback(PlaybackRequest::Listen(Some(_))))),
+        "{command:?}"
+    );
 }

@@ -7,7 +7,14 @@ use rumormill_scenario::state::model::{LogLevel, LogLine};
 fn warn(snapshot: &mut Snapshot, node: u32, text: &str) {
     let number = snapshot.logs.last().map_or(0, |line| line.number + 1);
     let at = Duration::from_secs(number);
-    let line = LogLine { number, at, level: LogLevel::Warn, node: Some(node), text: text.to_owned(), ..LogLine::default() };
+    let line = LogLine {
+        number,
+        at,
+        level: LogLevel::Warn,
+        node: Some(node),
+        text: text.to_owned(),
+        ..LogLine::default()
+    };
     snapshot.logs.push(Arc::new(line));
 }
 
@@ -52,7 +59,8 @@ fn repeats_move_no_row_of_a_scrolled_log() {
     }
     screen(&mut app, &snapshot);
     press(&mut app, "kkk");
-    let before = screen(&mut app, &snapshot).lines().position(|row| row.contains("line 40.")).unwrap();
+    let before =
+        screen(&mut app, &snapshot).lines().position(|row| row.contains("line 40.")).unwrap();
 
     for text in ["line 40.", "line 49.", "news", "line 40.", "news"] {
         warn(&mut snapshot, 0, text);

@@ -3,7 +3,8 @@
 use super::*;
 use rumormill_scenario::preset::Fault;
 use rumormill_scenario::state::model::{
-    FaultKind, FaultLine, Host, HostCommand, HostReport, Link, LinkConditions, LinkEnd, Misconduct, NodeState, RunKind,
+    FaultKind, FaultLine, Host, HostCommand, HostReport, Link, LinkConditions, LinkEnd, Misconduct,
+    NodeState, RunKind,
 };
 use std::sync::LazyLock;
 use std::time::Duration;
@@ -24,7 +25,8 @@ fn key(app: &mut App, code: KeyCode) -> Option<HostCommand> {
 
 /// Presses keys, with a line feed for Enter, and returns the command of the last one.
 pub(super) fn keys(app: &mut App, keys: &str) -> Option<HostCommand> {
-    let code = |character| if character == '\n' { KeyCode::Enter } else { KeyCode::Char(character) };
+    let code =
+        |character| if character == '\n' { KeyCode::Enter } else { KeyCode::Char(character) };
     keys.chars().map(|character| key(app, code(character))).last().flatten()
 }
 
@@ -57,11 +59,17 @@ fn menus_match_snapshots() {
     let single = snapshots::single_node(snapshots::TICK).into_run();
 
     let mut pages = String::new();
-    for (snapshot, typed) in [(&ring, "jjjf"), (&ring, "of"), (&ring, "3f"), (&single, "f"), (&watch, "f")] {
+    for (snapshot, typed) in
+        [(&ring, "jjjf"), (&ring, "of"), (&ring, "3f"), (&single, "f"), (&watch, "f")]
+    {
         for (width, height) in [(130, 40), (80, 24), (40, 14)] {
             let mut app = app_of(snapshot.clone());
             keys(&mut app, typed);
-            let _ = writeln!(pages, "{typed} at {width}x{height}\n{}", text(&drawn(&mut app, width, height)));
+            let _ = writeln!(
+                pages,
+                "{typed} at {width}x{height}\n{}",
+                text(&drawn(&mut app, width, height))
+            );
         }
     }
     insta::assert_snapshot!("menus", pages);
@@ -69,14 +77,26 @@ fn menus_match_snapshots() {
 
 #[test]
 fn every_entry_shows_its_whole_label_and_sentence_on_a_small_screen() {
-    for (snapshot, typed) in [(ring(), "f"), (ring(), "3f"), (snapshots::single_node(snapshots::TICK).into_run(), "f")] {
+    for (snapshot, typed) in
+        [(ring(), "f"), (ring(), "3f"), (snapshots::single_node(snapshots::TICK).into_run(), "f")]
+    {
         let mut app = app_of(snapshot);
         keys(&mut app, typed);
         for _ in crate::panels::menu::entries(&app.keys, &app.ui) {
             let page = text(&drawn(&mut app, 80, 24));
-            let menu: Vec<&str> = page.lines().filter_map(|line| line.split_once('│')).map(|(_, inside)| inside).collect();
+            let menu: Vec<&str> = page
+                .lines()
+                .filter_map(|line| line.split_once('│'))
+                .map(|(_, inside)| inside)
+                .collect();
             assert!(!menu.concat().contains('…'), "{page}");
-            assert!(menu.iter().rev().take(2).any(|line| line.trim_end_matches([' ', '│']).ends_with('.')), "{page}");
+            assert!(
+                menu.iter()
+                    .rev()
+                    .take(2)
+                    .any(|line| line.trim_end_matches([' ', '│']).ends_with('.')),
+                "{page}"
+            );
             keys(&mut app, "j");
         }
     }
@@ -91,7 +111,10 @@ fn menu_is_drawn_at_every_size() {
             drawn(&mut app, width, height);
         }
     }
-    assert!(text(&drawn(&mut app, 40, 14)).contains("Mark the node"), "it scrolls to the selected entry");
+    assert!(
+        text(&drawn(&mut app, 40, 14)).contains("Mark the node"),
+        "it scrolls to the selected entry"
+    );
 }
 
 #[test]
@@ -116,14 +139,22 @@ fn menu_of_a_dead_node_opens_on_restart() {
     edit(&mut run).nodes[0].state = NodeState::Down;
     let mut app = app_of(run);
 
-    assert_eq!(offered(&app), [Action::Traffic, Action::AllMining, Action::Restart, Action::RemoveNode, Action::Mark]);
+    assert_eq!(
+        offered(&app),
+        [Action::Traffic, Action::AllMining, Action::Restart, Action::RemoveNode, Action::Mark]
+    );
     assert_eq!(keys(&mut app, "f\n"), Some(HostCommand::inject(Fault::Restart(0.into()), None)));
 }
 
 #[test]
 fn menu_of_a_paused_node_opens_on_resume() {
     let mut run = ring();
-    edit(&mut run).faults.push(FaultLine { number: 1, kind: FaultKind::Pause, nodes: vec![0], ..FaultLine::default() });
+    edit(&mut run).faults.push(FaultLine {
+        number: 1,
+        kind: FaultKind::Pause,
+        nodes: vec![0],
+        ..FaultLine::default()
+    });
     let mut app = app_of(run);
 
     assert!(!offered(&app).contains(&Action::Spam));
@@ -193,21 +224,40 @@ fn misbehavior_asks_for_its_length_and_the_same_entry_ends_it() {
 
     let mut spamming = ring();
     edit(&mut spamming).nodes[0].adversary = Some("spam".to_owned());
-    edit(&mut spamming).faults.push(FaultLine { number: 1, nodes: vec![0], ..FaultLine::default() });
+    edit(&mut spamming).faults.push(FaultLine {
+        number: 1,
+        nodes: vec![0],
+        ..FaultLine::default()
+    });
     show(&mut app, spamming);
     keys(&mut app, "f");
-    assert_eq!(click(&mut app, "Stop spamming"), Some(HostCommand::undo(UndoTarget::Misbehavior(0))));
+    assert_eq!(
+        click(&mut app, "Stop spamming"),
+        Some(HostCommand::undo(UndoTarget::Misbehavior(0)))
+    );
 }
 
 #[test]
 fn commands_name_their_words_and_their_other_names() {
     let mut app = app_of(ring());
-    assert_eq!(keys(&mut app, ":mining all off\n"), Some(HostCommand::Run(RunRequest::AllMining { is_on: false })));
-    assert_eq!(keys(&mut app, ":mining on n2\n"), Some(HostCommand::Node(2, NodeRequest::Mining { is_on: true })));
-    assert_eq!(keys(&mut app, ":save demo\n"), Some(HostCommand::Run(RunRequest::SavePreset(Some("demo".to_owned())))));
+    assert_eq!(
+        keys(&mut app, ":mining all off\n"),
+        Some(HostCommand::Run(RunRequest::AllMining { is_on: false }))
+    );
+    assert_eq!(
+        keys(&mut app, ":mining on n2\n"),
+        Some(HostCommand::Node(2, NodeRequest::Mining { is_on: true }))
+    );
+    assert_eq!(
+        keys(&mut app, ":save demo\n"),
+        Some(HostCommand::Run(RunRequest::SavePreset(Some("demo".to_owned()))))
+    );
 
     for (typed, answer) in [
-        ("misbehave n3 lie", "lie is unknown; misbehave needs one of spam, invalid-blocks, forged-payments"),
+        (
+            "misbehave n3 lie",
+            "lie is unknown; misbehave needs one of spam, invalid-blocks, forged-payments",
+        ),
         ("mining n3", "mining needs on or off"),
         ("heal", "'undo' undoes"),
         ("split n0 n1", "'partition' cuts"),
@@ -221,10 +271,17 @@ fn commands_name_their_words_and_their_other_names() {
 fn double_spend_offers_enough_hash_power() {
     let mut app = app_of(ring());
     keys(&mut app, "!");
-    assert!(text(&drawn(&mut app, 80, 24)).contains("More power helps, but even 30% often beats a wait of 1 block"));
+    assert!(
+        text(&drawn(&mut app, 80, 24))
+            .contains("More power helps, but even 30% often beats a wait of 1 block")
+    );
     assert!(matches!(
         keys(&mut app, "\n"),
-        Some(HostCommand::Fault(FaultRequest::DoubleSpend { attacker: 0, share: Some(750_000), .. }))
+        Some(HostCommand::Fault(FaultRequest::DoubleSpend {
+            attacker: 0,
+            share: Some(750_000),
+            ..
+        }))
     ));
 }
 
@@ -264,7 +321,13 @@ fn cluster_has_no_empty_address_book() {
 
 #[test]
 fn each_action_without_a_key_sends_its_command() {
-    let misbehave = |how| HostCommand::Fault(FaultRequest::Misbehave { node: 0, how, duration: Duration::from_secs(30) });
+    let misbehave = |how| {
+        HostCommand::Fault(FaultRequest::Misbehave {
+            node: 0,
+            how,
+            duration: Duration::from_secs(30),
+        })
+    };
     let commands = [
         ("mining", HostCommand::Node(0, NodeRequest::Mining { is_on: false })),
         ("all-mining", HostCommand::Run(RunRequest::AllMining { is_on: false })),
@@ -275,7 +338,9 @@ fn each_action_without_a_key_sends_its_command() {
 
     let mut app = app_of(ring());
     for (name, command) in commands {
-        let sent = app.command_for(&Gesture::Action(name.to_owned())).or_else(|| key(&mut app, KeyCode::Enter));
+        let sent = app
+            .command_for(&Gesture::Action(name.to_owned()))
+            .or_else(|| key(&mut app, KeyCode::Enter));
         assert_eq!(sent, Some(command));
     }
 }

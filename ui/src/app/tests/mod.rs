@@ -8,8 +8,8 @@ use host::{Sample, act, app_with, edit, played, press, press_code, show};
 use ratatui::buffer::Buffer;
 use ratatui::style::{Color, Modifier};
 use rumormill_scenario::state::model::{
-    Abilities, BlockRange, ExternalPeer, FaultRequest, NodeRequest, PlaybackRequest, RunRequest, Standing, Sync, SyncPhase,
-    UndoTarget,
+    Abilities, BlockRange, ExternalPeer, FaultRequest, NodeRequest, PlaybackRequest, RunRequest,
+    Standing, Sync, SyncPhase, UndoTarget,
 };
 use rumormill_scenario::testing::snapshots;
 use std::fmt::Write as _;
@@ -38,7 +38,8 @@ fn text(buf: &Buffer) -> String {
     page
 }
 
-/// The style of each cell as a letter: its color, upper case if bold, or `#` if reversed, `_` if underlined, `'` if dim.
+/// The style of each cell as a letter: its color, upper case if bold, or `#` if reversed, `_` if
+/// underlined, `'` if dim.
 fn styles(buf: &Buffer) -> String {
     let mut page = String::new();
     for y in 0..buf.area.height {
@@ -59,7 +60,11 @@ fn styles(buf: &Buffer) -> String {
                     Color::DarkGray => '.',
                     other => panic!("{other:?} is illegible on some terminals"),
                 };
-                if cell.modifier.contains(Modifier::BOLD) { letter.to_ascii_uppercase() } else { letter }
+                if cell.modifier.contains(Modifier::BOLD) {
+                    letter.to_ascii_uppercase()
+                } else {
+                    letter
+                }
             })
             .collect();
         page.push_str(row.trim_end());
@@ -114,7 +119,13 @@ mod watch;
 const SIZES: [(u16, u16); 4] = [(120, 36), (80, 24), (60, 15), (10, 3)];
 
 /// Draws a page in every size.
-fn pages(theme: ThemeName, glyphs: GlyphSet, snapshot: &impl Sample, keys: &str, read: fn(&Buffer) -> String) -> String {
+fn pages(
+    theme: ThemeName,
+    glyphs: GlyphSet,
+    snapshot: &impl Sample,
+    keys: &str,
+    read: fn(&Buffer) -> String,
+) -> String {
     let mut pages = String::new();
     for (width, height) in SIZES {
         let mut app = app_with(theme, glyphs, snapshot.clone());
@@ -125,7 +136,10 @@ fn pages(theme: ThemeName, glyphs: GlyphSet, snapshot: &impl Sample, keys: &str,
 }
 
 fn assert_pages(name: &str, snapshot: &impl Sample, keys: &str) {
-    insta::assert_snapshot!(name, pages(ThemeName::Default, GlyphSet::Unicode, snapshot, keys, text));
+    insta::assert_snapshot!(
+        name,
+        pages(ThemeName::Default, GlyphSet::Unicode, snapshot, keys, text)
+    );
 }
 
 #[test]
@@ -136,7 +150,11 @@ fn views_match_snapshots() {
         ("empty", Snapshot::default()),
     ];
     for (state, snapshot) in &states {
-        for (position, view) in ["cluster", "node", "peers", "messages", "sync", "chain", "faults", "logs"].iter().enumerate() {
+        for (position, view) in
+            ["cluster", "node", "peers", "messages", "sync", "chain", "faults", "logs"]
+                .iter()
+                .enumerate()
+        {
             let keys = format!("jj{}j", position + 1);
             let draw = |theme, glyphs, read| pages(theme, glyphs, snapshot, &keys, read);
             insta::assert_snapshot!(
@@ -155,7 +173,8 @@ fn views_match_snapshots() {
 
 #[test]
 fn details_match_snapshots() {
-    let (running, downloading) = (snapshots::snapshot(snapshots::TICK), snapshots::downloading(snapshots::TICK));
+    let (running, downloading) =
+        (snapshots::snapshot(snapshots::TICK), snapshots::downloading(snapshots::TICK));
     assert_pages("trace", &running, "4jjj\n");
     assert_pages("sync_node", &downloading, "5ag\n");
     assert_pages("sync_headers", &downloading, "5agj\n");
@@ -168,7 +187,8 @@ fn details_match_snapshots() {
 
 #[test]
 fn sync_percentage_is_the_same_in_all_views() {
-    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshots::downloading(snapshots::TICK));
+    let mut app =
+        app_with(ThemeName::Default, GlyphSet::Unicode, snapshots::downloading(snapshots::TICK));
     let percent = format!(" {}% ", app.ui.snapshot.nodes[3].synced_percent().unwrap());
     for keys in ["1", "5a", "\n"] {
         press(&mut app, keys);
@@ -184,20 +204,29 @@ fn dropped_blocks_are_shown_instead_of_an_eta() {
     snapshot.nodes.truncate(1);
     let node = &mut snapshot.nodes[0];
     node.failures = vec![("sync".to_owned(), "no peer has block 7. Add one".to_owned())];
-    (node.height, node.sync) = (6, Sync { phase: SyncPhase::Blocks, target: 500, ..Sync::default() });
+    (node.height, node.sync) =
+        (6, Sync { phase: SyncPhase::Blocks, target: 500, ..Sync::default() });
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     press(&mut app, "5");
     let page = page(&mut app);
-    assert!(page.contains("stalled at block 6 of 500") && page.contains("no peer has block 7. Add one"), "{page}");
+    assert!(
+        page.contains("stalled at block 6 of 500") && page.contains("no peer has block 7. Add one"),
+        "{page}"
+    );
     assert!(!page.contains("ETA"), "{page}");
 }
 
 #[test]
 fn claimed_height_is_not_shown_as_the_tip() {
     let mut snapshot = snapshots::snapshot(snapshots::TICK);
-    snapshot.external_peers.push(ExternalPeer { name: "stranger".to_owned(), height: 1_000_000_000 });
+    snapshot
+        .external_peers
+        .push(ExternalPeer { name: "stranger".to_owned(), height: 1_000_000_000 });
     let page = page(&mut app_with(ThemeName::Default, GlyphSet::Unicode, snapshot));
-    assert!(page.contains("12,011") && !page.contains("1000000000") && !page.contains("1,000,000"), "{page}");
+    assert!(
+        page.contains("12,011") && !page.contains("1000000000") && !page.contains("1,000,000"),
+        "{page}"
+    );
 }
 
 #[test]
@@ -211,7 +240,10 @@ fn peer_table_marks_lower_bounds_and_silent_peers() {
         let mut app = app_with(ThemeName::Default, glyphs, snapshot.clone());
         press(&mut app, "3");
         let screen = text(&drawn(&mut app, 80, 24));
-        assert!(screen.lines().any(|line| line.contains(height) && line.contains("silent")), "{screen}");
+        assert!(
+            screen.lines().any(|line| line.contains(height) && line.contains("silent")),
+            "{screen}"
+        );
     }
 }
 
@@ -219,12 +251,15 @@ fn peer_table_marks_lower_bounds_and_silent_peers() {
 fn node_that_has_not_started_is_neither_down_nor_behind() {
     let mut snapshot = snapshots::cluster(5, snapshots::TICK);
     let node = &mut snapshot.nodes[4];
-    (node.state, node.lag, node.height) = (rumormill_scenario::state::model::NodeState::Starting, node.height, 0);
+    (node.state, node.lag, node.height) =
+        (rumormill_scenario::state::model::NodeState::Starting, node.height, 0);
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     press(&mut app, "5");
     let shown = page(&mut app);
     assert!(
-        shown.contains("1 to start") && !shown.contains("1 down") && shown.contains("all 4 running nodes agree on block 12,011"),
+        shown.contains("1 to start")
+            && !shown.contains("1 down")
+            && shown.contains("all 4 running nodes agree on block 12,011"),
         "{shown}"
     );
 }
@@ -238,7 +273,10 @@ fn measured_speed_is_shown() {
         page(&mut app_with(ThemeName::Default, GlyphSet::Unicode, snapshot))
     };
     assert!(shown(2000, Some(754)).contains("▶ 7.5x of 20x "));
-    assert!(shown(rumormill_scenario::state::model::Clock::FULL_SPEED, Some(14_321)).contains("▶ 143x of max "));
+    assert!(
+        shown(rumormill_scenario::state::model::Clock::FULL_SPEED, Some(14_321))
+            .contains("▶ 143x of max ")
+    );
     // Small deviations would only make the text restless.
     assert!(shown(100, Some(97)).contains("▶ 1.0x "));
     assert!(shown(2000, None).contains("▶ 20x "));
@@ -268,7 +306,10 @@ fn popups_match_snapshots() {
     assert_pages("popup_latency", &running, "jjjjjool");
     assert_pages("popup_partition", &running, "vjjvp");
     assert_pages("popup_clear", &running, "7C");
-    insta::assert_snapshot!("popup_colors", pages(ThemeName::Default, GlyphSet::Unicode, &running, "jjjjjool", styles));
+    insta::assert_snapshot!(
+        "popup_colors",
+        pages(ThemeName::Default, GlyphSet::Unicode, &running, "jjjjjool", styles)
+    );
 }
 
 #[test]
@@ -288,15 +329,21 @@ fn kinds_of_runs_match_snapshots() {
 
 #[test]
 fn ascii_mode_writes_only_ascii() {
-    for keys in ["", "2", "3", "4", "4jj\n", "5", "5g\n", "7", "8", "?", "t", "tm", "jjj2", "jjj3", "x", "d", "7C"] {
+    for keys in [
+        "", "2", "3", "4", "4jj\n", "5", "5g\n", "7", "8", "?", "t", "tm", "jjj2", "jjj3", "x",
+        "d", "7C",
+    ] {
         for (width, height) in SIZES {
-            let mut app = app_with(ThemeName::Default, GlyphSet::Ascii, snapshots::snapshot(snapshots::TICK));
+            let mut app =
+                app_with(ThemeName::Default, GlyphSet::Ascii, snapshots::snapshot(snapshots::TICK));
             press(&mut app, keys);
             let page = text(&drawn(&mut app, width, height));
             assert!(page.is_ascii(), "{keys}: {page}");
         }
     }
-    assert!(text(&drawn(&mut App::new(options(ThemeName::Default, GlyphSet::Ascii)), 80, 3)).is_ascii());
+    assert!(
+        text(&drawn(&mut App::new(options(ThemeName::Default, GlyphSet::Ascii)), 80, 3)).is_ascii()
+    );
 }
 
 #[test]
@@ -312,7 +359,9 @@ fn every_size_can_be_drawn() {
         // All small sizes, and a sample of the larger ones.
         let sizes = |small: u16, step, most| (1..=small).chain((small + 1..=most).step_by(step));
         let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
-        for keys in ["1", "t", "t2", "3", "4", "4\n", "5", "5\n", "7", "8", "?", "?8/abc", "1x", "l"] {
+        for keys in
+            ["1", "t", "t2", "3", "4", "4\n", "5", "5\n", "7", "8", "?", "?8/abc", "1x", "l"]
+        {
             press(&mut app, keys);
             let (widths, heights) = if many { ((1, 17), (1, 7)) } else { ((12, 16), (8, 8)) };
             for width in sizes(widths.0, widths.1, 130) {
@@ -346,7 +395,14 @@ fn control_characters_in_names_are_not_drawn() {
         }
         let range = |first, last| BlockRange { first, last, ..BlockRange::default() };
         let ranges = vec![range(0, 1), range(7, u64::MAX), range(u64::MAX, 3)];
-        node.sync = Sync { phase: SyncPhase::Blocks, target: u64::MAX, validated: u64::MAX, start: 1, ranges, ..Sync::default() };
+        node.sync = Sync {
+            phase: SyncPhase::Blocks,
+            target: u64::MAX,
+            validated: u64::MAX,
+            start: 1,
+            ranges,
+            ..Sync::default()
+        };
     }
     for relay in snapshot.relays.iter_mut().map(Arc::make_mut) {
         relay.id = "aé漢".into();
@@ -385,7 +441,10 @@ fn mouse_selects_and_scrolls() {
     let click = |app: &mut App, column: u16, row: u16| {
         app.command_for(&Input::Click { column, row }.into());
     };
-    let line = shown.lines().position(|line| line.contains("● n5 ") && line.contains("in sync")).expect("n5's row") as u16;
+    let line = shown
+        .lines()
+        .position(|line| line.contains("● n5 ") && line.contains("in sync"))
+        .expect("n5's row") as u16;
     click(&mut app, 70, line);
     assert_eq!(app.ui.node, 5);
     app.command_for(&Input::Wheel { column: 70, row: line, up: true }.into());
@@ -402,9 +461,15 @@ fn paste_is_ignored_outside_text_fields() {
     app.command_for(&Input::Paste("q".into()).into());
     act(&mut app, Action::Filter);
     app.command_for(&Input::Paste("bl\nock\u{1b}".into()).into());
-    assert_eq!(app.pages.view(&app.ui).filter(&app.ui).map(|filter| filter.clone()), Some("bl ock".to_owned()));
+    assert_eq!(
+        app.pages.view(&app.ui).filter(&app.ui).map(|filter| filter.clone()),
+        Some("bl ock".to_owned())
+    );
     app.command_for(&Input::Paste("x".repeat(9000)).into());
-    assert_eq!(app.pages.view(&app.ui).filter(&app.ui).map(|filter| filter.len()), Some("bl ock".len()));
+    assert_eq!(
+        app.pages.view(&app.ui).filter(&app.ui).map(|filter| filter.len()),
+        Some("bl ock".len())
+    );
 }
 
 #[test]
@@ -435,12 +500,16 @@ fn dashboard_follows_the_story() {
         },
     };
     let mut snapshot = snapshots::snapshot(snapshots::TICK);
-    (snapshot.clock.mode, snapshot.clock.elapsed) = (rumormill_scenario::state::model::ClockMode::Paused, Duration::from_secs(5));
+    (snapshot.clock.mode, snapshot.clock.elapsed) =
+        (rumormill_scenario::state::model::ClockMode::Paused, Duration::from_secs(5));
     snapshot.story.push(moment("There are two branches now.", Some("chain")));
     show(&mut app, snapshot.clone());
     assert_eq!((app.ui.view(), app.ui.node), (ViewId::Chain, 3));
     let page = text(&drawn(&mut app, 100, 30));
-    assert!(page.contains("There are two branches now.") && page.contains("press P to continue"), "{page}");
+    assert!(
+        page.contains("There are two branches now.") && page.contains("press P to continue"),
+        "{page}"
+    );
     // The user can go elsewhere until the story goes on.
     press(&mut app, "1");
     show(&mut app, snapshot.clone());
@@ -459,7 +528,12 @@ fn dashboard_follows_the_story() {
     snapshot.clock.elapsed = Duration::from_secs(9);
     show(&mut app, snapshot);
     let page = text(&drawn(&mut app, 80, 24));
-    assert!(page.contains("One of them") && !page.contains("two branches") && !page.contains("press P to continue"), "{page}");
+    assert!(
+        page.contains("One of them")
+            && !page.contains("two branches")
+            && !page.contains("press P to continue"),
+        "{page}"
+    );
     press(&mut app, "i");
     let page = text(&drawn(&mut app, 80, 24));
     assert!(page.contains("0:05 There are two branches now."), "{page}");
@@ -479,7 +553,9 @@ fn last_moments_of_a_live_run_can_be_seen_again() {
     press(&mut app, "[");
     let page = text(&drawn(&mut app, 100, 30));
     // Not every frame is kept.
-    let is_shown = |age: u32| page.contains(&format!("0:{age} AGO")) && page.contains(&format!(" 0:{} ", 59 - age));
+    let is_shown = |age: u32| {
+        page.contains(&format!("0:{age} AGO")) && page.contains(&format!(" 0:{} ", 59 - age))
+    };
     assert!((20..25).any(is_shown), "{page}");
     assert!(page.contains("] forward") && !page.contains("▶ 1.0x"), "{page}");
     press(&mut app, "]");
@@ -509,7 +585,12 @@ fn ranking_matches_snapshot() {
     let mut snapshot = snapshots::cluster(120, snapshots::TICK);
     let standing = |node: u32| {
         let blocks = u64::from(120 - node) / 2;
-        Standing { place: node - u32::from(node.is_multiple_of(7)), node, blocks, balance: blocks * 5_000 + 37 }
+        Standing {
+            place: node - u32::from(node.is_multiple_of(7)),
+            node,
+            blocks,
+            balance: blocks * 5_000 + 37,
+        }
     };
     snapshot.ranking = Some((1..120).map(standing).collect());
     assert_pages("ranking", &snapshot, "Rjjjj");
@@ -517,15 +598,18 @@ fn ranking_matches_snapshot() {
 
 #[test]
 fn keys_that_do_not_work_say_why() {
-    let snapshot =
-        Snapshot { controls: Abilities { peers: true, ..Abilities::default() }, ..snapshots::cluster(5, snapshots::TICK) };
+    let snapshot = Snapshot {
+        controls: Abilities { peers: true, ..Abilities::default() },
+        ..snapshots::cluster(5, snapshots::TICK)
+    };
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     for (key, reason) in [("x", "kill: only in a cluster"), ("R", "ranking: only in a class")] {
         assert_eq!(press(&mut app, key), None);
         let page = text(&drawn(&mut app, 80, 24));
         assert!(page.contains(reason), "{page}");
     }
-    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshots::snapshot(snapshots::TICK));
+    let mut app =
+        app_with(ThemeName::Default, GlyphSet::Unicode, snapshots::snapshot(snapshots::TICK));
     press(&mut app, "6x");
     let page = text(&drawn(&mut app, 80, 24));
     assert!(page.contains("kill: only in Cluster, Node, Peers"), "{page}");

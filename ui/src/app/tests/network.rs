@@ -48,7 +48,12 @@ fn network(nodes: u32, dials: u32, groups: u32) -> Snapshot {
 
 /// Gives each node the peers that the links say it has.
 fn with_peers(mut snapshot: Snapshot) -> Snapshot {
-    let peer = |other: u32| Peer { node: Some(other), name: format!("n{other}"), is_ready: true, ..Peer::default() };
+    let peer = |other: u32| Peer {
+        node: Some(other),
+        name: format!("n{other}"),
+        is_ready: true,
+        ..Peer::default()
+    };
     for node in &mut snapshot.nodes {
         node.peers.clear();
     }
@@ -84,7 +89,8 @@ fn picture(snapshot: Snapshot, keys: &str, (width, height): (u16, u16)) -> Strin
 
     let panel = app.hits.iter().find(|(_, hit)| *hit == Hit::Panel(3) && !is_on_stage);
     let area = panel.map_or(buf.area, |(area, _)| *area);
-    let rows: Vec<String> = area.rows().map(|row| row.positions().map(|at| buf[at].symbol()).collect()).collect();
+    let rows: Vec<String> =
+        area.rows().map(|row| row.positions().map(|at| buf[at].symbol()).collect()).collect();
     rows.join("\n")
 }
 
@@ -98,7 +104,10 @@ fn not_drawn(picture: &str) -> usize {
 /// The numbers on the lines between boxes and in their borders.
 fn counted_in_boxes(picture: &str) -> usize {
     // The first row is the frame, and the last ones are the legend and the frame.
-    let rows = picture.lines().skip(1).filter(|row| !row.contains("─2─") && !row.contains("not drawn") && !row.contains('→'));
+    let rows = picture
+        .lines()
+        .skip(1)
+        .filter(|row| !row.contains("─2─") && !row.contains("not drawn") && !row.contains('→'));
     let words = rows.flat_map(|row| row.split(|c: char| !c.is_ascii_alphanumeric()));
     words.filter_map(|word| word.parse::<usize>().ok()).sum()
 }
@@ -118,10 +127,14 @@ fn cells_in_matrix(picture: &str) -> usize {
 
 fn check_pictures(shapes: &[(u32, u32)]) {
     let mut seen = BTreeSet::new();
-    for ((nodes, dials), groups) in shapes.iter().copied().flat_map(|shape| [1, 3, 7].map(|groups| (shape, groups))) {
+    for ((nodes, dials), groups) in
+        shapes.iter().copied().flat_map(|shape| [1, 3, 7].map(|groups| (shape, groups)))
+    {
         let whole = network(nodes, dials, groups.min(nodes));
         let settings = [(whole.clone(), ""), (whole.clone(), "t"), (on_stage(whole), "")];
-        for ((snapshot, keys), size) in settings.iter().flat_map(|setting| SCREENS.map(|size| (setting, size))) {
+        for ((snapshot, keys), size) in
+            settings.iter().flat_map(|setting| SCREENS.map(|size| (setting, size)))
+        {
             seen.insert(check_links(snapshot, keys, size));
         }
     }
@@ -136,7 +149,18 @@ fn no_picture_drops_a_link_silently() {
 #[test]
 #[ignore = "slow: .ci/run runs it"]
 fn no_picture_drops_a_link_silently_in_any_network() {
-    check_pictures(&[(2, 1), (8, 1), (8, 7), (12, 2), (12, 6), (16, 9), (40, 1), (40, 5), (60, 4), (1_000, 3)]);
+    check_pictures(&[
+        (2, 1),
+        (8, 1),
+        (8, 7),
+        (12, 2),
+        (12, 6),
+        (16, 9),
+        (40, 1),
+        (40, 5),
+        (60, 4),
+        (1_000, 3),
+    ]);
 }
 
 /// Returns the kind of the picture.
@@ -168,13 +192,18 @@ fn check_links(snapshot: &Snapshot, keys: &str, size: (u16, u16)) -> &'static st
     if has_boxes { "boxes" } else { "graph" }
 }
 
-/// Twelve nodes that are all linked, until three ban the others, one link is slow, one is missing, and one node stops.
+/// Twelve nodes that are all linked, until three ban the others, one link is slow, one is missing,
+/// and one node stops.
 fn troubled_dozen() -> Snapshot {
     let mut snapshot = network(12, 1, 1);
     let side = |node: u32| [2, 7, 8].contains(&node);
     let pairs = (0..12).flat_map(|from| (from + 1..12).map(move |to| (from, to)));
-    let pairs = pairs.filter(|&(from, to)| side(from) == side(to) && from != 5 && to != 5 && (from, to) != (4, 10));
-    snapshot.links = pairs.map(|(from, to)| Link { rtt: Some(Duration::from_millis(1)), ..link(from, to) }).collect();
+    let pairs = pairs.filter(|&(from, to)| {
+        side(from) == side(to) && from != 5 && to != 5 && (from, to) != (4, 10)
+    });
+    snapshot.links = pairs
+        .map(|(from, to)| Link { rtt: Some(Duration::from_millis(1)), ..link(from, to) })
+        .collect();
     snapshot.links[0].rtt = Some(Duration::from_millis(400));
 
     let ban = |node: u32| Ban {
@@ -217,9 +246,15 @@ fn matrix_follows_the_rows_of_the_table() {
     press(&mut app, "/n1\n");
     let page = screen(&mut app, (130, 40));
 
-    let rows: Vec<&str> = page.lines().filter(|row| row.contains('■') && !row.contains("open") && row.contains(" n1")).collect();
+    let rows: Vec<&str> = page
+        .lines()
+        .filter(|row| row.contains('■') && !row.contains("open") && row.contains(" n1"))
+        .collect();
     assert_eq!(rows.len(), 3, "{page}");
-    assert!(rows[1].contains("│ k") && rows[1].contains("n10") && rows[1].contains("││ k"), "{page}");
+    assert!(
+        rows[1].contains("│ k") && rows[1].contains("n10") && rows[1].contains("││ k"),
+        "{page}"
+    );
     assert!(page.contains("links not drawn"), "{page}");
 }
 
@@ -234,9 +269,15 @@ fn few_links_that_come_and_go_do_not_change_the_picture() {
     };
 
     let mut app = showing(network(12, 1, 1));
-    for (links, second, is_matrix) in [(26, 1, false), (27, 2, true), (24, 3, true), (12, 4, true), (12, 40, false)] {
+    for (links, second, is_matrix) in
+        [(26, 1, false), (27, 2, true), (24, 3, true), (12, 4, true), (12, 40, false)]
+    {
         show(&mut app, with_links(links, second));
-        assert_eq!(screen(&mut app, (130, 40)).contains("─ Links ─"), is_matrix, "{links} links after {second} s");
+        assert_eq!(
+            screen(&mut app, (130, 40)).contains("─ Links ─"),
+            is_matrix,
+            "{links} links after {second} s"
+        );
     }
 }
 
@@ -244,8 +285,13 @@ fn few_links_that_come_and_go_do_not_change_the_picture() {
 fn graph_and_messages_are_a_key_or_a_click_away_from_the_matrix() {
     let mut app = showing(troubled_dozen());
     let page = screen(&mut app, (130, 40));
-    let (row, line) = page.lines().enumerate().find(|(_, line)| line.contains(" n1 ") && line.contains('▲')).unwrap();
-    let column = line.chars().count() - 1 - line.chars().rev().position(|cell| cell == '▲').unwrap();
+    let (row, line) = page
+        .lines()
+        .enumerate()
+        .find(|(_, line)| line.contains(" n1 ") && line.contains('▲'))
+        .unwrap();
+    let column =
+        line.chars().count() - 1 - line.chars().rev().position(|cell| cell == '▲').unwrap();
     app.command_for(&Input::Click { column: column as u16, row: row as u16 }.into());
     assert!(screen(&mut app, (130, 40)).contains("▲ to n0: slow  Enter its messages"));
 
@@ -263,7 +309,9 @@ fn parts_are_drawn_apart_even_without_a_fault() {
     snapshot.links = [(0, 2), (0, 4), (1, 3), (1, 5)].map(|(from, to)| link(from, to)).into();
     let shown = picture(snapshot, "t", (130, 40));
 
-    let column = |text: &str| shown.lines().find_map(|row| Some(row[..row.find(text)?].chars().count())).unwrap();
+    let column = |text: &str| {
+        shown.lines().find_map(|row| Some(row[..row.find(text)?].chars().count())).unwrap()
+    };
     let is_left = ["n0", "n2", "n4", "n1", "n3", "n5"].map(|name| column(name) < column("╏"));
     assert_eq!(is_left, [true, true, true, false, false, false], "{shown}");
 }
@@ -281,13 +329,21 @@ fn ban_is_never_labeled_right_beside_another_node() {
             let page = screen(&mut showing(snapshot), (80, 24));
 
             let mut lines = page.lines().filter(|line| !line.contains("has banned"));
-            let Some((before, after)) = lines.find_map(|line| line.split_once("banned")) else { continue };
-            let left: String = before.chars().skip(before.chars().count().saturating_sub(4)).collect();
+            let Some((before, after)) = lines.find_map(|line| line.split_once("banned")) else {
+                continue;
+            };
+            let left: String =
+                before.chars().skip(before.chars().count().saturating_sub(4)).collect();
             let right: String = after.chars().take(5).collect();
 
             let beside = format!("{left} {right}");
-            let mut names = beside.split(|symbol: char| !symbol.is_ascii_alphanumeric()).filter(|word| word.len() == 2);
-            assert!(names.all(|name| !name.starts_with('n') || format!("n{banned}").starts_with(name)), "{page}");
+            let mut names = beside
+                .split(|symbol: char| !symbol.is_ascii_alphanumeric())
+                .filter(|word| word.len() == 2);
+            assert!(
+                names.all(|name| !name.starts_with('n') || format!("n{banned}").starts_with(name)),
+                "{page}"
+            );
             labels += 1;
         }
     }

@@ -39,10 +39,18 @@ fn missing_node_is_the_one_that_the_user_has_named() {
     for (given, command) in cases {
         let mut run = own_node(0);
         let options = vec!["--network".to_owned(), "club".to_owned()];
-        run.run_state.report(HostReport::Directions(Directions { address: None, options, dialed_ports: vec![9090] }));
+        run.run_state.report(HostReport::Directions(Directions {
+            address: None,
+            options,
+            dialed_ports: vec![9090],
+        }));
         for address in [given, "127.0.0.1:7000"] {
             let address = address.parse().unwrap();
-            run.event(100, 0, Event::DialFailed { address, reason: DialError::Refused, retry_in: Duration::ZERO });
+            run.event(
+                100,
+                0,
+                Event::DialFailed { address, reason: DialError::Refused, retry_in: Duration::ZERO },
+            );
         }
         assert_shows(&mut showing(run.run_snapshot(1_000)), &[command]);
     }
@@ -51,7 +59,10 @@ fn missing_node_is_the_one_that_the_user_has_named() {
 #[test]
 fn peer_is_awaited_for_a_minute_unless_it_has_died() {
     let mut run = own_node(1);
-    run.run_state.report(HostReport::Directions(Directions { dialed_ports: vec![8001], ..Directions::default() }));
+    run.run_state.report(HostReport::Directions(Directions {
+        dialed_ports: vec![8001],
+        ..Directions::default()
+    }));
     run.close(1_000, 0, 1, 1, DisconnectReason::Goodbye(GoodbyeReason::Idle));
     assert_shows(&mut showing(run.run_snapshot(60_999)), &["Waiting for your peers"]);
     assert_lacks(&mut showing(run.run_snapshot(61_000)), "Waiting for your peers");
@@ -59,7 +70,11 @@ fn peer_is_awaited_for_a_minute_unless_it_has_died() {
     run.connect_end(62_000, 0, id(1), 2, Direction::Outbound);
     run.disconnect(63_000, 0, 1, 2);
     let address = "127.0.0.1:8001".parse().unwrap();
-    run.event(63_200, 0, Event::DialFailed { address, reason: DialError::Refused, retry_in: Duration::from_secs(1) });
+    run.event(
+        63_200,
+        0,
+        Event::DialFailed { address, reason: DialError::Refused, retry_in: Duration::from_secs(1) },
+    );
     assert_shows(&mut showing(run.run_snapshot(64_000)), &["rumormill node 8001\n"]);
 }
 
@@ -69,7 +84,11 @@ fn inviting(peers: u32, options: &[&str]) -> App {
 
     let address = "192.168.100.200:8080".parse().ok();
     let options = options.iter().map(|word| (*word).to_owned()).collect();
-    run.run_state.report(HostReport::Directions(Directions { address, options, ..Directions::default() }));
+    run.run_state.report(HostReport::Directions(Directions {
+        address,
+        options,
+        ..Directions::default()
+    }));
     showing(run.run_snapshot(1_000))
 }
 
@@ -88,7 +107,8 @@ fn only_the_command_for_a_friend_listens_on_the_network() {
 #[cfg(unix)]
 fn long_command_is_continued_and_displaces_no_advice() {
     let mut app = inviting(0, &["--network", "chess-club", "--transport", "quic"]);
-    let for_friend = "192.168.100.200:8080 --listen 0.0.0.0 --network \\\n   chess-club --transport quic\n";
+    let for_friend =
+        "192.168.100.200:8080 --listen 0.0.0.0 --network \\\n   chess-club --transport quic\n";
     assert_shows(&mut app, &[for_friend, "--name NAME", "press a"]);
 }
 
@@ -96,10 +116,17 @@ fn long_command_is_continued_and_displaces_no_advice() {
 fn command_for_a_friend_gives_way_only_to_peers() {
     for (peers, is_shown) in [(0, true), (3, true), (4, false)] {
         let mut run = own_node(peers);
-        run.run_state.report(HostReport::Directions(Directions { address: "[fd00::1]:8080".parse().ok(), ..Default::default() }));
+        run.run_state.report(HostReport::Directions(Directions {
+            address: "[fd00::1]:8080".parse().ok(),
+            ..Default::default()
+        }));
 
         let page = screen(&mut showing(run.run_snapshot(1_000)), SMALL);
-        assert_eq!(page.contains("rumormill node 8081 '[fd00::1]:8080' --listen ::\n"), is_shown, "{page}");
+        assert_eq!(
+            page.contains("rumormill node 8081 '[fd00::1]:8080' --listen ::\n"),
+            is_shown,
+            "{page}"
+        );
     }
 }
 
@@ -107,7 +134,10 @@ fn command_for_a_friend_gives_way_only_to_peers() {
 fn suggestion_stays_until_the_user_does_something() {
     let mut app = showing(own_node(1).run_snapshot(1_000));
     press(&mut app, "32:connect 8080\n");
-    assert_shows(&mut app, &["Try M to spread a rumor, T to pay automatically", "1 Cluster", "7 Faults"]);
+    assert_shows(
+        &mut app,
+        &["Try M to spread a rumor, T to pay automatically", "1 Cluster", "7 Faults"],
+    );
 
     press(&mut app, "T");
     assert_lacks(&mut app, "Try ");
@@ -118,7 +148,10 @@ fn menu_and_help_have_the_faults_of_a_single_node() {
     let mut run = own_node(1);
     let mut app = showing(run.run_snapshot(1_000));
     press(&mut app, "7f");
-    assert_shows(&mut app, &["Spread a rumor", "Go offline", "Slow your links", "Spam your peers", "Forge payments"]);
+    assert_shows(
+        &mut app,
+        &["Spread a rumor", "Go offline", "Slow your links", "Spam your peers", "Forge payments"],
+    );
     assert_lacks(&mut app, "Kill");
 
     run.run_state.report(HostReport::Identity(Host { is_public: true, ..Host::single_node() }));
@@ -149,7 +182,15 @@ fn first_view_offers_to_lift_the_ban_that_it_has_set() {
     assert_shows(&mut app, &["Ban the peer"]);
     assert_lacks(&mut app, "Lift a ban");
 
-    run.event(1_500, 0, Event::Banned { peer: id(1), reason: BanReason::UserRequest, time: Duration::from_secs(60) });
+    run.event(
+        1_500,
+        0,
+        Event::Banned {
+            peer: id(1),
+            reason: BanReason::UserRequest,
+            time: Duration::from_secs(60),
+        },
+    );
     run.close(1_500, 0, 1, 1, DisconnectReason::Banned(BanReason::UserRequest));
     show(&mut app, run.run_snapshot(2_000));
     assert_shows(&mut app, &["Lift a ban"]);
@@ -180,16 +221,31 @@ fn dashboard_believes_its_host() {
 fn drops_and_bans_are_one_event_and_the_return_is_another() {
     let mut run = own_node(2);
     run.close(10_000, 0, 1, 1, DisconnectReason::Goodbye(GoodbyeReason::Reputation));
-    assert_eq!(run.run_snapshot(10_100).pasts[0].events[0].event.text, ":8001 dropped you for your reputation");
+    assert_eq!(
+        run.run_snapshot(10_100).pasts[0].events[0].event.text,
+        ":8001 dropped you for your reputation"
+    );
 
     run.connect_end(10_200, 0, id(1), 3, Direction::Inbound);
     run.close(14_000, 0, 1, 3, DisconnectReason::Goodbye(GoodbyeReason::Banned));
     run.close(15_000, 0, 2, 2, DisconnectReason::Goodbye(GoodbyeReason::Banned));
-    assert_shows(&mut showing(run.run_snapshot(16_000)), &["The nodes reconnect a few seconds after the ban ends"]);
+    assert_shows(
+        &mut showing(run.run_snapshot(16_000)),
+        &["The nodes reconnect a few seconds after the ban ends"],
+    );
 
     run.connect_end(25_000, 0, id(1), 4, Direction::Inbound);
     run.connect_end(26_000, 0, id(2), 5, Direction::Inbound);
     let snapshot = run.run_snapshot(27_000);
-    let events: Vec<&str> = snapshot.pasts[0].events.iter().map(|group| group.event.text.as_str()).collect();
-    assert_eq!(events, ["You are back with :8001 and :8002", ":8001 and :8002 banned you", ":8001 and :8002 joined", "started"]);
+    let events: Vec<&str> =
+        snapshot.pasts[0].events.iter().map(|group| group.event.text.as_str()).collect();
+    assert_eq!(
+        events,
+        [
+            "You are back with :8001 and :8002",
+            ":8001 and :8002 banned you",
+            ":8001 and :8002 joined",
+            "started"
+        ]
+    );
 }

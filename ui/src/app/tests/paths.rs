@@ -8,7 +8,8 @@ use rumormill_scenario::state::model::{Hop, Relay, RelayKind};
 /// The nodes that the rumor doesn't reach, apart from n2, which is down.
 const UNREACHED: u32 = 3;
 
-/// A rumor has spread from n0, and each node has told three others. Its slow motion is about to start.
+/// A rumor has spread from n0, and each node has told three others. Its slow motion is about to
+/// start.
 fn app_with_rumor(count: u32) -> App {
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, with_rumor(count));
     app.animate(Duration::ZERO);
@@ -48,10 +49,16 @@ fn app_after_rumor(count: u32) -> App {
 #[test]
 fn large_networks_show_the_tree_of_a_rumor() {
     let mut pages = String::new();
-    for (count, keys, width, height) in [(100, "", 120, 36), (100, "", 80, 24), (100, "t", 160, 45), (1_000, "Gt", 80, 24)] {
+    for (count, keys, width, height) in
+        [(100, "", 120, 36), (100, "", 80, 24), (100, "t", 160, 45), (1_000, "Gt", 80, 24)]
+    {
         let mut app = app_after_rumor(count);
         press(&mut app, keys);
-        let _ = writeln!(pages, "{count} nodes, {width}x{height}\n{}", text(&drawn(&mut app, width, height)));
+        let _ = writeln!(
+            pages,
+            "{count} nodes, {width}x{height}\n{}",
+            text(&drawn(&mut app, width, height))
+        );
     }
     insta::assert_snapshot!(pages);
 }
@@ -85,7 +92,9 @@ fn legend_counts_the_nodes_that_the_slow_motion_has_yet_to_reach() {
 #[test]
 fn nodes_beyond_the_traced_ones_are_not_called_unreached() {
     let all_traced = BLOCK_HOPS as u32 + UNREACHED + 1;
-    for (count, legend) in [(all_traced, "◌ 3 not reached"), (all_traced + 1, "◌ 1 not traced, 3 not reached")] {
+    for (count, legend) in
+        [(all_traced, "◌ 3 not reached"), (all_traced + 1, "◌ 1 not traced, 3 not reached")]
+    {
         let mut app = app_after_rumor(count);
         press(&mut app, "t");
         let shown = text(&drawn(&mut app, 160, 45));
@@ -117,7 +126,9 @@ fn bar_of_a_hop_keeps_its_color_while_the_rumor_spreads() {
     for _ in 0..60 {
         app.animate(Duration::from_millis(50));
         let buf = drawn(&mut app, 120, 36);
-        let Some(row) = text(&buf).lines().position(|line| line.contains(" 2 hops")) else { continue };
+        let Some(row) = text(&buf).lines().position(|line| line.contains(" 2 hops")) else {
+            continue;
+        };
         let mut cells = (0..120).map(|column| &buf[(column, row as u16)]);
         colors.extend(cells.find(|cell| "█━".contains(cell.symbol())).map(|cell| cell.fg));
     }

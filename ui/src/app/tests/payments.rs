@@ -3,7 +3,9 @@
 use super::dozen::showing;
 use super::own_node::{assert_lacks, assert_shows, own_node};
 use super::*;
-use rumormill_scenario::state::model::{AccountId, ChainId, Payment, PaymentStatus, PaymentStep, Rival, Transfer, TxId};
+use rumormill_scenario::state::model::{
+    AccountId, ChainId, Payment, PaymentStatus, PaymentStep, Rival, Transfer, TxId,
+};
 use rumormill_scenario::testing::run::id;
 
 /// A single node with a peer that calls itself alice.
@@ -24,10 +26,18 @@ fn open_form_for(app: &mut App, receiver: &str) {
 }
 
 pub(super) fn payment(number: u8, fee: u64, status: PaymentStatus) -> Payment {
-    let (from, to, at) = (AccountId([0xab; 32]), AccountId([0xcd; 32]), Duration::from_secs(number.into()));
+    let (from, to, at) =
+        (AccountId([0xab; 32]), AccountId([0xcd; 32]), Duration::from_secs(number.into()));
     Payment {
         id: TxId([number; 32]),
-        transfer: Transfer { chain: ChainId(1), from, to, amount: 1_250, fee, nonce: number.into() },
+        transfer: Transfer {
+            chain: ChainId(1),
+            from,
+            to,
+            amount: 1_250,
+            fee,
+            nonce: number.into(),
+        },
         at,
         sent_by: None,
         is_kept: false,
@@ -73,7 +83,8 @@ fn own_coins_stay_on_top_once_they_are_confirmed() {
 
     let mut snapshot = node_with_alice();
     snapshot.nodes[0].id = own.to_string();
-    snapshot.payments = [payment(0x44, 9, PaymentStatus::Pending), automatic, received, sent].map(Arc::new).into();
+    snapshot.payments =
+        [payment(0x44, 9, PaymentStatus::Pending), automatic, received, sent].map(Arc::new).into();
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     press(&mut app, "9");
 
@@ -84,7 +95,10 @@ fn own_coins_stay_on_top_once_they_are_confirmed() {
 
 #[test]
 fn name_of_a_peer_is_paid_after_its_account_is_confirmed() {
-    let paid = HostCommand::Node(0, NodeRequest::Pay { to: "ab".repeat(32), name: "alice".to_owned(), amount: 1_250, fee: 5 });
+    let paid = HostCommand::Node(
+        0,
+        NodeRequest::Pay { to: "ab".repeat(32), name: "alice".to_owned(), amount: 1_250, fee: 5 },
+    );
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, node_with_alice());
     press(&mut app, ":pay al");
     press_code(&mut app, KeyCode::Tab);
@@ -108,7 +122,9 @@ fn peer_without_a_name_is_paid_by_its_port() {
     press(&mut app, "0\n");
     let page = text(&drawn(&mut app, 80, 24));
     assert!(
-        page.contains("to 8080, id 0012121212121212?") && page.contains("Enter confirms") && !page.contains("field"),
+        page.contains("to 8080, id 0012121212121212?")
+            && page.contains("Enter confirms")
+            && !page.contains("field"),
         "{page}"
     );
 }
@@ -122,7 +138,9 @@ fn peer_whose_id_begins_like_a_port_does_not_get_its_payments() {
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     open_form_for(&mut app, "8080");
     assert_eq!(press(&mut app, "5\n"), None);
-    assert!(matches!(press(&mut app, "\n"), Some(HostCommand::Node(_, NodeRequest::Pay { to, .. })) if to == "12".repeat(32)));
+    assert!(
+        matches!(press(&mut app, "\n"), Some(HostCommand::Node(_, NodeRequest::Pay { to, .. })) if to == "12".repeat(32))
+    );
 }
 
 /// A node with coins and some peers, the last of which has left.
@@ -180,11 +198,17 @@ fn port_of_a_peer_on_the_command_line_is_no_amount() {
     snapshot.nodes[0].balance = 1_000_000;
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     assert_eq!(press(&mut app, ":pay 8080 5 0.05\n"), None);
-    let paid = HostCommand::Node(0, NodeRequest::Pay { to: "12".repeat(32), name: "8080".to_owned(), amount: 500, fee: 5 });
+    let paid = HostCommand::Node(
+        0,
+        NodeRequest::Pay { to: "12".repeat(32), name: "8080".to_owned(), amount: 500, fee: 5 },
+    );
     assert_eq!(press(&mut app, "\n"), Some(paid));
     for receiver in ["abababab", "12121212"] {
         let paid = press(&mut app, &format!(":pay {receiver} 8080\n"));
-        assert!(matches!(paid, Some(HostCommand::Node(_, NodeRequest::Pay { amount: 808_000, .. }))), "{receiver}");
+        assert!(
+            matches!(paid, Some(HostCommand::Node(_, NodeRequest::Pay { amount: 808_000, .. }))),
+            "{receiver}"
+        );
     }
 }
 
@@ -204,12 +228,18 @@ fn node_whose_id_begins_like_a_port_does_not_get_its_payments() {
     snapshot.nodes[0].id = "8080".repeat(16);
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot.clone());
     open_form_for(&mut app, "8080");
-    assert_eq!(press(&mut app, "5\n"), None, "no peer has the port, so the id needs a confirmation");
+    assert_eq!(
+        press(&mut app, "5\n"),
+        None,
+        "no peer has the port, so the id needs a confirmation"
+    );
 
     snapshot.nodes[0].peers[0].name = ":8080".to_owned();
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     assert_eq!(press(&mut app, ":pay 8080 5\n"), None);
-    assert!(matches!(press(&mut app, "\n"), Some(HostCommand::Node(_, NodeRequest::Pay { to, .. })) if to == "ab".repeat(32)));
+    assert!(
+        matches!(press(&mut app, "\n"), Some(HostCommand::Node(_, NodeRequest::Pay { to, .. })) if to == "ab".repeat(32))
+    );
 }
 
 #[test]
@@ -219,36 +249,46 @@ fn form_stays_open_until_it_is_right() {
     assert_eq!(press(&mut app, "2x\n"), None);
     assert!(text(&drawn(&mut app, 80, 24)).contains("the amount is a number of coins"));
     press_code(&mut app, KeyCode::Backspace);
-    assert!(matches!(press(&mut app, "\n"), Some(HostCommand::Node(_, NodeRequest::Pay { amount: 200, fee: 1, .. }))));
+    assert!(matches!(
+        press(&mut app, "\n"),
+        Some(HostCommand::Node(_, NodeRequest::Pay { amount: 200, fee: 1, .. }))
+    ));
 }
 
 #[test]
 fn reorg_names_a_reversed_payment_and_its_rival() {
     let mut snapshot = snapshots::cluster(8, snapshots::TICK);
     let to = AccountId([0xef; 32]);
-    let reversed = payment(0x11, 1, PaymentStatus::Reversed { by: Some(Rival { id: TxId([0x22; 32]), to }) });
+    let reversed =
+        payment(0x11, 1, PaymentStatus::Reversed { by: Some(Rival { id: TxId([0x22; 32]), to }) });
     let reorg = Arc::make_mut(&mut snapshot.reorgs[0]);
     reorg.old.blocks.truncate(1);
-    (reorg.old.blocks[0].transactions, reorg.old.blocks[0].transfers) = (1, Some([reversed.transfer].into()));
+    (reorg.old.blocks[0].transactions, reorg.old.blocks[0].transfers) =
+        (1, Some([reversed.transfer].into()));
     reorg.new.blocks[0].transfers = Some([Transfer { to, ..reversed.transfer }].into());
     snapshot.payments = vec![Arc::new(reversed)];
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     press(&mut app, "6ww\n");
     let page = text(&drawn(&mut app, 200, 40));
-    for part in ["1 dropped: 1 reversed", "payment 11111111 of 12.50", "22222222 pays efefefef instead"] {
+    for part in
+        ["1 dropped: 1 reversed", "payment 11111111 of 12.50", "22222222 pays efefefef instead"]
+    {
         assert!(page.contains(part), "{part}:\n{page}");
     }
 }
 
 #[test]
 fn old_reorg_does_not_claim_that_its_payments_still_wait() {
-    for (missing_blocks, expected) in [(0, "1 dropped: 1 pending again"), (1, "1 dropped: 1 no longer tracked")] {
+    for (missing_blocks, expected) in
+        [(0, "1 dropped: 1 pending again"), (1, "1 dropped: 1 no longer tracked")]
+    {
         let mut snapshot = snapshots::cluster(8, snapshots::TICK);
         let reorg = Arc::make_mut(&mut snapshot.reorgs[0]);
         reorg.fork = snapshot.chain[0].height - 1 - reorg.new.blocks.len() as u64 - missing_blocks;
         reorg.old.blocks.truncate(1);
         reorg.old.blocks[0].transactions = 1;
-        reorg.old.blocks[0].transfers = Some([payment(0x11, 1, PaymentStatus::Pending).transfer].into());
+        reorg.old.blocks[0].transfers =
+            Some([payment(0x11, 1, PaymentStatus::Pending).transfer].into());
 
         let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
         press(&mut app, "6ww\n");
@@ -264,14 +304,26 @@ pub(super) fn node_with_versions() -> Snapshot {
     let replaced = PaymentStatus::Replaced { by: Rival { id: TxId([0x33; 32]), to: from } };
     let version = |number, fee, status| {
         let version = payment(number, fee, status);
-        Payment { transfer: Transfer { from, nonce: 0, ..version.transfer }, is_kept: true, sent_by: Some(0), ..version }
+        Payment {
+            transfer: Transfer { from, nonce: 0, ..version.transfer },
+            is_kept: true,
+            sent_by: Some(0),
+            ..version
+        }
     };
     let mut cancellation = version(0x33, 22, PaymentStatus::Pending);
     cancellation.transfer = cancellation.transfer.cancellation();
     cancellation.steps.pop();
     let other = |number| payment(number, 1, PaymentStatus::Pending);
-    snapshot.payments =
-        [other(0x44), cancellation, other(0x2a), version(0x22, 20, replaced), version(0x11, 1, replaced)].map(Arc::new).into();
+    snapshot.payments = [
+        other(0x44),
+        cancellation,
+        other(0x2a),
+        version(0x22, 20, replaced),
+        version(0x11, 1, replaced),
+    ]
+    .map(Arc::new)
+    .into();
     snapshot
 }
 
@@ -297,7 +349,9 @@ fn any_version_is_bumped_and_cancelled_with_a_fee_above_all() {
     press(&mut app, "b");
     press_code(&mut app, KeyCode::Backspace);
     assert_eq!(press(&mut app, "\n"), None);
-    assert!(text(&drawn(&mut app, 80, 24)).contains("the lowest fee that replaces the payment is 0.25"));
+    assert!(
+        text(&drawn(&mut app, 80, 24)).contains("the lowest fee that replaces the payment is 0.25")
+    );
     assert_eq!(press(&mut app, "9\n"), replace(Transfer { fee: 29, ..first }));
     press(&mut app, "jb");
     assert!(text(&drawn(&mut app, 80, 24)).contains("run `rumormill bump 44444444`"));
@@ -306,7 +360,8 @@ fn any_version_is_bumped_and_cancelled_with_a_fee_above_all() {
 #[test]
 fn payment_with_a_version_in_a_block_cannot_be_replaced() {
     let mut snapshot = node_with_versions();
-    Arc::make_mut(&mut snapshot.payments[4]).status = PaymentStatus::Confirmed { block: Default::default(), height: 8 };
+    Arc::make_mut(&mut snapshot.payments[4]).status =
+        PaymentStatus::Confirmed { block: Default::default(), height: 8 };
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     press(&mut app, "9jc");
     assert!(text(&drawn(&mut app, 80, 24)).contains("it is too late: 11111111 is in a block"));
@@ -322,8 +377,15 @@ fn high_fee_and_old_balance_are_confirmed() {
     show(&mut app, snapshot);
     assert_eq!(press(&mut app, ":pay abababab 0.01 90\n"), None);
     let page = text(&drawn(&mut app, 80, 24));
-    assert!(page.contains("The fee of 90.00 is above the amount") && page.contains("its balances and nonces are old"), "{page}");
-    assert!(matches!(press(&mut app, "\n"), Some(HostCommand::Node(_, NodeRequest::Pay { amount: 1, fee: 9_000, .. }))));
+    assert!(
+        page.contains("The fee of 90.00 is above the amount")
+            && page.contains("its balances and nonces are old"),
+        "{page}"
+    );
+    assert!(matches!(
+        press(&mut app, "\n"),
+        Some(HostCommand::Node(_, NodeRequest::Pay { amount: 1, fee: 9_000, .. }))
+    ));
 }
 
 #[test]
@@ -332,13 +394,18 @@ fn different_payment_with_the_same_nonce_is_not_replaced_by_accident() {
     Arc::make_mut(&mut snapshot.payments[1]).transfer.amount = 700;
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     press(&mut app, "9jc");
-    assert!(text(&drawn(&mut app, 80, 24)).contains("a different payment has taken its place: 33333333 of 7.00"));
+    assert!(
+        text(&drawn(&mut app, 80, 24))
+            .contains("a different payment has taken its place: 33333333 of 7.00")
+    );
 }
 
 #[test]
 fn current_version_stays_in_sight_with_the_selected_one() {
     let mut snapshot = node_with_versions();
-    snapshot.payments.extend((0x50..0x70).map(|number| Arc::new(payment(number, 1, PaymentStatus::Pending))));
+    snapshot
+        .payments
+        .extend((0x50..0x70).map(|number| Arc::new(payment(number, 1, PaymentStatus::Pending))));
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     press(&mut app, "9G");
     drawn(&mut app, 80, 24);

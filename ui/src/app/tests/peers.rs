@@ -2,7 +2,8 @@
 
 use super::*;
 use rumormill_scenario::state::model::{
-    AddressBook, DialState, KindTraffic, KnownAddress, MessageCount, ReputationCause, ReputationTerm,
+    AddressBook, DialState, KindTraffic, KnownAddress, MessageCount, ReputationCause,
+    ReputationTerm,
 };
 use std::time::Duration;
 
@@ -15,7 +16,10 @@ fn screen(snapshot: Snapshot, keys: &str, (width, height): (u16, u16)) -> String
 fn assert_in_order(page: &str, texts: &[&str]) {
     let mut rest = page;
     for text in texts {
-        rest = rest.split_once(text).unwrap_or_else(|| panic!("{text} is missing or too early in\n{page}")).1;
+        rest = rest
+            .split_once(text)
+            .unwrap_or_else(|| panic!("{text} is missing or too early in\n{page}"))
+            .1;
     }
 }
 
@@ -31,30 +35,55 @@ fn eight_facts_explain_a_peer() {
     }
 
     let page = screen(snapshot, "3", (200, 55));
-    let facts =
-        ["│ address ", "│ version ", "│ chain ", "│ last heard ", "│ ping ", "│ requests ", "│ send queue ", "│ connected "];
+    let facts = [
+        "│ address ",
+        "│ version ",
+        "│ chain ",
+        "│ last heard ",
+        "│ ping ",
+        "│ requests ",
+        "│ send queue ",
+        "│ connected ",
+    ];
     assert_in_order(&page, &facts);
-    for detail in ["│ health", "│ protocol", "│ id ", "last sent", "latest changes", "lookups", "verified"] {
+    for detail in
+        ["│ health", "│ protocol", "│ id ", "last sent", "latest changes", "lookups", "verified"]
+    {
         assert!(!page.contains(detail), "{detail} in\n{page}");
     }
 }
 
 #[test]
 fn traffic_has_the_busiest_kinds_and_the_sum_of_the_others() {
-    let kinds =
-        [("ping", 10), ("pong", 20), ("peers", 30), ("headers", 40), ("block", 50), ("announce", 60), ("transaction", 700)];
-    let kinds = kinds.map(|(kind, bytes)| KindTraffic { kind: kind.into(), messages: (1, 0), bytes: (bytes, 0) });
+    let kinds = [
+        ("ping", 10),
+        ("pong", 20),
+        ("peers", 30),
+        ("headers", 40),
+        ("block", 50),
+        ("announce", 60),
+        ("transaction", 700),
+    ];
+    let kinds = kinds.map(|(kind, bytes)| KindTraffic {
+        kind: kind.into(),
+        messages: (1, 0),
+        bytes: (bytes, 0),
+    });
     let mut snapshot = single_node();
     for peer in &mut snapshot.nodes[0].peers {
         peer.kinds = Some(kinds.clone().into());
         peer.bytes = (910, 0);
         // A long sum leaves the least room for the traffic.
-        peer.reputation_terms = vec![ReputationTerm { cause: ReputationCause::Decay, points: 1.0 }; 20];
+        peer.reputation_terms =
+            vec![ReputationTerm { cause: ReputationCause::Decay, points: 1.0 }; 20];
         peer.drops = vec![("duplicate".to_owned(), 4)];
     }
 
     let page = screen(snapshot.clone(), "3", (130, 40));
-    assert_in_order(&page, &["│ transaction", "│ announce", "│ block", "│ headers", "│ ping", "dropped 4 duplicates"]);
+    assert_in_order(
+        &page,
+        &["│ transaction", "│ announce", "│ block", "│ headers", "│ ping", "dropped 4 duplicates"],
+    );
     assert_in_order(&screen(snapshot, "3", (80, 24)), &["transaction", " others"]);
 }
 
@@ -70,20 +99,32 @@ fn failing_addresses_come_first() {
         state,
     };
     let waiting = DialState::Idle(Duration::from_secs(60));
-    let entries =
-        vec![entry(1, "from itself", 3, DialState::Connected), entry(2, "from carol", 9, waiting), entry(3, "given", 4, waiting)];
+    let entries = vec![
+        entry(1, "from itself", 3, DialState::Connected),
+        entry(2, "from carol", 9, waiting),
+        entry(3, "given", 4, waiting),
+    ];
     let mut snapshot = single_node();
     snapshot.nodes[0].known_addresses = 3;
-    snapshot.nodes[0].address_book = Some(Arc::new(AddressBook { at: snapshot.clock.elapsed, entries }));
+    snapshot.nodes[0].address_book =
+        Some(Arc::new(AddressBook { at: snapshot.clock.elapsed, entries }));
 
     let page = screen(snapshot, "3", (130, 40));
-    assert_in_order(&page, &["3 known · 1 connected", "2.1:3", "the user", "2.1:2", "carol", "2.1:1", "that node"]);
+    assert_in_order(
+        &page,
+        &["3 known · 1 connected", "2.1:3", "the user", "2.1:2", "carol", "2.1:1", "that node"],
+    );
 }
 
 #[test]
 fn messages_by_kind_begin_with_the_most_bytes() {
     let mut snapshot = single_node();
-    let kind = |name: String, count| MessageCount { kind: name, count, bytes: 100 * count, ..MessageCount::default() };
+    let kind = |name: String, count| MessageCount {
+        kind: name,
+        count,
+        bytes: 100 * count,
+        ..MessageCount::default()
+    };
     snapshot.messages = (0..40).map(|number| kind(format!("kind-{number:02}"), number)).collect();
 
     for size in [(130, 26), (80, 24), (200, 55)] {

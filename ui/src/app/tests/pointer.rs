@@ -8,7 +8,10 @@ use rumormill_scenario::values::LinkChange;
 #[track_caller]
 fn position(app: &mut App, part: &str) -> Gesture {
     let shown = text(&drawn(app, 190, 40));
-    let found = shown.lines().enumerate().filter_map(|(row, line)| Some((line[..line.rfind(part)?].chars().count(), row)));
+    let found = shown
+        .lines()
+        .enumerate()
+        .filter_map(|(row, line)| Some((line[..line.rfind(part)?].chars().count(), row)));
     let (column, row) = found.last().unwrap_or_else(|| panic!("no {part} in\n{shown}"));
     Input::Click { column: column as u16, row: row as u16 }.into()
 }
@@ -54,7 +57,9 @@ fn pop_up_is_filled_in_with_clicks() {
 #[test]
 fn controls_are_those_of_the_view() {
     let mut app = app();
-    let offered = |app: &App| ["kill", "cluster", "chain"].map(|name| app.actions().any(|action| action == name));
+    let offered = |app: &App| {
+        ["kill", "cluster", "chain"].map(|name| app.actions().any(|action| action == name))
+    };
     assert_eq!(offered(&app), [true, false, true]);
     app.command_for(&Gesture::Action("kill".to_owned()));
     assert!(app.popup.is_some());
@@ -74,7 +79,10 @@ fn command_does_not_confirm_an_open_pop_up() {
         Some(HostCommand::inject(delay, Some(Duration::from_secs(5))))
     );
     assert!(app.popup.is_none());
-    assert!(app.command_for(&Gesture::Command("nonsense".to_owned())).is_none() && app.notices.message.is_some());
+    assert!(
+        app.command_for(&Gesture::Command("nonsense".to_owned())).is_none()
+            && app.notices.message.is_some()
+    );
 }
 
 #[test]

@@ -15,8 +15,23 @@ fn with_practice_peer(address: &str) -> Run {
     let connection = ConnectionId(1);
 
     let mut run = own_node(0);
-    run.event(100, 0, Event::Connected { connection, address, direction: Direction::Inbound, peer: id(1) });
-    run.event(100, 0, Event::NewPeer { connection, peer: id(1), address, agent: practice_agent("p1"), version: 1, height: 0 });
+    run.event(
+        100,
+        0,
+        Event::Connected { connection, address, direction: Direction::Inbound, peer: id(1) },
+    );
+    run.event(
+        100,
+        0,
+        Event::NewPeer {
+            connection,
+            peer: id(1),
+            address,
+            agent: practice_agent("p1"),
+            version: 1,
+            height: 0,
+        },
+    );
     run
 }
 
@@ -45,7 +60,10 @@ fn suggestion_begins_with_esc_while_the_user_types_a_rumor() {
 #[test]
 fn member_of_a_class_is_told_why_it_cannot_have_one() {
     let mut run = own_node(0);
-    run.run_state.report(HostReport::Identity(Host { joined: Some(HostKind::Class), ..Host::single_node() }));
+    run.run_state.report(HostReport::Identity(Host {
+        joined: Some(HostKind::Class),
+        ..Host::single_node()
+    }));
 
     let mut app = showing(run.run_snapshot(1_000));
     assert_lacks(&mut app, "practice peer");
@@ -55,8 +73,14 @@ fn member_of_a_class_is_told_why_it_cannot_have_one() {
 
 #[test]
 fn only_a_peer_on_this_machine_is_marked() {
-    assert_shows(&mut showing(with_practice_peer("127.0.0.1:50000").run_snapshot(1_000)), &["p1 practice"]);
-    assert_lacks(&mut showing(with_practice_peer("192.168.1.9:50000").run_snapshot(1_000)), "p1 practice");
+    assert_shows(
+        &mut showing(with_practice_peer("127.0.0.1:50000").run_snapshot(1_000)),
+        &["p1 practice"],
+    );
+    assert_lacks(
+        &mut showing(with_practice_peer("192.168.1.9:50000").run_snapshot(1_000)),
+        "p1 practice",
+    );
 }
 
 #[test]

@@ -13,7 +13,9 @@ fn line_names_keys_only_while_they_apply_to_its_node() {
     let mut app = app();
     let elsewhere = line(&mut app);
     assert!(
-        elsewhere.contains("n2 is down") && !elsewhere.contains("Press r") && elsewhere.ends_with(" problems"),
+        elsewhere.contains("n2 is down")
+            && !elsewhere.contains("Press r")
+            && elsewhere.ends_with(" problems"),
         "{elsewhere}"
     );
     press(&mut app, "jj");
@@ -39,10 +41,19 @@ fn keys_in_the_list_apply_to_the_node_of_the_problem() {
     assert!(page(&mut app).contains("Press r to restart it"));
     assert_eq!(press(&mut app, "r"), Some(HostCommand::inject(Fault::Restart(2.into()), None)));
 
-    let ban = app.ui.summary.assessment.problems().iter().position(|it| it.headline.contains("n3 has banned")).unwrap();
+    let ban = app
+        .ui
+        .summary
+        .assessment
+        .problems()
+        .iter()
+        .position(|it| it.headline.contains("n3 has banned"))
+        .unwrap();
     assert!(app.ui.summary.assessment.problems()[ban].problem.keys.starts_with("Press 3 "));
     press(&mut app, &format!("E{}3", "j".repeat(ban)));
-    assert!(page(&mut app).contains("Peers of n3") && page(&mut app).contains("banned for another"));
+    assert!(
+        page(&mut app).contains("Peers of n3") && page(&mut app).contains("banned for another")
+    );
 }
 
 #[test]
@@ -55,7 +66,10 @@ fn selected_problem_is_complete_however_many_there_are() {
     assert!(line(&mut app).ends_with("E 40 problems"));
     press(&mut app, "EG");
     let shown = text(&drawn(&mut app, 80, 24));
-    assert!(shown.contains("40 of 40") && shown.contains("and its end") && shown.contains("restart it"), "{shown}");
+    assert!(
+        shown.contains("40 of 40") && shown.contains("and its end") && shown.contains("restart it"),
+        "{shown}"
+    );
     press_code(&mut app, KeyCode::Esc);
     assert!(!page(&mut app).contains("40 of 40"));
 }

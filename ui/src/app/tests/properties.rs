@@ -10,12 +10,22 @@ fn set_peer_data(snapshot: &mut Snapshot, texts: &[String], number: u64) {
     let mut next = texts.iter().cycle().cloned();
     let mut set = |text: &mut String| *text = next.next().unwrap_or_default();
     for node in &mut snapshot.nodes {
-        [&mut node.name, &mut node.id, &mut node.tip, &mut node.address].into_iter().for_each(&mut set);
-        (node.height, node.lag, node.mempool, node.sync.target) = (number, number, (number, number), number);
+        [&mut node.name, &mut node.id, &mut node.tip, &mut node.address]
+            .into_iter()
+            .for_each(&mut set);
+        (node.height, node.lag, node.mempool, node.sync.target) =
+            (number, number, (number, number), number);
         for peer in &mut node.peers {
-            [&mut peer.name, &mut peer.id, &mut peer.address, &mut peer.agent].into_iter().for_each(&mut set);
+            [&mut peer.name, &mut peer.id, &mut peer.address, &mut peer.agent]
+                .into_iter()
+                .for_each(&mut set);
             (peer.height, peer.rate, peer.bytes) = (number, (number, number), (number, number));
-            peer.outbox = Outbox { messages: number, bytes: number, age: Duration::from_micros(number), dropped: number };
+            peer.outbox = Outbox {
+                messages: number,
+                bytes: number,
+                age: Duration::from_micros(number),
+                dropped: number,
+            };
             peer.rtt = Some(Duration::from_micros(number));
             peer.reputation_history.iter_mut().for_each(|change| set(&mut change.reason));
         }
@@ -34,7 +44,12 @@ fn set_peer_data(snapshot: &mut Snapshot, texts: &[String], number: u64) {
 
 /// The positions of the vertical borders of panels.
 fn borders(buf: &Buffer) -> Vec<usize> {
-    buf.content().iter().enumerate().filter(|(_, cell)| cell.symbol() == "│").map(|(position, _)| position).collect()
+    buf.content()
+        .iter()
+        .enumerate()
+        .filter(|(_, cell)| cell.symbol() == "│")
+        .map(|(position, _)| position)
+        .collect()
 }
 
 proptest! {

@@ -7,7 +7,9 @@ use rumormill_node::chain::Hash256;
 use rumormill_node::proto::rumor::MAX_LENGTH;
 use rumormill_node::proto::{ConnectionId, Event};
 use rumormill_scenario::state::limits::RELAYS;
-use rumormill_scenario::state::model::{Answer, Began, Direction, HostReport, Receipt, Refusal, RelayKind, Sent};
+use rumormill_scenario::state::model::{
+    Answer, Began, Direction, HostReport, Receipt, Refusal, RelayKind, Sent,
+};
 use rumormill_scenario::testing::run::{Run, id, transaction};
 
 const SMALL: (u16, u16) = (80, 24);
@@ -15,7 +17,17 @@ const SMALL: (u16, u16) = (80, 24);
 /// A message arrives from the first peer.
 fn publish(run: &mut Run, millis: u64) -> Hash256 {
     let id = Hash256(transaction(millis).0);
-    run.event(millis, 0, Event::Published { id, topic: "a".into(), kind: "b".into(), bytes: 1, from: Some(ConnectionId(1)) });
+    run.event(
+        millis,
+        0,
+        Event::Published {
+            id,
+            topic: "a".into(),
+            kind: "b".into(),
+            bytes: 1,
+            from: Some(ConnectionId(1)),
+        },
+    );
     id
 }
 
@@ -27,7 +39,11 @@ fn hear(run: &mut Run, millis: u64, origin: u32, text: &str) {
 /// The node publishes a rumor of its own.
 fn say(run: &mut Run, millis: u64, text: &str) -> Hash256 {
     let message = Hash256(transaction(millis).0);
-    run.event(millis, 0, Event::Published { id: message, topic: "a".into(), kind: "b".into(), bytes: 1, from: None });
+    run.event(
+        millis,
+        0,
+        Event::Published { id: message, topic: "a".into(), kind: "b".into(), bytes: 1, from: None },
+    );
     run.event(millis, 0, Event::Rumor { id: message, origin: id(0), text: text.to_owned() });
     message
 }
@@ -126,7 +142,10 @@ fn rumor_neither_controls_the_terminal_nor_speaks_for_the_user() {
 fn command_takes_a_sender_only_from_its_first_word() {
     let mut cluster = app();
     assert_eq!(press(&mut cluster, ":publish\n"), Some(HostCommand::Node(0, NodeRequest::Publish)));
-    assert_eq!(press(&mut cluster, ":publish n3\n"), Some(HostCommand::Node(3, NodeRequest::Publish)));
+    assert_eq!(
+        press(&mut cluster, ":publish n3\n"),
+        Some(HostCommand::Node(3, NodeRequest::Publish))
+    );
     assert_eq!(press(&mut cluster, ":publish n3 is n2 down?\n"), rumor(3, "is n2 down?"));
     assert_eq!(press(&mut cluster, ":publish is n2 down?\n"), rumor(0, "is n2 down?"));
     assert_eq!(press(&mut cluster, ":publish n99\n"), None);
@@ -163,7 +182,12 @@ fn chat_is_above_the_line_and_the_other_messages_are_below_it() {
     let mut run = node_with_peers(2);
     run.mined(400, 0, 1, 1);
     hear(&mut run, 1_000, 1, "is this thing on?");
-    hear(&mut run, 2_000, 2, "a longer line, which goes on until it has no more room beside its route at all");
+    hear(
+        &mut run,
+        2_000,
+        2,
+        "a longer line, which goes on until it has no more room beside its route at all",
+    );
     hear(&mut run, 3_000, 1, "loud and clear");
     run.mined(4_000, 0, 2, 2);
 
@@ -318,10 +342,15 @@ fn selection_goes_from_the_chat_to_the_other_messages() {
 
     let mut app = showing(run.run_snapshot(3_000));
     screen(&mut app, SMALL);
-    for (keys, expected) in [("w", "first"), ("j", "second"), ("j", "block 30"), ("G", "block 1 "), ("g", "first")] {
+    for (keys, expected) in
+        [("w", "first"), ("j", "second"), ("j", "block 30"), ("G", "block 1 "), ("g", "first")]
+    {
         press(&mut app, keys);
         let page = screen(&mut app, SMALL);
-        assert!(page.lines().any(|row| row.starts_with('▎') && row.contains(expected)), "{expected}:\n{page}");
+        assert!(
+            page.lines().any(|row| row.starts_with('▎') && row.contains(expected)),
+            "{expected}:\n{page}"
+        );
         assert!(page.contains("second"), "{page}");
     }
 }

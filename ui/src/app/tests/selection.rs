@@ -1,4 +1,5 @@
-//! Keys must apply to the item that is highlighted on the screen, even if the snapshot has changed since.
+//! Keys must apply to the item that is highlighted on the screen, even if the snapshot has changed
+//! since.
 
 use super::*;
 use rumormill_scenario::preset::Fault;
@@ -33,7 +34,10 @@ fn problem_node(app: &App, position: usize) -> u32 {
 }
 
 fn disconnect(node: u32, peer: &rumormill_scenario::state::model::Peer) -> Option<HostCommand> {
-    Some(HostCommand::Node(node, NodeRequest::Disconnect { id: peer.id.clone(), name: peer.name.clone() }))
+    Some(HostCommand::Node(
+        node,
+        NodeRequest::Disconnect { id: peer.id.clone(), name: peer.name.clone() },
+    ))
 }
 
 #[test]
@@ -47,10 +51,17 @@ fn keys_apply_to_the_node_of_the_selected_problem() {
     // The problem stays selected when a worse one is inserted before it and its text changes.
     update(&mut app, |snapshot| {
         snapshot.problems[1].text.push_str(" and more");
-        let worse = Problem { kind: ProblemKind::NodeDown, subject: Subject::Node(7), ..snapshot.problems[0].clone() };
+        let worse = Problem {
+            kind: ProblemKind::NodeDown,
+            subject: Subject::Node(7),
+            ..snapshot.problems[0].clone()
+        };
         snapshot.problems.insert(0, worse);
     });
-    assert_eq!(act(&mut app, Action::Restart), Some(HostCommand::inject(Fault::Restart(second.into()), None)));
+    assert_eq!(
+        act(&mut app, Action::Restart),
+        Some(HostCommand::inject(Fault::Restart(second.into()), None))
+    );
     // With only the topology on the screen, keys apply to nodes.
     act(&mut app, Action::Topology);
     act(&mut app, Action::First);
@@ -64,18 +75,26 @@ fn fault_is_undone_only_if_it_is_highlighted() {
     let mut app = app();
     act(&mut app, Action::Show(ViewId::Faults));
     act(&mut app, Action::NextPanel);
-    assert!(highlighted(&mut app).iter().all(|row| !row.contains("loss 20%")), "the timeline has the focus");
+    assert!(
+        highlighted(&mut app).iter().all(|row| !row.contains("loss 20%")),
+        "the timeline has the focus"
+    );
     assert_eq!(act(&mut app, Action::UndoSelected), None);
     assert!(app.notices.message.is_some());
     assert!(highlighted(&mut app).iter().any(|row| row.contains("loss 20%")));
-    assert_eq!(act(&mut app, Action::UndoSelected), Some(HostCommand::undo(UndoTarget::Fault(Some(1)))));
+    assert_eq!(
+        act(&mut app, Action::UndoSelected),
+        Some(HostCommand::undo(UndoTarget::Fault(Some(1))))
+    );
 }
 
 #[test]
 fn next_fault_is_selected_when_the_selected_one_ends() {
     let mut app = app();
     update(&mut app, |snapshot| {
-        let cut = |number| snapshots::fault(number, FaultKind::Cut, &[], &format!("cut {number}"), 1, None);
+        let cut = |number| {
+            snapshots::fault(number, FaultKind::Cut, &[], &format!("cut {number}"), 1, None)
+        };
         snapshot.faults.extend((3..5).map(cut));
     });
     act(&mut app, Action::Show(ViewId::Faults));
@@ -83,7 +102,10 @@ fn next_fault_is_selected_when_the_selected_one_ends() {
     act(&mut app, Action::Down);
     update(&mut app, |snapshot| snapshot.faults.retain(|fault| fault.number != 3));
     assert!(highlighted(&mut app).iter().any(|row| row.contains("cut 4")));
-    assert_eq!(act(&mut app, Action::UndoSelected), Some(HostCommand::undo(UndoTarget::Fault(Some(4)))));
+    assert_eq!(
+        act(&mut app, Action::UndoSelected),
+        Some(HostCommand::undo(UndoTarget::Fault(Some(4))))
+    );
 }
 
 #[test]
@@ -93,11 +115,18 @@ fn disconnect_does_not_apply_to_another_peer() {
     act(&mut app, Action::Down);
     let node = app.ui.node;
     let before = highlighted(&mut app);
-    let peer = app.ui.snapshot.nodes[0].peers.iter().find(|peer| Some(&peer.id) == app.ui.peer.as_ref()).unwrap().clone();
+    let peer = app.ui.snapshot.nodes[0]
+        .peers
+        .iter()
+        .find(|peer| Some(&peer.id) == app.ui.peer.as_ref())
+        .unwrap()
+        .clone();
     let connection = Some(peer.connection);
     // The peer reconnects.
     update(&mut app, |snapshot| {
-        for peer in snapshot.nodes[0].peers.iter_mut().filter(|peer| Some(peer.connection) == connection) {
+        for peer in
+            snapshot.nodes[0].peers.iter_mut().filter(|peer| Some(peer.connection) == connection)
+        {
             peer.connection += 1_000;
         }
     });

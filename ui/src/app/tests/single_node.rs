@@ -1,7 +1,9 @@
 //! The dashboard of a single node.
 
 use super::*;
-use rumormill_scenario::state::model::{Absence, AbsentPeer, DownloadState, NodeState, ReputationChange};
+use rumormill_scenario::state::model::{
+    Absence, AbsentPeer, DownloadState, NodeState, ReputationChange,
+};
 
 fn single_node(snapshot: Snapshot) -> App {
     app_with(ThemeName::Default, GlyphSet::Unicode, snapshot)
@@ -10,10 +12,18 @@ fn single_node(snapshot: Snapshot) -> App {
 #[test]
 fn first_page_shows_a_node_and_nothing_of_a_cluster() {
     for (width, height) in [(80, 24), (100, 30), (130, 40)] {
-        let page = text(&drawn(&mut single_node(snapshots::single_node(snapshots::TICK)), width, height));
-        for part in
-            ["Peers ", "reputation", "Bandwidth", "kB/s", "in sync at block 12,011", "Relayed messages", "Events", " 12011 "]
-        {
+        let page =
+            text(&drawn(&mut single_node(snapshots::single_node(snapshots::TICK)), width, height));
+        for part in [
+            "Peers ",
+            "reputation",
+            "Bandwidth",
+            "kB/s",
+            "in sync at block 12,011",
+            "Relayed messages",
+            "Events",
+            " 12011 ",
+        ] {
             assert!(page.contains(part), "{part}:\n{page}");
         }
         for part in ["1 node", "1.0x"] {
@@ -79,19 +89,30 @@ fn node_without_peers_says_how_to_get_one() {
     snapshot.controls.peers = true;
     (snapshot.nodes[0].peers, snapshot.nodes[0].address) = (Vec::new(), "0.0.0.0:8080".to_owned());
     let page = text(&drawn(&mut single_node(snapshot), 80, 24));
-    assert!(page.contains("alone at block") && page.contains("rumormill node 8081 127.0.0.1:8080"), "{page}");
+    assert!(
+        page.contains("alone at block") && page.contains("rumormill node 8081 127.0.0.1:8080"),
+        "{page}"
+    );
 }
 
 #[test]
 fn penalty_stands_beside_the_reputation() {
     let mut snapshot = snapshots::single_node(snapshots::TICK);
     let peer = &mut snapshot.nodes[0].peers[0];
-    let change = |delta, reason: &str| ReputationChange { delta, reason: reason.to_owned(), ..ReputationChange::default() };
-    (peer.reputation, peer.reputation_history) = (-15.0, vec![change(2.0, "a valid block"), change(-17.0, "too many messages")]);
+    let change = |delta, reason: &str| ReputationChange {
+        delta,
+        reason: reason.to_owned(),
+        ..ReputationChange::default()
+    };
+    (peer.reputation, peer.reputation_history) =
+        (-15.0, vec![change(2.0, "a valid block"), change(-17.0, "too many messages")]);
     for width in [100, 130, 200] {
         let page = text(&drawn(&mut single_node(snapshot.clone()), width, 30));
         let row = page.lines().nth(4).unwrap();
-        assert!(row.contains("┼──") && row.contains(" -15 ") && row.contains("too many messages"), "{page}");
+        assert!(
+            row.contains("┼──") && row.contains(" -15 ") && row.contains("too many messages"),
+            "{page}"
+        );
         assert!(!page.contains("useful block"), "a reward needs no explanation");
     }
 }

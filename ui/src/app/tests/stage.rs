@@ -10,7 +10,10 @@ pub(super) fn with_stage(mut snapshot: Snapshot, panels: Vec<StagePanel>) -> Sna
     (stage.panels, stage.steps, stage.block_capacity) = (panels, (1, 3), 10_000);
     stage.numbers = [(StageFigure::Stale, 1_234), (StageFigure::AdversaryPower, 350_000)].into();
     snapshot.stage = Some(Arc::new(stage));
-    tell(&mut snapshot, Scene { note: Some("Look at the chain. It has forked.".to_owned()), ..Scene::default() });
+    tell(
+        &mut snapshot,
+        Scene { note: Some("Look at the chain. It has forked.".to_owned()), ..Scene::default() },
+    );
     snapshot
 }
 
@@ -19,8 +22,14 @@ fn tell(snapshot: &mut Snapshot, scene: Scene) {
 }
 
 fn usual() -> Snapshot {
-    let figures = StagePanel::Figures { title: None, show: vec![StageFigure::AdversaryPower, StageFigure::Stale] };
-    with_stage(snapshots::partitioned(snapshots::TICK), vec![StagePanel::Network, figures, StagePanel::Chain])
+    let figures = StagePanel::Figures {
+        title: None,
+        show: vec![StageFigure::AdversaryPower, StageFigure::Stale],
+    };
+    with_stage(
+        snapshots::partitioned(snapshots::TICK),
+        vec![StagePanel::Network, figures, StagePanel::Chain],
+    )
 }
 
 fn is_on_stage(app: &mut App) -> bool {
@@ -47,9 +56,13 @@ pub(super) fn check_slide_key(action: Action) {
 
     let command = act(&mut app, action);
     match action {
-        Action::NextStep => assert_eq!(command, Some(HostCommand::Playback(PlaybackRequest::Slide(3)))),
+        Action::NextStep => {
+            assert_eq!(command, Some(HostCommand::Playback(PlaybackRequest::Slide(3))))
+        }
         Action::PreviousStep => assert_eq!((command, app.shown().slide), (None, 1)),
-        _ => assert!(app.is_autoplaying() && page(&mut app).lines().next().unwrap().contains("autoplay")),
+        _ => assert!(
+            app.is_autoplaying() && page(&mut app).lines().next().unwrap().contains("autoplay")
+        ),
     }
 }
 
@@ -61,7 +74,9 @@ fn stage_matches_snapshots() {
 
 #[test]
 fn keys_of_the_first_view_leave_the_stage_only_if_they_change_that_view() {
-    for (keys, stays) in [("", true), ("jx\n", true), ("1", false), ("t", false), ("w", false), ("\n", false)] {
+    for (keys, stays) in
+        [("", true), ("jx\n", true), ("1", false), ("t", false), ("w", false), ("\n", false)]
+    {
         let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, usual());
         press(&mut app, keys);
         assert_eq!(is_on_stage(&mut app), stays, "{keys:?}");
@@ -72,7 +87,11 @@ fn keys_of_the_first_view_leave_the_stage_only_if_they_change_that_view() {
 
 #[test]
 fn description_opens_with_the_first_key_press() {
-    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, Snapshot { about: "Two halves mine.".to_owned(), ..usual() });
+    let mut app = app_with(
+        ThemeName::Default,
+        GlyphSet::Unicode,
+        Snapshot { about: "Two halves mine.".to_owned(), ..usual() },
+    );
     for is_shown in [false, true, false] {
         assert_eq!(text(&drawn(&mut app, 120, 36)).contains("Two halves mine."), is_shown);
         press(&mut app, "i");
@@ -82,7 +101,8 @@ fn description_opens_with_the_first_key_press() {
 #[test]
 fn story_returns_to_the_stage_unless_the_user_has_left_it() {
     for (keys, view, returns) in [("", Some("chain"), true), ("1P", None, false)] {
-        let (mut snapshot, mut app) = (usual(), app_with(ThemeName::Default, GlyphSet::Unicode, usual()));
+        let (mut snapshot, mut app) =
+            (usual(), app_with(ThemeName::Default, GlyphSet::Unicode, usual()));
         press(&mut app, keys);
         tell(&mut snapshot, Scene { view: view.map(str::to_owned), ..Scene::default() });
         show(&mut app, snapshot.clone());
@@ -96,14 +116,31 @@ fn story_returns_to_the_stage_unless_the_user_has_left_it() {
 #[test]
 fn every_panel_fits_every_screen_and_has_only_ascii_where_it_must() {
     use StagePanel::{Block, Chain, Curve, Download, Figures, Mempool, Network, Peers};
-    let figures = Figures { title: None, show: vec![StageFigure::Sources, StageFigure::Payment, StageFigure::Hops] };
+    let figures = Figures {
+        title: None,
+        show: vec![StageFigure::Sources, StageFigure::Payment, StageFigure::Hops],
+    };
     let curve = Curve { figure: StageFigure::Stale, beside: None };
-    let panels = [Network, Chain, figures, curve, Mempool, Peers, Download, Block { mark: Some(BlockPart::Nonce) }];
-    let runs = [snapshots::partitioned, snapshots::downloading, snapshots::regions, |tick| snapshots::cluster(100, tick)];
+    let panels = [
+        Network,
+        Chain,
+        figures,
+        curve,
+        Mempool,
+        Peers,
+        Download,
+        Block { mark: Some(BlockPart::Nonce) },
+    ];
+    let runs = [snapshots::partitioned, snapshots::downloading, snapshots::regions, |tick| {
+        snapshots::cluster(100, tick)
+    }];
     for (run, panel) in runs.iter().flat_map(|run| panels.iter().map(move |panel| (run, panel))) {
         for count in 1..=3 {
-            let mut app =
-                app_with(ThemeName::Default, GlyphSet::Ascii, with_stage(run(snapshots::TICK), vec![panel.clone(); count]));
+            let mut app = app_with(
+                ThemeName::Default,
+                GlyphSet::Ascii,
+                with_stage(run(snapshots::TICK), vec![panel.clone(); count]),
+            );
             (0..2).for_each(|_| _ = app.animate(Duration::from_secs(1)));
             for (width, height) in [(60, 15), (61, 50), (80, 24), (100, 30), (250, 16)] {
                 let page = text(&drawn(&mut app, width, height));
@@ -131,9 +168,16 @@ fn panels_count_the_waiting_payments_that_are_not_listed() {
     snapshot.payments = vec![Arc::clone(waiting); 317];
     snapshot.waiting_payments = Some(651);
 
-    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, with_stage(snapshot, vec![StagePanel::Mempool]));
+    let mut app = app_with(
+        ThemeName::Default,
+        GlyphSet::Unicode,
+        with_stage(snapshot, vec![StagePanel::Mempool]),
+    );
     let shown = page(&mut app);
-    assert!(shown.contains("317 of the pending payments") && shown.contains("651 pending"), "{shown}");
+    assert!(
+        shown.contains("317 of the pending payments") && shown.contains("651 pending"),
+        "{shown}"
+    );
 
     press(&mut app, "9");
     let shown = page(&mut app);
@@ -144,11 +188,13 @@ fn panels_count_the_waiting_payments_that_are_not_listed() {
 fn next_block_has_what_the_miner_has_selected() {
     let mut snapshot = with_stage(usual(), vec![StagePanel::Mempool]);
     // The highest fee has to wait, as it does behind a missing nonce.
-    snapshot.payments =
-        [(1, 90), (2, 10)].map(|(number, fee)| Arc::new(payments::payment(number, fee, PaymentStatus::Pending))).into();
+    snapshot.payments = [(1, 90), (2, 10)]
+        .map(|(number, fee)| Arc::new(payments::payment(number, fee, PaymentStatus::Pending)))
+        .into();
     let screen = |selection: Option<&[TxId]>| {
         let snapshot = Snapshot { next_block: selection.map(Arc::from), ..snapshot.clone() };
-        let text = text(&drawn(&mut app_with(ThemeName::Default, GlyphSet::Unicode, snapshot), 120, 36));
+        let text =
+            text(&drawn(&mut app_with(ThemeName::Default, GlyphSet::Unicode, snapshot), 120, 36));
         (text.contains("next block"), text.contains("have to wait"))
     };
 
@@ -164,21 +210,27 @@ fn high_fee_that_has_to_wait_is_explained() {
     let payment = |(nonce, fee)| Arc::new(payments::payment(nonce, fee, PaymentStatus::Pending));
     let mut of_other_payer = payments::payment(9, 1, PaymentStatus::Pending);
     of_other_payer.transfer.from.0 = [0xef; 32];
-    snapshot.payments = [payment((1, 5)), payment((2, 1)), payment((3, 90)), Arc::new(of_other_payer)].into();
+    snapshot.payments =
+        [payment((1, 5)), payment((2, 1)), payment((3, 90)), Arc::new(of_other_payer)].into();
 
     // In the last case, the miner had room for the third payment, so it can't have received it yet.
     for (selected, is_explained) in [(&[1][..], true), (&[1, 2], true), (&[1, 2, 9], false)] {
         Arc::make_mut(snapshot.stage.as_mut().unwrap()).block_capacity = selected.len() as u64;
         snapshot.next_block = Some(selected.iter().map(|number| TxId([*number; 32])).collect());
         let shown = page(&mut app_with(ThemeName::Default, GlyphSet::Unicode, snapshot.clone()));
-        assert_eq!(shown.contains("▒ behind an earlier one from its payer"), is_explained, "{shown}");
+        assert_eq!(
+            shown.contains("▒ behind an earlier one from its payer"),
+            is_explained,
+            "{shown}"
+        );
     }
 }
 
 #[test]
 fn payment_is_not_held_back_while_the_block_has_room() {
     let mut snapshot = with_stage(usual(), vec![StagePanel::Mempool]);
-    snapshot.payments = [1, 2].map(|nonce| Arc::new(payments::payment(nonce, 5, PaymentStatus::Pending))).into();
+    snapshot.payments =
+        [1, 2].map(|nonce| Arc::new(payments::payment(nonce, 5, PaymentStatus::Pending))).into();
     snapshot.next_block = Some([TxId([1; 32])].into());
 
     for (capacity, is_held_back) in [(1, true), (2, false)] {

@@ -40,9 +40,11 @@ latency = "20ms"
 
 const LATE: u32 = 5;
 
-/// The run at one of the moments that the tests look at. It is played once, because mining its chain takes seconds.
+/// The run at one of the moments that the tests look at. It is played once, because mining its
+/// chain takes seconds.
 fn after(seconds: u64) -> RunSnapshot {
-    static MOMENTS: LazyLock<BTreeMap<u64, RunSnapshot>> = LazyLock::new(|| play(&[3, 18, 40, 160]));
+    static MOMENTS: LazyLock<BTreeMap<u64, RunSnapshot>> =
+        LazyLock::new(|| play(&[3, 18, 40, 160]));
     MOMENTS[&seconds].clone()
 }
 
@@ -62,7 +64,8 @@ fn play(moments: &[u64]) -> BTreeMap<u64, RunSnapshot> {
 }
 
 fn sync_view(snapshot: RunSnapshot, keys: &str) -> App {
-    let mut app = App::new(Options { theme: ThemeName::Dark, colors: ColorDepth::Rgb, ..Options::default() });
+    let mut app =
+        App::new(Options { theme: ThemeName::Dark, colors: ColorDepth::Rgb, ..Options::default() });
     app.set_run_snapshot(snapshot);
     press(&mut app, keys);
     app
@@ -81,12 +84,23 @@ fn assert_shows(app: &mut App, parts: &[&str]) {
 fn view_opens_on_the_node_that_is_behind_and_says_what_it_waits_for() {
     let mut app = sync_view(after(3), "5");
     assert_eq!(app.ui.node, LATE);
-    assert_shows(&mut app, &["Catching up", "5 peers, which report block 400", "0 of 400", "for headers"]);
+    assert_shows(
+        &mut app,
+        &["Catching up", "5 peers, which report block 400", "0 of 400", "for headers"],
+    );
 
     let mut app = sync_view(after(18), "5");
     assert_shows(
         &mut app,
-        &["✓ Check headers", "400 from n", "Receiving 3", "Validation is waiting for block", " left", "Sources", "□"],
+        &[
+            "✓ Check headers",
+            "400 from n",
+            "Receiving 3",
+            "Validation is waiting for block",
+            " left",
+            "Sources",
+            "□",
+        ],
     );
 }
 
@@ -95,13 +109,18 @@ fn blocks_have_the_colors_of_their_senders() {
     let snapshot = after(40);
     let senders = &snapshot.sync_details[&LATE].last.as_ref().unwrap().senders;
     for peer in &snapshot.node(LATE).unwrap().peers {
-        let sent = (1..=400).filter(|height| senders.of(*height) == Some(&peer.name)).count() as u64;
+        let sent =
+            (1..=400).filter(|height| senders.of(*height) == Some(&peer.name)).count() as u64;
         assert_eq!(sent, peer.received_blocks, "{}", peer.name);
     }
 
     let buf = drawn(&mut sync_view(snapshot, "5G\n"), 130, 40);
-    let mut colors: Vec<_> =
-        buf.content.iter().filter(|cell| cell.symbol() == "■").map(|cell| format!("{:?}", cell.fg)).collect();
+    let mut colors: Vec<_> = buf
+        .content
+        .iter()
+        .filter(|cell| cell.symbol() == "■")
+        .map(|cell| format!("{:?}", cell.fg))
+        .collect();
     colors.sort();
     colors.dedup();
     assert!(colors.len() >= 3, "{colors:?}");
@@ -115,12 +134,17 @@ fn view_shows_the_last_catch_up_once_nothing_is_missing() {
     assert!(!page.contains("100%") && !page.contains("ETA"), "{page}");
 
     press(&mut app, "G\n");
-    assert_shows(&mut app, &["Last caught up", "400 blocks in 2", "Last catch-up", "is behind", "█"]);
+    assert_shows(
+        &mut app,
+        &["Last caught up", "400 blocks in 2", "Last catch-up", "is behind", "█"],
+    );
 }
 
 #[test]
 fn chart_of_the_lag_appears_only_while_it_has_something_to_show() {
-    let shows_chart = |snapshot, keys| text(&drawn(&mut sync_view(snapshot, keys), 130, 40)).contains("last 2 minutes");
+    let shows_chart = |snapshot, keys| {
+        text(&drawn(&mut sync_view(snapshot, keys), 130, 40)).contains("last 2 minutes")
+    };
     assert!(shows_chart(after(40), "5G"));
     assert!(!shows_chart(after(40), "5"), "this node was never behind");
     assert!(!shows_chart(after(40), "5\n"));

@@ -20,7 +20,9 @@ fn stage_with(panel: &str) -> RunSnapshot {
     let changes = [
         r#"engine="simulation""#.to_owned(),
         r#"stage=[{ panel = "chain" }]"#.to_owned(),
-        format!(r#"timeline=[{{ at = "40s", stage = [{{ panel = "{panel}" }}], note = "Try it." }}]"#),
+        format!(
+            r#"timeline=[{{ at = "40s", stage = [{{ panel = "{panel}" }}], note = "Try it." }}]"#
+        ),
     ];
     played_preset(&Preset::find_with("ring-8", &changes).unwrap(), Duration::from_secs(41))
 }
@@ -71,7 +73,8 @@ fn send(app: &mut App, bytes: &str) -> Vec<HostCommand> {
 fn editing_key() -> impl Strategy<Value = String> {
     prop_oneof![
         3 => "[ -~é漢]",
-        // Keys with Alt. Those in the second row look like the start of a sequence until the next key.
+        // Keys with Alt. Those in the second row look like the start of a sequence until the next
+        // key.
         3 => "\x1b[ -NQ-Za-z\x7f\x08\r\té]",
         1 => "\x1b[\\[\\]OP_^]q",
         1 => "[\x01\x05\x08\x0b\x15\x17\x7f]",
@@ -135,13 +138,17 @@ fn every_field_has_the_editing_keys_of_a_shell() {
 
 #[test]
 fn every_field_places_the_cursor_of_the_terminal() {
-    for (keys, covered) in [("a漢❤\u{fe0f} Z\x1bb", "Z"), ("e\u{301} 👍\u{1f3fd}\x1bb", "👍")] {
+    for (keys, covered) in [("a漢❤\u{fe0f} Z\x1bb", "Z"), ("e\u{301} 👍\u{1f3fd}\x1bb", "👍")]
+    {
         for mut app in fields() {
             send(&mut app, &format!("{}{keys}", "x".repeat(200)));
             let mut buf = Buffer::empty(Rect::new(0, 0, 80, 24));
             let cursor = app.draw_without_cursor(buf.area, &mut buf).expect("a field is open");
             assert_eq!(buf[cursor].symbol(), covered, "{}", text(&buf));
-            assert!(!buf[cursor].modifier.contains(Modifier::REVERSED), "the terminal would reverse it again");
+            assert!(
+                !buf[cursor].modifier.contains(Modifier::REVERSED),
+                "the terminal would reverse it again"
+            );
 
             let in_browser = drawn(&mut app, 80, 24);
             assert!(in_browser[cursor].modifier.contains(Modifier::REVERSED));
@@ -181,7 +188,10 @@ fn two_ctrl_cs_quit_from_a_command_over_a_text_on_the_stage() {
     press(&mut app, ":");
     show(&mut app, HASHING.clone());
     assert_eq!(app.command_for(&Input::Key(CONTROL_C).into()), None);
-    assert_eq!(app.command_for(&Input::Key(CONTROL_C).into()), Some(HostCommand::Playback(PlaybackRequest::Quit)));
+    assert_eq!(
+        app.command_for(&Input::Key(CONTROL_C).into()),
+        Some(HostCommand::Playback(PlaybackRequest::Quit))
+    );
 }
 
 #[test]

@@ -8,19 +8,35 @@ use rumormill_scenario::testing::run::transaction;
 use rumormill_scenario::testing::run::{Run, id};
 use std::time::Duration;
 
-/// Twenty minutes in which carol has crashed, alice has banned a peer, visitors have come and gone, and bob has fallen silent.
+/// Twenty minutes in which carol has crashed, alice has banned a peer, visitors have come and gone,
+/// and bob has fallen silent.
 fn watched() -> RunSnapshot {
     let mut run = Run::of_kind(RunKind::Watch, &["alice", "bob", "carol"], 1_700_000_000);
     (0..2).for_each(|node| run.started(0, node, 0));
     let peer = NamedPeer { id: id(9), name: "mallory".to_owned() };
-    let ban = Happening::Banned { peer, reason: "sent an invalid block".to_owned(), is_by_user: false };
-    for (millis, node, what) in [(0, 2, Happening::Started), (300_000, 2, Happening::Crashed), (600_000, 0, ban)] {
-        run.apply(millis, RunEvent::Incidents { node, incidents: vec![Incident { at: run.now(millis), what }] });
+    let ban =
+        Happening::Banned { peer, reason: "sent an invalid block".to_owned(), is_by_user: false };
+    for (millis, node, what) in
+        [(0, 2, Happening::Started), (300_000, 2, Happening::Crashed), (600_000, 0, ban)]
+    {
+        run.apply(
+            millis,
+            RunEvent::Incidents { node, incidents: vec![Incident { at: run.now(millis), what }] },
+        );
     }
     run.started(384_000, 2, 0);
-    [(0, 1), (0, 2), (1, 2)].into_iter().zip(1..).for_each(|((node, peer), link)| run.connect(384_100, node, peer, link));
+    [(0, 1), (0, 2), (1, 2)]
+        .into_iter()
+        .zip(1..)
+        .for_each(|((node, peer), link)| run.connect(384_100, node, peer, link));
     for visitor in 10..20 {
-        run.connect_end(u64::from(visitor) * 60_000, 0, id(visitor), visitor.into(), Direction::Inbound);
+        run.connect_end(
+            u64::from(visitor) * 60_000,
+            0,
+            id(visitor),
+            visitor.into(),
+            Direction::Inbound,
+        );
         run.disconnect(u64::from(visitor) * 60_000 + 9_000, 0, visitor, visitor.into());
     }
     run.traffic(1_188_000, 1, &[]);
@@ -35,16 +51,23 @@ fn first_view() {
 
 #[test]
 fn small_screen_has_the_newest_events() {
-    let page = text(&drawn(&mut app_with(ThemeName::Default, GlyphSet::Unicode, watched()), 80, 24));
-    let rows = ["22:33:08  bob stopped answering", "22:32:29  :8019 left alice"].map(|row| page.find(row));
+    let page =
+        text(&drawn(&mut app_with(ThemeName::Default, GlyphSet::Unicode, watched()), 80, 24));
+    let rows =
+        ["22:33:08  bob stopped answering", "22:32:29  :8019 left alice"].map(|row| page.find(row));
     assert!(rows[0].is_some() && rows.is_sorted() && !page.contains("carol crashed"), "{page}");
 }
 
 #[test]
 fn node_that_crashed_before_anybody_watched_has_no_zeros() {
     let mut run = Run::of_kind(RunKind::Watch, &["ben"], 1_700_000_000);
-    let incidents = [Happening::Started, Happening::Crashed].map(|what| Incident { at: run.now(0), what }).into();
-    run.apply(1_000, RunEvent::Offline { node: 0, id: id(0), address: ([127, 0, 0, 1], 8080).into(), incidents });
+    let incidents = [Happening::Started, Happening::Crashed]
+        .map(|what| Incident { at: run.now(0), what })
+        .into();
+    run.apply(
+        1_000,
+        RunEvent::Offline { node: 0, id: id(0), address: ([127, 0, 0, 1], 8080).into(), incidents },
+    );
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, run.run_snapshot(2_000));
 
     for view in ViewId::ALL {
@@ -59,8 +82,9 @@ fn node_that_crashed_before_anybody_watched_has_no_zeros() {
 #[test]
 fn all_views_fit_any_screen() {
     let mut app = app_with(ThemeName::Default, GlyphSet::Ascii, watched());
-    for (view, (width, height)) in
-        ViewId::ALL.iter().flat_map(|view| (0..140).step_by(7).map(move |width| (view, (width, width / 3))))
+    for (view, (width, height)) in ViewId::ALL
+        .iter()
+        .flat_map(|view| (0..140).step_by(7).map(move |width| (view, (width, width / 3))))
     {
         press(&mut app, &view.digit().to_string());
         let page = text(&drawn(&mut app, width, height));
@@ -74,14 +98,30 @@ fn log_has_no_generated_payments_and_one_warning_for_an_address_that_keeps_faili
     run.started(0, 0, 0);
     let address = ([127, 0, 0, 1], 8009).into();
     for second in 1..10 {
-        run.event(second * 1_000, 0, Event::DialFailed { address, reason: DialError::Refused, retry_in: Duration::from_secs(1) });
-        run.event(second * 1_000, 0, Event::TransactionAccepted { id: transaction(second), from: None });
+        run.event(
+            second * 1_000,
+            0,
+            Event::DialFailed {
+                address,
+                reason: DialError::Refused,
+                retry_in: Duration::from_secs(1),
+            },
+        );
+        run.event(
+            second * 1_000,
+            0,
+            Event::TransactionAccepted { id: transaction(second), from: None },
+        );
     }
 
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, run.run_snapshot(10_000));
     press(&mut app, "8");
     let page = text(&drawn(&mut app, 130, 40));
-    assert_eq!(["trying again", "submitted"].map(|text| page.matches(text).count()), [1, 0], "{page}");
+    assert_eq!(
+        ["trying again", "submitted"].map(|text| page.matches(text).count()),
+        [1, 0],
+        "{page}"
+    );
 }
 
 #[test]
@@ -119,5 +159,8 @@ fn empty_watch_names_a_cluster_that_it_cannot_reach() {
 
     run.run_state.set_unreachable(vec!["your cluster hello has no RPC server".to_owned()]);
     let page = text(&drawn(&mut dozen::showing(run.run_snapshot(2_000)), 80, 24));
-    assert!(page.contains("your cluster hello has no RPC server") && !page.contains("None of"), "{page}");
+    assert!(
+        page.contains("your cluster hello has no RPC server") && !page.contains("None of"),
+        "{page}"
+    );
 }

@@ -1,6 +1,8 @@
 //! The table of `:` commands, and how each one reads its arguments.
 
-use crate::input::arguments::{Arguments, Kind, parse_duration, parse_percent, parse_rate, parse_share};
+use crate::input::arguments::{
+    Arguments, Kind, parse_duration, parse_percent, parse_rate, parse_share,
+};
 use crate::input::fault_keys::{self, LINK_FAULT, NODE_FAULT};
 use crate::input::outcome::Outcome;
 use crate::input::{payment, rumor};
@@ -11,7 +13,8 @@ use rumormill_scenario::limits::{DEFAULT_MISCONDUCT, MAX_MINED_BLOCKS};
 use rumormill_scenario::preset::{DoubleSpend, Fault};
 use rumormill_scenario::read_fault;
 use rumormill_scenario::state::model::{
-    Capability, ClassTopology, FaultRequest, HostCommand, Misconduct, NodeRequest, RunRequest, UndoTarget,
+    Capability, ClassTopology, FaultRequest, HostCommand, Misconduct, NodeRequest, RunRequest,
+    UndoTarget,
 };
 use rumormill_scenario::values::{LinkChange, Selection};
 use strum::VariantArray;
@@ -27,7 +30,13 @@ pub(super) struct Command {
     pub parse: Parse,
 }
 
-const fn command(name: &'static str, arguments: &'static str, requires: Requires, help: &'static str, parse: Parse) -> Command {
+const fn command(
+    name: &'static str,
+    arguments: &'static str,
+    requires: Requires,
+    help: &'static str,
+    parse: Parse,
+) -> Command {
     Command { name, arguments, help, requires, parse }
 }
 
@@ -37,20 +46,32 @@ fn send(command: HostCommand) -> Result<Outcome, String> {
 
 /// Without a node, a command applies to the selected one.
 pub(super) const COMMANDS: &[Command] = &[
-    command("kill", "[NODE] [TIME]", Can(Capability::ClusterFaults), "kills a node like kill -9", |arguments| {
-        let node = arguments.node();
-        send(HostCommand::inject(Fault::Kill(node.into()), arguments.duration(NODE_FAULT)))
-    }),
+    command(
+        "kill",
+        "[NODE] [TIME]",
+        Can(Capability::ClusterFaults),
+        "kills a node like kill -9",
+        |arguments| {
+            let node = arguments.node();
+            send(HostCommand::inject(Fault::Kill(node.into()), arguments.duration(NODE_FAULT)))
+        },
+    ),
     command("restart", "[NODE]", Can(Capability::ClusterFaults), "restarts a node", |arguments| {
         send(HostCommand::inject(Fault::Restart(arguments.node().into()), None))
     }),
-    command("pause-node", "[NODE] [TIME]", Can(Capability::NetworkFaults), "pauses a node, or resumes it", |arguments| {
-        let node = arguments.node();
-        if fault_keys::active_pause(arguments.ui, node) {
-            return send(HostCommand::undo(UndoTarget::Pause(node)));
-        }
-        send(HostCommand::inject(Fault::Pause(node.into()), arguments.duration(NODE_FAULT)))
-    }),
+    command(
+        "pause-node",
+        "[NODE] [TIME]",
+        Can(Capability::NetworkFaults),
+        "pauses a node, or resumes it",
+        |arguments| {
+            let node = arguments.node();
+            if fault_keys::active_pause(arguments.ui, node) {
+                return send(HostCommand::undo(UndoTarget::Pause(node)));
+            }
+            send(HostCommand::inject(Fault::Pause(node.into()), arguments.duration(NODE_FAULT)))
+        },
+    ),
     command(
         "partition",
         "NODE... [TIME]",
@@ -60,13 +81,20 @@ pub(super) const COMMANDS: &[Command] = &[
             let group = arguments.nodes();
             match group.len() {
                 0 => Err("partition needs the nodes of one side, as in partition n0 n1".to_owned()),
-                _ => send(HostCommand::inject(Fault::separate(group), arguments.duration(LINK_FAULT))),
+                _ => send(HostCommand::inject(
+                    Fault::separate(group),
+                    arguments.duration(LINK_FAULT),
+                )),
             }
         },
     ),
-    command("cut", "[NODE] [NODE] [TIME]", Can(Capability::NetworkFaults), "cuts a link, or all links of a node", |arguments| {
-        arguments.link(|_| Ok(LinkChange::cut()))
-    }),
+    command(
+        "cut",
+        "[NODE] [NODE] [TIME]",
+        Can(Capability::NetworkFaults),
+        "cuts a link, or all links of a node",
+        |arguments| arguments.link(|_| Ok(LinkChange::cut())),
+    ),
     command(
         "latency",
         "[NODE] [NODE] DELAY [TIME]",
@@ -87,7 +115,9 @@ pub(super) const COMMANDS: &[Command] = &[
         "drops packets, as in loss n0 n1 20%",
         |arguments| {
             arguments.link(|rest| {
-                rest.take(Kind::Share, parse_percent).map(LinkChange::loss).ok_or("loss needs a share, as in loss n0 20%")
+                rest.take(Kind::Share, parse_percent)
+                    .map(LinkChange::loss)
+                    .ok_or("loss needs a share, as in loss n0 20%")
             })
         },
     ),
@@ -121,35 +151,70 @@ pub(super) const COMMANDS: &[Command] = &[
         Can(Capability::AddNodes),
         "adds a node with links to these nodes, or a practice peer",
         |arguments| {
-            let peers = Some(arguments.nodes()).filter(|peers| !peers.is_empty()).unwrap_or_else(|| vec![arguments.ui.node]);
-            send(HostCommand::Fault(FaultRequest::Add { node: None, to: Selection::of_nodes(peers), bandwidth: None }))
+            let peers = Some(arguments.nodes())
+                .filter(|peers| !peers.is_empty())
+                .unwrap_or_else(|| vec![arguments.ui.node]);
+            send(HostCommand::Fault(FaultRequest::Add {
+                node: None,
+                to: Selection::of_nodes(peers),
+                bandwidth: None,
+            }))
         },
     ),
-    command("remove", "[NODE]", Can(Capability::ClusterFaults), "removes a node from the run", |arguments| {
-        send(HostCommand::inject(Fault::Remove(arguments.node().into()), None))
-    }),
-    command("link", "[NODE] NODE", Can(Capability::ClusterFaults), "links two nodes", |arguments| {
-        let (from, to) = arguments.pair().ok_or("link needs another node, as in link n0 n5")?;
-        send(HostCommand::inject(Fault::Connect { from, to }, None))
-    }),
-    command("unlink", "[NODE] NODE", Can(Capability::ClusterFaults), "removes the link between two nodes", |arguments| {
-        let (from, to) = arguments.pair().ok_or("unlink needs another node, as in unlink n0 n1")?;
-        send(HostCommand::inject(Fault::Unlink { from, to }, None))
-    }),
-    command("power", "[NODE] PERCENT", Can(Capability::ClusterFaults), "gives a node a share of the hash power", |arguments| {
-        let node = arguments.node();
-        let share = arguments.take(Kind::Share, parse_share).ok_or("power needs a share, as in power n3 40%")?;
-        send(HostCommand::inject(Fault::HashPower { share, node }, None))
-    }),
+    command(
+        "remove",
+        "[NODE]",
+        Can(Capability::ClusterFaults),
+        "removes a node from the run",
+        |arguments| send(HostCommand::inject(Fault::Remove(arguments.node().into()), None)),
+    ),
+    command(
+        "link",
+        "[NODE] NODE",
+        Can(Capability::ClusterFaults),
+        "links two nodes",
+        |arguments| {
+            let (from, to) = arguments.pair().ok_or("link needs another node, as in link n0 n5")?;
+            send(HostCommand::inject(Fault::Connect { from, to }, None))
+        },
+    ),
+    command(
+        "unlink",
+        "[NODE] NODE",
+        Can(Capability::ClusterFaults),
+        "removes the link between two nodes",
+        |arguments| {
+            let (from, to) =
+                arguments.pair().ok_or("unlink needs another node, as in unlink n0 n1")?;
+            send(HostCommand::inject(Fault::Unlink { from, to }, None))
+        },
+    ),
+    command(
+        "power",
+        "[NODE] PERCENT",
+        Can(Capability::ClusterFaults),
+        "gives a node a share of the hash power",
+        |arguments| {
+            let node = arguments.node();
+            let share = arguments
+                .take(Kind::Share, parse_share)
+                .ok_or("power needs a share, as in power n3 40%")?;
+            send(HostCommand::inject(Fault::HashPower { share, node }, None))
+        },
+    ),
     command(
         "double-spend",
         "[NODE] VICTIM [CONFIRMATIONS]",
         Can(Capability::ClusterFaults),
         "has a miner pay and take it back",
         |arguments| {
-            let (attacker, victim) = arguments.pair().ok_or("double-spend needs a victim, as in double-spend n3 n0 2")?;
+            let (attacker, victim) = arguments
+                .pair()
+                .ok_or("double-spend needs a victim, as in double-spend n3 n0 2")?;
             let mut attempt = DoubleSpend::against(victim);
-            attempt.confirmations = arguments.take(Kind::Number, |text, _| text.parse().ok()).unwrap_or(attempt.confirmations);
+            attempt.confirmations = arguments
+                .take(Kind::Number, |text, _| text.parse().ok())
+                .unwrap_or(attempt.confirmations);
             send(HostCommand::Fault(FaultRequest::DoubleSpend { attacker, attempt, share: None }))
         },
     ),
@@ -162,21 +227,28 @@ pub(super) const COMMANDS: &[Command] = &[
             let how = arguments.take(Kind::Word, |text, _| text.parse().ok());
             let node = arguments.node();
             let duration = arguments.duration(None).unwrap_or(DEFAULT_MISCONDUCT);
-            let how = how.ok_or_else(|| format!("misbehave needs one of {}", words_of("misbehave").join(", ")))?;
+            let how = how.ok_or_else(|| {
+                format!("misbehave needs one of {}", words_of("misbehave").join(", "))
+            })?;
             send(HostCommand::Fault(FaultRequest::Misbehave { node, how, duration }))
         },
     ),
-    command("behave", "[NODE]", Can(Capability::Misbehavior), "ends a node's misbehavior; a cluster pardons it", |arguments| {
-        send(HostCommand::undo(UndoTarget::Misbehavior(arguments.node())))
-    }),
+    command(
+        "behave",
+        "[NODE]",
+        Can(Capability::Misbehavior),
+        "ends a node's misbehavior; a cluster pardons it",
+        |arguments| send(HostCommand::undo(UndoTarget::Misbehavior(arguments.node()))),
+    ),
     command(
         "mining",
         "[NODE|all] on|off",
         Can(Capability::Mining),
         "starts or stops mining, as in mining all off",
         |arguments| {
-            let is_on =
-                arguments.take(Kind::Word, |text, _| ["off", "on"].iter().position(|word| *word == text)).map(|on| on == 1);
+            let is_on = arguments
+                .take(Kind::Word, |text, _| ["off", "on"].iter().position(|word| *word == text))
+                .map(|on| on == 1);
             let node = if arguments.take_word("all") { None } else { Some(arguments.node()) };
             let is_on = is_on.ok_or("mining needs on or off, as in mining n3 off")?;
             send(match node {
@@ -185,23 +257,43 @@ pub(super) const COMMANDS: &[Command] = &[
             })
         },
     ),
-    command("undo", "[FAULT]", Can(Capability::Faults), "undoes your last action, or the fault with a number", |arguments| {
-        match arguments.take(Kind::Number, |text, _| text.trim_start_matches('#').parse().ok()) {
+    command(
+        "undo",
+        "[FAULT]",
+        Can(Capability::Faults),
+        "undoes your last action, or the fault with a number",
+        |arguments| match arguments
+            .take(Kind::Number, |text, _| text.trim_start_matches('#').parse().ok())
+        {
             None => send(arguments.ui.undo_command()),
             number => send(HostCommand::undo(UndoTarget::Fault(number))),
-        }
+        },
+    ),
+    command("clear", "", Can(Capability::Faults), "undoes all faults", |_| {
+        send(HostCommand::undo(UndoTarget::AllFaults))
     }),
-    command("clear", "", Can(Capability::Faults), "undoes all faults", |_| send(HostCommand::undo(UndoTarget::AllFaults))),
-    command("save", "[NAME]", Can(Capability::ClusterFaults), "saves your changes as a preset", |arguments| {
-        match arguments.words[..] {
+    command(
+        "save",
+        "[NAME]",
+        Can(Capability::ClusterFaults),
+        "saves your changes as a preset",
+        |arguments| match arguments.words[..] {
             [] => send(HostCommand::Run(RunRequest::SavePreset(None))),
-            _ => send(HostCommand::Run(RunRequest::SavePreset(Some(std::mem::take(&mut arguments.words).join(" "))))),
-        }
-    }),
-    command("connect", "[NODE] ADDRESS", Can(Capability::NodeRequests), "connects a node to an address", |arguments| {
-        let address = arguments.address("connect")?;
-        send(HostCommand::Node(arguments.node(), NodeRequest::Connect { address }))
-    }),
+            _ => send(HostCommand::Run(RunRequest::SavePreset(Some(
+                std::mem::take(&mut arguments.words).join(" "),
+            )))),
+        },
+    ),
+    command(
+        "connect",
+        "[NODE] ADDRESS",
+        Can(Capability::NodeRequests),
+        "connects a node to an address",
+        |arguments| {
+            let address = arguments.address("connect")?;
+            send(HostCommand::Node(arguments.node(), NodeRequest::Connect { address }))
+        },
+    ),
     command(
         "forget",
         "[NODE] ADDRESS",
@@ -219,17 +311,25 @@ pub(super) const COMMANDS: &[Command] = &[
         "links the members of a class: free, line, ring, star, mesh or random",
         |arguments| {
             let topology = arguments.take(Kind::Topology, |text, _| text.parse().ok());
-            let topology = topology.ok_or_else(|| format!("topology needs one of {}", ClassTopology::NAMES.join(", ")))?;
+            let topology = topology.ok_or_else(|| {
+                format!("topology needs one of {}", ClassTopology::NAMES.join(", "))
+            })?;
             send(HostCommand::Run(RunRequest::Topology(topology)))
         },
     ),
-    command("mine", "[NODE] [BLOCKS]", Can(Capability::NodeRequests), "has a node mine blocks now, as in mine 3", |arguments| {
-        let blocks = arguments.take(Kind::Number, |text, _| text.parse().ok()).unwrap_or(1);
-        if !(1..=MAX_MINED_BLOCKS).contains(&blocks) {
-            return Err(format!("mine takes 1 to {MAX_MINED_BLOCKS} blocks"));
-        }
-        send(HostCommand::Node(arguments.node(), NodeRequest::Mine { blocks }))
-    }),
+    command(
+        "mine",
+        "[NODE] [BLOCKS]",
+        Can(Capability::NodeRequests),
+        "has a node mine blocks now, as in mine 3",
+        |arguments| {
+            let blocks = arguments.take(Kind::Number, |text, _| text.parse().ok()).unwrap_or(1);
+            if !(1..=MAX_MINED_BLOCKS).contains(&blocks) {
+                return Err(format!("mine takes 1 to {MAX_MINED_BLOCKS} blocks"));
+            }
+            send(HostCommand::Node(arguments.node(), NodeRequest::Mine { blocks }))
+        },
+    ),
     command(
         "publish",
         "[NODE] [TEXT]",
@@ -254,17 +354,38 @@ pub(super) const COMMANDS: &[Command] = &[
             send(HostCommand::Node(arguments.ui.node, NodeRequest::Disconnect { id, name }))
         },
     ),
-    command("ban", "PEER [TIME]", Can(Capability::NodeRequests), "bans a peer of the selected node", |arguments| {
-        let (id, name) = arguments.peer()?;
-        send(HostCommand::Node(arguments.ui.node, NodeRequest::Ban { id, name, duration: arguments.duration(None) }))
+    command(
+        "ban",
+        "PEER [TIME]",
+        Can(Capability::NodeRequests),
+        "bans a peer of the selected node",
+        |arguments| {
+            let (id, name) = arguments.peer()?;
+            send(HostCommand::Node(
+                arguments.ui.node,
+                NodeRequest::Ban { id, name, duration: arguments.duration(None) },
+            ))
+        },
+    ),
+    command(
+        "unban",
+        "BANNED",
+        Can(Capability::NodeRequests),
+        "lifts a ban of the selected node",
+        |arguments| {
+            let (id, name) = arguments.ban()?;
+            send(HostCommand::Node(arguments.ui.node, NodeRequest::Unban { id, name }))
+        },
+    ),
+    command("pause", "", Can(Capability::Pause), "pauses or resumes the run", |_| {
+        Ok(Outcome::Perform(Action::Pause))
     }),
-    command("unban", "BANNED", Can(Capability::NodeRequests), "lifts a ban of the selected node", |arguments| {
-        let (id, name) = arguments.ban()?;
-        send(HostCommand::Node(arguments.ui.node, NodeRequest::Unban { id, name }))
+    command("freeze", "", Requires::Nothing, "freezes or unfreezes the screen", |_| {
+        Ok(Outcome::Perform(Action::Freeze))
     }),
-    command("pause", "", Can(Capability::Pause), "pauses or resumes the run", |_| Ok(Outcome::Perform(Action::Pause))),
-    command("freeze", "", Requires::Nothing, "freezes or unfreezes the screen", |_| Ok(Outcome::Perform(Action::Freeze))),
-    command("help", "", Requires::Nothing, "shows all keys", |_| Ok(Outcome::Perform(Action::Help))),
+    command("help", "", Requires::Nothing, "shows all keys", |_| {
+        Ok(Outcome::Perform(Action::Help))
+    }),
     command("quit", "", Requires::Nothing, "ends the run", |_| Ok(Outcome::Perform(Action::Quit))),
 ];
 
@@ -293,5 +414,7 @@ pub(super) fn words_of(command: &str) -> Vec<&'static str> {
 /// The command that the user probably meant by an unknown word.
 pub(super) fn meant_command(word: &str, ui: &UiState) -> Option<&'static Command> {
     let (_, name) = OTHER_NAMES.iter().find(|(other, _)| *other == word)?;
-    COMMANDS.iter().find(|command| command.name == *name && command.requires.is_met(ui.key_context()))
+    COMMANDS
+        .iter()
+        .find(|command| command.name == *name && command.requires.is_met(ui.key_context()))
 }

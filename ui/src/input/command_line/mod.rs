@@ -30,7 +30,8 @@ fn find_block<'a>(text: &str, ui: &'a UiState) -> Option<&'a ChainBlock> {
     by_height.or_else(|| blocks().find(|block| starts_id(text, &block.id)))
 }
 
-/// Drops the colon with which the manual writes a command. That of a node's name, such as `:8081`, stays.
+/// Drops the colon with which the manual writes a command. That of a node's name, such as `:8081`,
+/// stays.
 pub(crate) fn without_prompt(text: &str) -> &str {
     match text.trim_start().strip_prefix(':') {
         Some(command) if command.starts_with(char::is_alphabetic) => command,
@@ -48,7 +49,10 @@ pub(crate) fn run(text: &str, ui: &mut UiState) -> Result<Outcome, String> {
     let words: Vec<&str> = words.collect();
     if let Some(command) = COMMANDS.iter().find(|command| command.name == first) {
         if !command.requires.is_met(ui.key_context()) {
-            return Err(format!("{first} is not available in this run: {}", command.requires.reason(ui.key_context())));
+            return Err(format!(
+                "{first} is not available in this run: {}",
+                command.requires.reason(ui.key_context())
+            ));
         }
         let mut arguments = Arguments::new(words, ui);
         let effect = (command.parse)(&mut arguments);
@@ -57,10 +61,17 @@ pub(crate) fn run(text: &str, ui: &mut UiState) -> Result<Outcome, String> {
             (Err(error), Some((_, word)), _) if !words_of(first).is_empty() => {
                 format!("{}; {error}", Kind::Word.explain(word, ui))
             }
-            (Err(error), Some((kind @ (Kind::Node | Kind::Topology), word)), _) => format!("{}; {error}", kind.explain(word, ui)),
+            (Err(error), Some((kind @ (Kind::Node | Kind::Topology), word)), _) => {
+                format!("{}; {error}", kind.explain(word, ui))
+            }
             (_, Some((kind, word)), _) => kind.explain(word, ui),
-            (Ok(_), _, Some(word)) if first == "pause" => format!("pause pauses the run; for a node, use pause-node {word}"),
-            (Ok(_), _, Some(word)) => format!("unexpected argument '{word}'; usage: {} {}", command.name, command.arguments),
+            (Ok(_), _, Some(word)) if first == "pause" => {
+                format!("pause pauses the run; for a node, use pause-node {word}")
+            }
+            (Ok(_), _, Some(word)) => format!(
+                "unexpected argument '{word}'; usage: {} {}",
+                command.name, command.arguments
+            ),
             (effect, ..) => return effect,
         });
     }
@@ -68,7 +79,10 @@ pub(crate) fn run(text: &str, ui: &mut UiState) -> Result<Outcome, String> {
         && find_node(first, ui).is_none()
         && find_peer(first, ui).is_none()
     {
-        return Err(format!("there is no command '{first}', but '{}' {}", command.name, command.help));
+        return Err(format!(
+            "there is no command '{first}', but '{}' {}",
+            command.name, command.help
+        ));
     }
     let open = |view| Ok(Outcome::open_view(view));
     if !words.is_empty() {
@@ -100,7 +114,8 @@ type Candidate = (String, String);
 fn candidates(text: &str, ui: &UiState) -> Vec<Candidate> {
     let start = text.rfind(' ').map_or(0, |space| space + 1);
     let (before, word) = text.split_at(start);
-    let starts = |name: &str| name.get(..word.len()).is_some_and(|start| start.eq_ignore_ascii_case(word));
+    let starts =
+        |name: &str| name.get(..word.len()).is_some_and(|start| start.eq_ignore_ascii_case(word));
     let nodes = ui.snapshot.nodes.iter().filter(|node| starts(&node.name));
     let nodes = nodes.map(|node| (format!("{before}{}", node.name), node.address.clone()));
     let is_payment = before.split(' ').next() == Some("pay");
@@ -109,25 +124,49 @@ fn candidates(text: &str, ui: &UiState) -> Vec<Candidate> {
         _ => payable_peers(ui),
     };
     let peers = peers.into_iter().filter(|peer| peer.node.is_none() && starts(&peer.name));
-    let peers = peers.map(|peer| (format!("{before}{}", peer.name), format!("peer {}", peer.address)));
+    let peers =
+        peers.map(|peer| (format!("{before}{}", peer.name), format!("peer {}", peer.address)));
     if !before.trim().is_empty() {
         let command = COMMANDS.iter().find(|command| text.split(' ').next() == Some(command.name));
-        let usage = command.map(|command| (text.to_owned(), format!("{} {}", command.name, command.arguments)));
+        let usage = command
+            .map(|command| (text.to_owned(), format!("{} {}", command.name, command.arguments)));
         let takes_node = command.is_some_and(|command| command.arguments.contains("NODE"));
-        let takes_peer = is_payment || command.is_some_and(|command| command.arguments.contains("PEER"));
+        let takes_peer =
+            is_payment || command.is_some_and(|command| command.arguments.contains("PEER"));
         let takes_ban = command.is_some_and(|command| command.name == "unban");
-        let bans = ui.selected_node().into_iter().flat_map(|node| &node.bans).filter(|ban| takes_ban && starts(&ban.name));
-        let bans = bans.map(|ban| (format!("{before}{}", ban.name), format!("banned: {}", format::offense(&ban.reason))));
+        let bans = ui
+            .selected_node()
+            .into_iter()
+            .flat_map(|node| &node.bans)
+            .filter(|ban| takes_ban && starts(&ban.name));
+        let bans = bans.map(|ban| {
+            (format!("{before}{}", ban.name), format!("banned: {}", format::offense(&ban.reason)))
+        });
         let forgets = command.is_some_and(|command| command.name == "forget");
+        let absent = ui
+            .selected_node()
+            .into_iter()
+            .flat_map(|node| &node.absent_peers)
+            .filter(|peer| forgets && starts(&peer.address));
         let absent =
-            ui.selected_node().into_iter().flat_map(|node| &node.absent_peers).filter(|peer| forgets && starts(&peer.address));
-        let absent = absent.map(|peer| (format!("{before}{}", peer.address), "not connected".to_owned()));
-        let names = nodes.filter(|_| takes_node).chain(peers.filter(|_| takes_peer)).filter(|_| !word.is_empty());
-        let fixed = words_of(command.map_or("", |command| command.name)).into_iter().filter(|word| starts(word));
-        let names = fixed.map(|word| (format!("{before}{word}"), String::new())).chain(names).chain(bans).chain(absent);
+            absent.map(|peer| (format!("{before}{}", peer.address), "not connected".to_owned()));
+        let names = nodes
+            .filter(|_| takes_node)
+            .chain(peers.filter(|_| takes_peer))
+            .filter(|_| !word.is_empty());
+        let fixed = words_of(command.map_or("", |command| command.name))
+            .into_iter()
+            .filter(|word| starts(word));
+        let names = fixed
+            .map(|word| (format!("{before}{word}"), String::new()))
+            .chain(names)
+            .chain(bans)
+            .chain(absent);
         return names.take(MAX_CANDIDATES - 1).chain(usage).collect();
     }
-    let commands = COMMANDS.iter().filter(|command| command.requires.is_met(ui.key_context()) && starts(command.name));
+    let commands = COMMANDS
+        .iter()
+        .filter(|command| command.requires.is_met(ui.key_context()) && starts(command.name));
     let commands = commands.chain(meant_command(word, ui));
     let commands = commands.map(|command| match command.arguments {
         "" => (command.name.to_owned(), command.help.to_owned()),
@@ -139,7 +178,12 @@ fn candidates(text: &str, ui: &UiState) -> Vec<Candidate> {
     if word.is_empty() {
         return commands.collect();
     }
-    let blocks = ui.snapshot.chain.iter().rev().filter(|block| starts(&block.id) || starts(&block.height.to_string()));
+    let blocks = ui
+        .snapshot
+        .chain
+        .iter()
+        .rev()
+        .filter(|block| starts(&block.id) || starts(&block.height.to_string()));
     let blocks = blocks.map(|block| (block.id.clone(), format!("block {}", block.height)));
     commands.chain(views).chain(nodes).chain(peers).chain(blocks).take(MAX_CANDIDATES).collect()
 }
@@ -170,7 +214,8 @@ impl CommandLine {
         self.candidate = None;
     }
 
-    /// Adds the command to the history, also if it is wrong, so that it can be corrected. Returns it.
+    /// Adds the command to the history, also if it is wrong, so that it can be corrected. Returns
+    /// it.
     pub(crate) fn accept(&mut self) -> &str {
         let text = self.line.text().trim();
         if !text.is_empty() {
@@ -183,9 +228,13 @@ impl CommandLine {
 
     /// Replaces the text by the previous or next command of the history.
     pub(crate) fn recall(&mut self, previous: bool) {
-        let (typed, position) = self.recalled.take().unwrap_or_else(|| (self.line.text().to_owned(), self.history.len()));
+        let (typed, position) = self
+            .recalled
+            .take()
+            .unwrap_or_else(|| (self.line.text().to_owned(), self.history.len()));
         let position = if previous { position.saturating_sub(1) } else { position + 1 };
-        (self.line, self.candidate) = (InputLine::new(self.history.get(position).unwrap_or(&typed)), None);
+        (self.line, self.candidate) =
+            (InputLine::new(self.history.get(position).unwrap_or(&typed)), None);
         self.recalled = (position < self.history.len()).then_some((typed, position));
     }
 
@@ -220,9 +269,12 @@ impl CommandLine {
         let names = candidates.iter().map(|(text, _)| width(text)).max().unwrap_or(0) + 2;
         let inside = ctx.floating_frame(layout::bottom(area, rows).1, "Go to, or run", "", true);
         let selected = self.candidate.as_ref().map(|(_, position)| *position);
-        let first = selected.map_or(0, |selected| (selected + 1).saturating_sub(inside.height.into()));
+        let first =
+            selected.map_or(0, |selected| (selected + 1).saturating_sub(inside.height.into()));
         ctx.mark_cut(&(first..first + usize::from(inside.height)), candidates.len());
-        for (row, (position, (text, help))) in candidates.iter().enumerate().skip(first).take(inside.height.into()).enumerate() {
+        for (row, (position, (text, help))) in
+            candidates.iter().enumerate().skip(first).take(inside.height.into()).enumerate()
+        {
             let at = layout::row(inside, row);
             ctx.line(at).skip(1).left(names, text, theme.accent).put(help, theme.label);
             if selected == Some(position) {
@@ -265,20 +317,42 @@ mod tests {
         let minute = Some(Duration::from_secs(60));
         assert_eq!(sent("kill n3"), HostCommand::inject(Fault::Kill(3.into()), NODE_FAULT));
         assert_eq!(sent("kill 1m N3"), HostCommand::inject(Fault::Kill(3.into()), minute));
-        assert_eq!(sent("kill"), HostCommand::inject(Fault::Kill(0.into()), NODE_FAULT), "the selected node");
-        assert_eq!(sent("partition n1 n2 1m"), HostCommand::inject(Fault::separate([1, 2]), minute));
-        assert_eq!(sent("partition n0 n2..n4 1m"), HostCommand::inject(Fault::separate([0, 2, 3, 4]), minute));
+        assert_eq!(
+            sent("kill"),
+            HostCommand::inject(Fault::Kill(0.into()), NODE_FAULT),
+            "the selected node"
+        );
+        assert_eq!(
+            sent("partition n1 n2 1m"),
+            HostCommand::inject(Fault::separate([1, 2]), minute)
+        );
+        assert_eq!(
+            sent("partition n0 n2..n4 1m"),
+            HostCommand::inject(Fault::separate([0, 2, 3, 4]), minute)
+        );
         let link = |fault, duration| HostCommand::inject(Fault::link(5, Some(6), fault), duration);
-        assert_eq!(sent("latency n5 n6 200ms 1m"), link(LinkChange::latency(Duration::from_millis(200)), minute));
+        assert_eq!(
+            sent("latency n5 n6 200ms 1m"),
+            link(LinkChange::latency(Duration::from_millis(200)), minute)
+        );
         assert_eq!(sent("loss n5 n6 2.5%"), link(LinkChange::loss(25_000), LINK_FAULT));
-        assert_eq!(sent("bandwidth 1.5MB/s n5 n6"), link(LinkChange::bandwidth(1_500_000), LINK_FAULT));
+        assert_eq!(
+            sent("bandwidth 1.5MB/s n5 n6"),
+            link(LinkChange::bandwidth(1_500_000), LINK_FAULT)
+        );
         assert_eq!(sent("undo #2"), HostCommand::undo(UndoTarget::Fault(Some(2))));
-        assert_eq!(run("undo", &mut ui()), Ok(Outcome::Send(HostCommand::undo(UndoTarget::Latest(None)))));
+        assert_eq!(
+            run("undo", &mut ui()),
+            Ok(Outcome::Send(HostCommand::undo(UndoTarget::Latest(None))))
+        );
         assert_eq!(
             sent("connect n2 127.0.0.1:8081"),
             HostCommand::Node(2, NodeRequest::Connect { address: "127.0.0.1:8081".into() })
         );
-        assert_eq!(sent("forget n2 8081"), HostCommand::Node(2, NodeRequest::Forget { address: "8081".into() }));
+        assert_eq!(
+            sent("forget n2 8081"),
+            HostCommand::Node(2, NodeRequest::Forget { address: "8081".into() })
+        );
         assert!(
             matches!(sent("pay n1 n2 12.50"), HostCommand::Node(1, NodeRequest::Pay { amount: 1_250, to, .. }) if to.len() == 64)
         );
@@ -296,12 +370,22 @@ mod tests {
         let link = |change| HostCommand::inject(Fault::link(2, None, change), LINK_FAULT);
         assert_eq!(sent("loss n2 0.57%"), link(LinkChange::loss(5_700)));
         for rate in ["1.001m", "1.001Mb", "1001K", "1001kb/s", "1001KB", "1001000b", "8008kbit/s"] {
-            assert_eq!(sent(&format!("bandwidth n2 {rate}")), link(LinkChange::bandwidth(1_001_000)), "{rate}");
+            assert_eq!(
+                sent(&format!("bandwidth n2 {rate}")),
+                link(LinkChange::bandwidth(1_001_000)),
+                "{rate}"
+            );
         }
         for delay in ["30S", "0.5M", ".5min", "30000MS", "29s1000ms"] {
-            assert_eq!(sent(&format!("latency n2 {delay}")), link(LinkChange::latency(Duration::from_secs(30))), "{delay}");
+            assert_eq!(
+                sent(&format!("latency n2 {delay}")),
+                link(LinkChange::latency(Duration::from_secs(30))),
+                "{delay}"
+            );
         }
-        for wrong in ["loss n2 1", "loss n2 0%", "bandwidth n2 50", "bandwidth n2 0k", "latency n2 0s"] {
+        for wrong in
+            ["loss n2 1", "loss n2 0%", "bandwidth n2 50", "bandwidth n2 0k", "latency n2 0s"]
+        {
             assert!(error(wrong).starts_with(wrong.rsplit(' ').next().unwrap()), "{wrong}");
         }
     }
@@ -310,7 +394,10 @@ mod tests {
     fn start_of_an_id_is_not_a_delay() {
         let mut ui = ui();
         Arc::make_mut(&mut ui.snapshot).nodes[2].id = "1234d".repeat(12);
-        assert_eq!(run("latency 1234d 200ms", &mut ui), Ok(Outcome::Send(sent("latency n2 200ms"))));
+        assert_eq!(
+            run("latency 1234d 200ms", &mut ui),
+            Ok(Outcome::Send(sent("latency n2 200ms")))
+        );
     }
 
     #[test]
@@ -333,7 +420,9 @@ mod tests {
     fn members_of_a_class_are_paid_by_name() {
         let mut ui = ui();
         Arc::make_mut(&mut ui.snapshot).others = vec![("bob".into(), "ab".repeat(32))];
-        let Ok(Outcome::Send(HostCommand::Node(_, NodeRequest::Pay { to, name, .. }))) = run("pay n1 bob 1", &mut ui) else {
+        let Ok(Outcome::Send(HostCommand::Node(_, NodeRequest::Pay { to, name, .. }))) =
+            run("pay n1 bob 1", &mut ui)
+        else {
             panic!("bob is unknown")
         };
         assert_eq!((to, name), ("ab".repeat(32), "bob".to_owned()));
@@ -342,7 +431,11 @@ mod tests {
     #[test]
     fn node_pays_only_what_it_has() {
         assert!(matches!(sent("pay n1 n2 1000"), HostCommand::Node(_, NodeRequest::Pay { .. })));
-        assert!(error("pay n1 n2 50000").starts_with("n1 has 1260.50 coins"), "{}", error("pay n1 n2 50000"));
+        assert!(
+            error("pay n1 n2 50000").starts_with("n1 has 1260.50 coins"),
+            "{}",
+            error("pay n1 n2 50000")
+        );
     }
 
     #[test]
@@ -355,7 +448,9 @@ mod tests {
         assert!(error("disconnect").contains("name a peer"));
         let mut ui = ui();
         ui.host.abilities.faults = false;
-        assert!(run("kill n1", &mut ui).is_err_and(|error| error.contains("not available in this run")));
+        assert!(
+            run("kill n1", &mut ui).is_err_and(|error| error.contains("not available in this run"))
+        );
     }
 
     #[test]
@@ -390,7 +485,10 @@ mod tests {
         let mut ui = ui();
         ui.select_node(3);
         let ban = ui.snapshot.nodes[3].bans[0].clone();
-        let unban = Ok(Outcome::Send(HostCommand::Node(3, NodeRequest::Unban { id: ban.id.clone(), name: ban.name.clone() })));
+        let unban = Ok(Outcome::Send(HostCommand::Node(
+            3,
+            NodeRequest::Unban { id: ban.id.clone(), name: ban.name.clone() },
+        )));
         for text in [&ban.name, &ban.id[..8]] {
             assert_eq!(run(&format!("unban {text}"), &mut ui), unban, "{text}");
         }
@@ -405,7 +503,10 @@ mod tests {
             line.complete(&ui, forward);
             line.line.text().to_owned()
         };
-        assert_eq!([true, true, true, false].map(&mut complete), ["pause-node ", "partition ", "pay ", "partition "]);
+        assert_eq!(
+            [true, true, true, false].map(&mut complete),
+            ["pause-node ", "partition ", "pay ", "partition "]
+        );
         let mut line = CommandLine { line: InputLine::new("kill n"), ..CommandLine::default() };
         line.complete(&ui, true);
         assert_eq!(line.line.text(), "kill n0");

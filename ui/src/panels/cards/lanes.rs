@@ -23,12 +23,14 @@ fn rank(block: &ChainBlock) -> Rank {
     }
 }
 
-/// The lane of each block. On a chain with several streams, each stream has a lane, and blocks beside the main chain have none.
+/// The lane of each block. On a chain with several streams, each stream has a lane, and blocks
+/// beside the main chain have none.
 pub(super) fn lanes(blocks: &[ChainBlock]) -> Vec<Option<usize>> {
     if blocks.iter().any(|block| block.stream > 0) {
         let mut taken = None;
         let lane = |block: &ChainBlock| {
-            (block.place != BlockPlace::Stale && taken.replace(block.height) != Some(block.height)).then_some(block.stream.into())
+            (block.place != BlockPlace::Stale && taken.replace(block.height) != Some(block.height))
+                .then_some(block.stream.into())
         };
         return blocks.iter().map(lane).collect();
     }
@@ -41,8 +43,11 @@ pub(crate) fn of_branches(blocks: &[ChainBlock]) -> Vec<usize> {
     let mut taken: Vec<(usize, RangeInclusive<u64>)> = Vec::new();
     for (rank, run) in runs(blocks) {
         let heights = blocks[run[run.len() - 1]].height..=blocks[run[0]].height;
-        let overlaps = |other: &RangeInclusive<u64>| other.start() <= heights.end() && heights.start() <= other.end();
-        let is_free = |lane: &usize| taken.iter().all(|(other, used)| other != lane || !overlaps(used));
+        let overlaps = |other: &RangeInclusive<u64>| {
+            other.start() <= heights.end() && heights.start() <= other.end()
+        };
+        let is_free =
+            |lane: &usize| taken.iter().all(|(other, used)| other != lane || !overlaps(used));
         // The first lane is for what the honest nodes follow.
         let lane = (usize::from(rank >= Rank::Secret)..).find(is_free).unwrap_or_default();
         run.into_iter().for_each(|position| lanes[position] = lane);
@@ -51,19 +56,23 @@ pub(crate) fn of_branches(blocks: &[ChainBlock]) -> Vec<usize> {
     lanes
 }
 
-/// Successive blocks of the same rank, each run from its highest block down. They are sorted by rank, and the highest come first.
+/// Successive blocks of the same rank, each run from its highest block down. They are sorted by
+/// rank, and the highest come first.
 fn runs(blocks: &[ChainBlock]) -> Vec<(Rank, Vec<usize>)> {
     let mut is_used = vec![false; blocks.len()];
     let mut runs = Vec::new();
     for top in (0..blocks.len()).rev() {
         let (mut run, mut next) = (Vec::new(), Some(top));
-        while let Some(position) = next.filter(|position| !is_used[*position] && rank(&blocks[*position]) == rank(&blocks[top])) {
+        while let Some(position) = next.filter(|position| {
+            !is_used[*position] && rank(&blocks[*position]) == rank(&blocks[top])
+        }) {
             is_used[position] = true;
             run.push(position);
             next = blocks[position].parent.filter(|parent| *parent < position);
         }
         if !run.is_empty() {
-            // A branch whose newest block is secret is that of an adversary, also where it is published.
+            // A branch whose newest block is secret is that of an adversary, also where it is
+            // published.
             let is_secret = blocks[top].is_secret && blocks[top].place != BlockPlace::Stale;
             runs.push((if is_secret { Rank::Secret } else { rank(&blocks[top]) }, run));
         }
@@ -104,7 +113,8 @@ mod tests {
     #[test]
     fn streams_have_their_own_lanes() {
         let third = ChainBlock { stream: 2, ..block(2, Some(0), BlockPlace::Shared) };
-        let blocks = [block(1, None, BlockPlace::Shared), block(2, Some(0), BlockPlace::Stale), third];
+        let blocks =
+            [block(1, None, BlockPlace::Shared), block(2, Some(0), BlockPlace::Stale), third];
         assert_eq!(lanes(&blocks), [Some(0), None, Some(2)]);
     }
 }

@@ -1,4 +1,5 @@
-//! The newest blocks as cards, from left to right by height, with a row for each branch. The waiting payments are the last card.
+//! The newest blocks as cards, from left to right by height, with a row for each branch. The
+//! waiting payments are the last card.
 
 pub(crate) mod lanes;
 
@@ -34,19 +35,36 @@ impl<'a> Window<'a> {
     fn new(blocks: &'a [ChainBlock], width: u16) -> Self {
         // The last column is for the next block.
         let columns = u64::from(width.saturating_sub(2) / (CARD + GAP)).saturating_sub(1).max(1);
-        let (lowest, top) = (blocks.first().map_or(1, |block| block.height), blocks.last().map_or(0, |block| block.height));
-        Self { blocks, lanes: lanes::lanes(blocks), first: top.saturating_sub(columns - 1).max(lowest) }
+        let (lowest, top) = (
+            blocks.first().map_or(1, |block| block.height),
+            blocks.last().map_or(0, |block| block.height),
+        );
+        Self {
+            blocks,
+            lanes: lanes::lanes(blocks),
+            first: top.saturating_sub(columns - 1).max(lowest),
+        }
     }
 
     /// The blocks that have a lane, with it.
     fn placed(&self) -> impl Iterator<Item = (&'a ChainBlock, usize)> {
-        self.blocks.iter().zip(&self.lanes).filter_map(|(block, lane)| Some((block, lane.filter(|lane| *lane < MAX_LANES)?)))
+        self.blocks
+            .iter()
+            .zip(&self.lanes)
+            .filter_map(|(block, lane)| Some((block, lane.filter(|lane| *lane < MAX_LANES)?)))
     }
 
-    /// The number of lanes with a visible block, or with the tip of a branch that has fallen behind the first column.
+    /// The number of lanes with a visible block, or with the tip of a branch that has fallen behind
+    /// the first column.
     fn lane_count(&self) -> u16 {
-        let is_shown = |block: &ChainBlock| block.height >= self.first || block.stream > 0 || is_branch_tip(block);
-        self.placed().filter(|(block, _)| is_shown(block)).map(|(_, lane)| lane as u16 + 1).max().unwrap_or(1)
+        let is_shown = |block: &ChainBlock| {
+            block.height >= self.first || block.stream > 0 || is_branch_tip(block)
+        };
+        self.placed()
+            .filter(|(block, _)| is_shown(block))
+            .map(|(_, lane)| lane as u16 + 1)
+            .max()
+            .unwrap_or(1)
     }
 
     fn has_streams(&self) -> bool {
@@ -58,11 +76,16 @@ impl<'a> Window<'a> {
         let blocks = || self.placed().filter(move |(_, its)| *its == lane).map(|(block, _)| block);
         let text = match blocks().last() {
             Some(last) if last.height >= self.first => return None,
-            Some(last) if self.has_streams() => format!("the last block of this stream is {}, by {}", last.height, last.miner),
+            Some(last) if self.has_streams() => {
+                format!("the last block of this stream is {}, by {}", last.height, last.miner)
+            }
             None if self.has_streams() => "this stream has no recent block".to_owned(),
             _ => {
                 let tip = blocks().filter(|block| is_branch_tip(block)).last()?;
-                return Some((format!("this branch ends at block {}", tip.height), block_style(ctx, tip)));
+                return Some((
+                    format!("this branch ends at block {}", tip.height),
+                    block_style(ctx, tip),
+                ));
             }
         };
         Some((text, ctx.theme.label))
@@ -73,7 +96,8 @@ fn is_branch_tip(block: &ChainBlock) -> bool {
     matches!(block.place, BlockPlace::Branch(_)) && !block.tip_of.is_empty()
 }
 
-/// The rows of the panel on a page. They leave room for the cards of a fork, so that one does not move the other panels.
+/// The rows of the panel on a page. They leave room for the cards of a fork, so that one does not
+/// move the other panels.
 pub(crate) fn height(ctx: &RenderContext<'_>, page: Rect) -> u16 {
     let size = Size::of(ctx.buf.area);
     let is_single = ctx.ui.is_single();
@@ -85,13 +109,15 @@ pub(crate) fn height(ctx: &RenderContext<'_>, page: Rect) -> u16 {
         _ if is_single || size != Size::Full => 4,
         _ => 6,
     };
-    let streams = ctx.snapshot.chain.iter().map(|block| u16::from(block.stream) + 1).max().unwrap_or(1);
+    let streams =
+        ctx.snapshot.chain.iter().map(|block| u16::from(block.stream) + 1).max().unwrap_or(1);
     size.border_rows() + rows.max(streams.min(MAX_LANES as u16))
 }
 
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
     let window = Window::new(&ctx.snapshot.chain, area.width);
-    let (lanes, room) = (window.lane_count(), area.height.saturating_sub(Size::of(ctx.buf.area).border_rows()));
+    let (lanes, room) =
+        (window.lane_count(), area.height.saturating_sub(Size::of(ctx.buf.area).border_rows()));
     // A third branch is left out rather than the frames of all cards, but no stream is.
     let required = if window.has_streams() || room >= 6 { lanes } else { lanes.min(2) };
     let rows = (room / required).clamp(1, ROWS);
@@ -113,8 +139,10 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
             }
             _ => None,
         };
-        let room = usize::from(CARD).saturating_sub(if rows > 1 { 4 } else { 3 + width(&block.miner) });
-        let title = title.filter(|title| title.len() <= room).unwrap_or_else(|| block.height.to_string());
+        let room =
+            usize::from(CARD).saturating_sub(if rows > 1 { 4 } else { 3 + width(&block.miner) });
+        let title =
+            title.filter(|title| title.len() <= room).unwrap_or_else(|| block.height.to_string());
         let is_final = finals.iter().any(|other| std::ptr::eq(*other, block));
         let title = if is_final {
             format!("{title}{}{}", if title.len() + 2 <= room { " " } else { "" }, final_mark(ctx))
@@ -129,17 +157,23 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
         };
         // A low card has room for one text, and its color alone must not tell that it is stale.
         let miner = ctx.short_name(&block.miner, usize::from(CARD) - 4).0;
-        let text: &str = if block.place == BlockPlace::Stale && rows <= 2 { &content } else { &miner };
+        let text: &str =
+            if block.place == BlockPlace::Stale && rows <= 2 { &content } else { &miner };
         draw_card(ctx, card, [&title, text, &content], block_style(ctx, block), block.is_secret);
-        let from = block.parent.and_then(|parent| *window.lanes.get(parent)?).filter(|_| block.height > window.first);
+        let from = block
+            .parent
+            .and_then(|parent| *window.lanes.get(parent)?)
+            .filter(|_| block.height > window.first);
         let row = |lane: usize| inside.y.saturating_add(lane as u16 * rows + (rows - 1) / 2);
         joints.connect(card.x - 1, row(from.unwrap_or(lane)), row(lane));
     }
     // The next block follows the tip of the selected node.
     let tip = window.placed().find(|(block, _)| block.tip_of.contains(&ctx.ui.node));
-    let (height, lane) = tip.map_or((window.first, 0), |(block, lane)| (block.height.saturating_add(1), lane));
+    let (height, lane) =
+        tip.map_or((window.first, 0), |(block, lane)| (block.height.saturating_add(1), lane));
     let is_free = window.placed().all(|(block, other)| (block.height, other) != (height, lane));
-    if let Some((card, node)) = place(height, lane).filter(|_| is_free).zip(ctx.ui.selected_node()) {
+    if let Some((card, node)) = place(height, lane).filter(|_| is_free).zip(ctx.ui.selected_node())
+    {
         draw_next_card(ctx, card, node);
     }
     joints.draw(ctx, inside);
@@ -157,7 +191,11 @@ fn draw_next_card(ctx: &mut RenderContext<'_>, card: Rect, node: &Node) {
     let waiting = node.mempool.0.saturating_sub(node.left_mempool);
     let selected = node.next_block.map_or(waiting, |count| count.min(waiting));
     let content = if selected > 0 { payments(ctx, selected) } else { String::new() };
-    let of_all = if selected < waiting && selected > 0 { format!("of {}", format::count(waiting)) } else { String::new() };
+    let of_all = if selected < waiting && selected > 0 {
+        format!("of {}", format::count(waiting))
+    } else {
+        String::new()
+    };
 
     let texts = if card.height > 2 && selected == waiting && waiting > 0 {
         ["next", "pending", &content]
@@ -170,9 +208,13 @@ fn draw_next_card(ctx: &mut RenderContext<'_>, card: Rect, node: &Node) {
 /// The blocks that are final for the selected node.
 fn final_blocks<'a>(ctx: &RenderContext<'a>) -> Vec<&'a ChainBlock> {
     let chain = &ctx.snapshot.chain;
-    let Some(height) = ctx.ui.selected_node().and_then(|node| node.final_height) else { return Vec::new() };
+    let Some(height) = ctx.ui.selected_node().and_then(|node| node.final_height) else {
+        return Vec::new();
+    };
     let tip = chain.iter().find(|block| block.tip_of.contains(&ctx.ui.node));
-    std::iter::successors(tip, |block| chain.get(block.parent?)).filter(|block| block.height <= height).collect()
+    std::iter::successors(tip, |block| chain.get(block.parent?))
+        .filter(|block| block.height <= height)
+        .collect()
 }
 
 fn final_mark(ctx: &RenderContext<'_>) -> &'static str {
@@ -192,21 +234,35 @@ fn payments(ctx: &RenderContext<'_>, count: u64) -> String {
 /// What the rows and the symbols mean, as far as there is room in a frame of this width.
 fn note(ctx: &RenderContext<'_>, rows: u16, columns: u16) -> String {
     let (snapshot, mark) = (ctx.snapshot, if rows > 1 { "dashed" } else { "in parentheses" });
-    let secret = snapshot.chain.iter().filter(|block| block.is_secret && block.place != BlockPlace::Stale).count() as u64;
+    let secret = snapshot
+        .chain
+        .iter()
+        .filter(|block| block.is_secret && block.place != BlockPlace::Stale)
+        .count() as u64;
     let has_earlier = snapshot.chain.iter().any(|block| block.is_secret && block.earlier.is_some());
     let at_least = if has_earlier { "at least " } else { "" };
-    let heaviest = heaviest_branch(snapshot).map(|branch| format!("{} has more work", ctx.theme.branch(branch).0));
+    let heaviest = heaviest_branch(snapshot)
+        .map(|branch| format!("{} has more work", ctx.theme.branch(branch).0));
     let adjustment = ctx.ui.play.retarget.describe();
     let is_steady = adjustment.is_none();
     let notes = [
         adjustment,
-        (secret > 0).then(|| format!("{mark}: {at_least}{}", format::plural(secret, "secret block", "secret blocks"))),
-        ctx.ui.selected_node().and_then(|node| Some((node, node.final_height?))).map(|(node, height)| {
-            let whose = if ctx.ui.is_single() { String::new() } else { format!(" for {}", node.name) };
-            format!("{} final{whose} up to {height}", final_mark(ctx))
+        (secret > 0).then(|| {
+            format!("{mark}: {at_least}{}", format::plural(secret, "secret block", "secret blocks"))
         }),
+        ctx.ui.selected_node().and_then(|node| Some((node, node.final_height?))).map(
+            |(node, height)| {
+                let whose =
+                    if ctx.ui.is_single() { String::new() } else { format!(" for {}", node.name) };
+                format!("{} final{whose} up to {height}", final_mark(ctx))
+            },
+        ),
         heaviest.filter(|_| ctx.ui.summary.has_fork),
-        snapshot.chain.iter().any(|block| block.stream > 0).then(|| "a row for each stream".to_owned()),
+        snapshot
+            .chain
+            .iter()
+            .any(|block| block.stream > 0)
+            .then(|| "a row for each stream".to_owned()),
         (rows > 2).then(|| format!("{} is a payment", ctx.glyphs.in_block)),
         block_time(snapshot, ctx.ui.selected_node().and_then(|node| node.branch))
             .filter(|_| is_steady)
@@ -216,22 +272,34 @@ fn note(ctx: &RenderContext<'_>, rows: u16, columns: u16) -> String {
     texts.find(|text| width(text) + " Chain ".len() + 8 <= columns.into()).unwrap_or_default()
 }
 
-/// The color of its miner. Where nodes share their colors, those of the branches tell more during a fork.
+/// The color of its miner. Where nodes share their colors, those of the branches tell more during a
+/// fork.
 fn block_style(ctx: &RenderContext<'_>, block: &ChainBlock) -> Style {
     let (theme, tint) = (ctx.theme, ctx.ui.tints.get(&block.miner));
-    let has_own_color = tint == Tint::Adversary || theme.has_palette && ctx.ui.planned <= NODE_COLORS;
+    let has_own_color =
+        tint == Tint::Adversary || theme.has_palette && ctx.ui.planned <= NODE_COLORS;
     match block.place {
         BlockPlace::Stale => theme.border,
-        BlockPlace::Branch(number) if ctx.ui.summary.has_fork && !has_own_color => theme.branch(number).1,
+        BlockPlace::Branch(number) if ctx.ui.summary.has_fork && !has_own_color => {
+            theme.branch(number).1
+        }
         _ => theme.tint(tint),
     }
 }
 
-/// Draws a card with a title in its upper border. Of the other texts, the last one that fits is in the lower border of a low card.
-fn draw_card(ctx: &mut RenderContext<'_>, area: Rect, [title, text, content]: [&str; 3], style: Style, is_dashed: bool) {
+/// Draws a card with a title in its upper border. Of the other texts, the last one that fits is in
+/// the lower border of a low card.
+fn draw_card(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    [title, text, content]: [&str; 3],
+    style: Style,
+    is_dashed: bool,
+) {
     let theme = ctx.theme;
     let is_faint = style == theme.border || style == theme.label;
-    let (bold, plain) = if is_faint { (theme.label, theme.label) } else { (style.bold(), style.not_bold()) };
+    let (bold, plain) =
+        if is_faint { (theme.label, theme.label) } else { (style.bold(), style.not_bold()) };
     let content_style = if content.starts_with(ctx.glyphs.in_block) { plain } else { theme.label };
     let style = if style == theme.text { theme.label } else { style.not_bold() };
     let inner = usize::from(CARD) - 2;
@@ -247,17 +315,27 @@ fn draw_card(ctx: &mut RenderContext<'_>, area: Rect, [title, text, content]: [&
         return;
     }
     draw_outline(ctx, area, style, is_dashed);
-    for (row, (text, text_style)) in [(title, bold), (text, plain), (content, content_style)].into_iter().enumerate() {
+    for (row, (text, text_style)) in
+        [(title, bold), (text, plain), (content, content_style)].into_iter().enumerate()
+    {
         if !text.is_empty() {
             let columns = width(text).min(inner - 2);
-            ctx.line(layout::row(area, row)).skip(1).put(" ", style).left(columns, text, text_style).put(" ", style);
+            ctx.line(layout::row(area, row))
+                .skip(1)
+                .put(" ", style)
+                .left(columns, text, text_style)
+                .put(" ", style);
         }
     }
 }
 
 pub(crate) fn draw_outline(ctx: &mut RenderContext<'_>, area: Rect, style: Style, is_dashed: bool) {
     let set = ctx.glyphs.set;
-    let [line, side] = if is_dashed { set.choose(["╌", "╎"], [".", ":"]) } else { set.choose(["─", "│"], ["-", "|"]) };
+    let [line, side] = if is_dashed {
+        set.choose(["╌", "╎"], [".", ":"])
+    } else {
+        set.choose(["─", "│"], ["-", "|"])
+    };
     let [top, bottom] = set.choose([["╭", "╮"], ["╰", "╯"]], [[".", "."], ["'", "'"]]);
     for row in 0..area.height {
         let ([left, right], filling) = match row {
@@ -266,7 +344,10 @@ pub(crate) fn draw_outline(ctx: &mut RenderContext<'_>, area: Rect, style: Style
             _ => ([side, side], " "),
         };
         let filling = filling.repeat(area.width.saturating_sub(2).into());
-        ctx.line(layout::row(area, row.into())).put(left, style).put(&filling, style).put(right, style);
+        ctx.line(layout::row(area, row.into()))
+            .put(left, style)
+            .put(&filling, style)
+            .put(right, style);
     }
 }
 
@@ -280,9 +361,11 @@ impl Joints {
     const UP: usize = 4;
     const DOWN: usize = 8;
     /// By the sum of the sides.
-    const SYMBOLS: [&str; 16] = [" ", "─", "─", "─", "│", "╯", "╰", "┴", "│", "╮", "╭", "┬", "│", "┤", "├", "┼"];
+    const SYMBOLS: [&str; 16] =
+        [" ", "─", "─", "─", "│", "╯", "╰", "┴", "│", "╮", "╭", "┬", "│", "┤", "├", "┼"];
 
-    /// Adds a line in a column, which comes in from the left in one row and leaves to the right in another.
+    /// Adds a line in a column, which comes in from the left in one row and leaves to the right in
+    /// another.
     pub(crate) fn connect(&mut self, x: u16, from: u16, to: u16) {
         *self.0.get_or_default((x, from)) |= Self::LEFT;
         *self.0.get_or_default((x, to)) |= Self::RIGHT;
@@ -294,12 +377,14 @@ impl Joints {
 
     pub(crate) fn draw(&self, ctx: &mut RenderContext<'_>, area: Rect) {
         for (&(x, y), &sides) in &self.0 {
-            let ascii = match (sides & (Self::LEFT | Self::RIGHT), sides & (Self::UP | Self::DOWN)) {
+            let ascii = match (sides & (Self::LEFT | Self::RIGHT), sides & (Self::UP | Self::DOWN))
+            {
                 (_, 0) => "-",
                 (0, _) => "|",
                 _ => "+",
             };
-            let (symbol, style) = (ctx.glyphs.set.choose(Self::SYMBOLS[sides], ascii), ctx.theme.border);
+            let (symbol, style) =
+                (ctx.glyphs.set.choose(Self::SYMBOLS[sides], ascii), ctx.theme.border);
             ctx.line(Rect::new(x, y, 1, 1).intersection(area)).put(symbol, style);
         }
     }

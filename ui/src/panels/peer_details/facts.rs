@@ -22,7 +22,13 @@ const JUST_NOW: Duration = Duration::from_secs(2);
 /// A label, a value, and the style of the value.
 type Fact = (&'static str, String, Style);
 
-pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, row: PeerRow<'_>, scroll: &mut Scroll) {
+pub(super) fn draw(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    node: &Node,
+    row: PeerRow<'_>,
+    scroll: &mut Scroll,
+) {
     let theme = ctx.theme;
     let inside = ctx.frame(area, row.name(), "");
 
@@ -84,7 +90,11 @@ fn of_connected(ctx: &RenderContext<'_>, node: &Node, peer: &Peer) -> Vec<Fact> 
     facts.push(("send queue", send_queue(peer.outbox), theme.text));
     if let Some(offset) = peer.clock_offset {
         let side = if offset > 0 { "ahead" } else { "behind" };
-        facts.push(("clock", format!("{} {side}", format::duration(Duration::from_secs(offset.unsigned_abs()))), theme.warn));
+        facts.push((
+            "clock",
+            format!("{} {side}", format::duration(Duration::from_secs(offset.unsigned_abs()))),
+            theme.warn,
+        ));
     }
 
     let age = format::duration(ctx.snapshot.clock.elapsed.saturating_sub(peer.connected_at));
@@ -109,7 +119,11 @@ fn of_absent(ctx: &RenderContext<'_>, node: &Node, row: PeerRow<'_>) -> Vec<Fact
 }
 
 fn last_heard(ctx: &RenderContext<'_>, peer: &Peer) -> String {
-    match peer.silent_since.or(peer.heard_at).map(|at| ctx.snapshot.clock.elapsed.saturating_sub(at)) {
+    match peer
+        .silent_since
+        .or(peer.heard_at)
+        .map(|at| ctx.snapshot.clock.elapsed.saturating_sub(at))
+    {
         Some(age) if age < JUST_NOW => "just now".to_owned(),
         Some(age) => format!("{} ago", format::duration(age)),
         None => "unknown".to_owned(),
@@ -120,11 +134,15 @@ fn chain(ctx: &RenderContext<'_>, node: &Node, peer: &Peer) -> Fact {
     let height = format::exact(peer.height);
     let (value, is_bad) = match ctx.snapshot.peer_trouble(node, peer) {
         _ if !peer.is_ready => ("unknown".to_owned(), false),
-        Some(PeerTrouble::Behind(blocks)) => (format!("block {height}, {} behind", format::exact(blocks)), true),
+        Some(PeerTrouble::Behind(blocks)) => {
+            (format!("block {height}, {} behind", format::exact(blocks)), true)
+        }
         _ if matches!(peer.obstacle, Some(Obstacle::FinalBlock { .. })) => {
             (format!("block {height}, {}", incompatibility(peer).unwrap_or_default()), true)
         }
-        _ if peer.is_height_lower_bound => (format!("at least block {height}; it doesn't report its tip"), false),
+        _ if peer.is_height_lower_bound => {
+            (format!("at least block {height}; it doesn't report its tip"), false)
+        }
         _ if peer.height == node.height => (format!("block {height}, same height"), false),
         _ => (format!("reports block {height}"), false),
     };
@@ -136,7 +154,11 @@ fn round_trips(peer: &Peer) -> String {
     match (peer.rtt, peer.rtt_history.iter().max()) {
         _ if peer.silent_since.is_some() => "no answer".to_owned(),
         (Some(last), Some(worst)) => {
-            format!("{}, at worst {}", format::millis(last), format::millis(Duration::from_micros(*worst)))
+            format!(
+                "{}, at worst {}",
+                format::millis(last),
+                format::millis(Duration::from_micros(*worst))
+            )
         }
         (Some(last), None) => format::millis(last),
         (None, _) => "not measured yet".to_owned(),

@@ -30,7 +30,8 @@ const FACTS_SHARE: u16 = 32;
 const TRAFFIC_SHARE: u16 = 31;
 /// The share of the facts beside the two others.
 const NARROW_FACTS_SHARE: u16 = 46;
-/// Rows that the panels can fill, without a frame: side by side, and with the traffic below the reputation.
+/// Rows that the panels can fill, without a frame: side by side, and with the traffic below the
+/// reputation.
 const WIDE_ROWS: usize = 9;
 const NARROW_ROWS: usize = 13;
 
@@ -51,7 +52,8 @@ pub(crate) fn drops(drops: &[(String, u64)]) -> String {
     let mut drops: Vec<_> = drops.iter().collect();
     drops.shared_sort_by_key(|(_, count)| Reverse(*count));
 
-    let texts: Vec<String> = drops.into_iter().map(|(reason, count)| dropped(reason, *count)).collect();
+    let texts: Vec<String> =
+        drops.into_iter().map(|(reason, count)| dropped(reason, *count)).collect();
     if texts.is_empty() { "nothing".to_owned() } else { texts.join(", ") }
 }
 
@@ -67,9 +69,13 @@ fn is_duplicate(reason: &str) -> bool {
     reason == DropReason::Duplicate.to_string()
 }
 
-/// The program of a peer. Simulated nodes, which have no address, send a fixed one so that a new release changes no run.
+/// The program of a peer. Simulated nodes, which have no address, send a fixed one so that a new
+/// release changes no run.
 pub(super) fn agent<'a>(ctx: &RenderContext<'_>, peer: &'a Peer) -> &'a str {
-    let is_simulated = peer.node.and_then(|index| ctx.snapshot.node(index)).is_some_and(|node| node.address.is_empty());
+    let is_simulated = peer
+        .node
+        .and_then(|index| ctx.snapshot.node(index))
+        .is_some_and(|node| node.address.is_empty());
     if is_simulated { "simulated" } else { &peer.agent }
 }
 
@@ -77,7 +83,9 @@ pub(super) fn agent<'a>(ctx: &RenderContext<'_>, peer: &'a Peer) -> &'a str {
 pub(super) fn height(ctx: &RenderContext<'_>, peer: &Peer) -> String {
     match peer {
         Peer { is_ready: false, .. } => "?".to_owned(),
-        Peer { is_height_lower_bound: true, .. } => format!("{}{}", ctx.glyphs.set.choose("≥", ">="), format::exact(peer.height)),
+        Peer { is_height_lower_bound: true, .. } => {
+            format!("{}{}", ctx.glyphs.set.choose("≥", ">="), format::exact(peer.height))
+        }
         _ => format::exact(peer.height),
     }
 }
@@ -88,7 +96,9 @@ pub(super) const fn height_style(theme: &Theme, trouble: Option<PeerTrouble>) ->
 
 /// The width of a column with the heights of a node's peers.
 pub(super) fn height_columns(node: &Node) -> usize {
-    let columns = |peer: &Peer| format::exact(peer.height).len() + if peer.is_height_lower_bound { ">=".len() } else { 0 };
+    let columns = |peer: &Peer| {
+        format::exact(peer.height).len() + if peer.is_height_lower_bound { ">=".len() } else { 0 }
+    };
     node.peers.iter().map(columns).max().unwrap_or(0).max("height".len()) + 1
 }
 
@@ -116,14 +126,16 @@ impl Areas {
     fn new(area: Rect, size: Size, sum_rows: usize) -> Self {
         if area.width >= ROOM_FOR_THREE {
             let (facts, rest) = layout::left(area, layout::share(area.width, FACTS_SHARE));
-            let (traffic, reputation) = layout::left(rest, layout::share(area.width, TRAFFIC_SHARE));
+            let (traffic, reputation) =
+                layout::left(rest, layout::share(area.width, TRAFFIC_SHARE));
             return Self { facts, traffic, reputation };
         }
 
         let (facts, right) = layout::left(area, layout::share(area.width, NARROW_FACTS_SHARE));
         let right = layout::left(right, u16::from(size != Size::Full)).1;
         let least_traffic = size.border_rows() + 2;
-        let reputation_rows = rows(sum_rows, size.border_rows()).min(right.height.saturating_sub(least_traffic));
+        let reputation_rows =
+            rows(sum_rows, size.border_rows()).min(right.height.saturating_sub(least_traffic));
         let (reputation, traffic) = layout::top(right, reputation_rows);
         Self { facts, traffic, reputation }
     }
@@ -147,8 +159,16 @@ impl PeerDetails {
         self.reputation.step(by);
     }
 
-    pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect, node: &Node, row: PeerRow<'_>) {
-        let Some(peer) = row.last_seen() else { return facts::draw(ctx, area, node, row, &mut self.facts) };
+    pub(crate) fn draw(
+        &mut self,
+        ctx: &mut RenderContext<'_>,
+        area: Rect,
+        node: &Node,
+        row: PeerRow<'_>,
+    ) {
+        let Some(peer) = row.last_seen() else {
+            return facts::draw(ctx, area, node, row, &mut self.facts);
+        };
 
         let areas = Areas::new(area, Size::of(ctx.buf.area), reputation::sum_rows(peer));
         let has_left = row.connected().is_none();
@@ -168,7 +188,10 @@ mod tests {
         assert_eq!([wide.facts, wide.traffic, wide.reputation].map(|area| area.height), [10; 3]);
 
         let narrow = Areas::new(Rect::new(0, 0, ROOM_FOR_THREE - 1, 12), Size::Full, 4);
-        assert_eq!([narrow.facts, narrow.reputation, narrow.traffic].map(|area| area.height), [12, 6, 6]);
+        assert_eq!(
+            [narrow.facts, narrow.reputation, narrow.traffic].map(|area| area.height),
+            [12, 6, 6]
+        );
     }
 
     #[test]

@@ -12,7 +12,8 @@ use rumormill_scenario::values::format;
 /// Columns of a number of points.
 const POINTS: usize = 6;
 
-/// The terms in tenths of a point, rounded so that they add up to the rounded sum. Those that round to nothing are left out.
+/// The terms in tenths of a point, rounded so that they add up to the rounded sum. Those that round
+/// to nothing are left out.
 fn rounded_terms(peer: &Peer) -> Vec<(i64, &ReputationCause)> {
     let mut terms = Vec::new();
     let mut hundredths = 0_i64;
@@ -46,7 +47,12 @@ fn describe(ctx: &RenderContext<'_>, cause: &ReputationCause) -> String {
         // The count would stop at the limit, although the peer goes on.
         ReputationCause::Conduct { reason, .. } if cause.hourly_limit().is_some() => reason.clone(),
         ReputationCause::Conduct { reason, count } => {
-            format!("{}{} {}", format::exact(*count), ctx.glyphs.set.choose("×", "x"), format::offense(reason))
+            format!(
+                "{}{} {}",
+                format::exact(*count),
+                ctx.glyphs.set.choose("×", "x"),
+                format::offense(reason)
+            )
         }
         ReputationCause::Unknown => "from changes that weren't observed".to_owned(),
         ReputationCause::Cap => "beyond the limit of 100".to_owned(),
@@ -79,11 +85,21 @@ fn sum_lines(ctx: &RenderContext<'_>, peer: &Peer) -> Vec<Line> {
     lines
 }
 
-pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, peer: &Peer, has_left: bool, scroll: &mut Scroll) {
+pub(super) fn draw(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    peer: &Peer,
+    has_left: bool,
+    scroll: &mut Scroll,
+) {
     let theme = ctx.theme;
     let rounded = peer.reputation.round();
     let value = if rounded == 0.0 { "0".to_owned() } else { format!("{rounded:+}") };
-    let inside = ctx.frame(area, &format!("Why its reputation {} {value}", if has_left { "was" } else { "is" }), "");
+    let inside = ctx.frame(
+        area,
+        &format!("Why its reputation {} {value}", if has_left { "was" } else { "is" }),
+        "",
+    );
 
     let lines = sum_lines(ctx, peer);
     let visible = scroll.visible(inside.height.into(), lines.len());
@@ -110,7 +126,10 @@ mod tests {
     fn reward_with_a_limit_has_a_row_for_that() {
         let rows = |contribution: Contribution| {
             let cause = ReputationCause::Conduct { reason: contribution.to_string(), count: 20 };
-            sum_rows(&Peer { reputation_terms: vec![ReputationTerm { cause, points: 2.0 }], ..Peer::default() })
+            sum_rows(&Peer {
+                reputation_terms: vec![ReputationTerm { cause, points: 2.0 }],
+                ..Peer::default()
+            })
         };
         assert_eq!([Contribution::Block, Contribution::Transactions(3)].map(rows), [2, 3]);
     }

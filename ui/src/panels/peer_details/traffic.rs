@@ -38,7 +38,8 @@ fn rows(peer: &Peer, room: usize) -> Vec<Row> {
     let needed = kinds.len() + usize::from(remainder(peer, &kinds) != (0, 0));
     let named = if needed <= room { kinds.len() } else { room.saturating_sub(1) };
     let (busiest, others) = kinds.split_at(named);
-    let mut rows: Vec<Row> = busiest.iter().map(|kind| Row { kind: kind.kind.to_string(), bytes: kind.bytes }).collect();
+    let mut rows: Vec<Row> =
+        busiest.iter().map(|kind| Row { kind: kind.kind.to_string(), bytes: kind.bytes }).collect();
 
     if named < needed {
         let kind = match (named, others.len()) {
@@ -53,10 +54,13 @@ fn rows(peer: &Peer, room: usize) -> Vec<Row> {
 
 /// The bytes of a connection that are not of these kinds.
 fn remainder(peer: &Peer, kinds: &[&KindTraffic]) -> (u64, u64) {
-    kinds.iter().fold(peer.bytes, |rest, kind| (rest.0.saturating_sub(kind.bytes.0), rest.1.saturating_sub(kind.bytes.1)))
+    kinds.iter().fold(peer.bytes, |rest, kind| {
+        (rest.0.saturating_sub(kind.bytes.0), rest.1.saturating_sub(kind.bytes.1))
+    })
 }
 
-/// The line below the list. Duplicates are normal in gossip, so any other reason for dropping a message comes first.
+/// The line below the list. Duplicates are normal in gossip, so any other reason for dropping a
+/// message comes first.
 fn remark(theme: &Theme, peer: &Peer) -> Option<(String, Style)> {
     match peer.drops.iter().max_by_key(|(reason, count)| (!is_duplicate(reason), *count)) {
         Some((reason, count)) => {
@@ -71,7 +75,8 @@ fn remark(theme: &Theme, peer: &Peer) -> Option<(String, Style)> {
 pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, peer: &Peer, has_left: bool) {
     let theme = ctx.theme;
     let period = if has_left { "while connected" } else { "since connected" };
-    let has_header = area.height.saturating_sub(Size::of(ctx.buf.area).border_rows()) >= ROOM_FOR_HEADER;
+    let has_header =
+        area.height.saturating_sub(Size::of(ctx.buf.area).border_rows()) >= ROOM_FOR_HEADER;
     let note = if has_header { period } else { "total in, out" };
     let inside = ctx.frame(area, "Traffic", note);
     let inside = layout::inset(inside);
@@ -81,11 +86,11 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, peer: &Peer, has_lef
 
     let (header, list) = layout::top(inside, u16::from(has_header));
     let [inbound, outbound] = ctx.glyphs.set.choose(["▼ in", "▲ out"], ["in", "out"]);
-    ctx.line(header).left(kind, "kind", theme.label).right(NUMBER, inbound, theme.inbound).end_at(NUMBER).right(
-        NUMBER,
-        outbound,
-        theme.outbound,
-    );
+    ctx.line(header)
+        .left(kind, "kind", theme.label)
+        .right(NUMBER, inbound, theme.inbound)
+        .end_at(NUMBER)
+        .right(NUMBER, outbound, theme.outbound);
 
     let height = usize::from(list.height);
     let rows = rows(peer, if height > MIN_ROWS { height - 1 } else { height });
@@ -113,7 +118,11 @@ mod tests {
 
     #[test]
     fn rows_add_up_to_the_total() {
-        let kind = |name: &'static str, bytes| KindTraffic { kind: name.into(), bytes, ..KindTraffic::default() };
+        let kind = |name: &'static str, bytes| KindTraffic {
+            kind: name.into(),
+            bytes,
+            ..KindTraffic::default()
+        };
         let peer = Peer {
             bytes: (1_000, 30),
             kinds: Some([kind("ping", (10, 20)), kind("block", (900, 10))].into()),

@@ -14,7 +14,8 @@ const REPEATS: &str = "(repeats)";
 const DISCOVERY: &str = "(discovery)";
 /// What a conversation hides at first.
 const PINGS: [&str; 2] = ["ping", "pong"];
-/// The kinds by which nodes exchange and check addresses. They share one choice, because they would fill the pop-up.
+/// The kinds by which nodes exchange and check addresses. They share one choice, because they would
+/// fill the pop-up.
 const DISCOVERY_KINDS: [&str; 9] = [
     "get-peers",
     "get-peers-except",
@@ -80,9 +81,17 @@ impl Choice {
     }
 
     /// The chosen nodes that get a column. Those of a failure come first if not all fit.
-    pub(super) fn columns(&mut self, all: &[&String], capacity: usize, snapshot: &Snapshot) -> Vec<String> {
-        let chosen: Vec<_> =
-            all.iter().copied().filter(|name| self.nodes.as_ref().is_none_or(|(_, names)| names.contains(name))).collect();
+    pub(super) fn columns(
+        &mut self,
+        all: &[&String],
+        capacity: usize,
+        snapshot: &Snapshot,
+    ) -> Vec<String> {
+        let chosen: Vec<_> = all
+            .iter()
+            .copied()
+            .filter(|name| self.nodes.as_ref().is_none_or(|(_, names)| names.contains(name)))
+            .collect();
         let marks = snapshot.failures.iter().flat_map(|failure| &failure.marks);
         let failed: Vec<_> = marks.map(|mark| snapshot.node_name(mark.node)).collect();
         let (mut kept, others): (Vec<_>, Vec<_>) =
@@ -94,9 +103,11 @@ impl Choice {
         kept.into_iter().map(|index| chosen[index].clone()).collect()
     }
 
-    /// The hidden kinds and the most frequent ones, with whether each is shown. `messages` has the kind of each message.
+    /// The hidden kinds and the most frequent ones, with whether each is shown. `messages` has the
+    /// kind of each message.
     fn kinds(&self, messages: &[&str], most: usize) -> Vec<(String, bool)> {
-        let mut counts: SmallMap<&str, usize> = self.hidden_kinds.iter().map(|kind| (kind.as_str(), 0)).collect();
+        let mut counts: SmallMap<&str, usize> =
+            self.hidden_kinds.iter().map(|kind| (kind.as_str(), 0)).collect();
         for kind in messages {
             *counts.get_or_default(kind) += 1;
         }
@@ -116,17 +127,28 @@ impl Choice {
         let mut fields = self.kinds(&messages, MAX_KINDS - 1);
         fields.push((DISCOVERY.to_owned(), !self.hides_discovery));
         fields.push((REPEATS.to_owned(), self.shows_repeats));
-        PopUp::choices("Show", "Discovery finds addresses. Repeats are folded into a run", fields.into_iter())
+        PopUp::choices(
+            "Show",
+            "Discovery finds addresses. Repeats are folded into a run",
+            fields.into_iter(),
+        )
     }
 
     /// A pop-up with the nodes, the hidden kinds and the most frequent ones.
     pub(super) fn ask(&self, sequence: Option<&Sequence>, about_nodes: bool) -> PopUp {
-        let messages = sequence.into_iter().flat_map(|sequence| &sequence.rows).filter_map(|row| row.entry.message());
+        let messages = sequence
+            .into_iter()
+            .flat_map(|sequence| &sequence.rows)
+            .filter_map(|row| row.entry.message());
         let messages: Vec<&str> = messages.map(|message| message.kind.as_str()).collect();
         let mut fields = self.kinds(&messages, MAX_KINDS);
         fields.push((REPEATS.to_owned(), self.shows_repeats));
         if sequence.is_none() {
-            return PopUp::choices("Show", "Repeats are the messages that are folded into a run", fields.into_iter());
+            return PopUp::choices(
+                "Show",
+                "Repeats are the messages that are folded into a run",
+                fields.into_iter(),
+            );
         }
 
         let help = "Nodes such as n0,n4..n7. A repeat is a message that says nothing new";
@@ -141,9 +163,12 @@ impl Choice {
     pub(super) fn apply(&mut self, popup: &PopUp, all: &[&String]) -> Result<(), String> {
         let (text, mut names) = (popup.text(NODES), Vec::new());
         for part in text.split(',').filter(|part| !part.is_empty() && text != ALL) {
-            let (first, last) = parse_node_range(part, |name| all.iter().position(|known| *known == name))
-                .map_err(|name| format!("there is no node {name}: write names with commas, or {ALL}"))?
-                .into_inner();
+            let (first, last) =
+                parse_node_range(part, |name| all.iter().position(|known| *known == name))
+                    .map_err(|name| {
+                        format!("there is no node {name}: write names with commas, or {ALL}")
+                    })?
+                    .into_inner();
             names.extend(all[first.min(last)..=first.max(last)].iter().copied().cloned());
         }
         (self.nodes, self.offset) = ((!names.is_empty()).then(|| (text.to_owned(), names)), 0);

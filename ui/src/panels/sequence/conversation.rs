@@ -7,7 +7,9 @@ use crate::input::popup::PopUp;
 use crate::state::RenderContext;
 use crate::state::listening::Listening;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::{Conversation, ConversationFilter, Glossary, Sequence, SequenceRow, Snapshot};
+use rumormill_scenario::state::model::{
+    Conversation, ConversationFilter, Glossary, Sequence, SequenceRow, Snapshot,
+};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -56,7 +58,11 @@ impl ConversationDiagram {
     }
 
     /// The current rows; `None` until the node has answered.
-    pub(crate) fn update(&mut self, snapshot: &Snapshot, link: &Listening) -> Option<Arc<Sequence>> {
+    pub(crate) fn update(
+        &mut self,
+        snapshot: &Snapshot,
+        link: &Listening,
+    ) -> Option<Arc<Sequence>> {
         let Some(conversation) = link.conversation(snapshot) else {
             self.built = None;
             return None;
@@ -67,10 +73,16 @@ impl ConversationDiagram {
             unfolds_all: self.diagram.choice.shows_repeats,
             unfolded: self.unfolded.clone(),
         };
-        let is_current = |built: &Built| Arc::ptr_eq(&built.conversation, conversation) && built.filter == filter;
+        let is_current = |built: &Built| {
+            Arc::ptr_eq(&built.conversation, conversation) && built.filter == filter
+        };
         if !self.built.as_ref().is_some_and(is_current) {
             let glossary = Glossary::new(conversation, snapshot);
-            let sequence = Arc::new(conversation.sequence(&glossary, link.ends(snapshot, conversation), &filter));
+            let sequence = Arc::new(conversation.sequence(
+                &glossary,
+                link.ends(snapshot, conversation),
+                &filter,
+            ));
             self.built = Some(Built { conversation: Arc::clone(conversation), filter, sequence });
         }
         self.built.as_ref().map(|built| Arc::clone(&built.sequence))
@@ -87,7 +99,9 @@ impl ConversationDiagram {
 
     /// Gives each message of the selected run a row. Returns false if that is no run.
     pub(crate) fn unfold(&mut self) -> bool {
-        let run = self.selected().filter(|row| row.entry.message().is_some_and(|message| message.frames.len() > 1));
+        let run = self
+            .selected()
+            .filter(|row| row.entry.message().is_some_and(|message| message.frames.len() > 1));
         run.map(|row| row.number).is_some_and(|number| self.unfolded.insert(number))
     }
 
@@ -95,7 +109,9 @@ impl ConversationDiagram {
         let sequence = self.update(ctx.snapshot, link);
         let error = self.built.as_ref().and_then(|built| built.conversation.error.clone());
         let title = match sequence.as_ref().and_then(|sequence| sequence.ends.as_ref()) {
-            Some([node, peer]) if !ctx.ui.is_single() => format!("Messages between {node} and {peer}"),
+            Some([node, peer]) if !ctx.ui.is_single() => {
+                format!("Messages between {node} and {peer}")
+            }
             _ => format!("Messages with {}", link.name),
         };
 
@@ -104,7 +120,10 @@ impl ConversationDiagram {
             None => {
                 let inside = ctx.frame(area, &title, "");
                 let reason = error.unwrap_or_else(|| self.why_empty(ctx.snapshot).to_owned());
-                for (row, line) in wrap(&reason, usize::from(inside.width).saturating_sub(2)).into_iter().enumerate() {
+                for (row, line) in wrap(&reason, usize::from(inside.width).saturating_sub(2))
+                    .into_iter()
+                    .enumerate()
+                {
                     ctx.placeholder(layout::row(inside, row), line);
                 }
             }
@@ -123,8 +142,15 @@ impl ConversationDiagram {
     }
 
     /// Draws the fields or the bytes of a row.
-    pub(crate) fn draw_row(&self, ctx: &mut RenderContext<'_>, area: Rect, row: Option<&SequenceRow>, part: frame::Part<'_>) {
-        let glossary = self.built.as_ref().map(|built| Glossary::new(&built.conversation, ctx.snapshot));
+    pub(crate) fn draw_row(
+        &self,
+        ctx: &mut RenderContext<'_>,
+        area: Rect,
+        row: Option<&SequenceRow>,
+        part: frame::Part<'_>,
+    ) {
+        let glossary =
+            self.built.as_ref().map(|built| Glossary::new(&built.conversation, ctx.snapshot));
         frame::draw(ctx, area, glossary.as_ref().zip(row), part);
     }
 }

@@ -13,7 +13,12 @@ const GAP: usize = 2;
 /// A sequence, and the position of its selected row.
 type Selected<'a> = Option<(&'a Sequence, usize)>;
 
-pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, selected: Selected<'_>, scroll: &mut Scroll) {
+pub(crate) fn draw(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    selected: Selected<'_>,
+    scroll: &mut Scroll,
+) {
     let Some(row) = selected.map(|(sequence, position)| &sequence.rows[position]) else {
         ctx.frame(area, "Message", "");
         return;
@@ -23,13 +28,21 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, selected: Selected<'
     let (title, note) = match &row.entry {
         SequenceEntry::Message(message) | SequenceEntry::Arrival(message) => {
             paragraphs = vec![(message.spaced_data(), theme.text)];
-            paragraphs.extend(message.history(&|at| ctx.ui.exact_time(at)).into_iter().map(|line| (line, theme.label)));
+            paragraphs.extend(
+                message
+                    .history(&|at| ctx.ui.exact_time(at))
+                    .into_iter()
+                    .map(|line| (line, theme.label)),
+            );
             let to = match message.to.as_deref() {
                 None => "all",
                 Some(_) if message.is_for_many() => "several",
                 Some(to) => ctx.name(to).0,
             };
-            (format!("{}, from {} to {to}", message.kind, ctx.name(&message.from).0), message.fate())
+            (
+                format!("{}, from {} to {to}", message.kind, ctx.name(&message.from).0),
+                message.fate(),
+            )
         }
         SequenceEntry::Mark { node, mark } => {
             let what = match mark {
@@ -53,10 +66,18 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, selected: Selected<'
         }
     };
     let columns = usize::from(area.width).saturating_sub(4);
-    let lines: Vec<_> =
-        paragraphs.iter().flat_map(|(text, style)| wrap(text, columns).into_iter().map(|line| (line, *style))).collect();
-    let is_cut = lines.len() + usize::from(layout::Size::of(ctx.buf.area).border_rows()) > area.height.into() && !ctx.active;
-    let inside = ctx.frame(area, &title, &ctx.join([Some(note), is_cut.then(|| "Enter opens it".to_owned())]));
+    let lines: Vec<_> = paragraphs
+        .iter()
+        .flat_map(|(text, style)| wrap(text, columns).into_iter().map(|line| (line, *style)))
+        .collect();
+    let is_cut = lines.len() + usize::from(layout::Size::of(ctx.buf.area).border_rows())
+        > area.height.into()
+        && !ctx.active;
+    let inside = ctx.frame(
+        area,
+        &title,
+        &ctx.join([Some(note), is_cut.then(|| "Enter opens it".to_owned())]),
+    );
     let visible = scroll.visible(inside.height.into(), lines.len());
     ctx.mark_cut(&visible, lines.len());
     for (at, position) in layout::rows(inside, visible) {
@@ -82,18 +103,29 @@ pub(crate) fn draw_values(
         ctx.frame(area, "Values", "");
         return;
     };
-    let (theme, title) = (ctx.theme, format!("Values at {}", ctx.ui.exact_time(sequence.rows[position].at)));
+    let (theme, title) =
+        (ctx.theme, format!("Values at {}", ctx.ui.exact_time(sequence.rows[position].at)));
     let inside = ctx.frame(area, &title, "");
     if sequence.value_names.is_empty() {
         return ctx.placeholder(inside, "the protocol has set none");
     }
     let is_observed = |name: &&String| ctx.snapshot.nodes.iter().any(|node| node.name == **name);
-    let rows: Vec<_> = nodes.iter().filter(is_observed).map(|node| (node, sequence.values_at(node, position))).collect();
-    let text = |values: &NodeValues, name: &String| values.get(name).map_or_else(|| "-".to_owned(), ToString::to_string);
-    let widest = |name: &String| {
-        rows.iter().filter_map(|(_, values)| values.as_ref()).map(|it| width(&text(it, name))).fold(name.len(), usize::max)
+    let rows: Vec<_> = nodes
+        .iter()
+        .filter(is_observed)
+        .map(|node| (node, sequence.values_at(node, position)))
+        .collect();
+    let text = |values: &NodeValues, name: &String| {
+        values.get(name).map_or_else(|| "-".to_owned(), ToString::to_string)
     };
-    let columns: Vec<_> = sequence.value_names.iter().map(|name| (name, widest(name) + GAP)).collect();
+    let widest = |name: &String| {
+        rows.iter()
+            .filter_map(|(_, values)| values.as_ref())
+            .map(|it| width(&text(it, name)))
+            .fold(name.len(), usize::max)
+    };
+    let columns: Vec<_> =
+        sequence.value_names.iter().map(|name| (name, widest(name) + GAP)).collect();
     let names = rows.iter().map(|(node, _)| width(node)).fold("node".len(), usize::max) + GAP;
 
     let (head, list) = layout::top(layout::inset(inside), 1);
@@ -107,7 +139,9 @@ pub(crate) fn draw_values(
         let mut writer = ctx.line(at);
         writer.left(names, name, style.bold());
         match &rows[index].1 {
-            Some(values) => columns.iter().for_each(|(name, columns)| _ = writer.left(*columns, &text(values, name), theme.text)),
+            Some(values) => columns.iter().for_each(|(name, columns)| {
+                _ = writer.left(*columns, &text(values, name), theme.text)
+            }),
             None => _ = writer.put("down", theme.bad),
         }
     }

@@ -1,4 +1,5 @@
-//! One captured message: its purpose, its fields, and its first bytes in the colors of those fields.
+//! One captured message: its purpose, its fields, and its first bytes in the colors of those
+//! fields.
 
 use crate::canvas::layout;
 use crate::canvas::line_writer::{width, wrap};
@@ -7,7 +8,9 @@ use crate::style::theme::{Theme, Tint};
 use crate::widgets::list::Scroll;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::state::model::{ConversationLine, FieldLine, Frame, Glossary, SequenceMessage, SequenceRow};
+use rumormill_scenario::state::model::{
+    ConversationLine, FieldLine, Frame, Glossary, SequenceMessage, SequenceRow,
+};
 use rumormill_scenario::values::format;
 
 /// Columns by which the parts of a struct or a list are indented.
@@ -32,14 +35,21 @@ enum Line {
     Field(FieldLine, Style),
 }
 
-pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, row: Option<(&Glossary<'_>, &SequenceRow)>, part: Part<'_>) {
+pub(super) fn draw(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    row: Option<(&Glossary<'_>, &SequenceRow)>,
+    part: Part<'_>,
+) {
     let message = row.and_then(|(_, row)| row.entry.message());
     let first = message.and_then(|message| message.frames.first());
     match (row, message.zip(first), part) {
         (Some((glossary, _)), Some((message, line)), Part::Fields(scroll)) => {
             draw_fields(ctx, area, glossary, message, line, scroll)
         }
-        (Some((glossary, _)), Some((_, line)), Part::Bytes(scroll)) => draw_bytes(ctx, area, glossary, line, scroll),
+        (Some((glossary, _)), Some((_, line)), Part::Bytes(scroll)) => {
+            draw_bytes(ctx, area, glossary, line, scroll)
+        }
         (Some((_, row)), None, Part::Fields(scroll)) => {
             let inside = ctx.frame(area, "Note", "");
             let lines = paragraph(&row.entry.label().0, inside, ctx.theme.text);
@@ -70,7 +80,10 @@ fn styles(theme: &Theme, fields: &[FieldLine]) -> Vec<Style> {
 }
 
 fn paragraph(text: &str, inside: Rect, style: Style) -> Vec<Line> {
-    wrap(text, usize::from(inside.width).saturating_sub(2)).into_iter().map(|line| Line::Text(line.to_owned(), style)).collect()
+    wrap(text, usize::from(inside.width).saturating_sub(2))
+        .into_iter()
+        .map(|line| Line::Text(line.to_owned(), style))
+        .collect()
 }
 
 /// What else there is to know about a frame.
@@ -79,9 +92,17 @@ fn remarks(message: &SequenceMessage, frame: &Frame) -> Vec<String> {
     let is_cut = frame.start.len() < frame.size as usize;
     let remarks = [
         (run > 1).then(|| format!("This is the first of {}.", format::exact(run))),
-        frame.compressed.map(|size| format!("It was compressed to {}.", format::bytes(size.into()))),
+        frame
+            .compressed
+            .map(|size| format!("It was compressed to {}.", format::bytes(size.into()))),
         frame.is_chunked.then(|| "It was sent in chunks.".to_owned()),
-        is_cut.then(|| format!("Its first {} of {} bytes were kept.", frame.start.len(), format::exact(frame.size.into()))),
+        is_cut.then(|| {
+            format!(
+                "Its first {} of {} bytes were kept.",
+                frame.start.len(),
+                format::exact(frame.size.into())
+            )
+        }),
     ];
     remarks.into_iter().flatten().collect()
 }
@@ -96,7 +117,12 @@ fn draw_fields(
 ) {
     let theme = ctx.theme;
     let to = message.to.as_deref().unwrap_or_default();
-    let way = format!("{} {} {}", ctx.name(&message.from).0, ctx.glyphs.set.choose("→", "->"), ctx.name(to).0);
+    let way = format!(
+        "{} {} {}",
+        ctx.name(&message.from).0,
+        ctx.glyphs.set.choose("→", "->"),
+        ctx.name(to).0
+    );
     let inside = ctx.frame(area, line.kind(), &way);
 
     let mut lines = paragraph(line.purpose(), inside, theme.text);
@@ -123,12 +149,17 @@ fn draw_fields(
 }
 
 fn name_columns<'a>(fields: impl IntoIterator<Item = &'a FieldLine>) -> usize {
-    fields.into_iter().map(|field| field.depth * INDENT + width(&field.name)).max().unwrap_or(0) + GAP
+    fields.into_iter().map(|field| field.depth * INDENT + width(&field.name)).max().unwrap_or(0)
+        + GAP
 }
 
 fn draw_lines(ctx: &mut RenderContext<'_>, inside: Rect, lines: &[Line], scroll: &mut Scroll) {
     let label = ctx.theme.label;
-    let names = name_columns(lines.iter().filter_map(|line| if let Line::Field(field, _) = line { Some(field) } else { None }));
+    let names = name_columns(
+        lines
+            .iter()
+            .filter_map(|line| if let Line::Field(field, _) = line { Some(field) } else { None }),
+    );
 
     let visible = scroll.visible(inside.height.into(), lines.len());
     ctx.mark_cut(&visible, lines.len());
@@ -138,7 +169,10 @@ fn draw_lines(ctx: &mut RenderContext<'_>, inside: Rect, lines: &[Line], scroll:
             Line::Text(text, style) => writer.put(text, *style),
             Line::Field(field, style) => {
                 let indent = field.depth * INDENT;
-                writer.skip(indent).left(names - indent, &field.name, label).put(&field.value, *style)
+                writer
+                    .skip(indent)
+                    .left(names - indent, &field.name, label)
+                    .put(&field.value, *style)
             }
         };
     }
@@ -150,7 +184,13 @@ fn bytes_per_row(columns: u16) -> usize {
     (fitting - fitting % BYTE_GROUP).max(BYTE_GROUP)
 }
 
-fn draw_bytes(ctx: &mut RenderContext<'_>, area: Rect, glossary: &Glossary<'_>, line: &ConversationLine, scroll: &mut Scroll) {
+fn draw_bytes(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    glossary: &Glossary<'_>,
+    line: &ConversationLine,
+    scroll: &mut Scroll,
+) {
     let Some(frame) = line.frame() else { return };
     let theme = ctx.theme;
     let note = if frame.compressed.is_some() { "before compression" } else { "before encryption" };
@@ -170,7 +210,8 @@ fn draw_bytes(ctx: &mut RenderContext<'_>, area: Rect, glossary: &Glossary<'_>, 
     for (at, row) in layout::rows(inside, visible) {
         let mut writer = ctx.line(at);
         writer.skip(1).left(OFFSET, &format!("{:04x}", row * per_row), theme.label);
-        for (byte, style) in frame.start.iter().zip(&byte_styles).skip(row * per_row).take(per_row) {
+        for (byte, style) in frame.start.iter().zip(&byte_styles).skip(row * per_row).take(per_row)
+        {
             writer.skip(1).put(&format!("{byte:02x}"), *style);
         }
     }

@@ -1,8 +1,9 @@
 //! The sequence diagram: a column for each node, messages as arrows, and everything else as marks.
 //!
-//! This file has what is shown and selected. `choice` is what the user hides, and `rows` draws. `details` opens a row of a custom
-//! protocol. `conversation` shows the captured messages on one link in the same diagram, and `frame` opens one of those. On a
-//! stage, `news` marks the rows of the current step.
+//! This file has what is shown and selected. `choice` is what the user hides, and `rows` draws.
+//! `details` opens a row of a custom protocol. `conversation` shows the captured messages on one
+//! link in the same diagram, and `frame` opens one of those. On a stage, `news` marks the rows of
+//! the current step.
 
 mod choice;
 pub(crate) mod conversation;
@@ -58,7 +59,8 @@ pub(crate) struct Diagram {
     pub news: Option<News>,
 }
 
-/// The rows that are shown, as positions in the sequence, and the numbers of hidden messages: repeated ones, and others.
+/// The rows that are shown, as positions in the sequence, and the numbers of hidden messages:
+/// repeated ones, and others.
 struct Shown {
     positions: Vec<usize>,
     /// For each of them, the hidden repeats before it, counted from the start.
@@ -81,7 +83,9 @@ impl Shown {
             return first_message;
         }
 
-        let found = row.and_then(|(number, at)| find(&|row| row.number == number).or_else(|| find(&|row| row.at >= at)));
+        let found = row.and_then(|(number, at)| {
+            find(&|row| row.number == number).or_else(|| find(&|row| row.at >= at))
+        });
         found.unwrap_or(self.positions.len().saturating_sub(1))
     }
 }
@@ -89,7 +93,12 @@ impl Shown {
 /// The nodes of the run, and then the others that its protocols have talked to.
 fn participants(snapshot: &Snapshot) -> Vec<&String> {
     let own = || snapshot.nodes.iter().map(|node| &node.name);
-    let mut others: SmallSet<_> = snapshot.sequence.iter().flat_map(|it| &it.rows).flat_map(|row| row.entry.nodes()).collect();
+    let mut others: SmallSet<_> = snapshot
+        .sequence
+        .iter()
+        .flat_map(|it| &it.rows)
+        .flat_map(|row| row.entry.nodes())
+        .collect();
     for name in own() {
         others.remove(&name);
     }
@@ -104,17 +113,27 @@ fn size(entry: &SequenceEntry) -> Option<u64> {
 
 impl Diagram {
     fn shown(&self, sequence: &Sequence) -> Shown {
-        let mut shown = Shown { positions: Vec::new(), repeats_before: Vec::new(), repeats: 0, others: sequence.hidden };
-        for ((position, row), is_repeat) in sequence.rows.iter().enumerate().zip(sequence.repeats()) {
+        let mut shown = Shown {
+            positions: Vec::new(),
+            repeats_before: Vec::new(),
+            repeats: 0,
+            others: sequence.hidden,
+        };
+        for ((position, row), is_repeat) in sequence.rows.iter().enumerate().zip(sequence.repeats())
+        {
             let (mut nodes, message) = (row.entry.nodes().peekable(), row.entry.message());
-            if nodes.peek().is_some() && !self.columns.is_empty() && !nodes.any(|node| self.columns.contains(node)) {
+            if nodes.peek().is_some()
+                && !self.columns.is_empty()
+                && !nodes.any(|node| self.columns.contains(node))
+            {
                 continue;
             }
             // Marks stay, because they say what the messages are about.
             let is_wanted = message.is_none_or(|message| {
                 let mut texts = row.entry.nodes().chain([&message.kind, &message.data]);
                 (sequence.ends.is_some() || !self.choice.hides(&message.kind))
-                    && (texts.any(|text| contains(text, &self.filter)) || contains(&row.entry.label().1, &self.filter))
+                    && (texts.any(|text| contains(text, &self.filter))
+                        || contains(&row.entry.label().1, &self.filter))
             });
             match is_wanted {
                 false => shown.others += 1,
@@ -129,7 +148,10 @@ impl Diagram {
     }
 
     /// The position of the selected row in its sequence.
-    pub(crate) fn selected<'a>(&self, sequence: Option<&'a Sequence>) -> Option<(&'a Sequence, usize)> {
+    pub(crate) fn selected<'a>(
+        &self,
+        sequence: Option<&'a Sequence>,
+    ) -> Option<(&'a Sequence, usize)> {
         let sequence = sequence?;
         let shown = self.shown(sequence);
         Some((sequence, *shown.positions.get(shown.index(sequence, self.selected))?))
@@ -167,25 +189,37 @@ impl Diagram {
 
     /// Selects the row at a position of the sequence.
     pub(crate) fn select(&mut self, position: usize, sequence: Option<&Sequence>) {
-        self.selected = sequence.and_then(|sequence| sequence.rows.get(position)).map(|row| key(row));
+        self.selected =
+            sequence.and_then(|sequence| sequence.rows.get(position)).map(|row| key(row));
     }
 
     /// Selects the last failure, with what has led to it above.
     pub(crate) fn select_failure(&mut self, ui: &UiState) {
-        let is_last =
-            |row: &&SequenceRow| matches!(&row.entry, SequenceEntry::Failure(it) if Some(it) == ui.snapshot.failures.last());
-        let failure = ui.snapshot.sequence.iter().flat_map(|sequence| &sequence.rows).map(|row| &**row).find(is_last);
+        let is_last = |row: &&SequenceRow| matches!(&row.entry, SequenceEntry::Failure(it) if Some(it) == ui.snapshot.failures.last());
+        let failure = ui
+            .snapshot
+            .sequence
+            .iter()
+            .flat_map(|sequence| &sequence.rows)
+            .map(|row| &**row)
+            .find(is_last);
         (self.selected, self.top) = (failure.map(key), None);
     }
 
-    /// Selects the next of the rows that may explain a failure: its claims, and then the faults, both from the latest to the earliest.
+    /// Selects the next of the rows that may explain a failure: its claims, and then the faults,
+    /// both from the latest to the earliest.
     pub(crate) fn select_next_cause(&mut self, sequence: Option<&Sequence>) {
         let rows = sequence.into_iter().flat_map(|sequence| sequence.rows.iter().rev());
-        let claims = rows.clone().filter(|row| matches!(row.entry, SequenceEntry::Mark { mark: Mark::Evidence(_), .. }));
+        let claims = rows
+            .clone()
+            .filter(|row| matches!(row.entry, SequenceEntry::Mark { mark: Mark::Evidence(_), .. }));
         let faults = rows.filter(|row| matches!(row.entry, SequenceEntry::Fault(_)));
         let causes: Vec<_> = claims.chain(faults).map(|row| key(row)).collect();
 
-        let next = causes.iter().position(|cause| Some(*cause) == self.selected).map_or(0, |current| current + 1);
+        let next = causes
+            .iter()
+            .position(|cause| Some(*cause) == self.selected)
+            .map_or(0, |current| current + 1);
         if let Some(cause) = causes.get(next).or(causes.first()) {
             self.selected = Some(*cause);
             self.top = None;
@@ -228,19 +262,33 @@ impl Diagram {
     }
 
     /// `remark` goes into the frame.
-    fn draw_rows(&mut self, ctx: &mut RenderContext<'_>, area: Rect, sequence: &Sequence, title: &str, remark: Option<String>) {
+    fn draw_rows(
+        &mut self,
+        ctx: &mut RenderContext<'_>,
+        area: Rect,
+        sequence: &Sequence,
+        title: &str,
+        remark: Option<String>,
+    ) {
         let theme = ctx.theme;
-        let time = width(&ctx.ui.exact_time(ctx.snapshot.clock.elapsed)).max("59.999".len()) as u16 + 2;
-        let nodes = self.choose_columns(ctx.snapshot, sequence, area.width.saturating_sub(time + 3));
+        let time =
+            width(&ctx.ui.exact_time(ctx.snapshot.clock.elapsed)).max("59.999".len()) as u16 + 2;
+        let nodes =
+            self.choose_columns(ctx.snapshot, sequence, area.width.saturating_sub(time + 3));
         let shown = self.shown(sequence);
-        let note = remark.unwrap_or_else(|| ctx.join([filter_note(&self.filter), nodes, self.hidden_note(sequence, &shown)]));
+        let note = remark.unwrap_or_else(|| {
+            ctx.join([filter_note(&self.filter), nodes, self.hidden_note(sequence, &shown)])
+        });
 
         let inside = ctx.frame(area, title, &note);
         let (head, list) = layout::top(inside, 1);
         let visible = self.visible(sequence, &shown, list);
         let beside_times = layout::left(layout::inset(inside), time - 1).1;
         let lanes = match sequence.ends {
-            Some(_) => Lanes::at_edges(&self.columns, layout::left(beside_times, beside_times.width.saturating_sub(SIZE)).0),
+            Some(_) => Lanes::at_edges(
+                &self.columns,
+                layout::left(beside_times, beside_times.width.saturating_sub(SIZE)).0,
+            ),
             None => Lanes::new(&self.columns, beside_times),
         };
         if sequence.ends.is_some()
@@ -257,7 +305,9 @@ impl Diagram {
             let repeats = shown.repeats_before[pair[1].1] - shown.repeats_before[pair[0].1];
             if repeats > 0 {
                 let text = format::plural(repeats, "repeat", "repeats");
-                ctx.line(Rect { y: pair[0].0.bottom(), ..pair[0].0 }).skip(1).put(&text, theme.border);
+                ctx.line(Rect { y: pair[0].0.bottom(), ..pair[0].0 })
+                    .skip(1)
+                    .put(&text, theme.border);
             }
         }
         for (at, index) in visible {
@@ -266,17 +316,30 @@ impl Diagram {
             ctx.line(at).skip(1).right(usize::from(time) - 2, &when, theme.label);
             lanes.draw_entry(ctx, at, &row.entry);
             if let Some(size) = size(&row.entry) {
-                ctx.line(at).end_at(SIZE.into()).right(usize::from(SIZE) - 1, &format::bytes(size), theme.label);
+                ctx.line(at).end_at(SIZE.into()).right(
+                    usize::from(SIZE) - 1,
+                    &format::bytes(size),
+                    theme.label,
+                );
             }
             if let Some(news) = self.news {
                 news.mark(ctx, at, row);
             }
-            ctx.finish_row(at, index == selected && (ctx.active || self.selected.is_some()), Hit::Row(position));
+            ctx.finish_row(
+                at,
+                index == selected && (ctx.active || self.selected.is_some()),
+                Hit::Row(position),
+            );
         }
     }
 
     /// Decides which nodes get a column in this width. Returns a note if not all do.
-    fn choose_columns(&mut self, snapshot: &Snapshot, sequence: &Sequence, width: u16) -> Option<String> {
+    fn choose_columns(
+        &mut self,
+        snapshot: &Snapshot,
+        sequence: &Sequence,
+        width: u16,
+    ) -> Option<String> {
         if let Some(ends) = &sequence.ends {
             self.columns = ends.to_vec();
             return None;
@@ -284,7 +347,8 @@ impl Diagram {
 
         let all = participants(snapshot);
         self.columns = self.choice.columns(&all, Lanes::capacity(width), snapshot);
-        (self.columns.len() < all.len()).then(|| format!("{} of {} nodes", self.columns.len(), format::exact(all.len() as u64)))
+        (self.columns.len() < all.len())
+            .then(|| format!("{} of {} nodes", self.columns.len(), format::exact(all.len() as u64)))
     }
 
     fn hidden_note(&self, sequence: &Sequence, shown: &Shown) -> Option<String> {
@@ -295,30 +359,46 @@ impl Diagram {
             (_, others) if is_by_kind && self.choice.hides_pings_and_discovery() => {
                 return Some(format!("{} hidden: pings, discovery", format::exact(others)));
             }
-            (_, others) if is_by_kind && self.choice.hides_only_pings() => format::plural(others, "ping", "pings and pongs"),
+            (_, others) if is_by_kind && self.choice.hides_only_pings() => {
+                format::plural(others, "ping", "pings and pongs")
+            }
             (repeats, others) => format::plural(repeats + others, "message", "messages"),
         };
         Some(format!("{hidden} hidden"))
     }
 
-    /// The visible ones of the shown rows, with their places. They stay there while a row is selected.
+    /// The visible ones of the shown rows, with their places. They stay there while a row is
+    /// selected.
     fn visible(&mut self, sequence: &Sequence, shown: &Shown, list: Rect) -> Vec<(Rect, usize)> {
-        let (height, row) = (usize::from(list.height), |index: usize| &sequence.rows[shown.positions[index]]);
+        let (height, row) =
+            (usize::from(list.height), |index: usize| &sequence.rows[shown.positions[index]]);
         let pause = if sequence.ends.is_some() { PAUSE_IN_CONVERSATION } else { PAUSE };
         // A stage spreads a few rows over its panel.
         let is_spread = self.news.is_some() && 2 * shown.positions.len() <= height + 1;
         // The line of each row, if all were drawn.
         let mut lines: Vec<usize> = Vec::with_capacity(shown.positions.len());
         for index in 0..shown.positions.len() {
-            let has_pause = || height >= ROOM_FOR_PAUSES && row(index).at.saturating_sub(row(index - 1).at) >= pause;
-            lines.push(lines.last().map_or(0, |last| last + 1 + usize::from(is_spread || has_pause())));
+            let has_pause = || {
+                height >= ROOM_FOR_PAUSES
+                    && row(index).at.saturating_sub(row(index - 1).at) >= pause
+            };
+            lines.push(
+                lines.last().map_or(0, |last| last + 1 + usize::from(is_spread || has_pause())),
+            );
         }
-        let Some(selected) = lines.get(shown.index(sequence, self.selected)).filter(|_| height > 0) else { return Vec::new() };
+        let Some(selected) = lines.get(shown.index(sequence, self.selected)).filter(|_| height > 0)
+        else {
+            return Vec::new();
+        };
         let lowest = (selected + 1).saturating_sub(height);
-        let kept = self.top.filter(|_| self.selected.is_some()).map_or(lowest, |top| lines[shown.index(sequence, Some(top))]);
+        let kept = self
+            .top
+            .filter(|_| self.selected.is_some())
+            .map_or(lowest, |top| lines[shown.index(sequence, Some(top))]);
         let first = lines.partition_point(|line| *line < kept.clamp(lowest, *selected));
         self.top = Some(key(row(first)));
-        let places = (first..lines.len()).map(|index| (layout::row(list, lines[index] - lines[first]), index));
+        let places = (first..lines.len())
+            .map(|index| (layout::row(list, lines[index] - lines[first]), index));
         places.take_while(|(at, _)| !at.is_empty()).collect()
     }
 }

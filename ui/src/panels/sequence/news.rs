@@ -52,8 +52,12 @@ pub(crate) fn is_new(row: &SequenceRow, since: Duration) -> bool {
 /// How the summary of a message has a subject.
 fn spellings(ctx: &RenderContext<'_>, subject: &Subject) -> Vec<String> {
     match subject {
-        Subject::Node(index) => ctx.snapshot.node(*index).map(|node| node.name.clone()).into_iter().collect(),
-        Subject::Block(height) => ["height", "block"].map(|word| format!("{word} {}", format::exact(*height))).into(),
+        Subject::Node(index) => {
+            ctx.snapshot.node(*index).map(|node| node.name.clone()).into_iter().collect()
+        }
+        Subject::Block(height) => {
+            ["height", "block"].map(|word| format!("{word} {}", format::exact(*height))).into()
+        }
         // It may also be the number of headers or blocks from the first one on.
         Subject::Value(text) => vec![format!("blocks 1 to {text}")],
         _ => Vec::new(),

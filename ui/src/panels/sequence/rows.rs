@@ -47,7 +47,8 @@ impl<'a> Lanes<'a> {
 
     pub(super) fn new(names: &'a [String], area: Rect) -> Self {
         let count = names.len() as u16;
-        let margin = if count == 1 { area.width / 2 } else { (area.width / count.max(1) / 2).min(MARGIN) };
+        let margin =
+            if count == 1 { area.width / 2 } else { (area.width / count.max(1) / 2).min(MARGIN) };
         Self::with_margin(names, area, margin)
     }
 
@@ -58,7 +59,8 @@ impl<'a> Lanes<'a> {
     fn with_margin(names: &'a [String], area: Rect, margin: u16) -> Self {
         let count = names.len() as u16;
         let (first, all) = (area.x + margin, u32::from(area.width.saturating_sub(2 * margin + 1)));
-        let x = |index: u32| first + (all * index / u32::from(count.saturating_sub(1).max(1))) as u16;
+        let x =
+            |index: u32| first + (all * index / u32::from(count.saturating_sub(1).max(1))) as u16;
         Self {
             nodes: (0..).zip(names).map(|(index, name)| (name.as_str(), x(index))).collect(),
             left: area.x,
@@ -72,7 +74,10 @@ impl<'a> Lanes<'a> {
 
     /// Room for a text around a column, as far as the edges allow.
     fn around(&self, row: Rect, x: u16, text: &str) -> Rect {
-        let from = x.saturating_sub(columns(text) / 2).min(self.right.saturating_sub(columns(text))).max(self.left);
+        let from = x
+            .saturating_sub(columns(text) / 2)
+            .min(self.right.saturating_sub(columns(text)))
+            .max(self.left);
         span(row, from, from.saturating_add(columns(text)).min(self.right))
     }
 
@@ -85,24 +90,33 @@ impl<'a> Lanes<'a> {
 
     pub(super) fn draw_lifelines(&self, ctx: &mut RenderContext<'_>, row: Rect) {
         let (symbol, style) = (ctx.glyphs.border.vertical_left, ctx.theme.border);
-        self.nodes.iter().for_each(|(_, x)| fill(ctx, span(row, *x, self.right.min(x + 1)), symbol, style));
+        self.nodes
+            .iter()
+            .for_each(|(_, x)| fill(ctx, span(row, *x, self.right.min(x + 1)), symbol, style));
     }
 
     pub(super) fn draw_entry(&self, ctx: &mut RenderContext<'_>, row: Rect, entry: &SequenceEntry) {
-        let (theme, whole, (label, data)) = (ctx.theme, span(row, self.left, self.right), entry.label());
+        let (theme, whole, (label, data)) =
+            (ctx.theme, span(row, self.left, self.right), entry.label());
         match entry {
             SequenceEntry::Message(message) if message.frames.len() > 1 => {
                 let times = ctx.glyphs.set.choose("×", "x");
-                let label = format!("{label} {times}{}", format::exact(message.frames.len() as u64));
+                let label =
+                    format!("{label} {times}{}", format::exact(message.frames.len() as u64));
                 self.draw_arrow(ctx, row, message, (&label, &data), false);
             }
-            SequenceEntry::Message(message) => self.draw_arrow(ctx, row, message, (&label, &data), false),
-            SequenceEntry::Arrival(message) => self.draw_arrow(ctx, row, message, (&label, &data), true),
+            SequenceEntry::Message(message) => {
+                self.draw_arrow(ctx, row, message, (&label, &data), false)
+            }
+            SequenceEntry::Arrival(message) => {
+                self.draw_arrow(ctx, row, message, (&label, &data), true)
+            }
             SequenceEntry::Mark { node, mark } => self.draw_mark(ctx, row, node, mark, &label),
             SequenceEntry::Fault(_) | SequenceEntry::Gap(_) => {
                 fill(ctx, whole, ctx.glyphs.set.choose("╌", "."), theme.border);
                 let text = format!(" {label} ");
-                let style = if matches!(entry, SequenceEntry::Gap(_)) { theme.label } else { theme.warn };
+                let style =
+                    if matches!(entry, SequenceEntry::Gap(_)) { theme.label } else { theme.warn };
                 ctx.line(self.around(row, self.left.midpoint(self.right), &text)).put(&text, style);
             }
             SequenceEntry::Failure(_) => {
@@ -112,18 +126,33 @@ impl<'a> Lanes<'a> {
         }
     }
 
-    fn draw_mark(&self, ctx: &mut RenderContext<'_>, row: Rect, node: &str, mark: &Mark, label: &str) {
+    fn draw_mark(
+        &self,
+        ctx: &mut RenderContext<'_>,
+        row: Rect,
+        node: &str,
+        mark: &Mark,
+        label: &str,
+    ) {
         let (theme, Some(x)) = (ctx.theme, self.x(node)) else { return };
         let (text, style) = match mark {
-            Mark::Values { before_restart: None, .. } => (label.to_owned(), ctx.name_style(node).bold()),
+            Mark::Values { before_restart: None, .. } => {
+                (label.to_owned(), ctx.name_style(node).bold())
+            }
             Mark::Values { .. } => (label.to_owned(), theme.warn.bold()),
             Mark::Report(_) => (label.to_owned(), ctx.name_style(node).italic()),
-            Mark::Link { .. } | Mark::Timer(_) | Mark::Note { severity: Some(Severity::Notice), .. } => {
+            Mark::Link { .. }
+            | Mark::Timer(_)
+            | Mark::Note { severity: Some(Severity::Notice), .. } => {
                 (label.to_owned(), theme.label)
             }
             Mark::Note { severity: None, .. } => (label.to_owned(), theme.ok),
-            Mark::Note { severity: Some(Severity::Warning), .. } => (format!("{} {label}", ctx.glyphs.lagging), theme.warn),
-            Mark::Down(_) | Mark::Evidence(_) | Mark::Note { .. } => (format!("{} {label}", ctx.glyphs.down), theme.bad.bold()),
+            Mark::Note { severity: Some(Severity::Warning), .. } => {
+                (format!("{} {label}", ctx.glyphs.lagging), theme.warn)
+            }
+            Mark::Down(_) | Mark::Evidence(_) | Mark::Note { .. } => {
+                (format!("{} {label}", ctx.glyphs.down), theme.bad.bold())
+            }
         };
         // With few colors there is no background that sets it apart.
         let text = match mark {
@@ -132,7 +161,8 @@ impl<'a> Lanes<'a> {
             _ => format!("[{text}]"),
         };
         let has_background = theme.has_palette && !matches!(mark, Mark::Report(_));
-        ctx.line(self.around(row, x, &text)).put(&text, if has_background { style.patch(theme.selection) } else { style });
+        ctx.line(self.around(row, x, &text))
+            .put(&text, if has_background { style.patch(theme.selection) } else { style });
     }
 
     fn draw_arrow(
@@ -145,15 +175,20 @@ impl<'a> Lanes<'a> {
     ) {
         let (theme, set, color) = (ctx.theme, ctx.glyphs.set, ctx.name_style(&message.from));
         let sender = self.x(&message.from);
-        let heads = message.deliveries().filter_map(|(node, delivery)| Some((self.x(node)?, delivery)));
+        let heads =
+            message.deliveries().filter_map(|(node, delivery)| Some((self.x(node)?, delivery)));
         let heads: Vec<(u16, Delivery)> = heads.filter(|(x, _)| Some(*x) != sender).collect();
         let Some(own) = sender.or(heads.first().map(|(x, _)| *x)) else { return };
-        let is_lost = message.loss.is_some() && message.deliveries().all(|(_, delivery)| delivery == Delivery::Lost);
+        let is_lost = message.loss.is_some()
+            && message.deliveries().all(|(_, delivery)| delivery == Delivery::Lost);
         // An end that has no column is beside the one that has, and the label names it.
         let beside =
-            if self.right - own > own - self.left { own + STUB } else { own.saturating_sub(STUB) }.clamp(self.left, self.right);
+            if self.right - own > own - self.left { own + STUB } else { own.saturating_sub(STUB) }
+                .clamp(self.left, self.right);
         let (start, heads, kind) = match sender {
-            None => (beside, heads[..1].to_vec(), format!("{kind} from {}", ctx.name(&message.from).0)),
+            None => {
+                (beside, heads[..1].to_vec(), format!("{kind} from {}", ctx.name(&message.from).0))
+            }
             Some(_) if heads.is_empty() => {
                 let to = match message.to.as_deref() {
                     None => "all",
@@ -161,18 +196,32 @@ impl<'a> Lanes<'a> {
                     Some(to) if to == message.from => "itself",
                     Some(to) => ctx.name(to).0,
                 };
-                let delivery = message.deliveries().next().map_or(Delivery::UnderWay, |(_, delivery)| delivery);
+                let delivery = message
+                    .deliveries()
+                    .next()
+                    .map_or(Delivery::UnderWay, |(_, delivery)| delivery);
                 (own, vec![(beside, delivery)], format!("{kind} to {to}"))
             }
             Some(_) => (own, heads, kind.to_owned()),
         };
-        let (from, to) = heads.iter().fold((start, start), |(from, to), (x, _)| (from.min(*x), to.max(*x)));
-        fill(ctx, span(row, from + 1, to), if is_late { set.choose("╌", "~") } else { set.choose("─", "-") }, color);
+        let (from, to) =
+            heads.iter().fold((start, start), |(from, to), (x, _)| (from.min(*x), to.max(*x)));
+        fill(
+            ctx,
+            span(row, from + 1, to),
+            if is_late { set.choose("╌", "~") } else { set.choose("─", "-") },
+            color,
+        );
 
         // The label is between the sender and the next head.
-        let next = heads.iter().map(|(x, _)| *x).min_by_key(|x| (*x < start, x.abs_diff(start))).unwrap_or(start);
+        let next = heads
+            .iter()
+            .map(|(x, _)| *x)
+            .min_by_key(|x| (*x < start, x.abs_diff(start)))
+            .unwrap_or(start);
         let whole = format!("{kind} {data}");
-        let (whole, inside) = (whole.trim_end(), start.abs_diff(next).saturating_sub(AROUND_LABEL + 1));
+        let (whole, inside) =
+            (whole.trim_end(), start.abs_diff(next).saturating_sub(AROUND_LABEL + 1));
         let sides = [span(row, self.left, from), span(row, to + 1, self.right)];
         let outside = sides[usize::from(sides[1].width >= sides[0].width)];
         // What does not fit on the arrow goes beside it, if there is more room.
@@ -186,13 +235,20 @@ impl<'a> Lanes<'a> {
             if length > 0 {
                 let mut writer = ctx.line(area);
                 let writer = if is_at_end { writer.end_at(length + 2) } else { &mut writer };
-                match text.strip_prefix(&kind).filter(|_| !message.frames.is_empty() && kind.len() < length) {
-                    Some(summary) => {
-                        writer.put(" ", style).put(&kind, theme.title).left(length - width(&kind), summary, theme.label)
-                    }
-                    None => {
-                        writer.put(" ", style).left(length, text, if message.frames.is_empty() { style } else { theme.title })
-                    }
+                match text
+                    .strip_prefix(&kind)
+                    .filter(|_| !message.frames.is_empty() && kind.len() < length)
+                {
+                    Some(summary) => writer.put(" ", style).put(&kind, theme.title).left(
+                        length - width(&kind),
+                        summary,
+                        theme.label,
+                    ),
+                    None => writer.put(" ", style).left(
+                        length,
+                        text,
+                        if message.frames.is_empty() { style } else { theme.title },
+                    ),
                 }
                 .put(" ", style);
             }
@@ -203,7 +259,12 @@ impl<'a> Lanes<'a> {
             next < start,
             if is_lost { theme.label } else { theme.text },
         );
-        write(outside, next_to_it, outside.x < from, if on_arrow.is_empty() && !is_lost { theme.text } else { theme.label });
+        write(
+            outside,
+            next_to_it,
+            outside.x < from,
+            if on_arrow.is_empty() && !is_lost { theme.text } else { theme.label },
+        );
 
         if message.is_for_many() && sender.is_some() {
             fill(ctx, span(row, start, start + 1), ctx.glyphs.ok, color);

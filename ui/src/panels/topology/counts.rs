@@ -1,6 +1,7 @@
 //! The numbers of a note that are about the network. They stand out at the start of its legend.
 //!
-//! Each is counted in the snapshot that the picture shows, so a number that differs from the note's is never marked.
+//! Each is counted in the snapshot that the picture shows, so a number that differs from the note's
+//! is never marked.
 
 use super::links::{self, Kind};
 use crate::canvas::layout;
@@ -58,7 +59,11 @@ fn of_nodes(ctx: &RenderContext<'_>) -> Vec<Count> {
 
     let regions = format::plural(groups.len() as u64, "region", "regions");
     let mut counts = vec![
-        Count { subject: Subject::Value(nodes(running)), symbol: (ctx.glyphs.ok, ctx.theme.text), text: nodes(running) },
+        Count {
+            subject: Subject::Value(nodes(running)),
+            symbol: (ctx.glyphs.ok, ctx.theme.text),
+            text: nodes(running),
+        },
         Count {
             subject: Subject::Value(regions.clone()),
             symbol: (ctx.glyphs.set.choose("▭", "[]"), ctx.theme.text),
@@ -67,9 +72,15 @@ fn of_nodes(ctx: &RenderContext<'_>) -> Vec<Count> {
     ];
 
     let down = ctx.snapshot.nodes.len() - running;
-    for (condition, count) in [(Condition::Down, down), (Condition::Adversary, adversaries), (Condition::Alone, alone)] {
+    for (condition, count) in
+        [(Condition::Down, down), (Condition::Adversary, adversaries), (Condition::Alone, alone)]
+    {
         let text = super::legend::describe(condition, count as u64);
-        counts.push(Count { subject: Subject::Value(nodes(count)), symbol: ctx.look(condition), text });
+        counts.push(Count {
+            subject: Subject::Value(nodes(count)),
+            symbol: ctx.look(condition),
+            text,
+        });
     }
     counts
 }
@@ -77,18 +88,30 @@ fn of_nodes(ctx: &RenderContext<'_>) -> Vec<Count> {
 fn of_links(ctx: &RenderContext<'_>) -> Vec<Count> {
     let punched = links::existing(ctx).iter().filter(|(link, _)| link.is_punched).count();
     let text = format!("{} punched", format::plural(punched as u64, "link", "links"));
-    let mut counts =
-        vec![Count { subject: Subject::Figure(StageFigure::Punched), symbol: (ctx.glyphs.router, ctx.theme.text), text }];
+    let mut counts = vec![Count {
+        subject: Subject::Figure(StageFigure::Punched),
+        symbol: (ctx.glyphs.router, ctx.theme.text),
+        text,
+    }];
 
     if let Some(node) = node_with_named_peers(ctx) {
         let text = format!("{} of {}", peers(node), node.name);
-        counts.push(Count { subject: Subject::Value(peers(node)), symbol: Kind::Named.sample(ctx), text });
+        counts.push(Count {
+            subject: Subject::Value(peers(node)),
+            symbol: Kind::Named.sample(ctx),
+            text,
+        });
     }
 
     if let Some((least, most)) = latencies(ctx) {
-        let (kind, place) = if least == most { (Kind::Normal, "each") } else { (Kind::Selected, "the slowest") };
+        let (kind, place) =
+            if least == most { (Kind::Normal, "each") } else { (Kind::Selected, "the slowest") };
         let time = format::millis(most);
-        counts.push(Count { text: format!("{time} on {place} link"), subject: Subject::Value(time), symbol: kind.sample(ctx) });
+        counts.push(Count {
+            text: format!("{time} on {place} link"),
+            subject: Subject::Value(time),
+            symbol: kind.sample(ctx),
+        });
     }
     counts
 }
@@ -99,7 +122,11 @@ fn typical_hops(ctx: &RenderContext<'_>) -> Option<Count> {
         let hops = format::plural(count, "hop", "hops");
         let subject = Subject::Value(hops.clone());
         if ctx.spotlight.names(&subject) {
-            return Some(Count { subject, symbol: (ctx.glyphs.arrow, ctx.theme.text), text: format!("all within {hops}") });
+            return Some(Count {
+                subject,
+                symbol: (ctx.glyphs.arrow, ctx.theme.text),
+                text: format!("all within {hops}"),
+            });
         }
     }
     None

@@ -17,7 +17,13 @@ const ROOM_FOR_LEGEND: u16 = 9;
 /// Among more lines, a click could mean any of several.
 const MAX_CLICKABLE: usize = 100;
 
-pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, lines: Lines, metric: Metric, colors: Option<&Colors<'_>>) {
+pub(super) fn draw(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    lines: Lines,
+    metric: Metric,
+    colors: Option<&Colors<'_>>,
+) {
     let inside = ctx.frame(area, "Network", &note(ctx, area, lines, metric, colors));
     let needs_legend = colors.is_some() || lines != Lines::All || !counts::named(ctx).is_empty();
     let has_legend = needs_legend || inside.height >= ROOM_FOR_LEGEND;
@@ -34,7 +40,11 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, lines: Lines, metric
     let mut routes = Vec::new();
     for &DrawnLink { ends: (from, to), kind, .. } in &chosen.drawn {
         // Hundreds of detours would take long to find, and nobody could follow them.
-        let route = if is_crowded { Route::new(places[from].cell, places[to].cell, 0.0) } else { router.route(from, to) };
+        let route = if is_crowded {
+            Route::new(places[from].cell, places[to].cell, 0.0)
+        } else {
+            router.route(from, to)
+        };
         routes.push((route, kind));
     }
     links::draw(ctx, drawing, &routes);
@@ -58,16 +68,25 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, lines: Lines, metric
     ctx.mark_undrawn_links(chosen.left_out.len() + covered, if are_all_cut { "cut " } else { "" });
 }
 
-fn note(ctx: &RenderContext<'_>, area: Rect, lines: Lines, metric: Metric, colors: Option<&Colors<'_>>) -> String {
+fn note(
+    ctx: &RenderContext<'_>,
+    area: Rect,
+    lines: Lines,
+    metric: Metric,
+    colors: Option<&Colors<'_>>,
+) -> String {
     match metric {
         Metric::Off => super::note(ctx, area, colors),
-        _ if ctx.snapshot.links.len() > MAX_LABELS && lines != Lines::OfSelected => "too many links to label".to_owned(),
+        _ if ctx.snapshot.links.len() > MAX_LABELS && lines != Lines::OfSelected => {
+            "too many links to label".to_owned()
+        }
         Metric::Bandwidth => "links: bandwidth".to_owned(),
         Metric::Rtt => "links: ping".to_owned(),
     }
 }
 
-/// On a poster, nodes are cards if all of them have room for one. Otherwise they have their names, or else only its subjects do.
+/// On a poster, nodes are cards if all of them have room for one. Otherwise they have their names,
+/// or else only its subjects do.
 fn place(ctx: &RenderContext<'_>, area: Rect) -> Places {
     let is_poster = ctx.poster.is_some();
     let longest = area.width / 4;
@@ -89,14 +108,16 @@ fn place(ctx: &RenderContext<'_>, area: Rect) -> Places {
     place_with(ctx, area, &name_columns(ctx, Naming::Subjects, longest))
 }
 
-/// Parts that aren't connected are drawn apart. A poster keeps its sides apart even while they are connected.
+/// Parts that aren't connected are drawn apart. A poster keeps its sides apart even while they are
+/// connected.
 fn place_with(ctx: &RenderContext<'_>, area: Rect, names: &[u16]) -> Places {
     let points = picture::points(ctx);
     let parts = &ctx.ui.summary.sides;
     match ctx.poster {
-        Some(poster) if parts.is_empty() => {
-            Places { dividers: Vec::new(), ..Places::new(ctx.snapshot, points, poster.sides, area, names) }
-        }
+        Some(poster) if parts.is_empty() => Places {
+            dividers: Vec::new(),
+            ..Places::new(ctx.snapshot, points, poster.sides, area, names)
+        },
         _ => Places::new(ctx.snapshot, points, parts, area, names),
     }
 }
@@ -109,7 +130,8 @@ enum Naming {
     Subjects,
 }
 
-/// The columns for the name of each node and external peer. Only the names in a note may be longer than `longest`.
+/// The columns for the name of each node and external peer. Only the names in a note may be longer
+/// than `longest`.
 fn name_columns(ctx: &RenderContext<'_>, naming: Naming, longest: u16) -> Vec<u16> {
     let selected = ctx.poster.and_then(|poster| poster.subject);
     let mut columns = Vec::new();
@@ -154,7 +176,10 @@ fn make_clickable(ctx: &mut RenderContext<'_>, links: &[DrawnLink], routes: &[(R
         let mut cells: Vec<_> = route.cells().flatten().collect();
         cells.dedup();
         for cell in cells {
-            ctx.hit(Rect::new(cell.x.saturating_sub(1), cell.y, 3, 1), Hit::Link(from.index, to.index));
+            ctx.hit(
+                Rect::new(cell.x.saturating_sub(1), cell.y, 3, 1),
+                Hit::Link(from.index, to.index),
+            );
         }
     }
 }

@@ -1,4 +1,5 @@
-//! The words on a graph besides the names: on its links, where a ban has ended one, and beside the nodes that the user has set to work.
+//! The words on a graph besides the names: on its links, where a ban has ended one, and beside the
+//! nodes that the user has set to work.
 //!
 //! Whatever finds no free place is left out.
 
@@ -21,7 +22,13 @@ struct Board<'a> {
     taken: Vec<Rect>,
 }
 
-pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, links: &[DrawnLink], places: &[Place], router: &Router<'_>) {
+pub(super) fn draw(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    links: &[DrawnLink],
+    places: &[Place],
+    router: &Router<'_>,
+) {
     let theme = ctx.theme;
     let mut board = Board { area, places, taken: places.iter().map(|place| place.label).collect() };
 
@@ -49,7 +56,11 @@ fn bans(snapshot: &Snapshot) -> Vec<(usize, usize)> {
     for (judge, node) in snapshot.nodes.iter().enumerate().filter(|(_, node)| node.is_running()) {
         for ban in &node.bans {
             let banned = snapshot.nodes.iter().position(|other| other.id == ban.id);
-            pairs.extend(banned.filter(|banned| !pairs.contains(&(*banned, judge))).map(|banned| (judge, banned)));
+            pairs.extend(
+                banned
+                    .filter(|banned| !pairs.contains(&(*banned, judge)))
+                    .map(|banned| (judge, banned)),
+            );
         }
     }
     if pairs.len() > MAX_LABELS { Vec::new() } else { pairs }
@@ -67,19 +78,35 @@ fn tags(ctx: &RenderContext<'_>) -> Vec<(usize, String, Style)> {
         }
     }
 
-    if let Some((node, text)) = ctx.ui.play.deeds.progress.as_ref().and_then(|progress| progress.tag.as_ref()) {
-        tags.extend(snapshot.position(*node).map(|position| (position, text.clone(), ctx.theme.busy)));
+    if let Some((node, text)) =
+        ctx.ui.play.deeds.progress.as_ref().and_then(|progress| progress.tag.as_ref())
+    {
+        tags.extend(
+            snapshot.position(*node).map(|position| (position, text.clone(), ctx.theme.busy)),
+        );
     }
     tags
 }
 
 impl Board<'_> {
-    /// A label right beside a name reads as a remark on that node, so it keeps away from all but those that it is `about`.
-    fn put_on(&mut self, ctx: &mut RenderContext<'_>, route: &Route, about: &[usize], text: &str, style: Style) {
+    /// A label right beside a name reads as a remark on that node, so it keeps away from all but
+    /// those that it is `about`.
+    fn put_on(
+        &mut self,
+        ctx: &mut RenderContext<'_>,
+        route: &Route,
+        about: &[usize],
+        text: &str,
+        style: Style,
+    ) {
         let mut avoided = self.taken.clone();
         for (position, Place { label, .. }) in self.places.iter().enumerate() {
             if !about.contains(&position) {
-                avoided.push(Rect { x: label.x.saturating_sub(CLEARANCE), width: label.width + 2 * CLEARANCE, ..*label });
+                avoided.push(Rect {
+                    x: label.x.saturating_sub(CLEARANCE),
+                    width: label.width + 2 * CLEARANCE,
+                    ..*label
+                });
             }
         }
 
@@ -96,10 +123,13 @@ impl Board<'_> {
 
         let right = (name.right() + 1, name.y);
         let left = (name.x.saturating_sub(columns + 1), name.y);
-        let [outer, inner] = if name.x >= self.area.x + self.area.width / 2 { [right, left] } else { [left, right] };
+        let [outer, inner] =
+            if name.x >= self.area.x + self.area.width / 2 { [right, left] } else { [left, right] };
         for (x, y) in [outer, (x, name.y + 1), (x, name.y.saturating_sub(1)), inner] {
             let place = Rect::new(x, y, columns, 1);
-            if place.intersection(self.area) == place && self.taken.iter().all(|other| !other.intersects(place)) {
+            if place.intersection(self.area) == place
+                && self.taken.iter().all(|other| !other.intersects(place))
+            {
                 return self.put(ctx, place, text, style);
             }
         }

@@ -33,7 +33,9 @@ pub(super) fn states(ctx: &RenderContext<'_>) -> Vec<Entry> {
     let described = states.into_iter().map(|(condition, count)| {
         let (symbol, style) = ctx.look(condition);
         match condition {
-            Condition::Branch(branch) => (theme.branch(branch).0, style, format::plural(count, "node", "nodes")),
+            Condition::Branch(branch) => {
+                (theme.branch(branch).0, style, format::plural(count, "node", "nodes"))
+            }
             _ => (symbol, style, describe(condition, count)),
         }
     });
@@ -55,7 +57,11 @@ pub(super) fn describe(condition: Condition, count: u64) -> String {
     }
 }
 
-pub(super) fn draw_entries(ctx: &mut RenderContext<'_>, area: Rect, entries: &[(&str, Style, String)]) {
+pub(super) fn draw_entries(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    entries: &[(&str, Style, String)],
+) {
     let label = ctx.theme.label;
     let mut writer = ctx.line(area);
     for (symbol, style, text) in entries {
@@ -71,14 +77,26 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, lines: Lines, drawn:
     let mut entries = Vec::new();
     match lines {
         Lines::All => {}
-        Lines::Counted => entries.push((ctx.glyphs.set.choose("─2─", "-2-"), Kind::Normal.style(ctx), "2 links".to_owned())),
-        Lines::Directed => {
-            entries.push((ctx.glyphs.set.choose("◀─", "<-"), Kind::Normal.style(ctx), "who dialed whom".to_owned()))
-        }
-        Lines::Faint => entries.push(of_line(ctx, Kind::Faint, describe_dense(ctx.snapshot.nodes.len(), drawn.len()))),
-        Lines::OfSelected => {
-            entries.push(of_line(ctx, Kind::Normal, format!("links of {}", ctx.snapshot.node_name(ctx.ui.node))))
-        }
+        Lines::Counted => entries.push((
+            ctx.glyphs.set.choose("─2─", "-2-"),
+            Kind::Normal.style(ctx),
+            "2 links".to_owned(),
+        )),
+        Lines::Directed => entries.push((
+            ctx.glyphs.set.choose("◀─", "<-"),
+            Kind::Normal.style(ctx),
+            "who dialed whom".to_owned(),
+        )),
+        Lines::Faint => entries.push(of_line(
+            ctx,
+            Kind::Faint,
+            describe_dense(ctx.snapshot.nodes.len(), drawn.len()),
+        )),
+        Lines::OfSelected => entries.push(of_line(
+            ctx,
+            Kind::Normal,
+            format!("links of {}", ctx.snapshot.node_name(ctx.ui.node)),
+        )),
     }
     entries.extend(states(ctx));
     for (kind, text) in UNUSUAL_LINES {
@@ -89,9 +107,10 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, lines: Lines, drawn:
     if ctx.ui.spread.is_running() {
         let (symbol, style) = links::traveler(ctx);
         entries.push((symbol, style, ctx.ui.spread.subject().to_owned()));
-        entries.extend(
-            (!ctx.ui.summary.has_fork).then(|| (ctx.glyphs.starting, ctx.theme.label, "does not have it yet".to_owned())),
-        );
+        entries
+            .extend((!ctx.ui.summary.has_fork).then(|| {
+                (ctx.glyphs.starting, ctx.theme.label, "does not have it yet".to_owned())
+            }));
     }
 
     let named = counts::named(ctx);

@@ -22,7 +22,8 @@ const BUSY_RATE: u64 = 10_000;
 pub(super) const MAX_LABELS: usize = 24;
 /// Straight pieces of an arc.
 const PIECES: u8 = 12;
-/// From one dot of a faint line to the next. It grows by one for so many lines, which would otherwise fill the picture.
+/// From one dot of a faint line to the next. It grows by one for so many lines, which would
+/// otherwise fill the picture.
 const FAINT_SPACING: usize = 3;
 const LINES_PER_SPACING: usize = 120;
 
@@ -30,7 +31,8 @@ const LINES_PER_SPACING: usize = 120;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Lines {
     All,
-    /// All, but the ordinary ones are faint, so that the nodes and the blocks on their way stand out.
+    /// All, but the ordinary ones are faint, so that the nodes and the blocks on their way stand
+    /// out.
     Faint,
     /// Those of the selected node, and those in trouble.
     OfSelected,
@@ -86,9 +88,13 @@ impl Kind {
         match self {
             Self::Faint => ctx.theme.border,
             // During a fork, the few colors of a terminal are for the branches.
-            Self::Slow | Self::Normal if ctx.ui.summary.has_fork && !ctx.theme.has_palette => ctx.theme.border,
+            Self::Slow | Self::Normal if ctx.ui.summary.has_fork && !ctx.theme.has_palette => {
+                ctx.theme.border
+            }
             // A projector washes out gray lines.
-            Self::Slow | Self::Normal if ctx.poster.is_some() && ctx.theme.has_palette && !ctx.ui.summary.has_fork => {
+            Self::Slow | Self::Normal
+                if ctx.poster.is_some() && ctx.theme.has_palette && !ctx.ui.summary.has_fork =>
+            {
                 ctx.theme.accent
             }
             Self::Slow | Self::Normal => ctx.theme.link,
@@ -144,11 +150,13 @@ impl<'a> Kinds<'a> {
 
     pub(super) fn of(&self, link: &Link) -> Kind {
         let ends = (link.from, link.to);
-        let adversaries =
-            nodes(link).filter(|node| self.snapshot.node(*node).is_some_and(|node| node.adversary.is_some())).count();
+        let adversaries = nodes(link)
+            .filter(|node| self.snapshot.node(*node).is_some_and(|node| node.adversary.is_some()))
+            .count();
         let is_busy = link.rate >= self.busy_rate;
         let is_selected = self.selected == Some(ends);
-        let is_impaired = self.impairments.is_some_and(|impairments| impairments.describe(link).is_some());
+        let is_impaired =
+            self.impairments.is_some_and(|impairments| impairments.describe(link).is_some());
 
         match adversaries {
             _ if is_selected && link.cut => Kind::SelectedCut,
@@ -156,7 +164,9 @@ impl<'a> Kinds<'a> {
             _ if is_selected => Kind::Selected,
             _ if link.cut => Kind::Cut,
             _ if is_impaired => Kind::Impaired,
-            _ if self.named_latency.is_some() && link.latency() == self.named_latency => Kind::Selected,
+            _ if self.named_latency.is_some() && link.latency() == self.named_latency => {
+                Kind::Selected
+            }
             0 if self.named_node.is_some_and(|node| is_of(link, node)) => Kind::Named,
             0 if is_busy => Kind::Busy,
             _ if is_busy => Kind::Flooded,
@@ -192,7 +202,9 @@ fn troubled_pairs(snapshot: &Snapshot) -> BTreeSet<(u32, LinkEnd)> {
             if let Some(other) = peer.node
                 && matches!(
                     snapshot.peer_trouble(node, peer),
-                    Some(PeerTrouble::Silent(_) | PeerTrouble::Penalized | PeerTrouble::Flooding(_))
+                    Some(
+                        PeerTrouble::Silent(_) | PeerTrouble::Penalized | PeerTrouble::Flooding(_)
+                    )
                 )
             {
                 pairs.insert(between(node.index, other));
@@ -202,13 +214,16 @@ fn troubled_pairs(snapshot: &Snapshot) -> BTreeSet<(u32, LinkEnd)> {
     pairs
 }
 
-/// The links that a picture has to account for, each with the positions of its ends among the nodes and the external peers.
+/// The links that a picture has to account for, each with the positions of its ends among the nodes
+/// and the external peers.
 pub(super) fn existing<'a>(ctx: &RenderContext<'a>) -> Vec<(&'a Link, (usize, usize))> {
     let snapshot = ctx.snapshot;
     let mut links = Vec::new();
     for link in &snapshot.links {
-        // Its peer notices a moment later that a node has stopped, but a slide may show that very moment.
-        let has_ended = nodes(link).any(|node| snapshot.node(node).is_some_and(|node| !node.is_running()));
+        // Its peer notices a moment later that a node has stopped, but a slide may show that very
+        // moment.
+        let has_ended =
+            nodes(link).any(|node| snapshot.node(node).is_some_and(|node| !node.is_running()));
         if has_ended && ctx.poster.is_some() {
             continue;
         }
@@ -236,7 +251,12 @@ pub(super) struct Chosen<'a> {
 }
 
 /// While the sides of a partition are apart, a line between them stands for the cut links.
-pub(super) fn choose<'a>(ctx: &RenderContext<'a>, lines: Lines, metric: Metric, are_sides_apart: bool) -> Chosen<'a> {
+pub(super) fn choose<'a>(
+    ctx: &RenderContext<'a>,
+    lines: Lines,
+    metric: Metric,
+    are_sides_apart: bool,
+) -> Chosen<'a> {
     let kinds = Kinds::new(ctx);
     let mut chosen = Chosen::default();
     for (link, ends) in existing(ctx) {
@@ -248,8 +268,13 @@ pub(super) fn choose<'a>(ctx: &RenderContext<'a>, lines: Lines, metric: Metric, 
 
         let is_ordinary = matches!(kind, Kind::Normal | Kind::Slow | Kind::Busy);
         let kind = if lines == Lines::Faint && is_ordinary { Kind::Faint } else { kind };
-        let has_label = ctx.snapshot.links.len() <= MAX_LABELS || lines == Lines::OfSelected && is_of(link, ctx.ui.node);
-        chosen.drawn.push(DrawnLink { ends, kind, label: if has_label { label(ctx, link, metric) } else { None } });
+        let has_label = ctx.snapshot.links.len() <= MAX_LABELS
+            || lines == Lines::OfSelected && is_of(link, ctx.ui.node);
+        chosen.drawn.push(DrawnLink {
+            ends,
+            kind,
+            label: if has_label { label(ctx, link, metric) } else { None },
+        });
     }
     chosen
 }
@@ -288,10 +313,15 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, routes: &[(Route, Ki
 
 /// The symbol of what is on its way.
 pub(super) fn traveler(ctx: &RenderContext<'_>) -> (&'static str, Style) {
-    if ctx.ui.spread.is_yours() { (ctx.glyphs.yours, ctx.theme.ok.bold()) } else { (ctx.glyphs.message, ctx.theme.title) }
+    if ctx.ui.spread.is_yours() {
+        (ctx.glyphs.yours, ctx.theme.ok.bold())
+    } else {
+        (ctx.glyphs.message, ctx.theme.title)
+    }
 }
 
-/// Draws a copy of a block at a share of its way. It stays clear of the ends, which are drawn later.
+/// Draws a copy of a block at a share of its way. It stays clear of the ends, which are drawn
+/// later.
 pub(super) fn draw_block(ctx: &mut RenderContext<'_>, route: &Route, share: f64) {
     let (symbol, style) = traveler(ctx);
     ctx.line(route.cell(0.08 + 0.84 * share)).put(symbol, style);
@@ -301,7 +331,10 @@ fn draw_route(dots: &mut Dots, area: Rect, route: &Route, kind: Kind, spacing: i
     let pieces = if route.is_straight() { 1 } else { PIECES };
     let dot = |piece: u8| {
         let (x, y) = route.point(f64::from(piece) / f64::from(pieces));
-        (((x - f64::from(area.x)) * 2.0).round() as i32, ((y - f64::from(area.y)) * 4.0).round() as i32 + 1)
+        (
+            ((x - f64::from(area.x)) * 2.0).round() as i32,
+            ((y - f64::from(area.y)) * 4.0).round() as i32 + 1,
+        )
     };
     for piece in 0..pieces {
         draw_line(dots, dot(piece), dot(piece + 1), kind, spacing);
@@ -310,8 +343,9 @@ fn draw_route(dots: &mut Dots, area: Rect, route: &Route, kind: Kind, spacing: i
 
 fn draw_line(dots: &mut Dots, from: (i32, i32), to: (i32, i32), kind: Kind, spacing: i32) {
     let is_flat = (to.0 - from.0).abs() > (to.1 - from.1).abs();
-    // A troubled link has short dashes and a cut one long ones. A slow one lacks every third dot, and a punched one every other. A
-    // faint one counts its few dots from its own start, because those of many lines would line up into links that don't exist.
+    // A troubled link has short dashes and a cut one long ones. A slow one lacks every third dot,
+    // and a punched one every other. A faint one counts its few dots from its own start, because
+    // those of many lines would line up into links that don't exist.
     let keep = |x: i32, y: i32| match (kind.unselected(), is_flat) {
         (Kind::Troubled, true) => x % 4 < 2,
         (Kind::Troubled, false) => y % 4 < 2,

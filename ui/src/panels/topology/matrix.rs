@@ -1,4 +1,5 @@
-//! A dense network as a matrix beside the table of nodes. It shares the rows of that table, and has a column for each node.
+//! A dense network as a matrix beside the table of nodes. It shares the rows of that table, and has
+//! a column for each node.
 //!
 //! A letter stands for each node, because a column has no room for a name.
 
@@ -22,7 +23,8 @@ const WIDEST_CELL: u16 = 3;
 /// The matrix takes the last row of the table for its legend.
 pub(crate) const LEGEND_ROWS: u16 = 1;
 
-/// The rows that the table of nodes has drawn: where each is on the screen, and the index of its node.
+/// The rows that the table of nodes has drawn: where each is on the screen, and the index of its
+/// node.
 pub(crate) type SharedRows = Vec<(u16, u32)>;
 
 /// The letter of the node at a position in the snapshot.
@@ -31,7 +33,8 @@ pub(crate) fn letter(position: usize) -> &'static str {
 }
 
 pub(super) fn fits(nodes: usize, columns: u16) -> bool {
-    nodes <= LETTERS.len() && nodes + usize::from(BEFORE_CELLS + AFTER_CELLS) <= usize::from(columns)
+    nodes <= LETTERS.len()
+        && nodes + usize::from(BEFORE_CELLS + AFTER_CELLS) <= usize::from(columns)
 }
 
 /// The columns of the widest matrix that needs no more than `spare`, or else of the narrowest.
@@ -46,7 +49,8 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, rows: &SharedRows) {
     let snapshot = ctx.snapshot;
     let states = LinkStates::new(snapshot, &ctx.ui.summary.assessment);
     let connected = states.iter().filter(|(_, state)| state.is_connected()).count();
-    let inside = ctx.frame(area, "Links", &format!("{} connected", format::exact(connected as u64)));
+    let inside =
+        ctx.frame(area, "Links", &format!("{} connected", format::exact(connected as u64)));
     let (cells, legend) = layout::bottom(inside, LEGEND_ROWS);
 
     let room = cells.width.saturating_sub(BEFORE_CELLS + AFTER_CELLS);
@@ -58,7 +62,13 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, rows: &SharedRows) {
     }
     for (y, index) in rows {
         if let Some(node) = snapshot.node(*index) {
-            draw_row(ctx, Rect { y: *y, height: 1, ..cells }.intersection(cells), cell, node, &states);
+            draw_row(
+                ctx,
+                Rect { y: *y, height: 1, ..cells }.intersection(cells),
+                cell,
+                node,
+                &states,
+            );
         }
     }
 
@@ -66,11 +76,14 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, rows: &SharedRows) {
     ctx.mark_undrawn_links(left_out(ctx, rows), "");
 }
 
-/// The links without a cell: those to peers that aren't observed, and those between two nodes that the table has no row for.
+/// The links without a cell: those to peers that aren't observed, and those between two nodes that
+/// the table has no row for.
 fn left_out(ctx: &RenderContext<'_>, rows: &SharedRows) -> usize {
     let has_row = |node: u32| rows.iter().any(|(_, index)| *index == node);
     let links = ctx.snapshot.links.iter();
-    links.filter(|link| !matches!(link.to, LinkEnd::Node(to) if has_row(link.from) || has_row(to))).count()
+    links
+        .filter(|link| !matches!(link.to, LinkEnd::Node(to) if has_row(link.from) || has_row(to)))
+        .count()
 }
 
 /// The cell of a row that belongs to the node at a position.
@@ -119,7 +132,11 @@ fn draw_row(ctx: &mut RenderContext<'_>, row: Rect, cell: u16, node: &Node, stat
 }
 
 /// During a fork, the open links of a node have the color of its branch.
-pub(crate) fn look(ctx: &RenderContext<'_>, state: LinkState, node: Option<&Node>) -> (&'static str, Style) {
+pub(crate) fn look(
+    ctx: &RenderContext<'_>,
+    state: LinkState,
+    node: Option<&Node>,
+) -> (&'static str, Style) {
     let glyphs = ctx.glyphs;
     match state {
         LinkState::Open => {
@@ -138,7 +155,8 @@ pub(crate) fn look(ctx: &RenderContext<'_>, state: LinkState, node: Option<&Node
 
 /// Explains the symbols that occur. While a link is selected, it describes that one instead.
 fn draw_legend(ctx: &mut RenderContext<'_>, area: Rect, states: &LinkStates) {
-    let selected = ctx.ui.here().link_to.and_then(|other| Some((other, states.between(ctx.ui.node, other)?)));
+    let selected =
+        ctx.ui.here().link_to.and_then(|other| Some((other, states.between(ctx.ui.node, other)?)));
     let (mut entries, action, hint) = match selected {
         Some((other, state)) => {
             let (symbol, style) = look(ctx, state, None);
@@ -160,7 +178,9 @@ fn occurring(ctx: &RenderContext<'_>, states: &LinkStates) -> Vec<(&'static str,
     for state in occurring {
         let (symbol, style) = look(ctx, state, None);
         match entries.last_mut() {
-            Some((last, _, words)) if *last == symbol => *words = format!("{words}, {}", state.word()),
+            Some((last, _, words)) if *last == symbol => {
+                *words = format!("{words}, {}", state.word())
+            }
             _ => entries.push((symbol, style, state.word().to_owned())),
         }
     }

@@ -1,4 +1,5 @@
-//! The network as a picture: its nodes, their links, and the copies of a block on their way. `picture` decides which one fits.
+//! The network as a picture: its nodes, their links, and the copies of a block on their way.
+//! `picture` decides which one fits.
 //!
 //! As a [`Poster`](crate::state::poster::Poster), it gives up details for larger shapes.
 
@@ -25,7 +26,8 @@ use picture::{Picture, Setting};
 use ratatui::layout::Rect;
 use strum::VariantArray;
 
-/// Columns of the frame's upper edge that its note can't have: the title, the corners and the spaces.
+/// Columns of the frame's upper edge that its note can't have: the title, the corners and the
+/// spaces.
 const AROUND_NOTE: usize = 16;
 
 /// The labels of links.
@@ -39,7 +41,8 @@ enum Metric {
 /// The network, and what is shown about its links or nodes.
 #[derive(Clone, Default)]
 pub(crate) struct Topology {
-    /// How often the user has asked for the next one. The values of protocols come first, then [`Metric::VARIANTS`].
+    /// How often the user has asked for the next one. The values of protocols come first, then
+    /// [`Metric::VARIANTS`].
     metric: usize,
 }
 
@@ -48,7 +51,8 @@ impl Topology {
         self.metric += 1;
     }
 
-    /// Whether the network is drawn as a [`matrix`] if it gets this many columns beside the table of nodes.
+    /// Whether the network is drawn as a [`matrix`] if it gets this many columns beside the table
+    /// of nodes.
     pub(crate) fn is_matrix(ctx: &RenderContext<'_>, columns: u16) -> bool {
         let area = Rect { width: columns, ..ctx.buf.area };
         matches!(Picture::choose(ctx, inside(ctx, area), Setting::BesideTable), Picture::Matrix)
@@ -82,7 +86,12 @@ impl Topology {
 fn inside(ctx: &RenderContext<'_>, area: Rect) -> Rect {
     let size = Size::of(ctx.buf.area);
     let side = u16::from(size == Size::Full);
-    Rect::new(area.x + side, area.y + 1, area.width.saturating_sub(2 * side), area.height.saturating_sub(size.border_rows()))
+    Rect::new(
+        area.x + side,
+        area.y + 1,
+        area.width.saturating_sub(2 * side),
+        area.height.saturating_sub(size.border_rows()),
+    )
 }
 
 /// What the frame says about the colors of the nodes, or else about the block on its way.

@@ -21,11 +21,13 @@ use rumormill_scenario::state::model::{HostKind, Layout, RunKind, Snapshot};
 const MAX_RING: usize = 80;
 /// Nodes and external peers that can be added without moving the others.
 const ADDED_NODES: usize = 12;
-/// A poster has no table for a matrix, so it draws all links of a dense network. More than these would hide its nodes.
+/// A poster has no table for a matrix, so it draws all links of a dense network. More than these
+/// would hide its nodes.
 const BRIGHT_LINKS: usize = 40;
 /// The table of more watched nodes leaves no room for both a graph and the bandwidth.
 const MAX_WATCHED_GRAPH: usize = 6;
-/// Columns from which a matrix leaves the table of watched nodes their reputation and their last half hour.
+/// Columns from which a matrix leaves the table of watched nodes their reputation and their last
+/// half hour.
 const WIDE_SCREEN: u16 = 120;
 /// The smallest area in which links can be followed.
 const MIN_DRAWING: (u16, u16) = (12, 4);
@@ -63,7 +65,10 @@ impl Picture {
             if let Some(boxes) = Boxes::fit(ctx, inside) {
                 return Self::Groups(boxes);
             }
-        } else if setting == Setting::BesideTable && wants_matrix && matrix::fits(ctx.snapshot.nodes.len(), inside.width) {
+        } else if setting == Setting::BesideTable
+            && wants_matrix
+            && matrix::fits(ctx.snapshot.nodes.len(), inside.width)
+        {
             return Self::Matrix;
         }
 
@@ -77,22 +82,29 @@ impl Picture {
     }
 }
 
-/// Whether a graph would take the place of the bandwidth. A narrow screen has no graph, and needs its columns for the table.
+/// Whether a graph would take the place of the bandwidth. A narrow screen has no graph, and needs
+/// its columns for the table.
 fn displaces_bandwidth(ctx: &RenderContext<'_>) -> bool {
     let snapshot = ctx.snapshot;
-    snapshot.kind == RunKind::Watch && snapshot.nodes.len() > MAX_WATCHED_GRAPH && ctx.buf.area.width >= WIDE_SCREEN
+    snapshot.kind == RunKind::Watch
+        && snapshot.nodes.len() > MAX_WATCHED_GRAPH
+        && ctx.buf.area.width >= WIDE_SCREEN
 }
 
 fn has_whole_groups(ctx: &RenderContext<'_>) -> bool {
     let snapshot = ctx.snapshot;
-    // On a poster, a box fills its slot, which would leave each node alone in a large box of its own name.
-    if ctx.poster.is_some() && snapshot.nodes.iter().all(|node| node.group.as_ref() == Some(&node.name)) {
+    // On a poster, a box fills its slot, which would leave each node alone in a large box of its
+    // own name.
+    if ctx.poster.is_some()
+        && snapshot.nodes.iter().all(|node| node.group.as_ref() == Some(&node.name))
+    {
         return false;
     }
 
     let mut seen: Vec<&str> = Vec::new();
     for side in &ctx.ui.summary.sides {
-        let groups: Vec<&str> = side.iter().filter_map(|node| snapshot.node(*node)?.group.as_deref()).collect();
+        let groups: Vec<&str> =
+            side.iter().filter_map(|node| snapshot.node(*node)?.group.as_deref()).collect();
         if groups.iter().any(|group| seen.contains(group)) {
             return false;
         }
@@ -110,20 +122,30 @@ fn has_room_for_lines(ctx: &RenderContext<'_>, inside: Rect) -> bool {
 
     // A poster draws the links of a dense ring faintly.
     let is_too_dense = ctx.ui.density.is_dense() && ctx.poster.is_none();
-    if points > Layout::MAX_NODES && (is_too_dense || has_groups(snapshot) || snapshot.nodes.len() > MAX_RING) {
+    if points > Layout::MAX_NODES
+        && (is_too_dense || has_groups(snapshot) || snapshot.nodes.len() > MAX_RING)
+    {
         return false;
     }
 
-    // Each side of an ellipse has room for one name in a row. A poster is about the shape, and does without names.
-    !snapshot.layout.is_empty() || ctx.poster.is_some() || points <= usize::from(inside.height - 1) * 2
+    // Each side of an ellipse has room for one name in a row. A poster is about the shape, and does
+    // without names.
+    !snapshot.layout.is_empty()
+        || ctx.poster.is_some()
+        || points <= usize::from(inside.height - 1) * 2
 }
 
 fn has_groups(snapshot: &Snapshot) -> bool {
     snapshot.nodes.iter().any(|node| node.group.is_some())
 }
 
-/// The number of places that a graph needs. Nodes that are added find room between the others, unless they become many.
+/// The number of places that a graph needs. Nodes that are added find room between the others,
+/// unless they become many.
 pub(super) fn points(ctx: &RenderContext<'_>) -> usize {
     let all = ctx.snapshot.nodes.len() + ctx.snapshot.external_peers.len();
-    if all > ctx.ui.planned + ADDED_NODES || ctx.ui.host.kind == HostKind::Class { all } else { ctx.ui.planned }
+    if all > ctx.ui.planned + ADDED_NODES || ctx.ui.host.kind == HostKind::Class {
+        all
+    } else {
+        ctx.ui.planned
+    }
 }

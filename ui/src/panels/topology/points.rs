@@ -11,7 +11,12 @@ use rumormill_scenario::preset::Subject;
 use rumormill_scenario::state::model::Node;
 
 /// `places` has those of the nodes, and then those of the external peers.
-pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, places: &[Place], colors: Option<&Colors<'_>>) {
+pub(super) fn draw(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    places: &[Place],
+    colors: Option<&Colors<'_>>,
+) {
     let snapshot = ctx.snapshot;
     let style = ctx.theme.label;
     for (peer, place) in snapshot.external_peers.iter().zip(&places[snapshot.nodes.len()..]) {
@@ -28,7 +33,13 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, places: &[Place], co
     }
 }
 
-fn draw_node(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, place: &Place, colors: Option<&Colors<'_>>) {
+fn draw_node(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    node: &Node,
+    place: &Place,
+    colors: Option<&Colors<'_>>,
+) {
     let (theme, condition) = (ctx.theme, ctx.condition(node));
     let (symbol, style) = ctx.node_symbol(node);
     let color = colors.filter(|_| node.is_running()).map(|colors| colors.style(theme, node));
@@ -36,7 +47,10 @@ fn draw_node(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, place: &Place
         _ if color.is_some() => ctx.glyphs.ok,
         Condition::Branch(branch) => theme.branch(branch).0,
         Condition::InSync if ctx.ui.spread.is_unreached(node) => ctx.glyphs.starting,
-        _ if node.is_running() && node.adversary.is_none() && ctx.ui.spread.has_arrived(node.index) == Some(false) => {
+        _ if node.is_running()
+            && node.adversary.is_none()
+            && ctx.ui.spread.has_arrived(node.index) == Some(false) =>
+        {
             ctx.glyphs.starting
         }
         _ => symbol,
@@ -48,8 +62,13 @@ fn draw_node(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, place: &Place
         color.unwrap_or(ctx.name_style(&node.name))
     };
 
-    let has_whole_name = usize::from(text_area(place).intersection(area).width) >= width(&node.name) + 2;
-    let spotted = if has_whole_name { ctx.spot(&Subject::Node(node.index), name_style.bold()) } else { name_style.bold() };
+    let has_whole_name =
+        usize::from(text_area(place).intersection(area).width) >= width(&node.name) + 2;
+    let spotted = if has_whole_name {
+        ctx.spot(&Subject::Node(node.index), name_style.bold())
+    } else {
+        name_style.bold()
+    };
     let label = draw_point(ctx, area, place, (symbol, style), (&node.name, spotted));
     if has_cursor(ctx, node) {
         ctx.buf.set_style(label, name_style.bold());
@@ -67,8 +86,10 @@ pub(super) fn has_cursor(ctx: &RenderContext<'_>, node: &Node) -> bool {
     if poster.subject.unwrap_or(0) != node.index {
         return true;
     }
-    // The cursor looks like the mark of a note, so the story's own selection gives way to the nodes that a note names.
-    poster.subject.is_some() && !ctx.spotlight.subjects().any(|subject| matches!(subject, Subject::Node(_)))
+    // The cursor looks like the mark of a note, so the story's own selection gives way to the nodes
+    // that a note names.
+    poster.subject.is_some()
+        && !ctx.spotlight.subjects().any(|subject| matches!(subject, Subject::Node(_)))
 }
 
 /// The cells of the symbol and the name.
@@ -77,11 +98,20 @@ const fn text_area(place: &Place) -> Rect {
 }
 
 /// Draws a symbol, and its name if it has room for one. Returns their area.
-fn draw_point(ctx: &mut RenderContext<'_>, area: Rect, place: &Place, symbol: (&str, Style), name: (&str, Style)) -> Rect {
+fn draw_point(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    place: &Place,
+    symbol: (&str, Style),
+    name: (&str, Style),
+) -> Rect {
     if place.is_card() {
         let card = place.label.intersection(area).intersection(ctx.buf.area);
         ctx.clear(card);
-        Block::bordered().border_set(ctx.glyphs.border).border_style(symbol.1).render(card, ctx.buf);
+        Block::bordered()
+            .border_set(ctx.glyphs.border)
+            .border_style(symbol.1)
+            .render(card, ctx.buf);
     }
 
     let label = text_area(place).intersection(area);

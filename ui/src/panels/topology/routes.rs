@@ -1,6 +1,7 @@
 //! Leads each link around the nodes that it has nothing to do with.
 //!
-//! A link is a straight line if that is free. Otherwise it is the flattest arc that is, or that crosses the fewest names.
+//! A link is a straight line if that is free. Otherwise it is the flattest arc that is, or that
+//! crosses the fewest names.
 
 use super::places::Place;
 use ratatui::layout::{Position, Rect};
@@ -32,18 +33,24 @@ impl Route {
         let height = to.1 - from.1;
         // The curve gets halfway to its control point.
         let scale = 2.0 * bulge / width.hypot(height).max(1.0);
-        let control = (f64::midpoint(from.0, to.0) - height * scale * ASPECT, f64::midpoint(from.1, to.1) + width * scale);
+        let control = (
+            f64::midpoint(from.0, to.0) - height * scale * ASPECT,
+            f64::midpoint(from.1, to.1) + width * scale,
+        );
         Self { from, control, to }
     }
 
     pub(super) fn is_straight(&self) -> bool {
-        self.control == (f64::midpoint(self.from.0, self.to.0), f64::midpoint(self.from.1, self.to.1))
+        self.control
+            == (f64::midpoint(self.from.0, self.to.0), f64::midpoint(self.from.1, self.to.1))
     }
 
     /// The point at a share of the way.
     pub(super) fn point(&self, share: f64) -> Point {
         let rest = 1.0 - share;
-        let mix = |from: f64, control: f64, to: f64| rest * rest * from + 2.0 * rest * share * control + share * share * to;
+        let mix = |from: f64, control: f64, to: f64| {
+            rest * rest * from + 2.0 * rest * share * control + share * share * to
+        };
         (mix(self.from.0, self.control.0, self.to.0), mix(self.from.1, self.control.1, self.to.1))
     }
 
@@ -58,24 +65,34 @@ impl Route {
         Self { from: self.to, control: self.control, to: self.from }
     }
 
-    /// The cells on the way, some of them several times. `None` stands for one that is above or left of the screen.
+    /// The cells on the way, some of them several times. `None` stands for one that is above or
+    /// left of the screen.
     pub(super) fn cells(&self) -> impl Iterator<Item = Option<Position>> {
-        self.samples().map(|(x, y)| (x >= -0.5 && y >= -0.5).then(|| Position::new(x.round() as u16, y.round() as u16)))
+        self.samples().map(|(x, y)| {
+            (x >= -0.5 && y >= -0.5).then(|| Position::new(x.round() as u16, y.round() as u16))
+        })
     }
 
     /// Enough points to hit every cell on the way.
     fn samples(&self) -> impl Iterator<Item = Point> {
         let distance = |a: Point, b: Point| (a.0 - b.0).abs().max((a.1 - b.1).abs());
-        let steps = (2.0 * (distance(self.from, self.control) + distance(self.control, self.to))).ceil().max(1.0) as u32;
+        let steps = (2.0 * (distance(self.from, self.control) + distance(self.control, self.to)))
+            .ceil()
+            .max(1.0) as u32;
         (0..=steps).map(move |step| self.point(f64::from(step) / f64::from(steps)))
     }
 }
 
-/// The place for a label on a route that is nearest to its middle, and has a gap to all that is `taken`.
+/// The place for a label on a route that is nearest to its middle, and has a gap to all that is
+/// `taken`.
 pub(super) fn label_place(route: &Route, columns: u16, area: Rect, taken: &[Rect]) -> Option<Rect> {
     for share in [0.5, 0.38, 0.62, 0.26, 0.74, 0.15, 0.85] {
         let middle = route.cell(share);
-        let x = middle.x.saturating_sub(columns / 2).min(area.right().saturating_sub(columns)).max(area.x);
+        let x = middle
+            .x
+            .saturating_sub(columns / 2)
+            .min(area.right().saturating_sub(columns))
+            .max(area.x);
         let place = Rect { x, width: columns, ..middle }.intersection(area);
 
         let with_gap = Rect { x: place.x.saturating_sub(1), width: place.width + 2, ..place };
@@ -107,7 +124,8 @@ impl<'a> Router<'a> {
     }
 
     fn index(&self, cell: Position) -> usize {
-        usize::from(cell.y - self.area.y) * usize::from(self.area.width) + usize::from(cell.x - self.area.x)
+        usize::from(cell.y - self.area.y) * usize::from(self.area.width)
+            + usize::from(cell.x - self.area.x)
     }
 
     /// The way from one place to another. It is the same in both directions.
@@ -133,7 +151,10 @@ impl<'a> Router<'a> {
 
     /// Whether the names and symbols of nodes leave any part of a route uncovered.
     pub(super) fn is_visible(&self, route: &Route) -> bool {
-        route.cells().flatten().any(|cell| self.area.contains(cell) && self.owners[self.index(cell)].is_none())
+        route
+            .cells()
+            .flatten()
+            .any(|cell| self.area.contains(cell) && self.owners[self.index(cell)].is_none())
     }
 
     fn cost(&self, cell: Option<Position>, ends: [usize; 2]) -> u32 {
@@ -157,14 +178,19 @@ mod tests {
 
     #[test]
     fn link_goes_around_a_node_between_its_ends() {
-        for cells in [[(2, 0), (40, 0), (20, 0)], [(5, 0), (5, 8), (5, 4)], [(2, 0), (42, 8), (22, 4)]] {
+        for cells in
+            [[(2, 0), (40, 0), (20, 0)], [(5, 0), (5, 8), (5, 4)], [(2, 0), (42, 8), (22, 4)]]
+        {
             let places = places(&cells);
             let area = Rect::new(0, 0, 50, 9);
             let router = Router::new(area, &places);
 
             let route = router.route(0, 1);
             for cell in (0..=200).map(|step| route.cell(f64::from(step) / 200.0)) {
-                assert!(!cell.intersects(places[2].label) && cell.intersects(area), "{cells:?}: {cell:?}");
+                assert!(
+                    !cell.intersects(places[2].label) && cell.intersects(area),
+                    "{cells:?}: {cell:?}"
+                );
             }
             assert_eq!(router.route(1, 0).cell(0.25), route.cell(0.75));
             assert!(router.route(0, 2).is_straight());

@@ -1,4 +1,5 @@
-//! An eclipsed node as the middle of the picture: the adversaries on a ring around it, and the honest nodes outside of that.
+//! An eclipsed node as the middle of the picture: the adversaries on a ring around it, and the
+//! honest nodes outside of that.
 
 use super::links::{self, Kind, Kinds, Lines};
 use super::places::Place;
@@ -56,13 +57,17 @@ impl Seat {
     }
 }
 
-/// The node that a story is about, if all its peers are adversaries and the picture has room for that.
+/// The node that a story is about, if all its peers are adversaries and the picture has room for
+/// that.
 pub(super) fn victim(ctx: &RenderContext<'_>, inside: Rect) -> Option<u32> {
     let snapshot = ctx.snapshot;
     let node = snapshot.node(ctx.poster?.subject?)?;
-    let is_eclipsed = node.adversary.is_none() && node.peers.len() > 1 && snapshot.adversary_peers(node) == node.peers.len();
+    let is_eclipsed = node.adversary.is_none()
+        && node.peers.len() > 1
+        && snapshot.adversary_peers(node) == node.peers.len();
     let has_room = inside.width >= MIN_SIZE.0 && inside.height >= MIN_SIZE.1;
-    let fits = has_room && snapshot.nodes.len() <= Layout::MAX_NODES && snapshot.external_peers.is_empty();
+    let fits =
+        has_room && snapshot.nodes.len() <= Layout::MAX_NODES && snapshot.external_peers.is_empty();
     (is_eclipsed && fits).then_some(node.index)
 }
 
@@ -73,7 +78,8 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, victim: u32) {
 
     let nodes = &ctx.snapshot.nodes;
     let seats = seats(nodes, victim);
-    let places: Vec<Place> = nodes.iter().zip(&seats).map(|(node, seat)| place(ctx, node, *seat, drawing)).collect();
+    let places: Vec<Place> =
+        nodes.iter().zip(&seats).map(|(node, seat)| place(ctx, node, *seat, drawing)).collect();
 
     // Any other link would cross the wall, which is the point of the picture.
     let kinds = Kinds::new(ctx);
@@ -107,7 +113,8 @@ fn seats(nodes: &[Node], victim: u32) -> Vec<Seat> {
     let mut seats = vec![Seat { ring: Ring::Middle, rank: 0, count: 1 }; nodes.len()];
     for ring in [Ring::Adversaries, Ring::Others] {
         let members = (0..nodes.len()).filter(|position| rings[*position] == ring);
-        let (peers, mut order): (Vec<usize>, Vec<usize>) = members.partition(|position| is_peer(&nodes[*position], victim));
+        let (peers, mut order): (Vec<usize>, Vec<usize>) =
+            members.partition(|position| is_peer(&nodes[*position], victim));
         let count = peers.len() + order.len();
         for (rank, peer) in peers.iter().enumerate() {
             order.insert(rank * count / peers.len(), *peer);

@@ -1,5 +1,5 @@
-//! Places the panels of a stage. Where not all of them have the room that they need, the main one stays and the others give way,
-//! first those that show nothing of the note.
+//! Places the panels of a stage. Where not all of them have the room that they need, the main one
+//! stays and the others give way, first those that show nothing of the note.
 
 use super::{chain, figures};
 use crate::canvas::layout::{self, Size};
@@ -10,7 +10,8 @@ const MAX_PANELS: usize = 3;
 const MAX_FIGURES: usize = 4;
 /// With fewer columns, two panels beside each other and a third below them are too much to take in.
 const ROOM_FOR_THREE: u16 = 100;
-/// With fewer columns, this is a phone, where only the top of the page is in view without scrolling.
+/// With fewer columns, this is a phone, where only the top of the page is in view without
+/// scrolling.
 const WIDER_THAN_PHONE: u16 = 80;
 /// The percentage of a row that figures take beside another panel.
 const FIGURES_SHARE: u16 = 36;
@@ -41,7 +42,8 @@ enum Priority {
 }
 
 impl Need {
-    /// The main panel needs enough to be understood on its own, and any other enough to be recognized.
+    /// The main panel needs enough to be understood on its own, and any other enough to be
+    /// recognized.
     fn of(kind: PanelKind, is_main: bool, stage: &Stage, size: Size) -> Self {
         let inside = |columns, rows: u16, most_rows: Option<u16>| Self {
             columns,
@@ -68,13 +70,15 @@ impl Need {
     }
 }
 
-/// Whether a panel tells its story from left to right, and so never shares its row with just one other panel.
+/// Whether a panel tells its story from left to right, and so never shares its row with just one
+/// other panel.
 const fn is_wide(kind: PanelKind) -> bool {
     use PanelKind::{Chain, Conversation, Download, Hash, Punch, Streams, Tamper};
     matches!(kind, Chain | Download | Conversation | Punch | Streams | Tamper | Hash)
 }
 
-/// The panels of the preset, and the figures that only the note names. Those join the first panel of figures, or else get their own.
+/// The panels of the preset, and the figures that only the note names. Those join the first panel
+/// of figures, or else get their own.
 fn panels(stage: &Stage) -> Vec<StagePanel> {
     let mut panels = stage.panels[..stage.panels.len().min(MAX_PANELS)].to_vec();
     let added = figures::unlisted(stage);
@@ -82,7 +86,9 @@ fn panels(stage: &Stage) -> Vec<StagePanel> {
         return panels;
     }
 
-    if let Some(StagePanel::Figures { show, .. }) = panels.iter_mut().find(|panel| panel.kind() == PanelKind::Figures) {
+    if let Some(StagePanel::Figures { show, .. }) =
+        panels.iter_mut().find(|panel| panel.kind() == PanelKind::Figures)
+    {
         show.extend(added);
         show.truncate(MAX_FIGURES);
     } else if panels.len() < MAX_PANELS {
@@ -95,15 +101,19 @@ fn panels(stage: &Stage) -> Vec<StagePanel> {
 
 fn shows_subject(panel: &StagePanel, stage: &Stage) -> bool {
     match panel {
-        StagePanel::Chain => stage.mentions.iter().any(|mention| matches!(mention.subject, Subject::Block(_))),
+        StagePanel::Chain => {
+            stage.mentions.iter().any(|mention| matches!(mention.subject, Subject::Block(_)))
+        }
         _ => panel.figures().iter().any(|figure| figures::is_named(stage, *figure)),
     }
 }
 
 pub(super) fn arrange(stage: &Stage, area: Rect, size: Size) -> Vec<(StagePanel, Rect)> {
     let panels = panels(stage);
-    let main_kind = stage.main_panel.filter(|kind| stage.panels.iter().any(|panel| panel.kind() == *kind));
-    let main_kind = main_kind.or_else(|| stage.panels.iter().take(MAX_PANELS).next_back().map(StagePanel::kind));
+    let main_kind =
+        stage.main_panel.filter(|kind| stage.panels.iter().any(|panel| panel.kind() == *kind));
+    let main_kind = main_kind
+        .or_else(|| stage.panels.iter().take(MAX_PANELS).next_back().map(StagePanel::kind));
     let main = panels.iter().rposition(|panel| Some(panel.kind()) == main_kind);
 
     let mut slots = Vec::new();
@@ -137,7 +147,9 @@ pub(super) fn arrange(stage: &Stage, area: Rect, size: Size) -> Vec<(StagePanel,
 fn shapes<'s, 'a>(slots: &'s [Slot<'a>], width: u16) -> Vec<Vec<&'s [Slot<'a>]>> {
     let stacked = slots.chunks(1).collect();
     match slots {
-        [left, right] if !is_wide(left.panel.kind()) && !is_wide(right.panel.kind()) => vec![vec![slots], stacked],
+        [left, right] if !is_wide(left.panel.kind()) && !is_wide(right.panel.kind()) => {
+            vec![vec![slots], stacked]
+        }
         [_, _, _] if width >= ROOM_FOR_THREE => vec![slots.chunks(2).collect(), stacked],
         _ => vec![stacked],
     }
@@ -175,7 +187,9 @@ fn left_width(left: &Slot<'_>, right: &Slot<'_>, width: u16) -> Option<u16> {
 /// Each row gets what it needs, and the rest is dealt out evenly to those that can use it.
 fn heights(rows: &[&[Slot<'_>]], height: u16) -> Option<Vec<u16>> {
     let least = |slots: &&[Slot<'_>]| slots.iter().map(|slot| slot.need.rows).max().unwrap_or(0);
-    let most = |slots: &[Slot<'_>]| slots.iter().map(|slot| slot.need.most_rows.unwrap_or(u16::MAX)).max().unwrap_or(0);
+    let most = |slots: &[Slot<'_>]| {
+        slots.iter().map(|slot| slot.need.most_rows.unwrap_or(u16::MAX)).max().unwrap_or(0)
+    };
     let mut heights: Vec<u16> = rows.iter().map(least).collect();
 
     for _ in 0..height.checked_sub(heights.iter().sum())? {
@@ -198,7 +212,11 @@ mod tests {
     const LARGE: Rect = Rect::new(0, 7, 130, 31);
     const PHONE: Rect = Rect::new(0, 1, 60, 36);
 
-    fn arranged(panels: &[PanelKind], main_panel: Option<PanelKind>, area: Rect) -> Vec<(PanelKind, Rect)> {
+    fn arranged(
+        panels: &[PanelKind],
+        main_panel: Option<PanelKind>,
+        area: Rect,
+    ) -> Vec<(PanelKind, Rect)> {
         let panel = |kind: &PanelKind| match kind {
             Network => StagePanel::Network,
             Figures => StagePanel::Figures { title: None, show: vec![StageFigure::Stale] },
@@ -221,28 +239,47 @@ mod tests {
     fn other_panels_give_way_to_the_main_one() {
         let all = [Network, Figures, Chain];
         assert_eq!(kinds(&all, None, LARGE), all);
-        assert_eq!(kinds(&all, None, PHONE), [Chain, Network, Figures], "the main panel is in view without scrolling");
+        assert_eq!(
+            kinds(&all, None, PHONE),
+            [Chain, Network, Figures],
+            "the main panel is in view without scrolling"
+        );
         assert_eq!(kinds(&all, None, PROJECTOR), [Figures, Chain]);
         assert_eq!(kinds(&all, Some(Network), PROJECTOR), [Network]);
-        assert_eq!(kinds(&all, Some(Curve), PROJECTOR), [Figures, Chain], "a panel that isn't there can't be the main one");
+        assert_eq!(
+            kinds(&all, Some(Curve), PROJECTOR),
+            [Figures, Chain],
+            "a panel that isn't there can't be the main one"
+        );
         assert_eq!(kinds(&all, Some(Figures), Rect::new(0, 0, 60, 3)), [Figures]);
     }
 
     #[test]
     fn last_panel_has_the_whole_width_and_no_more_rows_than_it_can_use() {
-        let areas: Vec<_> = arranged(&[Network, Figures, Chain], None, LARGE).into_iter().map(|(_, area)| area).collect();
-        assert_eq!(areas, [Rect::new(0, 7, 83, 17), Rect::new(83, 7, 47, 17), Rect::new(0, 24, 130, 14)]);
+        let areas: Vec<_> = arranged(&[Network, Figures, Chain], None, LARGE)
+            .into_iter()
+            .map(|(_, area)| area)
+            .collect();
+        assert_eq!(
+            areas,
+            [Rect::new(0, 7, 83, 17), Rect::new(83, 7, 47, 17), Rect::new(0, 24, 130, 14)]
+        );
     }
 
     #[test]
     fn panels_never_overlap_or_leave_their_area() {
-        for (width, height) in (0..140).step_by(7).flat_map(|width| (0..45).map(move |height| (width, height))) {
+        for (width, height) in
+            (0..140).step_by(7).flat_map(|width| (0..45).map(move |height| (width, height)))
+        {
             let area = Rect::new(2, 3, width, height);
             let areas = arranged(&[Curve, Figures, Chain], Some(Curve), area);
             assert!(areas.iter().any(|(kind, _)| *kind == Curve));
             for (position, (_, own)) in areas.iter().enumerate() {
                 assert!(own.right() <= area.right() && own.bottom() <= area.bottom(), "{areas:?}");
-                assert!(areas[..position].iter().all(|(_, other)| !other.intersects(*own)), "{areas:?}");
+                assert!(
+                    areas[..position].iter().all(|(_, other)| !other.intersects(*own)),
+                    "{areas:?}"
+                );
             }
         }
     }

@@ -16,7 +16,8 @@ pub(super) struct Bar {
     pub style: Style,
 }
 
-/// The cells of a bar for a part of a whole that has so many columns. A part above zero is always visible.
+/// The cells of a bar for a part of a whole that has so many columns. A part above zero is always
+/// visible.
 pub(super) fn filled(ctx: &RenderContext<'_>, part: u64, whole: u64, columns: usize) -> String {
     let cells = (part.min(whole) as f64 / whole.max(1) as f64 * columns as f64).round() as usize;
     // A full block would merge with the bar in the next row.
@@ -35,7 +36,8 @@ pub(super) fn step(rows: u16, count: usize) -> usize {
     (usize::from(rows + 1) / count.max(1)).clamp(1, MAX_STEP.into())
 }
 
-/// Draws a bar every `step` rows, between its label and its value. A bar is as thick as that allows.
+/// Draws a bar every `step` rows, between its label and its value. A bar is as thick as that
+/// allows.
 pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, bars: &[Bar], step: usize) {
     let theme = ctx.theme;
     let label_columns = bars.iter().map(|bar| width(&bar.label) + 1).max().unwrap_or(0);
@@ -58,7 +60,11 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, bars: &[Bar], step: 
         let middle = top + (thickness - 1) / 2;
         let before_value = width(&cells) + usize::from(!cells.is_empty());
         ctx.put_spotted(layout::row(labels, middle), &bar.label, theme.text);
-        ctx.put_spotted(layout::row(layout::left(rest, before_value as u16).1, middle), &bar.text, theme.title);
+        ctx.put_spotted(
+            layout::row(layout::left(rest, before_value as u16).1, middle),
+            &bar.text,
+            theme.title,
+        );
     }
 }
 

@@ -1,4 +1,5 @@
-//! The header of the last block: what is hashed, its hash, and the target that the hash has to meet.
+//! The header of the last block: what is hashed, its hash, and the target that the hash has to
+//! meet.
 
 use super::digits::{self, DigitSize};
 use super::mining::{self, HASH_DIGITS};
@@ -59,7 +60,12 @@ impl Spacing {
     }
 }
 
-pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, mark: Option<BlockPart>) {
+pub(super) fn draw(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    stage: &Stage,
+    mark: Option<BlockPart>,
+) {
     let block = ctx.snapshot.chain.iter().rfind(|block| block.place != BlockPlace::Stale);
     let (inside, groups) = match block {
         Some(block) => (draw_frame(ctx, area, block), rows(ctx, block)),
@@ -67,7 +73,8 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, mark:
     };
 
     let remarks = groups.iter().flatten().map(|row| width(&row.remark)).max().unwrap_or(0) + 2;
-    let digits = usize::from(inside.width).saturating_sub(LABEL + remarks).clamp(MIN_DIGITS, HASH_DIGITS);
+    let digits =
+        usize::from(inside.width).saturating_sub(LABEL + remarks).clamp(MIN_DIGITS, HASH_DIGITS);
     let wanted: &[BlockPart] = match mark {
         _ if mining::large_size(ctx, inside.height).is_none() => &[],
         _ if block.is_none() => &[Target],
@@ -104,7 +111,8 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, mark:
 }
 
 fn draw_frame(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock) -> Rect {
-    let inside = frame(ctx, area, &format!("Block {}", block.height), &format!("found by {}", block.miner));
+    let inside =
+        frame(ctx, area, &format!("Block {}", block.height), &format!("found by {}", block.miner));
     spot_cells(ctx, ctx.last_frame.title, &Subject::Block(block.height));
     if let Some(miner) = ctx.snapshot.nodes.iter().find(|node| *node.name == *block.miner) {
         spot_cells(ctx, ctx.last_frame.note, &Subject::Node(miner.index));
@@ -119,7 +127,11 @@ fn draw_row(ctx: &mut RenderContext<'_>, line: Rect, row: &Row, digits: usize, i
         let pointer = ctx.glyphs.play;
         ctx.line(label).put(pointer, theme.accent);
     }
-    ctx.put_spotted(layout::left(label, 2).1, &row.label, if is_marked { theme.title } else { theme.label });
+    ctx.put_spotted(
+        layout::left(label, 2).1,
+        &row.label,
+        if is_marked { theme.title } else { theme.label },
+    );
 
     let mut writer = ctx.line(value);
     match row.part {
@@ -134,7 +146,13 @@ fn draw_row(ctx: &mut RenderContext<'_>, line: Rect, row: &Row, digits: usize, i
     }
 }
 
-fn draw_large(ctx: &mut RenderContext<'_>, area: Rect, row: &Row, size: DigitSize, is_marked: bool) {
+fn draw_large(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    row: &Row,
+    size: DigitSize,
+    is_marked: bool,
+) {
     let style = if is_marked { ctx.theme.accent } else { ctx.theme.text };
     if row.part != Some(Nonce) {
         mining::draw_large_hash(ctx, area, &row.value, size, style);
@@ -148,7 +166,13 @@ fn odds(difficulty: u64) -> String {
 }
 
 impl Row {
-    fn of_part(ctx: &RenderContext<'_>, part: BlockPart, label: &str, value: String, remark: String) -> Self {
+    fn of_part(
+        ctx: &RenderContext<'_>,
+        part: BlockPart,
+        label: &str,
+        value: String,
+        remark: String,
+    ) -> Self {
         Self { part: Some(part), label: label.to_owned(), value, remark, style: ctx.theme.text }
     }
 
@@ -161,7 +185,9 @@ impl Row {
 fn search(ctx: &RenderContext<'_>) -> Vec<Vec<Row>> {
     let mut tries = Vec::new();
     let mut targets = Vec::new();
-    for (name, mining) in ctx.snapshot.nodes.iter().filter_map(|node| Some((&node.name, node.mining?))).take(MINERS) {
+    for (name, mining) in
+        ctx.snapshot.nodes.iter().filter_map(|node| Some((&node.name, node.mining?))).take(MINERS)
+    {
         let rate = format!("tries {} nonces a second", format::exact(mining.tries_per_second));
         tries.push(Row::other(name, rate, String::new(), ctx.name_style(name)));
 
@@ -169,7 +195,13 @@ fn search(ctx: &RenderContext<'_>) -> Vec<Vec<Row>> {
         if targets.is_empty()
             && let Some(target) = block.target()
         {
-            targets.push(Row::of_part(ctx, Target, "target", target.to_string(), odds(mining.difficulty)));
+            targets.push(Row::of_part(
+                ctx,
+                Target,
+                "target",
+                target.to_string(),
+                odds(mining.difficulty),
+            ));
         }
     }
     vec![tries, targets]
@@ -190,7 +222,12 @@ fn rows(ctx: &RenderContext<'_>, block: &ChainBlock) -> Vec<Vec<Row>> {
         let content = format!("with {}", payments(copy.body.transactions as u64));
         groups.push(vec![
             Row::other("changed copy", format!("from {}", copy.sender), content, bad),
-            Row::other("Merkle root", copy.body.tx_root.to_string(), format!("differs: {} refuses it", copy.node), bad),
+            Row::other(
+                "Merkle root",
+                copy.body.tx_root.to_string(),
+                format!("differs: {} refuses it", copy.node),
+                bad,
+            ),
         ]);
     }
     groups
@@ -209,9 +246,21 @@ fn header_rows(ctx: &RenderContext<'_>, block: &ChainBlock) -> Vec<Row> {
         Some(transfers) if block.refused.is_some() => transfers.len() as u64,
         _ => block.transactions.into(),
     };
-    rows.push(Row::of_part(ctx, MerkleRoot, "Merkle root", header.tx_root.to_string(), format!("of its {}", payments(count))));
+    rows.push(Row::of_part(
+        ctx,
+        MerkleRoot,
+        "Merkle root",
+        header.tx_root.to_string(),
+        format!("of its {}", payments(count)),
+    ));
     if let Some(nonce) = header.nonce {
-        rows.push(Row::of_part(ctx, Nonce, "nonce", format::exact(nonce), "found by trying".to_owned()));
+        rows.push(Row::of_part(
+            ctx,
+            Nonce,
+            "nonce",
+            format::exact(nonce),
+            "found by trying".to_owned(),
+        ));
     }
     rows
 }
@@ -226,8 +275,10 @@ mod tests {
 
     #[test]
     fn large_type_takes_the_rows_that_the_header_leaves() {
-        let spacings = [8, 10, 16, 28].map(|height| Spacing::new(5, 2, &[Target, Hash], DigitSize::Tall, height));
-        let large = spacings.each_ref().map(|spacing| spacing.large.len() as u16 * spacing.size.rows());
+        let spacings = [8, 10, 16, 28]
+            .map(|height| Spacing::new(5, 2, &[Target, Hash], DigitSize::Tall, height));
+        let large =
+            spacings.each_ref().map(|spacing| spacing.large.len() as u16 * spacing.size.rows());
         assert_eq!(large, [0, 4, 8, 16]);
         assert_eq!(spacings[1].large, [Target]);
         assert_eq!(spacings.map(|spacing| spacing.step), [0, 0, 0, 1]);

@@ -1,4 +1,5 @@
-//! The answer of a lesson: each figure before and after the change, the first one in large digits, and the student's prediction.
+//! The answer of a lesson: each figure before and after the change, the first one in large digits,
+//! and the student's prediction.
 
 use super::bars::{self, Bar};
 use super::digits::{self, DigitSize};
@@ -26,8 +27,8 @@ struct AnswerLayout {
 }
 
 impl AnswerLayout {
-    /// The rows go to the digits first, then to the gaps, and then to the bars. `texts` are the values of the first figure, if they can
-    /// be large.
+    /// The rows go to the digits first, then to the gaps, and then to the bars. `texts` are the
+    /// values of the first figure, if they can be large.
     fn new(count: u16, texts: Option<&[String; 2]>, area: Rect) -> Self {
         let mut spare = area.height.saturating_sub(count * FIGURE_ROWS);
         let digits = texts.map_or(DigitSize::Text, |texts| digit_size(texts, area.width, spare));
@@ -35,7 +36,9 @@ impl AnswerLayout {
 
         let gaps = count.saturating_sub(1);
         let for_bars = spare.saturating_sub(gaps) / count.max(1);
-        let step = (1..=bars::MAX_STEP).rfind(|step| bar_rows(*step) <= bar_rows(1) + for_bars).unwrap_or(1);
+        let step = (1..=bars::MAX_STEP)
+            .rfind(|step| bar_rows(*step) <= bar_rows(1) + for_bars)
+            .unwrap_or(1);
         spare -= count * (bar_rows(step) - bar_rows(1));
         let gap = (spare / gaps.max(1)).min(MAX_GAP);
 
@@ -54,8 +57,10 @@ impl AnswerLayout {
 /// The largest digits with which both values fit beside each other.
 fn digit_size([before, after]: &[String; 2], columns: u16, rows: u16) -> DigitSize {
     let mut sizes = DigitSize::LARGEST_FIRST.into_iter();
-    let fitting = sizes
-        .find(|size| size.rows() <= rows && size.columns(before) + usize::from(ARROW) + size.columns(after) <= columns.into());
+    let fitting = sizes.find(|size| {
+        size.rows() <= rows
+            && size.columns(before) + usize::from(ARROW) + size.columns(after) <= columns.into()
+    });
     fitting.unwrap_or(DigitSize::Text)
 }
 
@@ -68,11 +73,18 @@ fn bar_rows(step: u16) -> u16 {
     (2 * step - 1).max(2)
 }
 
-pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, comparison: &Comparison) {
+pub(super) fn draw(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    stage: &Stage,
+    comparison: &Comparison,
+) {
     let theme = ctx.theme;
     let mut inside = frame(ctx, area, "Before and after", &comparison.change);
     if !comparison.prediction.is_empty() {
-        ctx.line(inside).put("You predicted: ", theme.text).put(&comparison.prediction, theme.title);
+        ctx.line(inside)
+            .put("You predicted: ", theme.text)
+            .put(&comparison.prediction, theme.title);
         inside = layout::top(inside, 2).1;
     }
 
@@ -85,7 +97,9 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, compa
     let place = AnswerLayout::new(comparison.figures.len() as u16, large.as_ref(), inside);
 
     let name = subject(ctx, stage).map_or("", |node| &node.name);
-    for (position, (&(figure, [before, after]), cell)) in comparison.figures.iter().zip(place.cells).enumerate() {
+    for (position, (&(figure, [before, after]), cell)) in
+        comparison.figures.iter().zip(place.cells).enumerate()
+    {
         let (head, mut body) = layout::top(cell, 1);
         ctx.put_spotted(head, &figure.label(name), theme.title);
 
@@ -104,7 +118,12 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, compa
 }
 
 /// Draws both values in large digits, with an arrow between them.
-fn draw_change(ctx: &mut RenderContext<'_>, area: Rect, [before, after]: &[String; 2], size: DigitSize) {
+fn draw_change(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    [before, after]: &[String; 2],
+    size: DigitSize,
+) {
     let theme = ctx.theme;
     let (left, rest) = layout::left(area, size.columns(before) as u16);
     let (arrow, right) = layout::left(rest, ARROW);
@@ -124,7 +143,11 @@ mod tests {
     use super::*;
 
     fn place(count: u16, columns: u16, rows: u16) -> AnswerLayout {
-        AnswerLayout::new(count, Some(&["55%", "31%"].map(str::to_owned)), Rect::new(0, 0, columns, rows))
+        AnswerLayout::new(
+            count,
+            Some(&["55%", "31%"].map(str::to_owned)),
+            Rect::new(0, 0, columns, rows),
+        )
     }
 
     #[test]

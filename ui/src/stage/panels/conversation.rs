@@ -73,7 +73,8 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, node:
     link_diagram::draw(ctx, cards.messages, node, peer);
 }
 
-/// The two ends, and then another node: the one that the note names, or else a peer of the second end.
+/// The two ends, and then another node: the one that the note names, or else a peer of the second
+/// end.
 fn cast<'a>(ctx: &RenderContext<'a>, stage: &Stage, node: u32, peer: u32) -> Vec<&'a Node> {
     let snapshot = ctx.snapshot;
     let mut indices = vec![node, peer];
@@ -92,7 +93,9 @@ fn cast<'a>(ctx: &RenderContext<'a>, stage: &Stage, node: u32, peer: u32) -> Vec
 }
 
 fn is_linked(node: &Node, other: &Node) -> bool {
-    node.is_running() && other.is_running() && node.peers.iter().any(|peer| peer.node == Some(other.index))
+    node.is_running()
+        && other.is_running()
+        && node.peers.iter().any(|peer| peer.node == Some(other.index))
 }
 
 fn draw_card(ctx: &mut RenderContext<'_>, card: Rect, node: &Node, highest: u64, is_large: bool) {
@@ -119,7 +122,8 @@ fn draw_card(ctx: &mut RenderContext<'_>, card: Rect, node: &Node, highest: u64,
     let headers = Progress::of(node).headers;
     // Another node may happen to be at the same height.
     let is_named = ctx.spotlight.names(&Subject::Node(node.index));
-    let height_style = if is_named { ctx.spot(&Subject::Block(node.height), theme.title) } else { theme.title };
+    let height_style =
+        if is_named { ctx.spot(&Subject::Block(node.height), theme.title) } else { theme.title };
     let (line, below) = layout::top(inside, 1);
     let (blocks, below) = layout::top(below, 1);
     let label = format!("height {height}");
@@ -144,10 +148,13 @@ fn draw_card(ctx: &mut RenderContext<'_>, card: Rect, node: &Node, highest: u64,
 /// The amount of a payment by this node that still waits for a block.
 fn pending_amount(snapshot: &Snapshot, node: &Node) -> Option<u64> {
     let mut waiting = snapshot.payments.iter().filter(|payment| payment.status.is_waiting());
-    waiting.find(|payment| snapshot.account_name(&payment.transfer.from) == node.name).map(|payment| payment.transfer.amount)
+    waiting
+        .find(|payment| snapshot.account_name(&payment.transfer.from) == node.name)
+        .map(|payment| payment.transfer.amount)
 }
 
-/// A square for each block, which is hollow while the node has only its header. In a long chain, a square stands for several.
+/// A square for each block, which is hollow while the node has only its header. In a long chain, a
+/// square stands for several.
 fn draw_blocks(ctx: &mut RenderContext<'_>, row: Rect, height: u64, headers: u64, highest: u64) {
     let theme = ctx.theme;
     let [block, header, missing] = ctx.glyphs.set.choose(["■", "□", "·"], ["#", "o", "."]);
@@ -169,8 +176,12 @@ mod tests {
 
     #[test]
     fn cards_take_only_what_the_messages_can_spare() {
-        let cards = [(60, 9), (80, 18), (130, 31)].map(|(width, height)| Cards::new(Rect::new(0, 4, width, height), 3, true));
-        assert_eq!(cards.each_ref().map(|cards| (cards.row.height, cards.count)), [(0, 2), (4, 3), (6, 3)]);
+        let cards = [(60, 9), (80, 18), (130, 31)]
+            .map(|(width, height)| Cards::new(Rect::new(0, 4, width, height), 3, true));
+        assert_eq!(
+            cards.each_ref().map(|cards| (cards.row.height, cards.count)),
+            [(0, 2), (4, 3), (6, 3)]
+        );
         assert!(cards[1].card(2).right() <= 80);
     }
 }

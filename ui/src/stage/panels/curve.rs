@@ -19,7 +19,8 @@ type Points<'a> = &'a [(Duration, u64)];
 
 /// The axis of a share ends at multiples of this many parts per million.
 const SHARE_STEP: u64 = 50_000;
-/// A share jumps while it is that of few blocks, so the first of this many parts of the time doesn't count for its axis.
+/// A share jumps while it is that of few blocks, so the first of this many parts of the time
+/// doesn't count for its axis.
 const SETTLING: u32 = 8;
 /// Columns of an entry of the legend, beside its label and its value.
 const LEGEND_SPACING: usize = 8;
@@ -55,9 +56,15 @@ struct Bounds {
 
 impl Bounds {
     /// `None` without any point.
-    fn new<'a>(curves: impl Iterator<Item = Points<'a>>, is_share: bool, now: Duration) -> Option<Self> {
+    fn new<'a>(
+        curves: impl Iterator<Item = Points<'a>>,
+        is_share: bool,
+        now: Duration,
+    ) -> Option<Self> {
         let from = if is_share { now / SETTLING } else { Duration::ZERO };
-        let later = |points: Points<'a>| &points[points.partition_point(|(at, _)| *at <= from).saturating_sub(1)..];
+        let later = |points: Points<'a>| {
+            &points[points.partition_point(|(at, _)| *at <= from).saturating_sub(1)..]
+        };
         let values: Vec<u64> = curves.flat_map(later).map(|(_, value)| *value).collect();
         let lowest = *values.iter().min()?;
         let highest = *values.iter().max()?;
@@ -66,12 +73,17 @@ impl Bounds {
         let first_step = (lowest / SHARE_STEP).saturating_sub(1);
         let last_step = (highest / SHARE_STEP + 2).min(1_000_000 / SHARE_STEP);
         if is_share && first_step < last_step {
-            return Some(Self { lowest: first_step * SHARE_STEP, highest: last_step * SHARE_STEP, end });
+            return Some(Self {
+                lowest: first_step * SHARE_STEP,
+                highest: last_step * SHARE_STEP,
+                end,
+            });
         }
         Some(Self { lowest: 0, highest: highest.max(1), end })
     }
 
-    /// A value beyond the axis stays there, so that its curve leaves the chart instead of running along the edge.
+    /// A value beyond the axis stays there, so that its curve leaves the chart instead of running
+    /// along the edge.
     fn point(&self, at: Duration, value: u64) -> (f64, f64) {
         (at.min(self.end).as_secs_f64(), value as f64)
     }
@@ -79,7 +91,11 @@ impl Bounds {
     /// The corners of a staircase, because each value holds until the next one.
     fn staircase(&self, points: Points<'_>) -> Vec<(f64, f64)> {
         let ends = points.iter().skip(1).map(|(at, _)| *at).chain([self.end]);
-        points.iter().zip(ends).flat_map(|(&(at, value), until)| [self.point(at, value), self.point(until, value)]).collect()
+        points
+            .iter()
+            .zip(ends)
+            .flat_map(|(&(at, value), until)| [self.point(at, value), self.point(until, value)])
+            .collect()
     }
 
     /// The values at even distances.
@@ -95,10 +111,20 @@ impl Bounds {
     }
 }
 
-pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, figure: StageFigure, beside: Option<StageFigure>) {
+pub(super) fn draw(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    stage: &Stage,
+    figure: StageFigure,
+    beside: Option<StageFigure>,
+) {
     let inside = frame(ctx, area, "Over time", "");
     let all = series(ctx, stage, figure, beside);
-    let Some(bounds) = Bounds::new(all.iter().map(|series| series.points), figure.is_share(), ctx.snapshot.clock.elapsed) else {
+    let Some(bounds) = Bounds::new(
+        all.iter().map(|series| series.points),
+        figure.is_share(),
+        ctx.snapshot.clock.elapsed,
+    ) else {
         return ctx.placeholder(inside, "nothing measured yet");
     };
 
@@ -107,7 +133,12 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, figur
 }
 
 /// The figure first.
-fn series<'a>(ctx: &RenderContext<'a>, stage: &Stage, figure: StageFigure, beside: Option<StageFigure>) -> Vec<Series<'a>> {
+fn series<'a>(
+    ctx: &RenderContext<'a>,
+    stage: &Stage,
+    figure: StageFigure,
+    beside: Option<StageFigure>,
+) -> Vec<Series<'a>> {
     let theme = ctx.theme;
     let is_hostile = match figure {
         StageFigure::NodeHeight => subject(ctx, stage).is_some_and(|node| node.adversary.is_some()),
@@ -118,9 +149,18 @@ fn series<'a>(ctx: &RenderContext<'a>, stage: &Stage, figure: StageFigure, besid
     let other = if beside == Some(StageFigure::AdversaryPower) { theme.text } else { theme.accent };
 
     let mut all = Vec::new();
-    for (figure, style, is_dotted) in [(Some(figure), own, false), (beside, other, !theme.has_palette)] {
-        if let Some((figure, curve)) = figure.and_then(|figure| ctx.snapshot.curves.get_key_value(&figure)) {
-            all.push(Series { figure: *figure, points: curve.points(), style: style.not_bold(), is_dotted });
+    for (figure, style, is_dotted) in
+        [(Some(figure), own, false), (beside, other, !theme.has_palette)]
+    {
+        if let Some((figure, curve)) =
+            figure.and_then(|figure| ctx.snapshot.curves.get_key_value(&figure))
+        {
+            all.push(Series {
+                figure: *figure,
+                points: curve.points(),
+                style: style.not_bold(),
+                is_dotted,
+            });
         }
     }
     all
@@ -135,14 +175,22 @@ fn draw_legend(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, all: &[Se
 
     for series in all {
         let entry;
-        (entry, rest) = if is_one_row { layout::left(rest, series.legend_columns(name) as u16) } else { layout::top(rest, 1) };
+        (entry, rest) = if is_one_row {
+            layout::left(rest, series.legend_columns(name) as u16)
+        } else {
+            layout::top(rest, 1)
+        };
         draw_legend_entry(ctx, entry, series, name);
     }
     below
 }
 
 fn draw_legend_entry(ctx: &mut RenderContext<'_>, area: Rect, series: &Series<'_>, name: &str) {
-    let line = if series.is_dotted { ctx.glyphs.set.choose("·· ", ".. ") } else { ctx.glyphs.set.choose("── ", "** ") };
+    let line = if series.is_dotted {
+        ctx.glyphs.set.choose("·· ", ".. ")
+    } else {
+        ctx.glyphs.set.choose("── ", "** ")
+    };
     let label = series.figure.label(name);
     let (sample, rest) = layout::left(area, width(line) as u16);
     ctx.line(sample).put(line, series.style);
@@ -154,21 +202,33 @@ fn draw_legend_entry(ctx: &mut RenderContext<'_>, area: Rect, series: &Series<'_
     }
 }
 
-fn chart<'a>(ctx: &RenderContext<'_>, series: &Series<'_>, data: &'a [(f64, f64)], bounds: &Bounds) -> Chart<'a> {
+fn chart<'a>(
+    ctx: &RenderContext<'_>,
+    series: &Series<'_>,
+    data: &'a [(f64, f64)],
+    bounds: &Bounds,
+) -> Chart<'a> {
     let theme = ctx.theme;
-    let (kind, ascii) = if series.is_dotted { (GraphType::Scatter, '.') } else { (GraphType::Line, '*') };
+    let (kind, ascii) =
+        if series.is_dotted { (GraphType::Scatter, '.') } else { (GraphType::Line, '*') };
     let marker = ctx.glyphs.set.choose(Marker::Braille, Marker::Custom(ascii));
     let dataset = Dataset::default().data(data).graph_type(kind).marker(marker).style(series.style);
 
     let axis = Axis::default().style(theme.border);
-    let times = [Duration::ZERO, bounds.end].map(|time| Line::styled(format::minutes(time), theme.label));
-    let values = [bounds.lowest, bounds.highest].map(|value| Line::styled(series.figure.format(value), theme.label));
+    let times =
+        [Duration::ZERO, bounds.end].map(|time| Line::styled(format::minutes(time), theme.label));
+    let values = [bounds.lowest, bounds.highest]
+        .map(|value| Line::styled(series.figure.format(value), theme.label));
     let x_axis = axis.clone().bounds([0.0, bounds.end.as_secs_f64()]).labels(times);
-    let y_axis = axis.bounds([bounds.lowest as f64, bounds.highest as f64]).labels(values).labels_alignment(Alignment::Right);
+    let y_axis = axis
+        .bounds([bounds.lowest as f64, bounds.highest as f64])
+        .labels(values)
+        .labels_alignment(Alignment::Right);
     Chart::new(vec![dataset]).x_axis(x_axis).y_axis(y_axis)
 }
 
-/// Adds a layer to a picture. Where both have a curve, they take turns, so that neither hides the other.
+/// Adds a layer to a picture. Where both have a curve, they take turns, so that neither hides the
+/// other.
 fn interleave(picture: &mut Buffer, layer: &Buffer) {
     for position in layer.area.positions() {
         let is_free = picture[position].symbol() == " ";
@@ -182,7 +242,11 @@ fn draw_chart(ctx: &mut RenderContext<'_>, area: Rect, all: &[Series<'_>], bound
     let set = ctx.glyphs.set;
     for series in all {
         let dots = u32::from(area.width / DOT_SPACING).max(1);
-        let data = if series.is_dotted { bounds.samples(series.points, dots) } else { bounds.staircase(series.points) };
+        let data = if series.is_dotted {
+            bounds.samples(series.points, dots)
+        } else {
+            bounds.staircase(series.points)
+        };
         let mut layer = Buffer::empty(area);
         chart(ctx, series, &data, bounds).render(area, &mut layer);
         interleave(ctx.buf, &layer);
@@ -192,7 +256,9 @@ fn draw_chart(ctx: &mut RenderContext<'_>, area: Rect, all: &[Series<'_>], bound
         // A chart has no setting for the lines of its axes.
         for position in area.positions() {
             let cell = &mut ctx.buf[position];
-            if let Some((_, ascii)) = [("│", "|"), ("─", "-"), ("└", "+")].into_iter().find(|(line, _)| *line == cell.symbol())
+            if let Some((_, ascii)) = [("│", "|"), ("─", "-"), ("└", "+")]
+                .into_iter()
+                .find(|(line, _)| *line == cell.symbol())
             {
                 cell.set_symbol(ascii);
             }
@@ -211,7 +277,8 @@ mod tests {
     #[test]
     fn count_starts_at_zero_and_holds_each_value_until_the_next() {
         let points = points(&[(1, 5), (4, 7)]);
-        let bounds = Bounds::new([&points[..]].into_iter(), false, Duration::from_secs(10)).unwrap();
+        let bounds =
+            Bounds::new([&points[..]].into_iter(), false, Duration::from_secs(10)).unwrap();
         assert_eq!((bounds.lowest, bounds.highest), (0, 7));
         assert_eq!(bounds.staircase(&points), [(1.0, 5.0), (4.0, 5.0), (4.0, 7.0), (10.0, 7.0)]);
     }

@@ -25,7 +25,8 @@ pub(super) enum DigitSize {
 }
 
 impl DigitSize {
-    pub(super) const LARGEST_FIRST: [Self; 5] = [Self::Huge, Self::Tall, Self::Wide, Self::Narrow, Self::Text];
+    pub(super) const LARGEST_FIRST: [Self; 5] =
+        [Self::Huge, Self::Tall, Self::Wide, Self::Narrow, Self::Text];
 
     /// The width and the height of a pixel, in halves of a cell.
     const fn pixel(self) -> (u16, u16) {
@@ -50,7 +51,8 @@ impl DigitSize {
         }
 
         let (number, unit) = split(text);
-        let digits: usize = number.chars().map(|character| usize::from(self.advance(character))).sum();
+        let digits: usize =
+            number.chars().map(|character| usize::from(self.advance(character))).sum();
         if unit.is_empty() { digits } else { digits + 1 + width(unit) }
     }
 
@@ -70,13 +72,20 @@ impl DigitSize {
 
 /// The number at the start of a text, and the rest.
 fn split(text: &str) -> (&str, &str) {
-    let end = text.find(|character: char| !character.is_ascii_digit() && !".,%".contains(character));
+    let end =
+        text.find(|character: char| !character.is_ascii_digit() && !".,%".contains(character));
     let (number, rest) = text.split_at(end.unwrap_or(text.len()));
     (number, rest.trim_start())
 }
 
 /// Draws the number at the start of a text in large digits, and the rest, such as a unit, as usual.
-pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, text: &str, size: DigitSize, style: Style) {
+pub(super) fn draw(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    text: &str,
+    size: DigitSize,
+    style: Style,
+) {
     if size == DigitSize::Text {
         ctx.line(area).put(text, style.bold());
         return;
@@ -99,7 +108,13 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, text: &str, size: Di
 }
 
 /// Draws an ASCII character, such as a hex digit, at the start of an area.
-pub(super) fn draw_character(ctx: &mut RenderContext<'_>, area: Rect, character: char, size: DigitSize, style: Style) {
+pub(super) fn draw_character(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    character: char,
+    size: DigitSize,
+    style: Style,
+) {
     let cell = layout::left(layout::top(area, size.rows()).0, size.advance(character)).0;
     draw_glyph(ctx.buf, cell.intersection(ctx.buf.area), glyph(character), size, style);
 }
@@ -137,7 +152,10 @@ mod tests {
 
     #[test]
     fn unit_stays_text_at_every_size() {
-        assert_eq!(DigitSize::LARGEST_FIRST.map(|size| size.columns("1.25 ms")), [59, 31, 31, 17, 7]);
+        assert_eq!(
+            DigitSize::LARGEST_FIRST.map(|size| size.columns("1.25 ms")),
+            [59, 31, 31, 17, 7]
+        );
         assert_eq!(DigitSize::LARGEST_FIRST.map(|size| size.columns("38%")), [40, 24, 24, 12, 3]);
     }
 }

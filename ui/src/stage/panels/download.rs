@@ -30,9 +30,11 @@ impl Progress {
     pub(super) fn of(node: &Node) -> Self {
         let sync = &node.sync;
         // A node reports each new tip, but the other steps only now and then.
-        let received = node.peers.iter().fold(0_u64, |sum, peer| sum.saturating_add(peer.received_blocks));
+        let received =
+            node.peers.iter().fold(0_u64, |sum, peer| sum.saturating_add(peer.received_blocks));
         let headers = sync.headers.max(node.height);
-        let downloaded = sync.start.saturating_add(sync.downloaded.max(received)).clamp(node.height, headers);
+        let downloaded =
+            sync.start.saturating_add(sync.downloaded.max(received)).clamp(node.height, headers);
         Self { headers, downloaded, whole: sync.target.max(headers) }
     }
 }
@@ -66,9 +68,16 @@ impl Bands {
         let room = usize::from(area.width.saturating_sub(LABEL + MIN_BAR + GAP));
 
         let mut sizes = [DigitSize::Tall, DigitSize::Wide, DigitSize::Narrow].into_iter();
-        match sizes.find(|size| has_large_type && size.rows() <= thickness && size.columns(total) <= room) {
+        match sizes
+            .find(|size| has_large_type && size.rows() <= thickness && size.columns(total) <= room)
+        {
             Some(size) => Self { thickness, pitch, size, counts: size.columns(total) as u16 },
-            None => Self { thickness, pitch, size: DigitSize::Text, counts: (2 * width(total) + " of ".len()) as u16 },
+            None => Self {
+                thickness,
+                pitch,
+                size: DigitSize::Text,
+                counts: (2 * width(total) + " of ".len()) as u16,
+            },
         }
     }
 }
@@ -116,7 +125,11 @@ fn steps(ctx: &RenderContext<'_>, node: &Node, progress: &Progress) -> [Step; ST
         },
         Step {
             label: "downloaded",
-            remark: if sources == 0 { String::new() } else { format!("from {}", format::plural(sources, "peer", "peers")) },
+            remark: if sources == 0 {
+                String::new()
+            } else {
+                format!("from {}", format::plural(sources, "peer", "peers"))
+            },
             count: progress.downloaded,
             subject: Subject::Value(format::plural(progress.downloaded, "block", "blocks")),
             style: theme.accent,
@@ -134,13 +147,16 @@ fn steps(ctx: &RenderContext<'_>, node: &Node, progress: &Progress) -> [Step; ST
 /// Without a gap below it, a full block would merge with the next bar.
 fn draw_bar(ctx: &mut RenderContext<'_>, area: Rect, step: &Step, whole: u64, has_gap: bool) {
     let theme = ctx.theme;
-    let [full, track] = ctx.glyphs.set.choose(if has_gap { ["█", "░"] } else { ["▆", "▁"] }, ["#", "."]);
+    let [full, track] =
+        ctx.glyphs.set.choose(if has_gap { ["█", "░"] } else { ["▆", "▁"] }, ["#", "."]);
     let columns = usize::from(area.width);
     let share = step.count.min(whole) as f64 / whole.max(1) as f64;
     let filled = ((share * columns as f64) as usize).max((step.count > 0).into()).min(columns);
 
     for row in area.rows() {
-        ctx.line(row).put(&full.repeat(filled), step.style).put(&track.repeat(columns - filled), theme.border);
+        ctx.line(row)
+            .put(&full.repeat(filled), step.style)
+            .put(&track.repeat(columns - filled), theme.border);
     }
 }
 
@@ -167,6 +183,9 @@ mod tests {
         let bands = [(78, 3), (78, 8), (78, 16), (124, 28)]
             .map(|(width, height)| Bands::new(Rect::new(0, 0, width, height), "20,000", true));
         assert_eq!(bands.each_ref().map(|bands| bands.thickness), [1, 2, 4, 8]);
-        assert_eq!(bands.map(|bands| bands.size), [DigitSize::Text, DigitSize::Text, DigitSize::Narrow, DigitSize::Tall]);
+        assert_eq!(
+            bands.map(|bands| bands.size),
+            [DigitSize::Text, DigitSize::Text, DigitSize::Narrow, DigitSize::Tall]
+        );
     }
 }

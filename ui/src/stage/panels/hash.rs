@@ -1,4 +1,5 @@
-//! A text that the user types, and its hash. Below are the hashes of shorter texts, or the tries of a search for a nonce.
+//! A text that the user types, and its hash. Below are the hashes of shorter texts, or the tries of
+//! a search for a nonce.
 
 use super::digits::DigitSize;
 use super::frame;
@@ -15,7 +16,8 @@ use rumormill_scenario::values::format;
 
 /// Rows of the text with its outline.
 const FIELD_ROWS: u16 = 3;
-/// The rows that large digits must leave: the field, an arrow, the whole hash, a gap, a heading, and a few below it.
+/// The rows that large digits must leave: the field, an arrow, the whole hash, a gap, a heading,
+/// and a few below it.
 const OTHER_ROWS: u16 = FIELD_ROWS + 4 + 4;
 /// Columns between a shorter text and its hash.
 const GAP: usize = 2;
@@ -44,7 +46,11 @@ impl Parts {
 pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, text: &HashedText, zeros: Option<u8>) {
     let theme = ctx.theme;
     let wanted = format::plural(zeros.unwrap_or(0).into(), "zero", "zeros");
-    let title = if zeros.is_some() { format!("The search for a hash with {wanted}") } else { "A text and its hash".to_owned() };
+    let title = if zeros.is_some() {
+        format!("The search for a hash with {wanted}")
+    } else {
+        "A text and its hash".to_owned()
+    };
     let inside = frame(ctx, area, &title, "");
     let size = mining::large_size(ctx, inside.height.saturating_sub(OTHER_ROWS));
     let parts = Parts::new(inside, size);
@@ -76,13 +82,20 @@ fn draw_field(ctx: &mut RenderContext<'_>, field: Rect, text: &HashedText, suffi
     let (prompt, style) = if text.is_typing {
         (" type here ".to_owned(), theme.accent)
     } else {
-        (format!(" press {} to type ", ctx.key_label(Action::Enter).unwrap_or_default()), theme.label)
+        (
+            format!(" press {} to type ", ctx.key_label(Action::Enter).unwrap_or_default()),
+            theme.label,
+        )
     };
     draw_outline(ctx, field, style.not_bold(), false);
     ctx.line(layout::inset(field)).put(&prompt, style.bold());
     ctx.hit(field, Hit::Action(Action::Enter));
 
-    let remark = if suffix.is_empty() { String::new() } else { format!("  {} the nonce", ctx.glyphs.set.choose("←", "<-")) };
+    let remark = if suffix.is_empty() {
+        String::new()
+    } else {
+        format!("  {} the nonce", ctx.glyphs.set.choose("←", "<-"))
+    };
     let ellipsis = ctx.glyphs.ellipsis;
     let mut writer = ctx.line(field.inner(Margin::new(2, 1)));
     let columns = writer.room().saturating_sub(width(suffix) + width(&remark));
@@ -94,7 +107,9 @@ fn draw_field(ctx: &mut RenderContext<'_>, field: Rect, text: &HashedText, suffi
     };
     // At the end, the cursor takes the place of the space before the nonce.
     let ends_with_cursor = text.is_typing && text.line().at_cursor().is_none();
-    writer.put(if ends_with_cursor { suffix.trim_start() } else { suffix }, theme.warn.bold()).put(&remark, theme.label);
+    writer
+        .put(if ends_with_cursor { suffix.trim_start() } else { suffix }, theme.warn.bold())
+        .put(&remark, theme.label);
     ctx.cursor = cursor;
 }
 
@@ -104,7 +119,8 @@ fn draw_shorter_texts(ctx: &mut RenderContext<'_>, parts: &Parts, text: &str) {
     if text.chars().nth(1).is_none() {
         return;
     }
-    ctx.line(parts.heading).put("One character less, and the hash is entirely different", theme.title);
+    ctx.line(parts.heading)
+        .put("One character less, and the hash is entirely different", theme.title);
 
     let columns = width(text).min(usize::from(parts.list.width) / 3);
     let ends = text.char_indices().rev().map(|(end, _)| end).filter(|end| *end > 0);
@@ -112,7 +128,10 @@ fn draw_shorter_texts(ctx: &mut RenderContext<'_>, parts: &Parts, text: &str) {
         // The quotes show a space at the end.
         let shorter = format!("\"{}\"", end_of(&text[..end], columns, ctx.glyphs.ellipsis));
         let mut writer = ctx.line(row);
-        writer.left(columns + 2, &shorter, theme.text).skip(GAP).put(&hashed_text::hash(&text[..end]).to_string(), theme.label);
+        writer
+            .left(columns + 2, &shorter, theme.text)
+            .skip(GAP)
+            .put(&hashed_text::hash(&text[..end]).to_string(), theme.label);
     }
 }
 
@@ -137,6 +156,9 @@ mod tests {
 
     #[test]
     fn long_text_keeps_its_end() {
-        assert_eq!(["abcd", "abcdef", "漢字漢字"].map(|text| end_of(text, 4, "…")), ["abcd", "…def", "…字"]);
+        assert_eq!(
+            ["abcd", "abcdef", "漢字漢字"].map(|text| end_of(text, 4, "…")),
+            ["abcd", "…def", "…字"]
+        );
     }
 }

@@ -46,14 +46,23 @@ pub(crate) fn title(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, paci
         _ => (format!("step {step} of {steps}"), theme.label),
     };
     let has_dots = steps <= MAX_DOTS && area.width >= ROOM_FOR_DOTS && !stage.is_off_script;
-    let [done, open] = if has_dots { ctx.glyphs.set.choose(["●", "○"], ["*", "."]) } else { ["", ""] };
-    let done = format!("{}{}", if has_dots { "  " } else { "" }, done.repeat(step.min(steps) as usize));
+    let [done, open] =
+        if has_dots { ctx.glyphs.set.choose(["●", "○"], ["*", "."]) } else { ["", ""] };
+    let done =
+        format!("{}{}", if has_dots { "  " } else { "" }, done.repeat(step.min(steps) as usize));
     let open = open.repeat(steps.saturating_sub(step) as usize);
 
-    let right = width(&progress) + width(&done) + width(&open) + clock.iter().map(|(text, _)| width(text) + GAP).sum::<usize>();
+    let right = width(&progress)
+        + width(&done)
+        + width(&open)
+        + clock.iter().map(|(text, _)| width(text) + GAP).sum::<usize>();
     let nodes = format::plural(snapshot.nodes.len() as u64, "node", "nodes");
     let mut writer = ctx.line(layout::inset(area));
-    writer.left(width(&snapshot.title).min(writer.room().saturating_sub(right + 1)), &snapshot.title, theme.title);
+    writer.left(
+        width(&snapshot.title).min(writer.room().saturating_sub(right + 1)),
+        &snapshot.title,
+        theme.title,
+    );
     if writer.room() >= right + width(&nodes) + 2 * GAP {
         writer.skip(2).put(&nodes, theme.label);
     }
@@ -91,11 +100,19 @@ impl<'a> NoteLayout<'a> {
         let card = layout::inset(layout::top(layout::top(whole, margin).1, rows + 2 * margin).0);
         let inside = layout::left(layout::top(layout::top(card, margin).1, rows).0, BAR).1;
         let (text, side) = layout::left(inside, inside.width.saturating_sub(CORNER));
-        Self { card, text, lines, time: layout::top(side, 1).0, corner: layout::bottom(side, 1).1, rest }
+        Self {
+            card,
+            text,
+            lines,
+            time: layout::top(side, 1).0,
+            corner: layout::bottom(side, 1).1,
+            rest,
+        }
     }
 }
 
-/// Draws the last note at the upper edge of an area, with the key that goes on, and returns the rest.
+/// Draws the last note at the upper edge of an area, with the key that goes on, and returns the
+/// rest.
 pub(crate) fn note(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, pacing: Pacing) -> Rect {
     let theme = ctx.theme;
     let snapshot = ctx.snapshot;
@@ -130,7 +147,10 @@ pub(crate) fn note(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, pacin
 
     if let Some(effect) = effect_of_next(stage, pacing) {
         let button = format!(" {} {effect} ", ctx.key_label(Action::NextStep).unwrap_or_default());
-        let cells = ctx.line(place.corner).end_at(width(&button)).area_of(|writer| writer.put(&button, theme.tab));
+        let cells = ctx
+            .line(place.corner)
+            .end_at(width(&button))
+            .area_of(|writer| writer.put(&button, theme.tab));
         ctx.hit(cells, Hit::Action(Action::NextStep));
     }
     place.rest
@@ -154,7 +174,9 @@ fn draw_line(ctx: &mut RenderContext<'_>, row: Rect, line: &str, style: Style) {
     ctx.line(row).put(line, style);
     for mention in ctx.spotlight.mentions() {
         for start in places_of(&mention.text, line) {
-            ctx.line(row).skip(width(&line[..start])).put(&mention.text, theme.accent.bold().underlined());
+            ctx.line(row)
+                .skip(width(&line[..start]))
+                .put(&mention.text, theme.accent.bold().underlined());
         }
     }
 }
@@ -172,8 +194,14 @@ fn places_of(words: &str, line: &str) -> Vec<usize> {
     places
 }
 
-/// Says what comes after the note: the next step, or the next story. Returns false if there is nothing to say.
-pub(crate) fn draw_outlook(ctx: &mut RenderContext<'_>, line: Rect, stage: &Stage, pacing: Pacing) -> bool {
+/// Says what comes after the note: the next step, or the next story. Returns false if there is
+/// nothing to say.
+pub(crate) fn draw_outlook(
+    ctx: &mut RenderContext<'_>,
+    line: Rect,
+    stage: &Stage,
+    pacing: Pacing,
+) -> bool {
     let theme = ctx.theme;
     if stage.is_over() {
         return draw_sequel(ctx, line, stage);
@@ -183,11 +211,14 @@ pub(crate) fn draw_outlook(ctx: &mut RenderContext<'_>, line: Rect, stage: &Stag
     let mut writer = ctx.line(line);
     match (pacing.approach, key) {
         (None, _) => return false,
-        (Some(Approach::Skipping), _) => writer.put("Skipping ahead to the next step.", theme.label),
-        (Some(Approach::Playing), None) => writer.put("Playing on.", theme.label),
-        (Some(Approach::Playing), Some(key)) => {
-            writer.put("Playing on. Press ", theme.label).put(&key, theme.title).put(" again to skip ahead.", theme.label)
+        (Some(Approach::Skipping), _) => {
+            writer.put("Skipping ahead to the next step.", theme.label)
         }
+        (Some(Approach::Playing), None) => writer.put("Playing on.", theme.label),
+        (Some(Approach::Playing), Some(key)) => writer
+            .put("Playing on. Press ", theme.label)
+            .put(&key, theme.title)
+            .put(" again to skip ahead.", theme.label),
     };
     true
 }
@@ -197,13 +228,17 @@ fn draw_sequel(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) -> bool {
     let Some(sequel) = &stage.sequel else { return false };
     let theme = ctx.theme;
     let label = if matches!(sequel, Sequel::Demo(_)) { "Next demo: " } else { "Next lesson: " };
-    let picker_key = if ctx.ui.switching == Switching::Allowed { ctx.key_label(Action::Presets) } else { None };
+    let picker_key =
+        if ctx.ui.switching == Switching::Allowed { ctx.key_label(Action::Presets) } else { None };
 
     let mut writer = ctx.line(area);
     writer.put(label, theme.text);
     match sequel.choice().zip(picker_key) {
         Some((choice, key)) => {
-            writer.put(&choice.name(), theme.accent.bold()).put(". Press ", theme.text).put(&key, theme.title);
+            writer
+                .put(&choice.name(), theme.accent.bold())
+                .put(". Press ", theme.text)
+                .put(&key, theme.title);
             writer.put(" to start it, or to pick another.", theme.text);
         }
         None => _ = writer.put(&sequel.command(), theme.accent.bold()),
@@ -220,8 +255,12 @@ fn draw_sequel(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) -> bool {
 fn sentences(mut text: &str, columns: usize, most: usize) -> Option<Vec<&str>> {
     let mut lines = Vec::new();
     while width(text) > columns {
-        let ends = text.match_indices(' ').map(|(at, _)| at).filter(|at| text[..*at].ends_with(['.', '?', '!']));
-        let (line, rest) = text.split_at(ends.take_while(|at| width(&text[..*at]) <= columns).last()?);
+        let ends = text
+            .match_indices(' ')
+            .map(|(at, _)| at)
+            .filter(|at| text[..*at].ends_with(['.', '?', '!']));
+        let (line, rest) =
+            text.split_at(ends.take_while(|at| width(&text[..*at]) <= columns).last()?);
         lines.push(line);
         text = rest.trim_start();
     }

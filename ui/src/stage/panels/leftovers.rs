@@ -24,20 +24,31 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
         let style = ctx.spot(&entry.subject, theme.accent);
 
         let mut writer = ctx.line(rest);
-        writer.put(&entry.before, theme.text).put(&entry.text, style).put(&entry.after, theme.text).skip(GAP);
+        writer
+            .put(&entry.before, theme.text)
+            .put(&entry.text, style)
+            .put(&entry.after, theme.text)
+            .skip(GAP);
         rest = layout::left(rest, rest.width - writer.room() as u16).1;
     }
 }
 
 /// `None` for a word that only looks like the name of a node.
 fn entry(ctx: &RenderContext<'_>, mention: &Mention) -> Option<Entry> {
-    let mut entry =
-        Entry { before: String::new(), subject: mention.subject.clone(), text: mention.text.clone(), after: String::new() };
+    let mut entry = Entry {
+        before: String::new(),
+        subject: mention.subject.clone(),
+        text: mention.text.clone(),
+        after: String::new(),
+    };
 
     if let Subject::Node(index) = mention.subject {
         let node = ctx.snapshot.node(index)?;
-        entry.after =
-            if node.is_running() { format!(" is at block {}", format::exact(node.height)) } else { " isn't running".to_owned() };
+        entry.after = if node.is_running() {
+            format!(" is at block {}", format::exact(node.height))
+        } else {
+            " isn't running".to_owned()
+        };
     } else if !mention.text.contains(&mention.label) {
         entry.before = format!("{}: ", mention.label);
     }

@@ -1,7 +1,10 @@
-//! The messages on a link as a diagram: the latest rows, of which the new ones stand out, and one message explained.
+//! The messages on a link as a diagram: the latest rows, of which the new ones stand out, and one
+//! message explained.
 
 use crate::canvas::layout;
-use crate::panels::sequence::conversation::{ConversationDiagram, PURPOSE_ROWS, ROOM_FOR_SIDE, SIDE};
+use crate::panels::sequence::conversation::{
+    ConversationDiagram, PURPOSE_ROWS, ROOM_FOR_SIDE, SIDE,
+};
 use crate::panels::sequence::frame;
 use crate::panels::sequence::news::{News, is_new};
 use crate::state::RenderContext;
@@ -16,8 +19,11 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: u32, peer: u32
         let inside = ctx.frame(area, "Messages", "");
         return ctx.placeholder(inside, "they have not met yet");
     };
-    let (rows, explanation) =
-        if area.width >= ROOM_FOR_SIDE { layout::left(area, area.width - SIDE) } else { layout::bottom(area, PURPOSE_ROWS) };
+    let (rows, explanation) = if area.width >= ROOM_FOR_SIDE {
+        layout::left(area, area.width - SIDE)
+    } else {
+        layout::bottom(area, PURPOSE_ROWS)
+    };
 
     // A story may be about the exchange of addresses, and a stage has no key to show it.
     let mut diagram = ConversationDiagram::with_discovery();
@@ -38,7 +44,11 @@ fn start_of_step(snapshot: &Snapshot) -> Duration {
 }
 
 /// The new message whose kind the note names first, or else the latest message.
-fn explained_row<'a>(sequence: &'a Sequence, since: Duration, note: &str) -> Option<&'a SequenceRow> {
+fn explained_row<'a>(
+    sequence: &'a Sequence,
+    since: Duration,
+    note: &str,
+) -> Option<&'a SequenceRow> {
     let mut latest = None;
     let mut named: Option<(usize, &SequenceRow)> = None;
     for row in &sequence.rows {

@@ -1,4 +1,5 @@
-//! The pending payments as columns, the highest fee first: those that a miner has selected for the next block, and then the others.
+//! The pending payments as columns, the highest fee first: those that a miner has selected for the
+//! next block, and then the others.
 
 use super::phrase::Phrase;
 use super::{frame, named};
@@ -63,31 +64,43 @@ impl Queue {
     fn new(snapshot: &Snapshot, block_capacity: u64) -> Self {
         let next_block = snapshot.next_block.as_deref().unwrap_or_default();
         let selection: SmallSet<_> = next_block.iter().copied().collect();
-        let mut waiting: Vec<_> = snapshot.payments.iter().rev().filter(|payment| payment.status.is_waiting()).collect();
+        let mut waiting: Vec<_> =
+            snapshot.payments.iter().rev().filter(|payment| payment.status.is_waiting()).collect();
         let mined = just_mined(snapshot);
-        waiting.retain(|payment| !mined.contains(&(payment.transfer.from, payment.transfer.nonce, payment.transfer.to)));
-        waiting.shared_sort_by_key(|payment| (!selection.contains(&payment.id), Reverse(payment.transfer.fee)));
+        waiting.retain(|payment| {
+            !mined.contains(&(payment.transfer.from, payment.transfer.nonce, payment.transfer.to))
+        });
+        waiting.shared_sort_by_key(|payment| {
+            (!selection.contains(&payment.id), Reverse(payment.transfer.fee))
+        });
         let count = waiting.partition_point(|payment| selection.contains(&payment.id));
 
         // The payment that takes the last place leaves no room for its sender's next one.
-        let last_id = if next_block.len() as u64 >= block_capacity { next_block.last() } else { None };
+        let last_id =
+            if next_block.len() as u64 >= block_capacity { next_block.last() } else { None };
         let last = waiting[..count].iter().find(|payment| Some(&payment.id) == last_id);
         let mut first_nonces = SmallMap::new();
-        for Transfer { from, nonce, .. } in waiting[count..].iter().chain(last).map(|payment| payment.transfer) {
+        for Transfer { from, nonce, .. } in
+            waiting[count..].iter().chain(last).map(|payment| payment.transfer)
+        {
             let first = first_nonces.get_or_insert_with(from, || nonce);
             *first = nonce.min(*first);
         }
 
-        // A selection that has payments of the last block is out of date, and tells nothing about the others.
+        // A selection that has payments of the last block is out of date, and tells nothing about
+        // the others.
         let lowest_fee = waiting[..count].last().map(|payment| payment.transfer.fee);
         let is_current = count == next_block.len();
         let mut kinds = Vec::new();
         for (position, payment) in waiting.iter().enumerate() {
             let Transfer { from, nonce, fee, .. } = payment.transfer;
-            let is_passed_over = position >= count && is_current && lowest_fee.is_some_and(|lowest| fee > lowest);
+            let is_passed_over =
+                position >= count && is_current && lowest_fee.is_some_and(|lowest| fee > lowest);
             kinds.push(match payment.status {
                 PaymentStatus::Returned => Kind::Returned,
-                _ if snapshot.next_block.is_some() && first_nonces.get(&from).is_some_and(|first| *first < nonce) => {
+                _ if snapshot.next_block.is_some()
+                    && first_nonces.get(&from).is_some_and(|first| *first < nonce) =>
+                {
                     Kind::HeldBack
                 }
                 PaymentStatus::Pending if is_passed_over => Kind::LeftOut,
@@ -106,7 +119,9 @@ fn just_mined(snapshot: &Snapshot) -> SmallSet<(AccountId, u64, AccountId)> {
     for block in snapshot.chain.iter().rev().take(SPREADING_BLOCKS) {
         if block.place == BlockPlace::Shared && !block.is_secret {
             let transfers = block.transfers.as_deref().unwrap_or_default();
-            mined.extend(transfers.iter().map(|transfer| (transfer.from, transfer.nonce, transfer.to)));
+            mined.extend(
+                transfers.iter().map(|transfer| (transfer.from, transfer.nonce, transfer.to)),
+            );
         }
     }
     mined.into_iter().collect()
@@ -122,7 +137,8 @@ struct Columns {
 }
 
 impl Columns {
-    /// The offset of a payment in the plot. Payments share a column if there are more than the plot has.
+    /// The offset of a payment in the plot. Payments share a column if there are more than the plot
+    /// has.
     fn x(&self, position: usize) -> u16 {
         self.offset(position) + if position >= self.in_block { DIVIDER } else { 0 }
     }
@@ -148,7 +164,8 @@ impl Columns {
 
     /// The height of a fee in eighths of a row.
     fn eighths(&self, fee: u64) -> u16 {
-        (u128::from(fee) * 8 * u128::from(self.plot.height)).div_ceil(self.highest_fee.into()) as u16
+        (u128::from(fee) * 8 * u128::from(self.plot.height)).div_ceil(self.highest_fee.into())
+            as u16
     }
 
     fn rows(&self, fee: u64) -> u16 {
@@ -157,7 +174,8 @@ impl Columns {
 
     /// Rows count from the bottom.
     fn cells(&self, x: u16, row: u16, width: u16) -> Rect {
-        Rect::new(self.plot.x + x, self.plot.bottom().saturating_sub(row + 1), width, 1).intersection(self.plot)
+        Rect::new(self.plot.x + x, self.plot.bottom().saturating_sub(row + 1), width, 1)
+            .intersection(self.plot)
     }
 }
 
@@ -171,7 +189,10 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
     };
     let inside = frame(ctx, area, &title, &format!("{} pending", format::exact(listed + unlisted)));
     let Some(highest_fee) = queue.transfers.iter().map(|transfer| transfer.fee.max(1)).max() else {
-        return ctx.placeholder(inside, if unlisted == 0 { "nothing pending" } else { "only older ones are pending" });
+        return ctx.placeholder(
+            inside,
+            if unlisted == 0 { "nothing pending" } else { "only older ones are pending" },
+        );
     };
 
     let (head, rest) = layout::top(inside, 1);
@@ -204,7 +225,8 @@ fn draw_columns(ctx: &mut RenderContext<'_>, queue: &Queue, columns: &Columns) {
                 Kind::Plain => set.choose(EIGHTHS[usize::from((height - 8 * row).min(8)) - 1], "#"),
                 _ => kind.symbol(ctx),
             };
-            ctx.line(columns.cells(columns.x(position), row, width)).put(&symbol.repeat(width.into()), style);
+            ctx.line(columns.cells(columns.x(position), row, width))
+                .put(&symbol.repeat(width.into()), style);
         }
     }
 
@@ -215,16 +237,29 @@ fn draw_columns(ctx: &mut RenderContext<'_>, queue: &Queue, columns: &Columns) {
     }
 }
 
-fn draw_legend(ctx: &mut RenderContext<'_>, row: Rect, queue: &Queue, columns: &Columns, block_capacity: u64) {
+fn draw_legend(
+    ctx: &mut RenderContext<'_>,
+    row: Rect,
+    queue: &Queue,
+    columns: &Columns,
+    block_capacity: u64,
+) {
     let theme = ctx.theme;
     let mut entries = Vec::new();
 
     let returned = queue.kinds.iter().filter(|kind| **kind == Kind::Returned).count() as u64;
     if returned > 0 {
-        let text = format!("{} {} from dropped blocks", Kind::Returned.symbol(ctx), format::exact(returned));
+        let text = format!(
+            "{} {} from dropped blocks",
+            Kind::Returned.symbol(ctx),
+            format::exact(returned)
+        );
         entries.push((0, Phrase::new(&text, theme.warn.bold())));
         if queue.kinds[..columns.in_block].contains(&Kind::Plain) {
-            entries.push((0, Phrase::new(&format!("{} others", Kind::Plain.symbol(ctx)), theme.accent)));
+            entries.push((
+                0,
+                Phrase::new(&format!("{} others", Kind::Plain.symbol(ctx)), theme.accent),
+            ));
         }
     } else if queue.selected.is_some_and(|count| count > 0) {
         entries.push((0, next_block_entry(ctx, block_capacity, theme.accent)));
@@ -235,13 +270,20 @@ fn draw_legend(ctx: &mut RenderContext<'_>, row: Rect, queue: &Queue, columns: &
 
     let has_left_out = queue.kinds.contains(&Kind::LeftOut);
     if queue.kinds.contains(&Kind::HeldBack) {
-        let is_roomy = !has_left_out && columns.divider().is_some_and(|x| row.width.saturating_sub(x) >= ROOM_FOR_LEGEND);
-        let text =
-            format!("{} behind an earlier one{}", Kind::HeldBack.symbol(ctx), if is_roomy { " from its payer" } else { "" });
+        let is_roomy = !has_left_out
+            && columns.divider().is_some_and(|x| row.width.saturating_sub(x) >= ROOM_FOR_LEGEND);
+        let text = format!(
+            "{} behind an earlier one{}",
+            Kind::HeldBack.symbol(ctx),
+            if is_roomy { " from its payer" } else { "" }
+        );
         entries.push((0, Phrase::new(&text, theme.label)));
     }
     if has_left_out {
-        entries.push((0, Phrase::new(&format!("{} left out", Kind::LeftOut.symbol(ctx)), theme.label)));
+        entries.push((
+            0,
+            Phrase::new(&format!("{} left out", Kind::LeftOut.symbol(ctx)), theme.label),
+        ));
     }
 
     let mut used = 0;
@@ -264,7 +306,8 @@ fn next_block_entry(ctx: &RenderContext<'_>, block_capacity: u64, style: Style) 
     entry.text(": room for ", style).value(&size, style)
 }
 
-/// The fee below each column. Where they are too narrow: below the first, the last one in the block, and the last of all.
+/// The fee below each column. Where they are too narrow: below the first, the last one in the
+/// block, and the last of all.
 fn draw_fees(ctx: &mut RenderContext<'_>, row: Rect, queue: &Queue, columns: &Columns) {
     let positions = if usize::from(columns.width()) >= "0.01".len() {
         (0..columns.count).collect()
@@ -295,17 +338,27 @@ fn draw_names(ctx: &mut RenderContext<'_>, queue: &Queue, columns: &Columns) {
     for (position, transfer) in queue.transfers.iter().enumerate() {
         let above = columns.rows(transfer.fee);
         let is_low = above + 2 <= plot.height;
-        let Some(label) = label(ctx, transfer, if is_low { "" } else { left }, style) else { continue };
+        let Some(label) = label(ctx, transfer, if is_low { "" } else { left }, style) else {
+            continue;
+        };
         let column = columns.x(position);
         let x = column + if is_low { 0 } else { columns.width() };
         let x = x.min(plot.width.saturating_sub(label.width()));
 
         // A label stays above the other columns where it can, and never covers an earlier label.
-        let covered = (0..columns.count).filter(|other| (x..x.saturating_add(label.width())).contains(&columns.x(*other)));
-        let clear = covered.map(|other| columns.rows(queue.transfers[other].fee)).max().unwrap_or(0);
-        let mut rows: Vec<u16> = if is_low { (above + 1..plot.height).collect() } else { (0..plot.height).rev().collect() };
+        let covered = (0..columns.count)
+            .filter(|other| (x..x.saturating_add(label.width())).contains(&columns.x(*other)));
+        let clear =
+            covered.map(|other| columns.rows(queue.transfers[other].fee)).max().unwrap_or(0);
+        let mut rows: Vec<u16> = if is_low {
+            (above + 1..plot.height).collect()
+        } else {
+            (0..plot.height).rev().collect()
+        };
         rows.shared_sort_by_key(|row| *row < clear);
-        rows.retain(|row| taken.iter().all(|other| !other.intersects(columns.cells(x, *row, label.width()))));
+        rows.retain(|row| {
+            taken.iter().all(|other| !other.intersects(columns.cells(x, *row, label.width())))
+        });
         let Some(&row) = rows.first() else { continue };
 
         if is_low {
@@ -323,11 +376,21 @@ fn draw_names(ctx: &mut RenderContext<'_>, queue: &Queue, columns: &Columns) {
 }
 
 /// `None` unless the payer is a named node.
-fn label(ctx: &RenderContext<'_>, transfer: &Transfer, arrow: &str, style: Style) -> Option<Phrase> {
+fn label(
+    ctx: &RenderContext<'_>,
+    transfer: &Transfer,
+    arrow: &str,
+    style: Style,
+) -> Option<Phrase> {
     let payer = named(ctx, &transfer.from)?;
-    let mut label = Phrase::new(arrow, style).subject(&payer.name, Some(Subject::Node(payer.index)), style);
+    let mut label =
+        Phrase::new(arrow, style).subject(&payer.name, Some(Subject::Node(payer.index)), style);
     if let Some(receiver) = named(ctx, &transfer.to) {
-        label = label.text(" pays ", style).subject(&receiver.name, Some(Subject::Node(receiver.index)), style);
+        label = label.text(" pays ", style).subject(
+            &receiver.name,
+            Some(Subject::Node(receiver.index)),
+            style,
+        );
     }
     Some(label.text(", fee ", style).value(&format::coins(transfer.fee), style))
 }

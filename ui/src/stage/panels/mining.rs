@@ -16,14 +16,21 @@ const NONCE: usize = 10;
 /// Columns of a verdict on a try, with the gap before it.
 const VERDICT: usize = 20;
 
-/// The largest type that leaves a hash no more than these rows; `None` if there is only ordinary text.
+/// The largest type that leaves a hash no more than these rows; `None` if there is only ordinary
+/// text.
 pub(super) fn large_size(ctx: &RenderContext<'_>, rows: u16) -> Option<DigitSize> {
     let sizes: &[DigitSize] = ctx.glyphs.set.choose(&[DigitSize::Tall, DigitSize::Wide], &[]);
     sizes.iter().copied().find(|size| size.rows() <= rows)
 }
 
 /// As many of the first digits of a hash as fit. Its leading zeros stand out.
-pub(super) fn draw_large_hash(ctx: &mut RenderContext<'_>, area: Rect, hash: &str, size: DigitSize, style: Style) {
+pub(super) fn draw_large_hash(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    hash: &str,
+    size: DigitSize,
+    style: Style,
+) {
     let zeros = leading_zeros(hash);
     let columns = size.columns("0") as u16;
 
@@ -31,16 +38,33 @@ pub(super) fn draw_large_hash(ctx: &mut RenderContext<'_>, area: Rect, hash: &st
     for (position, digit) in hash.chars().take((area.width / columns).into()).enumerate() {
         let cell;
         (cell, rest) = layout::left(rest, columns);
-        digits::draw_character(ctx, cell, digit, size, if position < zeros { ctx.theme.ok } else { style });
+        digits::draw_character(
+            ctx,
+            cell,
+            digit,
+            size,
+            if position < zeros { ctx.theme.ok } else { style },
+        );
     }
 }
 
 pub(super) fn progress(search: &Search) -> String {
-    format!("{}; it takes {} on average", format::plural(search.tries, "try", "tries"), format::exact(search.difficulty))
+    format!(
+        "{}; it takes {} on average",
+        format::plural(search.tries, "try", "tries"),
+        format::exact(search.difficulty)
+    )
 }
 
-/// The latest tries that fit, the last one at the bottom. `success` says what is good about a hash that is low enough.
-pub(super) fn draw_tries(ctx: &mut RenderContext<'_>, area: Rect, search: &Search, failure: &str, success: &str) {
+/// The latest tries that fit, the last one at the bottom. `success` says what is good about a hash
+/// that is low enough.
+pub(super) fn draw_tries(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    search: &Search,
+    failure: &str,
+    success: &str,
+) {
     let theme = ctx.theme;
     let failure = format!("{} {failure}", ctx.glyphs.down);
     let success = format!("{} {success}", ctx.glyphs.set.choose("✓", "+"));
@@ -49,7 +73,10 @@ pub(super) fn draw_tries(ctx: &mut RenderContext<'_>, area: Rect, search: &Searc
     for (row, (nonce, hash)) in area.rows().zip(search.latest.iter().skip(earlier)) {
         let is_found = search.is_low_enough(hash);
         let mut writer = ctx.line(row);
-        writer.put("nonce ", theme.label).left(NONCE, &nonce.to_string(), theme.text).put("hash ", theme.label);
+        writer
+            .put("nonce ", theme.label)
+            .left(NONCE, &nonce.to_string(), theme.text)
+            .put("hash ", theme.label);
         let digits = writer.room().saturating_sub(VERDICT).min(HASH_DIGITS);
         put_hash(&mut writer, theme, &hash.to_string(), digits);
 

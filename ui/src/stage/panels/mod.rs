@@ -1,4 +1,5 @@
-//! The stage of a preset: its note, and up to three large panels. `arrangement` places them, and `head` has what is above them.
+//! The stage of a preset: its note, and up to three large panels. `arrangement` places them, and
+//! `head` has what is above them.
 //!
 //! A panel first computes its geometry from its data and its area, and then draws it.
 
@@ -47,17 +48,31 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, state
     }
 }
 
-fn draw_panel(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, state: &StageState, panel: &StagePanel) {
+fn draw_panel(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    stage: &Stage,
+    state: &StageState,
+    panel: &StagePanel,
+) {
     match panel {
         StagePanel::Network => Topology::default().draw(ctx, area),
         StagePanel::Chain => chain::draw(ctx, area, stage),
-        StagePanel::Figures { title, show } => figures::draw(ctx, area, stage, title.as_deref(), show),
+        StagePanel::Figures { title, show } => {
+            figures::draw(ctx, area, stage, title.as_deref(), show)
+        }
         StagePanel::Curve { figure, beside } => curve::draw(ctx, area, stage, *figure, *beside),
         StagePanel::Mempool => mempool::draw(ctx, area, stage),
-        StagePanel::Peers if let Some(node) = subject(ctx, stage) => peers::draw(ctx, area, stage, node),
-        StagePanel::Download if let Some(node) = subject(ctx, stage) => download::draw(ctx, area, node),
+        StagePanel::Peers if let Some(node) = subject(ctx, stage) => {
+            peers::draw(ctx, area, stage, node)
+        }
+        StagePanel::Download if let Some(node) = subject(ctx, stage) => {
+            download::draw(ctx, area, node)
+        }
         StagePanel::Block { mark } => block::draw(ctx, area, stage, *mark),
-        StagePanel::Conversation { node, peer } => conversation::draw(ctx, area, stage, *node, *peer),
+        StagePanel::Conversation { node, peer } => {
+            conversation::draw(ctx, area, stage, *node, *peer)
+        }
         StagePanel::Punch { until } => punch::draw(ctx, area, stage.punch.as_deref(), *until),
         StagePanel::Streams => streams::draw(ctx, area, stage),
         StagePanel::Tamper => tamper::draw(ctx, area, state.shown_copy(ctx.ui)),
@@ -71,7 +86,8 @@ fn subject<'a>(ctx: &RenderContext<'a>, stage: &Stage) -> Option<&'a Node> {
     ctx.snapshot.node(stage.subject.unwrap_or(0))
 }
 
-/// Whether the preset has given a node a name, or it spends coins twice. Its payments are a part of the story.
+/// Whether the preset has given a node a name, or it spends coins twice. Its payments are a part of
+/// the story.
 fn is_named(node: &Node) -> bool {
     node.spends_twice() || !node.is_numbered()
 }
@@ -86,10 +102,13 @@ fn named<'a>(ctx: &RenderContext<'a>, account: &AccountId) -> Option<&'a Node> {
 fn frame(ctx: &mut RenderContext<'_>, area: Rect, title: &str, note: &str) -> Rect {
     let inside = ctx.frame(area, title, note);
     let columns = if Size::of(ctx.buf.area) == Size::Full { 2 } else { 1 };
-    layout::top(inside, u16::from(inside.height >= ROOM_FOR_MARGIN)).1.inner(Margin::new(columns, 0))
+    layout::top(inside, u16::from(inside.height >= ROOM_FOR_MARGIN))
+        .1
+        .inner(Margin::new(columns, 0))
 }
 
-/// Makes cells that show a subject stand out if the note names it. It is for the title of a frame, which has no style of its own.
+/// Makes cells that show a subject stand out if the note names it. It is for the title of a frame,
+/// which has no style of its own.
 fn spot_cells(ctx: &mut RenderContext<'_>, cells: Rect, subject: &Subject) {
     if !cells.is_empty() {
         let style = ctx.spot(subject, Style::new());

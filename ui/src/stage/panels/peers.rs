@@ -19,7 +19,8 @@ const NUMBER: u16 = 7;
 const ROLE: u16 = 11;
 /// Bytes per second. Less does not fill a bar, so that pings do not look like a flood.
 const MIN_RATE: u64 = 10_000;
-/// The least reputation that fills a bar. It is a little beyond the limit for a connection, so that this is in sight.
+/// The least reputation that fills a bar. It is a little beyond the limit for a connection, so that
+/// this is in sight.
 const MIN_REPUTATION: f64 = 25.0;
 /// The most rows from one peer to the next.
 const MAX_STEP: u16 = 5;
@@ -52,11 +53,25 @@ impl Table {
         let step = ((usize::from(list.height) + 1) / rows.max(1)).clamp(1, MAX_STEP.into()) as u16;
         let lead = u16::from(step > 1 && rows * usize::from(step) <= list.height.into());
 
-        let (names, rest) = layout::left(list, longest_name.min(usize::from(list.width / 3)) as u16 + 4);
+        let (names, rest) =
+            layout::left(list, longest_name.min(usize::from(list.width / 3)) as u16 + 4);
         let (roles, rest) = layout::left(rest, ROLE);
-        let (reputations, rest) = layout::left(rest, rest.width.saturating_sub(NUMBER + format::RATE_WIDTH as u16 + 1) / 2);
+        let (reputations, rest) = layout::left(
+            rest,
+            rest.width.saturating_sub(NUMBER + format::RATE_WIDTH as u16 + 1) / 2,
+        );
         let (numbers, rates) = layout::left(rest, NUMBER);
-        Self { head, names, roles, reputations, numbers, rates, step, thickness: (step - 1).max(1), lead }
+        Self {
+            head,
+            names,
+            roles,
+            reputations,
+            numbers,
+            rates,
+            step,
+            thickness: (step - 1).max(1),
+            lead,
+        }
     }
 
     fn capacity(&self) -> usize {
@@ -89,9 +104,11 @@ impl Scale {
     }
 }
 
-/// A note about an honest node and a peer that it has or has banned is shown from that node's side. Any other is about the `selected` one.
+/// A note about an honest node and a peer that it has or has banned is shown from that node's side.
+/// Any other is about the `selected` one.
 fn viewpoint<'a>(ctx: &RenderContext<'a>, stage: &Stage, selected: &'a Node) -> &'a Node {
-    // The mentions of the stage outlast the pause, so the panel stays with its node until the next note.
+    // The mentions of the stage outlast the pause, so the panel stays with its node until the next
+    // note.
     let mut named = Vec::new();
     for mention in &stage.mentions {
         if let Subject::Node(index) = mention.subject {
@@ -99,12 +116,15 @@ fn viewpoint<'a>(ctx: &RenderContext<'a>, stage: &Stage, selected: &'a Node) -> 
         }
     }
 
-    let judge = named.iter().find(|node| node.adversary.is_none() && named.iter().any(|other| knows(node, other)));
+    let judge = named
+        .iter()
+        .find(|node| node.adversary.is_none() && named.iter().any(|other| knows(node, other)));
     judge.copied().unwrap_or(selected)
 }
 
 fn knows(node: &Node, other: &Node) -> bool {
-    node.peers.iter().any(|peer| peer.node == Some(other.index)) || node.bans.iter().any(|ban| ban.id == other.id)
+    node.peers.iter().any(|peer| peer.node == Some(other.index))
+        || node.bans.iter().any(|ban| ban.id == other.id)
 }
 
 impl<'a> Row<'a> {
@@ -122,7 +142,8 @@ impl<'a> Row<'a> {
         }
     }
 
-    /// Those that the note names come first, so that they are never cut off. Bans follow, and then the rarer kind of peers.
+    /// Those that the note names come first, so that they are never cut off. Bans follow, and then
+    /// the rarer kind of peers.
     fn rank(&self, ctx: &RenderContext<'_>, are_most_hostile: bool) -> (u8, Option<u32>) {
         let node = self.node(ctx);
         let rank = match node {
@@ -140,10 +161,12 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, selec
     let peers: Vec<&Peer> = node.peers.iter().filter(|peer| peer.is_ready).collect();
     let inside = draw_frame(ctx, area, node, peers.len());
 
-    let mut rows: Vec<Row<'_>> = node.bans.iter().map(Row::Ban).chain(peers.iter().copied().map(Row::Peer)).collect();
+    let mut rows: Vec<Row<'_>> =
+        node.bans.iter().map(Row::Ban).chain(peers.iter().copied().map(Row::Peer)).collect();
     let are_most_hostile = 2 * ctx.snapshot.adversary_peers(node) > node.peers.len();
     rows.shared_sort_by_key(|row| row.rank(ctx, are_most_hostile));
-    let table = Table::new(inside, rows.len(), rows.iter().map(|row| width(row.name())).max().unwrap_or(0));
+    let table =
+        Table::new(inside, rows.len(), rows.iter().map(|row| width(row.name())).max().unwrap_or(0));
     let scale = Scale {
         reputation: peers.iter().map(|peer| peer.reputation.abs()).fold(MIN_REPUTATION, f64::max),
         rate: peers.iter().map(|peer| peer.rate.0).fold(MIN_RATE, u64::max),
@@ -159,7 +182,14 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, selec
             Row::Peer(peer) => {
                 draw_role(ctx, table.text(table.roles, position), row.node(ctx));
                 draw_reputation(ctx, &table, position, peer.reputation.round(), &scale);
-                draw_rate(ctx, &table, position, (!node.lacks_rates).then_some(peer.rate.0), &scale, style);
+                draw_rate(
+                    ctx,
+                    &table,
+                    position,
+                    (!node.lacks_rates).then_some(peer.rate.0),
+                    &scale,
+                    style,
+                );
             }
         }
     }
@@ -180,14 +210,17 @@ fn draw_frame(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, peers: usize
     }
 
     let count = layout::inset(ctx.last_frame.note);
-    if !count.is_empty() && counts::node_with_named_peers(ctx).is_some_and(|counted| counted.index == node.index) {
+    if !count.is_empty()
+        && counts::node_with_named_peers(ctx).is_some_and(|counted| counted.index == node.index)
+    {
         let style = ctx.spot_value(&counted, ctx.theme.accent);
         ctx.line(count).put(&note, style);
     }
     inside
 }
 
-/// The titles of the columns, and lines at a reputation of zero and at the one that ends a connection.
+/// The titles of the columns, and lines at a reputation of zero and at the one that ends a
+/// connection.
 fn draw_axes(ctx: &mut RenderContext<'_>, table: &Table, scale: &Scale, rows: usize) {
     let theme = ctx.theme;
     let [zero, limit] = ctx.glyphs.set.choose(["│", "┊"], ["|", ":"]);
@@ -206,7 +239,9 @@ fn draw_axes(ctx: &mut RenderContext<'_>, table: &Table, scale: &Scale, rows: us
     }
 
     let mut head = ctx.line(table.head);
-    head.column(usize::from(column.x - table.head.x)).put(REPUTATION, theme.label).put(&rule, theme.bad.not_bold());
+    head.column(usize::from(column.x - table.head.x))
+        .put(REPUTATION, theme.label)
+        .put(&rule, theme.bad.not_bold());
     head.skip(1).column(usize::from(table.rates.x - table.head.x)).put("sends", theme.label);
 }
 
@@ -219,7 +254,9 @@ fn draw_name(ctx: &mut RenderContext<'_>, area: Rect, row: &Row<'_>) -> Style {
         (_, None) => (ctx.glyphs.ok, ctx.theme.text),
     };
     let name_style = match node {
-        Some(node) if width(row.name()) + 2 <= area.width.into() => ctx.spot(&Subject::Node(node.index), style.bold()),
+        Some(node) if width(row.name()) + 2 <= area.width.into() => {
+            ctx.spot(&Subject::Node(node.index), style.bold())
+        }
         _ => style.bold(),
     };
     ctx.line(area).put(symbol, style).skip(1).put(row.name(), name_style);
@@ -243,11 +280,18 @@ fn draw_ban(ctx: &mut RenderContext<'_>, table: &Table, position: usize, ban: &B
 
 fn draw_role(ctx: &mut RenderContext<'_>, area: Rect, node: Option<&Node>) {
     let is_adversary = node.is_some_and(|node| node.adversary.is_some());
-    let (role, style) = if is_adversary { ("attacker", ctx.theme.bad) } else { ("honest", ctx.theme.label) };
+    let (role, style) =
+        if is_adversary { ("attacker", ctx.theme.bad) } else { ("honest", ctx.theme.label) };
     ctx.line(area).put(role, style);
 }
 
-fn draw_reputation(ctx: &mut RenderContext<'_>, table: &Table, position: usize, reputation: f64, scale: &Scale) {
+fn draw_reputation(
+    ctx: &mut RenderContext<'_>,
+    table: &Table,
+    position: usize,
+    reputation: f64,
+    scale: &Scale,
+) {
     let style = reputation_style(ctx.theme, reputation);
     let area = table.bar(table.reputations, position);
     let cells = scale.cells(reputation, area);
@@ -263,12 +307,24 @@ fn draw_reputation(ctx: &mut RenderContext<'_>, table: &Table, position: usize, 
 }
 
 /// `rate` is `None` until it has been measured.
-fn draw_rate(ctx: &mut RenderContext<'_>, table: &Table, position: usize, rate: Option<u64>, scale: &Scale, style: Style) {
+fn draw_rate(
+    ctx: &mut RenderContext<'_>,
+    table: &Table,
+    position: usize,
+    rate: Option<u64>,
+    scale: &Scale,
+    style: Style,
+) {
     let theme = ctx.theme;
     let row = table.text(table.rates, position);
     let Some(rate) = rate else { return ctx.placeholder(row, "not measured yet") };
 
-    let bar = bars::filled(ctx, rate, scale.rate, usize::from(row.width).saturating_sub(format::RATE_WIDTH + 1));
+    let bar = bars::filled(
+        ctx,
+        rate,
+        scale.rate,
+        usize::from(row.width).saturating_sub(format::RATE_WIDTH + 1),
+    );
     draw_bar(ctx, table.bar(table.rates, position), &bar, style);
     ctx.line(row).skip(width(&bar) + 1).put(&format::rate(rate), theme.text);
 }

@@ -45,7 +45,9 @@ impl Phrase {
         for part in &self.0 {
             let end = used + width(&part.text);
             let style = match &part.subject {
-                Some(subject) if row.height > 0 && end <= row.width.into() => ctx.spot(subject, part.style),
+                Some(subject) if row.height > 0 && end <= row.width.into() => {
+                    ctx.spot(subject, part.style)
+                }
                 _ => part.style,
             };
             ctx.line(row).skip(used).put(&part.text, style);

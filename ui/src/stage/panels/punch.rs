@@ -1,4 +1,5 @@
-//! One hole punch as a sequence diagram: two nodes behind their routers, and the public node that introduces them.
+//! One hole punch as a sequence diagram: two nodes behind their routers, and the public node that
+//! introduces them.
 
 use super::frame;
 use crate::canvas::layout;
@@ -16,7 +17,8 @@ const TIME: u16 = 8;
 const TO_ROUTER: u16 = 4;
 /// Rows of the names and the addresses.
 const HEAD: u16 = 2;
-/// The rows of the messages begin a new paragraph at these positions: the blocked dial, and then each phase.
+/// The rows of the messages begin a new paragraph at these positions: the blocked dial, and then
+/// each phase.
 const PARAGRAPHS: [u16; 5] = [0, 1, 2, 4, 6];
 const MESSAGES: u16 = 8;
 
@@ -68,14 +70,20 @@ impl Lanes {
 
     fn row(&self, message: usize) -> Rect {
         let paragraphs = PARAGRAPHS.iter().filter(|start| usize::from(**start) <= message).count();
-        layout::row(self.body, (message + 1) * usize::from(self.step) - 1 + paragraphs * usize::from(self.gap))
+        layout::row(
+            self.body,
+            (message + 1) * usize::from(self.step) - 1 + paragraphs * usize::from(self.gap),
+        )
     }
 
-    /// The part of a row that is in the open Internet, on the side of the node behind a router that a message leaves or reaches.
+    /// The part of a row that is in the open Internet, on the side of the node behind a router that
+    /// a message leaves or reaches.
     fn label_area(&self, row: Rect, arrow: &Arrow) -> Rect {
         let [_, middle, _] = self.nodes;
         match (arrow.from, arrow.to) {
-            (Party::First, _) | (Party::Via, Party::First) => span(row, self.routers[0] + 1, middle),
+            (Party::First, _) | (Party::Via, Party::First) => {
+                span(row, self.routers[0] + 1, middle)
+            }
             _ => span(row, middle + 1, self.routers[1]),
         }
     }
@@ -90,7 +98,8 @@ fn span(row: Rect, from: u16, to: u16) -> Rect {
 fn arrows(punch: &HolePunch, [first, second]: [&str; 2]) -> [Arrow; MESSAGES as usize - 1] {
     use Party::{First, Second, Via};
     use PunchPhase::{Dial, Handshake, Introduction, Request};
-    let arrow = |phase, at, from, to, label: &str| Arrow { phase, at, from, to, label: label.to_owned() };
+    let arrow =
+        |phase, at, from, to, label: &str| Arrow { phase, at, from, to, label: label.to_owned() };
     let [one, other] = punch.sides;
     [
         arrow(Request, punch.requested, First, Via, "get-introduction"),
@@ -104,9 +113,16 @@ fn arrows(punch: &HolePunch, [first, second]: [&str; 2]) -> [Arrow; MESSAGES as 
 }
 
 /// `until` is the last phase that is shown. It stands out.
-pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, punch: Option<&HolePunch>, until: Option<PunchPhase>) {
+pub(super) fn draw(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    punch: Option<&HolePunch>,
+    until: Option<PunchPhase>,
+) {
     let inside = frame(ctx, area, "One hole punch", "");
-    let Some(punch) = punch else { return ctx.placeholder(inside, "no node has punched a hole yet") };
+    let Some(punch) = punch else {
+        return ctx.placeholder(inside, "no node has punched a hole yet");
+    };
     let theme = ctx.theme;
     let lanes = Lanes::new(inside);
     let [first, second] = punch.sides.map(|side| ctx.snapshot.node_name(side.node));
@@ -120,10 +136,16 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, punch: Option<&HoleP
         draw_blocked_dial(ctx, &lanes, at, &first);
     }
 
-    let shown = arrows(punch, [&first, &second]).into_iter().filter(|arrow| until.is_none_or(|until| arrow.phase <= until));
+    let shown = arrows(punch, [&first, &second])
+        .into_iter()
+        .filter(|arrow| until.is_none_or(|until| arrow.phase <= until));
     for (position, arrow) in shown.enumerate() {
         let row = lanes.row(position + 1);
-        let style = if until.is_none_or(|until| arrow.phase == until) { theme.accent.bold() } else { theme.text };
+        let style = if until.is_none_or(|until| arrow.phase == until) {
+            theme.accent.bold()
+        } else {
+            theme.text
+        };
         ctx.line(row).put(&format::seconds(arrow.at), theme.label);
         draw_arrow(ctx, row, &lanes, &arrow, style);
     }
@@ -142,16 +164,33 @@ fn draw_blocked_dial(ctx: &mut RenderContext<'_>, lanes: &Lanes, at: Duration, n
     ctx.line(way).put(&format!("{blocked}{to_left}{shaft}"), theme.bad);
 
     let label = format!(" dials {name}: blocked ");
-    ctx.line(way).skip((usize::from(way.width).saturating_sub(width(&label)) / 2).max(2)).put(&label, theme.bad);
+    ctx.line(way)
+        .skip((usize::from(way.width).saturating_sub(width(&label)) / 2).max(2))
+        .put(&label, theme.bad);
 }
 
-/// Writes the name of a node between two other texts. `place` says how many of the spare columns come before them.
-fn draw_party(ctx: &mut RenderContext<'_>, area: Rect, node: u32, [before, after]: [&str; 2], place: fn(usize) -> usize) {
+/// Writes the name of a node between two other texts. `place` says how many of the spare columns
+/// come before them.
+fn draw_party(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    node: u32,
+    [before, after]: [&str; 2],
+    place: fn(usize) -> usize,
+) {
     let title = ctx.theme.title;
     let name = ctx.snapshot.node_name(node);
     let spare = usize::from(area.width).checked_sub(width(before) + width(&name) + width(after));
-    let style = if spare.is_some() && !area.is_empty() { ctx.spot(&Subject::Node(node), title) } else { title };
-    ctx.line(area).skip(place(spare.unwrap_or(0))).put(before, title).put(&name, style).put(after, title);
+    let style = if spare.is_some() && !area.is_empty() {
+        ctx.spot(&Subject::Node(node), title)
+    } else {
+        title
+    };
+    ctx.line(area)
+        .skip(place(spare.unwrap_or(0)))
+        .put(before, title)
+        .put(&name, style)
+        .put(after, title);
 }
 
 fn draw_head(ctx: &mut RenderContext<'_>, lanes: &Lanes, punch: &HolePunch) {
@@ -161,15 +200,35 @@ fn draw_head(ctx: &mut RenderContext<'_>, lanes: &Lanes, punch: &HolePunch) {
 
     let names = layout::row(lanes.head, 0);
     let third = (right - left) / 3;
-    draw_party(ctx, span(names, left, left + third), punch.sides[0].node, [&format!("{home} "), ""], |_| 0);
-    draw_party(ctx, span(names, left + third, right + 1 - third), punch.via, ["", ", public"], |spare| spare / 2);
-    draw_party(ctx, span(names, right + 1 - third, right + 1), punch.sides[1].node, ["", &format!(" {home}")], |spare| spare);
+    draw_party(
+        ctx,
+        span(names, left, left + third),
+        punch.sides[0].node,
+        [&format!("{home} "), ""],
+        |_| 0,
+    );
+    draw_party(
+        ctx,
+        span(names, left + third, right + 1 - third),
+        punch.via,
+        ["", ", public"],
+        |spare| spare / 2,
+    );
+    draw_party(
+        ctx,
+        span(names, right + 1 - third, right + 1),
+        punch.sides[1].node,
+        ["", &format!(" {home}")],
+        |spare| spare,
+    );
 
     // Each node is told the address of the other one's router.
     let routers = layout::row(lanes.head, 1);
     let [near, far] = [1, 0].map(|side| format!("NAT router {}", punch.sides[side].target));
     ctx.line(span(routers, lanes.routers[0], middle)).put(&near, theme.warn);
-    ctx.line(span(routers, middle + 1, lanes.routers[1] + 1)).end_at(width(&far)).put(&far, theme.warn);
+    ctx.line(span(routers, middle + 1, lanes.routers[1] + 1))
+        .end_at(width(&far))
+        .put(&far, theme.warn);
 }
 
 fn draw_lifelines(ctx: &mut RenderContext<'_>, row: Rect, lanes: &Lanes) {
@@ -197,7 +256,9 @@ fn draw_arrow(ctx: &mut RenderContext<'_>, row: Rect, lanes: &Lanes, arrow: &Arr
 
     let label = format!(" {} ", arrow.label);
     let area = lanes.label_area(row, arrow);
-    ctx.line(area).skip(usize::from(area.width).saturating_sub(width(&label)) / 2).put(&label, style);
+    ctx.line(area)
+        .skip(usize::from(area.width).saturating_sub(width(&label)) / 2)
+        .put(&label, style);
 }
 
 #[cfg(test)]
@@ -208,7 +269,10 @@ mod tests {
     fn routers_stand_between_their_nodes_and_the_public_one() {
         for columns in 0..130 {
             let Lanes { nodes, routers, .. } = Lanes::new(Rect::new(1, 0, columns, 16));
-            assert!([nodes[0], routers[0], nodes[1], routers[1], nodes[2]].is_sorted(), "{columns}");
+            assert!(
+                [nodes[0], routers[0], nodes[1], routers[1], nodes[2]].is_sorted(),
+                "{columns}"
+            );
         }
     }
 

@@ -1,4 +1,5 @@
-//! The recent blocks of the main chain along a time axis, in a row for each stream. A block with more work is larger.
+//! The recent blocks of the main chain along a time axis, in a row for each stream. A block with
+//! more work is larger.
 
 use super::phrase::Phrase;
 use super::{bars, frame};
@@ -34,7 +35,14 @@ impl Lanes {
         let rows = (area.height.saturating_sub(1) / count.max(1)).max(LANE_ROWS);
         let (all, below) = layout::top(area, rows * count);
         let (labels, tracks) = layout::left(all, LABEL);
-        Self { labels, tracks, axis: layout::left(layout::row(below, 0), LABEL).1, count, rows, time }
+        Self {
+            labels,
+            tracks,
+            axis: layout::left(layout::row(below, 0), LABEL).1,
+            count,
+            rows,
+            time,
+        }
     }
 
     /// The part of an area that belongs to the stream with this rank, the slowest first.
@@ -56,12 +64,14 @@ impl Lanes {
     fn blocks(&self, rank: u16, times: &[Duration]) -> Vec<Rect> {
         let lane = self.lane(self.tracks, rank);
         let faster_streams = self.count - 1 - rank;
-        let most_columns = (usize::from(lane.width) / times.len().max(1)).saturating_sub(1).max(1) as u16;
+        let most_columns =
+            (usize::from(lane.width) / times.len().max(1)).saturating_sub(1).max(1) as u16;
         let columns = most_columns.min(1 + GROWTH * faster_streams);
         let rows = (lane.height * (faster_streams + 1)).div_ceil(self.count);
 
         let last = lane.width.saturating_sub(columns);
-        let length = self.time.end().saturating_sub(*self.time.start()).max(Duration::from_millis(1));
+        let length =
+            self.time.end().saturating_sub(*self.time.start()).max(Duration::from_millis(1));
         let mut cells = Vec::new();
         let mut free = 0;
         for (position, at) in times.iter().enumerate() {
@@ -82,7 +92,8 @@ impl Lanes {
 
 pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
     let theme = ctx.theme;
-    let blocks: Vec<&ChainBlock> = ctx.snapshot.chain.iter().filter(|block| block.place != BlockPlace::Stale).collect();
+    let blocks: Vec<&ChainBlock> =
+        ctx.snapshot.chain.iter().filter(|block| block.place != BlockPlace::Stale).collect();
     let inside = frame(ctx, area, "Recent blocks, by stream", "");
     if stage.streams.is_empty() {
         return ctx.placeholder(inside, "this chain has only one stream");
@@ -98,8 +109,10 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
         let (name, style) = bars::stream(ctx, stage, stream);
         let own: Vec<_> = blocks.iter().filter(|block| block.stream == stream).collect();
 
-        let mut lines =
-            vec![Phrase::new(name, style.bold()).text(&format!(": every {}", format_duration(block_time)), theme.text)];
+        let mut lines = vec![
+            Phrase::new(name, style.bold())
+                .text(&format!(": every {}", format_duration(block_time)), theme.text),
+        ];
         let all_work = own.iter().map(|block| block.difficulty).fold(0, u64::saturating_add);
         lines.push(match all_work.checked_div(own.len() as u64) {
             Some(work) => Phrase::new(&format!("work about {}", format::count(work)), theme.label),
@@ -125,11 +138,16 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
         }
     }
 
-    let count = Phrase::default().value(&stage.streams.len().to_string(), theme.label).text(" streams", theme.label);
+    let count = Phrase::default()
+        .value(&stage.streams.len().to_string(), theme.label)
+        .text(" streams", theme.label);
     count.draw(ctx, Rect { x: lanes.labels.x, width: lanes.labels.width, ..lanes.axis });
 
     let end = format::minutes(now);
-    ctx.line(lanes.axis).put(&format::minutes(start), theme.label).end_at(end.len()).put(&end, theme.label);
+    ctx.line(lanes.axis)
+        .put(&format::minutes(start), theme.label)
+        .end_at(end.len())
+        .put(&end, theme.label);
 }
 
 #[cfg(test)]

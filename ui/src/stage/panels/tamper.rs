@@ -1,4 +1,5 @@
-//! A copy of blocks as cards that show what a change has broken, and below them the search for a new nonce.
+//! A copy of blocks as cards that show what a change has broken, and below them the search for a
+//! new nonce.
 
 use super::digits::DigitSize;
 use super::mining;
@@ -17,7 +18,8 @@ use rumormill_scenario::values::format;
 
 /// The columns between two cards.
 const LINK: u16 = 1;
-/// The rows inside a card, without and with gaps between their groups. A payment and a verdict may take two rows each.
+/// The rows inside a card, without and with gaps between their groups. A payment and a verdict may
+/// take two rows each.
 const TIGHT_ROWS: u16 = 9;
 const ROOMY_ROWS: u16 = 12;
 /// The rows of an explanation below the tries.
@@ -48,9 +50,12 @@ impl Table {
     fn new(area: Rect, count: usize, has_large_type: bool) -> Self {
         let room = area.height.saturating_sub(2 + LOG_ROWS);
         let is_roomy = room >= ROOMY_ROWS;
-        let large = if has_large_type && room > ROOMY_ROWS + LARGE.rows() { LARGE.rows() + 1 } else { 0 };
-        let (row, log) = layout::top(area, 2 + large + if is_roomy { ROOMY_ROWS } else { TIGHT_ROWS });
-        let cards = Layout::horizontal(vec![Constraint::Fill(1); count]).spacing(LINK).split(row).to_vec();
+        let large =
+            if has_large_type && room > ROOMY_ROWS + LARGE.rows() { LARGE.rows() + 1 } else { 0 };
+        let (row, log) =
+            layout::top(area, 2 + large + if is_roomy { ROOMY_ROWS } else { TIGHT_ROWS });
+        let cards =
+            Layout::horizontal(vec![Constraint::Fill(1); count]).spacing(LINK).split(row).to_vec();
 
         let columns = cards.iter().map(|card| usize::from(inside(*card).width)).min().unwrap_or(0);
         let label = if columns >= LABEL + MIN_DIGITS { LABEL } else { SHORT_LABEL };
@@ -92,7 +97,8 @@ fn draw_card(ctx: &mut RenderContext<'_>, table: &Table, copy: &ChainCopy, posit
     let is_selected = position == copy.selected;
     let pointer = if is_selected { format!("{} ", ctx.glyphs.play) } else { String::new() };
     let title = format!(" {pointer}block {} ", format::exact(header.height));
-    let title_style = ctx.spot(&Subject::Block(header.height), if is_selected { theme.tab } else { style.bold() });
+    let title_style = ctx
+        .spot(&Subject::Block(header.height), if is_selected { theme.tab } else { style.bold() });
     ctx.line(layout::inset(card)).put(&title, title_style);
 
     let (parent, rest) = layout::top(inside(card), 1 + table.gap);
@@ -105,15 +111,23 @@ fn draw_card(ctx: &mut RenderContext<'_>, table: &Table, copy: &ChainCopy, posit
     if position > 0 {
         let link = Rect::new(card.x.saturating_sub(LINK), parent.y, LINK, parent.height.min(1));
         let intact = ctx.glyphs.set.choose("◀", "<");
-        let (symbol, style) = if copy.has_parent(position) { (intact, theme.ok) } else { (ctx.glyphs.down, theme.bad) };
+        let (symbol, style) = if copy.has_parent(position) {
+            (intact, theme.ok)
+        } else {
+            (ctx.glyphs.down, theme.bad)
+        };
         ctx.line(link).put(symbol, style);
     }
 
     draw_body(ctx, body, table, copy, position);
-    ctx.line(work).left(table.label, "nonce", theme.label).put(&format::exact(header.seal.number()), theme.text);
+    ctx.line(work)
+        .left(table.label, "nonce", theme.label)
+        .put(&format::exact(header.seal.number()), theme.text);
     draw_hash(ctx, layout::row(work, 1), table, "hash", &header.id(), copy.has_work(position));
     let target = Header::target(header.difficulty).to_string();
-    ctx.line(target_row).left(table.label, "target", theme.label).put(&target[..table.digits], theme.label);
+    ctx.line(target_row)
+        .left(table.label, "target", theme.label)
+        .put(&target[..table.digits], theme.label);
 
     if !large.is_empty() {
         let digits_style = if copy.has_work(position) { theme.text } else { theme.bad };
@@ -131,13 +145,23 @@ fn describe(flaw: Option<Flaw>, header: &Header) -> String {
     match flaw {
         None => "valid".to_owned(),
         Some(Flaw::Work) => "the hash is above the target".to_owned(),
-        Some(Flaw::Parent) => format!("its parent is no longer block {}", format::exact(header.height.saturating_sub(1))),
+        Some(Flaw::Parent) => format!(
+            "its parent is no longer block {}",
+            format::exact(header.height.saturating_sub(1))
+        ),
         Some(Flaw::Signature) => "the signature doesn't match".to_owned(),
         Some(Flaw::Ancestor) => "it builds on an invalid block".to_owned(),
     }
 }
 
-fn draw_hash(ctx: &mut RenderContext<'_>, row: Rect, table: &Table, label: &str, hash: &BlockId, is_sound: bool) {
+fn draw_hash(
+    ctx: &mut RenderContext<'_>,
+    row: Rect,
+    table: &Table,
+    label: &str,
+    hash: &BlockId,
+    is_sound: bool,
+) {
     let theme = ctx.theme;
     let digits = &hash.to_string()[..table.digits];
     let mut writer = ctx.line(row);
@@ -150,22 +174,39 @@ fn draw_hash(ctx: &mut RenderContext<'_>, row: Rect, table: &Table, label: &str,
 }
 
 /// The first payment and the Merkle root. Both stand out once they are changed.
-fn draw_body(ctx: &mut RenderContext<'_>, area: Rect, table: &Table, copy: &ChainCopy, position: usize) {
+fn draw_body(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    table: &Table,
+    copy: &ChainCopy,
+    position: usize,
+) {
     let theme = ctx.theme;
     let block = &copy.blocks[position];
-    let style = if block.header.tx_root == copy.original(position).header.tx_root { theme.text } else { theme.warn.bold() };
+    let style = if block.header.tx_root == copy.original(position).header.tx_root {
+        theme.text
+    } else {
+        theme.warn.bold()
+    };
 
     if let Some(payment) = block.transactions.first() {
-        let [from, to] = [payment.transfer.from, payment.transfer.to].map(|account| ctx.snapshot.account_name(&account));
+        let [from, to] = [payment.transfer.from, payment.transfer.to]
+            .map(|account| ctx.snapshot.account_name(&account));
         let parties = format!("{from} {} {to}", ctx.glyphs.arrow);
-        let label = if usize::from(area.width) >= table.label + width(&parties) { "payment" } else { "" };
-        let (before, after) = layout::left(area, if label.is_empty() { 0 } else { table.label as u16 });
+        let label =
+            if usize::from(area.width) >= table.label + width(&parties) { "payment" } else { "" };
+        let (before, after) =
+            layout::left(area, if label.is_empty() { 0 } else { table.label as u16 });
         ctx.line(before).put(label, theme.label);
         ctx.put_spotted(after, &parties, theme.text);
 
         let amount = format::coins(payment.transfer.amount);
         let more = block.transactions.len() as u64 - 1;
-        let amount_style = if copy.input.is_some() && position == copy.selected { style.patch(theme.cursor) } else { style };
+        let amount_style = if copy.input.is_some() && position == copy.selected {
+            style.patch(theme.cursor)
+        } else {
+            style
+        };
         let amount_style = ctx.spot_value(&amount, amount_style);
         let mut writer = ctx.line(layout::row(area, 1));
         writer.left(table.label, "amount", theme.label).put(&amount, amount_style);
@@ -178,13 +219,17 @@ fn draw_body(ctx: &mut RenderContext<'_>, area: Rect, table: &Table, copy: &Chai
 
     let label = if table.label == LABEL { "Merkle root" } else { "root" };
     let root = block.header.tx_root.to_string();
-    ctx.line(layout::row(area, 2)).left(table.label, label, theme.label).put(&root[..table.digits], style);
+    ctx.line(layout::row(area, 2))
+        .left(table.label, label, theme.label)
+        .put(&root[..table.digits], style);
 }
 
 fn draw_log(ctx: &mut RenderContext<'_>, table: &Table, copy: &ChainCopy) {
     let theme = ctx.theme;
     let mut rest = match &copy.search {
-        Some((position, search)) => draw_search(ctx, table.log, copy.blocks[*position].header.height, search),
+        Some((position, search)) => {
+            draw_search(ctx, table.log, copy.blocks[*position].header.height, search)
+        }
         None => layout::inset(ctx.frame(table.log, "Your turn", "")),
     };
 
@@ -215,7 +260,10 @@ fn signature_warning(ctx: &RenderContext<'_>, copy: &ChainCopy) -> Option<String
     let block = &copy.blocks[position];
     let payer = ctx.snapshot.account_name(&block.transactions.first()?.transfer.from);
     let height = format::exact(block.header.height);
-    Some(format!("Even with new hashes, nodes would reject block {height}: {payer}'s signature no longer matches the payment."))
+    Some(format!(
+        "Even with new hashes, nodes would reject block {height}: {payer}'s signature no longer \
+         matches the payment."
+    ))
 }
 
 /// What to try next.
@@ -234,7 +282,9 @@ fn advice(ctx: &RenderContext<'_>, copy: &ChainCopy) -> Option<String> {
         ));
     }
 
-    let broken = positions.into_iter().find(|position| !copy.has_work(*position) || !copy.has_parent(*position))?;
+    let broken = positions
+        .into_iter()
+        .find(|position| !copy.has_work(*position) || !copy.has_parent(*position))?;
     let mine = ctx.key_label(Action::Remine)?;
     Some(if broken == copy.selected {
         format!("Press {mine} to mine block {} again.", height(broken))

@@ -6,13 +6,15 @@ use super::{identifies, misconduct, own_fault};
 use rumormill_scenario::state::describe_status;
 use rumormill_scenario::state::diagnosis::{Assessment, Condition};
 use rumormill_scenario::state::model::{
-    Began, FaultKind, FaultLine, Host, HostKind, LinkEnd, Misconduct, Node, Relay, RelayKind, Sent, Snapshot, SyncPhase,
+    Began, FaultKind, FaultLine, Host, HostKind, LinkEnd, Misconduct, Node, Relay, RelayKind, Sent,
+    Snapshot, SyncPhase,
 };
 use rumormill_scenario::values::format;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// How long to wait for the nodes to recover, or for a message to get everywhere. Another fault may be in the way.
+/// How long to wait for the nodes to recover, or for a message to get everywhere. Another fault may
+/// be in the way.
 const SETTLING: Duration = Duration::from_secs(30);
 
 /// What a receipt has announced, with what has to be remembered of its course.
@@ -43,7 +45,9 @@ impl Deed {
         Some(match *began {
             Began::Nothing | Began::Recovery | Began::Ban(_) => return None,
             Began::Fault(number) => Self::Fault { number, line: None, ended_at: None },
-            Began::Misconduct { fault, node, how } => Self::Misconduct { fault, node, how, ended_at: None },
+            Began::Misconduct { fault, node, how } => {
+                Self::Misconduct { fault, node, how, ended_at: None }
+            }
             Began::DoubleSpend { fault, attacker, attempt, since } => {
                 Self::DoubleSpend(Race::new(fault, attacker, attempt, since))
             }
@@ -55,7 +59,8 @@ impl Deed {
         })
     }
 
-    /// `None` while the receipt, the problems or the list of faults tell it. `yours` is what the user has sent.
+    /// `None` while the receipt, the problems or the list of faults tell it. `yours` is what the
+    /// user has sent.
     pub(super) fn progress(
         &mut self,
         snapshot: &Snapshot,
@@ -66,8 +71,11 @@ impl Deed {
         let misconduct = if let Self::Misconduct { how, .. } = self { Some(*how) } else { None };
 
         match self {
-            Self::Sent(sent) => Some(of_sent(snapshot, host, yours.iter().rfind(|relay| identifies(*sent, relay))?)),
-            Self::Misconduct { fault, ended_at, .. } | Self::Fault { number: fault, ended_at, .. }
+            Self::Sent(sent) => {
+                Some(of_sent(snapshot, host, yours.iter().rfind(|relay| identifies(*sent, relay))?))
+            }
+            Self::Misconduct { fault, ended_at, .. }
+            | Self::Fault { number: fault, ended_at, .. }
                 if host.kind == HostKind::Node =>
             {
                 let node = snapshot.nodes.first()?;
@@ -87,7 +95,9 @@ impl Deed {
                 }
 
                 let since = *ended_at.get_or_insert(snapshot.clock.elapsed);
-                node.adversary.is_none().then(|| of_return(snapshot, assessment, node, "behaves again", since))
+                node.adversary
+                    .is_none()
+                    .then(|| of_return(snapshot, assessment, node, "behaves again", since))
             }
             Self::DoubleSpend(race) => race.progress(snapshot),
             Self::Newcomer(node) => Some(of_newcomer(snapshot, running(snapshot, *node)?)),
@@ -96,8 +106,13 @@ impl Deed {
                 Some(of_return(snapshot, assessment, node, "has restarted", node.started_at))
             }
             Self::Link(from, to) => {
-                let text = format!("{} and {} are connected", snapshot.node_name(*from), snapshot.node_name(*to));
-                is_connected(snapshot.node(*from)?, *to).then(|| Progress::outcome(Tone::Good, text))
+                let text = format!(
+                    "{} and {} are connected",
+                    snapshot.node_name(*from),
+                    snapshot.node_name(*to)
+                );
+                is_connected(snapshot.node(*from)?, *to)
+                    .then(|| Progress::outcome(Tone::Good, text))
             }
             Self::Mining(rates) => of_speed(snapshot, host, rates),
             Self::Fault { number, line, ended_at } => {
@@ -121,7 +136,8 @@ pub(super) fn listed(snapshot: &Snapshot, number: u32) -> Option<&FaultLine> {
     snapshot.faults.iter().find(|fault| fault.number == number)
 }
 
-/// `None` unless it takes nodes away for a limited time. Other faults are only listed, so that a problem can take the line.
+/// `None` unless it takes nodes away for a limited time. Other faults are only listed, so that a
+/// problem can take the line.
 fn of_fault(snapshot: &Snapshot, fault: &FaultLine) -> Option<Progress> {
     let verb = match (fault.kind, fault.until) {
         (FaultKind::Kill, Some(_)) => "killed",
@@ -129,20 +145,28 @@ fn of_fault(snapshot: &Snapshot, fault: &FaultLine) -> Option<Progress> {
         (FaultKind::Partition, Some(_)) if fault.nodes.len() < snapshot.nodes.len() => "cut off",
         _ => return None,
     };
-    let names: Vec<String> = fault.nodes.iter().map(|node| snapshot.node_name(*node).into_owned()).collect();
+    let names: Vec<String> =
+        fault.nodes.iter().map(|node| snapshot.node_name(*node).into_owned()).collect();
     let text = format!("You {verb} {}", format::enumerate(&names, "nodes"));
     Some(Progress::ongoing(Tone::Busy, text).during(Some(fault)))
 }
 
 /// Follows the network after a fault that ended at the time `since`.
-fn of_recovery(snapshot: &Snapshot, assessment: &Assessment, fault: &FaultLine, since: Duration) -> Progress {
+fn of_recovery(
+    snapshot: &Snapshot,
+    assessment: &Assessment,
+    fault: &FaultLine,
+    since: Duration,
+) -> Progress {
     let status = assessment.status();
     let is_well = status.severity.is_none();
     let tone = if is_well { Tone::Good } else { Tone::Busy };
     let is_outcome = is_well || snapshot.clock.elapsed >= since + SETTLING;
     let text = match fault.nodes[..] {
         [node] if is_well => format!("{} is back, and {}", snapshot.node_name(node), status.text),
-        [node] if snapshot.faults.is_empty() => format!("{} is back, but the nodes aren't in sync yet", snapshot.node_name(node)),
+        [node] if snapshot.faults.is_empty() => {
+            format!("{} is back, but the nodes aren't in sync yet", snapshot.node_name(node))
+        }
         _ if is_well => format!("The fault is over, and {}", status.text),
         _ => "The fault is over, but the nodes haven't recovered yet".to_owned(),
     };
@@ -170,20 +194,27 @@ fn of_sent(snapshot: &Snapshot, host: Host, relay: &Relay) -> Progress {
     if host.is_single(snapshot.nodes.len()) {
         match relay.sent_to.len() as u64 + relay.unlisted_receivers {
             0 => text.push_str(" hasn't reached a peer yet"),
-            peers => text.push_str(&format!(" has gone out to {}", format::plural(peers, "peer", "peers"))),
+            peers => text
+                .push_str(&format!(" has gone out to {}", format::plural(peers, "peer", "peers"))),
         }
     } else {
         text.push_str(&format!(" has reached {seen} of {running} nodes"));
     }
 
-    if let Some(payment) = snapshot.payments.iter().find(|payment| relay.key == Some(payment.key())) {
-        let status = describe_status(&payment.transfer, &payment.status, &|account| snapshot.account_name(account).into_owned());
+    if let Some(payment) = snapshot.payments.iter().find(|payment| relay.key == Some(payment.key()))
+    {
+        let status = describe_status(&payment.transfer, &payment.status, &|account| {
+            snapshot.account_name(account).into_owned()
+        });
         text.push_str(&format!(", and {status}"));
         is_outcome = !payment.status.is_open();
     } else if relay.is_timed() && relay.kind != RelayKind::Transaction {
         // One step of the path may stand for many.
         if !relay.path.iter().any(|step| step == Relay::GAP) && relay.path.len() > 1 {
-            text.push_str(&format!(", the last after {}", format::plural(relay.path.len() as u64 - 1, "hop", "hops")));
+            text.push_str(&format!(
+                ", the last after {}",
+                format::plural(relay.path.len() as u64 - 1, "hop", "hops")
+            ));
         }
         text.push_str(&format!(", in {}", format::millis(relay.took)));
     }
@@ -193,7 +224,10 @@ fn of_sent(snapshot: &Snapshot, host: Host, relay: &Relay) -> Progress {
 fn of_newcomer(snapshot: &Snapshot, node: &Node) -> Progress {
     let Node { name, height, .. } = node;
     if node.sync.phase == SyncPhase::Synced && node.lag <= 1 {
-        return Progress::outcome(Tone::Good, format!("{name} has caught up, and is at block {}", format::exact(*height)));
+        return Progress::outcome(
+            Tone::Good,
+            format!("{name} has caught up, and is at block {}", format::exact(*height)),
+        );
     }
 
     let link = match inbound_limit(snapshot, node.index) {
@@ -219,28 +253,47 @@ fn inbound_limit(snapshot: &Snapshot, node: u32) -> Option<u64> {
     }
     let towards_node = snapshot.links.iter().filter_map(|link| {
         let (there, back) = link.configured?;
-        if link.to == LinkEnd::Node(node) { there.bandwidth } else { back.bandwidth.filter(|_| link.from == node) }
+        if link.to == LinkEnd::Node(node) {
+            there.bandwidth
+        } else {
+            back.bandwidth.filter(|_| link.from == node)
+        }
     });
     towards_node.max()
 }
 
 /// Follows a node back into the network. `event` is what it did at the time `since`.
-fn of_return(snapshot: &Snapshot, assessment: &Assessment, node: &Node, event: &str, since: Duration) -> Progress {
+fn of_return(
+    snapshot: &Snapshot,
+    assessment: &Assessment,
+    node: &Node,
+    event: &str,
+    since: Duration,
+) -> Progress {
     let name = &node.name;
     let peers = node.peers.iter().filter(|peer| peer.is_ready).count() as u64;
     let connected = format::plural(peers, "peer", "peers");
     if peers > 0 && assessment.condition(node) == Condition::InSync {
-        return Progress::outcome(Tone::Good, format!("{name} {event}, and is back in sync with {connected}"));
+        return Progress::outcome(
+            Tone::Good,
+            format!("{name} {event}, and is back in sync with {connected}"),
+        );
     }
 
     let state = if peers == 0 { "has no peers yet" } else { "isn't in sync yet" };
     let text = format!("{name} {event}, but {state}");
-    Progress { is_outcome: snapshot.clock.elapsed >= since + SETTLING, ..Progress::ongoing(Tone::Busy, text) }
+    Progress {
+        is_outcome: snapshot.clock.elapsed >= since + SETTLING,
+        ..Progress::ongoing(Tone::Busy, text)
+    }
 }
 
 /// `None` unless the nodes report these rates.
 fn of_speed(snapshot: &Snapshot, host: Host, rates: &[(u32, u64)]) -> Option<Progress> {
-    if rates.iter().any(|(node, rate)| running(snapshot, *node).is_some_and(|node| speed(node) != *rate)) {
+    if rates
+        .iter()
+        .any(|(node, rate)| running(snapshot, *node).is_some_and(|node| speed(node) != *rate))
+    {
         return None;
     }
 

@@ -3,7 +3,9 @@
 use super::deed::listed;
 use super::progress::{Progress, Tone};
 use rumormill_scenario::preset::DoubleSpend;
-use rumormill_scenario::state::model::{BlockPlace, Node, Payment, PaymentStatus, Snapshot, total_blocks};
+use rumormill_scenario::state::model::{
+    BlockPlace, Node, Payment, PaymentStatus, Snapshot, total_blocks,
+};
 use rumormill_scenario::values::format;
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,7 +23,12 @@ pub(super) struct Race {
 }
 
 impl Race {
-    pub(super) const fn new(fault: Option<u32>, attacker: u32, attempt: DoubleSpend, since: Duration) -> Self {
+    pub(super) const fn new(
+        fault: Option<u32>,
+        attacker: u32,
+        attempt: DoubleSpend,
+        since: Duration,
+    ) -> Self {
         Self { fault, attacker, attempt, since, is_reported: false, payment: None }
     }
 
@@ -30,8 +37,12 @@ impl Race {
         let is_it = |payment: &Payment| match &self.payment {
             Some(known) => known.id == payment.id,
             None => {
-                let is_new = payment.sent_by == Some(self.attacker) && payment.at >= self.since && !payment.is_kept;
-                is_new && payment.transfer.amount == self.attempt.amount && payment.transfer.to.to_string() == victim.id
+                let is_new = payment.sent_by == Some(self.attacker)
+                    && payment.at >= self.since
+                    && !payment.is_kept;
+                is_new
+                    && payment.transfer.amount == self.attempt.amount
+                    && payment.transfer.to.to_string() == victim.id
             }
         };
         if let Some(payment) = snapshot.payments.iter().find(|payment| is_it(payment)) {
@@ -55,16 +66,26 @@ impl Race {
                 let secret = self.secret_blocks(snapshot, attacker);
                 let public = victim.height.saturating_sub(attacker.height.saturating_sub(secret));
                 let secret = format::plural(secret, "secret block", "secret blocks");
-                let confirmations = snapshot.confirmations(payment).min(self.attempt.confirmations.into());
-                let waits = format!("{} has {confirmations} of {} confirmations", victim.name, self.attempt.confirmations);
+                let confirmations =
+                    snapshot.confirmations(payment).min(self.attempt.confirmations.into());
+                let waits = format!(
+                    "{} has {confirmations} of {} confirmations",
+                    victim.name, self.attempt.confirmations
+                );
                 format!("{name} is racing, with {secret} against {public}. {waits}")
             }
         };
-        Some(Progress::ongoing(Tone::Hostile, text).during(self.fault.and_then(|number| listed(snapshot, number))))
+        Some(
+            Progress::ongoing(Tone::Hostile, text)
+                .during(self.fault.and_then(|number| listed(snapshot, number))),
+        )
     }
 
     fn secret_blocks(&self, snapshot: &Snapshot, attacker: &Node) -> u64 {
-        let secret = snapshot.chain.iter().filter(|block| block.is_secret && block.place != BlockPlace::Stale);
+        let secret = snapshot
+            .chain
+            .iter()
+            .filter(|block| block.is_secret && block.place != BlockPlace::Stale);
         total_blocks(secret.filter(|block| block.miner == attacker.name && block.at >= self.since))
     }
 
@@ -73,17 +94,27 @@ impl Race {
         let name = &attacker.name;
         let coins = format::coins(self.attempt.amount);
         match self.payment.as_ref().map(|payment| payment.status) {
-            None => Progress::outcome(Tone::Good, format!("{name} has given up its double spend before paying")),
+            None => Progress::outcome(
+                Tone::Good,
+                format!("{name} has given up its double spend before paying"),
+            ),
             Some(PaymentStatus::Reversed { .. } | PaymentStatus::Conflict { .. }) => {
-                let text = format!("{name} has won: its branch is the main chain, and {} has lost {coins} coins", victim.name);
+                let text = format!(
+                    "{name} has won: its branch is the main chain, and {} has lost {coins} coins",
+                    victim.name
+                );
                 Progress::outcome(Tone::Hostile, text)
             }
             Some(PaymentStatus::Confirmed { .. }) if attacker.tip == victim.tip => {
-                Progress::outcome(Tone::Good, format!("{name} has given up, and {} keeps its {coins} coins", victim.name))
+                Progress::outcome(
+                    Tone::Good,
+                    format!("{name} has given up, and {} keeps its {coins} coins", victim.name),
+                )
             }
-            Some(_) => {
-                Progress::ongoing(Tone::Busy, format!("{name}'s race is over, and {} has yet to see the result", victim.name))
-            }
+            Some(_) => Progress::ongoing(
+                Tone::Busy,
+                format!("{name}'s race is over, and {} has yet to see the result", victim.name),
+            ),
         }
     }
 }

@@ -39,7 +39,8 @@ fn reaction(snapshot: &Snapshot, culprit: &Node) -> String {
     format!(". {}", verdicts.join(", and "))
 }
 
-/// How a node sees another one, or last saw it. A poor reputation ends the connection long before it leads to a ban.
+/// How a node sees another one, or last saw it. A poor reputation ends the connection long before
+/// it leads to a ban.
 pub(crate) fn latest_view<'a>(judge: &'a Node, other: &Node) -> Option<&'a Peer> {
     let former = judge.absent_peers.iter().filter_map(|absent| absent.last_seen.as_deref());
     judge.peers.iter().filter(|peer| peer.is_ready).chain(former).find(|peer| peer.id == other.id)

@@ -20,7 +20,8 @@ use std::time::Duration;
 
 /// Snapshots for which a deed's outcome stays on the screen: twelve seconds.
 const OUTCOME_SNAPSHOTS: u8 = 48;
-/// Snapshots for which its beginning and its outcome go before an urgent problem, as the answer to a command does: six seconds.
+/// Snapshots for which its beginning and its outcome go before an urgent problem, as the answer to
+/// a command does: six seconds.
 const NEWS_SNAPSHOTS: u8 = 24;
 /// The user's messages, payments and blocks that stay in the lists, the latest ones.
 pub(crate) const MAX_YOURS: usize = 16;
@@ -40,7 +41,8 @@ pub(crate) struct Deeds {
     pub progress: Option<Progress>,
     /// What the user has sent, until a snapshot lists it.
     unlisted: Vec<Sent>,
-    /// The same from then on, the latest last. Automatic payments would displace it from the snapshot.
+    /// The same from then on, the latest last. Automatic payments would displace it from the
+    /// snapshot.
     yours: Vec<Arc<Relay>>,
     /// The time of the latest snapshot. An earlier one is a look into the past.
     present: Duration,
@@ -64,7 +66,11 @@ impl Deeds {
                     push_latest(&mut self.unlisted, *sent);
                 }
                 self.progress = None;
-                self.current = Deed::of(began).map(|deed| Followed { deed, snapshots_left: None, is_superseded: false });
+                self.current = Deed::of(began).map(|deed| Followed {
+                    deed,
+                    snapshots_left: None,
+                    is_superseded: false,
+                });
             }
         }
     }
@@ -108,7 +114,10 @@ impl Deeds {
         }
 
         for sent in std::mem::take(&mut self.unlisted) {
-            let listed = snapshot.relays.iter().filter(|relay| identifies(sent, relay) && !self.is_yours(relay));
+            let listed = snapshot
+                .relays
+                .iter()
+                .filter(|relay| identifies(sent, relay) && !self.is_yours(relay));
             match listed.min_by_key(|relay| relay.at) {
                 Some(relay) => push_latest(&mut self.yours, Arc::clone(relay)),
                 None => self.unlisted.push(sent),
@@ -116,7 +125,8 @@ impl Deeds {
         }
     }
 
-    /// Whether the line tells an outcome; `None` while it has nothing to say about the user's latest action.
+    /// Whether the line tells an outcome; `None` while it has nothing to say about the user's
+    /// latest action.
     fn milestone(&self) -> Option<bool> {
         if self.current.as_ref()?.is_superseded {
             return None;
@@ -124,7 +134,8 @@ impl Deeds {
         Some(self.progress.as_ref()?.is_outcome)
     }
 
-    /// Whether the last snapshot has shown the beginning or the outcome of the user's latest action.
+    /// Whether the last snapshot has shown the beginning or the outcome of the user's latest
+    /// action.
     pub(crate) fn has_just_advanced(&self) -> bool {
         self.age_of_news == Some(0)
     }
@@ -154,7 +165,8 @@ fn identifies(sent: Sent, relay: &Relay) -> bool {
     match sent {
         Sent::Known { kind, id } => relay.kind == kind && relay.key == Some(id_prefix(&id.0)),
         Sent::NextBlock { node, above } => {
-            let is_its_own = !relay.has_unknown_start && relay.hops.iter().any(|hop| hop.node == node && hop.from.is_none());
+            let is_its_own = !relay.has_unknown_start
+                && relay.hops.iter().any(|hop| hop.node == node && hop.from.is_none());
             relay.kind == RelayKind::Block && relay.height > Some(above) && is_its_own
         }
     }

@@ -1,4 +1,5 @@
-//! Follows a fault of a single node. It only learns what its peers think of it when they drop or ban it.
+//! Follows a fault of a single node. It only learns what its peers think of it when they drop or
+//! ban it.
 
 use super::progress::{Progress, Tone};
 use rumormill_scenario::state::diagnosis::{Assessment, Condition, Sanctions};
@@ -29,20 +30,35 @@ fn during_misconduct(node: &Node, sanctions: &Sanctions, fault: &FaultLine) -> P
     Progress::ongoing(Tone::Hostile, text).during(Some(fault))
 }
 
-/// What has come of a fault, which was this `misconduct` if any. `None` while the header and the problems say why the node isn't in
-/// sync, which may have nothing to do with the fault.
-pub(super) fn after(node: &Node, assessment: &Assessment, misconduct: Option<Misconduct>) -> Option<Progress> {
-    let banning: Vec<String> =
-        node.absent_peers.iter().filter(|peer| peer.has_banned_node()).map(|peer| peer.name.clone()).collect();
+/// What has come of a fault, which was this `misconduct` if any. `None` while the header and the
+/// problems say why the node isn't in sync, which may have nothing to do with the fault.
+pub(super) fn after(
+    node: &Node,
+    assessment: &Assessment,
+    misconduct: Option<Misconduct>,
+) -> Option<Progress> {
+    let banning: Vec<String> = node
+        .absent_peers
+        .iter()
+        .filter(|peer| peer.has_banned_node())
+        .map(|peer| peer.name.clone())
+        .collect();
     if let Some(bans) = bans(&banning) {
-        return Some(Progress::ongoing(Tone::Busy, format!("{bans}. You can reconnect once the ban is over")));
+        return Some(Progress::ongoing(
+            Tone::Busy,
+            format!("{bans}. You can reconnect once the ban is over"),
+        ));
     }
 
     if let Some(misconduct) = misconduct
         && assessment.sanctions.banned_by.is_empty()
     {
-        let drops = drops(&assessment.sanctions).map(|drops| format!(". {drops}")).unwrap_or_default();
-        return Some(Progress::outcome(Tone::Good, format!("You stopped {} without a ban{drops}", misconduct.activity())));
+        let drops =
+            drops(&assessment.sanctions).map(|drops| format!(". {drops}")).unwrap_or_default();
+        return Some(Progress::outcome(
+            Tone::Good,
+            format!("You stopped {} without a ban{drops}", misconduct.activity()),
+        ));
     }
 
     let peers = node.peers.iter().filter(|peer| peer.is_ready).count() as u64;
@@ -60,5 +76,9 @@ fn drops(sanctions: &Sanctions) -> Option<String> {
     if sanctions.drops == 0 {
         return None;
     }
-    Some(format!("{} dropped you {}", format::enumerate(&sanctions.dropped_by, "peers"), format::times(sanctions.drops)))
+    Some(format!(
+        "{} dropped you {}",
+        format::enumerate(&sanctions.dropped_by, "peers"),
+        format::times(sanctions.drops)
+    ))
 }

@@ -2,7 +2,9 @@
 
 use super::event::Event;
 use crate::keys::{Gesture, Input, Key, KeyCode};
-use ratatui::crossterm::event::{self, KeyEvent, KeyEventKind, KeyModifiers, MouseButton, MouseEvent, MouseEventKind};
+use ratatui::crossterm::event::{
+    self, KeyEvent, KeyEventKind, KeyModifiers, MouseButton, MouseEvent, MouseEventKind,
+};
 use std::io;
 use std::time::Duration;
 
@@ -33,7 +35,9 @@ impl Events {
 fn translate(event: event::Event) -> Option<Event> {
     let gesture = match event {
         event::Event::Key(key) if key.kind == KeyEventKind::Release => return None,
-        event::Event::Key(key) if key.code.is_char(']') && key.modifiers == KeyModifiers::ALT => return Some(Event::Answer),
+        event::Event::Key(key) if key.code.is_char(']') && key.modifiers == KeyModifiers::ALT => {
+            return Some(Event::Answer);
+        }
         event::Event::Key(key) => gesture_of_key(key)?,
         event::Event::Mouse(MouseEvent { kind, column, row, .. }) => match kind {
             MouseEventKind::Down(MouseButton::Left) => Input::Click { column, row }.into(),
@@ -49,14 +53,22 @@ fn translate(event: event::Event) -> Option<Event> {
 }
 
 fn gesture_of_key(event: KeyEvent) -> Option<Gesture> {
-    let key = Key { code: key_code(event.code)?, control: event.modifiers.contains(KeyModifiers::CONTROL) };
+    let key = Key {
+        code: key_code(event.code)?,
+        control: event.modifiers.contains(KeyModifiers::CONTROL),
+    };
     if !event.modifiers.contains(KeyModifiers::ALT) {
         return Some(Input::Key(key).into());
     }
 
-    // Windows reports AltGr as Ctrl and Alt, with the character that it has produced. A shortcut has a plain letter or digit.
+    // Windows reports AltGr as Ctrl and Alt, with the character that it has produced. A shortcut
+    // has a plain letter or digit.
     let is_symbol = matches!(key.code, KeyCode::Char(character) if !character.is_ascii_alphanumeric() && character != ' ');
-    Some(if key.control && is_symbol { Input::Key(Key { control: false, ..key }).into() } else { Gesture::Alt(key) })
+    Some(if key.control && is_symbol {
+        Input::Key(Key { control: false, ..key }).into()
+    } else {
+        Gesture::Alt(key)
+    })
 }
 
 fn key_code(code: event::KeyCode) -> Option<KeyCode> {

@@ -1,4 +1,5 @@
-//! What one character or escape sequence means, in the dialects of xterm, rxvt, kitty and the Linux console.
+//! What one character or escape sequence means, in the dialects of xterm, rxvt, kitty and the Linux
+//! console.
 
 use crate::keys::{Gesture, Input, Key, KeyCode};
 use std::ops::RangeInclusive;
@@ -11,10 +12,12 @@ const ALT: u32 = 2;
 const CONTROL: u32 = 4;
 /// iTerm2 can report Option as this.
 const META: u32 = 8;
-/// In kitty's sequences, the bits of Cmd (or Super), Hyper and Meta. They make a key a shortcut of the desktop.
+/// In kitty's sequences, the bits of Cmd (or Super), Hyper and Meta. They make a key a shortcut of
+/// the desktop.
 const DESKTOP_MODIFIERS: u32 = 0b11_1000;
 
-/// The private use area of Unicode, in which kitty numbers the keys without a character, such as F13 and Mute.
+/// The private use area of Unicode, in which kitty numbers the keys without a character, such as
+/// F13 and Mute.
 const FUNCTIONAL_KEYS: RangeInclusive<u32> = 0xe000..=0xf8ff;
 
 /// The bits of a mouse button's number that stand for Shift, Alt and Ctrl.
@@ -26,7 +29,8 @@ const MOUSE_OFFSET: u32 = 32;
 pub(super) fn decode(bytes: &[u8]) -> Option<Gesture> {
     match bytes {
         [ESC, b'[', b'M', button, column, row] => {
-            let [button, column, row] = [button, column, row].map(|byte| u32::from(*byte).checked_sub(MOUSE_OFFSET));
+            let [button, column, row] =
+                [button, column, row].map(|byte| u32::from(*byte).checked_sub(MOUSE_OFFSET));
             mouse(&[button?, column?, row?])
         }
         [ESC, b'[', b'<', report @ .., b'M'] => mouse(&numbers(report)?),
@@ -90,7 +94,9 @@ fn special_key(parameters: &[u32], last: u8) -> Option<Gesture> {
         b'P'..=b'S' => KeyCode::F(last - b'P' + 1),
         b'~' => numbered_key(number)?,
         b'^' => return Some(press(numbered_key(number)?, CONTROL)),
-        b'u' if FUNCTIONAL_KEYS.contains(&number) || modifiers & DESKTOP_MODIFIERS != 0 => return None,
+        b'u' if FUNCTIONAL_KEYS.contains(&number) || modifiers & DESKTOP_MODIFIERS != 0 => {
+            return None;
+        }
         b'u' => return character(char::from_u32(number)?, modifiers),
         _ => return None,
     };
@@ -119,7 +125,12 @@ fn character(character: char, modifiers: u32) -> Option<Gesture> {
         '\t' => KeyCode::Tab,
         '\x1b' => KeyCode::Esc,
         '\x7f' => KeyCode::Backspace,
-        '\0'..' ' => return Some(press(KeyCode::Char(typed_with_control(character as u8)?), modifiers | CONTROL)),
+        '\0'..' ' => {
+            return Some(press(
+                KeyCode::Char(typed_with_control(character as u8)?),
+                modifiers | CONTROL,
+            ));
+        }
         _ => KeyCode::Char(character),
     };
     Some(press(code, modifiers))

@@ -43,7 +43,8 @@ impl Keyboard {
         Ok(inputs)
     }
 
-    /// Gives the terminal a moment to tell its background, so that the first frame has the right colors. Returns the keys typed meanwhile.
+    /// Gives the terminal a moment to tell its background, so that the first frame has the right
+    /// colors. Returns the keys typed meanwhile.
     pub(super) fn await_background(&mut self) -> io::Result<Vec<Gesture>> {
         let asked = Instant::now();
         self.answers.expect(asked);
@@ -63,8 +64,8 @@ impl Keyboard {
     }
 }
 
-/// What the user has meant by a gesture. tmux and screen send Esc and a quick key just like that key with Alt, which only a field has a
-/// use for.
+/// What the user has meant by a gesture. tmux and screen send Esc and a quick key just like that
+/// key with Alt, which only a field has a use for.
 pub(crate) fn meaning_of(gesture: Gesture, app: &App) -> Vec<Gesture> {
     match gesture {
         Gesture::Alt(key) if cfg!(unix) && !app.takes_alt(key) => {

@@ -1,7 +1,8 @@
 //! Splits the bytes from a terminal into keys, clicks and pastes.
 //!
-//! One read can hold several keys or half of one, and a connection can stall anywhere. The beginning of a sequence can also be Esc and
-//! further keys, which tmux and screen send together. So when the bytes pause within a sequence:
+//! One read can hold several keys or half of one, and a connection can stall anywhere. The
+//! beginning of a sequence can also be Esc and further keys, which tmux and screen send together.
+//! So when the bytes pause within a sequence:
 //!
 //! - It waits for its rest. The less likely it is to have been typed, the longer it waits.
 //! - After that, it counts as typed if it could have been.
@@ -117,7 +118,8 @@ impl Splitter {
             }
         }
 
-        // Overdue bytes that complete nothing are keys, unless a whole paste would then act as keys too.
+        // Overdue bytes that complete nothing are keys, unless a whole paste would then act as keys
+        // too.
         let leads_to_paste = bytes.len() > 1 && PASTE_START.starts_with(&sequence);
         self.flow == Flow::Stalled || leads_to_paste
     }
@@ -142,7 +144,8 @@ impl Splitter {
         self.pending.truncate(MAX_SEQUENCE - 1);
         self.pending.push(byte);
         if self.pending == BACKGROUND {
-            // The answer is picked out of the keys later, because the user can type between its parts.
+            // The answer is picked out of the keys later, because the user can type between its
+            // parts.
             self.pending.clear();
             self.events.push(Event::Answer);
             self.push_all(&BACKGROUND[2..]);
@@ -180,7 +183,8 @@ impl Splitter {
         }
     }
 
-    /// Stops waiting for the rest of the pending bytes. Those that remain pending begin something else.
+    /// Stops waiting for the rest of the pending bytes. Those that remain pending begin something
+    /// else.
     fn give_up(&mut self) {
         let pending = mem::take(&mut self.pending);
         if pending.starts_with(PASTE_START) {
@@ -216,6 +220,7 @@ fn patience(pending: &[u8]) -> Duration {
 
 /// Unlike [`decode`], it knows of moves and releases of the mouse.
 fn is_known(sequence: &[u8]) -> bool {
-    let is_mouse = sequence.starts_with(MOUSE_START) && matches!(sequence.last(), Some(b'M' | b'm'));
+    let is_mouse =
+        sequence.starts_with(MOUSE_START) && matches!(sequence.last(), Some(b'M' | b'm'));
     is_mouse || sequence == PASTE_START || decode(sequence).is_some()
 }

@@ -19,7 +19,9 @@ pub(super) fn fit(pending: &[u8], byte: u8) -> Fit {
         ([], _) => Fit::Ends,
 
         // A key with Alt has an escape byte in front. In some terminals, so has an arrow.
-        ([ESC], b'[' | b'O' | b']' | b'P' | b'_' | b'^') | ([ESC, ESC], b'[' | b'O') => Fit::Continues,
+        ([ESC], b'[' | b'O' | b']' | b'P' | b'_' | b'^') | ([ESC, ESC], b'[' | b'O') => {
+            Fit::Continues
+        }
         ([ESC, ESC], _) | ([ESC], CONTROL_C) => Fit::Breaks,
         ([ESC] | [ESC, ESC | 0xc2..=0xf4, ..], _) => fit(&pending[1..], byte),
 
@@ -47,7 +49,9 @@ pub(super) fn fit(pending: &[u8], byte: u8) -> Fit {
         ([ESC, ..], _) => Fit::Breaks,
 
         // The first byte of a character in UTF-8 tells its length.
-        ([first, ..], 0x80..=0xbf) if pending.len() + 1 < first.leading_ones() as usize => Fit::Continues,
+        ([first, ..], 0x80..=0xbf) if pending.len() + 1 < first.leading_ones() as usize => {
+            Fit::Continues
+        }
         (_, 0x80..=0xbf) => Fit::Ends,
         _ => Fit::Breaks,
     }

@@ -15,7 +15,9 @@ fn describe(event: Event) -> String {
         Gesture::Alt(key) => format!("Alt-{}", key.label(GlyphSet::Ascii)),
         Gesture::Input(Input::Paste(text)) => format!("paste({})", text.replace('\x1b', "%")),
         Gesture::Input(Input::Click { column, row }) => format!("click({column},{row})"),
-        Gesture::Input(Input::Wheel { up, .. }) => format!("wheel({})", if up { "up" } else { "down" }),
+        Gesture::Input(Input::Wheel { up, .. }) => {
+            format!("wheel({})", if up { "up" } else { "down" })
+        }
         Gesture::RightClick { column, row } => format!("right({column},{row})"),
         other => panic!("{other:?}"),
     }
@@ -45,10 +47,16 @@ fn keys_of_all_dialects_are_decoded() {
         ("\0\x01\n\x1a\x1f", "Ctrl-Space Ctrl-A Ctrl-J Ctrl-Z Ctrl-7"),
         ("%[A%OB%[1;2C%[1;5D%Oc%Od", "Up Down Right Ctrl-Left Ctrl-Right Ctrl-Left"),
         ("%[H%OH%[1~%[7~%[F%OF%[4~%[8~", "Home Home Home Home End End End End"),
-        ("%[2~%[3~%[3;5~%[3^%[5~%[6~%[Z", "Insert Delete Ctrl-Delete Ctrl-Delete PgUp PgDn Shift-Tab"),
+        (
+            "%[2~%[3~%[3;5~%[3^%[5~%[6~%[Z",
+            "Insert Delete Ctrl-Delete Ctrl-Delete PgUp PgDn Shift-Tab",
+        ),
         ("%OP%[[B%OR%[15~%[17~%[21~%[23~%[24~", "F1 F2 F3 F5 F6 F10 F11 F12"),
         ("%[27u%[99;5u%[9;2u%[98;3u", "Esc Ctrl-C Shift-Tab Alt-b"),
-        ("%b%é%\x7f%[1;3D%[1;9D%%[D%%OD", "Alt-b Alt-é Alt-Backspace Alt-Left Alt-Left Alt-Left Alt-Left"),
+        (
+            "%b%é%\x7f%[1;3D%[1;9D%%[D%%OD",
+            "Alt-b Alt-é Alt-Backspace Alt-Left Alt-Left Alt-Left Alt-Left",
+        ),
     ] {
         assert_eq!(events(input), expected);
     }
@@ -90,7 +98,10 @@ fn escape_key_and_the_keys_after_it_are_kept() {
     assert_eq!(events("%[j%[3"), "Alt-[ j Alt-[ 3");
     assert_eq!(events("%|b%|[|A%%|%[|8"), "Esc b Esc [ A Esc Esc Alt-[ 8");
     assert_eq!(events("%%[<0;1;1M%%[200~q%[201~%\x03"), "Esc click(0,0) Esc paste(q) Esc Ctrl-C");
-    assert_eq!(events_with(PAUSE, "%[|8|j%O|j%[|:%%[|j%|[["), "Alt-[ 8 j Alt-O j Alt-[ : Esc Alt-[ j Esc [ [");
+    assert_eq!(
+        events_with(PAUSE, "%[|8|j%O|j%[|:%%[|j%|[["),
+        "Alt-[ 8 j Alt-O j Alt-[ : Esc Alt-[ j Esc [ ["
+    );
 }
 
 #[test]
@@ -108,7 +119,10 @@ fn sequence_survives_stalls() {
 #[test]
 fn overdue_rest_of_a_sequence_is_not_typed() {
     assert_eq!(events_with(PAUSE, "%|[D%|[20|0~q%[201~"), "Esc Left Esc paste(q)");
-    assert_eq!(events_with(Duration::from_secs(1), "%[|A%[1;|5D%[<35;1|0;5M"), "Alt-[ Up Ctrl-Left");
+    assert_eq!(
+        events_with(Duration::from_secs(1), "%[|A%[1;|5D%[<35;1|0;5M"),
+        "Alt-[ Up Ctrl-Left"
+    );
     assert_eq!(events_with(Duration::from_secs(5), "%[2|00~q%[201~"), "Alt-[ 2 paste(q)");
 }
 
@@ -119,7 +133,9 @@ fn paste_waits_for_its_end() {
 
 #[test]
 fn ctrl_c_abandons_an_unfinished_paste() {
-    for input in ["%[200~a|\x03|\x03|j", "%[200~a|\x03\x03|j", "%[200~a\x03|\x03|j", "%[200~a\x03\x03|j"] {
+    for input in
+        ["%[200~a|\x03|\x03|j", "%[200~a|\x03\x03|j", "%[200~a\x03|\x03|j", "%[200~a\x03\x03|j"]
+    {
         assert_eq!(events(input), "Ctrl-C Ctrl-C j", "{input:?}");
     }
 }

@@ -26,7 +26,11 @@ impl Events {
     /// Returns the events that arrive within `wait`, as soon as there is any input.
     pub(super) fn read(&mut self, wait: Duration) -> io::Result<Vec<Event>> {
         match self.feed_splitter(wait) {
-            Err(error) if !matches!(error.kind(), ErrorKind::Interrupted | ErrorKind::WouldBlock) => Err(error),
+            Err(error)
+                if !matches!(error.kind(), ErrorKind::Interrupted | ErrorKind::WouldBlock) =>
+            {
+                Err(error)
+            }
             _ => Ok(self.splitter.take()),
         }
     }

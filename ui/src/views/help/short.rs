@@ -20,7 +20,8 @@ struct Entry {
     keys: Vec<String>,
     summary: &'static str,
     scope: Scope,
-    /// Whether the menu lists the key too, which means that it acts on the network rather than on the view.
+    /// Whether the menu lists the key too, which means that it acts on the network rather than on
+    /// the view.
     is_in_menu: bool,
 }
 
@@ -32,7 +33,8 @@ enum Line<'a> {
 fn entries(ctx: &RenderContext<'_>, view: ViewId, can_filter: bool) -> Vec<Entry> {
     let mode = ctx.ui.screen_mode();
     let has_its_key = |binding: &KeyBinding| {
-        binding.keys.first().and_then(|key| ctx.keys.lookup(*key, mode, ctx.ui.key_context())) == Some(binding.action)
+        binding.keys.first().and_then(|key| ctx.keys.lookup(*key, mode, ctx.ui.key_context()))
+            == Some(binding.action)
     };
     let works = |binding: &&KeyBinding| match binding.action {
         _ if !binding.is_enabled(mode, ctx.ui.key_context()) || !has_its_key(binding) => false,
@@ -57,7 +59,12 @@ fn entries(ctx: &RenderContext<'_>, view: ViewId, can_filter: bool) -> Vec<Entry
         let key = key.label(ctx.glyphs.set);
         match entries.iter_mut().find(|entry| entry.summary == summary) {
             Some(entry) => entry.keys.push(key),
-            None => entries.push(Entry { keys: vec![key], summary, scope: binding.scope, is_in_menu: binding.menu.is_some() }),
+            None => entries.push(Entry {
+                keys: vec![key],
+                summary,
+                scope: binding.scope,
+                is_in_menu: binding.menu.is_some(),
+            }),
         }
     }
     // The keys of the stage are the ones that a presenter looks for.
@@ -68,21 +75,34 @@ fn entries(ctx: &RenderContext<'_>, view: ViewId, can_filter: bool) -> Vec<Entry
 /// Arranges entries in columns, to be read from top to bottom.
 fn section<'a>(heading: String, entries: &[&'a Entry], columns: usize) -> Vec<Line<'a>> {
     let rows = entries.len().div_ceil(columns);
-    let lines = (0..rows).map(|row| Line::Entries(entries.iter().skip(row).step_by(rows).copied().collect()));
+    let lines = (0..rows)
+        .map(|row| Line::Entries(entries.iter().skip(row).step_by(rows).copied().collect()));
     (rows > 0).then_some(Line::Heading(heading)).into_iter().chain(lines).collect()
 }
 
-pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, view: ViewId, can_filter: bool, scroll: &mut Scroll) {
+pub(super) fn draw(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    view: ViewId,
+    can_filter: bool,
+    scroll: &mut Scroll,
+) {
     let theme = ctx.theme;
     let more = ctx.key_label(Action::Help).map(|key| format!("{key} again: all keys and words"));
     let note = ctx.join([more, Some("Esc closes".to_owned())]);
     let inside = ctx.frame(area, "Help", &note);
 
     let entries = entries(ctx, view, can_filter);
-    let (actions, others): (Vec<&Entry>, Vec<&Entry>) = entries.iter().partition(|entry| entry.is_in_menu);
-    let (local, general): (Vec<&Entry>, Vec<&Entry>) = others.into_iter().partition(|entry| entry.scope != Scope::Everywhere);
+    let (actions, others): (Vec<&Entry>, Vec<&Entry>) =
+        entries.iter().partition(|entry| entry.is_in_menu);
+    let (local, general): (Vec<&Entry>, Vec<&Entry>) =
+        others.into_iter().partition(|entry| entry.scope != Scope::Everywhere);
     let columns = usize::from((inside.width / ENTRY).clamp(1, MAX_COLUMNS));
-    let here = if ctx.ui.stage().is_some() { "On the stage".to_owned() } else { format!("In {}", view.title(ctx.snapshot)) };
+    let here = if ctx.ui.stage().is_some() {
+        "On the stage".to_owned()
+    } else {
+        format!("In {}", view.title(ctx.snapshot))
+    };
     let mut lines = section(here, &local, columns);
     lines.extend(section("Actions".to_owned(), &actions, columns));
     lines.extend(section("Everywhere".to_owned(), &general, columns));

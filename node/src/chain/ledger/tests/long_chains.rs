@@ -19,7 +19,10 @@ fn busy_chain(blocks: u64) -> Builder {
 fn restarted(chain: &Builder, first_block: u64) -> Node {
     let headers = chain.blocks[1..].iter().map(|block| block.header).collect();
     let stored = Stored { first_block, ..Stored::new(headers, chain.tip(), chain.state.clone()) };
-    let store = chain.blocks[first_block as usize..].iter().map(|block| (block.id(), Arc::clone(block))).collect();
+    let store = chain.blocks[first_block as usize..]
+        .iter()
+        .map(|block| (block.id(), Arc::clone(block)))
+        .collect();
     Node { ledger: Ledger::restore(easy_spec(), stored).unwrap(), store, ..Node::new(easy_spec()) }
 }
 
@@ -114,7 +117,12 @@ fn history_needs_only_blocks_with_payments_since_the_account_was_new() {
     let chain = busy_chain(300);
     let mut node = Node::new(easy_spec());
     node.add(&chain.blocks[1..]);
-    let heights = |account| node.ledger.blocks_concerning(account, u64::MAX).map(|(height, _)| height).collect::<Vec<_>>();
+    let heights = |account| {
+        node.ledger
+            .blocks_concerning(account, u64::MAX)
+            .map(|(height, _)| height)
+            .collect::<Vec<_>>()
+    };
 
     assert_eq!(heights(AccountId([10 + 97; 32])), [298, 295, 292], "it was paid in block 292");
     assert_eq!(heights(AccountId([200; 32])), [] as [u64; 0]);

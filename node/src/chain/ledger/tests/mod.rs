@@ -16,7 +16,9 @@ impl Ledger {
     /// Missing bodies of all branches, the heaviest branch first.
     fn missing_bodies(&self, window: usize, count: usize) -> Vec<BlockId> {
         let mut missing = Vec::new();
-        for (id, _) in self.branches().flat_map(|branch| branch.missing_bodies(window).collect::<Vec<_>>()) {
+        for (id, _) in
+            self.branches().flat_map(|branch| branch.missing_bodies(window).collect::<Vec<_>>())
+        {
             if !missing.contains(&id) && missing.len() < count {
                 missing.push(id);
             }
@@ -37,7 +39,13 @@ struct Node {
 
 impl Node {
     fn new(spec: Arc<ChainSpec>) -> Self {
-        Self { ledger: Ledger::new(spec), store: BTreeMap::new(), connected: Vec::new(), loads: 0, replays: 0 }
+        Self {
+            ledger: Ledger::new(spec),
+            store: BTreeMap::new(),
+            connected: Vec::new(),
+            loads: 0,
+            replays: 0,
+        }
     }
 
     fn headers(&mut self, blocks: &[Arc<Block>]) {
@@ -61,7 +69,10 @@ impl Node {
                     }
                 }
                 Need::Validate(job) => {
-                    assert!(matches!(self.ledger.next_need(), Need::Nothing), "there is one job at a time");
+                    assert!(
+                        matches!(self.ledger.next_need(), Need::Nothing),
+                        "there is one job at a time"
+                    );
                     self.replays += usize::from(!job.check_signatures);
                     let verdict = job.run();
                     let connected = self.ledger.connect(&verdict);
@@ -87,7 +98,11 @@ impl Node {
     fn reorgs(&self) -> Vec<&Reorg> {
         let reorg = |connected: &'_ _| matches!(connected, Connected::Tip { reorg: Some(_), .. });
         let reorgs = self.connected.iter().filter(|connected| reorg(connected));
-        reorgs.filter_map(|connected| if let Connected::Tip { reorg, .. } = connected { reorg.as_ref() } else { None }).collect()
+        reorgs
+            .filter_map(|connected| {
+                if let Connected::Tip { reorg, .. } = connected { reorg.as_ref() } else { None }
+            })
+            .collect()
     }
 }
 

@@ -23,7 +23,9 @@ fn tip_changes_only_for_more_work() {
     assert_eq!(reorgs.len(), 1);
     assert_eq!((reorgs[0].fork, reorgs[0].fork_height, reorgs[0].depth), (a.blocks[1].id(), 1, 3));
     assert_eq!(ids(&reorgs[0].disconnected), ids(&a.blocks[2..]));
-    let Some(Connected::Tip { connected, .. }) = node.connected.last() else { panic!("expected a new tip") };
+    let Some(Connected::Tip { connected, .. }) = node.connected.last() else {
+        panic!("expected a new tip")
+    };
     assert_eq!(ids(connected), ids(&b.blocks[2..]));
     assert_eq!(supply(node.ledger.state()), 20 * 1_000_000 + 5 * 50);
     // The first branch can become the main chain again.
@@ -45,7 +47,10 @@ fn deep_reorg_replays_blocks_from_a_checkpoint() {
     node.ledger.bodies.set_limits(50, usize::MAX);
     node.add(&a.blocks[1..]);
     assert_eq!(node.loads, 0);
-    assert!(node.ledger.body(&a.blocks[600].id()).is_none() && node.ledger.has_body(&a.blocks[600].id()));
+    assert!(
+        node.ledger.body(&a.blocks[600].id()).is_none()
+            && node.ledger.has_body(&a.blocks[600].id())
+    );
     node.headers(&b.blocks[601..]);
     for block in &b.blocks[601..] {
         node.ledger.insert_body(block.id(), Arc::clone(block));
@@ -94,7 +99,9 @@ fn bodies_of_a_possible_main_chain_are_evicted_last() {
         node.ledger.stored(&block.id());
     }
     node.add(&b.blocks[40..]);
-    let Some(Connected::Tip { connected, .. }) = node.connected.last() else { panic!("expected a new tip") };
+    let Some(Connected::Tip { connected, .. }) = node.connected.last() else {
+        panic!("expected a new tip")
+    };
     assert_eq!(ids(connected), ids(&b.blocks[1..]));
 }
 
@@ -110,7 +117,9 @@ fn deep_reorg_reports_every_block() {
     let reorgs = node.reorgs();
     assert_eq!((reorgs.len(), reorgs[0].depth, reorgs[0].fork_height), (1, 300, 0));
     assert_eq!(ids(&reorgs[0].disconnected), ids(&a.blocks[1..]));
-    let Some(Connected::Tip { connected, .. }) = node.connected.last() else { panic!("expected a new tip") };
+    let Some(Connected::Tip { connected, .. }) = node.connected.last() else {
+        panic!("expected a new tip")
+    };
     assert_eq!(ids(connected), ids(&b.blocks[1..]));
 }
 
@@ -135,7 +144,11 @@ fn invalid_block_invalidates_its_descendants() {
         node.ledger.insert_body(block.id(), Arc::clone(block));
     }
     node.run();
-    assert!(node.connected.iter().any(|connected| matches!(connected, Connected::Invalid(BlockError::WrongStateRoot))));
+    assert!(
+        node.connected
+            .iter()
+            .any(|connected| matches!(connected, Connected::Invalid(BlockError::WrongStateRoot)))
+    );
     assert!(bad.blocks[10..].iter().all(|block| node.ledger.is_invalid(&block.id())));
     assert!(!node.ledger.is_invalid(&bad.blocks[9].id()));
     assert_eq!(node.ledger.tip().id, b.tip(), "the valid branch with the most work");
@@ -152,7 +165,8 @@ fn tip_stays_if_the_heavier_branch_is_invalid() {
     let mut a = Builder::new(easy_spec());
     a.grow(4, 1);
     let mut bad = a.fork_at(2);
-    let wrong = bad.job(vec![pay(0, 0, 1, 1)], 3).build(bad.blocks[2].header.time + BLOCK_TIME).block;
+    let wrong =
+        bad.job(vec![pay(0, 0, 1, 1)], 3).build(bad.blocks[2].header.time + BLOCK_TIME).block;
     bad.blocks.push(with_header(&wrong, |header| header.state_root = Hash256([1; 32])));
     bad.grow(9, 3);
     let mut node = Node::new(easy_spec());

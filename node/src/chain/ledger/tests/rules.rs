@@ -22,7 +22,10 @@ fn blocks_extend_the_chain() {
     assert_eq!(node.ledger.at_height(u64::MAX), None);
     assert!(node.reorgs().is_empty());
     let job = node.ledger.mining_job(AccountId([4; 32]));
-    assert_eq!((job.parent_id, job.difficulty(0), job.earliest_time), (builder.tip(), 1, builder.blocks[25].header.time + 1));
+    assert_eq!(
+        (job.parent_id, job.difficulty(0), job.earliest_time),
+        (builder.tip(), 1, builder.blocks[25].header.time + 1)
+    );
 }
 
 #[test]
@@ -36,7 +39,8 @@ fn long_chain_is_validated_in_any_order_of_arrival() {
     }
     assert_eq!(node.ledger.tip().height, 0);
     assert_eq!(node.ledger.best_header().id, builder.tip());
-    let by_id: BTreeMap<BlockId, Arc<Block>> = blocks.iter().map(|block| (block.id(), Arc::clone(block))).collect();
+    let by_id: BTreeMap<BlockId, Arc<Block>> =
+        blocks.iter().map(|block| (block.id(), Arc::clone(block))).collect();
     let mut rounds = 0;
     loop {
         let missing = node.ledger.missing_bodies(1_024, 100);
@@ -48,7 +52,10 @@ fn long_chain_is_validated_in_any_order_of_arrival() {
         missing.sort_unstable_by_key(|id| id.0[31]);
         for id in missing {
             assert!(node.ledger.insert_body(id, Arc::clone(&by_id[&id])));
-            assert!(!node.ledger.insert_body(id, Arc::clone(&by_id[&id])), "the ledger has it already");
+            assert!(
+                !node.ledger.insert_body(id, Arc::clone(&by_id[&id])),
+                "the ledger has it already"
+            );
             node.run();
         }
         rounds += 1;
@@ -59,7 +66,11 @@ fn long_chain_is_validated_in_any_order_of_arrival() {
     assert!(node.ledger.states.len() < 150, "{} states", node.ledger.states.len());
     assert!(node.ledger.bodies.len() <= crate::chain::limits::MAX_BODIES);
     let locator = node.ledger.locator(&builder.tip());
-    assert!(locator.len() < 30 && locator[0] == builder.tip() && locator.last() == Some(&builder.blocks[0].id()));
+    assert!(
+        locator.len() < 30
+            && locator[0] == builder.tip()
+            && locator.last() == Some(&builder.blocks[0].id())
+    );
     assert_eq!(locator[..10], ids(&blocks[4_990..]).into_iter().rev().collect::<Vec<_>>());
 }
 
@@ -79,9 +90,19 @@ fn missing_bodies_are_limited_by_the_window() {
     node.run();
     assert_eq!(node.ledger.tip().height, 2);
     assert_eq!(node.ledger.missing_bodies(5, 100), id[3..8]);
-    assert!(node.ledger.has_body(&id[0]) && node.ledger.has_body(&id[2]) && !node.ledger.has_body(&id[3]));
-    assert!(!node.ledger.insert_body(id[5], Arc::clone(&builder.blocks[6])), "the header does not match");
-    assert!(!node.ledger.insert_body(BlockId([1; 32]), Arc::clone(&builder.blocks[6])), "the header is unknown");
+    assert!(
+        node.ledger.has_body(&id[0])
+            && node.ledger.has_body(&id[2])
+            && !node.ledger.has_body(&id[3])
+    );
+    assert!(
+        !node.ledger.insert_body(id[5], Arc::clone(&builder.blocks[6])),
+        "the header does not match"
+    );
+    assert!(
+        !node.ledger.insert_body(BlockId([1; 32]), Arc::clone(&builder.blocks[6])),
+        "the header is unknown"
+    );
 }
 
 #[test]
@@ -125,7 +146,9 @@ fn invalid_headers_are_rejected() {
     let mut node = Node::new(easy_spec());
     node.add(&builder.blocks[1..]);
     let next = builder.clone().mine(Vec::new(), 1);
-    let mut insert = |now: u64, change: &dyn Fn(&mut Header)| node.ledger.insert_header(&with_header(&next, change).header, now);
+    let mut insert = |now: u64, change: &dyn Fn(&mut Header)| {
+        node.ledger.insert_header(&with_header(&next, change).header, now)
+    };
     let invalid = |rule| Err(HeaderError::Invalid(rule));
     for value in [0, 2, u16::MAX] {
         assert_eq!(insert(NOW, &|header| header.version = value), invalid(HeaderRule::Version));
@@ -134,7 +157,10 @@ fn invalid_headers_are_rejected() {
         assert_eq!(insert(NOW, &|header| header.height = value), invalid(HeaderRule::Height));
     }
     for value in [0, 2, u64::MAX] {
-        assert_eq!(insert(NOW, &|header| header.difficulty = value), invalid(HeaderRule::Difficulty));
+        assert_eq!(
+            insert(NOW, &|header| header.difficulty = value),
+            invalid(HeaderRule::Difficulty)
+        );
     }
     assert_eq!(insert(NOW, &|header| header.stream = 1), invalid(HeaderRule::Stream));
     // Block 7 has the median time of blocks 2 to 12.
@@ -143,11 +169,20 @@ fn invalid_headers_are_rejected() {
     assert_eq!(insert(NOW, &|header| header.time = median), not_after_median.clone());
     assert_eq!(insert(NOW, &|header| header.time = 0), not_after_median);
     let unknown = BlockId([1; 32]);
-    assert_eq!(insert(NOW, &|header| header.parent = unknown), Err(HeaderError::UnknownParent(unknown)));
+    assert_eq!(
+        insert(NOW, &|header| header.parent = unknown),
+        Err(HeaderError::UnknownParent(unknown))
+    );
     let time = next.header.time;
     let now = time - MAX_FUTURE_MS;
-    assert_eq!(insert(now - 1, &|_| {}), Err(HeaderError::FromTheFuture { time, now: now - 1, allowed: 120_000 }));
-    assert!(matches!(insert(0, &|header| header.time = u64::MAX), Err(HeaderError::FromTheFuture { .. })));
+    assert_eq!(
+        insert(now - 1, &|_| {}),
+        Err(HeaderError::FromTheFuture { time, now: now - 1, allowed: 120_000 })
+    );
+    assert!(matches!(
+        insert(0, &|header| header.time = u64::MAX),
+        Err(HeaderError::FromTheFuture { .. })
+    ));
     assert_eq!(insert(now, &|_| {}), Ok(()));
     assert_eq!(insert(now, &|_| {}), Ok(()));
     assert_eq!(insert(NOW, &|header| header.time = median + 1), Ok(()));
@@ -163,7 +198,10 @@ fn insufficient_proof_of_work_is_rejected() {
     let nonce = good.header.seal.number();
     assert!(nonce > 0);
     let unsealed = with_header(&good, |header| header.seal = Seal::Work { nonce: 0 });
-    assert_eq!(ledger.insert_header(&unsealed.header, NOW), Err(HeaderError::Invalid(HeaderRule::Seal)));
+    assert_eq!(
+        ledger.insert_header(&unsealed.header, NOW),
+        Err(HeaderError::Invalid(HeaderRule::Seal))
+    );
     assert_eq!(ledger.insert_header(&good.header, NOW), Ok(()));
     assert_eq!(ledger.work(&good.id()), Some(2_000));
 }
@@ -176,7 +214,8 @@ fn headers_after_returns_the_main_chain() {
     b.grow(15, 2);
     let mut node = Node::new(easy_spec());
     node.add(&a.blocks[1..]);
-    let heights = |headers: Vec<Header>| headers.iter().map(|header| header.height).collect::<Vec<_>>();
+    let heights =
+        |headers: Vec<Header>| headers.iter().map(|header| header.height).collect::<Vec<_>>();
     assert_eq!(heights(node.ledger.headers_after(&[], 5)), [1, 2, 3, 4, 5]);
     let mut other = Node::new(easy_spec());
     other.add(&b.blocks[1..]);
@@ -230,9 +269,11 @@ fn extend(ledger: &mut Ledger, job: &crate::chain::MiningJob, now: u64) {
     assert_eq!(ledger.tip().height, height + 1);
 }
 
-/// A chain with a difficulty of 50 and blocks at regular intervals, `pause` milliseconds after genesis, and its time.
+/// A chain with a difficulty of 50 and blocks at regular intervals, `pause` milliseconds after
+/// genesis, and its time.
 fn regular_chain(block_time_ms: u64, height: u64, pause: u64) -> (Ledger, u64) {
-    let spec = Arc::new(ChainSpec { initial_difficulty: 50, block_time_ms, ..(*easy_spec()).clone() });
+    let spec =
+        Arc::new(ChainSpec { initial_difficulty: 50, block_time_ms, ..(*easy_spec()).clone() });
     let mut ledger = Ledger::new(spec);
     let mut now = ledger.tip().time + pause;
     for _ in 0..height {
@@ -268,7 +309,10 @@ fn blocks_on_request_do_not_raise_the_difficulty_of_a_new_chain() {
         let (mut ledger, mut now) = regular_chain(block_time_ms, height, 1_000_000);
         for count in [50, 50, 100] {
             let next = request_blocks(&mut ledger, 50, count, &mut now);
-            assert!((15..=65).contains(&next), "{next} instead of 50 after {count} blocks on {height}");
+            assert!(
+                (15..=65).contains(&next),
+                "{next} instead of 50 after {count} blocks on {height}"
+            );
         }
     }
 }
@@ -291,7 +335,8 @@ fn a_thousand_blocks_on_request_leave_the_difficulty_where_it_was() {
 
 #[test]
 fn blocks_on_request_are_counted_before_they_raise_the_difficulty() {
-    for (block_time_ms, expected) in [(1_000, 300..=300), (5_000, 300..=300), (10_000, 4..=6), (60_000, 4..=6), (600_000, 4..=6)]
+    for (block_time_ms, expected) in
+        [(1_000, 300..=300), (5_000, 300..=300), (10_000, 4..=6), (60_000, 4..=6), (600_000, 4..=6)]
     {
         let (mut ledger, mut now) = regular_chain(block_time_ms, 12, 0);
         let usual = ledger.difficulty();
@@ -303,7 +348,10 @@ fn blocks_on_request_are_counted_before_they_raise_the_difficulty() {
         let job = ledger.mining_job(AccountId([2; 32]));
         extend(&mut ledger, &job, now);
         let next = ledger.difficulty();
-        assert!(next <= highest + highest / 50, "{next} after {count} blocks and a regular one, more than {highest}");
+        assert!(
+            next <= highest + highest / 50,
+            "{next} after {count} blocks and a regular one, more than {highest}"
+        );
     }
 }
 

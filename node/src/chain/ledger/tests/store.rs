@@ -9,13 +9,20 @@ fn ledger_is_restored_from_stored_headers() {
     a.grow(40, 1);
     let mut b = a.fork_at(30);
     b.grow(15, 2);
-    let headers = |blocks: &[Arc<Block>]| blocks.iter().map(|block| block.header).collect::<Vec<_>>();
-    let stored: BTreeMap<_, _> = a.blocks.iter().chain(&b.blocks).map(|block| (block.id(), Arc::clone(block))).collect();
-    let ledger = Ledger::restore(easy_spec(), Stored::new(headers(&a.blocks[1..]), a.tip(), a.state.clone())).unwrap();
+    let headers =
+        |blocks: &[Arc<Block>]| blocks.iter().map(|block| block.header).collect::<Vec<_>>();
+    let stored: BTreeMap<_, _> =
+        a.blocks.iter().chain(&b.blocks).map(|block| (block.id(), Arc::clone(block))).collect();
+    let ledger = Ledger::restore(
+        easy_spec(),
+        Stored::new(headers(&a.blocks[1..]), a.tip(), a.state.clone()),
+    )
+    .unwrap();
     assert_eq!(ledger.tip().id, a.tip());
     assert_eq!(ledger.state().root(), a.state.root());
     assert!(a.blocks.iter().all(|block| ledger.has_body(&block.id())));
-    let mut node = Node { ledger, store: stored.clone(), connected: Vec::new(), loads: 0, replays: 0 };
+    let mut node =
+        Node { ledger, store: stored.clone(), connected: Vec::new(), loads: 0, replays: 0 };
     node.run();
     assert!(node.connected.is_empty() && node.loads == 0);
     // A reorg undoes blocks, and replays none.
@@ -25,16 +32,22 @@ fn ledger_is_restored_from_stored_headers() {
 
     // Stored blocks of a heavier branch are validated.
     let all = [headers(&a.blocks[1..]), headers(&b.blocks[31..])].concat();
-    let ledger = Ledger::restore(easy_spec(), Stored::new(all.clone(), a.tip(), a.state.clone())).unwrap();
+    let ledger =
+        Ledger::restore(easy_spec(), Stored::new(all.clone(), a.tip(), a.state.clone())).unwrap();
     let mut node = Node { ledger, store: stored, connected: Vec::new(), loads: 0, replays: 0 };
     node.run();
     assert_eq!(node.ledger.tip().id, b.tip());
 
     let genesis = a.blocks[0].id();
-    let empty = Ledger::restore(easy_spec(), Stored::new(Vec::new(), genesis, Builder::new(easy_spec()).state)).unwrap();
+    let empty = Ledger::restore(
+        easy_spec(),
+        Stored::new(Vec::new(), genesis, Builder::new(easy_spec()).state),
+    )
+    .unwrap();
     assert_eq!(empty.tip().height, 0);
-    let restore =
-        |headers: Vec<Header>, tip, state: &State| Ledger::restore(easy_spec(), Stored::new(headers, tip, state.clone())).err();
+    let restore = |headers: Vec<Header>, tip, state: &State| {
+        Ledger::restore(easy_spec(), Stored::new(headers, tip, state.clone())).err()
+    };
     let damaged = |error| matches!(error, Some(RestoreError::Damaged(_)));
     assert!(damaged(restore(all.clone(), b.tip(), &a.state)));
     assert!(damaged(restore(all.clone(), BlockId([1; 32]), &a.state)));
@@ -49,7 +62,9 @@ fn ledger_is_restored_from_stored_headers() {
     assert!(damaged(restore(high, a.tip(), &a.state)));
     let other = Builder::new(Arc::new(ChainSpec { reward: 51, ..(*easy_spec()).clone() }));
     let wrong_genesis = |error| matches!(error, Some(RestoreError::WrongGenesis { .. }));
-    assert!(wrong_genesis(Ledger::restore(Arc::clone(&other.spec), Stored::new(all, a.tip(), a.state.clone())).err()));
+    assert!(wrong_genesis(
+        Ledger::restore(Arc::clone(&other.spec), Stored::new(all, a.tip(), a.state.clone())).err()
+    ));
     assert!(wrong_genesis(restore(Vec::new(), other.tip(), &other.state)));
 }
 
@@ -133,7 +148,10 @@ fn validation_waits_while_too_much_is_not_stored() {
         }
         let height = node.ledger.tip().height as usize;
         builder.blocks[1..=height].iter().for_each(|block| node.ledger.stored(&block.id()));
-        assert!(node.ledger.bodies.len() <= 12, "genesis, the next body, and half of the limit of stored ones");
+        assert!(
+            node.ledger.bodies.len() <= 12,
+            "genesis, the next body, and half of the limit of stored ones"
+        );
         height
     };
     assert_eq!(validate(&builder.blocks[1..]), 20);
@@ -151,8 +169,14 @@ fn unvalidated_bodies_stay_within_the_limit() {
         // Without the first one they cannot be validated, and the highest are evicted.
         let missing = node.ledger.missing_bodies(1_024, 1_024);
         for id in missing.iter().skip(1) {
-            node.ledger.insert_body(*id, Arc::clone(&builder.blocks[node.ledger.header(id).unwrap().height as usize]));
-            assert!(node.ledger.bodies.len() <= 34, "16 unvalidated and 16 validated ones, and a new one of each");
+            node.ledger.insert_body(
+                *id,
+                Arc::clone(&builder.blocks[node.ledger.header(id).unwrap().height as usize]),
+            );
+            assert!(
+                node.ledger.bodies.len() <= 34,
+                "16 unvalidated and 16 validated ones, and a new one of each"
+            );
         }
         let Some(first) = missing.first() else { break };
         let height = node.ledger.header(first).unwrap().height;
@@ -166,11 +190,23 @@ fn unvalidated_bodies_stay_within_the_limit() {
 fn knowledge(ledger: &Ledger) -> impl PartialEq + std::fmt::Debug + use<> {
     let block = |index: Index| {
         let entry = ledger.tree.get(index);
-        let flags = [entry.validated, entry.invalid, entry.is_rival, entry.stored, entry.in_memory, entry.requested];
+        let flags = [
+            entry.validated,
+            entry.invalid,
+            entry.is_rival,
+            entry.stored,
+            entry.in_memory,
+            entry.requested,
+        ];
         (entry.id, (flags, ledger.states.get(index).is_some()))
     };
     let blocks: BTreeMap<_, _> = ledger.tree.after(GENESIS).into_iter().map(block).collect();
-    (blocks, ledger.tip(), ledger.final_block(), ledger.branches().map(|branch| branch.tip()).collect::<Vec<_>>())
+    (
+        blocks,
+        ledger.tip(),
+        ledger.final_block(),
+        ledger.branches().map(|branch| branch.tip()).collect::<Vec<_>>(),
+    )
 }
 
 #[test]
@@ -183,7 +219,11 @@ fn reopened_ledger_knows_what_a_restored_one_knows() {
         for (fork, length) in [(2, 3), (5, 4), (11, 5)] {
             let mut branch = main.fork_at(fork);
             branch.grow(length, fork as u8 + 2);
-            if fork < 11 { node.add(&branch.blocks[1..]) } else { node.headers(&branch.blocks[1..]) }
+            if fork < 11 {
+                node.add(&branch.blocks[1..])
+            } else {
+                node.headers(&branch.blocks[1..])
+            }
         }
         node.add(&main.blocks[1..]);
         let finalized = final_height.map(|height: usize| main.blocks[height].id());
@@ -204,9 +244,15 @@ fn final_block_that_an_earlier_release_has_left_is_wanted_back() {
     main.grow(4, 1);
     let left = main.fork_at(2).mine(Vec::new(), 2);
     let headers = main.blocks[1..].iter().chain([&left]).map(|block| block.header).collect();
-    let stored = Stored { finalized: Some(left.id()), ..Stored::new(headers, main.tip(), main.state.clone()) };
+    let stored = Stored {
+        finalized: Some(left.id()),
+        ..Stored::new(headers, main.tip(), main.state.clone())
+    };
     let ledger = Ledger::restore(easy_spec(), stored).unwrap();
-    assert_eq!((ledger.wanted(), ledger.branches().next().map(|branch| branch.tip().id)), (&[left.id()][..], Some(left.id())));
+    assert_eq!(
+        (ledger.wanted(), ledger.branches().next().map(|branch| branch.tip().id)),
+        (&[left.id()][..], Some(left.id()))
+    );
 }
 
 #[test]
@@ -217,9 +263,14 @@ fn side_branch_across_the_first_block_is_forgotten_after_a_restart() {
     side.grow(10, 2);
     main.grow(15, 1);
 
-    let headers = main.blocks[1..].iter().chain(&side.blocks[6..]).map(|block| block.header).collect();
+    let headers =
+        main.blocks[1..].iter().chain(&side.blocks[6..]).map(|block| block.header).collect();
     let snapshot = Some(Snapshot { id: side.blocks[8].id(), state: side.fork_at(8).state });
-    let stored = Stored { first_block: 10, snapshot, ..Stored::new(headers, main.tip(), main.state.clone()) };
+    let stored = Stored {
+        first_block: 10,
+        snapshot,
+        ..Stored::new(headers, main.tip(), main.state.clone())
+    };
     let mut ledger = Ledger::restore(easy_spec(), stored).unwrap();
 
     ledger.prune([]);

@@ -7,7 +7,8 @@ use tokio::time::timeout;
 
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Returns a socket whose peer has not read yet, the peer, and how many bytes the system's buffers took.
+/// Returns a socket whose peer has not read yet, the peer, and how many bytes the system's buffers
+/// took.
 async fn filled() -> (TcpStream, TcpStream, usize) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     // With the default of macOS, the peer would have room for all that the first write takes.
@@ -17,7 +18,9 @@ async fn filled() -> (TcpStream, TcpStream, usize) {
     let (mut socket, _) = listener.accept().await.unwrap();
     let mut written = 0;
     let bytes = vec![7; 1 << 20];
-    while let Poll::Ready(count) = poll_fn(|cx| Poll::Ready(Pin::new(&mut socket).poll_write(cx, &bytes))).await {
+    while let Poll::Ready(count) =
+        poll_fn(|cx| Poll::Ready(Pin::new(&mut socket).poll_write(cx, &bytes))).await
+    {
         written += count.unwrap();
     }
     (socket, peer, written)
@@ -45,7 +48,8 @@ async fn close(socket: TcpStream, reason: DisconnectReason, stalled: Duration) {
 /// Returns how many bytes the peer reads, and how the stream ends.
 async fn read_to_end(mut peer: TcpStream) -> (usize, io::Result<usize>) {
     let mut bytes = Vec::new();
-    let ended = timeout(TIMEOUT, peer.read_to_end(&mut bytes)).await.expect("the connection stays open");
+    let ended =
+        timeout(TIMEOUT, peer.read_to_end(&mut bytes)).await.expect("the connection stays open");
     (bytes.len(), ended)
 }
 
@@ -73,11 +77,14 @@ async fn orderly_close_becomes_a_reset_when_the_peer_never_reads() {
         return;
     }
     let (socket, peer, written) = filled().await;
-    let ends = [peer.peer_addr(), peer.local_addr()].map(|end| format!(":{:04X}", end.unwrap().port()));
+    let ends =
+        [peer.peer_addr(), peer.local_addr()].map(|end| format!(":{:04X}", end.unwrap().port()));
     close(socket, DisconnectReason::UserRequest, Duration::from_millis(100)).await;
     let released = async {
         // The columns after the number are the local and the remote address.
-        let is_ours = |line: &str| line.split_whitespace().skip(1).zip(&ends).all(|(address, end)| address.ends_with(end));
+        let is_ours = |line: &str| {
+            line.split_whitespace().skip(1).zip(&ends).all(|(address, end)| address.ends_with(end))
+        };
         while std::fs::read_to_string("/proc/net/tcp").unwrap().lines().any(is_ours) {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }

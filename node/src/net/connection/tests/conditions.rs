@@ -48,9 +48,12 @@ async fn latency_applies_to_one_direction() {
 
 #[tokio::test(start_paused = true)]
 async fn ping_is_sent_between_the_chunks_of_a_block() {
-    let (one, mut two) = conditioned(LinkConditions { bandwidth: Some(1_000_000), ..Default::default() }).await;
+    let (one, mut two) =
+        conditioned(LinkConditions { bandwidth: Some(1_000_000), ..Default::default() }).await;
     let block = block(5_000);
-    for (capabilities, first) in [(Capabilities::default(), &block), (Capabilities::CHUNKS, &ping(1))] {
+    for (capabilities, first) in
+        [(Capabilities::default(), &block), (Capabilities::CHUNKS, &ping(1))]
+    {
         one.handle.set_capabilities(capabilities);
         two.request_blocks(1);
         one.send(&block, Normal);
@@ -70,7 +73,12 @@ async fn limited_bandwidth_applies_to_all_peers_together() {
     let mut receivers = Vec::new();
     for seed in 0..2 {
         let ((left, one), (right, two)) = noise_connection(1 << 20).await;
-        let handle = ConnectionHandle::new(Arc::default(), Arc::clone(&uplink), LinkConditions::default(), seed);
+        let handle = ConnectionHandle::new(
+            Arc::default(),
+            Arc::clone(&uplink),
+            LinkConditions::default(),
+            seed,
+        );
         let one = Endpoint::start_with(handle, left, one.channel, Direction::Outbound, None);
         let two = Endpoint::start(right, two.channel, Direction::Inbound, None);
         one.establish();
@@ -102,7 +110,8 @@ async fn bandwidth_is_exact_with_small_and_large_frames() {
     for (message, count) in [(ping(1), 1_000u64), (announcement(300), 20)] {
         let frame = encode(&message).len() as u64;
         let rate = frame * count / 2;
-        let (one, mut two) = conditioned(LinkConditions { bandwidth: Some(rate), ..Default::default() }).await;
+        let (one, mut two) =
+            conditioned(LinkConditions { bandwidth: Some(rate), ..Default::default() }).await;
         let began = Instant::now();
         for _ in 0..count {
             one.send(&message, Normal);
@@ -118,7 +127,8 @@ async fn bandwidth_is_exact_with_small_and_large_frames() {
 #[tokio::test(start_paused = true)]
 async fn urgent_messages_overtake_what_waits_for_bandwidth() {
     let frame = encode(&announcement(300)).len() as u64;
-    let (one, mut two) = conditioned(LinkConditions { bandwidth: Some(frame), ..Default::default() }).await;
+    let (one, mut two) =
+        conditioned(LinkConditions { bandwidth: Some(frame), ..Default::default() }).await;
     for _ in 0..10 {
         one.send(&announcement(300), Low);
     }
@@ -154,7 +164,8 @@ async fn cut_link_delivers_nothing_until_it_is_restored() {
     assert!(restored.elapsed() <= 2 * MS);
 }
 
-/// The urgent messages fill more than one write and have waited for a minute, but not because of the peer.
+/// The urgent messages fill more than one write and have waited for a minute, but not because of
+/// the peer.
 #[tokio::test(start_paused = true)]
 async fn time_of_a_cut_link_does_not_count_against_the_peer() {
     let (one, mut two) = conditioned(cut()).await;
@@ -223,7 +234,13 @@ async fn measured_loss_matches_the_conditions() {
 
 #[tokio::test(start_paused = true)]
 async fn messages_stay_in_order_under_all_conditions() {
-    let conditions = LinkConditions { jitter: 40 * MS, loss: 50_000, reorder: 100_000, duplicate: 100_000, ..slow(10) };
+    let conditions = LinkConditions {
+        jitter: 40 * MS,
+        loss: 50_000,
+        reorder: 100_000,
+        duplicate: 100_000,
+        ..slow(10)
+    };
     let (one, mut two) = conditioned(conditions).await;
     let sending = async {
         for nonce in 0..500 {
@@ -310,8 +327,14 @@ async fn paused_node_neither_reads_nor_writes() {
     let mut late = BytesMut::new();
     raw.channel.seal(&frame[100..], &mut late).unwrap();
     raw.stream.write_all(&late).await.unwrap();
-    assert!(timeout(Duration::from_secs(100), raw.stream.write_all(&[0; 1_000])).await.is_err(), "it still reads");
-    assert!(timeout(Duration::from_secs(100), raw.stream.read(&mut [0; 1])).await.is_err(), "it still writes");
+    assert!(
+        timeout(Duration::from_secs(100), raw.stream.write_all(&[0; 1_000])).await.is_err(),
+        "it still reads"
+    );
+    assert!(
+        timeout(Duration::from_secs(100), raw.stream.read(&mut [0; 1])).await.is_err(),
+        "it still writes"
+    );
     assert!(timeout(MS, end.next()).await.is_err(), "it still passes on input");
     end.handle.pause.set(RunMode::Running);
     assert_eq!(*end.message().await, announcement(10));
@@ -326,7 +349,8 @@ async fn pause_extends_the_handshake_deadline() {
     let began = Instant::now();
     let slot = Arc::new(PendingInbound::new(Arc::clone(&pause))).add([127, 0, 0, 1].into(), second);
     let ((left, one), _raw) = noise_connection(1_000).await;
-    let handle = ConnectionHandle::new(Arc::clone(&pause), Arc::default(), LinkConditions::default(), 1);
+    let handle =
+        ConnectionHandle::new(Arc::clone(&pause), Arc::default(), LinkConditions::default(), 1);
     let mut end = Endpoint::start_with(handle, left, one.channel, Direction::Inbound, Some(slot));
     sleep(second / 2).await;
     pause.set(RunMode::Paused);

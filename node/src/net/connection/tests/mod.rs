@@ -8,7 +8,9 @@ use crate::net::limits::REPORTED_PART;
 use crate::proto::Priority::{Critical, Low, Normal};
 use crate::proto::limits::OUTBOX_BYTES;
 use crate::proto::{Outbox, Priority};
-use crate::wire::{ErrorCode, Hello, Message, MessageKind, WireError, block_payload, chunk_header, encode};
+use crate::wire::{
+    ErrorCode, Hello, Message, MessageKind, WireError, block_payload, chunk_header, encode,
+};
 use tokio::io::DuplexStream;
 use tokio::task::JoinHandle;
 use tokio::time::{sleep, timeout};
@@ -26,7 +28,12 @@ struct Endpoint {
 }
 
 impl Endpoint {
-    fn start(stream: DuplexStream, channel: Channel, direction: Direction, pending_slot: Option<PendingSlot>) -> Self {
+    fn start(
+        stream: DuplexStream,
+        channel: Channel,
+        direction: Direction,
+        pending_slot: Option<PendingSlot>,
+    ) -> Self {
         Self::start_with(ConnectionHandle::default(), stream, channel, direction, pending_slot)
     }
 
@@ -77,7 +84,9 @@ impl Endpoint {
             match self.items.pop_front().expect("the inbox is closed").item {
                 Item::Input(input) => return input,
                 Item::Backlog(_) => {}
-                Item::Connected { .. } | Item::TransportMismatch { .. } | Item::Warning(_) => panic!("an unexpected item"),
+                Item::Connected { .. } | Item::TransportMismatch { .. } | Item::Warning(_) => {
+                    panic!("an unexpected item")
+                }
             }
         }
     }
@@ -150,7 +159,8 @@ impl Raw {
 
 async fn end_and_raw(capacity: usize, direction: Direction) -> (Endpoint, Raw) {
     let ((left, one), (right, two)) = noise_connection(capacity).await;
-    let raw = Raw { stream: right, channel: two.channel, bytes: Vec::new(), plain: BytesMut::new() };
+    let raw =
+        Raw { stream: right, channel: two.channel, bytes: Vec::new(), plain: BytesMut::new() };
     (Endpoint::start(left, one.channel, direction, None), raw)
 }
 
@@ -178,9 +188,15 @@ fn block(transactions: usize) -> Message {
         fee: 1,
         nonce: 1,
     };
-    let transaction = crate::chain::Transaction { transfer, signature: crate::chain::Signature([0; 64]) };
+    let transaction =
+        crate::chain::Transaction { transfer, signature: crate::chain::Signature([0; 64]) };
     let (genesis, _) = ChainSpec::lab().genesis();
-    Message::Block { block: Arc::new(Block { header: genesis.header, transactions: vec![transaction; transactions] }) }
+    Message::Block {
+        block: Arc::new(Block {
+            header: genesis.header,
+            transactions: vec![transaction; transactions],
+        }),
+    }
 }
 
 fn ack() -> Message {
@@ -262,10 +278,12 @@ async fn frames_are_small_until_the_handshake_is_complete() {
 async fn both_handshakes_share_one_deadline() {
     for sends in [false, true] {
         let began = Instant::now();
-        let slot = Arc::new(PendingInbound::default()).add([127, 0, 0, 1].into(), Timing::LAB.handshake);
+        let slot =
+            Arc::new(PendingInbound::default()).add([127, 0, 0, 1].into(), Timing::LAB.handshake);
         sleep(Duration::from_secs(2)).await;
         let ((left, one), (right, two)) = noise_connection(10_000).await;
-        let mut raw = Raw { stream: right, channel: two.channel, bytes: Vec::new(), plain: BytesMut::new() };
+        let mut raw =
+            Raw { stream: right, channel: two.channel, bytes: Vec::new(), plain: BytesMut::new() };
         let mut end = Endpoint::start(left, one.channel, Direction::Inbound, Some(slot));
         if sends {
             raw.write(&encode(&ack())[..100]).await.unwrap();
@@ -274,9 +292,11 @@ async fn both_handshakes_share_one_deadline() {
         assert_eq!(began.elapsed(), Timing::LAB.handshake);
     }
     // There is no deadline once the handshake is complete.
-    let slot = Arc::new(PendingInbound::default()).add([127, 0, 0, 1].into(), Timing::LAB.handshake);
+    let slot =
+        Arc::new(PendingInbound::default()).add([127, 0, 0, 1].into(), Timing::LAB.handshake);
     let ((left, one), (right, two)) = noise_connection(10_000).await;
-    let mut raw = Raw { stream: right, channel: two.channel, bytes: Vec::new(), plain: BytesMut::new() };
+    let mut raw =
+        Raw { stream: right, channel: two.channel, bytes: Vec::new(), plain: BytesMut::new() };
     let mut end = Endpoint::start(left, one.channel, Direction::Inbound, Some(slot));
     end.establish();
     sleep(Duration::from_secs(100)).await;
@@ -287,10 +307,15 @@ async fn both_handshakes_share_one_deadline() {
 #[tokio::test(start_paused = true)]
 async fn pending_slot_is_freed_as_soon_as_the_handshake_is_complete() {
     let pending = Arc::new(PendingInbound::default());
-    let mut slots: Vec<_> = (0..PENDING_INBOUND).map(|_| pending.add([127, 0, 0, 1].into(), Timing::LAB.handshake)).collect();
+    let mut slots: Vec<_> = (0..PENDING_INBOUND)
+        .map(|_| pending.add([127, 0, 0, 1].into(), Timing::LAB.handshake))
+        .collect();
     let ((left, one), _right) = noise_connection(10_000).await;
     let end = Endpoint::start(left, one.channel, Direction::Inbound, slots.pop());
-    assert!(timeout(PENDING_GRACE / 2, pending.slot_available()).await.is_err(), "all slots are taken");
+    assert!(
+        timeout(PENDING_GRACE / 2, pending.slot_available()).await.is_err(),
+        "all slots are taken"
+    );
     end.establish();
     end.send(&ack(), Critical);
     timeout(PENDING_GRACE / 4, pending.slot_available()).await.expect("a slot is free");
@@ -300,8 +325,7 @@ async fn pending_slot_is_freed_as_soon_as_the_handshake_is_complete() {
 async fn large_blocks_are_skipped_unless_requested() {
     let (mut end, mut raw) = end_and_raw(2 << 20, Direction::Inbound).await;
     end.establish();
-    let is_skipped =
-        |input: Input| matches!(input, Input::Unknown { code: 0x23, bytes, .. } if bytes == encode(&block(10_000)).len());
+    let is_skipped = |input: Input| matches!(input, Input::Unknown { code: 0x23, bytes, .. } if bytes == encode(&block(10_000)).len());
     raw.write(&encode(&block(10_000))).await.unwrap();
     assert!(is_skipped(end.after_chunks().await));
     end.request_blocks(1);
@@ -315,7 +339,10 @@ async fn large_blocks_are_skipped_unless_requested() {
     end.request_blocks(1);
     raw.write(&encode(&block(10_001))).await.unwrap();
     let Input::Malformed { error, .. } = end.next().await else { panic!("not rejected") };
-    assert_eq!(error, WireError::TooLong { length: block_payload(10_001), max: block_payload(10_000) });
+    assert_eq!(
+        error,
+        WireError::TooLong { length: block_payload(10_001), max: block_payload(10_000) }
+    );
 }
 
 #[tokio::test(start_paused = true)]
@@ -346,9 +373,17 @@ async fn parts_of_a_record_are_reported_and_excused_ones_get_more_time() {
 
         if is_excused {
             assert!(matches!(last, Input::Received { .. }), "{}", describe(&last));
-            assert!((1..=REPORTED_PART).contains(&(record.len() - reported)), "{reported} of {}", record.len());
+            assert!(
+                (1..=REPORTED_PART).contains(&(record.len() - reported)),
+                "{reported} of {}",
+                record.len()
+            );
         } else {
-            assert!(matches!(last, Input::Disconnected { reason: DisconnectReason::FrameTimeout, .. }), "{}", describe(&last));
+            assert!(
+                matches!(last, Input::Disconnected { reason: DisconnectReason::FrameTimeout, .. }),
+                "{}",
+                describe(&last)
+            );
         }
     }
 }
@@ -379,7 +414,8 @@ async fn slow_frame_times_out() {
                 if raw.write(&[*byte]).await.is_err() {
                     return;
                 }
-                sleep(if sends { Duration::from_secs(1) } else { Duration::from_secs(1_000) }).await;
+                sleep(if sends { Duration::from_secs(1) } else { Duration::from_secs(1_000) })
+                    .await;
             }
         };
         let (reason, ()) = tokio::join!(end.disconnected(), attack);

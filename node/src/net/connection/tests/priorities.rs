@@ -18,7 +18,8 @@ struct Link {
 impl Link {
     async fn new(uplink: &Arc<Uplink>) -> Self {
         let ((left, one), (right, two)) = noise_connection(1 << 20).await;
-        let handle = ConnectionHandle::new(Arc::default(), Arc::clone(uplink), LinkConditions::default(), 0);
+        let handle =
+            ConnectionHandle::new(Arc::default(), Arc::clone(uplink), LinkConditions::default(), 0);
         handle.set_capabilities(Capabilities::CHUNKS);
 
         let sender = Endpoint::start_with(handle, left, one.channel, Direction::Outbound, None);
@@ -53,7 +54,9 @@ fn uplink(rate: u64) -> Arc<Uplink> {
 
 #[tokio::test(start_paused = true)]
 async fn low_priority_gets_its_share_of_the_uplink() {
-    for (rate, low_ids, millis) in [(RATE, 10, 10_000), (RATE, 1_000, 20_000), (80 * RATE, 200, 400)] {
+    for (rate, low_ids, millis) in
+        [(RATE, 10, 10_000), (RATE, 1_000, 20_000), (80 * RATE, 200, 400)]
+    {
         let uplink = uplink(rate);
         let mut download = Link::new(&uplink).await;
         let mut gossip = Link::new(&uplink).await;
@@ -67,7 +70,8 @@ async fn low_priority_gets_its_share_of_the_uplink() {
     }
 }
 
-/// Six frames that shared an eighth of this uplink evenly would take longer than their receivers allow.
+/// Six frames that shared an eighth of this uplink evenly would take longer than their receivers
+/// allow.
 #[tokio::test(start_paused = true)]
 async fn long_frames_of_low_priority_beside_a_download_do_not_time_out() {
     let uplink = uplink(RATE / 4);
@@ -110,8 +114,9 @@ async fn floods_of_low_priority_take_turns_beside_a_download() {
 #[tokio::test(start_paused = true)]
 async fn refused_connection_gets_a_timer_even_if_its_turn_has_come_since() {
     let uplink = uplink(RATE);
-    let [ahead, behind] =
-        [0, 1].map(|seed| ConnectionHandle::new(Arc::default(), Arc::clone(&uplink), LinkConditions::default(), seed));
+    let [ahead, behind] = [0, 1].map(|seed| {
+        ConnectionHandle::new(Arc::default(), Arc::clone(&uplink), LinkConditions::default(), seed)
+    });
     let send = |handle: &ConnectionHandle, now| handle.pop_frames(now, 1, &mut VecDeque::new());
 
     let start = Instant::now() + Duration::from_secs(1);

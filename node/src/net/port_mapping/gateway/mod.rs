@@ -1,6 +1,7 @@
 //! A gateway that speaks UPnP (Internet Gateway Device, versions 1 and 2).
 //!
-//! `igd-next` bounds its answers: 1 MiB, 64 levels of XML, no redirects, and no other host than the one that answered the search.
+//! `igd-next` bounds its answers: 1 MiB, 64 levels of XML, no redirects, and no other host than the
+//! one that answered the search.
 
 use super::task::{Gateway, MapError};
 use crate::net::limits::GATEWAY_SEARCH;
@@ -8,8 +9,8 @@ use crate::util::sanitize;
 use igd_next::aio::Gateway as IgdGateway;
 use igd_next::aio::tokio::{Tokio, search_gateway};
 use igd_next::{
-    AddAnyPortError, AddPortError, GatewayIpVersion, GetExternalIpError, PortMappingProtocol::TCP, RemovePortError, RequestError,
-    SearchError, SearchOptions,
+    AddAnyPortError, AddPortError, GatewayIpVersion, GetExternalIpError, PortMappingProtocol::TCP,
+    RemovePortError, RequestError, SearchError, SearchOptions,
 };
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::time::Duration;
@@ -20,7 +21,8 @@ const DESCRIPTION: &str = "rumormill";
 /// Longest error message: a gateway may send a megabyte.
 const MAX_MESSAGE: usize = 120;
 
-/// Errors of gateways that do not support what a request contains, often its lease time (UPnP Device Architecture, section 3.2.2).
+/// Errors of gateways that do not support what a request contains, often its lease time (UPnP
+/// Device Architecture, section 3.2.2).
 const INVALID_ARGUMENTS: u16 = 402;
 const ACTION_FAILED: u16 = 501;
 
@@ -34,7 +36,8 @@ pub(super) struct UpnpGateway {
 
 impl UpnpGateway {
     pub(super) fn new(search: SocketAddr, listener: IpAddr) -> Self {
-        let listener = if listener.is_unspecified() { Ipv4Addr::UNSPECIFIED.into() } else { listener };
+        let listener =
+            if listener.is_unspecified() { Ipv4Addr::UNSPECIFIED.into() } else { listener };
         Self { search, listener, found: None }
     }
 
@@ -59,11 +62,15 @@ impl Gateway for UpnpGateway {
         }
         let gateway = search_gateway(options).await.map_err(|error| match error {
             SearchError::NoResponseWithinTimeout => MapError::NoGateway,
-            SearchError::IoError(error) => MapError::Failed(short(&format!("the search cannot be sent: {error}"))),
+            SearchError::IoError(error) => {
+                MapError::Failed(short(&format!("the search cannot be sent: {error}")))
+            }
             other => MapError::Failed(short(&other.to_string())),
         })?;
         let address = match self.listener.is_unspecified() {
-            true => local_address(gateway.addr).await.map_err(|error| MapError::Failed(short(&error.to_string())))?,
+            true => local_address(gateway.addr)
+                .await
+                .map_err(|error| MapError::Failed(short(&error.to_string())))?,
             false => self.listener,
         };
         self.found = Some((gateway, address));
@@ -80,25 +87,37 @@ impl Gateway for UpnpGateway {
 
     async fn map(&mut self, port: u16, inner: u16, lease: Duration) -> Result<(), MapError> {
         let (gateway, to) = self.gateway(inner)?;
-        gateway.add_port(TCP, port, to, lease.as_secs() as u32, DESCRIPTION).await.map_err(|error| match error {
-            AddPortError::ActionNotAuthorized => MapError::NotAllowed,
-            AddPortError::PortInUse => MapError::Taken,
-            AddPortError::OnlyPermanentLeasesSupported => MapError::PermanentOnly,
-            AddPortError::RequestError(RequestError::ErrorCode(INVALID_ARGUMENTS | ACTION_FAILED, _)) => MapError::Refused,
-            AddPortError::RequestError(error) => request_error(&error),
-            other => MapError::Failed(short(&other.to_string())),
-        })
+        gateway.add_port(TCP, port, to, lease.as_secs() as u32, DESCRIPTION).await.map_err(
+            |error| match error {
+                AddPortError::ActionNotAuthorized => MapError::NotAllowed,
+                AddPortError::PortInUse => MapError::Taken,
+                AddPortError::OnlyPermanentLeasesSupported => MapError::PermanentOnly,
+                AddPortError::RequestError(RequestError::ErrorCode(
+                    INVALID_ARGUMENTS | ACTION_FAILED,
+                    _,
+                )) => MapError::Refused,
+                AddPortError::RequestError(error) => request_error(&error),
+                other => MapError::Failed(short(&other.to_string())),
+            },
+        )
     }
 
     async fn map_any(&mut self, inner: u16, lease: Duration) -> Result<u16, MapError> {
         let (gateway, to) = self.gateway(inner)?;
-        gateway.add_any_port(TCP, to, lease.as_secs() as u32, DESCRIPTION).await.map_err(|error| match error {
-            AddAnyPortError::ActionNotAuthorized => MapError::NotAllowed,
-            AddAnyPortError::NoPortsAvailable | AddAnyPortError::ExternalPortInUse => MapError::Taken,
-            AddAnyPortError::OnlyPermanentLeasesSupported => MapError::PermanentOnly,
-            AddAnyPortError::RequestError(RequestError::ErrorCode(INVALID_ARGUMENTS | ACTION_FAILED, _)) => MapError::Refused,
-            AddAnyPortError::RequestError(error) => request_error(&error),
-            other => MapError::Failed(short(&other.to_string())),
+        gateway.add_any_port(TCP, to, lease.as_secs() as u32, DESCRIPTION).await.map_err(|error| {
+            match error {
+                AddAnyPortError::ActionNotAuthorized => MapError::NotAllowed,
+                AddAnyPortError::NoPortsAvailable | AddAnyPortError::ExternalPortInUse => {
+                    MapError::Taken
+                }
+                AddAnyPortError::OnlyPermanentLeasesSupported => MapError::PermanentOnly,
+                AddAnyPortError::RequestError(RequestError::ErrorCode(
+                    INVALID_ARGUMENTS | ACTION_FAILED,
+                    _,
+                )) => MapError::Refused,
+                AddAnyPortError::RequestError(error) => request_error(&error),
+                other => MapError::Failed(short(&other.to_string())),
+            }
         })
     }
 
@@ -120,7 +139,9 @@ async fn local_address(other: SocketAddr) -> std::io::Result<IpAddr> {
 
 fn request_error(error: &RequestError) -> MapError {
     match error {
-        RequestError::IoError(error) if error.kind() == std::io::ErrorKind::TimedOut => MapError::TimedOut,
+        RequestError::IoError(error) if error.kind() == std::io::ErrorKind::TimedOut => {
+            MapError::TimedOut
+        }
         // Its message would be the whole response.
         RequestError::InvalidResponse(_) => MapError::Failed("an invalid UPnP response".to_owned()),
         other => MapError::Failed(short(&other.to_string())),

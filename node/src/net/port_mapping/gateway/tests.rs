@@ -63,14 +63,19 @@ async fn refusals_of_a_gateway_are_distinguished() {
 #[tokio::test]
 async fn endless_response_is_rejected() {
     let (_gateway, mut router) = found(GatewayBehavior::Endless).await;
-    let external = timeout(Duration::from_secs(30), router.external_ip()).await.expect("it never ends");
+    let external =
+        timeout(Duration::from_secs(30), router.external_ip()).await.expect("it never ends");
     assert!(matches!(external, Err(MapError::Failed(reason)) if reason.len() < 200));
 }
 
 #[tokio::test(start_paused = true)]
 async fn hostile_responses_to_a_search_are_rejected_in_time() {
-    use GatewayBehavior::{ForeignControl, ForeignLocation, Garbage, HugeDescription, NestedDescription, Redirecting};
-    for behavior in [Garbage, ForeignLocation, ForeignControl, HugeDescription, NestedDescription, Redirecting] {
+    use GatewayBehavior::{
+        ForeignControl, ForeignLocation, Garbage, HugeDescription, NestedDescription, Redirecting,
+    };
+    for behavior in
+        [Garbage, ForeignLocation, ForeignControl, HugeDescription, NestedDescription, Redirecting]
+    {
         let gateway = TestGateway::start(behavior).await;
         let mut router = UpnpGateway::new(gateway.search, Ipv4Addr::UNSPECIFIED.into());
         let began = Instant::now();

@@ -1,6 +1,9 @@
-//! Keeps a port mapped: renews the mapping at half its lease, retries after failures, and removes it at the end.
+//! Keeps a port mapped: renews the mapping at half its lease, retries after failures, and removes
+//! it at the end.
 
-use crate::net::limits::{GATEWAY_REQUEST, GATEWAY_SEARCH, MAP_ANY_PORT, MAPPING_LEASE, MAPPING_RETRY, UNMAP_TIMEOUT};
+use crate::net::limits::{
+    GATEWAY_REQUEST, GATEWAY_SEARCH, MAP_ANY_PORT, MAPPING_LEASE, MAPPING_RETRY, UNMAP_TIMEOUT,
+};
 use crate::proto::{AddressScope, Input};
 use std::future::Future;
 use std::net::{IpAddr, SocketAddr};
@@ -10,30 +13,42 @@ use tokio::time::{Instant, sleep_until, timeout};
 /// Why a port is not mapped. The messages explain what to do.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(super) enum MapError {
-    #[error("no gateway answers by UPnP; enable it in the router, or forward the port there manually")]
+    #[error(
+        "no gateway answers by UPnP; enable it in the router, or forward the port there manually"
+    )]
     NoGateway,
     #[error(
-        "the gateway's external address is {0}, so there is another gateway before it; forward the port on both manually, or ask the provider for a public address"
+        "the gateway's external address is {0}, so there is another gateway before it; forward \
+         the port on both manually, or ask the provider for a public address"
     )]
     SecondGateway(IpAddr),
     #[error("the gateway does not let this machine map ports; allow it in the router's settings")]
     NotAllowed,
-    #[error("the gateway forwards the port to another machine, and offers no other; listen on another port")]
+    #[error(
+        "the gateway forwards the port to another machine, and offers no other; listen on another \
+         port"
+    )]
     Taken,
     #[error(
-        "the gateway refuses to map the port without a reason; enable port mappings in its settings, or forward the port manually"
+        "the gateway refuses to map the port without a reason; enable port mappings in its \
+         settings, or forward the port manually"
     )]
     Refused,
-    #[error("the gateway accepts neither temporary nor permanent mappings; forward the port manually")]
+    #[error(
+        "the gateway accepts neither temporary nor permanent mappings; forward the port manually"
+    )]
     PermanentOnly,
-    #[error("the gateway does not answer in time; restart the router, or forward the port manually")]
+    #[error(
+        "the gateway does not answer in time; restart the router, or forward the port manually"
+    )]
     TimedOut,
     #[error("the gateway sends an invalid answer ({0}); forward the port manually")]
     Failed(String),
 }
 
 impl MapError {
-    /// Whether the gateway answered, so that an earlier mapping is gone. A silent gateway may still forward the port.
+    /// Whether the gateway answered, so that an earlier mapping is gone. A silent gateway may still
+    /// forward the port.
     fn is_answer(&self) -> bool {
         !matches!(self, Self::NoGateway | Self::TimedOut)
     }
@@ -45,9 +60,18 @@ pub(super) trait Gateway: Send {
     fn find(&mut self) -> impl Future<Output = Result<(), MapError>> + Send;
     fn external_ip(&mut self) -> impl Future<Output = Result<IpAddr, MapError>> + Send;
     /// Forwards `port` to `local_port`: permanently, if `lease` is zero.
-    fn map(&mut self, port: u16, local_port: u16, lease: Duration) -> impl Future<Output = Result<(), MapError>> + Send;
+    fn map(
+        &mut self,
+        port: u16,
+        local_port: u16,
+        lease: Duration,
+    ) -> impl Future<Output = Result<(), MapError>> + Send;
     /// Forwards any free port, and returns it.
-    fn map_any(&mut self, local_port: u16, lease: Duration) -> impl Future<Output = Result<u16, MapError>> + Send;
+    fn map_any(
+        &mut self,
+        local_port: u16,
+        lease: Duration,
+    ) -> impl Future<Output = Result<u16, MapError>> + Send;
     fn unmap(&mut self, port: u16) -> impl Future<Output = Result<(), MapError>> + Send;
 }
 
@@ -130,7 +154,8 @@ impl<G: Gateway, R: Fn(Input) + Send> MappingTask<G, R> {
             return Err(MapError::SecondGateway(external));
         }
         let mut port = self.map().await;
-        if matches!(port, Err(MapError::PermanentOnly | MapError::Refused)) && !self.lease.is_zero() {
+        if matches!(port, Err(MapError::PermanentOnly | MapError::Refused)) && !self.lease.is_zero()
+        {
             // Some gateways know only permanent mappings, and report it with a general error.
             self.lease = Duration::ZERO;
             port = self.map().await;
@@ -165,7 +190,10 @@ impl<G: Gateway, R: Fn(Input) + Send> MappingTask<G, R> {
     }
 }
 
-async fn limited<T>(limit: Duration, request: impl Future<Output = Result<T, MapError>>) -> Result<T, MapError> {
+async fn limited<T>(
+    limit: Duration,
+    request: impl Future<Output = Result<T, MapError>>,
+) -> Result<T, MapError> {
     timeout(limit, request).await.unwrap_or(Err(MapError::TimedOut))
 }
 

@@ -1,5 +1,7 @@
 use super::{Gateway, MapError, MappingTask};
-use crate::net::limits::{GATEWAY_REQUEST, GATEWAY_SEARCH, MAPPING_LEASE, MAPPING_RETRY, UNMAP_TIMEOUT};
+use crate::net::limits::{
+    GATEWAY_REQUEST, GATEWAY_SEARCH, MAPPING_LEASE, MAPPING_RETRY, UNMAP_TIMEOUT,
+};
 use crate::proto::Input;
 use std::collections::VecDeque;
 use std::net::IpAddr;
@@ -132,7 +134,18 @@ async fn mapping_is_renewed_at_half_its_lease_and_removed_at_the_end() {
     let events = run(&script, MAPPING_LEASE * 2 + Duration::from_secs(1)).await;
     assert_eq!(drain(events), [mapped(PORT)]);
     let map = Request::Map(PORT, MAPPING_LEASE);
-    assert_eq!(script.all(), [Request::Find, map.clone(), map.clone(), map.clone(), map.clone(), map, Request::Unmap(PORT)]);
+    assert_eq!(
+        script.all(),
+        [
+            Request::Find,
+            map.clone(),
+            map.clone(),
+            map.clone(),
+            map.clone(),
+            map,
+            Request::Unmap(PORT)
+        ]
+    );
 }
 
 #[tokio::test(start_paused = true)]
@@ -142,7 +155,11 @@ async fn failures_are_retried_with_growing_pauses_and_reported_once() {
     let events = run(&script, Duration::from_secs(3_600)).await;
     assert_eq!(drain(events), [MapError::NoGateway.to_string(), mapped(PORT)]);
     let requests = script.requests.lock().unwrap().clone();
-    let finds: Vec<_> = requests.iter().filter(|(_, request)| *request == Request::Find).map(|(at, _)| *at).collect();
+    let finds: Vec<_> = requests
+        .iter()
+        .filter(|(_, request)| *request == Request::Find)
+        .map(|(at, _)| *at)
+        .collect();
     let pauses: Vec<_> = finds.windows(2).map(|pair| (pair[1] - pair[0]).as_secs()).collect();
     assert_eq!(pauses, [30, 60, 120, 240, 480, 600, 600, 600]);
     assert_eq!((MAPPING_RETRY.0.as_secs(), MAPPING_RETRY.1.as_secs()), (30, 600));
@@ -225,7 +242,15 @@ async fn mapping_removed_by_the_gateway_is_lost_at_once() {
     };
     let (events, ()) = tokio::join!(timed_events(&script, MAPPING_LEASE), fail);
     let refused = MapError::NotAllowed.to_string();
-    assert_eq!(events, [(0, mapped(PORT)), (renewal, refused), (renewal, LOST.to_owned()), (renewal + 30, mapped(PORT))]);
+    assert_eq!(
+        events,
+        [
+            (0, mapped(PORT)),
+            (renewal, refused),
+            (renewal, LOST.to_owned()),
+            (renewal + 30, mapped(PORT))
+        ]
+    );
 }
 
 #[tokio::test(start_paused = true)]
@@ -235,7 +260,10 @@ async fn another_port_is_mapped_if_the_first_is_taken() {
     let events = run(&script, MAPPING_LEASE / 2 + Duration::from_secs(1)).await;
     assert_eq!(drain(events), [mapped(40_000)]);
     let (first, renewal) = (Request::Map(PORT, MAPPING_LEASE), Request::Map(40_000, MAPPING_LEASE));
-    assert_eq!(script.all(), [Request::Find, first, Request::MapAny(MAPPING_LEASE), renewal, Request::Unmap(40_000)]);
+    assert_eq!(
+        script.all(),
+        [Request::Find, first, Request::MapAny(MAPPING_LEASE), renewal, Request::Unmap(40_000)]
+    );
 }
 
 #[tokio::test(start_paused = true)]
@@ -245,7 +273,10 @@ async fn permanent_mapping_is_used_if_the_gateway_has_no_leases() {
     let events = run(&script, Duration::from_secs(1)).await;
     assert_eq!(drain(events), [mapped(PORT)]);
     let permanent = Request::Map(PORT, Duration::ZERO);
-    assert_eq!(script.all(), [Request::Find, Request::Map(PORT, MAPPING_LEASE), permanent, Request::Unmap(PORT)]);
+    assert_eq!(
+        script.all(),
+        [Request::Find, Request::Map(PORT, MAPPING_LEASE), permanent, Request::Unmap(PORT)]
+    );
     // A gateway that accepts neither gets one request for each.
     let script = Script::new();
     script.maps.lock().unwrap().extend(vec![MapError::PermanentOnly; 2]);
@@ -262,15 +293,26 @@ async fn refused_mapping_is_tried_without_a_lease_and_with_another_port() {
     let script = Script::new();
     script.maps.lock().unwrap().extend(vec![MapError::Refused; 2]);
     assert_eq!(drain(run(&script, Duration::from_secs(1)).await), [mapped(40_000)]);
-    let maps = [Request::Map(PORT, MAPPING_LEASE), Request::Map(PORT, Duration::ZERO), Request::MapAny(Duration::ZERO)];
+    let maps = [
+        Request::Map(PORT, MAPPING_LEASE),
+        Request::Map(PORT, Duration::ZERO),
+        Request::MapAny(Duration::ZERO),
+    ];
     assert_eq!(script.all()[1..4], maps);
 }
 
 #[tokio::test(start_paused = true)]
 async fn nothing_is_mapped_behind_a_second_gateway() {
-    for external in
-        ["192.168.1.2", "10.0.0.1", "172.16.3.4", "100.64.0.1", "100.127.255.255", "169.254.1.1", "127.0.0.1", "0.0.0.0"]
-    {
+    for external in [
+        "192.168.1.2",
+        "10.0.0.1",
+        "172.16.3.4",
+        "100.64.0.1",
+        "100.127.255.255",
+        "169.254.1.1",
+        "127.0.0.1",
+        "0.0.0.0",
+    ] {
         let script = Script::new();
         *script.external.lock().unwrap() = external;
         let events = drain(run(&script, Duration::from_secs(1)).await);
@@ -292,7 +334,8 @@ async fn requests_to_a_silent_gateway_time_out() {
     let events = run(&script, GATEWAY_SEARCH + Duration::from_millis(1)).await;
     assert_eq!(drain(events), [MapError::TimedOut.to_string()]);
 
-    // A gateway that only answers the search may hold a mapping, so its removal is tried for a second.
+    // A gateway that only answers the search may hold a mapping, so its removal is tried for a
+    // second.
     let script = Script { silent: Silent::OnceFound, ..Script::new() };
     let (report, events) = reporter();
     let mut task = MappingTask::new(script.clone(), PORT, report);
@@ -302,5 +345,8 @@ async fn requests_to_a_silent_gateway_time_out() {
     task.release().await;
     assert_eq!(began.elapsed(), time + UNMAP_TIMEOUT);
     assert_eq!(drain(events), [MapError::TimedOut.to_string()]);
-    assert_eq!(script.all(), [Request::Find, Request::Map(PORT, MAPPING_LEASE), Request::Unmap(PORT)]);
+    assert_eq!(
+        script.all(),
+        [Request::Find, Request::Map(PORT, MAPPING_LEASE), Request::Unmap(PORT)]
+    );
 }

@@ -1,13 +1,16 @@
 //! The Noise handshake, which proves both node ids.
 //!
-//! `Noise_XX_25519_AESGCM_SHA256` (<https://noiseprotocol.org/noise.html>) with the prologue `rumormill/1`. The second and third
-//! messages carry the sender's Ed25519 key, which is its node id, and its signature over the sender's Noise static key. A domain
-//! prefix separates that signature from all others of the key. Noise static keys live as long as the process.
+//! `Noise_XX_25519_AESGCM_SHA256` (<https://noiseprotocol.org/noise.html>) with the prologue
+//! `rumormill/1`. The second and third messages carry the sender's Ed25519 key, which is its node
+//! id, and its signature over the sender's Noise static key. A domain prefix separates that
+//! signature from all others of the key. Noise static keys live as long as the process.
 //!
-//! Each handshake message and each record is `[u16 BE length][bytes]`. Each handshake message has one valid length, so an
-//! unauthenticated peer cannot make a node allocate more.
+//! Each handshake message and each record is `[u16 BE length][bytes]`. Each handshake message has
+//! one valid length, so an unauthenticated peer cannot make a node allocate more.
 
-use super::{ByteStream, Channel, PROOF, SecureError, Secured, Transport, negotiation, prove, verify_proof};
+use super::{
+    ByteStream, Channel, PROOF, SecureError, Secured, Transport, negotiation, prove, verify_proof,
+};
 use crate::chain::KeyPair;
 use crate::net::limits::{RECORD_HEADER, RECORD_TAG};
 use crate::proto::Direction;
@@ -30,7 +33,8 @@ const DOMAIN: &[u8] = b"rumormill/noise-static/1";
 /// Bytes of a public or secret key.
 const KEY: usize = 32;
 /// Bytes of the three messages: `e`; `e, ee, s, es` and a proof; `s, se` and a proof.
-const MESSAGES: [usize; 3] = [KEY, KEY + KEY + RECORD_TAG + PROOF + RECORD_TAG, KEY + RECORD_TAG + PROOF + RECORD_TAG];
+const MESSAGES: [usize; 3] =
+    [KEY, KEY + KEY + RECORD_TAG + PROOF + RECORD_TAG, KEY + RECORD_TAG + PROOF + RECORD_TAG];
 
 /// A node's Noise key, and the proof that it belongs to the node id.
 pub struct Identity {
@@ -52,7 +56,9 @@ impl Identity {
     }
 
     fn builder(&self) -> Result<Builder<'_>, snow::Error> {
-        Builder::with_resolver(PATTERN.parse()?, Box::new(Resolver)).prologue(PROLOGUE)?.local_private_key(&*self.secret)
+        Builder::with_resolver(PATTERN.parse()?, Box::new(Resolver))
+            .prologue(PROLOGUE)?
+            .local_private_key(&*self.secret)
     }
 }
 
@@ -78,7 +84,8 @@ async fn exchange(
         if is_dialer == (turn % 2 == 0) {
             let proof: &[u8] = if turn == 0 { &[] } else { &identity.proof };
             let message = write_message(&mut state, proof, length)?;
-            // Header and message in one write: the second of two would wait for an acknowledgment of the first.
+            // Header and message in one write: the second of two would wait for an acknowledgment
+            // of the first.
             if turn == 0 {
                 negotiation::write_first(stream, Transport::Noise, &message).await?;
             } else {
@@ -103,7 +110,11 @@ async fn exchange(
 }
 
 /// Returns the next message, `length` bytes long, after its header.
-fn write_message(state: &mut HandshakeState, proof: &[u8], length: usize) -> Result<Vec<u8>, SecureError> {
+fn write_message(
+    state: &mut HandshakeState,
+    proof: &[u8],
+    length: usize,
+) -> Result<Vec<u8>, SecureError> {
     // snow needs room for a tag, even if the message has none.
     let mut message = vec![0; length + RECORD_TAG];
     let written = state.write_message(proof, &mut message)?;
@@ -129,7 +140,8 @@ async fn read_message(
     payload.first_chunk().copied().ok_or(SecureError::Identity)
 }
 
-/// Cipher and hash come from ring, or in a browser from snow. Ring has no static X25519 keys, and snow's own X25519 accepts low-order points.
+/// Cipher and hash come from ring, or in a browser from snow. Ring has no static X25519 keys, and
+/// snow's own X25519 accepts low-order points.
 struct Resolver;
 
 /// The randomness of the system, or of the browser.
@@ -202,7 +214,8 @@ impl Dh for X25519 {
         &*self.secret
     }
 
-    /// Rejects low-order points, with which the shared secret is always zero (RFC 7748, section 6.1).
+    /// Rejects low-order points, with which the shared secret is always zero (RFC 7748, section
+    /// 6.1).
     fn dh(&self, pubkey: &[u8], out: &mut [u8]) -> Result<(), snow::Error> {
         let theirs: [u8; KEY] = *pubkey.first_chunk().ok_or(snow::Error::Dh)?;
         let shared = StaticSecret::from(*self.secret).diffie_hellman(&PublicKey::from(theirs));

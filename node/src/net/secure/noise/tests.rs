@@ -16,7 +16,12 @@ fn identity(number: u8) -> Identity {
 }
 
 fn block_on<F: Future>(future: F) -> F::Output {
-    tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build().unwrap().block_on(future)
+    tokio::runtime::Builder::new_current_thread()
+        .enable_time()
+        .start_paused(true)
+        .build()
+        .unwrap()
+        .block_on(future)
 }
 
 fn channels() -> (Channel, Channel) {
@@ -34,13 +39,21 @@ fn seal(channel: &mut Channel, plain: &[u8]) -> BytesMut {
 struct Recorded(DuplexStream, Arc<Mutex<Vec<u8>>>);
 
 impl AsyncRead for Recorded {
-    fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
+    fn poll_read(
+        mut self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        buf: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
         Pin::new(&mut self.0).poll_read(cx, buf)
     }
 }
 
 impl AsyncWrite for Recorded {
-    fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
+    fn poll_write(
+        mut self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        buf: &[u8],
+    ) -> Poll<io::Result<usize>> {
         self.1.lock().unwrap().extend_from_slice(buf);
         Pin::new(&mut self.0).poll_write(cx, buf)
     }
@@ -56,16 +69,22 @@ impl AsyncWrite for Recorded {
 async fn vector_handshake() -> [(Channel, Vec<u8>); 2] {
     let (left, right) = duplex(1_000);
     let logs = [Arc::<Mutex<Vec<u8>>>::default(), Arc::default()];
-    let (mut left, mut right) = (Recorded(left, Arc::clone(&logs[0])), Recorded(right, Arc::clone(&logs[1])));
+    let (mut left, mut right) =
+        (Recorded(left, Arc::clone(&logs[0])), Recorded(right, Arc::clone(&logs[1])));
     let (alice, bob) = (identity(1), identity(2));
     let ephemeral = [vector("noise ephemeral key a"), vector("noise ephemeral key b")];
-    let builder = |identity, key| Identity::builder(identity).unwrap().fixed_ephemeral_key_for_testing_only(key);
+    let builder = |identity, key| {
+        Identity::builder(identity).unwrap().fixed_ephemeral_key_for_testing_only(key)
+    };
     let (one, two) = tokio::join!(
         exchange(&mut left, &alice, Direction::Outbound, builder(&alice, &ephemeral[0])),
         exchange(&mut right, &bob, Direction::Inbound, builder(&bob, &ephemeral[1]))
     );
     let [one, two] = [one.unwrap(), two.unwrap()];
-    assert_eq!([one.peer.0[..].to_vec(), two.peer.0[..].to_vec()], [bob.proof[..KEY].to_vec(), alice.proof[..KEY].to_vec()]);
+    assert_eq!(
+        [one.peer.0[..].to_vec(), two.peer.0[..].to_vec()],
+        [bob.proof[..KEY].to_vec(), alice.proof[..KEY].to_vec()]
+    );
     let written = logs.map(|log| log.lock().unwrap().clone());
     let [written_one, written_two] = written;
     [(one.channel, written_one), (two.channel, written_two)]
@@ -81,7 +100,10 @@ async fn handshake_has_the_bytes_of_version_1() {
 }
 
 /// Runs both sides of a handshake. Each closes its stream at the end.
-async fn connect(alice: Identity, bob: Identity) -> (Result<Secured, SecureError>, Result<Secured, SecureError>) {
+async fn connect(
+    alice: Identity,
+    bob: Identity,
+) -> (Result<Secured, SecureError>, Result<Secured, SecureError>) {
     let (mut left, mut right) = duplex(1_000);
     let dial = async {
         let secured = handshake(&mut left, &alice, Direction::Outbound).await;
@@ -131,7 +153,8 @@ async fn other_protocol_is_rejected_by_its_first_bytes() {
     assert!(matches!(secured, Err(SecureError::UnknownProtocol(b'G', b'E'))));
 }
 
-/// The points of low order on Curve25519, and some of their other encodings (<https://cr.yp.to/ecdh.html#validate>).
+/// The points of low order on Curve25519, and some of their other encodings
+/// (<https://cr.yp.to/ecdh.html#validate>).
 const LOW_ORDER: [&str; 7] = [
     "0000000000000000000000000000000000000000000000000000000000000000",
     "0100000000000000000000000000000000000000000000000000000000000000",
@@ -158,8 +181,14 @@ fn x25519_matches_its_test_vector() {
     let (mut alice, mut bob) = (X25519::default(), X25519::default());
     alice.set(&unhex("77076d0a7318a57d3c16c17251b26645df4c2f87ebc0992ab177fba51db92c2a"));
     bob.set(&unhex("5dab087e624a8a4b79e17f8b83800ee66f3bb1292618b6fd1c2f8b27ff88e0eb"));
-    assert_eq!(alice.pubkey(), unhex("8520f0098930a754748b7ddcb43ef75a0dbf3a0d26381af4eba4a98eaa9b4e6a"));
-    assert_eq!(bob.pubkey(), unhex("de9edb7d7b7dc1b4d35b61c2ece435373f8343c85b78674dadfc7e146f882b4f"));
+    assert_eq!(
+        alice.pubkey(),
+        unhex("8520f0098930a754748b7ddcb43ef75a0dbf3a0d26381af4eba4a98eaa9b4e6a")
+    );
+    assert_eq!(
+        bob.pubkey(),
+        unhex("de9edb7d7b7dc1b4d35b61c2ece435373f8343c85b78674dadfc7e146f882b4f")
+    );
     let (mut left, mut right) = ([0; 32], [1; 32]);
     alice.dh(bob.pubkey(), &mut left).unwrap();
     bob.dh(alice.pubkey(), &mut right).unwrap();

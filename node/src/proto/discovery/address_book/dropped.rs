@@ -47,7 +47,8 @@ impl Dropped {
         }
     }
 
-    /// Forgets the addresses that have been dead for so long that reports of them are ignored anyway.
+    /// Forgets the addresses that have been dead for so long that reports of them are ignored
+    /// anyway.
     pub(super) fn expire(&mut self, now: Time) {
         self.0.retain(|_, back_off| now.since(back_off.until) <= STALE_NEW);
     }

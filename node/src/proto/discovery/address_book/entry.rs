@@ -27,7 +27,8 @@ pub(super) struct AddressEntry {
     pub(super) origin: AddressSource,
     /// Previous sources, oldest first, at most [`crate::proto::limits::PREVIOUS_SOURCES`].
     pub(super) previous: Vec<AddressSource>,
-    /// Completed dials, and those with a completed handshake. Both are halved together when there are many.
+    /// Completed dials, and those with a completed handshake. Both are halved together when there
+    /// are many.
     pub(super) attempts: u16,
     pub(super) successes: u16,
     /// When a failure last counted; `Time(0)` for never.
@@ -43,7 +44,8 @@ pub(super) struct AddressEntry {
     pub(super) connection: ConnectionState,
     /// When it was last known alive; `Time(0)` for never.
     pub(super) seen: Time,
-    /// When a connection with it last worked, whichever side had dialed, since the node started; `Time(0)` for never.
+    /// When a connection with it last worked, whichever side had dialed, since the node started;
+    /// `Time(0)` for never.
     pub(super) answered: Time,
     /// When it was added.
     pub(super) since: Time,
@@ -52,7 +54,13 @@ pub(super) struct AddressEntry {
 }
 
 impl AddressEntry {
-    pub(super) fn new(node: Option<NodeId>, origin: AddressSource, seen: Time, now: Time, order: u64) -> Self {
+    pub(super) fn new(
+        node: Option<NodeId>,
+        origin: AddressSource,
+        seen: Time,
+        now: Time,
+        order: u64,
+    ) -> Self {
         Self {
             bootstrap: false,
             tried: false,
@@ -129,7 +137,8 @@ pub(crate) enum Source {
     Seed(Arc<str>),
     /// A node that answered a lookup: its node id and IP address.
     Lookup(NodeId, IpAddr),
-    /// The node itself, in a record that it signed and sent from the IP address in the record: its node id and IP address.
+    /// The node itself, in a record that it signed and sent from the IP address in the record: its
+    /// node id and IP address.
     Record(NodeId, IpAddr),
     /// The node itself, as an inbound peer that reports its listening port.
     Inbound,
@@ -141,12 +150,15 @@ impl Source {
         matches!(self, Self::Record(..) | Self::Inbound)
     }
 
-    /// The source whose limit an address at `ip` with the expected `node` counts against. Sources in one network group count as
-    /// one, because an attacker with a /16 has any number of peers there. In private networks each node is its own source.
+    /// The source whose limit an address at `ip` with the expected `node` counts against. Sources
+    /// in one network group count as one, because an attacker with a /16 has any number of peers
+    /// there. In private networks each node is its own source.
     pub(super) fn origin(&self, ip: IpAddr, node: Option<NodeId>) -> AddressSource {
         match self {
             Self::Bootstrap => AddressSource::Own,
-            Self::Peer(origin, from) | Self::Lookup(origin, from) | Self::Record(origin, from) => at(*from, Some(*origin)),
+            Self::Peer(origin, from) | Self::Lookup(origin, from) | Self::Record(origin, from) => {
+                at(*from, Some(*origin))
+            }
             Self::Seed(name) => AddressSource::Seed(Arc::clone(name)),
             Self::Inbound => at(ip, node),
         }

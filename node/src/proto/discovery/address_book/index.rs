@@ -8,7 +8,8 @@ use crate::store::AddressSource;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr};
 
-/// Follows from the entries and is updated with them, so that no operation has to look at all addresses.
+/// Follows from the entries and is updated with them, so that no operation has to look at all
+/// addresses.
 #[derive(Default)]
 pub(super) struct Index {
     /// New addresses by source.
@@ -50,7 +51,9 @@ impl Index {
             Kind::Tried => self.tried.remove(&group(address.ip()), entry.rank(), address),
         }
         match entry.connection {
-            ConnectionState::None => self.idle.remove(entry.kind(), entry.next, entry.order, address),
+            ConnectionState::None => {
+                self.idle.remove(entry.kind(), entry.next, entry.order, address)
+            }
             ConnectionState::Dialing { feeler: false } => drop(self.dialing.remove(&address)),
             ConnectionState::Dialing { feeler: true } | ConnectionState::Connected(_) => {}
         }
@@ -133,7 +136,8 @@ pub(super) enum Kind {
     Tried,
 }
 
-/// Addresses without a connection or dial, in a random order. Iterating from a random position gives each the same chance.
+/// Addresses without a connection or dial, in a random order. Iterating from a random position
+/// gives each the same chance.
 #[derive(Default)]
 pub(super) struct DialQueue {
     /// Bootstrap addresses by the time of their next dial.
@@ -170,8 +174,14 @@ impl DialQueue {
     }
 
     /// Moves addresses that are due to those that can be dialed.
-    pub(super) fn promote_due(&mut self, now: Time, about: impl Fn(&SocketAddr) -> Option<(Kind, u64)>) {
-        while let Some((next, address)) = self.waiting.first().copied().filter(|(next, _)| *next <= now) {
+    pub(super) fn promote_due(
+        &mut self,
+        now: Time,
+        about: impl Fn(&SocketAddr) -> Option<(Kind, u64)>,
+    ) {
+        while let Some((next, address)) =
+            self.waiting.first().copied().filter(|(next, _)| *next <= now)
+        {
             self.waiting.remove(&(next, address));
             match about(&address) {
                 Some((Kind::Tried, order)) => self.tried.insert((order, address)),
@@ -235,8 +245,15 @@ mod tests {
             groups.remove(&"a", (n, Time(0)), address(n));
         }
         groups.remove(&"a", (9, Time(0)), address(5));
-        assert_eq!((groups.len(), groups.share(&"a"), groups.largest()), (4, 1, Some(&"b")), "what is not here is not removed");
+        assert_eq!(
+            (groups.len(), groups.share(&"a"), groups.largest()),
+            (4, 1, Some(&"b")),
+            "what is not here is not removed"
+        );
         groups.remove(&"a", (5, Time(0)), address(5));
-        assert_eq!((groups.share(&"a"), groups.worst(&"a").next(), groups.rows.len()), (0, None, 1));
+        assert_eq!(
+            (groups.share(&"a"), groups.worst(&"a").next(), groups.rows.len()),
+            (0, None, 1)
+        );
     }
 }

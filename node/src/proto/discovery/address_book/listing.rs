@@ -8,11 +8,17 @@ use std::cmp::Reverse;
 use std::net::SocketAddr;
 
 impl AddressBook {
-    /// At most `limit` entries: those that the user gave, then those that have answered, and of each kind the latest seen first.
+    /// At most `limit` entries: those that the user gave, then those that have answered, and of
+    /// each kind the latest seen first.
     pub(crate) fn list(&self, now: Time, limit: usize) -> Vec<BookEntry> {
         let mut entries: Vec<_> = self.entries.iter().collect();
-        entries.shared_sort_by_key(|(_, entry)| Reverse((entry.bootstrap, entry.tried, entry.seen)));
-        entries.into_iter().take(limit).map(|(address, entry)| describe(*address, entry, now)).collect()
+        entries
+            .shared_sort_by_key(|(_, entry)| Reverse((entry.bootstrap, entry.tried, entry.seen)));
+        entries
+            .into_iter()
+            .take(limit)
+            .map(|(address, entry)| describe(*address, entry, now))
+            .collect()
     }
 }
 

@@ -1,10 +1,11 @@
 //! The address book: addresses that can be dialed, and when.
 //!
-//! Only the user removes bootstrap addresses. Other addresses are *new* until they answer, and *tried* from then on. Both kinds have
-//! their own limits, so that a flood of new addresses cannot replace working ones. Each new address counts against the limit
-//! of its source. If the book is full, the largest source loses its worst address, so that a flood replaces itself. The idea is
-//! that of Bitcoin Core's address manager (Heilman et al. 2015, *Eclipse Attacks on Bitcoin's Peer-to-Peer Network*), with exact
-//! shares instead of buckets.
+//! Only the user removes bootstrap addresses. Other addresses are *new* until they answer, and
+//! *tried* from then on. Both kinds have their own limits, so that a flood of new addresses cannot
+//! replace working ones. Each new address counts against the limit of its source. If the book is
+//! full, the largest source loses its worst address, so that a flood replaces itself. The idea is
+//! that of Bitcoin Core's address manager (Heilman et al. 2015, *Eclipse Attacks on Bitcoin's
+//! Peer-to-Peer Network*), with exact shares instead of buckets.
 //!
 //! | File | Topic |
 //! |---|---|
@@ -33,8 +34,9 @@ pub(super) use select::Wanted;
 use crate::chain::NodeId;
 use crate::proto::context::Context;
 use crate::proto::limits::{
-    ADDRESSES_PER_GROUP, ADDRESSES_PER_SOURCE, DATES_SAVED, DROPPED_ADDRESSES, FORGOTTEN_ADDRESS, OWN_ADDRESSES,
-    PREVIOUS_SOURCES, SEEN_STEP, STALE_NEW, STALE_TRIED, TRIED_CHALLENGES, TRIED_PER_GROUP,
+    ADDRESSES_PER_GROUP, ADDRESSES_PER_SOURCE, DATES_SAVED, DROPPED_ADDRESSES, FORGOTTEN_ADDRESS,
+    OWN_ADDRESSES, PREVIOUS_SOURCES, SEEN_STEP, STALE_NEW, STALE_TRIED, TRIED_CHALLENGES,
+    TRIED_PER_GROUP,
 };
 use crate::proto::peer_data::Known;
 use crate::proto::scope::{self, GROUP, Prefix, SUBNET};
@@ -52,10 +54,12 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 
-/// The stream of the node's seed that the book uses. It is separate from the node's own, so that neither influences the other.
+/// The stream of the node's seed that the book uses. It is separate from the node's own, so that
+/// neither influences the other.
 const STREAM: u64 = 1;
 
-/// An address that can be sent to peers. Only those that were seen alive are passed on. Otherwise dead ones would circulate forever.
+/// An address that can be sent to peers. Only those that were seen alive are passed on. Otherwise
+/// dead ones would circulate forever.
 fn known(address: SocketAddr, entry: &AddressEntry) -> Option<Known> {
     let node = entry.node.filter(|_| entry.seen > Time(0))?;
     Some(Known { address, node, seen: entry.seen })
@@ -114,7 +118,11 @@ impl AddressBook {
     }
 
     /// Changes an entry and its index.
-    fn update<T>(&mut self, address: &SocketAddr, change: impl FnOnce(&mut AddressEntry) -> T) -> Option<T> {
+    fn update<T>(
+        &mut self,
+        address: &SocketAddr,
+        change: impl FnOnce(&mut AddressEntry) -> T,
+    ) -> Option<T> {
         let address = scope::canonical(*address);
         let entry = self.entries.get_mut(&address)?;
         self.index.remove(address, entry);
@@ -156,7 +164,16 @@ impl AddressBook {
                 self.drop_worst();
             }
             let order = self.rng.next_u64();
-            self.insert(address, AddressEntry::new(None, Source::Bootstrap.origin(address.ip(), None), Time(0), now, order));
+            self.insert(
+                address,
+                AddressEntry::new(
+                    None,
+                    Source::Bootstrap.origin(address.ip(), None),
+                    Time(0),
+                    now,
+                    order,
+                ),
+            );
         }
         self.update(&address, |entry| {
             entry.bootstrap = true;
@@ -172,13 +189,18 @@ impl AddressBook {
 
     /// Whether a host name has led to one of the addresses.
     pub(crate) fn has_name(&self, name: &str) -> bool {
-        self.entries.values().any(|entry| matches!(&entry.origin, AddressSource::Seed(source) if **source == *name))
+        self.entries
+            .values()
+            .any(|entry| matches!(&entry.origin, AddressSource::Seed(source) if **source == *name))
     }
 
-    /// The user's peer is no longer at this address. If it ever answered, it stays as any other address.
+    /// The user's peer is no longer at this address. If it ever answered, it stays as any other
+    /// address.
     pub(crate) fn remove_bootstrap(&mut self, address: &SocketAddr) {
         let address = scope::canonical(*address);
-        let Some(entry) = self.entries.get(&address).filter(|entry| entry.bootstrap) else { return };
+        let Some(entry) = self.entries.get(&address).filter(|entry| entry.bootstrap) else {
+            return;
+        };
         if entry.tried || entry.connection != ConnectionState::None {
             self.update(&address, |entry| entry.bootstrap = false);
         } else {
@@ -196,18 +218,29 @@ impl AddressBook {
         self.scope.takes(&address) && !self.own.contains(&address)
     }
 
-    /// Adds an address from `source`. Returns whether it is new. `node` is the node expected there, `seen` when it was last known
-    /// alive (`Time(0)` for never).
-    pub(crate) fn learn(&mut self, source: &Source, address: SocketAddr, node: Option<NodeId>, seen: Time, now: Time) -> bool {
+    /// Adds an address from `source`. Returns whether it is new. `node` is the node expected there,
+    /// `seen` when it was last known alive (`Time(0)` for never).
+    pub(crate) fn learn(
+        &mut self,
+        source: &Source,
+        address: SocketAddr,
+        node: Option<NodeId>,
+        seen: Time,
+        now: Time,
+    ) -> bool {
         let address = scope::canonical(address);
         let origin = source.origin(address.ip(), node);
         if let Some(entry) = self.entries.get(&address) {
-            // If a source with fewer addresses sends it as well, the address counts for that one from now on. Otherwise an
-            // attacker could report an address first and then exceed its share, so that the address is removed. An address that
-            // was taken over returns to its previous source instead.
+            // If a source with fewer addresses sends it as well, the address counts for that one
+            // from now on. Otherwise an attacker could report an address first and then exceed its
+            // share, so that the address is removed. An address that was taken over returns to its
+            // previous source instead.
             let share = self.index.new.share(&origin);
             let room = entry.previous.len() < PREVIOUS_SOURCES || entry.previous.contains(&origin);
-            let moves = !entry.bootstrap && !entry.tried && room && share.saturating_add(1) < self.index.new.share(&entry.origin);
+            let moves = !entry.bootstrap
+                && !entry.tried
+                && room
+                && share.saturating_add(1) < self.index.new.share(&entry.origin);
             let seen = seen.min(now);
             let later = seen.since(entry.seen) >= SEEN_STEP;
             if moves || later || (entry.node.is_none() && node.is_some()) {
@@ -237,18 +270,25 @@ impl AddressBook {
         self.admit(address, entry, source.is_there())
     }
 
-    /// Adds a new entry if the limits allow it or a worse one can be removed. If `is_confirmed`, its node is known to be there.
+    /// Adds a new entry if the limits allow it or a worse one can be removed. If `is_confirmed`,
+    /// its node is known to be there.
     fn admit(&mut self, address: SocketAddr, entry: AddressEntry, is_confirmed: bool) -> bool {
         let (ip, has_limits) = (address.ip(), scope::group(address.ip()).is_some());
         let limits = [(SUBNET, self.limits.addresses_per_subnet), (GROUP, ADDRESSES_PER_GROUP)];
-        let is_full = |(network, limit): &(Prefix, usize)| has_limits && self.in_network(ip, *network).count() >= *limit;
+        let is_full = |(network, limit): &(Prefix, usize)| {
+            has_limits && self.in_network(ip, *network).count() >= *limit
+        };
         let full_network = limits.into_iter().find(is_full);
-        let evicted = full_network.and_then(|(network, _)| self.select_from_network(ip, network, &entry.origin, is_confirmed));
+        let evicted = full_network.and_then(|(network, _)| {
+            self.select_from_network(ip, network, &entry.origin, is_confirmed)
+        });
         if full_network.is_some() && evicted.is_none() {
             return false;
         }
-        // Removing an address of the same network makes room in the book, but not in another source's share.
-        let has_room = evicted.is_some() && self.index.new.share(&entry.origin) < ADDRESSES_PER_SOURCE;
+        // Removing an address of the same network makes room in the book, but not in another
+        // source's share.
+        let has_room =
+            evicted.is_some() && self.index.new.share(&entry.origin) < ADDRESSES_PER_SOURCE;
         if !has_room && !self.make_room(&entry) {
             return false;
         }
@@ -257,16 +297,28 @@ impl AddressBook {
         true
     }
 
-    /// The addresses in a network, without bootstrap addresses. There are only a few hundred because of its limit.
-    fn in_network(&self, ip: IpAddr, network: Prefix) -> impl Iterator<Item = (&SocketAddr, &AddressEntry)> {
+    /// The addresses in a network, without bootstrap addresses. There are only a few hundred
+    /// because of its limit.
+    fn in_network(
+        &self,
+        ip: IpAddr,
+        network: Prefix,
+    ) -> impl Iterator<Item = (&SocketAddr, &AddressEntry)> {
         let (first, last) = scope::span(ip, network);
         self.entries.range(first..=last).filter(|(_, entry)| !entry.bootstrap)
     }
 
-    /// Selects an address to remove from a network that has reached its limit. It is the worst one of the source with the most
-    /// addresses there, if `origin` has fewer there and in the network group. So the first source cannot occupy a network. An
-    /// address whose node is known to be there is always accepted.
-    fn select_from_network(&self, ip: IpAddr, network: Prefix, origin: &AddressSource, is_confirmed: bool) -> Option<SocketAddr> {
+    /// Selects an address to remove from a network that has reached its limit. It is the worst one
+    /// of the source with the most addresses there, if `origin` has fewer there and in the network
+    /// group. So the first source cannot occupy a network. An address whose node is known to be
+    /// there is always accepted.
+    fn select_from_network(
+        &self,
+        ip: IpAddr,
+        network: Prefix,
+        origin: &AddressSource,
+        is_confirmed: bool,
+    ) -> Option<SocketAddr> {
         let new = |network| self.in_network(ip, network).filter(|(_, entry)| !entry.tried);
         let shares = |network| {
             let mut shares: SmallMap<&AddressSource, usize> = SmallMap::from_iter([(origin, 0)]);
@@ -279,29 +331,41 @@ impl AddressBook {
         }
         let shares = shares(network);
         let idle = new(network).filter(|(_, entry)| entry.connection == ConnectionState::None);
-        let removable = idle.filter(|(_, entry)| is_confirmed || shares[origin] + 1 < shares[&entry.origin]);
+        let removable =
+            idle.filter(|(_, entry)| is_confirmed || shares[origin] + 1 < shares[&entry.origin]);
         removable
-            .min_by_key(|(address, entry)| (Reverse(shares[&entry.origin]), entry.rank(), **address))
+            .min_by_key(|(address, entry)| {
+                (Reverse(shares[&entry.origin]), entry.rank(), **address)
+            })
             .map(|(address, _)| *address)
     }
 
-    /// Makes room for a new entry in its source's share and in the book. Returns false if no address is worse.
+    /// Makes room for a new entry in its source's share and in the book. Returns false if no
+    /// address is worse.
     fn make_room(&mut self, entry: &AddressEntry) -> bool {
         // Each round but the last returns an address to a smaller source.
         loop {
             let share = self.index.new.share(&entry.origin);
-            let full = self.index.new.len() >= self.limits.new_addresses() || self.entries.len() >= self.limits.addresses;
+            let full = self.index.new.len() >= self.limits.new_addresses()
+                || self.entries.len() >= self.limits.addresses;
             let source = if share >= ADDRESSES_PER_SOURCE {
                 entry.origin.clone()
             } else if full {
                 // If this source would then have the most addresses, it loses one itself.
-                let largest = self.index.new.largest().filter(|largest| share.saturating_add(1) < self.index.new.share(largest));
+                let largest = self
+                    .index
+                    .new
+                    .largest()
+                    .filter(|largest| share.saturating_add(1) < self.index.new.share(largest));
                 largest.unwrap_or(&entry.origin).clone()
             } else {
                 return true;
             };
             let own = source == entry.origin;
-            let Some(worst) = self.index.new.worst(&source).find(|address| self.is_idle(address)) else { return false };
+            let Some(worst) = self.index.new.worst(&source).find(|address| self.is_idle(address))
+            else {
+                return false;
+            };
             // Within a share only a worse address is replaced.
             if own && self.entries.get(&worst).is_none_or(|worst| worst.rank() >= entry.rank()) {
                 return false;
@@ -313,11 +377,15 @@ impl AddressBook {
         }
     }
 
-    /// Returns an address to the last of its previous sources that has fewer addresses. Returns false if there is none.
+    /// Returns an address to the last of its previous sources that has fewer addresses. Returns
+    /// false if there is none.
     fn return_to_previous(&mut self, address: &SocketAddr) -> bool {
         let Some(entry) = self.entries.get(address) else { return false };
         let share = self.index.new.share(&entry.origin);
-        let Some(at) = entry.previous.iter().rposition(|previous| self.index.new.share(previous).saturating_add(1) < share)
+        let Some(at) = entry
+            .previous
+            .iter()
+            .rposition(|previous| self.index.new.share(previous).saturating_add(1) < share)
         else {
             return false;
         };
@@ -335,7 +403,8 @@ impl AddressBook {
     /// Makes room for a bootstrap address.
     fn drop_worst(&mut self) {
         let largest = self.index.new.largest();
-        let worst = largest.and_then(|origin| self.index.new.worst(origin).find(|address| self.is_idle(address)));
+        let worst = largest
+            .and_then(|origin| self.index.new.worst(origin).find(|address| self.is_idle(address)));
         if let Some(worst) = worst {
             self.remove(&worst);
         }
@@ -345,8 +414,8 @@ impl AddressBook {
     pub(crate) fn note_inbound(&mut self, address: SocketAddr, node: NodeId, now: Time) {
         self.learn(&Source::Inbound, address, Some(node), now, now);
         self.update(&address, |entry| {
-            // Its IP address is proven, its port is not. So it does not replace a node that this node found there itself or was
-            // configured with.
+            // Its IP address is proven, its port is not. So it does not replace a node that this
+            // node found there itself or was configured with.
             if entry.node.is_none() || !(entry.tried || entry.bootstrap) {
                 entry.node = Some(node);
             }
@@ -388,9 +457,16 @@ impl AddressBook {
         self.dropped.expire(now);
         let is_stale = |entry: &AddressEntry| {
             let max_age = if entry.tried { STALE_TRIED } else { STALE_NEW };
-            !entry.bootstrap && entry.connection == ConnectionState::None && now.since(entry.seen.max(entry.since)) > max_age
+            !entry.bootstrap
+                && entry.connection == ConnectionState::None
+                && now.since(entry.seen.max(entry.since)) > max_age
         };
-        let stale: Vec<_> = self.entries.iter().filter(|(_, entry)| is_stale(entry)).map(|(address, _)| *address).collect();
+        let stale: Vec<_> = self
+            .entries
+            .iter()
+            .filter(|(_, entry)| is_stale(entry))
+            .map(|(address, _)| *address)
+            .collect();
         stale.iter().for_each(|address| drop(self.remove(address)));
     }
 
@@ -438,7 +514,11 @@ impl AddressBook {
     /// One of them, unless it's kept only in case it comes back.
     pub(crate) fn known_at(&self, address: &SocketAddr) -> Option<Known> {
         let entry = self.entries.get(address)?;
-        if entry.is_unreliable() && entry.unreachable > entry.seen { None } else { known(*address, entry) }
+        if entry.is_unreliable() && entry.unreachable > entry.seen {
+            None
+        } else {
+            known(*address, entry)
+        }
     }
 
     /// Number of addresses that ever answered.
@@ -461,13 +541,30 @@ impl AddressBook {
     /// Sizes against their limits: name, size, limit.
     pub(crate) fn sizes(&self) -> [(&'static str, usize, usize); 10] {
         let origin = self.index.new.shares().next().map_or(0, |(share, _)| share);
-        let tried_group = self.index.tried.shares().find(|(_, group)| group.is_some()).map_or(0, |(share, _)| share);
+        let tried_group = self
+            .index
+            .tried
+            .shares()
+            .find(|(_, group)| group.is_some())
+            .map_or(0, |(share, _)| share);
         [
             ("addresses", self.entries.len(), self.limits.addresses.max(self.index.bootstrap)),
-            ("addresses that were never reached", self.index.new.len(), self.limits.new_addresses()),
+            (
+                "addresses that were never reached",
+                self.index.new.len(),
+                self.limits.new_addresses(),
+            ),
             ("addresses that were reached", self.index.tried.len(), self.limits.tried_addresses()),
-            ("addresses of one subnet", self.largest_network(scope::subnet), self.limits.addresses_per_subnet),
-            ("addresses of one network group", self.largest_network(scope::group), ADDRESSES_PER_GROUP),
+            (
+                "addresses of one subnet",
+                self.largest_network(scope::subnet),
+                self.limits.addresses_per_subnet,
+            ),
+            (
+                "addresses of one network group",
+                self.largest_network(scope::group),
+                ADDRESSES_PER_GROUP,
+            ),
             ("addresses from one source", origin, ADDRESSES_PER_SOURCE),
             ("addresses of one network group that were reached", tried_group, TRIED_PER_GROUP),
             ("addresses of our own", self.own.len(), OWN_ADDRESSES),

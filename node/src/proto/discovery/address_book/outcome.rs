@@ -5,7 +5,8 @@ use super::{AddressBook, AddressEntry, Source};
 use crate::chain::NodeId;
 use crate::proto::context::Context;
 use crate::proto::limits::{
-    ADDRESSES_PER_SOURCE, DEAD_ADDRESS_PAUSE, DEAD_ADDRESS_SHARE, EVICTED_BACK_OFF, TRIED_CHALLENGES, TRIED_PER_GROUP,
+    ADDRESSES_PER_SOURCE, DEAD_ADDRESS_PAUSE, DEAD_ADDRESS_SHARE, EVICTED_BACK_OFF,
+    TRIED_CHALLENGES, TRIED_PER_GROUP,
 };
 use crate::proto::scope::{canonical, group};
 use crate::proto::{ConnectionId, Time};
@@ -17,7 +18,8 @@ use std::time::Duration;
 pub(crate) enum ConnectionEnd {
     /// After a long time.
     Healthy,
-    /// Soon after the handshake, or the peer declined before: it had no slot, or another connection with this node.
+    /// Soon after the handshake, or the peer declined before: it had no slot, or another connection
+    /// with this node.
     Short,
     /// The peer gave the slot to another node.
     Evicted,
@@ -32,8 +34,15 @@ impl AddressBook {
     }
 
     /// A dial succeeded, and `node` is there.
-    pub(crate) fn connected(&mut self, address: SocketAddr, connection: ConnectionId, node: NodeId) {
-        self.update(&address, |entry| (entry.connection, entry.node) = (ConnectionState::Connected(connection), Some(node)));
+    pub(crate) fn connected(
+        &mut self,
+        address: SocketAddr,
+        connection: ConnectionId,
+        node: NodeId,
+    ) {
+        self.update(&address, |entry| {
+            (entry.connection, entry.node) = (ConnectionState::Connected(connection), Some(node))
+        });
     }
 
     /// The handshake of a dialed connection completed.
@@ -72,7 +81,9 @@ impl AddressBook {
             return;
         };
         if self.challenges.len() < TRIED_CHALLENGES
-            && let Some(worst) = tried.worst(&full).find(|worst| !self.challenges.contains_key(worst) && self.is_idle(worst))
+            && let Some(worst) = tried
+                .worst(&full)
+                .find(|worst| !self.challenges.contains_key(worst) && self.is_idle(worst))
         {
             self.challenges.insert(worst, address);
         }
@@ -96,9 +107,14 @@ impl AddressBook {
         self.update(address, |entry| entry.next = entry.next.min(at));
     }
 
-    /// A dial failed. Returns the time until the next one, or `None` if the address was removed. `online` is when the network was
-    /// last known to work; see [`AddressBook::count_failure`].
-    pub(crate) fn failed(&mut self, cx: &mut Context, address: SocketAddr, online: Time) -> Option<Duration> {
+    /// A dial failed. Returns the time until the next one, or `None` if the address was removed.
+    /// `online` is when the network was last known to work; see [`AddressBook::count_failure`].
+    pub(crate) fn failed(
+        &mut self,
+        cx: &mut Context,
+        address: SocketAddr,
+        online: Time,
+    ) -> Option<Duration> {
         let address = canonical(address);
         let mut redials = self.redials;
         let wait = self.update(&address, |entry| {
@@ -117,13 +133,19 @@ impl AddressBook {
         self.entries.contains_key(&address).then_some(wait)
     }
 
-    /// An address did not answer. This counts only if the network has worked since the last counted failure: during an outage all
-    /// addresses seem dead, and each loses one attempt at most. (Bitcoin Core requires a success between two counted failures.)
-    /// Addresses that answered before lose less, so that a restarting node is still recommended.
+    /// An address did not answer. This counts only if the network has worked since the last counted
+    /// failure: during an outage all addresses seem dead, and each loses one attempt at most.
+    /// (Bitcoin Core requires a success between two counted failures.) Addresses that answered
+    /// before lose less, so that a restarting node is still recommended.
     fn count_failure(&mut self, cx: &Context, address: SocketAddr, online: Time) {
         let now = cx.now;
-        let Some(entry) = self.entries.get(&address).filter(|entry| online > entry.counted_failure) else { return };
-        if entry.successes == 0 || now.since(entry.counted_failure) >= cx.config.timing.longest_redial_pause() {
+        let Some(entry) = self.entries.get(&address).filter(|entry| online > entry.counted_failure)
+        else {
+            return;
+        };
+        if entry.successes == 0
+            || now.since(entry.counted_failure) >= cx.config.timing.longest_redial_pause()
+        {
             self.update(&address, |entry| {
                 entry.attempted(false);
                 entry.counted_failure = now;
@@ -140,12 +162,18 @@ impl AddressBook {
             let origin = Source::Inbound.origin(address.ip(), self.node_at(address));
             if self.is_bootstrap(&address) {
                 // The user has added it as a bootstrap address meanwhile.
-            } else if self.index.new.len() < self.limits.new_addresses() && self.index.new.share(&origin) < ADDRESSES_PER_SOURCE {
+            } else if self.index.new.len() < self.limits.new_addresses()
+                && self.index.new.share(&origin) < ADDRESSES_PER_SOURCE
+            {
                 self.update(&address, |entry| (entry.tried, entry.origin) = (false, origin));
             } else {
                 self.remove(&address);
             }
-            if self.entries.get(&challenger).is_some_and(|entry| !entry.tried && entry.successes > 0) {
+            if self
+                .entries
+                .get(&challenger)
+                .is_some_and(|entry| !entry.tried && entry.successes > 0)
+            {
                 self.promote(challenger);
             }
         }
@@ -156,8 +184,15 @@ impl AddressBook {
         }
     }
 
-    /// A connection that this node dialed ended. Returns the time until the address can be dialed again.
-    pub(crate) fn ended(&mut self, cx: &mut Context, address: SocketAddr, end: ConnectionEnd, online: Time) -> Duration {
+    /// A connection that this node dialed ended. Returns the time until the address can be dialed
+    /// again.
+    pub(crate) fn ended(
+        &mut self,
+        cx: &mut Context,
+        address: SocketAddr,
+        end: ConnectionEnd,
+        online: Time,
+    ) -> Duration {
         let address = canonical(address);
         let wait = self.update(&address, |entry| {
             entry.connection = ConnectionState::None;
@@ -192,7 +227,8 @@ impl AddressBook {
         });
     }
 
-    /// An inbound peer disconnected. Its address has worked until now, and is not dialed immediately.
+    /// An inbound peer disconnected. Its address has worked until now, and is not dialed
+    /// immediately.
     pub(crate) fn note_inbound_lost(&mut self, cx: &Context, address: SocketAddr) {
         self.update(&address, |entry| {
             entry.answered = cx.now;
@@ -219,8 +255,8 @@ fn wait_for(entry: &mut AddressEntry, failures: u32, cx: &mut Context) -> Durati
     entry.next.since(cx.now)
 }
 
-/// Doubles from the first pause to the longest. Up to half of it is taken off at random, so that nodes that lost the same peer do
-/// not all redial at the same time.
+/// Doubles from the first pause to the longest. Up to half of it is taken off at random, so that
+/// nodes that lost the same peer do not all redial at the same time.
 pub(super) fn back_off(failures: u32, cx: &mut Context) -> Duration {
     let (first, longest) = cx.config.timing.redial;
     let pause = first.saturating_mul(1u32.checked_shl(failures).unwrap_or(u32::MAX)).min(longest);

@@ -1,13 +1,14 @@
 //! The budget for dialing addresses that keep failing.
 //!
-//! The back-off limits the dials of one address, but a node may know thousands that are dead. So they take turns: the more there are, the
-//! longer each one waits.
+//! The back-off limits the dials of one address, but a node may know thousands that are dead. So
+//! they take turns: the more there are, the longer each one waits.
 
 use super::entry::AddressEntry;
 use crate::proto::Time;
 use crate::proto::limits::{FREE_REDIALS, REDIAL_BURST, REDIAL_INTERVAL};
 
-/// Addresses that have answered before have a budget of their own, so that a peer that restarts doesn't queue behind past visitors.
+/// Addresses that have answered before have a budget of their own, so that a peer that restarts
+/// doesn't queue behind past visitors.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Redials {
     new: Budget,

@@ -54,7 +54,11 @@ impl AddressBook {
             for anchor in saved.anchors.iter().take(ANCHORS).map(|anchor| canonical(*anchor)) {
                 if !self.entries.contains_key(&anchor) && self.is_usable(anchor) {
                     let order = self.rng.next_u64();
-                    self.admit(anchor, AddressEntry::new(None, AddressSource::Own, now, now, order), true);
+                    self.admit(
+                        anchor,
+                        AddressEntry::new(None, AddressSource::Own, now, now, order),
+                        true,
+                    );
                 }
                 if self.entries.get(&anchor).is_some_and(|entry| !entry.bootstrap) {
                     self.anchors.push(anchor);
@@ -66,6 +70,7 @@ impl AddressBook {
 
     /// Whether a peer can be an anchor. Bootstrap addresses are dialed first anyway.
     pub(crate) fn may_anchor(&self, address: SocketAddr, node: &NodeId) -> bool {
-        self.entry(&address).is_some_and(|entry| !entry.bootstrap && entry.node.as_ref() == Some(node))
+        self.entry(&address)
+            .is_some_and(|entry| !entry.bootstrap && entry.node.as_ref() == Some(node))
     }
 }

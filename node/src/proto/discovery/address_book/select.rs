@@ -21,7 +21,9 @@ impl AddressBook {
             && let Some(anchor) = self.anchors.pop()
         {
             let known = self.entries.get(&anchor);
-            if known.is_some_and(|entry| entry.connection == ConnectionState::None && wanted(anchor, entry.node.as_ref())) {
+            if known.is_some_and(|entry| {
+                entry.connection == ConnectionState::None && wanted(anchor, entry.node.as_ref())
+            }) {
                 taken.push(anchor);
             }
         }
@@ -29,7 +31,12 @@ impl AddressBook {
     }
 
     /// At most `most` bootstrap addresses that are due, those with the fewest failures first.
-    pub(crate) fn due_bootstrap(&self, now: Time, most: usize, wanted: Wanted<'_>) -> Vec<SocketAddr> {
+    pub(crate) fn due_bootstrap(
+        &self,
+        now: Time,
+        most: usize,
+        wanted: Wanted<'_>,
+    ) -> Vec<SocketAddr> {
         let due = self.index.idle.bootstrap(now).filter_map(|address| {
             let entry = self.entries.get(&address)?;
             wanted(address, entry.node.as_ref()).then_some((entry.failures, address))
@@ -39,11 +46,15 @@ impl AddressBook {
         due.into_iter().take(most).map(|(_, address)| address).collect()
     }
 
-    /// Selects an address for a connection: a tried or a new one with equal probability, at random among those that are due. Each
-    /// failure in a row reduces the chance of an address by a third.
+    /// Selects an address for a connection: a tried or a new one with equal probability, at random
+    /// among those that are due. Each failure in a row reduces the chance of an address by a third.
     pub(crate) fn choose(&mut self, now: Time, wanted: Wanted<'_>) -> Option<SocketAddr> {
         self.promote_due(now);
-        let kinds = if self.rng.random_range(0..2) == 0 { [Kind::New, Kind::Tried] } else { [Kind::Tried, Kind::New] };
+        let kinds = if self.rng.random_range(0..2) == 0 {
+            [Kind::New, Kind::Tried]
+        } else {
+            [Kind::Tried, Kind::New]
+        };
         kinds.into_iter().find_map(|kind| self.choose_of(kind, wanted))
     }
 
@@ -51,7 +62,11 @@ impl AddressBook {
         let from = self.rng.next_u64();
         let mut passed_over = None;
         for address in self.index.idle.draw(kind, from).take(SELECT_DRAWS) {
-            let Some(entry) = self.entries.get(&address).filter(|entry| wanted(address, entry.node.as_ref())) else { continue };
+            let Some(entry) =
+                self.entries.get(&address).filter(|entry| wanted(address, entry.node.as_ref()))
+            else {
+                continue;
+            };
             if (0..entry.failures.min(FAILURES_WEIGHED)).all(|_| self.rng.random_range(0..3) > 0) {
                 return Some(address);
             }
@@ -61,10 +76,18 @@ impl AddressBook {
     }
 
     /// Selects an address for a feeler: a tried one that may be replaced, or else a new one.
-    pub(crate) fn choose_feeler(&mut self, now: Time, new_too: bool, wanted: Wanted<'_>) -> Option<SocketAddr> {
+    pub(crate) fn choose_feeler(
+        &mut self,
+        now: Time,
+        new_too: bool,
+        wanted: Wanted<'_>,
+    ) -> Option<SocketAddr> {
         self.promote_due(now);
         let is_due = |address: &&SocketAddr| {
-            let idle = self.entries.get(*address).filter(|entry| entry.connection == ConnectionState::None && entry.next <= now);
+            let idle = self
+                .entries
+                .get(*address)
+                .filter(|entry| entry.connection == ConnectionState::None && entry.next <= now);
             idle.is_some_and(|entry| wanted(**address, entry.node.as_ref()))
         };
         let challenged = self.challenges.keys().find(is_due).copied();
@@ -74,13 +97,23 @@ impl AddressBook {
         self.choose_of(Kind::New, wanted)
     }
 
-    /// Selects an address that may be on the other side of a split. Half of the time, it's one that was unreachable after `since`.
-    pub(crate) fn choose_extra(&mut self, now: Time, since: Time, wanted: Wanted<'_>) -> Option<SocketAddr> {
+    /// Selects an address that may be on the other side of a split. Half of the time, it's one that
+    /// was unreachable after `since`.
+    pub(crate) fn choose_extra(
+        &mut self,
+        now: Time,
+        since: Time,
+        wanted: Wanted<'_>,
+    ) -> Option<SocketAddr> {
         let prefers_lost: bool = self.rng.random();
-        let idle = self.entries.iter().filter(|(_, entry)| entry.connection == ConnectionState::None && entry.next <= now);
+        let idle = self
+            .entries
+            .iter()
+            .filter(|(_, entry)| entry.connection == ConnectionState::None && entry.next <= now);
         // `choose` leaves out bootstrap addresses.
         let lost = idle.filter(|(_, entry)| entry.unreachable > since || entry.bootstrap);
-        let lost: Vec<_> = lost.filter(|(address, entry)| wanted(**address, entry.node.as_ref())).collect();
+        let lost: Vec<_> =
+            lost.filter(|(address, entry)| wanted(**address, entry.node.as_ref())).collect();
         let lost = lost.choose(&mut self.rng).map(|(address, _)| **address);
 
         if prefers_lost && lost.is_some() { lost } else { self.choose(now, wanted).or(lost) }
@@ -88,7 +121,9 @@ impl AddressBook {
 
     fn promote_due(&mut self, now: Time) {
         let entries = &self.entries;
-        self.index.idle.promote_due(now, |address| entries.get(address).map(|entry| (entry.kind(), entry.order)));
+        self.index.idle.promote_due(now, |address| {
+            entries.get(address).map(|entry| (entry.kind(), entry.order))
+        });
     }
 
     /// When the next address is due.
@@ -98,7 +133,8 @@ impl AddressBook {
 
     /// Whether there are more due addresses than one search checks.
     pub(crate) fn has_more(&self) -> bool {
-        self.index.idle.due_count(Kind::New) > SELECT_DRAWS || self.index.idle.due_count(Kind::Tried) > SELECT_DRAWS
+        self.index.idle.due_count(Kind::New) > SELECT_DRAWS
+            || self.index.idle.due_count(Kind::Tried) > SELECT_DRAWS
     }
 
     /// Addresses that are being dialed for a connection.

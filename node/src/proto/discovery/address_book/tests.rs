@@ -1,6 +1,8 @@
 use super::*;
 use crate::proto::context::Context;
-use crate::proto::limits::{ADDRESSES_PER_SUBNET, FREE_REDIALS, NEW_ADDRESSES, REDIAL_BURST, REDIAL_INTERVAL};
+use crate::proto::limits::{
+    ADDRESSES_PER_SUBNET, FREE_REDIALS, NEW_ADDRESSES, REDIAL_BURST, REDIAL_INTERVAL,
+};
 use crate::proto::testing::context;
 use crate::proto::{ConnectionId, Discovery, Timing};
 use crate::store::AddressSource;
@@ -39,7 +41,8 @@ fn origin(n: u32) -> Source {
 }
 
 fn book(bootstrap: &[SocketAddr], scope: AddressScope) -> AddressBook {
-    let config = Config { bootstrap: bootstrap.to_vec(), address_scope: scope, ..Config::default() };
+    let config =
+        Config { bootstrap: bootstrap.to_vec(), address_scope: scope, ..Config::default() };
     AddressBook::new(&config, 1, NOW)
 }
 
@@ -82,7 +85,8 @@ fn back_off_doubles_up_to_its_maximum() {
     let mut cx = at(NOW);
     let (first, longest) = LAB.redial;
     for failures in [0, 1, 2, 3, 10, 31, 32, u32::MAX] {
-        let full = first.saturating_mul(1u32.checked_shl(failures).unwrap_or(u32::MAX)).min(longest);
+        let full =
+            first.saturating_mul(1u32.checked_shl(failures).unwrap_or(u32::MAX)).min(longest);
         let wait = outcome::back_off(failures, &mut cx);
         assert!(wait <= full && wait >= full / 2, "{failures}: {wait:?} of {full:?}");
     }
@@ -158,7 +162,9 @@ fn removed_address_cannot_return_before_its_back_off_ends() {
 
 #[test]
 fn hearsay_keeps_the_back_off_and_the_node_itself_ends_it() {
-    for (source, pauses) in [(origin(2), HOUR / 32..=HOUR), (Source::Inbound, Duration::ZERO..=LAB.redial.0)] {
+    for (source, pauses) in
+        [(origin(2), HOUR / 32..=HOUR), (Source::Inbound, Duration::ZERO..=LAB.redial.0)]
+    {
         let mut book = book(&[], AddressScope::Any);
         book.learn(&origin(1), local(2), Some(id(2)), NOW, NOW);
         while miss(&mut book, local(2), NOW).is_some() {}
@@ -246,9 +252,15 @@ fn ipv4_address_and_its_mapped_form_are_one() {
 #[test]
 fn routable_scope_rejects_private_addresses() {
     let mut book = book(&[local(1)], AddressScope::Routable);
-    for text in
-        ["10.0.0.1:1", "127.0.0.1:5", "[fe80::1]:1", "[::ffff:192.168.0.1]:1", "100.64.3.3:1", "203.0.113.5:1", "8.8.8.8:0"]
-    {
+    for text in [
+        "10.0.0.1:1",
+        "127.0.0.1:5",
+        "[fe80::1]:1",
+        "[::ffff:192.168.0.1]:1",
+        "100.64.3.3:1",
+        "203.0.113.5:1",
+        "8.8.8.8:0",
+    ] {
         let address: SocketAddr = text.parse().unwrap();
         assert!(!book.learn(&origin(1), address, Some(id(1)), NOW, NOW), "{text}");
         book.note_inbound(address, id(1), NOW);
@@ -293,7 +305,11 @@ fn size_and_limit_of_a_subnet_can_be_set() {
         reach(&mut large, apart(n), NOW);
     }
     small.restore(&large.to_saved(Vec::new()), false, NOW);
-    assert_eq!((small.index.new.len(), small.tried()), (16, 3), "a smaller book keeps the addresses that have answered");
+    assert_eq!(
+        (small.index.new.len(), small.tried()),
+        (16, 3),
+        "a smaller book keeps the addresses that have answered"
+    );
 
     let kept: Vec<_> = small.entries.keys().copied().collect();
     for address in kept {
@@ -321,15 +337,21 @@ fn bootstrap_address_takes_the_place_of_another_in_a_full_book() {
 fn first_source_cannot_occupy_a_network() {
     for limit in [ADDRESSES_PER_SUBNET, ADDRESSES_PER_GROUP] {
         // In one subnet, or as many as the whole network may have.
-        let of_network = |n: u32| if limit == ADDRESSES_PER_SUBNET { public(n + 1) } else { public(n * 256 + 1) };
+        let of_network = |n: u32| {
+            if limit == ADDRESSES_PER_SUBNET { public(n + 1) } else { public(n * 256 + 1) }
+        };
         let first = |n: u32| SocketAddr::new(of_network(n).ip(), 1);
         let mut book = book(&[], AddressScope::Any);
-        (0..limit as u32).for_each(|n| assert!(book.learn(&origin(1), first(n % 256), None, NOW, NOW)));
+        (0..limit as u32)
+            .for_each(|n| assert!(book.learn(&origin(1), first(n % 256), None, NOW, NOW)));
         // The source of them all loses up to half of them to another source.
-        let others = (0..limit as u32).filter(|n| book.learn(&origin(2), of_network(*n), None, NOW, NOW)).count();
+        let others = (0..limit as u32)
+            .filter(|n| book.learn(&origin(2), of_network(*n), None, NOW, NOW))
+            .count();
         assert_eq!(others, limit / 2);
         assert!(!book.learn(&origin(1), SocketAddr::new(of_network(0).ip(), 2), None, NOW, NOW));
-        // An address with a confirmed node is always accepted, and so is an anchor; but no answering address is removed for it.
+        // An address with a confirmed node is always accepted, and so is an anchor; but no
+        // answering address is removed for it.
         let answered: Vec<_> = book.entries.keys().copied().take(8).collect();
         answered.iter().for_each(|address| reach(&mut book, *address, NOW));
         let real = SocketAddr::new(of_network(0).ip(), 9_999);
@@ -358,7 +380,9 @@ fn private_addresses_have_no_subnet_limit() {
 fn flood_of_addresses_replaces_only_itself() {
     let mut book = book(&[apart(1)], AddressScope::Any);
     // Forty honest sources with fifty addresses each, ten of them tried.
-    let honest: Vec<_> = (0..2_000).map(|n| SocketAddr::from((Ipv4Addr::from((20 << 24) + n * 7_919), 8_080))).collect();
+    let honest: Vec<_> = (0..2_000)
+        .map(|n| SocketAddr::from((Ipv4Addr::from((20 << 24) + n * 7_919), 8_080)))
+        .collect();
     for (n, address) in (0..).zip(&honest) {
         assert!(book.learn(&origin(n % 40), *address, Some(id(n)), NOW, NOW));
     }
@@ -399,17 +423,30 @@ fn first_source_cannot_remove_an_address() {
 fn source_cannot_take_over_an_address_to_remove_it() {
     let mut book = book(&[], AddressScope::Any);
     let honest: Vec<_> = (1..=500).map(local).collect();
-    honest.iter().for_each(|address| assert!(book.learn(&origin(1), *address, Some(id(1)), NOW, NOW)));
+    honest
+        .iter()
+        .for_each(|address| assert!(book.learn(&origin(1), *address, Some(id(1)), NOW, NOW)));
     // More attackers than previous sources are remembered, each in its own network.
     let later = NOW + HOUR;
     for attacker in 2..8 {
-        honest.iter().for_each(|address| assert!(!book.learn(&origin(attacker), *address, Some(id(1)), Time(0), NOW)));
-        assert!(book.index.new.share(&origin(attacker).origin(honest[0].ip(), None)) > 0, "some count for this source now");
+        honest.iter().for_each(|address| {
+            assert!(!book.learn(&origin(attacker), *address, Some(id(1)), Time(0), NOW))
+        });
+        assert!(
+            book.index.new.share(&origin(attacker).origin(honest[0].ip(), None)) > 0,
+            "some count for this source now"
+        );
     }
     // Each adds made-up addresses until the whole book is full.
     for attacker in 2..12 {
         for n in 0..2_000 {
-            book.learn(&origin(attacker), SocketAddr::from(([127, 0, 1, attacker as u8], n + 1)), Some(id(2)), later, later);
+            book.learn(
+                &origin(attacker),
+                SocketAddr::from(([127, 0, 1, attacker as u8], n + 1)),
+                Some(id(2)),
+                later,
+                later,
+            );
         }
         bounds_hold(&book);
     }
@@ -433,7 +470,11 @@ fn tried_address_is_tested_before_its_replacement() {
     let soon = NOW + LAB.redial.0;
     let victim = book.choose_feeler(soon, false, &|_, _| true).expect("a test is due");
     assert_ne!(victim, last);
-    assert_eq!(book.choose_feeler(soon, false, &|address, _| address != victim), None, "unless it is not wanted");
+    assert_eq!(
+        book.choose_feeler(soon, false, &|address, _| address != victim),
+        None,
+        "unless it is not wanted"
+    );
     // It answers, so nothing changes.
     reach(&mut book, victim, soon);
     assert!(book.entries[&victim].tried && !book.entries[&last].tried);
@@ -468,7 +509,10 @@ fn bootstrap_address_survives_a_failed_test() {
     book.add_bootstrap(tested, soon);
     assert!(miss(&mut book, tested, soon).is_some());
     assert!(book.is_bootstrap(&tested) && book.entries[&tested].tried);
-    assert!(book.entries[&public(TRIED_PER_GROUP as u32 * 256 + 1)].tried, "the waiting address replaced it");
+    assert!(
+        book.entries[&public(TRIED_PER_GROUP as u32 * 256 + 1)].tried,
+        "the waiting address replaced it"
+    );
     index_is_true(&book);
 }
 
@@ -505,7 +549,10 @@ fn new_and_tried_addresses_are_chosen_equally_often() {
     }
     let now = NOW + HOUR;
     let failing = (0..1_000).filter(|_| book.choose(now, &wanted) == Some(local(2))).count();
-    assert!((50..400).contains(&failing), "{failing} of 1000: four failures leave a fifth of its chance");
+    assert!(
+        (50..400).contains(&failing),
+        "{failing} of 1000: four failures leave a fifth of its chance"
+    );
 }
 
 #[test]
@@ -517,7 +564,11 @@ fn restored_addresses_stay_within_the_same_limits() {
     (0..20).for_each(|n| reach(&mut before, apart(n), NOW));
     miss(&mut before, apart(30), NOW);
     let saved = before.to_saved(vec![apart(3), apart(4)]);
-    assert_eq!(saved.addresses.len(), before.len(), "a node that is started without its bootstrap addresses still knows them");
+    assert_eq!(
+        saved.addresses.len(),
+        before.len(),
+        "a node that is started without its bootstrap addresses still knows them"
+    );
 
     let mut after = book(&[apart(200)], AddressScope::Any);
     after.restore(&saved, true, NOW + HOUR);
@@ -601,11 +652,16 @@ fn step() -> impl Strategy<Value = Step> {
 
 /// The index must match the entries exactly.
 fn index_is_true(book: &AddressBook) {
-    let count = |wanted: &dyn Fn(&AddressEntry) -> bool| book.entries.values().filter(|entry| wanted(entry)).count();
+    let count = |wanted: &dyn Fn(&AddressEntry) -> bool| {
+        book.entries.values().filter(|entry| wanted(entry)).count()
+    };
     assert_eq!(book.index.new.len(), count(&|entry| !entry.bootstrap && !entry.tried));
     assert_eq!(book.index.tried.len(), count(&|entry| !entry.bootstrap && entry.tried));
     assert_eq!(book.index.bootstrap, count(&|entry| entry.bootstrap));
-    assert_eq!(book.index.dialing.len(), count(&|entry| entry.connection == ConnectionState::Dialing { feeler: false }));
+    assert_eq!(
+        book.index.dialing.len(),
+        count(&|entry| entry.connection == ConnectionState::Dialing { feeler: false })
+    );
     assert_eq!(book.index.idle.len(), count(&|entry| entry.connection == ConnectionState::None));
 }
 

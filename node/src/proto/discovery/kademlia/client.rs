@@ -19,8 +19,8 @@ use std::time::Duration;
 /// Result of the attempt to query a node.
 enum Sent {
     Yes,
-    /// There is no room for another query connection now, or a connection with the node is being made or closed.
-    /// [`Kademlia::advance`] runs when that ends.
+    /// There is no room for another query connection now, or a connection with the node is being
+    /// made or closed. [`Kademlia::advance`] runs when that ends.
     Later,
     Impossible,
 }
@@ -38,7 +38,13 @@ impl Kademlia {
     }
 
     /// A node could not be queried. If it `is_alive`, it only had no room for this node.
-    pub(super) fn query_failed(&mut self, cx: &mut Context, node: &NodeId, lookup: Option<u64>, is_alive: bool) {
+    pub(super) fn query_failed(
+        &mut self,
+        cx: &mut Context,
+        node: &NodeId,
+        lookup: Option<u64>,
+        is_alive: bool,
+    ) {
         cx.metrics.count(Metric::LookupFailures);
         if is_alive {
             self.table.alive(node);
@@ -59,20 +65,24 @@ impl Kademlia {
                     Some((record, rounds)) => (Some(record.socket()), rounds),
                     None => (None, lookup.rounds()),
                 };
-                self.result = Some(LookedUp { target: lookup.target, found, rounds, asked: lookup.asked });
+                self.result =
+                    Some(LookedUp { target: lookup.target, found, rounds, asked: lookup.asked });
             }
             Purpose::Refresh => {
                 self.joined |= lookup.target == cx.id && lookup.answered > 0;
-                // While nothing changes in the network, refreshes are rarer. A failed node is a change.
+                // While nothing changes in the network, refreshes are rarer. A failed node is a
+                // change.
                 let unchanged = lookup.answered > 0 && lookup.failed == 0 && !lookup.found_new;
-                self.intervals = if unchanged { (self.intervals + 1).min(LOOKUP_INTERVALS) } else { 1 };
+                self.intervals =
+                    if unchanged { (self.intervals + 1).min(LOOKUP_INTERVALS) } else { 1 };
             }
         }
     }
 }
 
 impl Discovery {
-    /// There is a peer that answers lookups. A new node looks its own id up soon, so that others learn about it.
+    /// There is a peer that answers lookups. A new node looks its own id up soon, so that others
+    /// learn about it.
     pub(crate) fn join(&mut self, cx: &mut Context) {
         let Kademlia { joined, next_refresh, .. } = self.kademlia;
         if cx.config.discovery.kademlia && !joined && next_refresh > cx.now + JOIN_PAUSE * 2 {
@@ -86,8 +96,8 @@ impl Discovery {
         self.join(cx);
     }
 
-    /// Refreshes the routing table: looks up the node's own id until that has answers, then ids in the bucket that was not
-    /// refreshed for longest.
+    /// Refreshes the routing table: looks up the node's own id until that has answers, then ids in
+    /// the bucket that was not refreshed for longest.
     pub(crate) fn on_refresh_timer(&mut self, cx: &mut Context, peers: &mut Peers) {
         // An earlier refresh replaced this one.
         if cx.now < self.kademlia.next_refresh || cx.stopping {
@@ -102,7 +112,9 @@ impl Discovery {
         let mut random = [0; 32];
         cx.rng.fill_bytes(&mut random);
         let target = match self.kademlia.table.next_to_refresh() {
-            Some((index, _)) if self.kademlia.joined => self.kademlia.table.target_in(index, random),
+            Some((index, _)) if self.kademlia.joined => {
+                self.kademlia.table.target_in(index, random)
+            }
             _ => cx.id,
         };
         self.start_lookup(cx, peers, target, Purpose::Refresh);
@@ -115,7 +127,13 @@ impl Discovery {
         }
     }
 
-    fn start_lookup(&mut self, cx: &mut Context, peers: &mut Peers, target: NodeId, purpose: Purpose) {
+    fn start_lookup(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        target: NodeId,
+        purpose: Purpose,
+    ) {
         if self.kademlia.lookups.len() >= LOOKUPS {
             return;
         }
@@ -123,7 +141,8 @@ impl Discovery {
         for record in self.kademlia.table.closest(&target, BUCKET) {
             lookup.offer(record.node, Some(record));
         }
-        for (_, peer) in peers.ready().filter(|(_, peer)| peer.capabilities.has(Capabilities::DHT)) {
+        for (_, peer) in peers.ready().filter(|(_, peer)| peer.capabilities.has(Capabilities::DHT))
+        {
             lookup.offer(peer.id, self.kademlia.table.get(&peer.id).copied());
         }
         self.kademlia.table.note_refresh(&target, cx.now);
@@ -133,7 +152,8 @@ impl Discovery {
         self.continue_lookups(cx, peers);
     }
 
-    /// Sends the next queries of all lookups, as far as there is room, and ends those that are done.
+    /// Sends the next queries of all lookups, as far as there is room, and ends those that are
+    /// done.
     pub(crate) fn continue_lookups(&mut self, cx: &mut Context, peers: &mut Peers) {
         if !cx.may_dial() {
             return;
@@ -156,10 +176,20 @@ impl Discovery {
     }
 
     /// Queries a node over the connection with it, or over a query connection.
-    fn query(&mut self, cx: &mut Context, peers: &mut Peers, lookup: u64, node: NodeId, record: Option<NodeRecord>) -> Sent {
-        // There may also be a feeler or a query connection with the same node. Only a permanent connection is used.
+    fn query(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        lookup: u64,
+        node: NodeId,
+        record: Option<NodeRecord>,
+    ) -> Sent {
+        // There may also be a feeler or a query connection with the same node. Only a permanent
+        // connection is used.
         let open = || peers.iter().filter(|(_, peer)| peer.id == node && !peer.is_closing());
-        if let Some((connection, peer)) = open().find(|(_, peer)| peer.is_ready() && peer.purpose != ConnectionPurpose::Feeler) {
+        if let Some((connection, peer)) =
+            open().find(|(_, peer)| peer.is_ready() && peer.purpose != ConnectionPurpose::Feeler)
+        {
             let connection = *connection;
             if !peer.capabilities.has(Capabilities::DHT) {
                 return Sent::Impossible;
@@ -167,8 +197,8 @@ impl Discovery {
             self.send_query(cx, peers, lookup, connection);
             return Sent::Yes;
         }
-        // A dial of this node has a timeout. An inbound connection may stay in its handshake for as long as the other node
-        // chooses.
+        // A dial of this node has a timeout. An inbound connection may stay in its handshake for as
+        // long as the other node chooses.
         if open().any(|(_, peer)| peer.direction == Direction::Outbound) {
             return Sent::Later;
         }
@@ -179,8 +209,16 @@ impl Discovery {
         }
     }
 
-    pub(super) fn send_query(&mut self, cx: &mut Context, peers: &mut Peers, lookup: u64, connection: ConnectionId) {
-        let Some(target) = self.kademlia.lookups.get(&lookup).map(|lookup| lookup.target) else { return };
+    pub(super) fn send_query(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        lookup: u64,
+        connection: ConnectionId,
+    ) {
+        let Some(target) = self.kademlia.lookups.get(&lookup).map(|lookup| lookup.target) else {
+            return;
+        };
         let Some(peer) = peers.get(&connection) else { return };
         let nonce = cx.rng.next_u64();
         let timing = &cx.config.timing;
@@ -199,12 +237,20 @@ impl Discovery {
     }
 
     /// Handles the answer to a query. A late one is ignored.
-    pub(crate) fn on_nodes(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId, message: &Message) {
+    pub(crate) fn on_nodes(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+        message: &Message,
+    ) {
         let Message::Nodes { nonce, own, records } = message else { return };
         if self.kademlia.queries.get(nonce).is_none_or(|query| query.connection != connection) {
             return;
         }
-        let Some(Query { lookup, node, deadline, .. }) = self.kademlia.queries.remove(nonce) else { return };
+        let Some(Query { lookup, node, deadline, .. }) = self.kademlia.queries.remove(nonce) else {
+            return;
+        };
         cx.timers.cancel(deadline, Timer::FindNode(*nonce));
         cx.metrics.count(Metric::LookupAnswers);
         if let Some(lookup) = self.kademlia.lookups.get_mut(&lookup) {
@@ -214,8 +260,10 @@ impl Discovery {
         let Some(peer) = peers.get(&connection) else { return };
         let (source, range) = (Source::Lookup(node, peer.address.ip()), peer.range());
         // A node that sends a wrong record of itself is not trusted about others.
-        let honest = own.as_ref().is_none_or(|own| self.take_peer_record(cx, peers, connection, own));
-        for record in records.iter().filter(|record| honest && range.carries(record.socket().ip())) {
+        let honest =
+            own.as_ref().is_none_or(|own| self.take_peer_record(cx, peers, connection, own));
+        for record in records.iter().filter(|record| honest && range.carries(record.socket().ip()))
+        {
             match self.check_record(cx, record) {
                 RecordCheck::Invalid => {
                     peers.penalize(cx, connection, Misbehavior::InvalidRecord);
@@ -244,14 +292,24 @@ impl Discovery {
     }
 
     /// A connection was closed: its queries have failed.
-    pub(crate) fn release_queries(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
+    pub(crate) fn release_queries(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+    ) {
         let lost = self.kademlia.queries.iter().filter(|(_, query)| query.connection == connection);
         let lost: Vec<u64> = lost.map(|(nonce, _)| *nonce).collect();
         let was_alive = self.kademlia.forget_connection(cx, connection, lost.is_empty());
         for nonce in &lost {
             if let Some(query) = self.kademlia.queries.remove(nonce) {
                 cx.timers.cancel(query.deadline, Timer::FindNode(*nonce));
-                self.kademlia.query_failed(cx, &query.node, Some(query.lookup), was_alive == Some(true));
+                self.kademlia.query_failed(
+                    cx,
+                    &query.node,
+                    Some(query.lookup),
+                    was_alive == Some(true),
+                );
             }
         }
         if was_alive.is_some() || !lost.is_empty() {

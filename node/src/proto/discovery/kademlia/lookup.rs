@@ -1,8 +1,10 @@
-//! One lookup: from the closest known nodes to the closest existing ones (Maymounkov & Mazières 2002, section 2.3).
+//! One lookup: from the closest known nodes to the closest existing ones (Maymounkov & Mazières
+//! 2002, section 2.3).
 //!
-//! At most [`ALPHA`] nodes are queried at a time, always the closest ones that were not queried yet. The lookup ends when the
-//! [`BUCKET`] closest nodes have answered, or when the record of the wanted node is found. The numbers of candidates, of queries
-//! and of candidates in one network are limited, whatever hostile nodes answer.
+//! At most [`ALPHA`] nodes are queried at a time, always the closest ones that were not queried
+//! yet. The lookup ends when the [`BUCKET`] closest nodes have answered, or when the record of the
+//! wanted node is found. The numbers of candidates, of queries and of candidates in one network are
+//! limited, whatever hostile nodes answer.
 
 use super::table::{Distance, distance};
 use crate::chain::NodeId;
@@ -30,7 +32,8 @@ enum QueryStatus {
 
 struct Candidate {
     node: NodeId,
-    /// Its signed address; `None` for a peer without a known record, which can be queried only over its connection.
+    /// Its signed address; `None` for a peer without a known record, which can be queried only over
+    /// its connection.
     record: Option<NodeRecord>,
     state: QueryStatus,
 }
@@ -53,7 +56,16 @@ pub(crate) struct Lookup {
 
 impl Lookup {
     pub(crate) fn new(target: NodeId, purpose: Purpose) -> Self {
-        Self { target, purpose, candidates: SmallMap::new(), asked: 0, answered: 0, failed: 0, found: None, found_new: false }
+        Self {
+            target,
+            purpose,
+            candidates: SmallMap::new(),
+            asked: 0,
+            answered: 0,
+            failed: 0,
+            found: None,
+            found_new: false,
+        }
     }
 
     /// Completed rounds of [`ALPHA`] queries.
@@ -79,8 +91,12 @@ impl Lookup {
         }
         self.candidates.insert(key, Candidate { node, record, state: QueryStatus::Fresh });
         if self.candidates.len() > LOOKUP_CANDIDATES {
-            let farthest =
-                self.candidates.iter().rev().find(|(_, candidate)| candidate.state == QueryStatus::Fresh).map(|(key, _)| *key);
+            let farthest = self
+                .candidates
+                .iter()
+                .rev()
+                .find(|(_, candidate)| candidate.state == QueryStatus::Fresh)
+                .map(|(key, _)| *key);
             farthest.map(|key| self.candidates.remove(&key));
         }
     }
@@ -89,7 +105,8 @@ impl Lookup {
     fn is_subnet_full(&self, record: &NodeRecord) -> bool {
         let Some(of) = subnet(IpAddr::from(record.ip)) else { return false };
         let records = self.candidates.values().filter_map(|candidate| candidate.record);
-        records.filter(|other| subnet(IpAddr::from(other.ip)) == Some(of)).count() >= TABLE_PER_SUBNET
+        records.filter(|other| subnet(IpAddr::from(other.ip)) == Some(of)).count()
+            >= TABLE_PER_SUBNET
     }
 
     /// The next node to query. [`Lookup::asking`] or [`Lookup::failed`] has to follow.
@@ -97,7 +114,11 @@ impl Lookup {
         if self.pending() >= ALPHA || self.asked >= LOOKUP_QUERIES || self.is_found() {
             return None;
         }
-        let closest = self.candidates.values().filter(|candidate| candidate.state != QueryStatus::Failed).take(BUCKET);
+        let closest = self
+            .candidates
+            .values()
+            .filter(|candidate| candidate.state != QueryStatus::Failed)
+            .take(BUCKET);
         closest
             .into_iter()
             .find(|candidate| candidate.state == QueryStatus::Fresh)
@@ -116,7 +137,8 @@ impl Lookup {
         }
     }
 
-    /// A node answered. The nodes in its answer are offered afterwards and count for the same round.
+    /// A node answered. The nodes in its answer are offered afterwards and count for the same
+    /// round.
     pub(crate) fn answered(&mut self, node: &NodeId) {
         if self.set(node, QueryStatus::Asking, QueryStatus::Answered) {
             self.answered += 1;
@@ -159,7 +181,13 @@ mod tests {
 
     fn record(node: u8, ip: [u8; 4]) -> NodeRecord {
         let ip = crate::wire::mapped(IpAddr::from(ip));
-        NodeRecord { node: NodeId([node; 32]), ip, port: 1, sequence: 1, signature: Signature([0; 64]) }
+        NodeRecord {
+            node: NodeId([node; 32]),
+            ip,
+            port: 1,
+            sequence: 1,
+            signature: Signature([0; 64]),
+        }
     }
 
     fn offer(lookup: &mut Lookup, node: u8) {
@@ -176,7 +204,10 @@ mod tests {
     fn closest_three_candidates_are_queried_first() {
         let mut lookup = Lookup::new(NodeId([0; 32]), Purpose::Refresh);
         [9, 3, 7, 5, 1].into_iter().for_each(|node| offer(&mut lookup, node));
-        assert_eq!([ask(&mut lookup), ask(&mut lookup), ask(&mut lookup), ask(&mut lookup)], [Some(1), Some(3), Some(5), None]);
+        assert_eq!(
+            [ask(&mut lookup), ask(&mut lookup), ask(&mut lookup), ask(&mut lookup)],
+            [Some(1), Some(3), Some(5), None]
+        );
         lookup.answered(&NodeId([3; 32]));
         offer(&mut lookup, 2);
         assert_eq!(ask(&mut lookup), Some(2), "closer nodes from an answer come first");
@@ -193,10 +224,18 @@ mod tests {
         while let Some(node) = ask(&mut lookup) {
             asked.push(node);
             // Every fourth does not answer.
-            if node % 4 == 0 { lookup.failed(&NodeId([node; 32])) } else { lookup.answered(&NodeId([node; 32])) }
+            if node % 4 == 0 {
+                lookup.failed(&NodeId([node; 32]))
+            } else {
+                lookup.answered(&NodeId([node; 32]))
+            }
         }
         assert!(lookup.is_done());
-        assert_eq!((lookup.answered, asked.len()), (BUCKET, 26), "twenty answered, and six between them did not");
+        assert_eq!(
+            (lookup.answered, asked.len()),
+            (BUCKET, 26),
+            "twenty answered, and six between them did not"
+        );
     }
 
     #[test]
@@ -239,6 +278,9 @@ mod tests {
         }
         offer(&mut lookup, 0);
         assert!(lookup.is_done() && lookup.next().is_none());
-        assert_eq!(lookup.found.map(|(found, rounds)| (found.node, rounds)), Some((NodeId([0; 32]), 2)));
+        assert_eq!(
+            lookup.found.map(|(found, rounds)| (found.node, rounds)),
+            Some((NodeId([0; 32]), 2))
+        );
     }
 }

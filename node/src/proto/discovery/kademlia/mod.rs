@@ -1,8 +1,9 @@
-//! Kademlia: finds nodes by asking others that are closer to them (Maymounkov & Mazières, "Kademlia: A Peer-to-peer Information
-//! System Based on the XOR Metric", 2002).
+//! Kademlia: finds nodes by asking others that are closer to them (Maymounkov & Mazières,
+//! "Kademlia: A Peer-to-peer Information System Based on the XOR Metric", 2002).
 //!
-//! Messages travel over TCP, not in datagrams. A query goes over an existing connection with a peer, or over a *query
-//! connection*: a short connection outside of all slots whose Hello contains its purpose.
+//! Messages travel over TCP, not in datagrams. A query goes over an existing connection with a
+//! peer, or over a *query connection*: a short connection outside of all slots whose Hello contains
+//! its purpose.
 //!
 //! | File | Topic |
 //! |---|---|
@@ -65,7 +66,8 @@ pub(crate) struct Kademlia {
     pub(crate) verified: Arc<VerifiedRecords>,
     /// When the next refresh is due.
     next_refresh: Time,
-    /// The next refresh waits for this many intervals. The number grows while refreshes find nothing new.
+    /// The next refresh waits for this many intervals. The number grows while refreshes find
+    /// nothing new.
     intervals: u32,
     /// Whether a lookup of this node's own id had answers, so that its neighbors know it.
     joined: bool,

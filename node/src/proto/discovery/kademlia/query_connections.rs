@@ -1,4 +1,5 @@
-//! Query connections: short connections that this node opens for one query. The limits for inbound ones are in `peers/slots.rs`.
+//! Query connections: short connections that this node opens for one query. The limits for inbound
+//! ones are in `peers/slots.rs`.
 
 use super::Kademlia;
 use crate::chain::NodeId;
@@ -15,7 +16,8 @@ use std::net::SocketAddr;
 pub(super) struct QueryConnection {
     /// The node that is expected at the address.
     node: NodeId,
-    /// The lookup that sends the query; `None`: the connection only tests whether the node is alive.
+    /// The lookup that sends the query; `None`: the connection only tests whether the node is
+    /// alive.
     lookup: Option<u64>,
     /// `None` while it is being dialed.
     connection: Option<ConnectionId>,
@@ -30,7 +32,12 @@ impl Kademlia {
     }
 
     /// Closes a connection if it is a query connection.
-    pub(super) fn close_connection(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
+    pub(super) fn close_connection(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+    ) {
         if let Some(address) = self.address_of(connection) {
             self.connections.remove(&address);
             peers.disconnect(cx, connection, DisconnectReason::QueryAnswered);
@@ -42,9 +49,14 @@ impl Kademlia {
         query.map(|(address, _)| *address)
     }
 
-    /// A connection was closed. If it was a query connection, returns whether its node is alive. With `is_unused`, no query was
-    /// sent over it, and the attempt has failed.
-    pub(super) fn forget_connection(&mut self, cx: &mut Context, connection: ConnectionId, is_unused: bool) -> Option<bool> {
+    /// A connection was closed. If it was a query connection, returns whether its node is alive.
+    /// With `is_unused`, no query was sent over it, and the attempt has failed.
+    pub(super) fn forget_connection(
+        &mut self,
+        cx: &mut Context,
+        connection: ConnectionId,
+        is_unused: bool,
+    ) -> Option<bool> {
         let query = self.connections.remove(&self.address_of(connection)?)?;
         if is_unused {
             self.query_failed(cx, &query.node, query.lookup, query.is_alive);
@@ -52,10 +64,12 @@ impl Kademlia {
         Some(query.is_alive)
     }
 
-    /// The node at the other end of a query connection sent `Goodbye`. If it only has no room, it is alive.
+    /// The node at the other end of a query connection sent `Goodbye`. If it only has no room, it
+    /// is alive.
     pub(crate) fn on_goodbye(&mut self, connection: ConnectionId, reason: GoodbyeReason) {
         if matches!(reason, GoodbyeReason::Full | GoodbyeReason::Duplicate)
-            && let Some(query) = self.connections.values_mut().find(|query| query.connection == Some(connection))
+            && let Some(query) =
+                self.connections.values_mut().find(|query| query.connection == Some(connection))
         {
             query.is_alive = true;
         }
@@ -64,18 +78,25 @@ impl Kademlia {
 
 impl Discovery {
     /// A query connection is established. Returns whether the expected node answers.
-    pub(crate) fn on_query_connected(&mut self, connection: ConnectionId, address: &SocketAddr, id: &NodeId) -> bool {
+    pub(crate) fn on_query_connected(
+        &mut self,
+        connection: ConnectionId,
+        address: &SocketAddr,
+        id: &NodeId,
+    ) -> bool {
         self.kademlia.connections.get_mut(address).is_some_and(|query| {
             query.connection = Some(connection);
             query.node == *id
         })
     }
 
-    /// Whether a query connection with an address is possible only later: there are too many, or another connection with it is
-    /// being made or closed.
+    /// Whether a query connection with an address is possible only later: there are too many, or
+    /// another connection with it is being made or closed.
     pub(super) fn has_to_wait(&self, peers: &Peers, address: &SocketAddr) -> bool {
         let is_open = || {
-            let mut outbound = peers.values().filter(|peer| peer.direction == Direction::Outbound && !peer.is_closing());
+            let mut outbound = peers
+                .values()
+                .filter(|peer| peer.direction == Direction::Outbound && !peer.is_closing());
             outbound.any(|peer| peer.address == *address)
         };
         self.kademlia.is_querying(address)
@@ -84,23 +105,36 @@ impl Discovery {
     }
 
     /// Dials a node for a query. Returns false if it must not be dialed.
-    pub(super) fn dial_for_query(&mut self, cx: &mut Context, peers: &Peers, record: &NodeRecord, lookup: Option<u64>) -> bool {
+    pub(super) fn dial_for_query(
+        &mut self,
+        cx: &mut Context,
+        peers: &Peers,
+        record: &NodeRecord,
+        lookup: Option<u64>,
+    ) -> bool {
         let address = record.socket();
         let is_free = !self.kademlia.is_querying(&address) && !self.book.is_busy(&address);
-        let is_banned = peers.is_banned(&record.node, cx.now) || peers.is_address_banned(&address.ip(), cx.now);
+        let is_banned =
+            peers.is_banned(&record.node, cx.now) || peers.is_address_banned(&address.ip(), cx.now);
         if !is_free || !self.is_wanted(cx, &address) || is_banned {
             return false;
         }
-        self.kademlia
-            .connections
-            .insert(address, QueryConnection { node: record.node, lookup, connection: None, is_alive: false });
+        self.kademlia.connections.insert(
+            address,
+            QueryConnection { node: record.node, lookup, connection: None, is_alive: false },
+        );
         cx.metrics.count(Metric::QueryConnections);
         cx.dial(address, DialPurpose::Query);
         true
     }
 
     /// The dial for a query connection failed.
-    pub(crate) fn on_query_dial_failed(&mut self, cx: &mut Context, peers: &mut Peers, address: &SocketAddr) {
+    pub(crate) fn on_query_dial_failed(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        address: &SocketAddr,
+    ) {
         if let Some(query) = self.kademlia.connections.remove(address) {
             self.kademlia.query_failed(cx, &query.node, query.lookup, query.is_alive);
         }
@@ -110,13 +144,23 @@ impl Discovery {
     }
 
     /// The handshake of a query connection completed: sends the query.
-    pub(crate) fn on_query_ready(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId, hello: &Hello) {
+    pub(crate) fn on_query_ready(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+        hello: &Hello,
+    ) {
         let Some(peer) = peers.get_mut(&connection) else { return };
         peer.phase = Phase::Querying;
         let (address, id) = (peer.address, peer.id);
-        let Some(lookup) = self.kademlia.connections.get(&address).map(|query| query.lookup) else { return };
+        let Some(lookup) = self.kademlia.connections.get(&address).map(|query| query.lookup) else {
+            return;
+        };
         let answers = hello.capabilities.has(Capabilities::DHT);
-        if let Some(lookup) = lookup.filter(|lookup| answers && self.kademlia.lookups.contains_key(lookup)) {
+        if let Some(lookup) =
+            lookup.filter(|lookup| answers && self.kademlia.lookups.contains_key(lookup))
+        {
             return self.send_query(cx, peers, lookup, connection);
         }
         if answers {

@@ -19,18 +19,20 @@ use std::sync::Mutex;
 pub(super) enum RecordCheck {
     /// Signed by its node and useful.
     Valid,
-    /// Too old, from the future, this node's own, or with an address that is not dialed. This is not misbehavior.
+    /// Too old, from the future, this node's own, or with an address that is not dialed. This is
+    /// not misbehavior.
     Useless,
     /// The signature is invalid. The sender should have checked it.
     Invalid,
 }
 
 impl Discovery {
-    /// This node's own record, if it knows where a peer in this range can dial it. It is signed again when the address changed and at
-    /// intervals.
+    /// This node's own record, if it knows where a peer in this range can dial it. It is signed
+    /// again when the address changed and at intervals.
     pub(crate) fn own_record(&mut self, cx: &Context, range: Range) -> Option<NodeRecord> {
-        let address =
-            self.own_address(cx).filter(|address| self.exposure.hidden_until <= cx.now && range.carries(address.ip()))?;
+        let address = self.own_address(cx).filter(|address| {
+            self.exposure.hidden_until <= cx.now && range.carries(address.ip())
+        })?;
         let clock = cx.clock() / 1_000;
         let old = self.kademlia.record;
         if let Some(record) = old
@@ -41,12 +43,19 @@ impl Discovery {
         }
         // The sequence number must grow even if the clock was set back.
         let sequence = old.map_or(clock, |record| clock.max(record.sequence.saturating_add(1)));
-        self.kademlia.record = Some(NodeRecord::sign(&cx.keys, cx.chain, &cx.genesis, address, sequence));
+        self.kademlia.record =
+            Some(NodeRecord::sign(&cx.keys, cx.chain, &cx.genesis, address, sequence));
         self.kademlia.record
     }
 
     /// Answers a query with the closest known nodes that are alive, unless the peer asks too often.
-    pub(crate) fn on_find_node(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId, message: &Message) {
+    pub(crate) fn on_find_node(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+        message: &Message,
+    ) {
         let Message::FindNode { nonce, target, own } = message else { return };
         let Some(peer) = peers.get_mut(&connection) else { return };
         if !cx.config.discovery.kademlia {
@@ -72,17 +81,20 @@ impl Discovery {
     /// Checks a record, the cheap conditions first.
     pub(super) fn check_record(&self, cx: &Context, record: &NodeRecord) -> RecordCheck {
         let clock = cx.clock() / 1_000;
-        let is_current = !is_stale(record, clock) && record.sequence <= clock.saturating_add(RECORD_AHEAD.as_secs());
+        let is_current = !is_stale(record, clock)
+            && record.sequence <= clock.saturating_add(RECORD_AHEAD.as_secs());
         if record.node == cx.id || !is_current || !self.is_wanted(cx, &record.socket()) {
             return RecordCheck::Useless;
         }
         let Kademlia { table, verified, .. } = &self.kademlia;
-        let is_valid = table.get(&record.node) == Some(record) || verified.check(record, cx.chain, &cx.genesis);
+        let is_valid = table.get(&record.node) == Some(record)
+            || verified.check(record, cx.chain, &cx.genesis);
         if is_valid { RecordCheck::Valid } else { RecordCheck::Invalid }
     }
 
-    /// Handles the record that a peer sent as its own. It enters the routing table only if it names the IP address that the peer
-    /// is at, or one machine could pretend to be in many networks. Returns false if the record is wrong.
+    /// Handles the record that a peer sent as its own. It enters the routing table only if it names
+    /// the IP address that the peer is at, or one machine could pretend to be in many networks.
+    /// Returns false if the record is wrong.
     pub(super) fn take_peer_record(
         &mut self,
         cx: &mut Context,
@@ -92,7 +104,8 @@ impl Discovery {
     ) -> bool {
         let Some(peer) = peers.get(&connection) else { return false };
         let (id, ip) = (peer.id, peer.address.ip());
-        let check = if record.node == id { self.check_record(cx, record) } else { RecordCheck::Invalid };
+        let check =
+            if record.node == id { self.check_record(cx, record) } else { RecordCheck::Invalid };
         match check {
             RecordCheck::Invalid => {
                 peers.penalize(cx, connection, Misbehavior::InvalidRecord);
@@ -108,13 +121,18 @@ impl Discovery {
     }
 
     /// Adds the address of a valid record to the address book. Returns whether it is new.
-    pub(super) fn learn_record(&mut self, cx: &mut Context, record: &NodeRecord, source: &Source) -> bool {
+    pub(super) fn learn_record(
+        &mut self,
+        cx: &mut Context,
+        record: &NodeRecord,
+        source: &Source,
+    ) -> bool {
         let seen = Time::from_millis(record.sequence.saturating_mul(1_000)).min(cx.now);
         self.learn(cx, source, record.socket(), Some(record.node), seen)
     }
 
-    /// Adds a node that is alive to the routing table. If its bucket is full, tests whether the node there that was seen longest
-    /// ago is alive.
+    /// Adds a node that is alive to the routing table. If its bucket is full, tests whether the
+    /// node there that was seen longest ago is alive.
     fn add_to_table(&mut self, cx: &mut Context, peers: &Peers, record: &NodeRecord) {
         if let Some(oldest) = self.kademlia.table.offer(*record, cx.now) {
             if peers.ready().any(|(_, peer)| peer.id == oldest.node) {
@@ -126,8 +144,8 @@ impl Discovery {
     }
 }
 
-/// Records with a valid signature. The same ones come in many answers, and a verification takes fifty microseconds. The nodes of a
-/// simulation share them.
+/// Records with a valid signature. The same ones come in many answers, and a verification takes
+/// fifty microseconds. The nodes of a simulation share them.
 pub(crate) struct VerifiedRecords {
     records: Mutex<RecentMap<NodeId, NodeRecord>>,
     most: usize,
@@ -165,7 +183,13 @@ mod tests {
     #[test]
     fn verified_record_makes_no_other_one_valid() {
         let (chain, genesis) = (ChainId(1), BlockId([1; 32]));
-        let record = NodeRecord::sign(&KeyPair::from_seed([1; 32]), chain, &genesis, ([10, 0, 0, 1], 8080).into(), 1);
+        let record = NodeRecord::sign(
+            &KeyPair::from_seed([1; 32]),
+            chain,
+            &genesis,
+            ([10, 0, 0, 1], 8080).into(),
+            1,
+        );
         let records = VerifiedRecords::new(1);
         assert!(records.check(&record, chain, &genesis) && records.check(&record, chain, &genesis));
         assert!(!records.check(&NodeRecord { port: 1, ..record }, chain, &genesis));

@@ -1,12 +1,16 @@
-//! The routing table: a few long-lived nodes for each distance (Maymounkov & Mazières 2002, sections 2.2 to 2.4).
+//! The routing table: a few long-lived nodes for each distance (Maymounkov & Mazières 2002,
+//! sections 2.2 to 2.4).
 //!
-//! The distance of two ids is their exclusive or. A bucket holds at most [`BUCKET`] nodes with the same number of leading zeros
-//! in their distance, the one seen longest ago first. Long-lived nodes are likely to stay, and new ones cannot replace them: a
-//! full bucket accepts a new node only in place of one that does not answer.
+//! The distance of two ids is their exclusive or. A bucket holds at most [`BUCKET`] nodes with the
+//! same number of leading zeros in their distance, the one seen longest ago first. Long-lived nodes
+//! are likely to stay, and new ones cannot replace them: a full bucket accepts a new node only in
+//! place of one that does not answer.
 
 use crate::chain::NodeId;
 use crate::proto::Time;
-use crate::proto::limits::{BUCKET, BUCKET_PER_SUBNET, BUCKET_PROBE, RECORD_STALE, TABLE_FAILURES, TABLE_PER_SUBNET};
+use crate::proto::limits::{
+    BUCKET, BUCKET_PER_SUBNET, BUCKET_PROBE, RECORD_STALE, TABLE_FAILURES, TABLE_PER_SUBNET,
+};
 use crate::proto::scope::subnet;
 use crate::small_map::SmallMap;
 use crate::wire::NodeRecord;
@@ -20,7 +24,8 @@ pub(crate) fn distance(a: &NodeId, b: &NodeId) -> Distance {
     std::array::from_fn(|at| a.0[at] ^ b.0[at])
 }
 
-/// The bucket of a distance: 255 for the far half of all ids, 0 for the nearest neighbor; `None` for distance 0.
+/// The bucket of a distance: 255 for the far half of all ids, 0 for the nearest neighbor; `None`
+/// for distance 0.
 fn bucket_of(distance: &Distance) -> Option<u8> {
     let at = distance.iter().position(|byte| *byte != 0)?;
     let zeros = at * 8 + distance[at].leading_zeros() as usize;
@@ -72,14 +77,16 @@ impl Table {
         bucket.entries.iter().map(|entry| &entry.record).find(|record| record.node == *node)
     }
 
-    /// Adds a node that is alive, if there is room. Its record has been verified. If its bucket is full, returns the node there
-    /// that was seen longest ago, which has to be tested.
+    /// Adds a node that is alive, if there is room. Its record has been verified. If its bucket is
+    /// full, returns the node there that was seen longest ago, which has to be tested.
     pub(crate) fn offer(&mut self, record: NodeRecord, now: Time) -> Option<NodeRecord> {
         let index = bucket_of(&distance(&self.own, &record.node))?;
         let subnet_full = self.is_subnet_full(index, &record);
         if let Some(entry) = self.alive(&record.node) {
             // A new address has to respect the limits for its network.
-            if record.sequence > entry.record.sequence && (!subnet_full || record.ip == entry.record.ip) {
+            if record.sequence > entry.record.sequence
+                && (!subnet_full || record.ip == entry.record.ip)
+            {
                 entry.record = record;
             }
             return None;
@@ -134,7 +141,8 @@ impl Table {
         bucket.entries.back_mut()
     }
 
-    /// A node did not answer. It is removed if another one waits for its place, or after several failures.
+    /// A node did not answer. It is removed if another one waits for its place, or after several
+    /// failures.
     pub(crate) fn failed(&mut self, node: &NodeId) {
         let Some((bucket, at)) = self.find(node) else { return };
         let entry = &mut bucket.entries[at];
@@ -150,7 +158,10 @@ impl Table {
             // It may have taken a place that became free meanwhile.
             && self.get(&next.node).is_none()
         {
-            self.buckets.get_or_insert_with(index, Bucket::default).entries.push_back(Contact { record: next, failures: 0 });
+            self.buckets
+                .get_or_insert_with(index, Bucket::default)
+                .entries
+                .push_back(Contact { record: next, failures: 0 });
         }
         self.drop_empty();
     }
@@ -170,8 +181,13 @@ impl Table {
 
     /// At most `most` nodes that answered their last query, the closest to `target` first.
     pub(crate) fn closest(&self, target: &NodeId, most: usize) -> Vec<NodeRecord> {
-        let answering = self.buckets.values().flat_map(|bucket| &bucket.entries).filter(|entry| entry.failures == 0);
-        let mut all: Vec<_> = answering.map(|entry| (distance(target, &entry.record.node), &entry.record)).collect();
+        let answering = self
+            .buckets
+            .values()
+            .flat_map(|bucket| &bucket.entries)
+            .filter(|entry| entry.failures == 0);
+        let mut all: Vec<_> =
+            answering.map(|entry| (distance(target, &entry.record.node), &entry.record)).collect();
         if all.len() > most {
             all.select_nth_unstable_by_key(most, |(distance, _)| *distance);
             all.truncate(most);
@@ -180,12 +196,16 @@ impl Table {
         all.into_iter().map(|(_, record)| *record).collect()
     }
 
-    /// The bucket that was not refreshed for longest, and when it was. Buckets closer than the nearest neighbor do not count.
+    /// The bucket that was not refreshed for longest, and when it was. Buckets closer than the
+    /// nearest neighbor do not count.
     pub(crate) fn next_to_refresh(&self) -> Option<(u8, Time)> {
         let (nearest, _) = self.buckets.iter().next()?;
         let since = |index: u8| self.refreshed.get(&index).copied().unwrap_or(Time(0));
         // The farthest first: it covers half of all nodes.
-        (*nearest..=u8::MAX).rev().map(|index| (index, since(index))).min_by_key(|(_, since)| *since)
+        (*nearest..=u8::MAX)
+            .rev()
+            .map(|index| (index, since(index)))
+            .min_by_key(|(_, since)| *since)
     }
 
     /// A lookup for this target starts.
@@ -226,7 +246,8 @@ mod tests {
     use proptest::prelude::*;
     use std::net::Ipv4Addr;
 
-    /// A record that counts as verified, by default with a private address, for which there is no limit per network.
+    /// A record that counts as verified, by default with a private address, for which there is no
+    /// limit per network.
     fn at(node: [u8; 32], ip: [u8; 4]) -> NodeRecord {
         let ip = crate::wire::mapped(IpAddr::V4(Ipv4Addr::from(ip)));
         NodeRecord { node: NodeId(node), ip, port: 1, sequence: 1, signature: Signature([0; 64]) }
@@ -264,9 +285,17 @@ mod tests {
         assert_eq!(table.offer(far(101), Time(2)), None, "one test at a time");
         table.alive(&far(0).node);
         assert_eq!(table.get(&far(101).node), None, "the oldest node is alive");
-        assert_eq!(table.offer(far(102), Time(1) + BUCKET_PROBE), Some(far(1)), "the next oldest node is tested");
+        assert_eq!(
+            table.offer(far(102), Time(1) + BUCKET_PROBE),
+            Some(far(1)),
+            "the next oldest node is tested"
+        );
         table.failed(&far(1).node);
-        assert_eq!((table.get(&far(1).node), table.get(&far(102).node)), (None, Some(&far(102))), "the new node replaced it");
+        assert_eq!(
+            (table.get(&far(1).node), table.get(&far(102).node)),
+            (None, Some(&far(102))),
+            "the new node replaced it"
+        );
         assert_eq!(table.len(), BUCKET);
     }
 
@@ -293,7 +322,14 @@ mod tests {
         table.expire(RECORD_STALE.as_secs() + 2);
         assert!(add(&mut table, waiting));
         table.failed(&far(1).node);
-        assert_eq!(table.closest(&waiting.node, 100).iter().filter(|record| record.node == waiting.node).count(), 1);
+        assert_eq!(
+            table
+                .closest(&waiting.node, 100)
+                .iter()
+                .filter(|record| record.node == waiting.node)
+                .count(),
+            1
+        );
     }
 
     #[test]
@@ -314,7 +350,10 @@ mod tests {
             (0..20).filter(|n| taken(&mut table, 1 << bit, 20 + bit * 20 + n)).for_each(|_| {});
         }
         assert_eq!(table.len(), TABLE_PER_SUBNET);
-        assert!(add(&mut table, at(id(0x80, 99), [1, 2, 4, 1])), "the next subnet has its own limit");
+        assert!(
+            add(&mut table, at(id(0x80, 99), [1, 2, 4, 1])),
+            "the next subnet has its own limit"
+        );
         // A node in the table cannot move to a network that has reached its limit.
         let moved = NodeRecord { sequence: 9, ..at(id(0x80, 99), [1, 2, 3, 200]) };
         assert_eq!(table.offer(moved, Time(0)), None);
@@ -342,7 +381,11 @@ mod tests {
             let target = table.target_in(index, [0x5a; 32]);
             table.note_refresh(&target, Time(turn));
         }
-        assert_eq!(turns, [255, 254, 253, 255], "the farthest bucket first, none closer than the nearest neighbor");
+        assert_eq!(
+            turns,
+            [255, 254, 253, 255],
+            "the farthest bucket first, none closer than the nearest neighbor"
+        );
     }
 
     proptest! {

@@ -29,7 +29,11 @@ fn commit_batches(disk: &SimulatedDisk) -> Run {
     let mut batches = vec![chain.batch(), chain.batch_of(3), chain.batch()];
     let mut fork = chain.fork(9);
     batches.extend([chain.batch(), fork.batch_of(2), fork.batch_of(40), fork.batch()]);
-    let mut run = Run { tips: batches.iter().map(|batch| batch.tip).collect(), committed: 0, completed: false };
+    let mut run = Run {
+        tips: batches.iter().map(|batch| batch.tip).collect(),
+        committed: 0,
+        completed: false,
+    };
     let Ok(mut store) = disk.store() else { return run };
     if store.load().is_ok() {
         run.committed = batches.iter().take_while(|batch| store.commit(batch).is_ok()).count();
@@ -65,14 +69,18 @@ fn fail_at_each(distance: usize) {
         let run = commit_batches(&disk);
         for (kind, bytes) in disk.contents_after_failure().into_iter().enumerate() {
             let disk = SimulatedDisk::with(bytes.clone());
-            let mut store = disk.store().unwrap_or_else(|error| panic!("step {step}, {kind}: {error}"));
+            let mut store =
+                disk.store().unwrap_or_else(|error| panic!("step {step}, {kind}: {error}"));
             let tip = check(&mut store);
             let found = match tip {
                 None => 0,
                 Some((tip, _)) => 1 + run.tips.iter().position(|other| *other == tip).unwrap(),
             };
             let committed = run.committed;
-            assert!(found == committed || found == committed + 1, "step {step}, {kind}: {found} of {committed} batches");
+            assert!(
+                found == committed || found == committed + 1,
+                "step {step}, {kind}: {found} of {committed} batches"
+            );
             drop(store);
             // The repair of the file can be interrupted, too.
             if step % 9 == 0 && kind == 2 {
@@ -173,7 +181,8 @@ fn killed_process_loses_no_committed_batch() {
             .unwrap();
         let mut committed = last_height;
         let mut lines = 0;
-        // Lines that the child printed before it died still arrive. The test harness writes to the first one.
+        // Lines that the child printed before it died still arrive. The test harness writes to the
+        // first one.
         for line in BufReader::new(child.stdout.take().unwrap()).lines().map_while(Result::ok) {
             if let Some((_, height)) = line.split_once("committed ") {
                 committed = height.parse().unwrap();

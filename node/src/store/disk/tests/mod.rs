@@ -13,7 +13,8 @@ fn open(path: &Path) -> DiskStore {
 #[test]
 fn stores_load_what_was_committed() {
     let directory = tempfile::tempdir().unwrap();
-    let stores: [Box<dyn Store>; 2] = [Box::new(MemoryStore::new()), Box::new(open(&directory.path().join("a/b")))];
+    let stores: [Box<dyn Store>; 2] =
+        [Box::new(MemoryStore::new()), Box::new(open(&directory.path().join("a/b")))];
     for mut store in stores {
         assert!(store.load().unwrap().is_none());
         let mut chain = Chain::new();
@@ -33,7 +34,9 @@ fn stores_load_what_was_committed() {
 
 /// The heights of the chain's blocks that a store has in full.
 fn stored_heights(store: &mut DiskStore, chain: &Chain) -> Vec<usize> {
-    (1..chain.ids.len()).filter(|height| store.block(&chain.ids[*height]).unwrap().is_some()).collect()
+    (1..chain.ids.len())
+        .filter(|height| store.block(&chain.ids[*height]).unwrap().is_some())
+        .collect()
 }
 
 #[test]
@@ -63,7 +66,9 @@ fn chain_can_start_from_a_snapshot_and_get_its_old_blocks_later() {
     let history = chain.batch_of(4);
     let headers = history.blocks.iter().map(|block| block.header).collect();
     let snapshot = Some(Snapshot { id: history.tip, state: history.state.clone() });
-    open(directory.path()).commit(&Batch { headers, snapshot, first_block: 5, ..chain.batch() }).unwrap();
+    open(directory.path())
+        .commit(&Batch { headers, snapshot, first_block: 5, ..chain.batch() })
+        .unwrap();
 
     let mut store = open(directory.path());
     let stored = store.load().unwrap().unwrap();
@@ -97,7 +102,9 @@ fn newer_snapshot_replaces_the_stored_one() {
     for _ in 0..3 {
         let batch = chain.batch_of(2);
         let snapshot = Snapshot { id: batch.tip, state: batch.state.clone() };
-        open(directory.path()).commit(&Batch { snapshot: Some(snapshot.clone()), ..batch }).unwrap();
+        open(directory.path())
+            .commit(&Batch { snapshot: Some(snapshot.clone()), ..batch })
+            .unwrap();
 
         let stored = open(directory.path()).load().unwrap().unwrap().snapshot.unwrap();
         assert_eq!((stored.id, stored.state.root()), (snapshot.id, snapshot.state.root()));
@@ -115,8 +122,14 @@ fn final_block_stays_until_it_is_cleared() {
     store.commit(&chain.batch()).unwrap();
     drop(store);
     let mut store = open(directory.path());
-    assert_eq!((store.load().unwrap().unwrap().finalized, store.clear_finality().unwrap()), (finalized, finalized));
-    assert_eq!((store.load().unwrap().unwrap().finalized, check(&mut store)), (None, Some((chain.ids[5], 5))));
+    assert_eq!(
+        (store.load().unwrap().unwrap().finalized, store.clear_finality().unwrap()),
+        (finalized, finalized)
+    );
+    assert_eq!(
+        (store.load().unwrap().unwrap().finalized, check(&mut store)),
+        (None, Some((chain.ids[5], 5)))
+    );
 }
 
 #[test]
@@ -124,7 +137,8 @@ fn data_of_protocols_is_changed_key_by_key() {
     let directory = tempfile::tempdir().unwrap();
     let (mut chain, mut store) = (Chain::new(), open(directory.path()));
     let key = |protocol: &str, key: &str| (protocol.to_owned(), key.to_owned());
-    let first = [key("raft", "term"), key("raft", "vote"), key("other", "term")].map(|key| (key, Some(vec![1])));
+    let first = [key("raft", "term"), key("raft", "vote"), key("other", "term")]
+        .map(|key| (key, Some(vec![1])));
     let second = [(key("raft", "term"), Some(vec![2])), (key("raft", "vote"), None)];
     for protocols in [first.into(), second.into(), [].into()] {
         store.commit(&Batch { protocols, ..chain.batch() }).unwrap();
@@ -202,11 +216,18 @@ fn newer_format_is_rejected() {
     let database = redb::Database::open(directory.path().join(CHAIN_FILE)).unwrap();
     let write = database.begin_write().unwrap();
     let later = (FORMAT + 1).to_le_bytes();
-    write.open_table(crate::store::layout::META).unwrap().insert("format", later.as_slice()).unwrap();
+    write
+        .open_table(crate::store::layout::META)
+        .unwrap()
+        .insert("format", later.as_slice())
+        .unwrap();
     write.commit().unwrap();
     drop(database);
     let error = DiskStore::open(directory.path(), &spec()).err().unwrap();
-    assert!(matches!(error, StoreError::NewerFormat { found, known: FORMAT, .. } if found == FORMAT + 1), "{error}");
+    assert!(
+        matches!(error, StoreError::NewerFormat { found, known: FORMAT, .. } if found == FORMAT + 1),
+        "{error}"
+    );
 }
 
 #[test]
@@ -214,7 +235,10 @@ fn store_that_is_open_is_rejected() {
     let directory = tempfile::tempdir().unwrap();
     let _first = open(directory.path());
     let error = DiskStore::open(directory.path(), &spec()).err().unwrap();
-    assert!(matches!(&error, StoreError::Locked { path, .. } if path == directory.path()), "{error}");
+    assert!(
+        matches!(&error, StoreError::Locked { path, .. } if path == directory.path()),
+        "{error}"
+    );
 }
 
 #[test]
@@ -321,8 +345,8 @@ fn damaged_data_is_never_returned_from_more_places() {
     damage_bytes(400);
 }
 
-/// Prints the memory and time that the store takes: `cargo test --release --lib store::disk::tests::by_hand_memory -- --ignored
-/// --nocapture`.
+/// Prints the memory and time that the store takes: `cargo test --release --lib
+/// store::disk::tests::by_hand_memory -- --ignored --nocapture`.
 #[test]
 #[ignore = "measures the whole process, so it must run alone"]
 #[cfg(target_os = "linux")]
@@ -353,7 +377,8 @@ fn by_hand_memory() {
     let stored = open(directory.path()).load().unwrap().unwrap();
     let file = std::fs::metadata(directory.path().join(CHAIN_FILE)).unwrap().len();
     println!(
-        "KiB: opening +{}, 2000 commits of {each:?} +{}, reading all +{}, closing {}, file {}; load {:?}, {} headers",
+        "KiB: opening +{}, 2000 commits of {each:?} +{}, reading all +{}, closing {}, file {}; \
+         load {:?}, {} headers",
         opened - before,
         committed - opened,
         read - committed,
@@ -365,7 +390,8 @@ fn by_hand_memory() {
     assert!(read - before < 8 << 10, "{} KiB", read - before);
 }
 
-/// Needs a file system of a few MiB in `RUMORMILL_TEST_SMALL_DISK` (`mount -t tmpfs -o size=4m tmpfs <directory>`).
+/// Needs a file system of a few MiB in `RUMORMILL_TEST_SMALL_DISK`
+/// (`mount -t tmpfs -o size=4m tmpfs <directory>`).
 #[test]
 #[ignore = "needs a small file system"]
 fn by_hand_commit_to_a_real_full_disk_can_be_retried() {
@@ -398,18 +424,30 @@ fn payments_are_stored_with_the_batch_even_without_a_block() {
     use crate::chain::{Payment, PaymentChanges, PaymentStatus, StoredPayments};
     let (directory, spec) = (tempfile::tempdir().unwrap(), ChainSpec::lab());
     let [first, second, other] = [0, 1, 2].map(|nonce| crate::testing::chain::pay(0, nonce, 5, 1));
-    let payment =
-        |transaction| Payment { transaction, status: PaymentStatus::Returned, since: 7, is_kept: true, dropped_at: Some(3) };
+    let payment = |transaction| Payment {
+        transaction,
+        status: PaymentStatus::Returned,
+        since: 7,
+        is_kept: true,
+        dropped_at: Some(3),
+    };
     let changes = [
-        PaymentChanges { payments: [first, second].map(|new| (new.id(), Some(payment(new)))).into(), mempool: Some(vec![other]) },
+        PaymentChanges {
+            payments: [first, second].map(|new| (new.id(), Some(payment(new)))).into(),
+            mempool: Some(vec![other]),
+        },
         PaymentChanges { payments: [(first.id(), None)].into(), mempool: None },
     ];
     for payments in changes {
-        let batch = Batch { payments, ..Batch::new(Vec::new(), spec.genesis_id(), spec.genesis().1) };
+        let batch =
+            Batch { payments, ..Batch::new(Vec::new(), spec.genesis_id(), spec.genesis().1) };
         DiskStore::open(directory.path(), &spec).unwrap().commit(&batch).unwrap();
     }
     let stored = DiskStore::open(directory.path(), &spec).unwrap().load().unwrap().unwrap();
-    assert_eq!(stored.payments, StoredPayments { payments: [(second.id(), payment(second))].into(), mempool: vec![other] });
+    assert_eq!(
+        stored.payments,
+        StoredPayments { payments: [(second.id(), payment(second))].into(), mempool: vec![other] }
+    );
 }
 
 /// Neither the name of a stored value nor the id of the final block has a checksum of its own.
@@ -431,12 +469,18 @@ fn check_notices_damage_outside_of_the_chain() {
             std::fs::write(&file, &bytes).unwrap();
             assert_eq!(open(directory.path()).check(|_, _| {}).unwrap().blocks, 3);
 
-            while let Some(offset) = bytes.windows(damaged.len()).position(|window| window == damaged) {
+            while let Some(offset) =
+                bytes.windows(damaged.len()).position(|window| window == damaged)
+            {
                 bytes[offset] ^= 1;
             }
             std::fs::write(&file, &bytes).unwrap();
-            let checked = DiskStore::open(directory.path(), &spec()).and_then(|mut store| store.check(|_, _| {}));
-            assert!(matches!(checked, Err(StoreError::Damaged(_))), "killed: {was_killed}, {checked:?}");
+            let checked = DiskStore::open(directory.path(), &spec())
+                .and_then(|mut store| store.check(|_, _| {}));
+            assert!(
+                matches!(checked, Err(StoreError::Damaged(_))),
+                "killed: {was_killed}, {checked:?}"
+            );
         }
     }
 }

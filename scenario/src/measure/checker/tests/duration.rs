@@ -16,7 +16,11 @@ fn shortened_run_misses_only_what_more_time_cannot_change() {
     assert_eq!(end(too_low(), false, 30 * S), Verdict::Pending);
     assert_eq!(end(too_low(), false, 60 * S), Verdict::Missed);
     assert_eq!(end(expectation(What::SameTip, AT_END), false, 30 * S), Verdict::Pending);
-    assert_eq!(end(at_most(What::BlockPropagationP95, 1.0, AT_END), false, 30 * S), Verdict::Pending, "nothing was measured");
+    assert_eq!(
+        end(at_most(What::BlockPropagationP95, 1.0, AT_END), false, 30 * S),
+        Verdict::Pending,
+        "nothing was measured"
+    );
     assert_eq!(end(at_most(What::Bans, 0.0, AT_END), false, 30 * S), Verdict::Met);
     assert_eq!(end(at_most(What::Bans, 0.0, AT_END), true, 30 * S), Verdict::Missed);
 }
@@ -24,7 +28,8 @@ fn shortened_run_misses_only_what_more_time_cannot_change() {
 #[test]
 fn limit_of_a_count_applies_to_the_duration_of_the_preset() {
     let end = |most, bans: &[u32]| {
-        let mut run = Run::of(&Plan { duration: Some(60 * S), ..plan(at_most(What::Bans, most, AT_END)) });
+        let mut run =
+            Run::of(&Plan { duration: Some(60 * S), ..plan(at_most(What::Bans, most, AT_END)) });
         for second in bans {
             run.event(*second * S, 0, banned(1));
         }
@@ -39,7 +44,10 @@ fn limit_of_a_count_applies_to_the_duration_of_the_preset() {
 #[test]
 fn shortened_run_has_too_few_blocks_to_judge_a_share() {
     let end = |most: f64, at| {
-        let mut run = Run::of(&Plan { duration: Some(60 * S), ..plan(at_most(What::StaleRate, most, AT_END)) });
+        let mut run = Run::of(&Plan {
+            duration: Some(60 * S),
+            ..plan(at_most(What::StaleRate, most, AT_END))
+        });
         for (node, id) in [(0, 1), (1, 2)] {
             let (id, parent) = (BlockId([id; 32]), BlockId::default());
             run.event(

@@ -5,7 +5,8 @@ use crate::state::model::Verdict;
 use crate::values::Selection;
 use rumormill_node::chain::{BlockId, NodeId, TxId};
 use rumormill_node::proto::{
-    BanReason, Condition, ConnectionId, Direction, DisconnectReason, Event, Misbehavior, PeerTraffic, ReputationReason, SyncPhase,
+    BanReason, Condition, ConnectionId, Direction, DisconnectReason, Event, Misbehavior,
+    PeerTraffic, ReputationReason, SyncPhase,
 };
 use std::net::{Ipv4Addr, SocketAddr};
 
@@ -65,10 +66,24 @@ impl Run {
             run.event(Duration::ZERO, node, started(node));
         }
         for (a, b) in [(0, 1), (1, 0), (1, 2), (2, 1)] {
-            let (connection, address) = (ConnectionId(b.into()), SocketAddr::from((Ipv4Addr::LOCALHOST, 1)));
-            run.event(Duration::ZERO, a, Event::Connected { connection, address, direction: Direction::Inbound, peer: id(b) });
+            let (connection, address) =
+                (ConnectionId(b.into()), SocketAddr::from((Ipv4Addr::LOCALHOST, 1)));
+            run.event(
+                Duration::ZERO,
+                a,
+                Event::Connected {
+                    connection,
+                    address,
+                    direction: Direction::Inbound,
+                    peer: id(b),
+                },
+            );
             let (agent, version, height) = (String::new(), 1, 0);
-            run.event(Duration::ZERO, a, Event::NewPeer { connection, peer: id(b), address, agent, version, height });
+            run.event(
+                Duration::ZERO,
+                a,
+                Event::NewPeer { connection, peer: id(b), address, agent, version, height },
+            );
         }
         run
     }
@@ -79,7 +94,11 @@ impl Run {
     }
 
     fn tip(&mut self, at: Duration, node: u32, name: u8, height: u64) -> &mut Self {
-        self.event(at, node, Event::TipChanged { id: BlockId([name; 32]), height, balance: 0, transactions: height })
+        self.event(
+            at,
+            node,
+            Event::TipChanged { id: BlockId([name; 32]), height, balance: 0, transactions: height },
+        )
     }
 
     fn line(&self) -> (Verdict, String) {
@@ -117,7 +136,12 @@ fn same_tip_is_evaluated_at_its_deadline() {
 
     // They agreed only long before the deadline.
     let mut run = Run::new(by(60 * S));
-    run.tip(S, 0, 1, 1).tip(S, 1, 1, 1).tip(S, 2, 1, 1).tip(30 * S, 0, 2, 2).tip(61 * S, 1, 2, 2).tip(61 * S, 2, 2, 2);
+    run.tip(S, 0, 1, 1)
+        .tip(S, 1, 1, 1)
+        .tip(S, 2, 1, 1)
+        .tip(30 * S, 0, 2, 2)
+        .tip(61 * S, 1, 2, 2)
+        .tip(61 * S, 2, 2, 2);
     assert_eq!(run.line(), (Verdict::Missed, "2 tips, 2 of 3 nodes agree, at 1m".into()));
 }
 
@@ -244,9 +268,17 @@ fn transfers_submitted_long_before_the_deadline_must_be_mined() {
     }
     let mut run = Run::of(&by(10 * S));
     run.tip(S, 0, 1, 0);
-    assert_eq!(run.end(10 * S).0, Verdict::Missed, "there is traffic, so something has to be mined");
+    assert_eq!(
+        run.end(10 * S).0,
+        Verdict::Missed,
+        "there is traffic, so something has to be mined"
+    );
     let none = plan(expectation(What::TransactionsMined, until(10 * S)));
-    assert_eq!(Run::of(&none).end(10 * S).0, Verdict::Met, "without traffic there is nothing to mine");
+    assert_eq!(
+        Run::of(&none).end(10 * S).0,
+        Verdict::Met,
+        "without traffic there is nothing to mine"
+    );
 }
 
 #[test]
@@ -255,7 +287,9 @@ fn stopped_nodes_and_unnamed_adversaries_are_ignored() {
     run.tip(S, 0, 1, 1).tip(S, 1, 1, 1);
     run.checker.on_node_down(2 * S, 2);
     assert_eq!(run.end(3 * S).0, Verdict::Met);
-    for (nodes, verdict) in [(Selection::All, Verdict::Met), (Selection::of_nodes([0, 1, 2]), Verdict::Missed)] {
+    for (nodes, verdict) in
+        [(Selection::All, Verdict::Met), (Selection::of_nodes([0, 1, 2]), Verdict::Missed)]
+    {
         let expectation = Expectation { nodes, ..expectation(What::SameTip, AT_END) };
         let mut run = Run::of(&Plan { adversaries: [2].into(), ..plan(expectation) });
         run.tip(S, 0, 1, 1).tip(S, 1, 1, 1).tip(S, 2, 9, 9);
@@ -300,12 +334,27 @@ fn height_bounds_apply_to_every_node() {
 
 #[test]
 fn all_nodes_must_be_synced() {
-    let sync =
-        |phase| Event::Sync { phase, height: 0, headers: 0, target: 0, downloaded: 0, from: None, state: None, history: 0 };
+    let sync = |phase| Event::Sync {
+        phase,
+        height: 0,
+        headers: 0,
+        target: 0,
+        downloaded: 0,
+        from: None,
+        state: None,
+        history: 0,
+    };
     let mut run = Run::new(expectation(What::Synced, until(9 * S)));
-    run.event(S, 0, sync(SyncPhase::Synced)).event(S, 1, sync(SyncPhase::Synced)).event(S, 2, sync(SyncPhase::Blocks));
+    run.event(S, 0, sync(SyncPhase::Synced)).event(S, 1, sync(SyncPhase::Synced)).event(
+        S,
+        2,
+        sync(SyncPhase::Blocks),
+    );
     assert_eq!(run.line(), (Verdict::Pending, "2 of 3 synced".into()));
-    assert_eq!(run.event(2 * S, 2, sync(SyncPhase::Synced)).end(9 * S), (Verdict::Met, "all 3 synced, since 2s".into()));
+    assert_eq!(
+        run.event(2 * S, 2, sync(SyncPhase::Synced)).end(9 * S),
+        (Verdict::Met, "all 3 synced, since 2s".into())
+    );
     assert_eq!(Run::new(expectation(What::Synced, until(9 * S))).end(10 * S).0, Verdict::Missed);
     // A node can be wrong: its connections may end before it learns of newer blocks.
     let mut run = Run::new(expectation(What::Synced, until(9 * S)));
@@ -319,7 +368,8 @@ fn all_nodes_must_be_synced() {
 
 #[test]
 fn bans_count_by_observer_or_subject() {
-    let of = |what, nodes: Selection| Expectation { nodes, ..at_most(what, 0.0, since(Duration::ZERO)) };
+    let of =
+        |what, nodes: Selection| Expectation { nodes, ..at_most(what, 0.0, since(Duration::ZERO)) };
     let mut run = Run::new(of(What::Bans, Selection::of_nodes([0])));
     assert_eq!(run.event(S, 1, banned(0)).verdict(), Verdict::Pending);
     assert_eq!(run.event(2 * S, 0, banned(1)).line(), (Verdict::Missed, "1, at 2s".into()));
@@ -327,7 +377,8 @@ fn bans_count_by_observer_or_subject() {
     assert_eq!(run.event(S, 0, banned(1)).verdict(), Verdict::Pending);
     assert_eq!(run.event(2 * S, 1, banned(0)).verdict(), Verdict::Missed);
     // Bans made by adversaries do not count.
-    let mut run = Run::of(&Plan { adversaries: [2].into(), ..plan(of(What::BansOf, Selection::All)) });
+    let mut run =
+        Run::of(&Plan { adversaries: [2].into(), ..plan(of(What::BansOf, Selection::All)) });
     assert_eq!(run.event(S, 2, banned(1)).event(S, 1, banned(2)).end(2 * S).0, Verdict::Met);
 }
 
@@ -340,11 +391,15 @@ fn reputation_bounds_apply_to_every_peer() {
         value,
         reason: ReputationReason::Misbehavior(Misbehavior::Spam),
     };
-    let of = |expectation: Expectation| Expectation { nodes: Selection::of_nodes([1]), ..expectation };
+    let of =
+        |expectation: Expectation| Expectation { nodes: Selection::of_nodes([1]), ..expectation };
     let mut run = Run::new(of(at_most(What::Reputation, -10.0, until(9 * S))));
     run.event(S, 0, fell(1, -2_000));
     assert_eq!(run.line(), (Verdict::Pending, "-20 to 0".into()));
-    assert_eq!(run.event(2 * S, 2, fell(1, -1_050)).end(9 * S), (Verdict::Met, "-20 to -10.5, since 2s".into()));
+    assert_eq!(
+        run.event(2 * S, 2, fell(1, -1_050)).end(9 * S),
+        (Verdict::Met, "-20 to -10.5, since 2s".into())
+    );
     let mut run = Run::new(of(at_least(What::Reputation, -10.0, since(S))));
     assert_eq!(run.event(2 * S, 0, fell(1, -1_001)).verdict(), Verdict::Missed);
 }
@@ -352,7 +407,17 @@ fn reputation_bounds_apply_to_every_peer() {
 /// Ids consist of the same byte 32 times; 0 is the genesis block.
 fn mined(name: u8, parent: u8, height: u64) -> Event {
     let (id, parent) = (BlockId([name; 32]), BlockId([parent; 32]));
-    Event::BlockMined { id, parent, height, transactions: 0, size: 1, difficulty: 100, reward: 0, stream: 0, header: None }
+    Event::BlockMined {
+        id,
+        parent,
+        height,
+        transactions: 0,
+        size: 1,
+        difficulty: 100,
+        reward: 0,
+        stream: 0,
+        header: None,
+    }
 }
 
 fn received(name: u8, height: u64, from: u32) -> Event {
@@ -389,38 +454,61 @@ fn block_propagation_is_timed() {
     let blocks = &run.checker.facts().blocks;
     assert_eq!((blocks.created, blocks.reached_95_percent, blocks.median_hops()), (3, 3, Some(2)));
     let [half, most, _] = &blocks.times;
-    assert_eq!((half.median(), most.median(), most.max()), (Some(150 * MS), Some(300 * MS), Some(1_800 * MS)));
+    assert_eq!(
+        (half.median(), most.median(), most.max()),
+        (Some(150 * MS), Some(300 * MS), Some(1_800 * MS))
+    );
     assert_eq!(run.end(9 * S), (Verdict::Met, "300 ms (median of 3 blocks)".into()));
-    assert_eq!(Run::new(at_most(p95, 0.3, AT_END)).end(S), (Verdict::Missed, "nothing measured (median of 0 blocks)".into()));
+    assert_eq!(
+        Run::new(at_most(p95, 0.3, AT_END)).end(S),
+        (Verdict::Missed, "nothing measured (median of 0 blocks)".into())
+    );
 }
 
 #[test]
 fn competing_and_adversarial_blocks_are_not_timed() {
     let adversary = Plan { adversaries: [2].into(), ..plan(expectation(What::SameTip, AT_END)) };
     let mut run = Run::of(&adversary);
-    let (mined, received) = (|name, height| mined(name, 0, height), |name, from| received(name, 1, from));
+    let (mined, received) =
+        (|name, height| mined(name, 0, height), |name, from| received(name, 1, from));
     run.event(S, 0, mined(1, 1)).event(S + 100 * MS, 1, received(1, 0));
     // n0 and n1 mine at the same time; n0's branch wins after 26 s.
     run.event(2 * S, 0, mined(2, 2)).event(2 * S, 1, mined(3, 2)).event(28 * S, 1, received(2, 0));
     // The adversary publishes its block after 5 s.
-    run.event(30 * S, 2, mined(4, 3)).event(35 * S, 0, received(4, 2)).event(36 * S, 1, received(4, 0));
-    // n1 has not received the block of n0, and mines another one when almost all have it. Its branch wins much later.
+    run.event(30 * S, 2, mined(4, 3)).event(35 * S, 0, received(4, 2)).event(
+        36 * S,
+        1,
+        received(4, 0),
+    );
+    // n1 has not received the block of n0, and mines another one when almost all have it. Its
+    // branch wins much later.
     run.event(40 * S, 0, mined(5, 4)).event(40 * S + 100 * MS, 1, received(5, 0));
     run.event(41 * S, 1, mined(6, 4)).event(60 * S, 0, received(6, 1));
     let blocks = &run.checker.facts().blocks;
     assert_eq!((blocks.created, blocks.reached_95_percent), (6, 5));
     let [_, most, all] = &blocks.times;
-    assert_eq!((most.median(), all.median(), most.max()), (Some(100 * MS), Some(100 * MS), Some(100 * MS)));
-    assert_eq!((blocks.arrivals[0].count, blocks.arrivals[0].max()), (2, Some(100 * MS)), "the same blocks");
+    assert_eq!(
+        (most.median(), all.median(), most.max()),
+        (Some(100 * MS), Some(100 * MS), Some(100 * MS))
+    );
+    assert_eq!(
+        (blocks.arrivals[0].count, blocks.arrivals[0].max()),
+        (2, Some(100 * MS)),
+        "the same blocks"
+    );
 }
 
 #[test]
 fn block_reaches_all_running_nodes_only_once() {
     let (mined, received) = (mined(1, 0, 1), |node: u32| received(1, 1, node - 1));
-    // n1 is the last running node to receive it. n2 receives it after its restart, which does not count again.
+    // n1 is the last running node to receive it. n2 receives it after its restart, which does not
+    // count again.
     let mut run = Run::new(expectation(What::SameTip, AT_END));
     run.checker.on_node_down(S, 2);
-    run.event(2 * S, 0, mined.clone()).event(3 * S, 1, received(1)).event(4 * S, 2, started(2)).event(9 * S, 2, received(2));
+    run.event(2 * S, 0, mined.clone())
+        .event(3 * S, 1, received(1))
+        .event(4 * S, 2, started(2))
+        .event(9 * S, 2, received(2));
     let blocks = &run.checker.facts().blocks;
     assert_eq!((blocks.time_to_all(), blocks.median_hops()), (Some(S), Some(1)));
     // n0 and n1 end before n2 receives it: more nodes have received it than run.
@@ -448,7 +536,11 @@ fn transfers_that_are_submitted_again_count_once() {
 fn transactions_are_timed_and_must_be_mined() {
     let accept = |run: &mut Run, name: u8| {
         for (node, from) in [(1, None), (0, Some(ConnectionId(1))), (2, Some(ConnectionId(1)))] {
-            run.event(S + 20 * MS * node, node, Event::TransactionAccepted { id: TxId([name; 32]), from });
+            run.event(
+                S + 20 * MS * node,
+                node,
+                Event::TransactionAccepted { id: TxId([name; 32]), from },
+            );
         }
     };
     let mut run = Run::new(at_most(What::TransactionPropagationP50, 0.001, AT_END));
@@ -469,7 +561,12 @@ fn transactions_are_timed_and_must_be_mined() {
 #[test]
 fn traffic_is_measured_per_block_and_per_delivery() {
     let stats = |messages_out, bytes_out, duplicates| Event::TrafficStats {
-        peers: vec![PeerTraffic { connection: 1, messages_out, bytes_out, ..PeerTraffic::default() }],
+        peers: vec![PeerTraffic {
+            connection: 1,
+            messages_out,
+            bytes_out,
+            ..PeerTraffic::default()
+        }],
         duplicates,
         next_block: None,
         mempool: 0,
@@ -496,7 +593,14 @@ fn restarted_node_does_not_change_the_first_height() {
     let mut run = Run::new(expectation(What::SameTip, AT_END));
     run.tip(S, 0, 1, 5).tip(S, 1, 1, 5).tip(S, 2, 1, 5);
     run.checker.on_node_down(2 * S, 2);
-    let again = Event::Started { id: id(2), height: 5, tip: BlockId([1; 32]), balance: 0, max_peers: 8, mining: None };
+    let again = Event::Started {
+        id: id(2),
+        height: 5,
+        tip: BlockId([1; 32]),
+        balance: 0,
+        max_peers: 8,
+        mining: None,
+    };
     run.event(3 * S, 2, again);
     assert_eq!(run.checker.facts().chain_growth(), 5);
     assert_eq!(run.end(4 * S).0, Verdict::Met, "its return does not require another block");
@@ -504,7 +608,12 @@ fn restarted_node_does_not_change_the_first_height() {
 
 #[test]
 fn reorgs_memory_and_events_are_counted() {
-    let reorg = Event::Reorg { depth: 3, fork_height: 1, old_tip: BlockId::default(), new_tip: BlockId::default() };
+    let reorg = Event::Reorg {
+        depth: 3,
+        fork_height: 1,
+        old_tip: BlockId::default(),
+        new_tip: BlockId::default(),
+    };
     let mut run = Run::new(at_most(What::ReorgDepth, 2.0, since(Duration::ZERO)));
     assert_eq!(run.event(S, 1, reorg).line(), (Verdict::Missed, "3, at 1s".into()));
     let mut run = Run::new(at_most(What::Memory, 1e6, AT_END));
@@ -512,16 +621,23 @@ fn reorgs_memory_and_events_are_counted() {
     run.checker.set_memory(800_000);
     assert_eq!(run.end(S), (Verdict::Met, "0.9 MB".into()));
     let warned = || Event::Warning { text: String::new() };
-    let mut run = Run::new(at_most(What::Events { kind: "warning".into() }, 1.0, since(Duration::ZERO)));
+    let mut run =
+        Run::new(at_most(What::Events { kind: "warning".into() }, 1.0, since(Duration::ZERO)));
     assert_eq!(run.event(S, 1, warned()).verdict(), Verdict::Pending);
     assert_eq!(run.event(2 * S, 1, warned()).verdict(), Verdict::Missed);
 }
 
 #[test]
 fn figures_of_honest_nodes_and_of_adversaries() {
-    let reorg = |depth| Event::Reorg { depth, fork_height: 1, old_tip: BlockId::default(), new_tip: BlockId::default() };
+    let reorg = |depth| Event::Reorg {
+        depth,
+        fork_height: 1,
+        old_tip: BlockId::default(),
+        new_tip: BlockId::default(),
+    };
     let mined = |name: u8, parent| mined(name, parent, name.into());
-    let mut run = Run::of(&Plan { adversaries: [2].into(), ..plan(expectation(What::SameTip, AT_END)) });
+    let mut run =
+        Run::of(&Plan { adversaries: [2].into(), ..plan(expectation(What::SameTip, AT_END)) });
     assert_eq!((run.checker.facts().reorg_depth, run.checker.facts().adversary_share()), (0, None));
     run.event(S, 0, reorg(3)).event(S, 1, reorg(2)).event(S, 2, reorg(9));
     run.tip(S, 0, 1, 5).tip(S, 1, 1, 4).tip(S, 2, 1, 1);
@@ -543,14 +659,19 @@ fn event_kinds_equal_those_of_json_lines() {
 
 #[test]
 fn tips_include_running_and_expected_honest_nodes() {
-    let mut run = Run::of(&Plan { adversaries: [2].into(), ..plan(expectation(What::SameTip, AT_END)) });
+    let mut run =
+        Run::of(&Plan { adversaries: [2].into(), ..plan(expectation(What::SameTip, AT_END)) });
     let tips = |run: &Run| run.checker.facts().tips().to_string();
     run.tip(S, 0, 1, 5).tip(S, 1, 1, 5).tip(S, 2, 9, 9);
     assert_eq!(tips(&run), "all 2 nodes agree on block 5 (10101010)");
     run.checker.on_node_down(2 * S, 1);
     assert_eq!(tips(&run), "n0 is the only honest node that runs, on block 5 (10101010)");
     run.tip(2 * S, 1, 2, 6);
-    assert_eq!(tips(&run), "n0 is the only honest node that runs, on block 5 (10101010)", "n1 is down");
+    assert_eq!(
+        tips(&run),
+        "n0 is the only honest node that runs, on block 5 (10101010)",
+        "n1 is down"
+    );
     run.checker.expect_node(1);
     assert_eq!(tips(&run), "the nodes disagree: n0 on block 5 (10101010); no tip reported by n1");
     run.event(3 * S, 1, started(1)).tip(3 * S, 1, 1, 5);
@@ -562,11 +683,18 @@ fn tips_include_running_and_expected_honest_nodes() {
 #[test]
 fn confirmed_transfers_never_outnumber_the_submitted_ones() {
     let submitted = |name| Event::TransactionAccepted { id: TxId([name; 32]), from: None };
-    let mut run = Run::of(&Plan { measure_from: Some(2 * S), ..plan(expectation(What::TransactionsMined, AT_END)) });
+    let mut run = Run::of(&Plan {
+        measure_from: Some(2 * S),
+        ..plan(expectation(What::TransactionsMined, AT_END))
+    });
     run.event(S, 0, submitted(1));
     run.checker.close_deadlines(2 * S);
     run.event(3 * S, 0, submitted(2)).tip(4 * S, 0, 1, 2);
-    assert_eq!(run.checker.facts().measured_transfers(), (1, 1), "the other one is from the warm-up");
+    assert_eq!(
+        run.checker.facts().measured_transfers(),
+        (1, 1),
+        "the other one is from the warm-up"
+    );
 
     run.tip(5 * S, 0, 2, 3);
     assert_eq!(run.line().1, "2 of 2 on the main chain", "the third one is a guest's");
@@ -574,7 +702,10 @@ fn confirmed_transfers_never_outnumber_the_submitted_ones() {
 
 #[test]
 fn transfer_in_a_secret_block_is_not_on_the_main_chain() {
-    let mut run = Run::of(&Plan { adversaries: [2].into(), ..plan(expectation(What::TransactionsMined, AT_END)) });
+    let mut run = Run::of(&Plan {
+        adversaries: [2].into(),
+        ..plan(expectation(What::TransactionsMined, AT_END))
+    });
     run.event(S, 0, Event::TransactionAccepted { id: TxId([1; 32]), from: None }).tip(S, 2, 1, 1);
     assert_eq!(run.line().1, "0 of 1 on the main chain");
 }

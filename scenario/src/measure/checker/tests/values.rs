@@ -4,12 +4,17 @@ use super::*;
 
 fn never_bad(from: Duration) -> [Expectation; 2] {
     let name = || "bad".to_owned();
-    [at_most(What::Value { name: name() }, 0.0, since(from)), expectation(What::SameValue { name: name() }, since(from))]
+    [
+        at_most(What::Value { name: name() }, 0.0, since(from)),
+        expectation(What::SameValue { name: name() }, since(from)),
+    ]
 }
 
 impl Run {
     fn set(&mut self, at: Duration, nodes: std::ops::Range<u32>, value: u64) -> &mut Self {
-        nodes.for_each(|node| _ = self.event(at, node, Event::Value { name: "bad".to_owned(), value: value.into() }));
+        nodes.for_each(|node| {
+            _ = self.event(at, node, Event::Value { name: "bad".to_owned(), value: value.into() })
+        });
         self
     }
 }
@@ -29,7 +34,10 @@ fn value_holds_from_the_start_and_across_a_restart() {
 #[test]
 fn value_that_a_node_has_never_set_is_missed() {
     for expectation in never_bad(Duration::ZERO) {
-        assert_eq!(Run::new(expectation.clone()).end(9 * S), (Verdict::Missed, "no protocol has set it, at 9s".to_owned()));
+        assert_eq!(
+            Run::new(expectation.clone()).end(9 * S),
+            (Verdict::Missed, "no protocol has set it, at 9s".to_owned())
+        );
         assert_eq!(Run::new(expectation).set(MS, 0..2, 0).end(9 * S).0, Verdict::Missed);
     }
     for expectation in never_bad(S) {

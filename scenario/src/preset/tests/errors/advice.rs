@@ -14,7 +14,10 @@ fn character_that_looks_like_another_is_named() {
         ("count = 12", "count: 12", "write = between a key and its value"),
     ] {
         let (_, report) = rejected(&change(from, to));
-        assert!(report.contains(expected) && report.matches("invalid TOML").count() == 1, "{report}");
+        assert!(
+            report.contains(expected) && report.matches("invalid TOML").count() == 1,
+            "{report}"
+        );
     }
     // Strings and comments can contain them.
     let (_, report) = rejected(&change("\"T\"", "\"“T”\" x # ‘\u{a0}’"));
@@ -45,7 +48,9 @@ fn wrong_change_says_how_to_write_it() {
         ("nodes.count=5,seed=2", "give each its own --set"),
         ("links.latency=“10ms”", "remove the typographic quotes"),
     ] {
-        let error = Preset::parse_with("mine", GOOD, &[preset_change(change).unwrap()]).unwrap_err().to_string();
+        let error = Preset::parse_with("mine", GOOD, &[preset_change(change).unwrap()])
+            .unwrap_err()
+            .to_string();
         assert!(error.contains(expected), "{error}");
     }
     assert!(preset_change("timeline[0].at=5s").unwrap_err().ends_with("as in timeline.0.at"));

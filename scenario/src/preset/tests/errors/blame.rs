@@ -40,7 +40,10 @@ fn unknown_key_gets_the_nearest_full_key() {
         ("links.fan_out", "`relay.fan_out`"),
         ("link.latncy", "`links.latency`"),
         ("timeline.0.fault.kil", "`timeline.0.fault.kill`"),
-        ("bandwidth", "`nodes.bandwidth` or `links.bandwidth` or `relay.bandwidth` or `sync.bandwidth`"),
+        (
+            "bandwidth",
+            "`nodes.bandwidth` or `links.bandwidth` or `relay.bandwidth` or `sync.bandwidth`",
+        ),
     ] {
         let error = error_of(&fault("1s", "kill = \"n1\""), &[&format!("{written}=5")]);
         assert!(error.contains(&format!("did you mean {meant}?")), "{written}: {error}");
@@ -54,7 +57,8 @@ fn unknown_key_gets_the_nearest_full_key() {
 fn conflict_with_a_valid_preset_names_its_argument() {
     let text = fault("1s", "kill = \"n5\"");
     let error = error_of(&text, &["seed=2", "nodes.count=3", "title=Mine"]);
-    let start = "--set has a mistake:\n\n`nodes.count = 3` doesn't fit the preset \"mine.toml\":\n\nerror: there is no n5\n";
+    let start = "--set has a mistake:\n\n`nodes.count = 3` doesn't fit the preset \
+                 \"mine.toml\":\n\nerror: there is no n5\n";
     assert!(error.starts_with(start), "{error}");
 
     let error = error_of(&text, &["nodes.count=3", "nodes.count=8", "title=Mine", "nodes.count=4"]);
@@ -64,5 +68,9 @@ fn conflict_with_a_valid_preset_names_its_argument() {
 #[test]
 fn mistake_of_the_preset_stays_its_own() {
     let error = error_of(&fault("1s", "kill = \"n50\""), &["seed=2", "latency=1s"]);
-    assert!(error.starts_with("the preset \"mine.toml\" has 2 mistakes:") && !error.contains("doesn't fit"), "{error}");
+    assert!(
+        error.starts_with("the preset \"mine.toml\" has 2 mistakes:")
+            && !error.contains("doesn't fit"),
+        "{error}"
+    );
 }

@@ -5,17 +5,28 @@ use crate::limits::{MAX_DRAWN_PATH, MAX_FILE, MAX_NODES, MAX_SIMULATED_NODES};
 
 /// A simulation with these keys in `[nodes]` and `[topology]`.
 fn simulated(nodes: &str, topology: &str) -> String {
-    format!("title = 'T'\nabout = 'A'\nseed = 1\nengine = 'simulation'\n[nodes]\n{nodes}\n[topology]\n{topology}\n")
+    format!(
+        "title = 'T'\nabout = 'A'\nseed = 1\nengine = \
+         'simulation'\n[nodes]\n{nodes}\n[topology]\n{topology}\n"
+    )
 }
 
 #[test]
 fn one_node_too_many_is_refused() {
-    let on_sockets = |count: u32| format!("engine = 'sockets'\n{}", change("count = 12", &format!("count = {count}")));
+    let on_sockets = |count: u32| {
+        format!("engine = 'sockets'\n{}", change("count = 12", &format!("count = {count}")))
+    };
     parse(&on_sockets(MAX_NODES));
     assert!(rejected(&on_sockets(MAX_NODES + 1)).1.contains("runs 200 at most"));
 
     let with_group = |more: u32| {
-        simulated(&format!("count = {}\ngroup = [{{ name = 'a', count = {more} }}]", MAX_SIMULATED_NODES - 1), "kind = 'line'")
+        simulated(
+            &format!(
+                "count = {}\ngroup = [{{ name = 'a', count = {more} }}]",
+                MAX_SIMULATED_NODES - 1
+            ),
+            "kind = 'line'",
+        )
     };
     parse(&with_group(1));
     assert!(rejected(&with_group(2)).1.contains("runs 20000 at most"));
@@ -24,8 +35,12 @@ fn one_node_too_many_is_refused() {
 #[test]
 fn nodes_beyond_the_limit_are_not_looked_at() {
     // Only a look at the nodes shows that the one which joins runs from the start.
-    let text = simulated(&format!("count = {MAX_SIMULATED_NODES}\ngroup = [{{ name = 'a', count = 1 }}]"), "kind = 'line'");
-    let (mistakes, report) = rejected(&format!("{text}[[timeline]]\nat = '1s'\nfault = {{ join = 'n0' }}"));
+    let text = simulated(
+        &format!("count = {MAX_SIMULATED_NODES}\ngroup = [{{ name = 'a', count = 1 }}]"),
+        "kind = 'line'",
+    );
+    let (mistakes, report) =
+        rejected(&format!("{text}[[timeline]]\nat = '1s'\nfault = {{ join = 'n0' }}"));
     assert!(mistakes == 1 && report.contains("20001 nodes"), "{report}");
 }
 
@@ -50,7 +65,8 @@ fn one_byte_too_many_is_refused() {
 
 #[test]
 fn one_level_too_many_is_refused() {
-    let nested = |depth: usize| add(&format!("[params]\ndeep = {}{}", "[".repeat(depth), "]".repeat(depth)));
+    let nested =
+        |depth: usize| add(&format!("[params]\ndeep = {}{}", "[".repeat(depth), "]".repeat(depth)));
     parse(&nested(80));
     assert!(rejected(&nested(81)).1.contains("invalid TOML"));
 }

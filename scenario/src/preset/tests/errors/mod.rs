@@ -8,8 +8,8 @@ mod limits;
 mod story;
 mod variation;
 
-const GOOD: &str =
-    "title = \"T\"\nabout = \"A\"\nseed = 1\nduration = \"2m\"\n\n[nodes]\ncount = 12\n\n[topology]\nkind = \"ring\"\n";
+const GOOD: &str = "title = \"T\"\nabout = \"A\"\nseed = 1\nduration = \"2m\"\n\n[nodes]\ncount = \
+                    12\n\n[topology]\nkind = \"ring\"\n";
 
 /// The number of mistakes in a text, and the report.
 fn rejected(text: &str) -> (usize, String) {
@@ -78,7 +78,10 @@ error: unknown key `cuont` in [nodes]
     assert_eq!(report, expected);
     let error = Preset::parse("mine.toml", &GOOD.replace("12", "0")).unwrap_err().to_string();
     assert!(
-        error.starts_with("the preset \"mine.toml\" has a mistake:\n\nerror: there are no nodes\n --> mine.toml:7:9\n"),
+        error.starts_with(
+            "the preset \"mine.toml\" has a mistake:\n\nerror: there are no nodes\n --> \
+             mine.toml:7:9\n"
+        ),
         "{error}"
     );
 }
@@ -88,30 +91,50 @@ fn keys() {
     check(&[
         (
             change("seed = 1", "seed = 1\nsead = 3"),
-            "unknown key `sead` in the preset | sead | did you mean `seed`? | allowed: title, about, headline, speed, seed, engine, transport, duration, measure_from, nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, adversary, expect, params, stage, needs_protocol, main_panel, draw",
+            "unknown key `sead` in the preset | sead | did you mean `seed`? | allowed: title, \
+             about, headline, speed, seed, engine, transport, duration, measure_from, nodes, \
+             chain, topology, links, relay, sync, reputation, discovery, timing, traffic, \
+             timeline, adversary, expect, params, stage, needs_protocol, main_panel, draw",
         ),
         (
             change("seed = 1", "seed = 1\nmoonshine = 3"),
-            "unknown key `moonshine` in the preset | moonshine |  | allowed: title, about, headline, speed, seed, engine, transport, duration, measure_from, nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, adversary, expect, params, stage, needs_protocol, main_panel, draw",
+            "unknown key `moonshine` in the preset | moonshine |  | allowed: title, about, \
+             headline, speed, seed, engine, transport, duration, measure_from, nodes, chain, \
+             topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, \
+             adversary, expect, params, stage, needs_protocol, main_panel, draw",
         ),
-        (change("seed = 1\n", ""), "`seed` is missing in the preset | t |  | seed: an integer, at least 0"),
+        (
+            change("seed = 1\n", ""),
+            "`seed` is missing in the preset | t |  | seed: an integer, at least 0",
+        ),
         (
             change("seed", "sede"),
-            "unknown key `sede` in the preset | sede | did you mean `seed`? | allowed: title, about, headline, speed, seed, engine, transport, duration, measure_from, nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, adversary, expect, params, stage, needs_protocol, main_panel, draw",
+            "unknown key `sede` in the preset | sede | did you mean `seed`? | allowed: title, \
+             about, headline, speed, seed, engine, transport, duration, measure_from, nodes, \
+             chain, topology, links, relay, sync, reputation, discovery, timing, traffic, \
+             timeline, adversary, expect, params, stage, needs_protocol, main_panel, draw",
         ),
         (
             change("[topology]", "[topolgy]"),
-            "unknown key `topolgy` in the preset | topolgy | did you mean `topology`? | allowed: title, about, headline, speed, seed, engine, transport, duration, measure_from, nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, adversary, expect, params, stage, needs_protocol, main_panel, draw",
+            "unknown key `topolgy` in the preset | topolgy | did you mean `topology`? | allowed: \
+             title, about, headline, speed, seed, engine, transport, duration, measure_from, \
+             nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, \
+             timeline, adversary, expect, params, stage, needs_protocol, main_panel, draw",
         ),
     ]);
 }
 
 #[test]
 fn values() {
-    let mining = |text: &str| change("count = 12", &format!("count = 12\nmining = {{ nodes = \"n0\", {text} }}"));
+    let mining = |text: &str| {
+        change("count = 12", &format!("count = 12\nmining = {{ nodes = \"n0\", {text} }}"))
+    };
     check(&[
         (change("seed = 1", "seed = -1"), "`seed` is -1 | -1 | wanted: an integer, at least 0"),
-        (change("seed = 1", "seed = \"x\""), r#"`seed` is "x" | "x" | wanted: an integer, at least 0"#),
+        (
+            change("seed = 1", "seed = \"x\""),
+            r#"`seed` is "x" | "x" | wanted: an integer, at least 0"#,
+        ),
         (change("title = \"T\"", "title = [1]"), "`title` is an array | [1] | wanted: a string"),
         (
             change("2m", "2 moons"),
@@ -121,7 +144,10 @@ fn values() {
             change("2m", "1,5m"),
             r#"`duration` is "1,5m" | "1,5m" | wanted: a duration such as "250ms" or "3m", 1s to 7days | write decimals with a point, not with a comma"#,
         ),
-        (change("\"2m\"", "2"), r#"`duration` is 2 | 2 | wanted: a duration such as "250ms" or "3m", 1s to 7days"#),
+        (
+            change("\"2m\"", "2"),
+            r#"`duration` is 2 | 2 | wanted: a duration such as "250ms" or "3m", 1s to 7days"#,
+        ),
         (
             change("seed = 1", "seed = 1\nengine = \"socket\""),
             r#"unknown `engine` "socket" | "socket" | did you mean `sockets`? | allowed: simulation, sockets"#,
@@ -135,12 +161,18 @@ fn values() {
             mining("block_time = \"5s\", seal = \"spice\""),
             r#"unknown `seal` "spice" | "spice" | did you mean `space`? | allowed: work, space, clock"#,
         ),
-        (mining("block_time = \"5s\", tries_per_second = 0"), "`tries_per_second` is 0 | 0 | wanted: an integer, 1 to 10000000"),
+        (
+            mining("block_time = \"5s\", tries_per_second = 0"),
+            "`tries_per_second` is 0 | 0 | wanted: an integer, 1 to 10000000",
+        ),
         (
             add("[traffic]\ntransactions_per_second = nan"),
             "`transactions_per_second` is nan | nan | wanted: a number, 0 to 100000",
         ),
-        (add("[links]\nloss = \"200%\""), r#"`loss` is "200%" | "200%" | wanted: a share such as "2%" or 0.02, 0% to 100%"#),
+        (
+            add("[links]\nloss = \"200%\""),
+            r#"`loss` is "200%" | "200%" | wanted: a share such as "2%" or 0.02, 0% to 100%"#,
+        ),
         (
             add("[links]\nbandwidth = \"10 MB\""),
             r#"`bandwidth` is "10 MB" | "10 MB" | wanted: a bandwidth such as "10 MB/s" or "1 Mbit/s", 125 B/s to 12500 MB/s"#,
@@ -153,16 +185,26 @@ fn values() {
             add("[links]\nlatency = \"6s\""),
             r#"with a `latency` above 5s nodes cannot connect | "6s" | wanted: at most 5s; a fault can set up to 1m"#,
         ),
-        (add("[links]\ncut = true"), "`cut` applies to some links, not to all | cut | use it in [[links.between]] or in a fault"),
+        (
+            add("[links]\ncut = true"),
+            "`cut` applies to some links, not to all | cut | use it in [[links.between]] or in a \
+             fault",
+        ),
         (
             add("timeline = 3"),
-            "unknown key `timeline` in [topology] | timeline |  | allowed: kind, link, degree, arity, width, rewire, region, bridges, latency, degrees, edges, file, sha256, latency_per_km",
+            "unknown key `timeline` in [topology] | timeline |  | allowed: kind, link, degree, \
+             arity, width, rewire, region, bridges, latency, degrees, edges, file, sha256, \
+             latency_per_km",
         ),
         (
             add("[[links.between]]\nfrom = \"n0\"\nto = \"n1\""),
-            "this entry changes nothing | [[links.between]] | add a `profile`, or a condition such as `latency`",
+            "this entry changes nothing | [[links.between]] | add a `profile`, or a condition \
+             such as `latency`",
         ),
-        (add("[chain]\nnodes = \"n0\""), "`nodes` selects who has the blocks, but there are none | nodes | `blocks` is missing"),
+        (
+            add("[chain]\nnodes = \"n0\""),
+            "`nodes` selects who has the blocks, but there are none | nodes | `blocks` is missing",
+        ),
     ]);
 }
 
@@ -170,7 +212,10 @@ fn values() {
 fn nodes() {
     let group = |text: &str| add(&format!("[[nodes.group]]\nname = \"late\"\ncount = 1\n{text}"));
     check(&[
-        (change("count = 12", "count = 12\nstarts = \"n0..n12\""), r#"there is no n12 | "n0..n12" | the last node is n11"#),
+        (
+            change("count = 12", "count = 12\nstarts = \"n0..n12\""),
+            r#"there is no n12 | "n0..n12" | the last node is n11"#,
+        ),
         (
             change("count = 12", "count = 12\nstarts = \"hones\""),
             r#""hones" names no nodes | "hones" | did you mean `honest`? | allowed: all, none, n0 to n11, ranges such as n0..n11, adversaries, honest; several are separated by commas"#,
@@ -179,13 +224,19 @@ fn nodes() {
             change("count = 12", "count = 201"),
             r#"201 nodes, but engine = "sockets" runs 200 at most | 201 | each node has its own sockets and tasks; engine = "simulation" runs more"#,
         ),
-        (change("count = 12", "count = 20001"), "`count` is 20001 | 20001 | wanted: an integer, 0 to 20000"),
+        (
+            change("count = 12", "count = 20001"),
+            "`count` is 20001 | 20001 | wanted: an integer, 0 to 20000",
+        ),
         (change("count = 12\n", ""), "there are no nodes | [nodes] | `count` must be at least 1"),
         (
             add("[[nodes.group]]\nname = \"n3\"\ncount = 1"),
             r#"a group cannot be named "n3" | "n3" | wanted: letters, digits, - and _; not the name of a node or another group, nor `honest` or `adversaries`"#,
         ),
-        (group("joins = \"3m\""), r#"`joins` is after the end of the run | "3m" | the run ends at 2m"#),
+        (
+            group("joins = \"3m\""),
+            r#"`joins` is after the end of the run | "3m" | the run ends at 2m"#,
+        ),
         (
             group("mining = true"),
             r#"a group mines, but `mining` is missing in [nodes] | mining | add mining = { nodes = "none", block_time = "5s" } to [nodes]"#,
@@ -196,10 +247,21 @@ fn nodes() {
 #[test]
 fn mining_needs_a_miner() {
     let mining = "count = 12\nmining = { nodes = \"none\", block_time = \"5s\" }";
-    let group = |mines| change("count = 12", &format!("{mining}\n[[nodes.group]]\nname = \"more\"\ncount = 1\nmining = {mines}"));
+    let group = |mines| {
+        change(
+            "count = 12",
+            &format!("{mining}\n[[nodes.group]]\nname = \"more\"\ncount = 1\nmining = {mines}"),
+        )
+    };
     check(&[
-        (change("count = 12", mining), "no node mines | mining | select nodes, add a group with mining = true, or remove it"),
-        (group(false), "no node mines | mining | select nodes, add a group with mining = true, or remove it"),
+        (
+            change("count = 12", mining),
+            "no node mines | mining | select nodes, add a group with mining = true, or remove it",
+        ),
+        (
+            group(false),
+            "no node mines | mining | select nodes, add a group with mining = true, or remove it",
+        ),
     ]);
     let preset = Preset::parse("mine.toml", &group(true)).unwrap();
     assert!(crate::preset::Plan::new(&preset).mines);
@@ -208,10 +270,13 @@ fn mining_needs_a_miner() {
 #[test]
 fn topologies() {
     let kind = |text: &str| change("kind = \"ring\"", text);
-    let region = "[[topology.region]]\nname = \"europe\"\nnodes = \"n0..n5\"\n[[topology.region]]\nname = ";
-    // The misspelled name is taken for the nearest one, so that its nodes have a region and the timeline can use it.
+    let region =
+        "[[topology.region]]\nname = \"europe\"\nnodes = \"n0..n5\"\n[[topology.region]]\nname = ";
+    // The misspelled name is taken for the nearest one, so that its nodes have a region and the
+    // timeline can use it.
     let misspelled = format!(
-        "kind = \"regions\"\n{}\"us-east\"\nnodes = \"n6..n11\"\n[[timeline]]\nat = \"1s\"\nfault = {{ kill = \"europe\" }}",
+        "kind = \"regions\"\n{}\"us-east\"\nnodes = \"n6..n11\"\n[[timeline]]\nat = \"1s\"\nfault \
+         = {{ kill = \"europe\" }}",
         region.replace("europe", "europ")
     );
     check(&[
@@ -219,33 +284,52 @@ fn topologies() {
             kind("kind = \"smal-world\"\ndegree = 4"),
             r#"unknown `kind` "smal-world" | "smal-world" | did you mean `small-world`? | allowed: line, ring, star, mesh, tree, grid, random, small-world, scale-free, regions, degrees, edges, file"#,
         ),
-        (kind("kind = \"ring\"\ndegree = 4"), r#"`degree` cannot be used with kind = "ring" | degree |  | allowed: link"#),
-        (kind("kind = \"random\""), r#"kind = "random" needs `degree` | "random" |  | degree: an integer, 1 to 1000"#),
+        (
+            kind("kind = \"ring\"\ndegree = 4"),
+            r#"`degree` cannot be used with kind = "ring" | degree |  | allowed: link"#,
+        ),
+        (
+            kind("kind = \"random\""),
+            r#"kind = "random" needs `degree` | "random" |  | degree: an integer, 1 to 1000"#,
+        ),
         (
             kind("kind = \"random\"\ndegree = 12"),
-            "a `degree` of 12 is impossible with 12 nodes | 12 | at most 11: a node has that many others",
+            "a `degree` of 12 is impossible with 12 nodes | 12 | at most 11: a node has that many \
+             others",
         ),
         (
             kind("kind = \"random\"\ndegree = 1"),
-            "a `degree` of 1 is impossible with 12 nodes | 1 | at least 2, or the nodes are not connected",
+            "a `degree` of 1 is impossible with 12 nodes | 1 | at least 2, or the nodes are not \
+             connected",
         ),
         (
             kind("kind = \"small-world\"\ndegree = 3"),
-            "a `degree` of 3 is impossible with 12 nodes | 3 | wanted: an even number, half of it to either side",
+            "a `degree` of 3 is impossible with 12 nodes | 3 | wanted: an even number, half of it \
+             to either side",
         ),
         (
-            kind("kind = \"degrees\"\ndegrees = [{ degree = 2, share = \"70%\" }, { degree = 4, share = \"20%\" }]"),
+            kind(
+                "kind = \"degrees\"\ndegrees = [{ degree = 2, share = \"70%\" }, { degree = 4, \
+                 share = \"20%\" }]",
+            ),
             r#"the shares add up to 90% | [{ degree = 2, share = "70%" }, { degree = 4, share = "20%" }] | wanted: 100%"#,
         ),
-        (kind("edges = [[\"n0\"]]"), r#"`edges` has 1 entry | ["n0"] | wanted: a pair of nodes such as ["n0", "n1"]"#),
+        (
+            kind("edges = [[\"n0\"]]"),
+            r#"`edges` has 1 entry | ["n0"] | wanted: a pair of nodes such as ["n0", "n1"]"#,
+        ),
         (
             kind("edges = [[\"n0\", \"n0\"]]"),
             r#"a node cannot be linked to itself | ["n0", "n0"] | wanted: two different nodes such as ["n0", "n1"]"#,
         ),
-        (kind("edges = [[\"n0\", \"n1..n2\"]]"), r#"n1..n2 is not one node | "n1..n2" | wanted: a node such as "n0""#),
+        (
+            kind("edges = [[\"n0\", \"n1..n2\"]]"),
+            r#"n1..n2 is not one node | "n1..n2" | wanted: a node such as "n0""#,
+        ),
         (
             kind(""),
-            "`kind` is missing in [topology] | [topology] |  | kind: one of line, ring, star, mesh, tree, grid, random, small-world, scale-free, regions, degrees, edges, file",
+            "`kind` is missing in [topology] | [topology] |  | kind: one of line, ring, star, \
+             mesh, tree, grid, random, small-world, scale-free, regions, degrees, edges, file",
         ),
         (
             kind(&format!("kind = \"regions\"\n{region}\"us-east\"\nnodes = \"n5..n11\"")),
@@ -253,7 +337,8 @@ fn topologies() {
         ),
         (
             kind(&format!("kind = \"regions\"\n{region}\"us-east\"\nnodes = \"n6..n10\"")),
-            "n11 is in no region | [topology] | add a [[topology.region]], or select more nodes in one",
+            "n11 is in no region | [topology] | add a [[topology.region]], or select more nodes \
+             in one",
         ),
         (
             kind(&format!("kind = \"regions\"\n{region}\"europe\"\nnodes = \"n6..n11\"")),
@@ -264,15 +349,25 @@ fn topologies() {
             r#"there is no region "europ" | "europ" | did you mean `europe`? | allowed: us-east, us-west, south-america, europe, africa, south-asia, south-east-asia, east-asia, australia"#,
         ),
     ]);
-    let (_, report) =
-        rejected(&GOOD.replace("ring", "mesh").replace("seed", "engine = \"simulation\"\nseed").replace("12", "1000"));
-    assert!(report.contains("1000 nodes has up to 500000 links") && report.contains("at most 250000"), "{report}");
+    let (_, report) = rejected(
+        &GOOD
+            .replace("ring", "mesh")
+            .replace("seed", "engine = \"simulation\"\nseed")
+            .replace("12", "1000"),
+    );
+    assert!(
+        report.contains("1000 nodes has up to 500000 links") && report.contains("at most 250000"),
+        "{report}"
+    );
 }
 
 #[test]
 fn timelines() {
     check(&[
-        (fault("3m", "kill = \"n3\""), r#"`at` is after the end of the run | "3m" | the run ends at 2m"#),
+        (
+            fault("3m", "kill = \"n3\""),
+            r#"`at` is after the end of the run | "3m" | the run ends at 2m"#,
+        ),
         (
             fault("90s", "kill = \"n3\", for = \"60s\""),
             r#"this fault is undone after the end of the run | "60s" | the run ends 30s after it begins"#,
@@ -291,7 +386,8 @@ fn timelines() {
         ),
         (
             fault("1s", "kill = \"n3\", pause = \"n3\""),
-            "`kill` cannot be used with `pause` | kill | use a separate entry; several can have the same time | allowed: pause, for",
+            "`kill` cannot be used with `pause` | kill | use a separate entry; several can have \
+             the same time | allowed: pause, for",
         ),
         (
             fault("1s", "for = \"3s\""),
@@ -299,7 +395,11 @@ fn timelines() {
         ),
         (
             fault("1s", "kil = \"n3\""),
-            "unknown key `kil` in [timeline.fault] | kil | did you mean `kill`? | allowed: pause, for, kill, restart, join, leave, disk_full, remove, add, to, link, unlink, hash_power, node, pay, from, fee, double_spend, victim, amount, confirmations, wait, give_up, partition, random_partition, clock_skew, nodes, mine, latency, jitter, loss, bandwidth, reorder, duplicate, corrupt, cut, one_way",
+            "unknown key `kil` in [timeline.fault] | kil | did you mean `kill`? | allowed: pause, \
+             for, kill, restart, join, leave, disk_full, remove, add, to, link, unlink, \
+             hash_power, node, pay, from, fee, double_spend, victim, amount, confirmations, wait, \
+             give_up, partition, random_partition, clock_skew, nodes, mine, latency, jitter, \
+             loss, bandwidth, reorder, duplicate, corrupt, cut, one_way",
         ),
         (
             fault("1s", "join = \"n3\""),
@@ -319,11 +419,21 @@ fn timelines() {
         ),
         (
             fault("1s", "cut = true, nodes = \"n1\""),
-            "`nodes` cannot be used with `cut` | nodes |  | allowed: latency, jitter, loss, bandwidth, reorder, duplicate, corrupt, cut, from, to, one_way, for",
+            "`nodes` cannot be used with `cut` | nodes |  | allowed: latency, jitter, loss, \
+             bandwidth, reorder, duplicate, corrupt, cut, from, to, one_way, for",
         ),
-        (fault("1s", "kill = \"none\""), r#"none of the 12 nodes is selected | "none" | select at least one"#),
-        (fault("1s", "kill = 3"), r#"`kill` is 3 | 3 | wanted: nodes such as "all", "n2", "n0..n3" or "n0, n4""#),
-        (fault("1s", "latency = \"2m\""), r#"`latency` is "2m" | "2m" | wanted: a duration such as "250ms" or "3m", 0s to 1m"#),
+        (
+            fault("1s", "kill = \"none\""),
+            r#"none of the 12 nodes is selected | "none" | select at least one"#,
+        ),
+        (
+            fault("1s", "kill = 3"),
+            r#"`kill` is 3 | 3 | wanted: nodes such as "all", "n2", "n0..n3" or "n0, n4""#,
+        ),
+        (
+            fault("1s", "latency = \"2m\""),
+            r#"`latency` is "2m" | "2m" | wanted: a duration such as "250ms" or "3m", 0s to 1m"#,
+        ),
         // The nodes are a ring of twelve.
         (
             fault("1s", "cut = true, from = \"n0\", to = \"n5..n6\""),
@@ -338,8 +448,12 @@ fn timelines() {
         let text = fault("1s", &format!("latency = \"1s\", {valid}"));
         assert!(Preset::parse("mine.toml", &text).is_ok(), "{valid}");
     }
-    let seeking = fault("1s", "cut = true, from = \"n0\", to = \"n6\"").replace("count = 12", "count = 12\npeer_exchange = true");
-    assert!(Preset::parse("mine.toml", &seeking).is_ok(), "nodes that look for peers may create this link");
+    let seeking = fault("1s", "cut = true, from = \"n0\", to = \"n6\"")
+        .replace("count = 12", "count = 12\npeer_exchange = true");
+    assert!(
+        Preset::parse("mine.toml", &seeking).is_ok(),
+        "nodes that look for peers may create this link"
+    );
 }
 
 #[test]
@@ -351,7 +465,10 @@ fn partition_of_many_nodes_that_look_for_peers_is_rejected() {
     };
     assert!(Preset::parse("mine.toml", &large("")).is_ok());
     let (_, report) = rejected(&large("kademlia = true"));
-    assert!(report.contains("nodes that look for peers would connect around this partition"), "{report}");
+    assert!(
+        report.contains("nodes that look for peers would connect around this partition"),
+        "{report}"
+    );
 }
 
 #[test]
@@ -371,7 +488,9 @@ fn adversaries() {
             r#"`delay` cannot be used with behavior = "silent" | delay | remove it, or set behavior = "slow" too | allowed: nodes"#,
         ),
         (
-            adversary("behavior = \"silent\"\n[[adversary]]\nnodes = \"n0..n2\"\nbehavior = \"silent\""),
+            adversary(
+                "behavior = \"silent\"\n[[adversary]]\nnodes = \"n0..n2\"\nbehavior = \"silent\"",
+            ),
             r#"n1 is an adversary twice | "n0..n2" | a node has one behavior"#,
         ),
         (
@@ -397,7 +516,10 @@ fn sizes_name_their_limits() {
 fn expectations() {
     let expect = |text: &str| add(&format!("[[expect]]\n{text}"));
     check(&[
-        (expect("what = \"same-tip\"\nby = \"121s\""), r#"`by` is after the end of the run | "121s" | the run ends at 2m"#),
+        (
+            expect("what = \"same-tip\"\nby = \"121s\""),
+            r#"`by` is after the end of the run | "121s" | the run ends at 2m"#,
+        ),
         (
             expect("what = \"same-tip\"\nat_most = 3"),
             r#"`at_most` cannot be used with what = "same-tip" | at_most |  | allowed: nodes, by, from"#,
@@ -410,7 +532,10 @@ fn expectations() {
             expect("what = \"block-propagation-p50\"\nat_most = 300"),
             r#"`at_most` is 300 | 300 | wanted: a duration such as "250ms" or "3m", 0s to 7days"#,
         ),
-        (expect("what = \"bans\"\nat_most = 0.5"), "`at_most` is 0.5 | 0.5 | wanted: an integer, at least 0"),
+        (
+            expect("what = \"bans\"\nat_most = 0.5"),
+            "`at_most` is 0.5 | 0.5 | wanted: an integer, at least 0",
+        ),
         (
             expect("what = \"bans\""),
             r#"this expectation has no bound | "bans" | wanted: at_least or at_most, an integer such as 3"#,
@@ -425,22 +550,39 @@ fn expectations() {
         ),
         (
             expect("what = \"same-tip\"\nby = \"1m\"\nfrom = \"1m\""),
-            "`by` and `from` cannot be used together | from | `by`: evaluated once, at that time; `from`: at every moment from that time",
+            "`by` and `from` cannot be used together | from | `by`: evaluated once, at that time; \
+             `from`: at every moment from that time",
         ),
         (
             expect("what = \"memory\"\nat_most = \"1 MB\"\nnodes = \"n0\""),
-            "`nodes` has no effect on this measurement | nodes | it covers the whole network: remove `nodes`",
+            "`nodes` has no effect on this measurement | nodes | it covers the whole network: \
+             remove `nodes`",
         ),
         (
             expect("what = \"synced\"").replace("duration = \"2m\"\n", ""),
-            "this is evaluated at the end of the run, but the run has no end | [[expect]] | add a `duration` to the preset, or a `by` to this expectation",
+            "this is evaluated at the end of the run, but the run has no end | [[expect]] | add a \
+             `duration` to the preset, or a `by` to this expectation",
         ),
     ]);
-    let kind = |text: &str| short(&rejected(&expect(&format!("what = \"events\"\nat_most = 0\n{text}"))).1);
-    assert!(kind("").starts_with("what = \"events\" needs `kind` | \"events\" |  | kind: one of started, stored-blocks"));
-    assert!(kind("kind = \"baned\"").starts_with("unknown `kind` \"baned\" | \"baned\" | did you mean `banned`? | allowed: "));
-    for global in ["\"memory\"\nat_most = \"1 MB\"", "\"block-propagation-p95\"\nat_most = \"1s\"", "\"transactions-mined\""] {
-        let with = |nodes: &str| Preset::parse("mine.toml", &expect(&format!("what = {global}\nnodes = \"{nodes}\"")));
+    let kind = |text: &str| {
+        short(&rejected(&expect(&format!("what = \"events\"\nat_most = 0\n{text}"))).1)
+    };
+    assert!(kind("").starts_with(
+        "what = \"events\" needs `kind` | \"events\" |  | kind: one of started, stored-blocks"
+    ));
+    assert!(
+        kind("kind = \"baned\"").starts_with(
+            "unknown `kind` \"baned\" | \"baned\" | did you mean `banned`? | allowed: "
+        )
+    );
+    for global in [
+        "\"memory\"\nat_most = \"1 MB\"",
+        "\"block-propagation-p95\"\nat_most = \"1s\"",
+        "\"transactions-mined\"",
+    ] {
+        let with = |nodes: &str| {
+            Preset::parse("mine.toml", &expect(&format!("what = {global}\nnodes = \"{nodes}\"")))
+        };
         assert!(with("all").is_ok() && with("n0").is_err(), "{global}");
     }
 }
@@ -449,25 +591,32 @@ fn expectations() {
 fn warnings_do_not_reject_a_preset() {
     let warnings = |text: &str| {
         let preset = Preset::parse("mine.toml", text).unwrap_or_else(|error| panic!("{error}"));
-        assert!(preset.warnings.iter().all(|warning| warning.starts_with("warning: ")), "{:?}", preset.warnings);
+        assert!(
+            preset.warnings.iter().all(|warning| warning.starts_with("warning: ")),
+            "{:?}",
+            preset.warnings
+        );
         preset.warnings.iter().map(|warning| short(warning)).collect::<Vec<_>>()
     };
     let islands = change("kind = \"ring\"", "edges = [[\"n0\", \"n1\"]]");
     assert_eq!(
         warnings(&islands),
-        [
-            "no path leads from n0 to n2 | edges | the parts of the network stay separate: add links, or set peer_exchange in [nodes]"
-        ]
+        ["no path leads from n0 to n2 | edges | the parts of the network stay separate: add \
+          links, or set peer_exchange in [nodes]"]
     );
     let seeking = islands.replace("[topology]", "peer_exchange = true\n[topology]");
     assert_eq!(
         warnings(&seeking),
-        ["no path leads from n0 to n2 | edges | n2 gets the address of n0, so that the parts of the network can find each other"]
+        ["no path leads from n0 to n2 | edges | n2 gets the address of n0, so that the parts of \
+          the network can find each other"]
     );
-    let rule = |from: &str, to: &str| add(&format!("[[links.between]]\nfrom = \"{from}\"\nto = \"{to}\"\nlatency = \"9ms\""));
+    let rule = |from: &str, to: &str| {
+        add(&format!("[[links.between]]\nfrom = \"{from}\"\nto = \"{to}\"\nlatency = \"9ms\""))
+    };
     for (from, to) in [("n0", "n5"), ("n5", "n0"), ("n0..n2", "n5..n7")] {
         let no_effect = format!(
-            "this entry has no effect: no link goes from {from} to {to} | \"{to}\" | select nodes that the topology links"
+            "this entry has no effect: no link goes from {from} to {to} | \"{to}\" | select nodes \
+             that the topology links"
         );
         assert_eq!(warnings(&rule(from, to)), [no_effect]);
     }
@@ -475,38 +624,63 @@ fn warnings_do_not_reject_a_preset() {
         assert_eq!(warnings(&rule(from, to)), Vec::<String>::new());
     }
     // Nodes that look for peers may connect.
-    assert_eq!(warnings(&rule("n0", "n5").replace("[topology]", "kademlia = true\n[topology]")), Vec::<String>::new());
+    assert_eq!(
+        warnings(&rule("n0", "n5").replace("[topology]", "kademlia = true\n[topology]")),
+        Vec::<String>::new()
+    );
 }
 
 #[test]
 fn all_mistakes_are_reported_in_the_order_of_the_file() {
-    let text = GOOD.replace("seed = 1", "seed = 1.5").replace("2m", "2x").replace("12", "0").replace("ring", "rnig");
+    let text = GOOD
+        .replace("seed = 1", "seed = 1.5")
+        .replace("2m", "2x")
+        .replace("12", "0")
+        .replace("ring", "rnig");
     let (mistakes, report) = rejected(&format!(
-        "{text}\n[links]\nloss = 2\njitter = \"x\"\n[[timeline]]\nat = \"1s\"\nfault = 3\n[[expect]]\nwho = 3\n"
+        "{text}\n[links]\nloss = 2\njitter = \"x\"\n[[timeline]]\nat = \"1s\"\nfault = \
+         3\n[[expect]]\nwho = 3\n"
     ));
-    let places: Vec<&str> = report.lines().filter_map(|line| line.trim().strip_prefix("--> mine.toml:")).collect();
+    let places: Vec<&str> =
+        report.lines().filter_map(|line| line.trim().strip_prefix("--> mine.toml:")).collect();
     assert_eq!(places, ["3:8", "4:12", "7:9", "10:8", "13:8", "14:10", "17:9", "18:1", "19:1"]);
     assert_eq!(mistakes, 9);
 }
 
 #[test]
 fn syntax_errors_are_reported_without_their_consequences() {
-    let text = GOOD.replace("seed = 1", "seed = = 1").replace("kind = \"ring\"", "kind = \"ring\"\nspeed = 3\n[links");
+    let text = GOOD
+        .replace("seed = 1", "seed = = 1")
+        .replace("kind = \"ring\"", "kind = \"ring\"\nspeed = 3\n[links");
     let (_, report) = rejected(&text);
     assert!(report.contains("mine.toml:3:8") && report.contains("invalid TOML"), "{report}");
-    assert!(report.contains("unknown key `speed`") && report.matches("invalid TOML").count() >= 2, "{report}");
+    assert!(
+        report.contains("unknown key `speed`") && report.matches("invalid TOML").count() >= 2,
+        "{report}"
+    );
     assert!(!report.contains("missing"), "{report}");
 }
 
 #[test]
 fn untrusted_text_is_sanitized() {
     let (_, report) = rejected(&format!("{GOOD}\n\"\\u001b[2J\" = \"{}\"", "x".repeat(10_000)));
-    assert!(!report.contains('\u{1b}') && report.lines().all(|line| line.chars().count() < 300), "{report}");
+    assert!(
+        !report.contains('\u{1b}') && report.lines().all(|line| line.chars().count() < 300),
+        "{report}"
+    );
     let (_, report) = rejected(&GOOD.replace("\"T\"", "\"日本\", x = 1"));
     assert!(report.contains("mine.toml:1:"), "{report}");
-    for text in
-        ["", "\u{feff}", "=", "[", "nodes = 3", "[[nodes]]", "[nodes]\ncount = 99999999999999999999999", "a.b.c = 1", "\r\n"]
-    {
+    for text in [
+        "",
+        "\u{feff}",
+        "=",
+        "[",
+        "nodes = 3",
+        "[[nodes]]",
+        "[nodes]\ncount = 99999999999999999999999",
+        "a.b.c = 1",
+        "\r\n",
+    ] {
         rejected(text);
     }
 }
@@ -526,10 +700,23 @@ proptest::proptest! {
 #[test]
 fn unknown_preset_lists_names_and_suggests_one() {
     let error = Preset::find("ring-9").unwrap_err().to_string();
-    assert!(error.contains("ring-9") && error.contains("did you mean \"ring-8\"?") && error.contains("preset list"), "{error}");
+    assert!(
+        error.contains("ring-9")
+            && error.contains("did you mean \"ring-8\"?")
+            && error.contains("preset list"),
+        "{error}"
+    );
     let error = Preset::find("partition").unwrap_err().to_string();
-    assert!(error.contains("did you mean \"partition-heal\"?") && !error.contains("hello"), "{error}");
-    assert!(Preset::find("mining").unwrap_err().to_string().contains("\"selfish-mining\" or \"optimal-mining\"?"));
+    assert!(
+        error.contains("did you mean \"partition-heal\"?") && !error.contains("hello"),
+        "{error}"
+    );
+    assert!(
+        Preset::find("mining")
+            .unwrap_err()
+            .to_string()
+            .contains("\"selfish-mining\" or \"optimal-mining\"?")
+    );
     let error = Preset::find("./nowhere/ring-9.toml").unwrap_err().to_string();
     assert!(error.contains("cannot read") && error.contains("nowhere"), "{error}");
 }
@@ -551,7 +738,9 @@ fn file_has_its_path_in_errors_and_its_stem_as_name() {
 #[test]
 fn only_the_first_of_many_mistakes_are_shown() {
     let text = add(&"[[timeline]]\nat = \"1s\"\nfault = { kill = \"n99\" }\n".repeat(500));
-    let Err(PresetError::Wrong { report, mistakes, .. }) = Preset::parse("mine.toml", &text) else { panic!("it is accepted") };
+    let Err(PresetError::Wrong { report, mistakes, .. }) = Preset::parse("mine.toml", &text) else {
+        panic!("it is accepted")
+    };
     assert_eq!((mistakes, report.matches("error: ").count()), (500, 20));
     assert!(report.ends_with("\n\nand 480 more in mine.toml"), "{report}");
 }

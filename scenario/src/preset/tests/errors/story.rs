@@ -14,23 +14,37 @@ fn mistakes_in_stories() {
     check(&[
         (
             entries(r#"{ when = "frok", note = "N" }"#),
-            "unknown `when` \"frok\" | \"frok\" | did you mean `fork`? | allowed: time, height, synced, fork, lead, reorg, agreement, healed, penalty, ban, confirmed, reversed, double-spend, gave-up, punched, waiting, outweighed, refused",
+            "unknown `when` \"frok\" | \"frok\" | did you mean `fork`? | allowed: time, height, \
+             synced, fork, lead, reorg, agreement, healed, penalty, ban, confirmed, reversed, \
+             double-spend, gave-up, punched, waiting, outweighed, refused",
         ),
-        (entries(r#"{ when = "fork" }"#), "nothing happens in this entry | { when = \"fork\" } | add a `fault` or a `note`"),
+        (
+            entries(r#"{ when = "fork" }"#),
+            "nothing happens in this entry | { when = \"fork\" } | add a `fault` or a `note`",
+        ),
         (
             entries(r#"{ when = "fork", note = "{depth}" }"#),
-            &format!("there is no value `depth` here | \"{{depth}}\" |  | allowed: {measures}, fork, branches"),
+            &format!(
+                "there is no value `depth` here | \"{{depth}}\" |  | allowed: {measures}, fork, \
+                 branches"
+            ),
         ),
         (
-            entries(r#"{ when = "fork", name = "split" }, { when = "reorg", after = "spilt", note = "N" }"#),
+            entries(
+                r#"{ when = "fork", name = "split" }, { when = "reorg", after = "spilt", note = "N" }"#,
+            ),
             "no entry is named \"spilt\" | \"spilt\" | did you mean `split`? | allowed: split",
         ),
         (
-            entries(r#"{ when = "fork", before = "heald", note = "N" }, { when = "healed", name = "healed" }"#),
+            entries(
+                r#"{ when = "fork", before = "heald", note = "N" }, { when = "healed", name = "healed" }"#,
+            ),
             "no entry is named \"heald\" | \"heald\" | did you mean `healed`? | allowed: healed",
         ),
         (
-            entries(r#"{ when = "fork", name = "a" }, { when = "reorg", after = "a", before = "a", note = "N" }"#),
+            entries(
+                r#"{ when = "fork", name = "a" }, { when = "reorg", after = "a", before = "a", note = "N" }"#,
+            ),
             "this entry never occurs | \"a\" | `after` names the same entry",
         ),
         (
@@ -39,7 +53,9 @@ fn mistakes_in_stories() {
         ),
         (
             entries(r#"{ when = "fork", at = "5s", note = "N" }"#),
-            "`when` cannot be used with `at` | when | use a separate entry; several can have the same time | allowed: at, fault, name, note, pause, view, select, stage, speed, main_panel, if",
+            "`when` cannot be used with `at` | when | use a separate entry; several can have the \
+             same time | allowed: at, fault, name, note, pause, view, select, stage, speed, \
+             main_panel, if",
         ),
         (
             entries(r#"{ when = "fork", note = "N", if = ["stale > 5%"] }"#),
@@ -47,7 +63,8 @@ fn mistakes_in_stories() {
         ),
         (
             entries(r#"{ at = "1s", note = "N", if = ["winner = attacker"] }"#),
-            "there is no value `winner` here | \"winner = attacker\" | it belongs to another `when`",
+            "there is no value `winner` here | \"winner = attacker\" | it belongs to another \
+             `when`",
         ),
         (
             entries(r#"{ when = "fork", note = "N", what_if = ["depth = fork"] }"#),
@@ -55,15 +72,20 @@ fn mistakes_in_stories() {
         ),
         (
             entries(r#"{ when = "fork", note = "N", what_if = ["stale > 5"], repeat = true }"#),
-            "an alternative begins only once | repeat | put `repeat` on an entry that comes `after` this one",
+            "an alternative begins only once | repeat | put `repeat` on an entry that comes \
+             `after` this one",
         ),
         (
             entries(
                 r#"{ when = "fork", name = "a", what_if = ["stale > 5"] }, { when = "time", after = "a", fault = { kill = "n1" } }"#,
             ),
-            "an alternative cannot have a fault | fault | move it to an entry that neither has `what_if` nor comes `after` one",
+            "an alternative cannot have a fault | fault | move it to an entry that neither has \
+             `what_if` nor comes `after` one",
         ),
-        (entries(r#"{ when = "fork", name = "a", after = "a" }"#), "this entry never occurs | \"a\" | `after` leads back to it"),
+        (
+            entries(r#"{ when = "fork", name = "a", after = "a" }"#),
+            "this entry never occurs | \"a\" | `after` leads back to it",
+        ),
         (
             entries(r#"{ at = "1s", stage = [{ panel = "curve", figure = "waits" }] }"#),
             "this figure is not one number | \"waits\" | show it in a panel \"figures\"",
@@ -74,7 +96,10 @@ fn mistakes_in_stories() {
         ),
         (
             format!("headline = \"{{node}}\"\n{GOOD}"),
-            &format!("there is no value `node` here | \"{{node}}\" | did you mean `nodes`? | allowed: {measures}"),
+            &format!(
+                "there is no value `node` here | \"{{node}}\" | did you mean `nodes`? | allowed: \
+                 {measures}"
+            ),
         ),
     ]);
 }
@@ -82,13 +107,22 @@ fn mistakes_in_stories() {
 #[test]
 fn mistakes_in_changes_and_payments() {
     check(&[
-        (fault("5s", r#"link = "n1", to = "n1""#), "n1 is named twice | \"n1\" | wanted: two different nodes"),
-        (fault("5s", r#"pay = 5, from = "n1", to = "n12""#), "there is no n12 | \"n12\" | the last node is n11"),
+        (
+            fault("5s", r#"link = "n1", to = "n1""#),
+            "n1 is named twice | \"n1\" | wanted: two different nodes",
+        ),
+        (
+            fault("5s", r#"pay = 5, from = "n1", to = "n12""#),
+            "there is no n12 | \"n12\" | the last node is n11",
+        ),
         (
             fault("5s", r#"pay = 0.001, from = "n1", to = "n2""#),
             "`pay` is 0.001 | 0.001 | wanted: coins such as 12.50, 0.01 to 1000000",
         ),
-        (fault("5s", r#"remove = "n1", for = "5s""#), "this fault cannot be undone | for | remove `for`"),
+        (
+            fault("5s", r#"remove = "n1", for = "5s""#),
+            "this fault cannot be undone | for | remove `for`",
+        ),
         (
             add("[traffic]\ntransactions_per_second = 1\nmin_fee = 2\nmax_fee = 1"),
             "`min_fee` is more than `max_fee` | 2 | `max_fee` is 1.00",
@@ -98,10 +132,15 @@ fn mistakes_in_changes_and_payments() {
 
 #[test]
 fn doubled_noun_is_accepted_with_a_warning() {
-    let preset = Preset::parse("test", &entries(r#"{ at = "1s", note = "So far, {stale} blocks are stale." }"#)).unwrap();
+    let preset = Preset::parse(
+        "test",
+        &entries(r#"{ at = "1s", note = "So far, {stale} blocks are stale." }"#),
+    )
+    .unwrap();
     let warnings = preset.warnings.concat();
     assert!(
-        warnings.contains("`{stale}` brings its own noun or unit") && warnings.contains(r#"remove the "blocks""#),
+        warnings.contains("`{stale}` brings its own noun or unit")
+            && warnings.contains(r#"remove the "blocks""#),
         "{warnings}"
     );
 }

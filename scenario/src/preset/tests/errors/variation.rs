@@ -12,20 +12,29 @@ fn random_faults() {
         ),
         (
             random("evry = \"1m\"\nfault = { kill = \"n3\" }"),
-            "unknown key `evry` in [[timeline]] | evry | did you mean `every`? | allowed: at, fault, name, note, pause, view, select, stage, speed, main_panel, if, every, until, enabled, session, when, nodes, payers, at_least, after, before, delay, repeat, what_if",
+            "unknown key `evry` in [[timeline]] | evry | did you mean `every`? | allowed: at, \
+             fault, name, note, pause, view, select, stage, speed, main_panel, if, every, until, \
+             enabled, session, when, nodes, payers, at_least, after, before, delay, repeat, \
+             what_if",
         ),
-        (random("every = \"1m\""), "`fault` is missing in [[timeline]] | [[timeline]] |  | fault: a table"),
+        (
+            random("every = \"1m\""),
+            "`fault` is missing in [[timeline]] | [[timeline]] |  | fault: a table",
+        ),
         (
             random("fault = { kill = \"n3\" }"),
             r#"`at` is missing in [[timeline]] | [[timeline]] |  | at: a duration such as "250ms" or "3m", 0s to 7days"#,
         ),
         (
             random("every = \"1m\"\ndelay = \"1s\"\nfault = { kill = \"n3\" }"),
-            "`delay` cannot be used with `every` | delay |  | allowed: every, at, until, fault, enabled, name, note, pause, view, select, stage, speed, main_panel, if",
+            "`delay` cannot be used with `every` | delay |  | allowed: every, at, until, fault, \
+             enabled, name, note, pause, view, select, stage, speed, main_panel, if",
         ),
         (
             random("every = \"1m\"\nsession = \"1m\"\nfault = { kill = \"n3\" }"),
-            "`session` cannot be used with `every` | session | use a separate entry; several can have the same time | allowed: every, at, until, fault, enabled, name, note, pause, view, select, stage, speed, main_panel, if",
+            "`session` cannot be used with `every` | session | use a separate entry; several can \
+             have the same time | allowed: every, at, until, fault, enabled, name, note, pause, \
+             view, select, stage, speed, main_panel, if",
         ),
         (
             random("every = \"10s\"\nat = \"1m\"\nuntil = \"30s\"\nfault = { kill = \"n3\" }"),
@@ -37,7 +46,8 @@ fn random_faults() {
         ),
         (
             random("session = \"10s\"\nfault = { partition = [\"n3\"] }"),
-            "`session` cannot be used with `partition` | session | use `every`: a partition is not a fault of one node",
+            "`session` cannot be used with `partition` | session | use `every`: a partition is \
+             not a fault of one node",
         ),
         (
             random("session = \"10s\"\nfault = { restart = \"n3\", for = \"1s\" }"),
@@ -50,27 +60,43 @@ fn random_faults() {
 fn traffic() {
     let traffic = |text: &str| add(&format!("[traffic]\n{text}"));
     check(&[
-        (traffic("nodes = \"n0\""), "there is no traffic | [traffic] | add `transactions_per_second` or `messages_per_second`"),
+        (
+            traffic("nodes = \"n0\""),
+            "there is no traffic | [traffic] | add `transactions_per_second` or \
+             `messages_per_second`",
+        ),
         (
             traffic("transactions_per_second = 1\nmessage_size = \"1 kB\""),
             "no message is published | message_size | `messages_per_second` is missing",
         ),
         (
             traffic("messages_per_second = 50\nmessage_size = \"10 KiB\""),
-            "nodes pass on at most 23 messages of this size per second | 50 | use fewer messages, or smaller ones",
+            "nodes pass on at most 23 messages of this size per second | 50 | use fewer messages, \
+             or smaller ones",
         ),
-        (traffic("messages_per_second = 5\nnodes = \"n12\""), "there is no n12 | \"n12\" | the last node is n11"),
+        (
+            traffic("messages_per_second = 5\nnodes = \"n12\""),
+            "there is no n12 | \"n12\" | the last node is n11",
+        ),
     ]);
 }
 
 #[test]
 fn measures_begin_within_the_run() {
     let measure = |from: &str| change("seed = 1", &format!("seed = 1\nmeasure_from = \"{from}\""));
-    let expect = |text: &str| format!("{}\n[[expect]]\nat_most = \"5%\"\nwhat = \"stale-rate\"\n{text}", measure("1m"));
+    let expect = |text: &str| {
+        format!("{}\n[[expect]]\nat_most = \"5%\"\nwhat = \"stale-rate\"\n{text}", measure("1m"))
+    };
     check(&[
         (measure("2m"), r#"nothing is measured | "2m" | the run ends at 2m"#),
-        (expect("by = \"30s\""), r#"nothing is measured until then | "30s" | `measure_from` is 1m"#),
-        (expect("from = \"1m\""), r#"nothing is measured until then | "1m" | `measure_from` is 1m"#),
+        (
+            expect("by = \"30s\""),
+            r#"nothing is measured until then | "30s" | `measure_from` is 1m"#,
+        ),
+        (
+            expect("from = \"1m\""),
+            r#"nothing is measured until then | "1m" | `measure_from` is 1m"#,
+        ),
     ]);
     assert!(Preset::parse("mine.toml", &expect("by = \"61s\"")).is_ok());
     assert!(Preset::parse("mine.toml", &expect("")).is_ok());
@@ -86,10 +112,13 @@ fn additional_links() {
         ),
         (
             link("from = \"n0\"\nto = \"n5\"\ndegre = 2"),
-            "unknown key `degre` in [[topology.link]] | degre | did you mean `degree`? | allowed: from, to, degree",
+            "unknown key `degre` in [[topology.link]] | degre | did you mean `degree`? | allowed: \
+             from, to, degree",
         ),
     ]);
-    let preset = |text: &str| Preset::parse("mine.toml", &link(text)).unwrap_or_else(|error| panic!("{error}"));
+    let preset = |text: &str| {
+        Preset::parse("mine.toml", &link(text)).unwrap_or_else(|error| panic!("{error}"))
+    };
     let linked = preset("from = \"n0\"\nto = \"n5\"");
     assert!(linked.edges().contains(&(0, 5)) && linked.warnings.is_empty());
     assert_eq!(

@@ -1,4 +1,5 @@
-//! The process of one node: reads its setup, runs the node, serves requests, and exits with its channel.
+//! The process of one node: reads its setup, runs the node, serves requests, and exits with its
+//! channel.
 
 use super::{ChildSetup, Originated, Request, Response, read_line, to_line};
 use crate::preset::Preset;
@@ -20,7 +21,8 @@ use std::thread;
 use std::time::Duration;
 use tokio::sync::mpsc;
 
-/// Runs one node of a cluster, controlled over standard input and output, until a request or `shutdown` stops it.
+/// Runs one node of a cluster, controlled over standard input and output, until a request or
+/// `shutdown` stops it.
 ///
 /// Exits the process immediately when its input closes, because the launcher has ended then.
 ///
@@ -36,7 +38,10 @@ pub fn run_child<T>(
     let (request_sender, requests) = mpsc::unbounded_channel();
     // Before the node starts: the launcher may end while a long chain is made.
     let read_requests = move || read_requests(&request_sender);
-    thread::Builder::new().name("requests".to_owned()).spawn(read_requests).map_err(thread_error)?;
+    thread::Builder::new()
+        .name("requests".to_owned())
+        .spawn(read_requests)
+        .map_err(thread_error)?;
     let queue = EventQueue::new();
     let (node, _lock) = match runtime.block_on(start(setup, workers, queue.sink())) {
         Ok(started) => started,
@@ -50,7 +55,10 @@ pub fn run_child<T>(
     }
     thread::scope(|scope| {
         let send_events = || send_events(&queue, setup.start.node);
-        thread::Builder::new().name("events".to_owned()).spawn_scoped(scope, send_events).map_err(thread_error)?;
+        thread::Builder::new()
+            .name("events".to_owned())
+            .spawn_scoped(scope, send_events)
+            .map_err(thread_error)?;
         runtime.block_on(serve(node, requests, shutdown));
         queue.close();
         Ok(())
@@ -68,14 +76,19 @@ pub fn read_setup() -> Result<ChildSetup, String> {
         Ok(false) => Err("its input has ended".to_owned()),
         Err(error) => Err(error.to_string()),
     };
-    setup.map_err(|error| format!("this command is for `rumormill cluster --processes`, which starts it itself: {error}"))
+    setup.map_err(|error| {
+        format!(
+            "this command is for `rumormill cluster --processes`, which starts it itself: {error}"
+        )
+    })
 }
 
 /// Forwards requests until the channel ends, and exits then.
 fn read_requests(requests: &mpsc::UnboundedSender<Request>) {
     let (mut input, mut line) = (io::stdin().lock(), Vec::new());
     while let Ok(true) = read_line(&mut input, &mut line) {
-        // An unknown request does not come from this program. Skipping it would let the node's state differ from the launcher's.
+        // An unknown request does not come from this program. Skipping it would let the node's
+        // state differ from the launcher's.
         let Ok(request) = serde_json::from_slice(&line) else { break };
         // A node that has stopped needs no requests, but its last events are still being sent.
         let _ = requests.send(request);
@@ -86,12 +99,17 @@ fn read_requests(requests: &mpsc::UnboundedSender<Request>) {
 /// Sends a response; exits if the launcher cannot receive it.
 fn send(response: &Response<'_>) {
     let mut output = io::stdout().lock();
-    if to_line(response).and_then(|line| output.write_all(&line)).and_then(|()| output.flush()).is_err() {
+    if to_line(response)
+        .and_then(|line| output.write_all(&line))
+        .and_then(|()| output.flush())
+        .is_err()
+    {
         exit(1);
     }
 }
 
-/// Sends events from a bounded queue until it is closed, so that a slow launcher does not block the node.
+/// Sends events from a bounded queue until it is closed, so that a slow launcher does not block the
+/// node.
 fn send_events(queue: &EventQueue, node: u32) {
     let mut lines = Vec::new();
     loop {
@@ -105,7 +123,9 @@ fn send_events(queue: &EventQueue, node: u32) {
             }
         }
         if dropped > 0 {
-            let event = Event::Warning { text: format!("dropped {dropped} events: the launcher reads too slowly") };
+            let event = Event::Warning {
+                text: format!("dropped {dropped} events: the launcher reads too slowly"),
+            };
             send(&Response::Event(Cow::Owned(NodeEvent { at: system_time(), node, event })));
         }
         if is_closed {
@@ -115,7 +135,11 @@ fn send_events(queue: &EventQueue, node: u32) {
 }
 
 /// Returns the node, and the lock of its directory while it runs.
-async fn start(setup: &ChildSetup, workers: Workers, events: EventSink) -> Result<(LocalNode, DataDirectory), Box<dyn Error>> {
+async fn start(
+    setup: &ChildSetup,
+    workers: Workers,
+    events: EventSink,
+) -> Result<(LocalNode, DataDirectory), Box<dyn Error>> {
     catch_up_with(setup.now);
     let preset = Preset::parse(&setup.name, &setup.preset)?;
     let factory = NodeFactory::new(&preset, Some(setup.start_ms));
@@ -125,7 +149,11 @@ async fn start(setup: &ChildSetup, workers: Workers, events: EventSink) -> Resul
 }
 
 /// Serves requests until one of them shuts the node down or `shutdown` completes.
-async fn serve<T>(node: LocalNode, mut requests: mpsc::UnboundedReceiver<Request>, shutdown: impl Future<Output = T>) {
+async fn serve<T>(
+    node: LocalNode,
+    mut requests: mpsc::UnboundedReceiver<Request>,
+    shutdown: impl Future<Output = T>,
+) {
     let mut shutdown = pin!(shutdown);
     loop {
         tokio::select! {

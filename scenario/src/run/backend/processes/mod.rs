@@ -1,7 +1,8 @@
 //! Nodes in their own processes, so that `kill -9` is real.
 //!
-//! The launcher starts its own program again for each node and communicates over standard input and output: JSON lines, requests
-//! in, events out. A child exits when its input closes, so none outlives the launcher, however that ends.
+//! The launcher starts its own program again for each node and communicates over standard input and
+//! output: JSON lines, requests in, events out. A child exits when its input closes, so none
+//! outlives the launcher, however that ends.
 
 mod child;
 mod process;
@@ -25,24 +26,32 @@ use std::io::{self, BufRead, ErrorKind, Read};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
-/// The hidden subcommand that starts a node's process. Its name is not similar to words that clap could correct.
+/// The hidden subcommand that starts a node's process. Its name is not similar to words that clap
+/// could correct.
 pub const CHILD_COMMAND: &str = "_child";
 
-/// Starts each node as a process of `program`, with its data in `directory`. `start_ms` is when the run began.
-pub(super) fn launcher(preset: &Preset, start_ms: u64, program: PathBuf, directory: impl AsRef<Path> + 'static) -> Launcher {
+/// Starts each node as a process of `program`, with its data in `directory`. `start_ms` is when the
+/// run began.
+pub(super) fn launcher(
+    preset: &Preset,
+    start_ms: u64,
+    program: PathBuf,
+    directory: impl AsRef<Path> + 'static,
+) -> Launcher {
     let (name, preset) = (preset.name.clone(), preset.to_toml());
     Box::new(move |_, start, events| {
         let data = node_directory(directory.as_ref(), start.node);
         let stderr = data.with_extension("errors");
         let (name, preset, now) = (name.clone(), preset.clone(), system_time());
-        let setup = ChildSetup { name, preset, start_ms, now, directory: data, start: start.clone() };
+        let setup =
+            ChildSetup { name, preset, start_ms, now, directory: data, start: start.clone() };
         let (process, address) = Process::start(&program, &setup, &stderr, events)?;
         Ok((Box::new(process), address))
     })
 }
 
-/// The channel's first line: everything from which the child builds the same node as the launcher would. Each further line is a
-/// request, such as a [`NodeAction`].
+/// The channel's first line: everything from which the child builds the same node as the launcher
+/// would. Each further line is a request, such as a [`NodeAction`].
 #[derive(Clone, Debug, PartialEq, serde::Serialize, serde::Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ChildSetup {
@@ -104,7 +113,8 @@ pub(super) fn to_line(value: &impl serde::Serialize) -> io::Result<Vec<u8>> {
     }
 }
 
-/// Reads the next line into `line`, without its line break. False at the end of the channel; an incomplete last line is ignored.
+/// Reads the next line into `line`, without its line break. False at the end of the channel; an
+/// incomplete last line is ignored.
 pub(super) fn read_line(reader: &mut impl BufRead, line: &mut Vec<u8>) -> io::Result<bool> {
     line.clear();
     reader.by_ref().take(MAX_CHANNEL_LINE as u64).read_until(b'\n', line)?;
@@ -116,13 +126,16 @@ pub(super) fn read_line(reader: &mut impl BufRead, line: &mut Vec<u8>) -> io::Re
 }
 
 fn line_too_long() -> io::Error {
-    io::Error::new(ErrorKind::InvalidData, format!("a line of the control channel is longer than {MAX_CHANNEL_LINE} bytes"))
+    io::Error::new(
+        ErrorKind::InvalidData,
+        format!("a line of the control channel is longer than {MAX_CHANNEL_LINE} bytes"),
+    )
 }
 
 const PREFIX: &str = "rumormill-cluster-";
 
-/// A run's directory, accessible to its owner only. Dropping it removes the directory. The next run removes the directories of
-/// killed launchers.
+/// A run's directory, accessible to its owner only. Dropping it removes the directory. The next run
+/// removes the directories of killed launchers.
 #[derive(Debug)]
 pub struct RunDirectory {
     pub path: PathBuf,
@@ -150,14 +163,20 @@ impl RunDirectory {
     pub fn of_process(parent: &Path, process: u32) -> impl Iterator<Item = PathBuf> {
         let prefix = format!("{PREFIX}{process}-");
         let entries = fs::read_dir(parent).into_iter().flatten().flatten();
-        entries.filter(move |entry| entry.file_name().to_string_lossy().starts_with(&prefix)).map(|entry| entry.path())
+        entries
+            .filter(move |entry| entry.file_name().to_string_lossy().starts_with(&prefix))
+            .map(|entry| entry.path())
     }
 
     /// The directories in `parent` whose runs go on, as far as this user can read them.
     pub fn in_use(parent: &Path) -> impl Iterator<Item = PathBuf> {
         let entries = fs::read_dir(parent).into_iter().flatten().flatten();
-        let paths = entries.filter(|entry| entry.file_name().to_string_lossy().starts_with(PREFIX)).map(|entry| entry.path());
-        paths.filter(|path| File::open(path.join(LOCK_FILE)).is_ok_and(|file| file.try_lock_shared().is_err()))
+        let paths = entries
+            .filter(|entry| entry.file_name().to_string_lossy().starts_with(PREFIX))
+            .map(|entry| entry.path());
+        paths.filter(|path| {
+            File::open(path.join(LOCK_FILE)).is_ok_and(|file| file.try_lock_shared().is_err())
+        })
     }
 
     /// Removes abandoned directories next to this one, and returns their paths.
@@ -167,13 +186,17 @@ impl RunDirectory {
         paths.filter(|path| self.is_abandoned(path) && fs::remove_dir_all(path).is_ok()).collect()
     }
 
-    /// Whether `path` is the directory of a run of this user that has ended. An empty lock file belongs to a directory that is
-    /// being created.
+    /// Whether `path` is the directory of a run of this user that has ended. An empty lock file
+    /// belongs to a directory that is being created.
     fn is_abandoned(&self, path: &Path) -> bool {
-        let has_prefix = path.file_name().is_some_and(|name| name.to_string_lossy().starts_with(PREFIX));
+        let has_prefix =
+            path.file_name().is_some_and(|name| name.to_string_lossy().starts_with(PREFIX));
         let lock = path.join(LOCK_FILE);
-        let is_own = || Some(owner(&self.path)? == owner(path)? && fs::symlink_metadata(path).ok()?.is_dir());
-        let is_complete = || fs::symlink_metadata(&lock).is_ok_and(|file| file.is_file() && file.len() > 0);
+        let is_own = || {
+            Some(owner(&self.path)? == owner(path)? && fs::symlink_metadata(path).ok()?.is_dir())
+        };
+        let is_complete =
+            || fs::symlink_metadata(&lock).is_ok_and(|file| file.is_file() && file.len() > 0);
         let is_unlocked = || File::open(&lock).is_ok_and(|file| file.try_lock_shared().is_ok());
         has_prefix && path != self.path && is_own() == Some(true) && is_complete() && is_unlocked()
     }

@@ -1,4 +1,5 @@
-//! The launcher's side of a node's process: starts it, sends requests, receives events, and makes sure that it ends.
+//! The launcher's side of a node's process: starts it, sends requests, receives events, and makes
+//! sure that it ends.
 
 use super::{CHILD_COMMAND, ChildSetup, Originated, Request, Response, read_line, to_line};
 use crate::limits::{CHILD_REQUESTS, CHILD_START_TIMEOUT, CHILD_STDERR_TAIL};
@@ -14,7 +15,9 @@ use std::io::{BufReader, Read, Seek, SeekFrom, Write};
 use std::net::SocketAddr;
 use std::path::Path;
 use std::process::{Child, ChildStdout, Command, Stdio};
-use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, SyncSender, TrySendError, channel, sync_channel};
+use std::sync::mpsc::{
+    Receiver, RecvTimeoutError, Sender, SyncSender, TrySendError, channel, sync_channel,
+};
 use std::sync::{Arc, Condvar, Mutex};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
@@ -58,8 +61,8 @@ impl Shared {
 }
 
 impl Process {
-    /// Starts a node's process and waits until the node listens. Returns the address, or why the node did not start. The
-    /// process's standard error goes to the file `stderr`.
+    /// Starts a node's process and waits until the node listens. Returns the address, or why the
+    /// node did not start. The process's standard error goes to the file `stderr`.
     pub(super) fn start(
         program: &Path,
         setup: &ChildSetup,
@@ -67,10 +70,13 @@ impl Process {
         events: EventSink,
     ) -> Result<(Self, SocketAddr), String> {
         let first_line = to_line(setup).map_err(|error| error.to_string())?;
-        let log = File::create(stderr).map_err(|error| format!("cannot write {}: {error}", stderr.display()))?;
+        let log = File::create(stderr)
+            .map_err(|error| format!("cannot write {}: {error}", stderr.display()))?;
         let mut command = Command::new(program);
         command.arg(CHILD_COMMAND).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(log);
-        let mut child = command.spawn().map_err(|error| format!("cannot start {}: {error}", program.display()))?;
+        let mut child = command
+            .spawn()
+            .map_err(|error| format!("cannot start {}: {error}", program.display()))?;
         let (input, output) = (child.stdin.take(), child.stdout.take());
         let (id_sender, ids) = channel();
         let shared = Arc::new(Shared {
@@ -84,17 +90,30 @@ impl Process {
         let (requests, request_receiver) = sync_channel(CHILD_REQUESTS);
         let (started, start_result) = sync_channel(1);
         // Dropping `process` kills the child on every early return.
-        let mut process =
-            Self { shared: Arc::clone(&shared), requests, start_result, reader: None, last_number: Cell::new(0), ids };
-        let (Some(mut input), Some(output)) = (input, output) else { return Err("it has no control channel".to_owned()) };
+        let mut process = Self {
+            shared: Arc::clone(&shared),
+            requests,
+            start_result,
+            reader: None,
+            last_number: Cell::new(0),
+            ids,
+        };
+        let (Some(mut input), Some(output)) = (input, output) else {
+            return Err("it has no control channel".to_owned());
+        };
         let thread_error = |error: std::io::Error| format!("cannot start a thread: {error}");
         let (node, stderr) = (setup.start.node, stderr.to_owned());
         let read = move || read_responses(output, node, &shared, &started, &events, &stderr);
         let reader = thread::Builder::new().name(format!("n{node} events")).spawn(read);
         process.reader = Some(reader.map_err(thread_error)?);
         // Writes requests until the process exits or its [`Process`] is dropped.
-        let write = move || drop(request_receiver.iter().try_for_each(|line: Vec<u8>| input.write_all(&line)));
-        thread::Builder::new().name(format!("n{node} requests")).spawn(write).map_err(thread_error)?;
+        let write = move || {
+            drop(request_receiver.iter().try_for_each(|line: Vec<u8>| input.write_all(&line)))
+        };
+        thread::Builder::new()
+            .name(format!("n{node} requests"))
+            .spawn(write)
+            .map_err(thread_error)?;
         let _ = process.requests.try_send(first_line);
         match process.start_result.recv_timeout(CHILD_START_TIMEOUT) {
             Ok(Ok(address)) => Ok((process, address)),
@@ -121,7 +140,9 @@ impl Process {
     fn send(&self, request: &Request) {
         let Ok(line) = to_line(request) else { return };
         if let Err(TrySendError::Full(_)) = self.requests.try_send(line) {
-            self.shared.kill(Some(format!("its process was killed: it did not read {CHILD_REQUESTS} requests")));
+            self.shared.kill(Some(format!(
+                "its process was killed: it did not read {CHILD_REQUESTS} requests"
+            )));
         }
     }
 }
@@ -152,8 +173,14 @@ impl RunningNode for Process {
         self.send(&Request::Captured(query));
 
         // A late answer to the same query serves too.
-        let is_missing = |answer: &mut Option<(Query, _)>| answer.as_ref().is_none_or(|(asked, _)| *asked != query);
-        let waited = self.shared.has_captured.wait_timeout_while(lock(&self.shared.captured), CAPTURE_TIMEOUT, is_missing);
+        let is_missing = |answer: &mut Option<(Query, _)>| {
+            answer.as_ref().is_none_or(|(asked, _)| *asked != query)
+        };
+        let waited = self.shared.has_captured.wait_timeout_while(
+            lock(&self.shared.captured),
+            CAPTURE_TIMEOUT,
+            is_missing,
+        );
         match waited.ok().and_then(|(mut answer, _)| answer.take()) {
             Some((asked, entries)) if asked == query => entries,
             _ => Some(Vec::new()),
@@ -211,18 +238,24 @@ fn read_responses(
                     *lock(&shared.captured) = Some((query, entries));
                     shared.has_captured.notify_one();
                 }
-                Err(error) => break Some(format!("its process was killed: it sent an invalid response ({error})")),
+                Err(error) => {
+                    break Some(format!(
+                        "its process was killed: it sent an invalid response ({error})"
+                    ));
+                }
             },
             Ok(false) => break None,
             Err(error) => break Some(format!("its process was killed: {error}")),
         }
     };
-    // A process without its channel is useless, and would not exit by itself if it only closed its output.
+    // A process without its channel is useless, and would not exit by itself if it only closed its
+    // output.
     shared.kill(kill_reason);
     let status = lock(&shared.child).wait();
     let status = status.map_or_else(|error| error.to_string(), |status| status.to_string());
     let message = last_line(stderr).map_or_else(String::new, |line| format!(": {line}"));
-    lock(&shared.exit_reason).get_or_insert_with(|| format!("its process ended ({status}){message}"));
+    lock(&shared.exit_reason)
+        .get_or_insert_with(|| format!("its process ended ({status}){message}"));
 }
 
 /// The last line of a process's standard error that is not blank.

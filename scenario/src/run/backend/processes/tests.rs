@@ -8,10 +8,18 @@ use std::time::Duration;
 #[test]
 fn messages_survive_encoding_and_decoding() {
     let latency = Duration::from_micros(1_500);
-    let conditions = LinkConditions { latency, bandwidth: Some(9), cut: true, ..LinkConditions::default() };
+    let conditions =
+        LinkConditions { latency, bandwidth: Some(9), cut: true, ..LinkConditions::default() };
     let keys = KeyPair::from_seed([1; 32]);
     let (peer, account) = (keys.node_id(), keys.account_id());
-    let transfer = Transfer { chain: ChainId(1), from: account, to: account, amount: u64::MAX, fee: 2, nonce: 3 };
+    let transfer = Transfer {
+        chain: ChainId(1),
+        from: account,
+        to: account,
+        amount: u64::MAX,
+        fee: 2,
+        nonce: 3,
+    };
     let commands = [
         Command::Transfer { to: account, amount: 1, fee: 2 },
         Command::Submit(Box::new(transfer.sign(&keys))),
@@ -20,7 +28,11 @@ fn messages_survive_encoding_and_decoding() {
         Command::SkewClock { millis: i64::MIN },
         Command::Shutdown,
     ];
-    let mut requests = vec![NodeAction::SetLink { to: 1, conditions }, NodeAction::Pause(true), NodeAction::DiskFull(false)];
+    let mut requests = vec![
+        NodeAction::SetLink { to: 1, conditions },
+        NodeAction::Pause(true),
+        NodeAction::DiskFull(false),
+    ];
     requests.extend(commands.map(NodeAction::Command));
     let text: Vec<u8> = requests.iter().flat_map(|request| to_line(request).unwrap()).collect();
     let mut decoded = Vec::new();
@@ -30,9 +42,13 @@ fn messages_survive_encoding_and_decoding() {
     }
     assert_eq!(decoded, requests);
 
-    let event = NodeEvent { at: Time(5), node: 3, event: Event::Warning { text: "a\nb".to_owned() } };
+    let event =
+        NodeEvent { at: Time(5), node: 3, event: Event::Warning { text: "a\nb".to_owned() } };
     let response = Response::Event(Cow::Owned(event));
-    assert_eq!(serde_json::from_slice::<Response<'_>>(&to_line(&response).unwrap()).unwrap(), response);
+    assert_eq!(
+        serde_json::from_slice::<Response<'_>>(&to_line(&response).unwrap()).unwrap(),
+        response
+    );
 }
 
 #[test]
@@ -58,9 +74,14 @@ fn only_abandoned_directories_are_removed() {
     fs::create_dir(&incomplete).unwrap();
     let other_program = parent.path().join("other-program");
     drop(DataDirectory::open(&other_program).unwrap());
-    let (one, other) = (RunDirectory::create(parent.path()).unwrap(), RunDirectory::create(parent.path()).unwrap());
+    let (one, other) = (
+        RunDirectory::create(parent.path()).unwrap(),
+        RunDirectory::create(parent.path()).unwrap(),
+    );
     assert_eq!(one.remove_abandoned(), [abandoned.as_path()]);
-    assert!(!abandoned.exists() && incomplete.exists() && other_program.exists() && other.path.exists());
+    assert!(
+        !abandoned.exists() && incomplete.exists() && other_program.exists() && other.path.exists()
+    );
     let path = other.path.clone();
     fs::write(path.join("n0"), "x").unwrap();
     drop(other);

@@ -1,6 +1,8 @@
-//! Keeps the entry of a ban only while the node's ban is the one that the user has set, so that an undo can't lift another.
+//! Keeps the entry of a ban only while the node's ban is the one that the user has set, so that an
+//! undo can't lift another.
 //!
-//! A node keeps its own bans, and anybody with RPC access can change them. So a ban is recognized by when it ends:
+//! A node keeps its own bans, and anybody with RPC access can change them. So a ban is recognized
+//! by when it ends:
 //!
 //! | The node reports | The entry |
 //! |---|---|
@@ -17,8 +19,15 @@ use std::time::Duration;
 const STORED_PRECISION: Duration = Duration::from_secs(1);
 
 impl InForce {
-    /// Adds a ban that a node has just been told to set. Returns the change that has made room for it, if any.
-    pub(in crate::run::faults) fn add_ban(&mut self, at: Duration, node: u32, peer: NodeId, text: &str) -> Option<Entry> {
+    /// Adds a ban that a node has just been told to set. Returns the change that has made room for
+    /// it, if any.
+    pub(in crate::run::faults) fn add_ban(
+        &mut self,
+        at: Duration,
+        node: u32,
+        peer: NodeId,
+        text: &str,
+    ) -> Option<Entry> {
         // The node replaces any earlier ban.
         self.remove(&mut |entry| entry.banned_by(node) == Some(peer));
         self.add_change(at, Effect::Ban { node, peer }, text.to_owned())
@@ -29,10 +38,14 @@ impl InForce {
         match *event {
             Event::Banned { peer, reason, time } => {
                 let end = at.saturating_add(time);
-                self.remove(&mut |entry| entry.banned_by(node) == Some(peer) && !entry.outlasts_ban(reason, end));
+                self.remove(&mut |entry| {
+                    entry.banned_by(node) == Some(peer) && !entry.outlasts_ban(reason, end)
+                });
             }
             Event::Unbanned { peer } => {
-                self.remove(&mut |entry| entry.banned_by(node) == Some(peer) && entry.until.is_some());
+                self.remove(&mut |entry| {
+                    entry.banned_by(node) == Some(peer) && entry.until.is_some()
+                });
             }
             // A node that has ended before it got to the command never will.
             Event::Started { .. } => {
@@ -52,7 +65,8 @@ impl Entry {
         }
     }
 
-    /// Notes a reported ban of the entry's peer, and returns whether the entry still stands for the node's ban.
+    /// Notes a reported ban of the entry's peer, and returns whether the entry still stands for the
+    /// node's ban.
     fn outlasts_ban(&mut self, reason: BanReason, end: Duration) -> bool {
         let is_on_request = reason == BanReason::UserRequest;
         match self.until {

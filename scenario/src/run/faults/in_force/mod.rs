@@ -1,11 +1,13 @@
 //! The one list of everything that is in force, in the order in which it began.
 //!
-//! Links, mining and conduct follow from this list. Whatever ends an entry only removes it, so no order of undos and expiries can
-//! bring back an earlier state. The list numbers, expires and undoes its own entries, for a cluster and a single node alike. It
-//! knows no preset and no backend, and hands each entry that has ended to its host.
+//! Links, mining and conduct follow from this list. Whatever ends an entry only removes it, so no
+//! order of undos and expiries can bring back an earlier state. The list numbers, expires and
+//! undoes its own entries, for a cluster and a single node alike. It knows no preset and no
+//! backend, and hands each entry that has ended to its host.
 //!
-//! A *fault* is an entry with a number, which the Faults view and RPC list. A *change*, such as a new link or a ban, has none. Changes
-//! don't count toward the limit of faults, and clearing the faults leaves them alone.
+//! A *fault* is an entry with a number, which the Faults view and RPC list. A *change*, such as a
+//! new link or a ban, has none. Changes don't count toward the limit of faults, and clearing the
+//! faults leaves them alone.
 
 mod bans;
 mod undo;
@@ -51,7 +53,8 @@ pub(super) enum Effect {
     Payments(bool),
     /// A node that the user has added to a cluster, or the number of a single node's practice peer.
     Added(u32),
-    /// A ban that the user has had a node set. The entry ends when the ban does, which is unknown until the node has reported it.
+    /// A ban that the user has had a node set. The entry ends when the ban does, which is unknown
+    /// until the node has reported it.
     Ban {
         node: u32,
         peer: NodeId,
@@ -72,7 +75,8 @@ pub(super) enum Ending {
     Nothing,
     /// This node has caught up.
     CatchUp(u32),
-    /// The double spend is decided. The end of an earlier one may still be reported before it has begun.
+    /// The double spend is decided. The end of an earlier one may still be reported before it has
+    /// begun.
     Race {
         has_begun: bool,
     },
@@ -92,7 +96,8 @@ pub(super) struct Entry {
     pub ending: Ending,
     /// Shown to the user, and unique within a run; `None` for a change.
     pub number: Option<u32>,
-    /// The entry's index among a cluster's manual faults; `None` unless it is one that a preset can have.
+    /// The entry's index among a cluster's manual faults; `None` unless it is one that a preset can
+    /// have.
     pub manual_index: Option<usize>,
     /// The fault as a line of a preset; empty if there is none.
     pub preset: String,
@@ -106,7 +111,9 @@ impl Entry {
     /// The node that it makes an adversary.
     pub(super) const fn culprit(&self) -> Option<u32> {
         match self.effect {
-            Effect::Misconduct { node, .. } | Effect::DoubleSpend { attacker: node, .. } => Some(node),
+            Effect::Misconduct { node, .. } | Effect::DoubleSpend { attacker: node, .. } => {
+                Some(node)
+            }
             _ => None,
         }
     }
@@ -115,7 +122,11 @@ impl Entry {
     const fn is_lasting(&self) -> bool {
         matches!(
             self.effect,
-            Effect::Mining(_) | Effect::Link { .. } | Effect::Payments(_) | Effect::Added(_) | Effect::Ban { .. }
+            Effect::Mining(_)
+                | Effect::Link { .. }
+                | Effect::Payments(_)
+                | Effect::Added(_)
+                | Effect::Ban { .. }
         )
     }
 
@@ -159,7 +170,8 @@ pub(super) struct InForce {
 }
 
 impl InForce {
-    /// Adds an entry of the user's without a number or an end. The caller can make something else of it.
+    /// Adds an entry of the user's without a number or an end. The caller can make something else
+    /// of it.
     pub(super) fn add(&mut self, since: Duration, effect: Effect, text: String) -> &mut Entry {
         self.last_id += 1;
         self.entries.push_mut(Entry {
@@ -186,7 +198,13 @@ impl InForce {
     }
 
     /// Adds a fault with the next number. Without a `duration`, it lasts until it is undone.
-    pub(super) fn add_fault(&mut self, since: Duration, duration: Option<Duration>, effect: Effect, text: String) -> &mut Entry {
+    pub(super) fn add_fault(
+        &mut self,
+        since: Duration,
+        duration: Option<Duration>,
+        effect: Effect,
+        text: String,
+    ) -> &mut Entry {
         self.last_number += 1;
         let number = self.last_number;
 
@@ -196,8 +214,14 @@ impl InForce {
         entry
     }
 
-    /// Adds a lasting change. Returns the oldest one if that has to make room, and so becomes permanent.
-    pub(super) fn add_change(&mut self, since: Duration, effect: Effect, text: String) -> Option<Entry> {
+    /// Adds a lasting change. Returns the oldest one if that has to make room, and so becomes
+    /// permanent.
+    pub(super) fn add_change(
+        &mut self,
+        since: Duration,
+        effect: Effect,
+        text: String,
+    ) -> Option<Entry> {
         self.add(since, effect, text);
 
         let oldest = self.iter().filter(|entry| entry.is_lasting()).nth_back(MAX_CHANGES)?.id;
@@ -209,7 +233,8 @@ impl InForce {
         self.iter().filter_map(|entry| entry.until).min()
     }
 
-    /// Removes the entries whose time is up, and returns those that leave their host something to do. A node ends a ban by itself.
+    /// Removes the entries whose time is up, and returns those that leave their host something to
+    /// do. A node ends a ban by itself.
     pub(super) fn expire(&mut self, now: Duration) -> Vec<Entry> {
         let mut ended = self.remove(&mut |entry| entry.until.is_some_and(|until| until <= now));
         ended.retain(|entry| !matches!(entry.effect, Effect::Ban { .. }));

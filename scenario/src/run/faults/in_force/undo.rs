@@ -7,40 +7,62 @@ use crate::values::NameTable;
 use std::mem::discriminant;
 
 impl InForce {
-    /// The latest fault, or change of the user's. A newcomer's slow start is undone together with the node.
+    /// The latest fault, or change of the user's. A newcomer's slow start is undone together with
+    /// the node.
     pub(in crate::run::faults) fn next_undo(&self) -> Option<&Entry> {
-        self.iter().rfind(|entry| (entry.is_users || entry.number.is_some()) && !entry.is_slow_start())
+        self.iter()
+            .rfind(|entry| (entry.is_users || entry.number.is_some()) && !entry.is_slow_start())
     }
 
     /// Removes what the user wants to undo, and returns it.
     ///
     /// # Errors
     /// Why nothing was removed.
-    pub(in crate::run::faults) fn undo(&mut self, target: UndoTarget, names: &NameTable) -> Result<Vec<Entry>, Refusal> {
+    pub(in crate::run::faults) fn undo(
+        &mut self,
+        target: UndoTarget,
+        names: &NameTable,
+    ) -> Result<Vec<Entry>, Refusal> {
         let id = match target {
-            UndoTarget::AllFaults if self.faults().next().is_none() => return Err(needless("there is no fault to undo")),
+            UndoTarget::AllFaults if self.faults().next().is_none() => {
+                return Err(needless("there is no fault to undo"));
+            }
             UndoTarget::AllFaults => return Ok(self.remove(&mut |entry| entry.number.is_some())),
-            UndoTarget::Latest(None) => self.next_undo().ok_or_else(|| needless("there is nothing to undo"))?.id,
+            UndoTarget::Latest(None) => {
+                self.next_undo().ok_or_else(|| needless("there is nothing to undo"))?.id
+            }
             UndoTarget::Latest(Some(offered)) => self.check_offer(offered)?,
             UndoTarget::Fault(number) => self.find_fault(number)?,
             UndoTarget::Pause(node) => self.find_pause(node, &names.of(node))?,
             UndoTarget::Misbehavior(node) => {
-                let attack = self.iter().find(|entry| entry.is_users && entry.culprit() == Some(node));
-                attack.ok_or_else(|| needless(format!("you haven't made {} misbehave", names.of(node))))?.id
+                let attack =
+                    self.iter().find(|entry| entry.is_users && entry.culprit() == Some(node));
+                attack
+                    .ok_or_else(|| {
+                        needless(format!("you haven't made {} misbehave", names.of(node)))
+                    })?
+                    .id
             }
         };
         Ok(self.remove(&mut |entry| entry.id == id))
     }
 
-    /// The user gets the entry that the dashboard has offered or none, whatever has begun or ended since.
+    /// The user gets the entry that the dashboard has offered or none, whatever has begun or ended
+    /// since.
     fn check_offer(&self, offered: EntryId) -> Result<EntryId, Refusal> {
         let mut entries = self.iter().skip_while(|entry| entry.id != offered);
-        let entry = entries.next().ok_or_else(|| needless("that has ended already, so nothing was undone"))?;
+        let entry = entries
+            .next()
+            .ok_or_else(|| needless("that has ended already, so nothing was undone"))?;
 
-        // Undoing a link or a switch takes its opposite, which is only right for the latest of its kind.
-        let is_of_its_kind = |later: &Entry| discriminant(&later.effect) == discriminant(&entry.effect);
+        // Undoing a link or a switch takes its opposite, which is only right for the latest of its
+        // kind.
+        let is_of_its_kind =
+            |later: &Entry| discriminant(&later.effect) == discriminant(&entry.effect);
         if entry.is_lasting() && entries.any(is_of_its_kind) {
-            return Err("another change has followed that one, so nothing was undone".to_owned().into());
+            return Err("another change has followed that one, so nothing was undone"
+                .to_owned()
+                .into());
         }
         Ok(offered)
     }
@@ -48,19 +70,24 @@ impl InForce {
     fn find_fault(&self, number: Option<u32>) -> Result<EntryId, Refusal> {
         match (self.faults().rfind(|fault| number.is_none() || fault.number == number), number) {
             (Some(fault), _) => Ok(fault.id),
-            (None, Some(number)) => Err(needless(format!("fault #{number} is not active: choose one from the list of faults"))),
+            (None, Some(number)) => Err(needless(format!(
+                "fault #{number} is not active: choose one from the list of faults"
+            ))),
             (None, None) => Err(needless("no fault is active: there is nothing to undo")),
         }
     }
 
     fn find_pause(&self, node: u32, name: &str) -> Result<EntryId, Refusal> {
-        let pauses = self.iter().filter(|entry| matches!(entry.fault(), Some(Fault::Pause(nodes)) if nodes.contains(node)));
+        let pauses = self.iter().filter(
+            |entry| matches!(entry.fault(), Some(Fault::Pause(nodes)) if nodes.contains(node)),
+        );
 
         // A manual pause can be ended even while the scenario pauses the node, too.
         match pauses.max_by_key(|entry| entry.is_users) {
             Some(pause) if pause.is_users => Ok(pause.id),
             Some(pause) if let Some(number) = pause.number => {
-                Err(format!("{name} is paused by fault #{number} of the scenario: undo that one").into())
+                Err(format!("{name} is paused by fault #{number} of the scenario: undo that one")
+                    .into())
             }
             _ => Err(needless(format!("{name} is not paused"))),
         }
@@ -90,7 +117,9 @@ impl Entry {
     /// The entry as the footer and the menu offer it.
     pub(in crate::run::faults) fn undoable(&self, names: &NameTable) -> Undoable {
         let name = match &self.effect {
-            Effect::Fault { .. } => &Undoable::name_of_fault(self.kind(), self.number.unwrap_or_default(), &self.text),
+            Effect::Fault { .. } => {
+                &Undoable::name_of_fault(self.kind(), self.number.unwrap_or_default(), &self.text)
+            }
             Effect::Misconduct { how: Misconduct::Spam, .. } => "spam",
             Effect::Misconduct { .. } => "misbehavior",
             Effect::DoubleSpend { .. } => "double spend",
@@ -106,6 +135,11 @@ impl Entry {
             Effect::Added(node) => &format!("add {}", names.of(*node)),
             Effect::Ban { .. } => "ban",
         };
-        Undoable { id: Some(self.id), fault: self.number, name: name.to_owned(), text: self.text.clone() }
+        Undoable {
+            id: Some(self.id),
+            fault: self.number,
+            name: name.to_owned(),
+            text: self.text.clone(),
+        }
     }
 }

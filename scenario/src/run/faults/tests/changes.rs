@@ -22,7 +22,11 @@ const fn ban_on_request(time: Duration) -> Event {
 }
 
 fn request_ban(scheduler: &mut FaultScheduler) {
-    scheduler.note_request(S, 1, &Receipt { text: "n1 bans bob".to_owned(), began: Began::Ban(PEER) });
+    scheduler.note_request(
+        S,
+        1,
+        &Receipt { text: "n1 bans bob".to_owned(), began: Began::Ban(PEER) },
+    );
 }
 
 /// After one second, n1 has banned the peer for a minute.
@@ -37,7 +41,10 @@ fn with_ban() -> FaultScheduler {
 fn lifts_ban(scheduler: &mut FaultScheduler, at: Duration) -> bool {
     scheduler.advance(at);
     let is_undone = undo(scheduler, at, UndoTarget::Latest(None)).is_ok();
-    assert_eq!(scheduler.actions.contains(&Action::Control(1, NodeAction::Command(Command::Unban(PEER)))), is_undone);
+    assert_eq!(
+        scheduler.actions.contains(&Action::Control(1, NodeAction::Command(Command::Unban(PEER)))),
+        is_undone
+    );
     is_undone
 }
 
@@ -49,7 +56,11 @@ fn ban_can_be_undone_until_it_ends() {
 
 #[test]
 fn ban_is_lifted_only_while_it_is_the_one_that_the_user_has_set() {
-    let for_spam = Event::Banned { peer: PEER, reason: BanReason::Misbehavior(Misbehavior::Spam), time: BAN - 9 * S };
+    let for_spam = Event::Banned {
+        peer: PEER,
+        reason: BanReason::Misbehavior(Misbehavior::Spam),
+        time: BAN - 9 * S,
+    };
     let of_another_peer = Event::Unbanned { peer: NodeId([8; 32]) };
     let restored_after_restart = ban_on_request(BAN - 8 * S);
 

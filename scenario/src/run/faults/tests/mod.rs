@@ -20,7 +20,8 @@ fn base() -> LinkConditions {
 
 /// Four nodes, each linked to each.
 fn plan() -> Plan {
-    let pairs = (0..4).flat_map(|from| (0..4).filter(move |to| *to != from).map(move |to| (from, to)));
+    let pairs =
+        (0..4).flat_map(|from| (0..4).filter(move |to| *to != from).map(move |to| (from, to)));
     Plan { count: 4, links: pairs.map(|pair| (pair, base())).collect(), ..Plan::default() }
 }
 
@@ -68,7 +69,10 @@ fn loss(parts: u32) -> LinkChange {
 }
 
 fn entry(at: u32, fault: Fault, duration: Option<u32>) -> TimelineEntry {
-    TimelineEntry { at: at * S, fault: TimedFault { kind: fault, duration: duration.map(|duration| duration * S) } }
+    TimelineEntry {
+        at: at * S,
+        fault: TimedFault { kind: fault, duration: duration.map(|duration| duration * S) },
+    }
 }
 
 #[test]
@@ -82,7 +86,11 @@ fn links_are_set_before_nodes_start() {
     assert_eq!(actions[0], set_link(0, 1, base()));
     assert_eq!(
         actions[12..],
-        [Action::Control(0, NodeAction::Start), Action::Control(1, NodeAction::Start), Action::Control(2, NodeAction::Start)]
+        [
+            Action::Control(0, NodeAction::Start),
+            Action::Control(1, NodeAction::Start),
+            Action::Control(2, NodeAction::Start)
+        ]
     );
     assert!(scheduler.is_running(2) && !scheduler.is_running(3));
 }
@@ -104,7 +112,10 @@ fn ending_a_link_fault_keeps_overlapping_ones() {
     assert_eq!(scheduler.undo(S, None).unwrap(), "undid fault #2: loss 20% n0 -> n1");
     assert_eq!(scheduler.actions, [set_link(0, 1, base())]);
     assert_eq!(scheduler.undo(S, None), Err("no fault is active: there is nothing to undo".into()));
-    assert_eq!(scheduler.undo(S, Some(2)), Err("fault #2 is not active: choose one from the list of faults".into()));
+    assert_eq!(
+        scheduler.undo(S, Some(2)),
+        Err("fault #2 is not active: choose one from the list of faults".into())
+    );
     assert_eq!(scheduler.applied.links[&(1, 0)], base());
 }
 
@@ -114,7 +125,10 @@ fn cut_outlasts_an_overlapping_partition() {
     let cut = LinkChange { cut: Some(true), ..Default::default() };
     scheduler.inject(S, change(0, 2, cut), None).unwrap();
     scheduler.inject(S, Fault::Partition { groups: vec![nodes([0, 1])] }, Some(5 * S)).unwrap();
-    assert_eq!(scheduler.cut_links().into_iter().collect::<Vec<_>>(), [(0, 2), (0, 3), (1, 2), (1, 3)]);
+    assert_eq!(
+        scheduler.cut_links().into_iter().collect::<Vec<_>>(),
+        [(0, 2), (0, 3), (1, 2), (1, 3)]
+    );
     scheduler.advance(6 * S);
     assert_eq!(scheduler.cut_links().into_iter().collect::<Vec<_>>(), [(0, 2)]);
     assert_eq!(scheduler.messages, ["fault #2 ended: partition n0..n1 | rest"]);
@@ -126,13 +140,17 @@ fn partition_separates_all_groups_and_the_rest() {
     plan.timeline = vec![entry(2, Fault::Partition { groups: vec![nodes([0]), nodes([1])] }, None)];
     let mut scheduler = started(&plan);
     scheduler.advance(2 * S);
-    assert_eq!(scheduler.cut_links().into_iter().collect::<Vec<_>>(), [(0, 1), (0, 2), (0, 3), (1, 2), (1, 3)]);
+    assert_eq!(
+        scheduler.cut_links().into_iter().collect::<Vec<_>>(),
+        [(0, 1), (0, 2), (0, 3), (1, 2), (1, 3)]
+    );
 }
 
 #[test]
 fn partition_applies_to_links_made_later() {
     let mut plan = plan();
-    (plan.links, plan.others) = plan.links.into_iter().partition(|((from, to), _)| from.abs_diff(*to) == 1);
+    (plan.links, plan.others) =
+        plan.links.into_iter().partition(|((from, to), _)| from.abs_diff(*to) == 1);
     let mut scheduler = started(&plan);
     scheduler.inject(S, Fault::Partition { groups: vec![nodes([0])] }, None).unwrap();
     let cut = |from, to| set_link(from, to, LinkConditions { cut: true, ..base() });
@@ -149,7 +167,11 @@ fn partition_applies_to_links_made_later() {
 
 #[test]
 fn partition_of_a_large_network_cuts_known_links() {
-    let mut scheduler = started(&Plan { count: MAX_MESHED + 2, links: [((0, 1), base()), ((1, 0), base())].into(), ..plan() });
+    let mut scheduler = started(&Plan {
+        count: MAX_MESHED + 2,
+        links: [((0, 1), base()), ((1, 0), base())].into(),
+        ..plan()
+    });
     assert!(scheduler.add_link(0, 301) && !scheduler.add_link(301, 0));
     scheduler.inject(S, Fault::Partition { groups: vec![nodes([0])] }, None).unwrap();
     assert_eq!(scheduler.cut_links().into_iter().collect::<Vec<_>>(), [(0, 1), (0, 301)]);
@@ -159,7 +181,10 @@ fn partition_of_a_large_network_cuts_known_links() {
 #[test]
 fn timeline_faults_begin_and_end_on_time() {
     let mut plan = plan();
-    plan.timeline = vec![entry(5, Fault::Pause(nodes([2])), Some(3)), entry(2, Fault::Kill(nodes([1])), Some(4))];
+    plan.timeline = vec![
+        entry(5, Fault::Pause(nodes([2])), Some(3)),
+        entry(2, Fault::Kill(nodes([1])), Some(4)),
+    ];
     let mut scheduler = started(&plan);
     let mut due = Vec::new();
     while let Some(at) = scheduler.next_due() {
@@ -169,14 +194,24 @@ fn timeline_faults_begin_and_end_on_time() {
     assert_eq!(due, [2 * S, 5 * S, 6 * S, 8 * S]);
     assert_eq!(
         scheduler.actions,
-        [Action::Control(1, NodeAction::Kill), pause(2, true), Action::Control(1, NodeAction::Start), pause(2, false)]
+        [
+            Action::Control(1, NodeAction::Kill),
+            pause(2, true),
+            Action::Control(1, NodeAction::Start),
+            pause(2, false)
+        ]
     );
 }
 
 #[test]
 fn actions_do_not_depend_on_the_size_of_time_steps() {
-    let mut plan = Plan { seed: 3, traffic: TrafficRate { transactions_per_second: 5.0, ..TrafficRate::default() }, ..plan() };
-    plan.timeline = vec![entry(1, Fault::Kill(nodes([1])), Some(1)), entry(3, change(0, 1, loss(5)), Some(2))];
+    let mut plan = Plan {
+        seed: 3,
+        traffic: TrafficRate { transactions_per_second: 5.0, ..TrafficRate::default() },
+        ..plan()
+    };
+    plan.timeline =
+        vec![entry(1, Fault::Kill(nodes([1])), Some(1)), entry(3, change(0, 1, loss(5)), Some(2))];
     let (mut small_steps, mut one_step) = (started(&plan), started(&plan));
     while let Some(at) = small_steps.next_due().filter(|at| *at <= 10 * S) {
         small_steps.advance(at);
@@ -190,11 +225,18 @@ fn actions_do_not_depend_on_the_size_of_time_steps() {
 fn restart_ends_the_kill_of_a_node() {
     let mut scheduler = started(&plan());
     scheduler.inject(S, Fault::Kill(nodes([1, 2])), Some(10 * S)).unwrap();
-    assert_eq!(scheduler.inject(S, Fault::Kill(nodes([1])), None), Err("n1 is down already: restart it first".into()));
+    assert_eq!(
+        scheduler.inject(S, Fault::Kill(nodes([1])), None),
+        Err("n1 is down already: restart it first".into())
+    );
     scheduler.inject(2 * S, Fault::Restart(nodes([1])), None).unwrap();
     assert_eq!(
         scheduler.actions,
-        [Action::Control(1, NodeAction::Kill), Action::Control(2, NodeAction::Kill), Action::Control(1, NodeAction::Start)]
+        [
+            Action::Control(1, NodeAction::Kill),
+            Action::Control(2, NodeAction::Kill),
+            Action::Control(1, NodeAction::Start)
+        ]
     );
     assert_eq!(scheduler.faults().len(), 1, "n2 is still down");
     scheduler.inject(3 * S, Fault::Restart(nodes([2])), None).unwrap();
@@ -214,12 +256,20 @@ fn restart_ends_the_kill_of_a_node() {
 fn node_that_joined_for_a_time_shuts_down() {
     let mut plan = plan();
     plan.late.insert(3);
-    plan.timeline = vec![entry(1, Fault::Join(nodes([3])), Some(2)), entry(5, Fault::Leave(nodes([0])), Some(1))];
+    plan.timeline = vec![
+        entry(1, Fault::Join(nodes([3])), Some(2)),
+        entry(5, Fault::Leave(nodes([0])), Some(1)),
+    ];
     let mut scheduler = started(&plan);
     scheduler.advance(10 * S);
     assert_eq!(
         scheduler.actions,
-        [Action::Control(3, NodeAction::Start), shutdown(3), shutdown(0), Action::Control(0, NodeAction::Start)]
+        [
+            Action::Control(3, NodeAction::Start),
+            shutdown(3),
+            shutdown(0),
+            Action::Control(0, NodeAction::Start)
+        ]
     );
 }
 
@@ -233,7 +283,12 @@ fn restarted_node_keeps_its_active_faults() {
     scheduler.inject(S, Fault::Restart(nodes([1])), None).unwrap();
     assert_eq!(
         scheduler.actions,
-        [Action::Control(1, NodeAction::Kill), Action::Control(1, NodeAction::Start), pause(1, true), skew(1, -90_000)]
+        [
+            Action::Control(1, NodeAction::Kill),
+            Action::Control(1, NodeAction::Start),
+            pause(1, true),
+            skew(1, -90_000)
+        ]
     );
     scheduler.actions.clear();
     assert_eq!(scheduler.undo_all(2 * S), 3);
@@ -243,7 +298,10 @@ fn restarted_node_keeps_its_active_faults() {
 #[test]
 fn paused_node_is_resumed() {
     let mut scheduler = started(&plan());
-    assert_eq!(scheduler.inject(S, Fault::Pause(nodes([2])), Some(30 * S)).unwrap(), "fault #1: pause n2 for 30s");
+    assert_eq!(
+        scheduler.inject(S, Fault::Pause(nodes([2])), Some(30 * S)).unwrap(),
+        "fault #1: pause n2 for 30s"
+    );
     assert_eq!(scheduler.resume(4 * S, 2).unwrap(), "undid fault #1: pause n2");
     assert_eq!(scheduler.actions, [pause(2, true), pause(2, false)]);
     assert_eq!(scheduler.manual_faults(), [entry(1, Fault::Pause(nodes([2])), Some(3))]);
@@ -257,7 +315,10 @@ fn pause_of_the_scenario_ends_only_with_its_fault() {
     let mut scheduler = started(&plan);
     scheduler.inject(Duration::ZERO, Fault::Pause(nodes([3])), None).unwrap();
     scheduler.advance(S);
-    assert_eq!(scheduler.resume(2 * S, 2).unwrap_err(), "n2 is paused by fault #2 of the scenario: undo that one");
+    assert_eq!(
+        scheduler.resume(2 * S, 2).unwrap_err(),
+        "n2 is paused by fault #2 of the scenario: undo that one"
+    );
     assert_eq!(scheduler.manual_faults().len(), 1);
     assert_eq!(scheduler.resume(2 * S, 3).unwrap(), "undid fault #1: pause n3");
 }
@@ -277,7 +338,11 @@ fn manual_faults_repeat_from_a_timeline() {
     let lines: Vec<_> = manual.timeline_lines(20 * S).into_iter().map(|line| line.text).collect();
     assert_eq!(
         lines,
-        ["latency 50ms n0 -> n1 for 8s, manual", "kill n3 for 3s, manual", "partition n0..n1 | rest for 3s, manual"]
+        [
+            "latency 50ms n0 -> n1 for 8s, manual",
+            "kill n3 for 3s, manual",
+            "partition n0..n1 | rest for 3s, manual"
+        ]
     );
 }
 
@@ -288,7 +353,10 @@ fn fault_without_effect_is_rejected() {
     let mut scheduler = started(&plan);
     let no_link = scheduler.inject(S, change(0, 2, loss(1)), None).unwrap_err();
     assert_eq!(no_link.to_string(), "no link goes from n0 to n2: choose two nodes that are linked");
-    assert_eq!(scheduler.inject(S, Fault::Kill(nodes([9])), None), Err("there is no n9: choose another node".into()));
+    assert_eq!(
+        scheduler.inject(S, Fault::Kill(nodes([9])), None),
+        Err("there is no n9: choose another node".into())
+    );
     assert!(scheduler.actions.is_empty() && scheduler.manual_faults().is_empty());
     for _ in 0..MAX_FAULTS {
         scheduler.inject(S, change(0, 1, loss(1)), None).unwrap();
@@ -303,9 +371,15 @@ fn values_beyond_the_limits_of_presets_are_capped() {
     let description = scheduler.inject(S, change(0, 1, latency(120_000)), Some(5 * S)).unwrap();
     assert_eq!(description, "fault #1: latency 1m n0 -> n1 for 5s (latency is at most 1m)");
     assert_eq!(scheduler.actions, [set_link(0, 1, LinkConditions { latency: 60 * S, ..base() })]);
-    let description = scheduler.inject(S, change(0, 1, LinkChange::bandwidth(1)), Some(Duration::MAX)).unwrap();
-    assert!(description.ends_with("(bandwidth is at least 125 B/s, duration is at most 7days)"), "{description}");
-    let description = scheduler.inject(S, Fault::ClockSkew { nodes: nodes([1]), millis: i64::MIN }, None).unwrap();
+    let description =
+        scheduler.inject(S, change(0, 1, LinkChange::bandwidth(1)), Some(Duration::MAX)).unwrap();
+    assert!(
+        description.ends_with("(bandwidth is at least 125 B/s, duration is at most 7days)"),
+        "{description}"
+    );
+    let description = scheduler
+        .inject(S, Fault::ClockSkew { nodes: nodes([1]), millis: i64::MIN }, None)
+        .unwrap();
     assert_eq!(description, "fault #3: clock of n1 1day behind (clock skew is at most 1day)");
 }
 
@@ -313,14 +387,22 @@ fn values_beyond_the_limits_of_presets_are_capped() {
 fn partition_that_nodes_can_bypass_is_rejected() {
     let large = Plan { count: MAX_MESHED + 1, seeks_peers: true, ..plan() };
     let partition = || Fault::Partition { groups: vec![nodes([0])] };
-    assert!(started(&large).inject(S, partition(), None).unwrap_err().contains("can bypass a partition"));
+    assert!(
+        started(&large)
+            .inject(S, partition(), None)
+            .unwrap_err()
+            .contains("can bypass a partition")
+    );
     let fixed = Plan { seeks_peers: false, ..large };
     assert!(started(&fixed).inject(S, partition(), None).is_ok());
 }
 
 #[test]
 fn link_lines_contain_both_directions() {
-    let mut scheduler = started(&Plan { links: [((0, 1), base()), ((1, 0), LinkConditions::default())].into(), ..plan() });
+    let mut scheduler = started(&Plan {
+        links: [((0, 1), base()), ((1, 0), LinkConditions::default())].into(),
+        ..plan()
+    });
     scheduler.inject(S, change(1, 0, loss(9)), None).unwrap();
     let lines = scheduler.link_lines();
     assert_eq!((lines[0].from, lines[0].to), (0, 1));
@@ -348,7 +430,9 @@ fn link_lines_contain_every_condition() {
 fn dashboard_gets_kind_and_nodes_of_a_fault() {
     let mut scheduler = started(&plan());
     scheduler.inject(S, Fault::Pause(nodes([1, 2])), Some(9 * S)).unwrap();
-    scheduler.inject(2 * S, change(0, 1, LinkChange { cut: Some(true), ..Default::default() }), None).unwrap();
+    scheduler
+        .inject(2 * S, change(0, 1, LinkChange { cut: Some(true), ..Default::default() }), None)
+        .unwrap();
     scheduler.inject(3 * S, Fault::DiskFull(nodes([3])), None).unwrap();
     scheduler.inject(3 * S, change(0, 1, LinkChange::loss(9)), None).unwrap();
     let faults = scheduler.faults();
@@ -362,13 +446,19 @@ fn dashboard_gets_kind_and_nodes_of_a_fault() {
 #[test]
 fn history_has_the_real_time_of_each_fault() {
     let mut plan = plan();
-    plan.timeline = vec![entry(2, Fault::Kill(nodes([1])), Some(10)), entry(3, change(0, 2, latency(100)), Some(4))];
+    plan.timeline = vec![
+        entry(2, Fault::Kill(nodes([1])), Some(10)),
+        entry(3, change(0, 2, latency(100)), Some(4)),
+    ];
     let mut scheduler = started(&plan);
     scheduler.advance(4 * S);
     scheduler.inject(5 * S, Fault::Pause(nodes([0])), None).unwrap();
     scheduler.inject(6 * S, Fault::Restart(nodes([1])), None).unwrap();
     scheduler.advance(8 * S);
-    let history = scheduler.history().iter().map(|fault| (fault.number, &*fault.text, fault.at, fault.end, fault.is_manual));
+    let history = scheduler
+        .history()
+        .iter()
+        .map(|fault| (fault.number, &*fault.text, fault.at, fault.end, fault.is_manual));
     let expected = [
         (Some(1), "kill n1", 2 * S, Some(6 * S), false),
         (Some(2), "latency 100ms n0 -> n2", 3 * S, Some(7 * S), false),
@@ -381,7 +471,8 @@ fn history_has_the_real_time_of_each_fault() {
 #[test]
 fn excerpt_of_a_long_timeline_counts_what_it_leaves_out() {
     let mut plan = plan();
-    plan.timeline = (1..=100).map(|second| entry(second, Fault::Pause(nodes([2])), Some(1))).collect();
+    plan.timeline =
+        (1..=100).map(|second| entry(second, Fault::Pause(nodes([2])), Some(1))).collect();
     let scheduler = started(&plan);
     let excerpt = |second: u32| {
         let lines = scheduler.timeline_excerpt(second * S, 2);

@@ -4,7 +4,8 @@ use crate::limits::{MAX_FAULTS, MAX_MISCONDUCT};
 use crate::preset::Fault;
 use crate::run::OwnFaults;
 use crate::state::model::{
-    Answer, Began, Direction, FaultRequest, Host, Misconduct, NodeRequest, Receipt, Refusal, RunKind, UndoTarget,
+    Answer, Began, Direction, FaultRequest, Host, Misconduct, NodeRequest, Receipt, Refusal,
+    RunKind, UndoTarget,
 };
 use crate::testing::run::{Run, id};
 use crate::values::LinkChange;
@@ -26,7 +27,13 @@ impl Game {
         run.started(0, 0, 0);
         run.connect_end(100, 0, id(1), 1, Direction::Outbound);
         run.connect_end(100, 0, id(2), 2, Direction::Outbound);
-        Self { run, faults: OwnFaults::new(Host { has_proof_of_work: seal == SealKind::Work, ..Host::single_node() }, "ann") }
+        Self {
+            run,
+            faults: OwnFaults::new(
+                Host { has_proof_of_work: seal == SealKind::Work, ..Host::single_node() },
+                "ann",
+            ),
+        }
     }
 
     fn send(&mut self, millis: u64, command: &FaultRequest) -> Answer {
@@ -50,7 +57,9 @@ fn misbehave(how: Misconduct) -> FaultRequest {
 #[test]
 fn undoing_a_fault_leaves_the_others_in_force() {
     let mut game = Game::with_two_peers(SealKind::Work);
-    for command in [slow(SECOND), FaultRequest::inject(Fault::separate([0]), None), slow(2 * SECOND)] {
+    for command in
+        [slow(SECOND), FaultRequest::inject(Fault::separate([0]), None), slow(2 * SECOND)]
+    {
         game.send(1_000, &command).unwrap();
     }
     assert_eq!(game.faults.conditions().latency, 2 * SECOND);
@@ -94,7 +103,10 @@ fn misbehavior_ends_soon_after_a_ban_that_it_has_caused() {
 #[test]
 fn node_refuses_what_it_cannot_do() {
     let mut game = Game::with_two_peers(SealKind::Space);
-    assert_eq!(game.send(1_000, &misbehave(Misconduct::InvalidBlocks)), Err(Refusal::NEEDS_PROOF_OF_WORK));
+    assert_eq!(
+        game.send(1_000, &misbehave(Misconduct::InvalidBlocks)),
+        Err(Refusal::NEEDS_PROOF_OF_WORK)
+    );
     assert_eq!(
         game.send(1_000, &FaultRequest::inject(Fault::Kill(0.into()), None)),
         Err(Refusal::Unsupported("only in a cluster"))
@@ -107,7 +119,10 @@ fn changes_outlast_the_limits_of_faults() {
     for _ in 0..MAX_FAULTS {
         game.send(1_000, &slow(SECOND)).unwrap();
     }
-    game.faults.note_request(SECOND, &Receipt { text: "ann stops mining".to_owned(), began: Began::Mining(vec![(0, 0)]) });
+    game.faults.note_request(
+        SECOND,
+        &Receipt { text: "ann stops mining".to_owned(), began: Began::Mining(vec![(0, 0)]) },
+    );
 
     game.send(2_000, &FaultRequest::Undo(UndoTarget::AllFaults)).unwrap();
     assert!(game.has_fault_at(2 * MAX_MISCONDUCT.as_millis() as u64));

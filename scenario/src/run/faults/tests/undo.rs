@@ -2,7 +2,9 @@
 
 use super::*;
 use crate::preset::DoubleSpend;
-use crate::state::model::{Answer, FaultRequest, HostCommand, Misconduct, NodeRequest, RunRequest, UndoTarget};
+use crate::state::model::{
+    Answer, FaultRequest, HostCommand, Misconduct, NodeRequest, RunRequest, UndoTarget,
+};
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
 use rumormill_node::chain::NodeId;
@@ -12,8 +14,15 @@ const RATES: [u64; 4] = [100, 300, 0, 50];
 
 /// Four nodes in a line, of which three mine.
 fn line() -> Plan {
-    let mut plan = Plan { hash_rates: RATES.to_vec(), has_proof_of_work: true, block_time: S, added_links: base(), ..plan() };
-    (plan.links, plan.others) = plan.links.into_iter().partition(|((from, to), _)| from.abs_diff(*to) == 1);
+    let mut plan = Plan {
+        hash_rates: RATES.to_vec(),
+        has_proof_of_work: true,
+        block_time: S,
+        added_links: base(),
+        ..plan()
+    };
+    (plan.links, plan.others) =
+        plan.links.into_iter().partition(|((from, to), _)| from.abs_diff(*to) == 1);
     plan
 }
 
@@ -67,7 +76,9 @@ impl FaultScheduler {
                 Ok(Receipt::plain("switched"))
             }
             HostCommand::Run(RunRequest::AllMining { is_on }) => self.switch_all_miners(at, is_on),
-            HostCommand::Run(RunRequest::HashRate { node, rate }) => self.set_hash_rate(at, node, rate),
+            HostCommand::Run(RunRequest::HashRate { node, rate }) => {
+                self.set_hash_rate(at, node, rate)
+            }
             HostCommand::Run(RunRequest::ToggleTraffic) => self.toggle_payments(at),
             _ => panic!("the scheduler has no part in {command:?}"),
         }
@@ -76,14 +87,20 @@ impl FaultScheduler {
 
 /// Everything that a command can change.
 fn state(scheduler: &FaultScheduler) -> String {
-    let FaultScheduler { in_force, applied, linked, manual, history, omitted, actions, orders, .. } = scheduler;
+    let FaultScheduler {
+        in_force, applied, linked, manual, history, omitted, actions, orders, ..
+    } = scheduler;
     let network = (in_force.iter(), applied, linked, scheduler.network(), scheduler.next_due());
     let records = (manual.len(), history.len(), omitted, actions, orders);
     format!("{network:?} {records:?}")
 }
 
 fn attack(attacker: u32, victim: u32, share: Option<u32>) -> HostCommand {
-    HostCommand::Fault(FaultRequest::DoubleSpend { attacker, attempt: DoubleSpend::against(victim), share })
+    HostCommand::Fault(FaultRequest::DoubleSpend {
+        attacker,
+        attempt: DoubleSpend::against(victim),
+        share,
+    })
 }
 
 fn power(node: u32, share: u32) -> HostCommand {
@@ -109,7 +126,11 @@ fn random_command(rng: &mut ChaCha8Rng, scheduler: &FaultScheduler) -> HostComma
         7 => power(node, share),
         8 => attack(node, other, Some(share)),
         9 => attack(node, other, None),
-        10 => HostCommand::Fault(FaultRequest::Misbehave { node, how: Misconduct::Spam, duration: time }),
+        10 => HostCommand::Fault(FaultRequest::Misbehave {
+            node,
+            how: Misconduct::Spam,
+            duration: time,
+        }),
         11 => HostCommand::Run(RunRequest::AllMining { is_on: rng.random() }),
         12 => match duration {
             Some(_) => HostCommand::Run(RunRequest::HashRate { node, rate: 77 }),
@@ -117,10 +138,14 @@ fn random_command(rng: &mut ChaCha8Rng, scheduler: &FaultScheduler) -> HostComma
         },
         13 => HostCommand::Run(RunRequest::ToggleTraffic),
         14 => HostCommand::undo(UndoTarget::Misbehavior(node)),
-        15 => HostCommand::undo(UndoTarget::Fault(Some(rng.random_range(0..=scheduler.history.len() as u32)))),
+        15 => HostCommand::undo(UndoTarget::Fault(Some(
+            rng.random_range(0..=scheduler.history.len() as u32),
+        ))),
         16 => HostCommand::undo(UndoTarget::AllFaults),
         // A frozen screen may offer any entry.
-        17 => HostCommand::undo(UndoTarget::Latest(scheduler.in_force.iter().nth(other as usize).map(|entry| entry.id))),
+        17 => HostCommand::undo(UndoTarget::Latest(
+            scheduler.in_force.iter().nth(other as usize).map(|entry| entry.id),
+        )),
         _ => HostCommand::undo(UndoTarget::Latest(None)),
     }
 }
@@ -154,8 +179,12 @@ fn undoing_everything_restores_the_network_and_a_refusal_changes_nothing() {
         }
 
         while let Some(offered) = scheduler.next_undo() {
-            let receipt = scheduler.run(now, &HostCommand::undo(UndoTarget::Latest(offered.id))).unwrap();
-            assert!(receipt.text.contains(&offered.text), "seed {seed}: {receipt:?} after {offered:?}");
+            let receipt =
+                scheduler.run(now, &HostCommand::undo(UndoTarget::Latest(offered.id))).unwrap();
+            assert!(
+                receipt.text.contains(&offered.text),
+                "seed {seed}: {receipt:?} after {offered:?}"
+            );
         }
         nodes.follow(&mut scheduler);
         assert_eq!(nodes, untouched, "seed {seed}");
@@ -173,7 +202,10 @@ fn undo_of_a_fault_that_has_just_expired_leaves_the_one_before() {
     let undo = HostCommand::undo(UndoTarget::Latest(scheduler.next_undo_id()));
 
     scheduler.advance(2 * S);
-    assert_eq!(scheduler.run(2 * S, &undo).unwrap_err().to_string(), "that has ended already, so nothing was undone");
+    assert_eq!(
+        scheduler.run(2 * S, &undo).unwrap_err().to_string(),
+        "that has ended already, so nothing was undone"
+    );
     assert!(!scheduler.is_running(0));
 }
 
@@ -235,7 +267,10 @@ fn hash_power_without_other_miners_is_a_share_of_the_planned_one_and_is_saved() 
 fn hash_power_starts_a_cluster_that_has_no_miners() {
     let mut scheduler = started(&plan());
     scheduler.run(S, &power(2, 500_000)).unwrap();
-    assert!(matches!(scheduler.actions[..], [Action::Control(2, NodeAction::Command(Command::Mine(Some(_))))]));
+    assert!(matches!(
+        scheduler.actions[..],
+        [Action::Control(2, NodeAction::Command(Command::Mine(Some(_))))]
+    ));
 }
 
 #[test]
@@ -256,10 +291,20 @@ fn stopped_payments_stay_stopped_after_the_grace_period() {
 #[test]
 fn pardon_is_repeated_for_a_peer_that_dies_before_granting_it() {
     let mut scheduler = started(&line());
-    scheduler.run(S, &HostCommand::Fault(FaultRequest::Misbehave { node: 0, how: Misconduct::Spam, duration: S })).unwrap();
+    scheduler
+        .run(
+            S,
+            &HostCommand::Fault(FaultRequest::Misbehave {
+                node: 0,
+                how: Misconduct::Spam,
+                duration: S,
+            }),
+        )
+        .unwrap();
     let peer = NodeId([7; 32]);
     let reason = ReputationReason::Misbehavior(Misbehavior::Spam);
-    let event = Event::Reputation { connection: ConnectionId(1), peer, delta: -500, value: -500, reason };
+    let event =
+        Event::Reputation { connection: ConnectionId(1), peer, delta: -500, value: -500, reason };
     scheduler.observe(S, &NodeEvent { at: Time::default(), node: 1, event }, &|_| Some(0));
 
     scheduler.advance(2 * S);

@@ -1,6 +1,8 @@
 //! Groups what happens while a node or a peer is away: after its end, or during a freeze.
 
-use super::{Episode, Grouping, Lead, Link, Loose, REJOINING, Report, ends_or_starts_run, is_within};
+use super::{
+    Episode, Grouping, Lead, Link, Loose, REJOINING, Report, ends_or_starts_run, is_within,
+};
 use crate::state::limits::{SAME_LOSS, SAME_MOMENT};
 use crate::state::records::{Happening, Reason};
 use crate::state::topics::journal::Comeback;
@@ -20,7 +22,9 @@ struct Outage {
 
 const fn time_away(what: &Happening) -> Option<Duration> {
     match *what {
-        Happening::Frozen { time } | Happening::Slept { time } | Happening::Silent { time: Some(time) } => Some(time),
+        Happening::Frozen { time }
+        | Happening::Slept { time }
+        | Happening::Silent { time: Some(time) } => Some(time),
         _ => None,
     }
 }
@@ -38,7 +42,10 @@ impl Grouping {
         let mut outages: Vec<Outage> = Vec::new();
         for report in self.take(&mut |loose| ends_or_starts_run(loose.what())) {
             let node = report.node;
-            let lasting = outages.iter().rposition(|outage| outage.node == node).filter(|last| outages[*last].start.is_none());
+            let lasting = outages
+                .iter()
+                .rposition(|outage| outage.node == node)
+                .filter(|last| outages[*last].start.is_none());
             let position = lasting.unwrap_or_else(|| {
                 outages.push(Outage { node, ends: Vec::new(), start: None });
                 outages.len() - 1
@@ -65,25 +72,32 @@ impl Grouping {
         // What the node says itself counts for more than what its watcher has found.
         let own = ends.iter().find(|end| !matches!(end.incident.what, Happening::Down { .. }));
         let (Some(mut lead), Some(ended_at)) = (own.or(ends.first()).cloned(), ended_at) else {
-            self.episodes.extend(start.map(|start| Episode { lead: Lead::Report(start), parts: returns }));
+            self.episodes
+                .extend(start.map(|start| Episode { lead: Lead::Report(start), parts: returns }));
             return;
         };
 
         let away = started_at.map(|at| at.since(ended_at));
         let mut parts = ends;
         parts.extend(self.take(&mut |loose| {
-            let is_meanwhile = ended_at <= loose.at() + SAME_MOMENT && started_at.is_none_or(|at| loose.at() <= at + SAME_MOMENT);
+            let is_meanwhile = ended_at <= loose.at() + SAME_MOMENT
+                && started_at.is_none_or(|at| loose.at() <= at + SAME_MOMENT);
             // A watcher can't tell a dead node from a silent one at first.
-            let is_effect = matches!(loose.what(), Happening::Left { .. } | Happening::Silent { time: None });
+            let is_effect =
+                matches!(loose.what(), Happening::Left { .. } | Happening::Silent { time: None });
             is_effect && loose.involves(node) && is_meanwhile
         }));
 
         match (start, away) {
-            (Some(start), Some(away)) if away <= RESTART && start.comeback != Comeback::NewIdentity => {
+            (Some(start), Some(away))
+                if away <= RESTART && start.comeback != Comeback::NewIdentity =>
+            {
                 lead.comeback = Comeback::After(away);
                 parts.extend(returns);
             }
-            (Some(start), _) => self.episodes.push(Episode { lead: Lead::Report(start), parts: returns }),
+            (Some(start), _) => {
+                self.episodes.push(Episode { lead: Lead::Report(start), parts: returns })
+            }
             (None, _) if unreachable.contains(&node) => {
                 lead.incident.what = Happening::Silent { time: None };
                 parts.clear();
@@ -93,7 +107,8 @@ impl Grouping {
         self.episodes.push(Episode { lead: Lead::Report(lead), parts });
     }
 
-    /// The first arrival on each link of a node after its start. A peer that isn't observed is news, unless the node has had it before.
+    /// The first arrival on each link of a node after its start. A peer that isn't observed is
+    /// news, unless the node has had it before.
     fn take_returns(&mut self, node: u32, started_at: Time, has_run: bool) -> Vec<Report> {
         let earlier = self.loose.iter().filter(|loose| has_run && loose.at() < started_at);
         let known: Vec<Link> = earlier.filter_map(Loose::link).collect();
@@ -102,11 +117,14 @@ impl Grouping {
         self.take(&mut |loose| {
             // The clocks of two machines differ, but a node reports no peer before its own start.
             let is_after = loose.report.node != node || loose.at() >= started_at;
-            let is_arrival = matches!(loose.what(), Happening::Joined { .. }) && loose.involves(node);
+            let is_arrival =
+                matches!(loose.what(), Happening::Joined { .. }) && loose.involves(node);
             let Some(link) = loose.link().filter(|_| is_arrival && is_after) else { return false };
 
             let is_expected = loose.other.is_some() || known.contains(&link);
-            let is_return = is_expected && is_within(loose.at(), started_at, REJOINING) && !returned.contains(&link);
+            let is_return = is_expected
+                && is_within(loose.at(), started_at, REJOINING)
+                && !returned.contains(&link);
             if is_return {
                 returned.push(link);
             }
@@ -120,10 +138,13 @@ impl Grouping {
             let mut parts = self.take(&mut |loose| {
                 let aftermath = match loose.what() {
                     Happening::Left { .. } => SAME_MOMENT,
-                    Happening::Joined { .. } if loose.report.comeback != Comeback::None => SAME_LOSS,
+                    Happening::Joined { .. } if loose.report.comeback != Comeback::None => {
+                        SAME_LOSS
+                    }
                     _ => return false,
                 };
-                loose.involves(lead.node) && is_within(loose.at(), lead.incident.at, length.saturating_add(aftermath))
+                loose.involves(lead.node)
+                    && is_within(loose.at(), lead.incident.at, length.saturating_add(aftermath))
             });
             parts.push(lead.clone());
             self.episodes.push(Episode { lead: Lead::Report(lead), parts });
@@ -140,19 +161,24 @@ impl Grouping {
 
             let joined = self.loose.remove(back).report;
             let left = self.loose.remove(position).report;
-            let lead = Report { comeback: Comeback::After(joined.incident.at.since(left.incident.at)), ..left.clone() };
+            let lead = Report {
+                comeback: Comeback::After(joined.incident.at.since(left.incident.at)),
+                ..left.clone()
+            };
             self.episodes.push(Episode { lead: Lead::Report(lead), parts: vec![left, joined] });
         }
     }
 
-    /// If the report at a position is about a peer that has shut down, the position of its quick return.
+    /// If the report at a position is about a peer that has shut down, the position of its quick
+    /// return.
     fn find_return(&self, position: usize) -> Option<usize> {
         let left = &self.loose[position];
         if left.other.is_some() || left.what().reason().map(Reason::of) != Some(Reason::Stopped) {
             return None;
         }
 
-        let next = (position + 1..self.loose.len()).find(|later| self.loose[*later].link() == left.link())?;
+        let next = (position + 1..self.loose.len())
+            .find(|later| self.loose[*later].link() == left.link())?;
         let is_back = matches!(self.loose[next].what(), Happening::Joined { .. });
         (is_back && self.loose[next].at().since(left.at()) <= RESTART).then_some(next)
     }

@@ -39,7 +39,8 @@ const REJOINING: Duration = Duration::from_secs(60);
 pub(crate) struct Report {
     pub node: u32,
     pub incident: Incident,
-    /// On the end of a run or on a departure, it says that the node or the peer was back after that time.
+    /// On the end of a run or on a departure, it says that the node or the peer was back after that
+    /// time.
     pub comeback: Comeback,
 }
 
@@ -133,8 +134,14 @@ struct Grouping {
     episodes: Vec<Episode>,
 }
 
-/// Puts each report into one episode. Returns them oldest first. Without `history`, the reports are those of one node as it sees them.
-pub(crate) fn episodes(mut reports: Vec<Report>, actions: &[Action], names: &Names, history: Option<&History>) -> Vec<Episode> {
+/// Puts each report into one episode. Returns them oldest first. Without `history`, the reports are
+/// those of one node as it sees them.
+pub(crate) fn episodes(
+    mut reports: Vec<Report>,
+    actions: &[Action],
+    names: &Names,
+    history: Option<&History>,
+) -> Vec<Episode> {
     reports.shared_sort_by_key(|report| report.incident.at);
     let mut loose = Vec::with_capacity(reports.len());
     for report in reports {
@@ -162,7 +169,12 @@ pub(crate) fn episodes(mut reports: Vec<Report>, actions: &[Action], names: &Nam
     grouping.restarts_of_peers();
 
     let mut episodes = grouping.episodes;
-    episodes.extend(grouping.loose.into_iter().map(|loose| Episode { lead: Lead::Report(loose.report), parts: Vec::new() }));
+    episodes.extend(
+        grouping
+            .loose
+            .into_iter()
+            .map(|loose| Episode { lead: Lead::Report(loose.report), parts: Vec::new() }),
+    );
     episodes.shared_sort_by_key(|episode| episode.lead.time());
     episodes
 }
@@ -196,12 +208,16 @@ impl Grouping {
         let nodes: Vec<u32> = parts.iter().map(|part| part.node).chain(action.node).collect();
         parts.extend(self.take(&mut |loose| {
             let is_effect = match loose.what() {
-                Happening::Joined { .. } | Happening::Unbanned { .. } => (action.at..action.at + REJOINING).contains(&loose.at()),
+                Happening::Joined { .. } | Happening::Unbanned { .. } => {
+                    (action.at..action.at + REJOINING).contains(&loose.at())
+                }
                 // The peers of a paused node give up on it one by one.
                 Happening::Left { reason, .. } if Reason::of(reason) == Reason::NoAnswer => {
                     (action.at..action.at + REJOINING).contains(&loose.at())
                 }
-                Happening::Left { .. } => (action.at..action.at + SAME_MOMENT).contains(&loose.at()),
+                Happening::Left { .. } => {
+                    (action.at..action.at + SAME_MOMENT).contains(&loose.at())
+                }
                 Happening::Downloaded { .. } => is_within(loose.at(), action.at, SAME_LOSS),
                 _ => false,
             };

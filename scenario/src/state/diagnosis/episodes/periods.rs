@@ -36,7 +36,9 @@ impl Grouping {
         }
 
         match reported {
-            None if period.was_underway => self.tell(period.began, Story::Found(cause.clone()), during),
+            None if period.was_underway => {
+                self.tell(period.began, Story::Found(cause.clone()), during)
+            }
             _ => self.tell(reported.unwrap_or(period.began), Story::Began(cause.clone()), during),
         }
         if let Some(ended) = period.ended {
@@ -46,26 +48,37 @@ impl Grouping {
 
     /// Gives more parts to the last action before a time.
     fn add_to_action(&mut self, time: Time, parts: Vec<Report>) {
-        let action = self.episodes.iter_mut().rfind(|it| matches!(it.lead, Lead::Story(at, Story::Action(_)) if at <= time));
+        let action = self
+            .episodes
+            .iter_mut()
+            .rfind(|it| matches!(it.lead, Lead::Story(at, Story::Action(_)) if at <= time));
         if let Some(action) = action {
             action.parts.extend(parts);
         }
     }
 
     fn split(&mut self, period: &Period, sides: &Sides) -> Evidence {
-        // The links go one by one, and the last one makes the split. That may be long before a watcher finds it.
-        let last = self.loose.iter().rfind(|loose| loose.crosses(sides) && loose.at() <= period.began);
+        // The links go one by one, and the last one makes the split. That may be long before a
+        // watcher finds it.
+        let last =
+            self.loose.iter().rfind(|loose| loose.crosses(sides) && loose.at() <= period.began);
         let reported = last.filter(|loose| ends_link(loose.what())).map(Loose::at);
         let began = reported.unwrap_or(period.began);
 
         let after = self.take(&mut |loose| {
-            let is_return = matches!(loose.what(), Happening::Joined { .. } | Happening::Unbanned { .. });
-            let is_in_time = period.ended.is_some_and(|ended| began <= loose.at() && loose.at() <= ended + REJOINING);
+            let is_return =
+                matches!(loose.what(), Happening::Joined { .. } | Happening::Unbanned { .. });
+            let is_in_time = period
+                .ended
+                .is_some_and(|ended| began <= loose.at() && loose.at() <= ended + REJOINING);
             is_return && is_in_time && loose.crosses(sides)
         });
         let during = self.take(&mut |loose| {
-            let has_begun = began <= loose.at() || ends_link(loose.what()) && began <= loose.at() + REJOINING;
-            loose.crosses(sides) && has_begun && period.ended.is_none_or(|ended| loose.at() <= ended + SAME_MOMENT)
+            let has_begun =
+                began <= loose.at() || ends_link(loose.what()) && began <= loose.at() + REJOINING;
+            loose.crosses(sides)
+                && has_begun
+                && period.ended.is_none_or(|ended| loose.at() <= ended + SAME_MOMENT)
         });
         Evidence { reported, during, after }
     }
@@ -81,9 +94,12 @@ impl Grouping {
 
         let during = self.take(&mut |loose| {
             use Happening::{Joined, Left, Penalized, Reorg, Silent};
-            let is_effect = matches!(loose.what(), Left { .. } | Joined { .. } | Penalized { .. } | Reorg { .. } | Silent { .. });
-            let is_meanwhile =
-                began <= loose.at() + SAME_MOMENT && period.ended.is_none_or(|ended| loose.at() <= ended + SAME_LOSS);
+            let is_effect = matches!(
+                loose.what(),
+                Left { .. } | Joined { .. } | Penalized { .. } | Reorg { .. } | Silent { .. }
+            );
+            let is_meanwhile = began <= loose.at() + SAME_MOMENT
+                && period.ended.is_none_or(|ended| loose.at() <= ended + SAME_LOSS);
             is_effect && loose.involves(node) && is_meanwhile
         });
         Evidence { reported: (began < period.began).then_some(began), during, after: Vec::new() }

@@ -1,4 +1,5 @@
-//! Groups what nodes do about a peer that breaks the rules. It is dropped, returns and is dropped again, until it is banned.
+//! Groups what nodes do about a peer that breaks the rules. It is dropped, returns and is dropped
+//! again, until it is banned.
 
 use super::{Grouping, Loose, Report, Story, is_within};
 use crate::state::limits::{SAME_MISBEHAVIOR, SAME_MOMENT};
@@ -52,17 +53,24 @@ fn peers_in<'a>(reports: impl Iterator<Item = &'a Report>) -> Vec<NamedPeer> {
 }
 
 impl Grouping {
-    /// The other side of sanctions, as a single node sees it: its peers drop it and ban it, and then it returns.
+    /// The other side of sanctions, as a single node sees it: its peers drop it and ban it, and
+    /// then it returns.
     pub(super) fn expulsions(&mut self) {
         while let Some((at, measure)) = self.end_of_expulsion() {
-            let drops = self.loose.iter().filter(|loose| loose.at() <= at + SAME_MOMENT && suffered(loose.what()).is_some());
+            let drops = self
+                .loose
+                .iter()
+                .filter(|loose| loose.at() <= at + SAME_MOMENT && suffered(loose.what()).is_some());
             let drops: Vec<_> = drops.map(|loose| (loose.link(), loose.at())).collect();
             let parts = self.take(&mut |loose| {
                 let mut on_link = drops.iter().filter(|(link, _)| *link == loose.link());
-                on_link.clone().any(|(_, at)| *at <= loose.at()) && on_link.any(|(_, at)| loose.at() <= *at)
+                on_link.clone().any(|(_, at)| *at <= loose.at())
+                    && on_link.any(|(_, at)| loose.at() <= *at)
             });
 
-            let judges = peers_in(parts.iter().filter(|part| suffered(&part.incident.what) == Some(measure)));
+            let judges = peers_in(
+                parts.iter().filter(|part| suffered(&part.incident.what) == Some(measure)),
+            );
             self.readmission(at, peers_in(parts.iter()));
             self.tell(at, Story::Expelled(measure, judges), parts);
         }
@@ -70,7 +78,8 @@ impl Grouping {
 
     /// The first ban, or the last of the drops that haven't led to one.
     fn end_of_expulsion(&self) -> Option<(Time, Measure)> {
-        let mut measures = self.loose.iter().filter_map(|loose| Some((loose.at(), suffered(loose.what())?)));
+        let mut measures =
+            self.loose.iter().filter_map(|loose| Some((loose.at(), suffered(loose.what())?)));
         let mut last = measures.next()?;
         for next in measures {
             if last.1 == Measure::Ban || !is_within(next.0, last.0, SAME_MISBEHAVIOR) {
@@ -84,7 +93,8 @@ impl Grouping {
     fn readmission(&mut self, expelled_at: Time, mut missing: Vec<NamedPeer>) {
         let returns = self.take(&mut |loose| {
             let Happening::Joined { peer } = loose.what() else { return false };
-            let is_return = loose.at() >= expelled_at && missing.iter().any(|known| known.id == peer.id);
+            let is_return =
+                loose.at() >= expelled_at && missing.iter().any(|known| known.id == peer.id);
             if is_return {
                 missing.retain(|known| known.id != peer.id);
             }
@@ -110,24 +120,30 @@ impl Grouping {
                 continue;
             }
 
-            let mut of_judge = self.loose[..position].iter().filter(|it| Some(it.report.node) == left.other);
-            let penalty = of_judge.rfind(|it| it.link() == left.link() && matches!(it.what(), Happening::Penalized { .. }));
+            let mut of_judge =
+                self.loose[..position].iter().filter(|it| Some(it.report.node) == left.other);
+            let penalty = of_judge.rfind(|it| {
+                it.link() == left.link() && matches!(it.what(), Happening::Penalized { .. })
+            });
             if let Some(mut restated) = penalty.cloned()
                 && let Happening::Penalized { peer, reason } = restated.report.incident.what
             {
-                restated.report.incident.what = Happening::Left { peer, reason, ended_by: Some(EndedBy::Node) };
+                restated.report.incident.what =
+                    Happening::Left { peer, reason, ended_by: Some(EndedBy::Node) };
                 restated.report.incident.at = left.at();
                 self.loose[position] = restated;
             }
         }
     }
 
-    /// Takes the sanctions that closely follow the first and are like it, with what happens on their links meanwhile.
+    /// Takes the sanctions that closely follow the first and are like it, with what happens on
+    /// their links meanwhile.
     fn series(&mut self, mut first: Sanction) {
         let mut times = Vec::new();
         let mut links = Vec::new();
         for loose in &self.loose {
-            let is_close = times.last().is_none_or(|last| is_within(loose.at(), *last, SAME_MISBEHAVIOR));
+            let is_close =
+                times.last().is_none_or(|last| is_within(loose.at(), *last, SAME_MISBEHAVIOR));
             if is_close && sanction(&loose.report).is_some_and(|next| next.repeats(&first)) {
                 first.judges.insert(loose.report.node);
                 times.push(loose.at());
@@ -141,7 +157,9 @@ impl Grouping {
             let is_meanwhile = match loose.what() {
                 _ if sanction(&loose.report).is_some_and(|other| !other.repeats(&first)) => false,
                 Happening::Banned { is_by_user: true, .. } => false,
-                Happening::Penalized { .. } => began <= loose.at() + SAME_MISBEHAVIOR && loose.at() <= last + SAME_MISBEHAVIOR,
+                Happening::Penalized { .. } => {
+                    began <= loose.at() + SAME_MISBEHAVIOR && loose.at() <= last + SAME_MISBEHAVIOR
+                }
                 _ => began <= loose.at() && loose.at() <= last + SAME_MOMENT,
             };
             is_meanwhile && links.contains(&loose.link())
@@ -152,6 +170,8 @@ impl Grouping {
 
 impl Sanction {
     fn repeats(&self, first: &Self) -> bool {
-        self.measure == first.measure && self.culprit.id == first.culprit.id && self.offense == first.offense
+        self.measure == first.measure
+            && self.culprit.id == first.culprit.id
+            && self.offense == first.offense
     }
 }

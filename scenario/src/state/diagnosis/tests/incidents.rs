@@ -6,7 +6,9 @@ use crate::state::limits::{ACTIONS, GROUPED_REPORTS};
 use crate::state::model::{Direction, EventGroup, RunKind, RunSnapshot, Severity, Snapshot};
 use crate::state::{Happening, Incident, RunEvent};
 use crate::testing::run::{Run, block, id};
-use rumormill_node::proto::{BanReason, ConnectionId, DialError, DisconnectReason, Event, PeerTraffic, Time};
+use rumormill_node::proto::{
+    BanReason, ConnectionId, DialError, DisconnectReason, Event, PeerTraffic, Time,
+};
 use rumormill_node::wire::GoodbyeReason;
 use std::time::Duration;
 
@@ -92,8 +94,14 @@ fn restart_is_one_event_with_its_links_as_parts() {
 
 #[test]
 fn absence_of_over_a_minute_is_a_stop_and_a_start() {
-    assert_eq!(texts(&mut with_restart(60_000), 200_000)[0], "eve restarted, and was back in 1m 00s");
-    assert_eq!(texts(&mut with_restart(60_001), 200_000)[..2], ["eve started again after 1m 00s", "eve stopped"]);
+    assert_eq!(
+        texts(&mut with_restart(60_000), 200_000)[0],
+        "eve restarted, and was back in 1m 00s"
+    );
+    assert_eq!(
+        texts(&mut with_restart(60_001), 200_000)[..2],
+        ["eve started again after 1m 00s", "eve stopped"]
+    );
 }
 
 #[test]
@@ -103,7 +111,10 @@ fn node_tells_the_restart_of_a_peer_but_does_not_hide_a_newcomer() {
     run.connect_end(100, 0, id(1), 1, Direction::Inbound);
     see_shutdown(&mut run, 10_000, 0, 1, 1);
     run.connect_end(13_000, 0, id(1), 2, Direction::Inbound);
-    assert_eq!(texts(&mut run, 14_000), [":8001 restarted, and was back in 3 s", ":8001 joined", "started"]);
+    assert_eq!(
+        texts(&mut run, 14_000),
+        [":8001 restarted, and was back in 3 s", ":8001 joined", "started"]
+    );
 }
 
 #[test]
@@ -124,7 +135,11 @@ fn with_split() -> Run {
     for node in 3..5 {
         for peer in 0..3 {
             let time = Duration::from_secs(600);
-            run.event(100_000, node, Event::Banned { peer: id(peer), reason: BanReason::UserRequest, time });
+            run.event(
+                100_000,
+                node,
+                Event::Banned { peer: id(peer), reason: BanReason::UserRequest, time },
+            );
             run.disconnect(100_001, node, peer, connection(node, peer));
             run.disconnect(100_002, peer, node, connection(node, peer));
         }
@@ -140,7 +155,10 @@ fn split_is_one_problem_and_one_event_once_it_has_lasted() {
     assert_eq!(problems(&snapshot)[0].parts, snapshot.problems[1..]);
 
     assert!(!texts(&mut run, 102_999).concat().contains("cut off"));
-    assert_eq!(texts(&mut run, 103_000), ["dee and eve were cut off from the others", "5 nodes started"]);
+    assert_eq!(
+        texts(&mut run, 103_000),
+        ["dee and eve were cut off from the others", "5 nodes started"]
+    );
 }
 
 #[test]
@@ -178,7 +196,11 @@ fn late_pongs_blame_nobody() {
     for peer in 0..4 {
         for millis in [900, 900, 900, 1] {
             let time = Duration::from_millis(millis);
-            run.event(10_000, peer, Event::RoundTrip { connection: ConnectionId(connection(peer, 4)), time });
+            run.event(
+                10_000,
+                peer,
+                Event::RoundTrip { connection: ConnectionId(connection(peer, 4)), time },
+            );
         }
     }
     assert_eq!(headlines(&look(&mut run, 11_000)), [""; 0]);
@@ -203,7 +225,10 @@ fn bad_links_of_one_node_are_one_problem_and_one_event_and_show_in_its_strip() {
     assert_eq!(troubles.len(), 1);
     assert_eq!(troubles[0].until - troubles[0].from, Duration::from_secs(4));
     assert_eq!(later.pasts[0].records[&0].troubles, []);
-    assert_eq!(texts(&mut run, 70_000), ["eve's links recovered", "eve's links began to fail", "5 nodes started"]);
+    assert_eq!(
+        texts(&mut run, 70_000),
+        ["eve's links recovered", "eve's links began to fail", "5 nodes started"]
+    );
 }
 
 #[test]
@@ -263,10 +288,26 @@ fn death_of_the_only_miner_is_one_problem_and_one_event() {
 fn watcher_names_both_nodes_with_one_key() {
     let mut run = Run::of_kind(RunKind::Watch, &NAMES[..2], 1_700_000_000);
     for node in 0..2 {
-        run.event(0, node, Event::Started { id: id(0), height: 0, tip: block(0), balance: 0, max_peers: 8, mining: Some(9) });
+        run.event(
+            0,
+            node,
+            Event::Started {
+                id: id(0),
+                height: 0,
+                tip: block(0),
+                balance: 0,
+                max_peers: 8,
+                mining: Some(9),
+            },
+        );
     }
     assert_eq!(headlines(&look(&mut run, 10_000)), ["ann and ben have the same key"]);
-    assert!(Assessment::new(&look(&mut run, 10_000)).status().text.starts_with("two nodes have the same key"));
+    assert!(
+        Assessment::new(&look(&mut run, 10_000))
+            .status()
+            .text
+            .starts_with("two nodes have the same key")
+    );
 
     run.started(11_000, 1, 0);
     run.connect(12_000, 1, 0, 1);
@@ -279,12 +320,27 @@ fn watcher_names_both_nodes_with_one_key() {
 fn duplicate_key_explains_a_node_for_as_long_as_it_is_alone() {
     let mut run = Run::of_kind(RunKind::Node, &["ann"], 1_700_000_000);
     run.started(0, 0, 0);
-    run.event(1_000, 0, Event::Warning { text: "duplicate node key: another node with this node's key runs at ::1".to_owned() });
-    assert_eq!(headlines(&look(&mut run, 3_600_000)), ["ann has no peers, because another node has its key"]);
+    run.event(
+        1_000,
+        0,
+        Event::Warning {
+            text: "duplicate node key: another node with this node's key runs at ::1".to_owned(),
+        },
+    );
+    assert_eq!(
+        headlines(&look(&mut run, 3_600_000)),
+        ["ann has no peers, because another node has its key"]
+    );
 
     let mut run = Run::of_kind(RunKind::Node, &["ann"], 1_700_000_000);
     run.started(0, 0, 0);
-    run.event(1_000, 0, Event::Warning { text: "duplicate node key: another node with this node's key runs at ::1".to_owned() });
+    run.event(
+        1_000,
+        0,
+        Event::Warning {
+            text: "duplicate node key: another node with this node's key runs at ::1".to_owned(),
+        },
+    );
     run.connect_end(20_000, 0, id(1), 1, Direction::Outbound);
     assert_eq!(headlines(&look(&mut run, 21_000)), [""; 0]);
 }
@@ -298,12 +354,19 @@ fn warning_is_only_listed_for_scripts() {
     assert_eq!(snapshot.problems[0].text, "ann, 1 s ago: a message is too long to be sent");
 }
 
-/// Whether `ann` is in a crash loop at a time, if its runs have ended in these ways every ten seconds.
+/// Whether `ann` is in a crash loop at a time, if its runs have ended in these ways every ten
+/// seconds.
 fn keeps_crashing(ends: &[Happening], millis: u64) -> bool {
     let mut run = Run::of_kind(RunKind::Node, &["ann"], 1_700_000_000);
     run.started(0, 0, 0);
     for (at, what) in (10_000..).step_by(10_000).zip(ends.iter().cloned()) {
-        run.apply(at, RunEvent::Incidents { node: 0, incidents: vec![Incident { at: run.now(at - 1), what }] });
+        run.apply(
+            at,
+            RunEvent::Incidents {
+                node: 0,
+                incidents: vec![Incident { at: run.now(at - 1), what }],
+            },
+        );
         run.started(at, 0, 0);
     }
     headlines(&look(&mut run, millis)).contains(&"ann keeps crashing".to_owned())
@@ -349,15 +412,22 @@ fn nodes_get_five_seconds_to_find_each_other_after_a_fault() {
 
 #[test]
 fn only_an_address_that_does_not_answer_may_have_no_node() {
-    let advice =
-        [(DialError::Refused, "Is that node running?"), (DialError::TimedOut, "Is that node running?"), (DialError::Full, "")];
+    let advice = [
+        (DialError::Refused, "Is that node running?"),
+        (DialError::TimedOut, "Is that node running?"),
+        (DialError::Full, ""),
+    ];
     for (reason, advice) in advice {
         let mut run = Run::of_kind(RunKind::Node, &["ann"], 1_700_000_000);
         run.started(0, 0, 0);
         run.event(
             100,
             0,
-            Event::DialFailed { address: ([127, 0, 0, 1], 8_080).into(), reason, retry_in: Duration::from_secs(9) },
+            Event::DialFailed {
+                address: ([127, 0, 0, 1], 8_080).into(),
+                reason,
+                retry_in: Duration::from_secs(9),
+            },
         );
 
         let snapshot = look(&mut run, 6_000);

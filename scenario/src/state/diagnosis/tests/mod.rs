@@ -4,8 +4,9 @@ use super::agreement::names;
 use super::progress::MIN_RUN_LAG;
 use super::*;
 use crate::state::model::{
-    Ban, BlockLine, BlockPlace, ChainBlock, Clock, FaultKind, Fork, Link, LinkEnd, Load, Mining, NodeState, Outbox, Peer,
-    ProblemKind, ReputationChange, RunKind, Severity, Stall, Subject, Sync, SyncPhase,
+    Ban, BlockLine, BlockPlace, ChainBlock, Clock, FaultKind, Fork, Link, LinkEnd, Load, Mining,
+    NodeState, Outbox, Peer, ProblemKind, ReputationChange, RunKind, Severity, Stall, Subject,
+    Sync, SyncPhase,
 };
 use crate::testing::snapshots;
 
@@ -17,8 +18,10 @@ fn seconds(value: u64) -> Duration {
 
 /// Four healthy nodes in a ring.
 fn healthy() -> Snapshot {
-    let mut snapshot =
-        Snapshot { clock: Clock { elapsed: seconds(NOW), speed_percent: 100, ..Clock::default() }, ..Snapshot::default() };
+    let mut snapshot = Snapshot {
+        clock: Clock { elapsed: seconds(NOW), speed_percent: 100, ..Clock::default() },
+        ..Snapshot::default()
+    };
     for index in 0..4_u32 {
         let peers = [1, 3].map(|by| (index + by) % 4).map(|to| Peer {
             connection: u64::from(index * 10 + to),
@@ -56,7 +59,12 @@ fn healthy() -> Snapshot {
         });
     }
     for (from, to) in [(0, 1), (0, 3), (1, 2), (2, 3)] {
-        snapshot.links.push(Link { from, to: LinkEnd::Node(to), rtt: Some(Duration::from_millis(20)), ..Link::default() });
+        snapshot.links.push(Link {
+            from,
+            to: LinkEnd::Node(to),
+            rtt: Some(Duration::from_millis(20)),
+            ..Link::default()
+        });
     }
     snapshot
 }
@@ -76,7 +84,12 @@ fn assert_no_problems(snapshot: &Snapshot) {
 
 /// What the dashboard lists.
 fn headlines(snapshot: &Snapshot) -> Vec<String> {
-    examine(snapshot, None).assessment.problems().iter().map(|group| group.headline.clone()).collect()
+    examine(snapshot, None)
+        .assessment
+        .problems()
+        .iter()
+        .map(|group| group.headline.clone())
+        .collect()
 }
 
 #[test]
@@ -90,15 +103,20 @@ fn healthy_network_has_no_problems() {
 fn node_down_is_reported_with_its_reason() {
     let mut snapshot = healthy();
     let node = &mut snapshot.nodes[2];
-    (node.state, node.state_since, node.reason) = (NodeState::Down, seconds(NOW - 12), Some("killed manually".into()));
+    (node.state, node.state_since, node.reason) =
+        (NodeState::Down, seconds(NOW - 12), Some("killed manually".into()));
     node.peers.clear();
     let found = problem(&snapshot);
-    assert_eq!((found.kind, found.severity, found.subject), (ProblemKind::NodeDown, Severity::Critical, Subject::Node(2)));
+    assert_eq!(
+        (found.kind, found.severity, found.subject),
+        (ProblemKind::NodeDown, Severity::Critical, Subject::Node(2))
+    );
     assert!(found.text.starts_with("n2 is down (killed manually)"), "{}", found.text);
     assert_eq!(health(&snapshot), (Some(Severity::Critical), "DEGRADED 1 down".to_owned()));
     assert_eq!(headlines(&snapshot), ["n2 is down"]);
 
-    snapshot.faults = vec![snapshots::fault(3, FaultKind::Kill, &[0, 2], "", NOW - 12, Some(NOW + 17))];
+    snapshot.faults =
+        vec![snapshots::fault(3, FaultKind::Kill, &[0, 2], "", NOW - 12, Some(NOW + 17))];
     assert_eq!(headlines(&snapshot), [""; 0], "the user has asked for it");
     assert_eq!(problem(&snapshot).kind, ProblemKind::NodeDown, "scripts are still told");
     assert_eq!(health(&snapshot).1, "DEGRADED 1 down");
@@ -115,13 +133,23 @@ fn half_of_the_nodes_down_is_critical() {
 #[test]
 fn missed_expectations_are_reported() {
     let mut snapshot = healthy();
-    let line = |verdict| ExpectationLine { text: "the height is at least 3".into(), verdict, measured: "2, n1".into() };
+    let line = |verdict| ExpectationLine {
+        text: "the height is at least 3".into(),
+        verdict,
+        measured: "2, n1".into(),
+    };
     snapshot.expectations = vec![line(Verdict::Pending), line(Verdict::Met)];
     assert_no_problems(&snapshot);
     snapshot.expectations.push(line(Verdict::Missed));
     let found = problem(&snapshot);
-    assert_eq!((found.kind, found.severity), (ProblemKind::ExpectationMissed(2), Severity::Warning));
-    assert_eq!(health(&snapshot), (Some(Severity::Warning), "DEGRADED 1 expectation missed".to_owned()));
+    assert_eq!(
+        (found.kind, found.severity),
+        (ProblemKind::ExpectationMissed(2), Severity::Warning)
+    );
+    assert_eq!(
+        health(&snapshot),
+        (Some(Severity::Warning), "DEGRADED 1 expectation missed".to_owned())
+    );
 }
 
 #[test]
@@ -131,7 +159,10 @@ fn health_counts_the_problems_that_are_listed() {
     snapshot.nodes[1].state = NodeState::Syncing;
     snapshot.nodes[1].sync.blocks_per_second = 10.0;
     let severities: Vec<_> = diagnose(&snapshot).iter().map(|problem| problem.severity).collect();
-    assert_eq!((severities, health(&snapshot).1), (vec![Severity::Warning, Severity::Notice], "DEGRADED 2 problems".to_owned()));
+    assert_eq!(
+        (severities, health(&snapshot).1),
+        (vec![Severity::Warning, Severity::Notice], "DEGRADED 2 problems".to_owned())
+    );
 }
 
 #[test]
@@ -251,9 +282,17 @@ fn deep_forks_are_critical_and_shallow_ones_are_not() {
 fn fork_is_more_than_two_blocks_at_once() {
     let fork = |lengths: [u64; 2], age: u64| {
         let mut snapshot = healthy();
-        let place = |height, place| ChainBlock { height, place, at: seconds(NOW - age), ..ChainBlock::default() };
-        snapshot.chain =
-            vec![place(100, BlockPlace::Shared), place(101, BlockPlace::Branch(0)), place(101, BlockPlace::Branch(1))];
+        let place = |height, place| ChainBlock {
+            height,
+            place,
+            at: seconds(NOW - age),
+            ..ChainBlock::default()
+        };
+        snapshot.chain = vec![
+            place(100, BlockPlace::Shared),
+            place(101, BlockPlace::Branch(0)),
+            place(101, BlockPlace::Branch(1)),
+        ];
         for (node, branch) in [(0, 0), (1, 1), (2, 1), (3, 0)] {
             snapshot.nodes[node].branch = Some(branch as u8);
             snapshot.nodes[node].height = 100 + lengths[branch];
@@ -268,8 +307,12 @@ fn fork_is_more_than_two_blocks_at_once() {
 #[test]
 fn first_blocks_on_both_sides_of_a_partition_are_a_fork() {
     let mut snapshot = partitioned();
-    let block =
-        |number| ChainBlock { height: 101, place: BlockPlace::Branch(number), at: seconds(NOW - 1), ..ChainBlock::default() };
+    let block = |number| ChainBlock {
+        height: 101,
+        place: BlockPlace::Branch(number),
+        at: seconds(NOW - 1),
+        ..ChainBlock::default()
+    };
     snapshot.chain = vec![block(0), block(1)];
     let mut health_with = |branches: [Option<u8>; 4]| {
         for (node, branch) in snapshot.nodes.iter_mut().zip(branches) {
@@ -277,7 +320,10 @@ fn first_blocks_on_both_sides_of_a_partition_are_a_fork() {
         }
         health(&snapshot).1
     };
-    assert_eq!(health_with([Some(0), Some(0), Some(1), Some(1)]), "SPLIT n0, n1 | n2, n3, fork since block 100");
+    assert_eq!(
+        health_with([Some(0), Some(0), Some(1), Some(1)]),
+        "SPLIT n0, n1 | n2, n3, fork since block 100"
+    );
     // The next block of their side decides.
     assert_eq!(health_with([Some(0), Some(1), None, None]), "SPLIT n0, n1 | n2, n3");
 }
@@ -300,9 +346,13 @@ fn fork_is_reported_while_both_branches_grow() {
 fn lagging_node_is_reported_with_the_state_of_its_peers() {
     let mut snapshot = healthy();
     let node = &mut snapshot.nodes[1];
-    (node.state, node.lag, node.height, node.state_since) = (NodeState::Lagging, 6, 94, seconds(NOW - 30));
+    (node.state, node.lag, node.height, node.state_since) =
+        (NodeState::Lagging, 6, 94, seconds(NOW - 30));
     let found = problem(&snapshot);
-    assert_eq!((found.kind, found.severity, found.subject), (ProblemKind::Lagging, Severity::Warning, Subject::Node(1)));
+    assert_eq!(
+        (found.kind, found.severity, found.subject),
+        (ProblemKind::Lagging, Severity::Warning, Subject::Node(1))
+    );
     assert!(found.text.ends_with("n1 is 6 blocks behind"), "{}", found.text);
     snapshot.nodes[1].peers[0].height = 94;
     assert!(problem(&snapshot).text.ends_with("behind"));
@@ -329,8 +379,13 @@ fn watcher_names_a_paused_download_and_not_how_long_it_has_seen_the_lag() {
 #[test]
 fn flood_is_reported_once() {
     let mut snapshot = healthy();
-    let flooder =
-        Peer { connection: 99, id: "ab".repeat(32), name: "dave".to_owned(), node: None, ..snapshot.nodes[0].peers[0].clone() };
+    let flooder = Peer {
+        connection: 99,
+        id: "ab".repeat(32),
+        name: "dave".to_owned(),
+        node: None,
+        ..snapshot.nodes[0].peers[0].clone()
+    };
     let flooder = Peer { message_rate: 1_500, ..flooder };
     for node in &mut snapshot.nodes {
         node.peers.push(flooder.clone());
@@ -357,7 +412,8 @@ fn paused_node_is_not_reported_as_lagging() {
 fn stalled_sync_is_a_warning() {
     let mut snapshot = healthy();
     let node = &mut snapshot.nodes[1];
-    (node.state, node.lag, node.height, node.state_since) = (NodeState::Syncing, 40, 60, seconds(NOW - 30));
+    (node.state, node.lag, node.height, node.state_since) =
+        (NodeState::Syncing, 40, 60, seconds(NOW - 30));
     node.tip_since = seconds(NOW - 15);
     node.sync = Sync {
         phase: SyncPhase::Blocks,
@@ -410,24 +466,41 @@ fn node_without_peers_is_reported_once() {
 #[test]
 fn bans_of_the_same_peer_are_reported_once() {
     let mut snapshot = healthy();
-    let ban =
-        Ban { name: "n1".into(), id: "1".into(), reason: "malformed frame".into(), until: seconds(NOW + 600), is_by_user: false };
+    let ban = Ban {
+        name: "n1".into(),
+        id: "1".into(),
+        reason: "malformed frame".into(),
+        until: seconds(NOW + 600),
+        is_by_user: false,
+    };
     for position in [0, 2, 3] {
         snapshot.nodes[position].bans.push(ban.clone());
     }
     let found = problem(&snapshot);
     assert_eq!(found.kind, ProblemKind::Banned("1".to_owned()));
-    assert!(found.text.starts_with("n0, n2 and n3 have banned n1 (malformed frame). The ban ends in 10m 00s"), "{}", found.text);
+    assert!(
+        found
+            .text
+            .starts_with("n0, n2 and n3 have banned n1 (malformed frame). The ban ends in 10m 00s"),
+        "{}",
+        found.text
+    );
     snapshot.clock.elapsed = seconds(NOW + 600);
-    assert!(diagnose(&snapshot).iter().all(|problem| !matches!(problem.kind, ProblemKind::Banned(_))));
+    assert!(
+        diagnose(&snapshot).iter().all(|problem| !matches!(problem.kind, ProblemKind::Banned(_)))
+    );
 }
 
 #[test]
 fn falling_reputation_is_reported_with_reasons() {
     let mut snapshot = healthy();
     let peer = &mut snapshot.nodes[0].peers[0];
-    let change =
-        |at: u64, delta: f64, reason: &str| ReputationChange { at: seconds(at), delta, value: 0.0, reason: reason.into() };
+    let change = |at: u64, delta: f64, reason: &str| ReputationChange {
+        at: seconds(at),
+        delta,
+        value: 0.0,
+        reason: reason.into(),
+    };
     peer.reputation = -28.0;
     peer.reputation_history = vec![
         change(NOW - 5, -12.0, "answered late"),
@@ -437,7 +510,10 @@ fn falling_reputation_is_reported_with_reasons() {
     let subject = Subject::Peer { node: 0, connection: peer.connection };
     let found = problem(&snapshot);
     assert_eq!((found.kind, found.subject), (ProblemKind::LowReputation, subject));
-    assert_eq!(found.text, "n1 is losing reputation for answering late (28 points at n0 in the last minute)");
+    assert_eq!(
+        found.text,
+        "n1 is losing reputation for answering late (28 points at n0 in the last minute)"
+    );
 
     snapshot.clock.elapsed = seconds(NOW + 4);
     assert_eq!(headlines(&snapshot), ["n1 is losing reputation for answering late"]);
@@ -445,7 +521,10 @@ fn falling_reputation_is_reported_with_reasons() {
     assert_eq!(headlines(&snapshot), [""; 0]);
     assert_eq!(health(&snapshot).0, Some(Severity::Warning), "scripts are told for a minute");
 
-    snapshot.nodes[0].peers[0].reputation_history.iter_mut().for_each(|change| change.at = seconds(NOW - 200));
+    snapshot.nodes[0].peers[0]
+        .reputation_history
+        .iter_mut()
+        .for_each(|change| change.at = seconds(NOW - 200));
     assert_no_problems(&snapshot);
 }
 
@@ -480,18 +559,31 @@ fn chain_of_a_protocol_is_not_told_to_mine() {
 
     snapshot.nodes[2].has_built_blocks = true;
     let text = problem(&snapshot).text;
-    assert!(text.contains("The protocol has built no new block") && !text.contains("mine"), "{text}");
+    assert!(
+        text.contains("The protocol has built no new block") && !text.contains("mine"),
+        "{text}"
+    );
 }
 
 #[test]
 fn stalled_chain_is_reported_with_its_cause() {
     let mut snapshot = healthy();
-    let stall = Stall { block_time: Duration::from_millis(3_879), hashes: Some(60_000), ahead: None };
-    snapshot.nodes.iter_mut().for_each(|node| (node.stall, node.tip_since) = (Some(stall), seconds(NOW - 120)));
+    let stall =
+        Stall { block_time: Duration::from_millis(3_879), hashes: Some(60_000), ahead: None };
+    snapshot
+        .nodes
+        .iter_mut()
+        .for_each(|node| (node.stall, node.tip_since) = (Some(stall), seconds(NOW - 120)));
     let found = problem(&snapshot);
     assert_eq!((found.kind, found.severity), (ProblemKind::ChainStalled, Severity::Warning));
     // Four nodes with 10 hashes per second each.
-    assert!(found.text.starts_with("There has been no new block for 2m 00s (the miners need 25m 00s for one"), "{}", found.text);
+    assert!(
+        found
+            .text
+            .starts_with("There has been no new block for 2m 00s (the miners need 25m 00s for one"),
+        "{}",
+        found.text
+    );
     assert_eq!(health(&snapshot).0, Some(Severity::Warning));
 
     let mut changed = snapshot.clone();
@@ -501,10 +593,16 @@ fn stalled_chain_is_reported_with_its_cause() {
         let mut snapshot = snapshot.clone();
         snapshot.external_peers.push(Default::default());
         let mining = Some(Mining { tries_per_second, difficulty: 1 });
-        snapshot.nodes.iter_mut().for_each(|node| (node.stall, node.mining) = (Some(stall), mining));
+        snapshot
+            .nodes
+            .iter_mut()
+            .for_each(|node| (node.stall, node.mining) = (Some(stall), mining));
         problem(&snapshot).text
     };
-    assert!(cause(Stall { ahead: Some(seconds(3_600)), ..stall }, 10).contains("1h 00m ahead of the clock"));
+    assert!(
+        cause(Stall { ahead: Some(seconds(3_600)), ..stall }, 10)
+            .contains("1h 00m ahead of the clock")
+    );
     assert!(cause(stall, 0).contains("Is any node mining?"));
     assert!(cause(Stall { hashes: None, ..stall }, 10).contains("Is any node mining?"));
 }
@@ -521,7 +619,10 @@ fn overloaded_machine_is_reported() {
     snapshot.links.iter_mut().for_each(|link| link.rtt = Some(seconds(3)));
     assert_eq!(problem(&snapshot).kind, ProblemKind::SlowLinks);
     let mut configured = snapshot.clone();
-    let delayed = rumormill_node::link::LinkConditions { latency: Duration::from_millis(1_500), ..Default::default() };
+    let delayed = rumormill_node::link::LinkConditions {
+        latency: Duration::from_millis(1_500),
+        ..Default::default()
+    };
     configured.links.iter_mut().for_each(|link| link.configured = Some((delayed, delayed)));
     assert_no_problems(&configured);
     snapshot.links[0].rtt = Some(Duration::from_millis(30));

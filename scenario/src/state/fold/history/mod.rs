@@ -1,11 +1,13 @@
 //! Lets somebody who begins to watch a node see what its own dashboard shows.
 //!
-//! Events alone cannot do that: counts, rates and reputations result from all events since the start. So a node sends a copy of its
-//! state, which the watcher moves to its own clock. The events before it only give the present state, for nodes of earlier versions
-//! and for programs that read them.
+//! Events alone cannot do that: counts, rates and reputations result from all events since the
+//! start. So a node sends a copy of its state, which the watcher moves to its own clock. The events
+//! before it only give the present state, for nodes of earlier versions and for programs that read
+//! them.
 //!
-//! A history is the serde form of the topics. It is read whole or not at all: without a required field or a known version, the watcher
-//! starts from the present and says so, rather than showing zeros.
+//! A history is the serde form of the topics. It is read whole or not at all: without a required
+//! field or a known version, the watcher starts from the present and says so, rather than showing
+//! zeros.
 
 mod version_1;
 
@@ -26,12 +28,14 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use serde_json::value::RawValue;
 
-/// Adding or removing an `Option` keeps the version. Any other change to the saved fields needs a new one, and an upgrade from this one.
+/// Adding or removing an `Option` keeps the version. Any other change to the saved fields needs a
+/// new one, and an upgrade from this one.
 const VERSION: u64 = 2;
 
 /// The state of a single node.
 ///
-/// It must not have a field named `view`. Watchers that only know version 1 look for the node's id there, and use no history without it.
+/// It must not have a field named `view`. Watchers that only know version 1 look for the node's id
+/// there, and use no history without it.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct History {
     version: u64,
@@ -51,7 +55,8 @@ pub(crate) struct History {
 }
 
 impl History {
-    /// Reads a history of any known version that arrives at `now`, without the log lines that are more verbose than `log_level`.
+    /// Reads a history of any known version that arrives at `now`, without the log lines that are
+    /// more verbose than `log_level`.
     pub(crate) fn read(saved: &Value, now: RunTime, log_level: LogLevel) -> Option<Self> {
         let mut saved = match saved.get("version") {
             None => version_1::upgrade(printable(saved)),
@@ -68,7 +73,8 @@ impl History {
 }
 
 impl Fold {
-    /// `None` unless this is the run of a single node, and JSON's `null` if the history is too large.
+    /// `None` unless this is the run of a single node, and JSON's `null` if the history is too
+    /// large.
     pub(crate) fn save(&self, now: Time) -> Option<Box<RawValue>> {
         if self.kind != RunKind::Node {
             return None;
@@ -80,7 +86,11 @@ impl Fold {
             taken_at: self.run_time(now),
             journal_clock: now,
             node: self.nodes.get(&0)?.clone(),
-            journal: self.journals.get(&0).map(|journal| journal.incidents().to_vec()).unwrap_or_default(),
+            journal: self
+                .journals
+                .get(&0)
+                .map(|journal| journal.incidents().to_vec())
+                .unwrap_or_default(),
             names: self.names.others(),
             has_streams: self.names.has_streams,
             blocks: self.tree.save(&mut room),
@@ -90,7 +100,9 @@ impl Fold {
             log: self.log.save(),
             traffic_totals: self.traffic_totals.clone(),
         };
-        let json = serde_json::value::to_raw_value(&history).ok().filter(|json| json.get().len() <= HISTORY_BYTES);
+        let json = serde_json::value::to_raw_value(&history)
+            .ok()
+            .filter(|json| json.get().len() <= HISTORY_BYTES);
         Some(json.unwrap_or_else(|| RawValue::NULL.to_owned()))
     }
 
@@ -101,7 +113,13 @@ impl Fold {
         }
     }
 
-    pub(crate) fn finish_attaching(&mut self, now: Time, index: u32, history: Option<History>, is_single: bool) {
+    pub(crate) fn finish_attaching(
+        &mut self,
+        now: Time,
+        index: u32,
+        history: Option<History>,
+        is_single: bool,
+    ) {
         if self.attaching.remove(&index).is_none() {
             return;
         }
@@ -111,7 +129,9 @@ impl Fold {
 
         let Some(node) = self.nodes.get_mut(&index) else { return };
         match history {
-            Some(history) if history.node.lifecycle.id() == node.lifecycle.id() => self.restore(now, index, history, is_single),
+            Some(history) if history.node.lifecycle.id() == node.lifecycle.id() => {
+                self.restore(now, index, history, is_single)
+            }
             _ => {
                 node.lifecycle.forget_past();
                 self.log.sort();
@@ -135,7 +155,8 @@ impl Fold {
         self.payment_count.recount();
         self.count_running();
 
-        let mut ids: Vec<NodeId> = self.nodes.values().filter_map(|node| node.lifecycle.id()).collect();
+        let mut ids: Vec<NodeId> =
+            self.nodes.values().filter_map(|node| node.lifecycle.id()).collect();
         for (id, name) in history.names {
             self.names.adopt(id, name);
             ids.push(id);
@@ -152,10 +173,14 @@ impl Fold {
     }
 
     fn sum_past_traffic(&mut self) {
-        let longest = self.nodes.values().map(|node| node.traffic.samples().len()).max().unwrap_or(0);
+        let longest =
+            self.nodes.values().map(|node| node.traffic.samples().len()).max().unwrap_or(0);
         self.traffic.clear();
         for seconds_ago in (0..longest).rev() {
-            let samples = self.nodes.values().filter_map(|node| node.traffic.samples().iter().nth_back(seconds_ago));
+            let samples = self
+                .nodes
+                .values()
+                .filter_map(|node| node.traffic.samples().iter().nth_back(seconds_ago));
             self.traffic.push(sum_traffic(samples.copied()));
         }
     }
@@ -166,7 +191,9 @@ fn printable(value: &Value) -> Value {
     match value {
         Value::String(text) => sanitize(text).into(),
         Value::Array(items) => items.iter().map(printable).collect(),
-        Value::Object(fields) => fields.iter().map(|(name, value)| (sanitize(name), printable(value))).collect(),
+        Value::Object(fields) => {
+            fields.iter().map(|(name, value)| (sanitize(name), printable(value))).collect()
+        }
         other => other.clone(),
     }
 }

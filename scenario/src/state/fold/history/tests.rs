@@ -1,6 +1,8 @@
 use super::*;
 use crate::state::limits::HISTORY_LOG_BYTES;
-use crate::state::model::{Direction, NodeState, PaymentStatus, Relay, RelayKind, Snapshot, Transfer};
+use crate::state::model::{
+    Direction, NodeState, PaymentStatus, Relay, RelayKind, Snapshot, Transfer,
+};
 use crate::state::{Happening, RunEvent};
 use crate::testing::run::{Run, block, id, transaction};
 use rumormill_node::chain::ChainId;
@@ -8,7 +10,8 @@ use rumormill_node::proto::Event;
 use rumormill_node::proto::{BanReason, ConnectionId, Misbehavior, ReputationReason};
 use std::time::Duration;
 
-/// When the nodes start, in seconds. Their watchers count from the same moment here, although they begin later.
+/// When the nodes start, in seconds. Their watchers count from the same moment here, although they
+/// begin later.
 const START: u64 = 1_700_000_000;
 
 fn node() -> Run {
@@ -22,7 +25,8 @@ fn watcher(names: &[&str], second: u64) -> Run {
     Run { start: START * 1_000_000, ..Run::of_kind(RunKind::Watch, names, START + second) }
 }
 
-/// A second of a busy node: a block every four seconds, payments, a restless peer, and now and then a reorg and a ban.
+/// A second of a busy node: a block every four seconds, payments, a restless peer, and now and then
+/// a reorg and a ban.
 fn live(run: &mut Run, second: u64) {
     live_with(run, second, 5);
 }
@@ -32,16 +36,32 @@ fn live_with(run: &mut Run, second: u64, payments: u64) {
     let (at, visitor) = (second * 1_000, 8 + (second / 10 % 2_000) as u32);
     run.traffic(at, 0, &[(1, second * 700)]);
     for number in second * payments..(second + 1) * payments {
-        let transfer =
-            Transfer { chain: ChainId(1), from: id(7).account(), to: id(0).account(), amount: 900, fee: 1, nonce: number };
+        let transfer = Transfer {
+            chain: ChainId(1),
+            from: id(7).account(),
+            to: id(0).account(),
+            amount: 900,
+            fee: 1,
+            nonce: number,
+        };
         let (id, status, age) = (transaction(number), PaymentStatus::Pending, Duration::ZERO);
-        run.event(at, 0, Event::Payment { id, transfer, status, is_kept: false, is_received: true, age });
+        run.event(
+            at,
+            0,
+            Event::Payment { id, transfer, status, is_kept: false, is_received: true, age },
+        );
         run.event(at, 0, Event::TransactionAccepted { id, from: Some(ConnectionId(1)) });
     }
     if second.is_multiple_of(4) {
         run.received(at, 0, second / 4, second / 4, (7, 1));
-        let transfer =
-            Transfer { chain: ChainId(1), from: id(7).account(), to: id(0).account(), amount: 9, fee: 1, nonce: second };
+        let transfer = Transfer {
+            chain: ChainId(1),
+            from: id(7).account(),
+            to: id(0).account(),
+            amount: 9,
+            fee: 1,
+            nonce: second,
+        };
         run.event(at, 0, Event::Transfers { id: block(second / 4), transfers: vec![transfer; 20] });
     }
     match second % 10 {
@@ -51,7 +71,13 @@ fn live_with(run: &mut Run, second: u64, payments: u64) {
             run.event(
                 at,
                 0,
-                Event::Reputation { connection: ConnectionId(second - 1), peer: id(visitor), delta: -900, value: -900, reason },
+                Event::Reputation {
+                    connection: ConnectionId(second - 1),
+                    peer: id(visitor),
+                    delta: -900,
+                    value: -900,
+                    reason,
+                },
             );
         }
         5 => run.disconnect(at, 0, visitor, second - 4),
@@ -59,7 +85,11 @@ fn live_with(run: &mut Run, second: u64, payments: u64) {
     }
     if second % 60 == 8 {
         let (tip, time) = (block(second / 4), Duration::from_secs(600));
-        run.event(at, 0, Event::Reorg { depth: 2, fork_height: second / 4 - 2, old_tip: tip, new_tip: tip });
+        run.event(
+            at,
+            0,
+            Event::Reorg { depth: 2, fork_height: second / 4 - 2, old_tip: tip, new_tip: tip },
+        );
         run.event(at, 0, Event::Banned { peer: id(visitor), reason: BanReason::UserRequest, time });
     }
 }
@@ -90,9 +120,19 @@ fn watcher_goes_on_as_the_node_does() {
         [&mut node, &mut watcher].into_iter().for_each(|run| live(run, second));
     }
     let (own, watched) = (node.snapshot(215_000), watcher.snapshot(215_000));
-    assert_eq!((&own.nodes[0].traffic, own.totals, texts(&own)), (&watched.nodes[0].traffic, watched.totals, texts(&watched)));
-    let counts =
-        |it: &Snapshot| (it.nodes[0].blocks_received, it.nodes[0].reorgs, it.relays.len(), it.payments.len(), it.logs.len());
+    assert_eq!(
+        (&own.nodes[0].traffic, own.totals, texts(&own)),
+        (&watched.nodes[0].traffic, watched.totals, texts(&watched))
+    );
+    let counts = |it: &Snapshot| {
+        (
+            it.nodes[0].blocks_received,
+            it.nodes[0].reorgs,
+            it.relays.len(),
+            it.payments.len(),
+            it.logs.len(),
+        )
+    };
     assert_eq!(counts(&own), counts(&watched));
     assert_eq!(watched.clock.elapsed - watched.nodes[0].started_at, Duration::from_secs(215));
     assert_eq!(watched.clock.position(), Duration::from_secs(15));
@@ -106,7 +146,11 @@ fn node_without_a_history_has_its_ages_and_no_traffic_that_never_flowed() {
     let snapshot = watcher.snapshot(601_000);
     let node = &snapshot.nodes[0];
     assert_eq!(node.traffic.iter().map(|sample| sample.bytes_in).collect::<Vec<_>>(), [700]);
-    assert_eq!([node.started_at, node.peers[0].connected_at].map(|at| (snapshot.clock.elapsed - at).as_secs()), [601; 2]);
+    assert_eq!(
+        [node.started_at, node.peers[0].connected_at]
+            .map(|at| (snapshot.clock.elapsed - at).as_secs()),
+        [601; 2]
+    );
     assert!(node.lacks_history && snapshot.relays.is_empty());
 }
 
@@ -117,11 +161,18 @@ fn watcher_that_returns_counts_nothing_twice() {
     let before = watcher.snapshot(600_000);
     watcher.apply(603_500, RunEvent::Silent { node: 0, reason: "no answer".to_owned() });
     let silent = watcher.snapshot(604_000);
-    assert!(silent.nodes[0].is_silent && silent.problems[0].text == "alice hasn't answered for 4 s", "{:?}", silent.problems);
+    assert!(
+        silent.nodes[0].is_silent && silent.problems[0].text == "alice hasn't answered for 4 s",
+        "{:?}",
+        silent.problems
+    );
     attach(&mut watcher, 620, 0, Value::Null);
     let after = watcher.snapshot(620_000);
     assert_eq!(texts(&after), ["started", ":8007 joined", "did not answer for 20 s"]);
-    assert_eq!((after.totals, after.logs.len(), after.nodes[0].state), (before.totals, before.logs.len() + 1, NodeState::Ok));
+    assert_eq!(
+        (after.totals, after.logs.len(), after.nodes[0].state),
+        (before.totals, before.logs.len() + 1, NodeState::Ok)
+    );
 }
 
 #[test]
@@ -129,10 +180,17 @@ fn events_of_several_nodes_are_listed_in_the_order_in_which_they_happened() {
     let mut watcher = watcher(&["alice", "bob", "carol"], 300);
     for index in 0..3 {
         let mut node = Run::of_kind(RunKind::Node, &["own"], START);
-        let start = Event::Started { id: id(index), height: 0, tip: block(0), balance: 0, max_peers: 8, mining: None };
+        let start = Event::Started {
+            id: id(index),
+            height: 0,
+            tip: block(0),
+            balance: 0,
+            max_peers: 8,
+            mining: None,
+        };
         if index == 2 {
-            let earlier =
-                [(0, Happening::Started), (99_000, Happening::Crashed)].map(|(at, what)| Incident { at: node.now(at), what });
+            let earlier = [(0, Happening::Started), (99_000, Happening::Crashed)]
+                .map(|(at, what)| Incident { at: node.now(at), what });
             node.apply(0, RunEvent::Incidents { node: 0, incidents: earlier.into() });
             node.event(184_000, 0, start);
         } else {
@@ -151,7 +209,14 @@ fn events_of_several_nodes_are_listed_in_the_order_in_which_they_happened() {
         "carol started again after 1m 25s",
     ];
     assert_eq!(texts(&snapshot), expected);
-    assert_eq!(snapshot.nodes.iter().map(|node| node.record.as_ref().unwrap().restarts).collect::<Vec<_>>(), [0, 0, 1]);
+    assert_eq!(
+        snapshot
+            .nodes
+            .iter()
+            .map(|node| node.record.as_ref().unwrap().restarts)
+            .collect::<Vec<_>>(),
+        [0, 0, 1]
+    );
 }
 
 #[test]
@@ -184,7 +249,10 @@ fn block_of_a_miner_that_is_not_watched_has_no_time_and_a_gap_in_its_path() {
     watcher.body(2_003, 1, 2, 2, (0, 1));
     watcher.mined(2_000, 0, 2, 2);
     let snapshot = watcher.snapshot(3_000);
-    let [own, other] = &snapshot.relays.iter().filter(|relay| relay.kind == RelayKind::Block).collect::<Vec<_>>()[..] else {
+    let [own, other] =
+        &snapshot.relays.iter().filter(|relay| relay.kind == RelayKind::Block).collect::<Vec<_>>()
+            [..]
+    else {
         panic!()
     };
     assert_eq!(other.path, [id(9).short().as_str(), Relay::GAP, &id(7).short(), "alice", "bob"]);
@@ -205,11 +273,15 @@ fn history_of_a_day_is_as_small_as_that_of_an_hour() {
     assert!(day < hours * 5 / 4 && day < 3 << 20, "{hours} bytes, then {day}");
 }
 
-/// Calls `visit` with the path of each number and text, in the first and the last item of each list.
+/// Calls `visit` with the path of each number and text, in the first and the last item of each
+/// list.
 fn leaves(value: &Value, path: &str, visit: &mut dyn FnMut(&str, &Value)) {
     match value {
         Value::Array(items) => {
-            let ends = items.iter().enumerate().filter(|(position, _)| [0, items.len() - 1].contains(position));
+            let ends = items
+                .iter()
+                .enumerate()
+                .filter(|(position, _)| [0, items.len() - 1].contains(position));
             ends.for_each(|(position, item)| leaves(item, &format!("{path}/{position}"), visit));
         }
         Value::Object(fields) => {
@@ -232,8 +304,11 @@ fn history_can_contain_anything() {
     (1..=12).for_each(|second| live_with(&mut node, second, 1));
     let good = history(&mut node, 12);
     leaves(&good, "", &mut |path, leaf| {
-        let odd: Vec<Value> =
-            if leaf.is_string() { vec!["\u{1b}[2J".into()] } else { vec![0.into(), u32::MAX.into(), u64::MAX.into()] };
+        let odd: Vec<Value> = if leaf.is_string() {
+            vec!["\u{1b}[2J".into()]
+        } else {
+            vec![0.into(), u32::MAX.into(), u64::MAX.into()]
+        };
         for value in odd {
             let (mut history, mut watcher) = (good.clone(), watcher(&["alice"], 12));
             *history.pointer_mut(path).unwrap() = value;
@@ -248,19 +323,36 @@ fn history_can_contain_anything() {
 #[test]
 fn history_is_limited_in_bytes() {
     let mut node = node();
-    for (letter, length) in [("a", HISTORY_LOG_BYTES / 2 + 1), ("b", HISTORY_LOG_BYTES / 2), ("c", HISTORY_LOG_BYTES + 1)] {
-        node.run_state.log(node.now(1_000), crate::state::model::LogLevel::Info, Some(0), "test", &letter.repeat(length));
+    for (letter, length) in [
+        ("a", HISTORY_LOG_BYTES / 2 + 1),
+        ("b", HISTORY_LOG_BYTES / 2),
+        ("c", HISTORY_LOG_BYTES + 1),
+    ] {
+        node.run_state.log(
+            node.now(1_000),
+            crate::state::model::LogLevel::Info,
+            Some(0),
+            "test",
+            &letter.repeat(length),
+        );
     }
     let mut watcher = watcher(&["alice"], 2);
     attach(&mut watcher, 2, 0, history(&mut node, 2));
     let logs = watcher.snapshot(2_000).logs.clone();
-    assert_eq!(logs.iter().filter(|line| line.target == "test").map(|line| &line.text[..1]).collect::<String>(), "b");
+    assert_eq!(
+        logs.iter()
+            .filter(|line| line.target == "test")
+            .map(|line| &line.text[..1])
+            .collect::<String>(),
+        "b"
+    );
 
     node.event(3_000, 0, Event::Warning { text: "x".repeat(HISTORY_BYTES) });
     assert!(history(&mut node, 3).is_null());
 }
 
-/// The history of a node that starts a day into its run, so that its timestamps are larger than any of its durations.
+/// The history of a node that starts a day into its run, so that its timestamps are larger than any
+/// of its durations.
 fn late_history() -> Value {
     const DAY: u64 = 86_400;
     let at = (DAY + 12) * 1_000;
@@ -282,25 +374,33 @@ fn no_timestamp_is_saved_as_a_plain_duration() {
     let mut timestamps = 0;
     leaves(&late_history(), "", &mut |path, leaf| {
         if path.ends_with("/secs") && leaf.as_u64() > Some(3_600) {
-            assert!(path.ends_with("/run_time/secs"), "{path} isn't moved to a watcher's clock: make it a RunTime");
+            assert!(
+                path.ends_with("/run_time/secs"),
+                "{path} isn't moved to a watcher's clock: make it a RunTime"
+            );
             timestamps += 1;
         }
     });
     assert!(timestamps > 20, "{timestamps}");
 }
 
-/// Nodes and watchers of different releases exchange these fields. Read the rule at [`VERSION`] before you approve a change.
+/// Nodes and watchers of different releases exchange these fields. Read the rule at [`VERSION`]
+/// before you approve a change.
 #[test]
 fn saved_fields_belong_to_a_version() {
-    let mut objects = std::collections::BTreeMap::<String, std::collections::BTreeSet<String>>::new();
+    let mut objects =
+        std::collections::BTreeMap::<String, std::collections::BTreeSet<String>>::new();
     leaves(&late_history(), "", &mut |path, _| {
         let path = path.replace("/run_time", "@").replace("/secs", "").replace("/nanos", "");
-        let mut names: Vec<_> = path.split('/').filter(|name| !name.contains(char::is_numeric)).collect();
+        let mut names: Vec<_> =
+            path.split('/').filter(|name| !name.contains(char::is_numeric)).collect();
         let field = names.pop().unwrap().to_owned();
         objects.entry(names.join("/")).or_default().insert(field);
     });
-    let lines: Vec<_> =
-        objects.into_iter().map(|(path, fields)| format!("{path}/ {}", Vec::from_iter(fields).join(" "))).collect();
+    let lines: Vec<_> = objects
+        .into_iter()
+        .map(|(path, fields)| format!("{path}/ {}", Vec::from_iter(fields).join(" ")))
+        .collect();
     insta::assert_snapshot!(format!("version_{VERSION}"), lines.join("\n"));
 }
 
@@ -312,9 +412,12 @@ fn history_that_cannot_be_read_whole_is_not_used() {
     newer["version"] = (VERSION + 1).into();
     let mut incomplete = good.clone();
     incomplete["node"]["chain"].as_object_mut().unwrap().remove("blocks_mined").unwrap();
-    let incomplete_version_1 = serde_json::json!({ "now": [Duration::ZERO, 0], "view": { "id": id(0) } });
+    let incomplete_version_1 =
+        serde_json::json!({ "now": [Duration::ZERO, 0], "view": { "id": id(0) } });
 
-    for (history, is_used) in [(good, true), (newer, false), (incomplete, false), (incomplete_version_1, false)] {
+    for (history, is_used) in
+        [(good, true), (newer, false), (incomplete, false), (incomplete_version_1, false)]
+    {
         let mut watcher = watcher(&["alice"], 1);
         attach(&mut watcher, 1, 0, history);
         assert_eq!(watcher.snapshot(1_000).nodes[0].lacks_history, !is_used);
@@ -326,8 +429,20 @@ fn watcher_gets_the_count_of_unlisted_bans() {
     let mut node = node();
     let time = Duration::from_secs(60);
     for number in 0..=u8::MAX {
-        node.event(0, 0, Event::Banned { peer: id(number.into()), reason: BanReason::UserRequest, time });
-        node.event(0, 0, Event::AddressBanned { address: [192, 0, 2, number].into(), reason: BanReason::UserRequest, time });
+        node.event(
+            0,
+            0,
+            Event::Banned { peer: id(number.into()), reason: BanReason::UserRequest, time },
+        );
+        node.event(
+            0,
+            0,
+            Event::AddressBanned {
+                address: [192, 0, 2, number].into(),
+                reason: BanReason::UserRequest,
+                time,
+            },
+        );
     }
     let mut watcher = watcher(&["alice"], 1);
     attach(&mut watcher, 1, 0, history(&mut node, 1));

@@ -1,11 +1,13 @@
 //! Upgrades a history of version 1, which has no `version` field, to version 2.
 //!
-//! Version 1 keeps most facts about a node in one large object, and most of them have the same names in version 2. So each topic gets a
-//! copy of that object, with the fields that differ, and ignores the rest. If a required field is missing, the reader rejects the result.
+//! Version 1 keeps most facts about a node in one large object, and most of them have the same
+//! names in version 2. So each topic gets a copy of that object, with the fields that differ, and
+//! ignores the rest. If a required field is missing, the reader rejects the result.
 
 use serde_json::{Value, json};
 
-/// The fields whose durations are timestamps. Those in tuples are marked where the tuples are upgraded.
+/// The fields whose durations are timestamps. Those in tuples are marked where the tuples are
+/// upgraded.
 const TIMESTAMPS: [&str; 14] = [
     "alone_since",
     "at",
@@ -89,13 +91,17 @@ fn by_connection(connections: &Value, upgrade: fn(&Value) -> Value) -> Value {
 
 fn connection(old: &Value) -> Value {
     let peer = &old["peer"];
-    let facts = with(peer, json!({ "mined": old["mined"], "drops": map(&peer["drops"], drop_count) }));
+    let facts =
+        with(peer, json!({ "mined": old["mined"], "drops": map(&peer["drops"], drop_count) }));
     with(peer, json!({ "facts": facts, "reputation": reputation(&peer["reputation_history"]) }))
 }
 
 fn reputation(changes: &Value) -> Value {
     let changes = map(changes, |change| {
-        with(change, json!({ "delta": hundredths(&change["delta"]), "value": hundredths(&change["value"]) }))
+        with(
+            change,
+            json!({ "delta": hundredths(&change["delta"]), "value": hundredths(&change["value"]) }),
+        )
     });
     json!({ "changes": changes, "unlisted": [] })
 }
@@ -131,8 +137,10 @@ fn progress(old: &Value) -> Value {
 
 fn link_traffic(old: &Value) -> Value {
     let peer = &old["peer"];
-    let samples =
-        map(&old["losses"]["samples"], |sample| json!([timestamp(&sample[0]), { "sent": sample[1], "lost": sample[2] }]));
+    let samples = map(
+        &old["losses"]["samples"],
+        |sample| json!([timestamp(&sample[0]), { "sent": sample[1], "lost": sample[2] }]),
+    );
     let fields = json!({
         "total": {
             "bytes_in": peer["bytes"][0],
@@ -149,7 +157,8 @@ fn link_traffic(old: &Value) -> Value {
 
 fn block(line: &Value, id: &Value, parent: &Value) -> Value {
     let miner = json!({ "id": line["miner_id"], "name": line["miner"] });
-    let block = with(line, json!({ "id": id, "parent": parent, "short_id": line["id"], "miner": miner }));
+    let block =
+        with(line, json!({ "id": id, "parent": parent, "short_id": line["id"], "miner": miner }));
     with(line, json!({ "block": block }))
 }
 
@@ -168,8 +177,12 @@ fn reorg(old: &Value) -> Value {
 }
 
 fn branch(old: &Value) -> Value {
-    // A branch without blocks has only a short id. With leading zeros, it is an id that is shown the same way.
-    let id = old["blocks"][0]["hashes"][0].as_str().or(old["id"].as_str()).map(|id| format!("{id:0>64}"));
+    // A branch without blocks has only a short id. With leading zeros, it is an id that is shown
+    // the same way.
+    let id = old["blocks"][0]["hashes"][0]
+        .as_str()
+        .or(old["id"].as_str())
+        .map(|id| format!("{id:0>64}"));
     with(old, json!({ "id": id, "blocks": map(&old["blocks"], tree_block) }))
 }
 
@@ -200,7 +213,9 @@ fn payments(old: &Value) -> Value {
     let Some(payments) = old.as_array() else { return Value::Null };
     let numbered = payments.iter().rev().zip(1..);
     let listed: Value = numbered
-        .map(|(payment, number)| (payment["id"].as_str().unwrap_or_default(), with(payment, json!({ "number": number }))))
+        .map(|(payment, number)| {
+            (payment["id"].as_str().unwrap_or_default(), with(payment, json!({ "number": number })))
+        })
         .collect();
     json!({ "listed": listed, "last_number": payments.len(), "unlisted_reversals": {} })
 }

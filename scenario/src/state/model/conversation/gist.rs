@@ -1,4 +1,5 @@
-//! What a frame is about. It is worked out once, and worded whenever more names and heights may be known.
+//! What a frame is about. It is worked out once, and worded whenever more names and heights may be
+//! known.
 
 use crate::values::format;
 use rumormill_node::capture::Frame;
@@ -17,7 +18,8 @@ const INCIDENTAL: [&str; 5] = ["answer", "key", "nonce", "receipt", "time"];
 pub(super) struct Gist {
     pub(super) kind: Option<MessageKind>,
     pub(super) subject: Subject,
-    /// The length of a list that goes with a block, as in `40 transactions`, or that the message is no answer.
+    /// The length of a list that goes with a block, as in `40 transactions`, or that the message is
+    /// no answer.
     pub(super) detail: Option<String>,
     /// Blocks whose heights it reveals.
     pub(super) heights: Vec<(BlockId, u64)>,
@@ -47,7 +49,11 @@ impl Gist {
         let list = outer(fields).find_map(count);
 
         let (subject, detail) = match subject(fields) {
-            Some(subject @ (Subject::Blocks(..) | Subject::Block(_))) if !begins_with_list(fields) => (subject, list),
+            Some(subject @ (Subject::Blocks(..) | Subject::Block(_)))
+                if !begins_with_list(fields) =>
+            {
+                (subject, list)
+            }
             Some(subject) => (subject, None),
             None => (Subject::Other(list.unwrap_or_else(|| quote(fields))), None),
         };
@@ -63,7 +69,9 @@ fn outer(fields: &[Field]) -> impl Iterator<Item = &Field> {
 
 /// Whether the message says that it answers no request, although others of its kind do.
 fn is_unasked(fields: &[Field]) -> bool {
-    fields.iter().any(|field| field.name == "answer" && matches!(&field.value, Value::Word(word) if word == "false"))
+    fields.iter().any(|field| {
+        field.name == "answer" && matches!(&field.value, Value::Word(word) if word == "false")
+    })
 }
 
 fn begins_with_list(fields: &[Field]) -> bool {
@@ -86,9 +94,13 @@ fn subject(fields: &[Field]) -> Option<Subject> {
             }
             (Value::Block(id), Some(_)) if field.depth == 1 => return Some(Subject::After(*id)),
             // An id of zeros stands for no block.
-            (Value::Block(id), None) if field.depth == 0 && *id != BlockId::default() => return Some(Subject::Block(*id)),
+            (Value::Block(id), None) if field.depth == 0 && *id != BlockId::default() => {
+                return Some(Subject::Block(*id));
+            }
             (Value::Transfer(transfer), Some(1)) => return Some(Subject::Payment(*transfer)),
-            (Value::Number(height), None) if field.name == "height" => return Some(Subject::Other(format!("height {height}"))),
+            (Value::Number(height), None) if field.name == "height" => {
+                return Some(Subject::Other(format!("height {height}")));
+            }
             _ => {}
         }
     }

@@ -1,7 +1,8 @@
 //! The captured messages between a node and one of its peers, and the texts that explain them.
 //!
-//! `gist` sums a frame up, `texts` words frames, their fields and notes, and `rows` arranges all that as a sequence diagram. The texts go
-//! by the types of the fields that the node's table of messages declares, so a new kind of message needs nothing here.
+//! `gist` sums a frame up, `texts` words frames, their fields and notes, and `rows` arranges all
+//! that as a sequence diagram. The texts go by the types of the fields that the node's table of
+//! messages declares, so a new kind of message needs nothing here.
 
 mod gist;
 mod rows;
@@ -68,14 +69,17 @@ impl ConversationLine {
         self.gist.kind.map_or("unknown", MessageKind::name)
     }
 
-    /// Its kind in statistics and filters, where a variant counts as its main kind: `pong` for `tip-pong`.
+    /// Its kind in statistics and filters, where a variant counts as its main kind: `pong` for
+    /// `tip-pong`.
     pub fn counted_as(&self) -> &'static str {
         self.gist.kind.map_or("unknown", |kind| kind.counted_as().name())
     }
 
     /// What such a message is for.
     pub fn purpose(&self) -> &'static str {
-        self.gist.kind.map_or("This version of the protocol has no such message.", MessageKind::purpose)
+        self.gist
+            .kind
+            .map_or("This version of the protocol has no such message.", MessageKind::purpose)
     }
 }
 
@@ -90,11 +94,16 @@ impl Conversation {
                 Content::Frame(frame) => Gist::of(frame),
                 Content::Note(_) => Gist::default(),
             };
-            self.lines.push(Arc::new(ConversationLine { at: run_time(entry.at), entry: entry.clone(), gist }));
+            self.lines.push(Arc::new(ConversationLine {
+                at: run_time(entry.at),
+                entry: entry.clone(),
+                gist,
+            }));
         }
     }
 
-    /// Drops the oldest lines beyond the limit. Those at the start of a connection go last, as in the node.
+    /// Drops the oldest lines beyond the limit. Those at the start of a connection go last, as in
+    /// the node.
     pub(in crate::state) fn trim(&mut self) {
         let mut excess = self.lines.len().saturating_sub(CONVERSATION_LINES);
         let mut lengths: SmallMap<ConnectionId, usize> = SmallMap::new();
@@ -114,8 +123,8 @@ impl Conversation {
         });
     }
 
-    /// Each line with the number of frames on its connection that are missing right before it. That is `None` for a note, and if no
-    /// earlier line of the connection is here.
+    /// Each line with the number of frames on its connection that are missing right before it. That
+    /// is `None` for a note, and if no earlier line of the connection is here.
     pub fn with_gaps(&self) -> impl Iterator<Item = (&Arc<ConversationLine>, Option<u64>)> {
         let mut expected: SmallMap<ConnectionId, u64> = SmallMap::new();
         self.lines.iter().map(move |line| {

@@ -30,7 +30,10 @@ pub struct ConversationFilter {
 
 impl ConversationFilter {
     fn hides(&self, line: &ConversationLine) -> bool {
-        line.frame().is_some() && [line.counted_as(), line.kind()].into_iter().any(|kind| self.hidden_kinds.contains(kind))
+        line.frame().is_some()
+            && [line.counted_as(), line.kind()]
+                .into_iter()
+                .any(|kind| self.hidden_kinds.contains(kind))
     }
 }
 
@@ -46,7 +49,8 @@ enum Draft<'a> {
     },
 }
 
-/// In a download, these take turns. A line only moves up past rows of a later stage, so it never appears before its cause.
+/// In a download, these take turns. A line only moves up past rows of a later stage, so it never
+/// appears before its cause.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Stage {
     Request,
@@ -68,13 +72,25 @@ impl Stage {
 
 impl Conversation {
     /// The diagram. `ends` are the names of the node and of the peer.
-    pub fn sequence(&self, glossary: &Glossary<'_>, ends: [String; 2], filter: &ConversationFilter) -> Sequence {
+    pub fn sequence(
+        &self,
+        glossary: &Glossary<'_>,
+        ends: [String; 2],
+        filter: &ConversationFilter,
+    ) -> Sequence {
         let mut rows = Vec::new();
         for draft in self.drafts(filter) {
             match draft {
                 Draft::Gap { before, messages } => {
-                    let entry = SequenceEntry::Gap(format!("{} not kept", format::plural(messages, "message", "messages")));
-                    rows.push(SequenceRow { number: before.entry.number | GAP, at: before.at, entry });
+                    let entry = SequenceEntry::Gap(format!(
+                        "{} not kept",
+                        format::plural(messages, "message", "messages")
+                    ));
+                    rows.push(SequenceRow {
+                        number: before.entry.number | GAP,
+                        at: before.at,
+                        entry,
+                    });
                 }
                 Draft::Run { lines, .. } if filter.unfolded.contains(&lines[0].entry.number) => {
                     rows.extend(lines.iter().map(|line| row(glossary, &ends, &[line])));
@@ -84,7 +100,12 @@ impl Conversation {
         }
 
         let hidden = self.lines.iter().filter(|line| filter.hides(line)).count() as u64;
-        Sequence { rows: rows.into_iter().map(Arc::new).collect(), ends: Some(ends), hidden, ..Sequence::default() }
+        Sequence {
+            rows: rows.into_iter().map(Arc::new).collect(),
+            ends: Some(ends),
+            hidden,
+            ..Sequence::default()
+        }
     }
 
     fn drafts(&self, filter: &ConversationFilter) -> Vec<Draft<'_>> {
@@ -96,7 +117,8 @@ impl Conversation {
             }
 
             // A frame that the node holds against the peer is always shown, and by itself.
-            let is_evidence = line.frame().is_some() && self.lines.get(position + 1).is_some_and(|next| is_complaint(next));
+            let is_evidence = line.frame().is_some()
+                && self.lines.get(position + 1).is_some_and(|next| is_complaint(next));
             if filter.hides(line) && !is_evidence {
                 continue;
             }
@@ -112,7 +134,15 @@ impl Conversation {
 }
 
 fn is_complaint(line: &ConversationLine) -> bool {
-    matches!(line.note(), Some(Note::Malformed { .. } | Note::Invalid { .. } | Note::Penalized { .. } | Note::Banned { .. }))
+    matches!(
+        line.note(),
+        Some(
+            Note::Malformed { .. }
+                | Note::Invalid { .. }
+                | Note::Penalized { .. }
+                | Note::Banned { .. }
+        )
+    )
 }
 
 fn can_repeat(line: &ConversationLine) -> bool {
@@ -134,7 +164,10 @@ fn add_gap<'a>(drafts: &mut Vec<Draft<'a>>, next: &'a ConversationLine, messages
     drafts.insert(position, Draft::Gap { before, messages });
 }
 
-fn find_run<'a, 'b>(drafts: &'b mut [Draft<'a>], line: &ConversationLine) -> Option<&'b mut Vec<&'a Arc<ConversationLine>>> {
+fn find_run<'a, 'b>(
+    drafts: &'b mut [Draft<'a>],
+    line: &ConversationLine,
+) -> Option<&'b mut Vec<&'a Arc<ConversationLine>>> {
     for draft in drafts.iter_mut().rev().take(INTERLEAVED_RUNS) {
         let Draft::Run { lines, is_barrier: false } = draft else { return None };
         let last = lines.last()?;
@@ -150,15 +183,24 @@ fn find_run<'a, 'b>(drafts: &'b mut [Draft<'a>], line: &ConversationLine) -> Opt
 
 fn is_alike(one: &ConversationLine, other: &ConversationLine) -> bool {
     match (one.frame(), other.frame()) {
-        (Some(first), Some(second)) => first.is_sent == second.is_sent && one.kind() == other.kind(),
+        (Some(first), Some(second)) => {
+            first.is_sent == second.is_sent && one.kind() == other.kind()
+        }
         _ => {
             one.note() == other.note()
-                || matches!((one.note(), other.note()), (Some(Note::Valid { .. }), Some(Note::Valid { .. })))
+                || matches!(
+                    (one.note(), other.note()),
+                    (Some(Note::Valid { .. }), Some(Note::Valid { .. }))
+                )
         }
     }
 }
 
-fn row(glossary: &Glossary<'_>, [node, peer]: &[String; 2], lines: &[&Arc<ConversationLine>]) -> SequenceRow {
+fn row(
+    glossary: &Glossary<'_>,
+    [node, peer]: &[String; 2],
+    lines: &[&Arc<ConversationLine>],
+) -> SequenceRow {
     let first = lines[0];
     let entry = match first.note() {
         Some(note) => {
@@ -171,7 +213,11 @@ fn row(glossary: &Glossary<'_>, [node, peer]: &[String; 2], lines: &[&Arc<Conver
             SequenceEntry::Mark { node: node.clone(), mark: Mark::Note { text, severity } }
         }
         None => {
-            let (from, to) = if first.frame().is_some_and(|frame| frame.is_sent) { (node, peer) } else { (peer, node) };
+            let (from, to) = if first.frame().is_some_and(|frame| frame.is_sent) {
+                (node, peer)
+            } else {
+                (peer, node)
+            };
             SequenceEntry::Message(SequenceMessage {
                 from: from.clone(),
                 to: Some(to.clone()),
@@ -194,9 +240,11 @@ fn summary(glossary: &Glossary<'_>, lines: &[&Arc<ConversationLine>]) -> String 
     heights(glossary, lines).unwrap_or_default()
 }
 
-/// `blocks 1 to 19`, if all lines are about blocks. Other peers may have delivered some of those in between.
+/// `blocks 1 to 19`, if all lines are about blocks. Other peers may have delivered some of those in
+/// between.
 fn heights(glossary: &Glossary<'_>, lines: &[&Arc<ConversationLine>]) -> Option<String> {
-    let mut ranges: Vec<(u64, u64)> = lines.iter().map(|line| glossary.heights(line)).collect::<Option<_>>()?;
+    let mut ranges: Vec<(u64, u64)> =
+        lines.iter().map(|line| glossary.heights(line)).collect::<Option<_>>()?;
     ranges.shared_sort();
     let first = ranges.first()?.0;
     let last = ranges.iter().map(|(_, last)| *last).max()?;

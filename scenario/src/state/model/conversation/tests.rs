@@ -28,7 +28,14 @@ impl Script {
     fn frame(&mut self, is_sent: bool, message: &Message) -> &mut Self {
         let bytes = encode(message);
         let start = bytes[..bytes.len().min(FRAME_START)].into();
-        let frame = Frame { index: self.frames, is_sent, size: bytes.len() as u32, compressed: None, is_chunked: false, start };
+        let frame = Frame {
+            index: self.frames,
+            is_sent,
+            size: bytes.len() as u32,
+            compressed: None,
+            is_chunked: false,
+            start,
+        };
         self.frames += 1;
         self.add(Content::Frame(frame))
     }
@@ -46,16 +53,29 @@ impl Script {
     fn rows_with(&self, filter: &ConversationFilter) -> Vec<String> {
         let conversation = self.conversation();
         let snapshot = Snapshot::default();
-        let sequence = conversation.sequence(&Glossary::new(&conversation, &snapshot), ["a", "b"].map(str::to_owned), filter);
+        let sequence = conversation.sequence(
+            &Glossary::new(&conversation, &snapshot),
+            ["a", "b"].map(str::to_owned),
+            filter,
+        );
         let text = |entry: &SequenceEntry| match entry.message() {
-            Some(message) => format!("{} {}*{} {}", message.from, message.kind, message.frames.len(), message.data),
+            Some(message) => format!(
+                "{} {}*{} {}",
+                message.from,
+                message.kind,
+                message.frames.len(),
+                message.data
+            ),
             None => entry.label().0,
         };
         sequence.rows.iter().map(|row| text(&row.entry).trim_end().to_owned()).collect()
     }
 
     fn rows(&self) -> Vec<String> {
-        self.rows_with(&ConversationFilter { hidden_kinds: ["ping", "pong"].map(str::to_owned).into(), ..Default::default() })
+        self.rows_with(&ConversationFilter {
+            hidden_kinds: ["ping", "pong"].map(str::to_owned).into(),
+            ..Default::default()
+        })
     }
 }
 
@@ -76,9 +96,14 @@ const PING: Message = Message::Ping { nonce: 1, time: 2 };
 #[test]
 fn download_is_folded_into_a_few_rows() {
     let mut script = Script::default();
-    script.frame(false, &Message::Headers { answer: true, headers: (1..=19).map(header).collect() });
+    script
+        .frame(false, &Message::Headers { answer: true, headers: (1..=19).map(header).collect() });
     for height in 1..=19 {
-        script.frame(true, &get_block(height)).frame(false, &PING).frame(false, &block(height)).note(Note::Valid { height });
+        script
+            .frame(true, &get_block(height))
+            .frame(false, &PING)
+            .frame(false, &block(height))
+            .note(Note::Valid { height });
         script.frame(true, &Message::BlockAccepted { id: header(height).id(), height });
     }
     let expected = [
@@ -90,16 +115,37 @@ fn download_is_folded_into_a_few_rows() {
     ];
     assert_eq!(script.rows(), expected);
 
-    assert_eq!(script.rows_with(&ConversationFilter { unfolds_all: true, ..Default::default() }).len(), script.entries.len());
-    let one_run = ConversationFilter { unfolded: [2].into(), hidden_kinds: ["ping".to_owned()].into(), unfolds_all: false };
-    assert_eq!(script.rows_with(&one_run)[1..3], ["a get-block*1 block 1", "a get-block*1 block 2"]);
+    assert_eq!(
+        script.rows_with(&ConversationFilter { unfolds_all: true, ..Default::default() }).len(),
+        script.entries.len()
+    );
+    let one_run = ConversationFilter {
+        unfolded: [2].into(),
+        hidden_kinds: ["ping".to_owned()].into(),
+        unfolds_all: false,
+    };
+    assert_eq!(
+        script.rows_with(&one_run)[1..3],
+        ["a get-block*1 block 1", "a get-block*1 block 2"]
+    );
 }
 
 #[test]
 fn folding_never_shows_an_answer_before_its_request() {
     let mut script = Script::default();
-    script.frame(false, &block(1)).frame(true, &get_block(2)).frame(false, &block(2)).frame(false, &block(4));
-    assert_eq!(script.rows(), ["b block*1 block 1, no transactions", "a get-block*1 block 2", "b block*2 some of blocks 2 to 4"]);
+    script
+        .frame(false, &block(1))
+        .frame(true, &get_block(2))
+        .frame(false, &block(2))
+        .frame(false, &block(4));
+    assert_eq!(
+        script.rows(),
+        [
+            "b block*1 block 1, no transactions",
+            "a get-block*1 block 2",
+            "b block*2 some of blocks 2 to 4"
+        ]
+    );
 }
 
 #[test]
@@ -107,7 +153,9 @@ fn announcements_and_rival_blocks_can_be_told_apart() {
     let rival = Header { time: 1, ..header(1) };
     let mut script = Script::default();
     script.frame(false, &Message::Headers { answer: false, headers: vec![header(2)] });
-    script.frame(true, &Message::Headers { answer: true, headers: vec![rival] }).frame(false, &block(1));
+    script
+        .frame(true, &Message::Headers { answer: true, headers: vec![rival] })
+        .frame(false, &block(1));
 
     let expected = [
         "b headers*1 block 2, unasked".to_owned(),
@@ -150,7 +198,9 @@ fn gaps_are_marked_and_evidence_is_never_hidden() {
 fn text_from_a_peer_stays_text() {
     let mut script = Script::default();
     let text = "\u{1b}[2J\n\u{202e}".to_owned();
-    script.frame(false, &Message::Error { code: ErrorCode::BadMessage, text: text.clone() }).note(Note::Closed { reason: text });
+    script
+        .frame(false, &Message::Error { code: ErrorCode::BadMessage, text: text.clone() })
+        .note(Note::Closed { reason: text });
 
     let conversation = script.conversation();
     let snapshot = Snapshot::default();
@@ -173,5 +223,8 @@ fn dashboard_keeps_the_start_and_the_end_of_a_long_conversation() {
     conversation.trim();
     assert_eq!(conversation.lines.len(), CONVERSATION_LINES);
     let gaps = conversation.with_gaps().enumerate().filter(|(_, (_, missing))| *missing > Some(0));
-    assert_eq!(gaps.map(|(position, (_, missing))| (position, missing)).collect::<Vec<_>>(), [(FIRST_ENTRIES, Some(1))]);
+    assert_eq!(
+        gaps.map(|(position, (_, missing))| (position, missing)).collect::<Vec<_>>(),
+        [(FIRST_ENTRIES, Some(1))]
+    );
 }

@@ -60,7 +60,8 @@ pub struct Glossary<'a> {
 
 impl<'a> Glossary<'a> {
     pub fn new(conversation: &Conversation, snapshot: &'a Snapshot) -> Self {
-        let mut heights: SmallMap<_, _> = conversation.lines.iter().flat_map(|line| line.gist.heights.iter().copied()).collect();
+        let mut heights: SmallMap<_, _> =
+            conversation.lines.iter().flat_map(|line| line.gist.heights.iter().copied()).collect();
         heights.extend(snapshot.chain.iter().map(|block| (block.hashes.0, block.height)));
         // That is the id of all blocks in old recordings.
         heights.remove(&BlockId::default());
@@ -114,7 +115,8 @@ impl<'a> Glossary<'a> {
 
     fn value(&self, field: &Field) -> String {
         match &field.value {
-            // The length of a frame doesn't include these four bytes, but its size in the diagram does.
+            // The length of a frame doesn't include these four bytes, but its size in the diagram
+            // does.
             Value::Number(length) if field.bytes.start == 0 => format!("{length} bytes follow"),
             Value::Number(number) => match u64::try_from(*number) {
                 Ok(amount) if AMOUNTS.contains(&&*field.name) => coins(amount),
@@ -135,7 +137,9 @@ impl<'a> Glossary<'a> {
             },
             Value::Hash(hash) => hash.short(),
             Value::List(count) => exact(*count),
-            Value::Header(header) => format!("block {} ({})", exact(header.height), header.id().short()),
+            Value::Header(header) => {
+                format!("block {} ({})", exact(header.height), header.id().short())
+            }
             Value::Transfer(transfer) => self.payment(transfer),
             _ => String::new(),
         }
@@ -143,7 +147,9 @@ impl<'a> Glossary<'a> {
 
     fn block(&self, id: &BlockId) -> String {
         match self.heights.get(id) {
-            Some(height) if self.contested.contains(height) => format!("block {} ({})", exact(*height), id.short()),
+            Some(height) if self.contested.contains(height) => {
+                format!("block {} ({})", exact(*height), id.short())
+            }
             Some(height) => blocks(*height, *height),
             None => format!("id {}", id.short()),
         }
@@ -161,7 +167,13 @@ impl<'a> Glossary<'a> {
         let id = id.to_string();
         let nodes = &self.snapshot.nodes;
         let own = nodes.iter().find(|node| node.id == id).map(|node| &*node.name);
-        own.or_else(|| nodes.iter().flat_map(|node| &node.peers).find(|peer| peer.id == id).map(|peer| &*peer.name))
+        own.or_else(|| {
+            nodes
+                .iter()
+                .flat_map(|node| &node.peers)
+                .find(|peer| peer.id == id)
+                .map(|peer| &*peer.name)
+        })
     }
 }
 
@@ -183,7 +195,11 @@ fn capabilities(field: &Field, frame: &[u8]) -> Option<String> {
 
 /// `block 7`, or `blocks 1 to 19`
 pub(super) fn blocks(first: u64, last: u64) -> String {
-    if first == last { format!("block {}", exact(first)) } else { format!("blocks {} to {}", exact(first), exact(last)) }
+    if first == last {
+        format!("block {}", exact(first))
+    } else {
+        format!("blocks {} to {}", exact(first), exact(last))
+    }
 }
 
 /// The sentence of a note, whose subject is the node, and how bad it is.
@@ -197,9 +213,13 @@ pub(super) fn describe(note: &Note) -> (String, Option<Severity>) {
         Note::Joined => ("the start of this connection was not captured".to_owned(), Some(Notice)),
         Note::Malformed { reason } => (format!("cannot read this frame: {reason}"), Some(Critical)),
         Note::Valid { height } => (format!("block {} is valid", exact(*height)), None),
-        Note::Invalid { height, reason } => (format!("block {} is invalid: {reason}", exact(*height)), Some(Critical)),
+        Note::Invalid { height, reason } => {
+            (format!("block {} is invalid: {reason}", exact(*height)), Some(Critical))
+        }
         Note::Dropped { reason } => (format!("dropped this message: {reason}"), Some(Warning)),
-        Note::Penalized { points, reason } => (format!("penalty of {}: {reason}", f64::from(*points) / 100.0), Some(Warning)),
+        Note::Penalized { points, reason } => {
+            (format!("penalty of {}: {reason}", f64::from(*points) / 100.0), Some(Warning))
+        }
         Note::Banned { reason } => (format!("banned the peer: {reason}"), Some(Critical)),
         Note::Mined { height } => (format!("mined block {}", exact(*height)), None),
         Note::Synced { height } => (format!("in sync at block {}", exact(*height)), None),

@@ -1,7 +1,7 @@
 //! Keeps the watched nodes of separate networks apart.
 //!
-//! Heights, forks and partitions mean nothing between two networks, so each has a state of its own. The first one is the run's state,
-//! which passes the records of the other nodes on.
+//! Heights, forks and partitions mean nothing between two networks, so each has a state of its own.
+//! The first one is the run's state, which passes the records of the other nodes on.
 
 use super::RunState;
 use crate::state::limits::NETWORKS;
@@ -56,13 +56,16 @@ impl RunState {
         }
     }
 
-    /// The position of a network among the others, where it is added if necessary; `None` for this state's own.
+    /// The position of a network among the others, where it is added if necessary; `None` for this
+    /// state's own.
     fn find_network(&mut self, name: String) -> Option<usize> {
         let Networks { own, others, .. } = &mut self.networks;
         if *own.get_or_insert_with(|| name.clone()) == name {
             return None;
         }
-        if let Some(position) = others.iter().position(|other| other.networks.own.as_ref() == Some(&name)) {
+        if let Some(position) =
+            others.iter().position(|other| other.networks.own.as_ref() == Some(&name))
+        {
             return Some(position);
         }
         if others.len() + 1 >= NETWORKS {

@@ -41,7 +41,8 @@ fn networks_are_not_compared() {
     assert_eq!(names, [["ann", "ben"], ["cyd", "dee"]]);
 
     join(&mut run, 21_000, 3, "lab");
-    let sizes: Vec<usize> = run.snapshot(22_000).networks().map(|network| network.nodes.len()).collect();
+    let sizes: Vec<usize> =
+        run.snapshot(22_000).networks().map(|network| network.nodes.len()).collect();
     assert_eq!(sizes, [3, 1]);
 }
 
@@ -73,7 +74,8 @@ fn chain_that_was_reset_replaces_the_old_one() {
         }
         run.mined(3_000, 1, 1_001, 1);
 
-        let heights: Vec<u64> = run.snapshot(4_000).chain.iter().map(|block| block.height).collect();
+        let heights: Vec<u64> =
+            run.snapshot(4_000).chain.iter().map(|block| block.height).collect();
         assert_eq!(heights, [1], "after {old_height} blocks");
     }
 }
@@ -90,7 +92,18 @@ fn chain_stays_while_its_nodes_restart() {
 
     run.event(700, 1, Event::Stopped);
     run.event(1_000, 0, Event::Stopped);
-    run.event(2_000, 0, Event::Started { id: id(0), height: 10, tip: block(10), balance: 0, max_peers: 40, mining: None });
+    run.event(
+        2_000,
+        0,
+        Event::Started {
+            id: id(0),
+            height: 10,
+            tip: block(10),
+            balance: 0,
+            max_peers: 40,
+            mining: None,
+        },
+    );
     assert_eq!(run.snapshot(3_000).chain.len(), 10);
 }
 
@@ -98,12 +111,29 @@ fn chain_stays_while_its_nodes_restart() {
 fn only_a_crash_is_an_alarm_and_it_has_the_time_of_the_journal() {
     for (what, is_alarm) in [(Happening::Crashed, true), (Happening::Stopped, false)] {
         let mut run = watched(&["ann"]);
-        let incidents = vec![Incident { at: run.now(0), what: Happening::Started }, Incident { at: run.now(5_000), what }];
-        run.apply(60_000, RunEvent::Offline { node: 0, id: id(0), address: ([127, 0, 0, 1], 8080).into(), incidents });
+        let incidents = vec![
+            Incident { at: run.now(0), what: Happening::Started },
+            Incident { at: run.now(5_000), what },
+        ];
+        run.apply(
+            60_000,
+            RunEvent::Offline {
+                node: 0,
+                id: id(0),
+                address: ([127, 0, 0, 1], 8080).into(),
+                incidents,
+            },
+        );
 
         let snapshot = run.snapshot(61_000);
         let node = &snapshot.nodes[0];
-        assert_eq!((node.state, (snapshot.clock.elapsed - node.state_since).as_secs()), (NodeState::Down, 56));
-        assert_eq!(snapshot.problems.iter().any(|problem| problem.kind == ProblemKind::NodeDown), is_alarm);
+        assert_eq!(
+            (node.state, (snapshot.clock.elapsed - node.state_since).as_secs()),
+            (NodeState::Down, 56)
+        );
+        assert_eq!(
+            snapshot.problems.iter().any(|problem| problem.kind == ProblemKind::NodeDown),
+            is_alarm
+        );
     }
 }

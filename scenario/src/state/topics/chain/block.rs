@@ -32,14 +32,28 @@ pub(super) struct Block {
 impl Block {
     /// The block that a node has just mined or received.
     pub(super) fn new(context: &Context<'_>, event: &Event) -> Option<Self> {
-        let (Event::BlockMined { id, parent, height, transactions, size, difficulty, stream, .. }
-        | Event::BlockReceived { id, parent, height, transactions, size, difficulty, stream, .. }) = *event
+        let (Event::BlockMined {
+            id, parent, height, transactions, size, difficulty, stream, ..
+        }
+        | Event::BlockReceived {
+            id,
+            parent,
+            height,
+            transactions,
+            size,
+            difficulty,
+            stream,
+            ..
+        }) = *event
         else {
             return None;
         };
         let (miner, age) = match event {
             Event::BlockReceived { miner, age, .. } => (context.names.named(NodeId(miner.0)), *age),
-            _ => (NamedPeer { id: context.id, name: context.names.node(context.node).into_owned() }, Duration::ZERO),
+            _ => (
+                NamedPeer { id: context.id, name: context.names.node(context.node).into_owned() },
+                Duration::ZERO,
+            ),
         };
 
         Some(Self {
@@ -111,7 +125,8 @@ pub(crate) struct TreeBlock {
     /// The branch that it was on at the last tick, which keeps the numbers of branches stable.
     #[serde(skip)]
     pub(super) branch: Option<u8>,
-    /// Its ancestors that were part of a fork when the tree dropped them, lowest first. A new stretch begins where branches split.
+    /// Its ancestors that were part of a fork when the tree dropped them, lowest first. A new
+    /// stretch begins where branches split.
     #[serde(skip)]
     pub(super) dropped: Vec<Stretch>,
 }
@@ -146,7 +161,19 @@ impl TreeBlock {
 
     /// Without its place among the other blocks.
     pub(super) fn output(&self) -> ChainBlock {
-        let BlockLine { height, id, miner, miner_id, transactions, size, difficulty, stream, at, age, .. } = self.block.output();
+        let BlockLine {
+            height,
+            id,
+            miner,
+            miner_id,
+            transactions,
+            size,
+            difficulty,
+            stream,
+            at,
+            age,
+            ..
+        } = self.block.output();
         ChainBlock {
             height,
             id,
@@ -187,12 +214,24 @@ pub(super) struct Stretch {
 impl Stretch {
     /// An empty stretch that will begin with this block.
     pub(super) const fn before(first: &Block) -> Self {
-        Self { first: first.id, height: first.height, at: first.at, count: 0, work: Some(0), transactions: 0 }
+        Self {
+            first: first.id,
+            height: first.height,
+            at: first.at,
+            count: 0,
+            work: Some(0),
+            transactions: 0,
+        }
     }
 
     pub(super) fn add(&mut self, block: &Block) {
         let work = (block.difficulty > 0).then_some(block.difficulty);
-        *self = self.join(Self { count: 1, work, transactions: block.transactions.into(), ..Self::before(block) });
+        *self = self.join(Self {
+            count: 1,
+            work,
+            transactions: block.transactions.into(),
+            ..Self::before(block)
+        });
     }
 
     fn join(mut self, higher: Self) -> Self {
@@ -208,7 +247,12 @@ impl Stretch {
     }
 
     pub(super) const fn output(self) -> EarlierBlocks {
-        EarlierBlocks { count: self.count, work: self.work, transactions: Some(self.transactions), at: Some(self.at.output()) }
+        EarlierBlocks {
+            count: self.count,
+            work: self.work,
+            transactions: Some(self.transactions),
+            at: Some(self.at.output()),
+        }
     }
 }
 

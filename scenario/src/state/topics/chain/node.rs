@@ -54,11 +54,14 @@ impl NodeChain {
             Event::Finalized { height, .. } => self.final_height = Some(*height),
             Event::BlockBuilt { height, .. } => self.last_built = Some(*height),
             Event::ChainStalled { block_time, hashes, ahead } => {
-                self.stall = Some(Stall { block_time: *block_time, hashes: *hashes, ahead: *ahead });
+                self.stall =
+                    Some(Stall { block_time: *block_time, hashes: *hashes, ahead: *ahead });
             }
             Event::MiningChanged { tries_per_second } => self.set_mining(*tries_per_second),
             // A node that doesn't mine can still mine single blocks.
-            Event::Mining { difficulty, .. } if let Some(mining) = &mut self.mining => mining.difficulty = *difficulty,
+            Event::Mining { difficulty, .. } if let Some(mining) = &mut self.mining => {
+                mining.difficulty = *difficulty
+            }
             Event::StoredBlocks { blocks } => {
                 for block in blocks {
                     self.add(Block::stored(context, block), Some("stored".to_owned()));
@@ -72,7 +75,9 @@ impl NodeChain {
                 increase(&mut self.blocks_received, 1);
                 self.add(block, Some(context.names.peer(peer)));
             }
-            Event::BlockAccepted { id, .. } if let Some(own) = self.blocks.iter_mut().find(|own| own.block.id == *id) => {
+            Event::BlockAccepted { id, .. }
+                if let Some(own) = self.blocks.iter_mut().find(|own| own.block.id == *id) =>
+            {
                 own.accepted = own.accepted.saturating_add(1);
             }
             _ => {}
@@ -93,7 +98,8 @@ impl NodeChain {
     }
 
     fn set_mining(&mut self, tries_per_second: Option<u64>) {
-        self.mining = tries_per_second.map(|tries_per_second| Mining { tries_per_second, difficulty: 0 });
+        self.mining =
+            tries_per_second.map(|tries_per_second| Mining { tries_per_second, difficulty: 0 });
     }
 
     fn add(&mut self, block: Block, from: Option<String>) {
@@ -105,7 +111,8 @@ impl NodeChain {
 
         if self.blocks.len() > NODE_BLOCKS {
             let main: Vec<BlockId> = self.main_chain().map(|own| own.block.id).collect();
-            if let Some(lowest) = self.blocks.iter().rposition(|own| !main.contains(&own.block.id)) {
+            if let Some(lowest) = self.blocks.iter().rposition(|own| !main.contains(&own.block.id))
+            {
                 self.blocks.remove(lowest);
             }
         }

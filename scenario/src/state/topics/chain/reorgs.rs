@@ -92,17 +92,33 @@ impl Reorgs {
         }
 
         // Further reorgs can happen while the node reads the fees from its store.
-        if let Event::RewardsLost { depth, fork_height, blocks, amount, is_lower_bound, has_more_work } = *event
-            && let Some(reorg) = self.recent.iter_mut().find(|reorg| reorg.fork == fork_height && reorg.deepest == depth)
+        if let Event::RewardsLost {
+            depth,
+            fork_height,
+            blocks,
+            amount,
+            is_lower_bound,
+            has_more_work,
+        } = *event
+            && let Some(reorg) = self
+                .recent
+                .iter_mut()
+                .find(|reorg| reorg.fork == fork_height && reorg.deepest == depth)
         {
             reorg.edit().loss = Some(Loss { blocks, amount, is_lower_bound, has_more_work });
         }
     }
 
-    /// A node's switch belongs to the last reorg between the same branches, unless that was long ago or in the other direction.
+    /// A node's switch belongs to the last reorg between the same branches, unless that was long
+    /// ago or in the other direction.
     fn add(&mut self, switch: Reorg) {
-        let last = self.recent.iter_mut().find(|known| known.is_like(&switch) || known.is_reverse_of(&switch));
-        let Some(known) = last.filter(|known| known.is_like(&switch) && switch.first_at.since(known.last_at) < REORG_GAP) else {
+        let last = self
+            .recent
+            .iter_mut()
+            .find(|known| known.is_like(&switch) || known.is_reverse_of(&switch));
+        let Some(known) = last.filter(|known| {
+            known.is_like(&switch) && switch.first_at.since(known.last_at) < REORG_GAP
+        }) else {
             increase(&mut self.combined, 1);
             self.recent.insert(0, Shared::new(switch));
             self.recent.truncate(REORGS);
@@ -119,7 +135,8 @@ impl Reorgs {
         }
     }
 
-    /// Removes the letters of each reorg if another branch has got one of them. The reorg then names its branches by their ids.
+    /// Removes the letters of each reorg if another branch has got one of them. The reorg then
+    /// names its branches by their ids.
     pub(crate) fn forget_reused_letters(&mut self, tree: &BlockTree) {
         for reorg in &mut self.recent {
             if reorg.old.has_lost_number(tree) || reorg.new.has_lost_number(tree) {
@@ -130,7 +147,8 @@ impl Reorgs {
         }
     }
 
-    /// A copy for a history. The newest reorgs keep the transfers of their blocks, as long as there is `room`.
+    /// A copy for a history. The newest reorgs keep the transfers of their blocks, as long as there
+    /// is `room`.
     pub(crate) fn save(&self, room: &mut usize) -> Self {
         let mut saved = self.clone();
         for Reorg { old, new, .. } in saved.recent.iter_mut().map(Shared::edit) {
@@ -141,7 +159,8 @@ impl Reorgs {
         saved
     }
 
-    /// Adds the reorgs from the history of a watched node. Its totals are those of the run if it is the only node.
+    /// Adds the reorgs from the history of a watched node. Its totals are those of the run if it is
+    /// the only node.
     pub(crate) fn restore(&mut self, saved: Self, node: u32, is_single: bool) {
         if is_single {
             self.total = saved.total;
@@ -207,14 +226,16 @@ impl Reorg {
 impl Branch {
     /// The part of a chain above the height `fork`, as the tree has it now.
     fn new(tree: &BlockTree, tip: &BlockId, fork: u64) -> Self {
-        let mut blocks: Vec<TreeBlock> = tree.ancestry(tip).take_while(|block| block.height() > fork).cloned().collect();
+        let mut blocks: Vec<TreeBlock> =
+            tree.ancestry(tip).take_while(|block| block.height() > fork).cloned().collect();
         let number = blocks.iter().find_map(|block| block.branch);
         blocks.reverse();
         let Some(lowest) = blocks.first() else {
             return Self { number, id: *tip, earlier: None, blocks };
         };
 
-        let dropped = &lowest.dropped[lowest.dropped.partition_point(|stretch| stretch.height <= fork)..];
+        let dropped =
+            &lowest.dropped[lowest.dropped.partition_point(|stretch| stretch.height <= fork)..];
         let id = dropped.first().map_or(lowest.block.id, |stretch| stretch.first);
         Self { number, id, earlier: Stretch::sum(dropped.iter()), blocks }
     }
@@ -226,7 +247,8 @@ impl Branch {
     fn output(&self, fork: u64) -> model::Branch {
         let mut blocks: Vec<_> = self.blocks.iter().map(TreeBlock::output).collect();
         if let Some(lowest) = blocks.first_mut() {
-            // The heights tell how many blocks are missing, even if the tree never had them on a branch.
+            // The heights tell how many blocks are missing, even if the tree never had them on a
+            // branch.
             let known = self.earlier.map(Stretch::output);
             lowest.earlier = match lowest.height.saturating_sub(fork).saturating_sub(1) {
                 0 => None,

@@ -1,4 +1,5 @@
-//! Finds the absence that an incident ends: that of the node before a start, or that of a peer before its arrival.
+//! Finds the absence that an incident ends: that of the node before a start, or that of a peer
+//! before its arrival.
 
 use super::{Journal, ends_run};
 use crate::state::records::{Happening, Incident};
@@ -17,14 +18,19 @@ pub(crate) enum Comeback {
 
 impl Journal {
     pub(crate) fn with_comebacks(&self) -> impl Iterator<Item = (&Incident, Comeback)> {
-        self.incidents.iter().enumerate().map(|(position, incident)| (incident, self.comeback(position)))
+        self.incidents
+            .iter()
+            .enumerate()
+            .map(|(position, incident)| (incident, self.comeback(position)))
     }
 
     fn comeback(&self, position: usize) -> Comeback {
         let earlier = &self.incidents[..position];
         let incident = &self.incidents[position];
         let absence = match &incident.what {
-            Happening::Started if self.has_new_identity(incident.at) => return Comeback::NewIdentity,
+            Happening::Started if self.has_new_identity(incident.at) => {
+                return Comeback::NewIdentity;
+            }
             Happening::Started => end_of_last_run(earlier),
             Happening::Joined { peer } => departure(earlier, peer.id),
             _ => None,
@@ -38,7 +44,9 @@ fn end_of_last_run(incidents: &[Incident]) -> Option<&Incident> {
     match incidents.iter().rposition(|known| known.what == Happening::Started) {
         Some(start) => incidents[start..].iter().find(|known| ends_run(&known.what)),
         // A node that was down when its watcher began may never have run.
-        None => incidents.iter().find(|known| ends_run(&known.what) && !matches!(known.what, Happening::Down { .. })),
+        None => incidents
+            .iter()
+            .find(|known| ends_run(&known.what) && !matches!(known.what, Happening::Down { .. })),
     }
 }
 

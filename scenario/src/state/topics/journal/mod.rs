@@ -1,14 +1,17 @@
 //! What has happened to one node, through its restarts.
 //!
-//! A node keeps a journal about itself, and so does each of its watchers. A *run* lasts from a start to the next stop, crash or
-//! failure, or until somebody finds the node down. These rules hold for every journal:
+//! A node keeps a journal about itself, and so does each of its watchers. A *run* lasts from a
+//! start to the next stop, crash or failure, or until somebody finds the node down. These rules
+//! hold for every journal:
 //!
 //! 1. The incidents are sorted by time, and those of the same time by arrival.
 //! 2. Those that only a later version knows are left out.
 //! 3. A peer has at most one penalty within [`SAME_MISBEHAVIOR`].
-//! 4. A node that fails still shuts down in order, but only the failure is kept. Other reports of one end are all kept.
-//! 5. Each [`Class`] has its own limit, so that restless peers displace neither a crash nor a ban. A full class drops its oldest
-//!    incident, unless it has a restart loop: that gives up a round, so that it doesn't push out what led to it.
+//! 4. A node that fails still shuts down in order, but only the failure is kept. Other reports of
+//!    one end are all kept.
+//! 5. Each [`Class`] has its own limit, so that restless peers displace neither a crash nor a ban.
+//!    A full class drops its oldest incident, unless it has a restart loop: that gives up a round,
+//!    so that it doesn't push out what led to it.
 //!
 //! | File | Job |
 //! |---|---|
@@ -29,7 +32,8 @@ use std::time::Duration;
 
 /// The failing part of a node that keeps crashing. Only its journal shows that.
 pub(crate) const CRASHES: &str = "process";
-/// A crash loop has this many runs in a row that didn't stop in order. It is over once a run has lasted this long.
+/// A crash loop has this many runs in a row that didn't stop in order. It is over once a run has
+/// lasted this long.
 const LOOP_CRASHES: usize = 3;
 const STABLE_RUN: Duration = Duration::from_secs(60);
 
@@ -44,9 +48,18 @@ enum Class {
 
 impl Class {
     const fn of(incident: &Incident) -> Self {
-        use Happening::{Crashed, Down, Failed, Frozen, Joined, Left, Penalized, Silent, Slept, Started, Stopped};
+        use Happening::{
+            Crashed, Down, Failed, Frozen, Joined, Left, Penalized, Silent, Slept, Started, Stopped,
+        };
         match incident.what {
-            Started | Stopped | Crashed | Failed { .. } | Frozen { .. } | Slept { .. } | Down { .. } | Silent { .. } => Self::Run,
+            Started
+            | Stopped
+            | Crashed
+            | Failed { .. }
+            | Frozen { .. }
+            | Slept { .. }
+            | Down { .. }
+            | Silent { .. } => Self::Run,
             Joined { .. } | Left { .. } | Penalized { .. } => Self::Connection,
             _ => Self::Other,
         }
@@ -67,9 +80,11 @@ pub(crate) struct Journal {
     incidents: Vec<Incident>,
     /// The number of restarts, once `incidents` may no longer have them all; until then 0.
     counted_restarts: u64,
-    /// The start of the node's own journal, if that was full when the watcher got it. Earlier restarts are unknown.
+    /// The start of the node's own journal, if that was full when the watcher got it. Earlier
+    /// restarts are unknown.
     cut_at: Option<Time>,
-    /// When the watcher saw it start with another id. The node cannot know that, so its own journal must not replace these.
+    /// When the watcher saw it start with another id. The node cannot know that, so its own journal
+    /// must not replace these.
     new_identities: Vec<Time>,
 }
 
@@ -78,8 +93,8 @@ impl Journal {
         &self.incidents
     }
 
-    /// Adds an incident that has just been observed, and counts it if it is a restart. `began` is when the observer began, counted
-    /// from the Unix epoch.
+    /// Adds an incident that has just been observed, and counts it if it is a restart. `began` is
+    /// when the observer began, counted from the Unix epoch.
     pub(crate) fn observe(&mut self, incident: Incident, began: Duration) {
         self.count_restart(&incident, began);
         self.add(incident);
@@ -92,7 +107,8 @@ impl Journal {
         }
 
         let position = self.incidents.partition_point(|known| known.at <= incident.at);
-        let previous = last_about_runs(&mut self.incidents[..position]).map(|previous| &mut previous.what);
+        let previous =
+            last_about_runs(&mut self.incidents[..position]).map(|previous| &mut previous.what);
         match (previous, &incident.what) {
             (Some(Happening::Failed { .. }), Happening::Stopped) => {}
             (Some(end @ Happening::Stopped), Happening::Failed { .. }) => *end = incident.what,
@@ -115,7 +131,8 @@ impl Journal {
 
     fn enforce_limit(&mut self, class: Class) {
         let all = 0..self.incidents.len();
-        let positions: Vec<usize> = all.filter(|position| Class::of(&self.incidents[*position]) == class).collect();
+        let positions: Vec<usize> =
+            all.filter(|position| Class::of(&self.incidents[*position]) == class).collect();
         if positions.len() <= class.limit() {
             return;
         }
@@ -131,8 +148,8 @@ impl Journal {
         }
     }
 
-    /// Among some positions, those of the first start and failure that only repeat the failure before them. The latest incident is
-    /// never one of them.
+    /// Among some positions, those of the first start and failure that only repeat the failure
+    /// before them. The latest incident is never one of them.
     fn repeated_failure(&self, positions: &[usize]) -> Option<[usize; 2]> {
         let what = |position: usize| &self.incidents[position].what;
         for window in positions.windows(4) {
@@ -169,7 +186,8 @@ impl Journal {
         about_runs(&self.incidents).next_back().is_some_and(|last| last.what == Happening::Stopped)
     }
 
-    /// The beginning and the end of the latest time in which the node was asleep or frozen, unless it has started since.
+    /// The beginning and the end of the latest time in which the node was asleep or frozen, unless
+    /// it has started since.
     pub(crate) fn last_absence(&self) -> Option<(Time, Time)> {
         about_runs(&self.incidents).next_back()?.absence()
     }
@@ -184,11 +202,17 @@ fn last_about_runs(incidents: &mut [Incident]) -> Option<&mut Incident> {
 }
 
 fn starts(incidents: &[Incident]) -> impl DoubleEndedIterator<Item = Time> {
-    incidents.iter().filter(|incident| incident.what == Happening::Started).map(|incident| incident.at)
+    incidents
+        .iter()
+        .filter(|incident| incident.what == Happening::Started)
+        .map(|incident| incident.at)
 }
 
 pub(crate) const fn ends_run(what: &Happening) -> bool {
-    matches!(what, Happening::Stopped | Happening::Crashed | Happening::Failed { .. } | Happening::Down { .. })
+    matches!(
+        what,
+        Happening::Stopped | Happening::Crashed | Happening::Failed { .. } | Happening::Down { .. }
+    )
 }
 
 #[cfg(test)]

@@ -1,10 +1,11 @@
 //! How a watched node has fared: its restarts, and its times of trouble.
 //!
-//! A *restart* is a start after an earlier run of the same node, so neither its first start nor one with a new identity. Restarts count
-//! from [`TrackRecord::LENGTH`] before the watcher began, and their number comes from one of two places:
+//! A *restart* is a start after an earlier run of the same node, so neither its first start nor one
+//! with a new identity. Restarts count from [`TrackRecord::LENGTH`] before the watcher began, and
+//! their number comes from one of two places:
 //!
-//! - The list of incidents, while at most half of its room for runs is used. The other half is a margin, because a node's own journal
-//!   can add several incidents at once.
+//! - The list of incidents, while at most half of its room for runs is used. The other half is a
+//!   margin, because a node's own journal can add several incidents at once.
 //! - From then on also a counter, which outlasts what the list drops.
 //!
 //! If the node's own journal was full before there was a counter, the number is only a lower bound.
@@ -23,16 +24,20 @@ impl Journal {
         TrackRecord {
             since: about_runs(&self.incidents).next().map_or(now, time_of),
             restarts: self.restarts(began),
-            troubles: troubles.filter(|trouble| trouble.until.saturating_add(TrackRecord::LENGTH) >= now).collect(),
+            troubles: troubles
+                .filter(|trouble| trouble.until.saturating_add(TrackRecord::LENGTH) >= now)
+                .collect(),
             has_more_restarts: self.cut_at.is_some_and(|at| is_counted(at, began)),
         }
     }
 
-    /// The time in which an incident kept the node from working as usual. One that has not ended lasts until `now`.
+    /// The time in which an incident kept the node from working as usual. One that has not ended
+    /// lasts until `now`.
     fn trouble(&self, incident: &Incident, now: Duration) -> Option<Trouble> {
         let at = time_of(incident);
         let mut later = about_runs(&self.incidents).filter(|other| other.at > incident.at);
-        let moment = Trouble { from: at, until: at, severity: Severity::Warning, is_planned: false };
+        let moment =
+            Trouble { from: at, until: at, severity: Severity::Warning, is_planned: false };
 
         Some(match &incident.what {
             what if ends_run(what) => Trouble {
@@ -41,16 +46,21 @@ impl Journal {
                 severity: Severity::Critical,
                 is_planned: *what == Happening::Stopped,
             },
-            Happening::Silent { time: None } => Trouble { until: later.next().map_or(now, time_of), ..moment },
-            Happening::Frozen { time } | Happening::Slept { time } | Happening::Silent { time: Some(time) } => {
+            Happening::Silent { time: None } => {
+                Trouble { until: later.next().map_or(now, time_of), ..moment }
+            }
+            Happening::Frozen { time }
+            | Happening::Slept { time }
+            | Happening::Silent { time: Some(time) } => {
                 Trouble { until: at.saturating_add(*time), ..moment }
             }
             Happening::Downloaded { time, .. } => {
                 Trouble { from: at.saturating_sub(*time), severity: Severity::Notice, ..moment }
             }
-            Happening::Banned { .. } | Happening::AddressBanned { .. } | Happening::Reorg { .. } | Happening::Reversed { .. } => {
-                moment
-            }
+            Happening::Banned { .. }
+            | Happening::AddressBanned { .. }
+            | Happening::Reorg { .. }
+            | Happening::Reversed { .. } => moment,
             _ => return None,
         })
     }
@@ -74,7 +84,8 @@ impl Journal {
             return;
         }
 
-        let is_restart = incident.what == Happening::Started && self.new_identities.last() != Some(&incident.at);
+        let is_restart =
+            incident.what == Happening::Started && self.new_identities.last() != Some(&incident.at);
         self.counted_restarts = self.restarts(began) + u64::from(is_restart);
     }
 
@@ -89,10 +100,12 @@ impl Journal {
         }
     }
 
-    /// The starts in a node's own journal that happened while its watcher was away. The watcher has already seen the current one.
+    /// The starts in a node's own journal that happened while its watcher was away. The watcher has
+    /// already seen the current one.
     fn missed_starts(&self, own: &[Incident]) -> u64 {
         let Some(previous) = starts(&self.incidents).nth_back(1) else { return 0 };
-        let since_then = |incidents| starts(incidents).filter(|at| *at + CLOCK_TOLERANCE > previous).count();
+        let since_then =
+            |incidents| starts(incidents).filter(|at| *at + CLOCK_TOLERANCE > previous).count();
         since_then(own).saturating_sub(since_then(&self.incidents)) as u64
     }
 }

@@ -1,6 +1,7 @@
 //! Reconciles what a watcher has seen with what the node knows.
 //!
-//! A watcher can only guess why a node doesn't answer. So when it gets the node's own journal, that replaces its incidents, except:
+//! A watcher can only guess why a node doesn't answer. So when it gets the node's own journal, that
+//! replaces its incidents, except:
 //!
 //! | What the watcher has seen | Why it stays |
 //! |---|---|
@@ -24,7 +25,9 @@ impl Journal {
         self.count_missed_restarts(&own);
 
         self.incidents.retain(|seen| match seen.what {
-            Happening::Silent { time } => !explains_silence(&own, seen.at, time.unwrap_or_default()),
+            Happening::Silent { time } => {
+                !explains_silence(&own, seen.at, time.unwrap_or_default())
+            }
             _ => is_before(seen, first),
         });
         for incident in own {
@@ -34,10 +37,13 @@ impl Journal {
 
     /// Whether it has an incident already, which a node tells again to a watcher that returns.
     pub(crate) fn contains(&self, incident: &Incident) -> bool {
-        self.incidents.iter().any(|known| known.what == incident.what && distance(known.at, incident.at) < CLOCK_TOLERANCE)
+        self.incidents.iter().any(|known| {
+            known.what == incident.what && distance(known.at, incident.at) < CLOCK_TOLERANCE
+        })
     }
 
-    /// The node answers its watcher again. Unless it has started in between, it was running all the time.
+    /// The node answers its watcher again. Unless it has started in between, it was running all the
+    /// time.
     pub(crate) fn note_answer(&mut self, now: Time) {
         if let Some(last) = last_about_runs(&mut self.incidents)
             && matches!(last.what, Happening::Down { .. } | Happening::Silent { time: None })
@@ -53,9 +59,9 @@ impl Journal {
 
     /// A new identity belongs to the start that is closest to the time at which the watcher saw it.
     pub(super) fn has_new_identity(&self, start: Time) -> bool {
-        self.new_identities
-            .iter()
-            .any(|seen| distance(start, *seen) < CLOCK_TOLERANCE && self.closest_start(*seen) == Some(start))
+        self.new_identities.iter().any(|seen| {
+            distance(start, *seen) < CLOCK_TOLERANCE && self.closest_start(*seen) == Some(start)
+        })
     }
 
     fn closest_start(&self, at: Time) -> Option<Time> {
@@ -63,14 +69,15 @@ impl Journal {
     }
 }
 
-/// Whether a node's own journal has an end or an interruption during a silence, or just before the watcher noticed that.
+/// Whether a node's own journal has an end or an interruption during a silence, or just before the
+/// watcher noticed that.
 fn explains_silence(own: &[Incident], from: Time, length: Duration) -> bool {
     let mut outages = about_runs(own).filter(|incident| incident.what != Happening::Started);
     outages.any(|outage| from <= outage.at + NOTICED_WITHIN && outage.at <= from + length)
 }
 
-/// Whether a watcher saw something before a node's own journal begins. A restart can be quicker than the tolerance, so the end of a
-/// run gets none.
+/// Whether a watcher saw something before a node's own journal begins. A restart can be quicker
+/// than the tolerance, so the end of a run gets none.
 fn is_before(seen: &Incident, first: Time) -> bool {
     let tolerance = if ends_run(&seen.what) { Duration::ZERO } else { CLOCK_TOLERANCE };
     seen.at + tolerance < first

@@ -1,4 +1,5 @@
-//! What nodes send each other: how much of it, the path of each block and transaction, and the messages and values of custom protocols.
+//! What nodes send each other: how much of it, the path of each block and transaction, and the
+//! messages and values of custom protocols.
 
 mod rates;
 mod relays;

@@ -6,8 +6,8 @@ use crate::state::topics::time::RunTime;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
-/// What was counted in each of the last seconds, the current one last. All rates of traffic are computed from it, so that the
-/// rate of a node is the sum of those of its peers.
+/// What was counted in each of the last seconds, the current one last. All rates of traffic are
+/// computed from it, so that the rate of a node is the sum of those of its peers.
 #[derive(Clone, Copy, Default, Serialize, Deserialize)]
 pub(super) struct RecentCounts([u32; RATE_SECONDS]);
 
@@ -37,7 +37,10 @@ pub(crate) struct Packets {
 
 impl Packets {
     pub(crate) const fn plus(self, other: Self) -> Self {
-        Self { sent: self.sent.saturating_add(other.sent), lost: self.lost.saturating_add(other.lost) }
+        Self {
+            sent: self.sent.saturating_add(other.sent),
+            lost: self.lost.saturating_add(other.lost),
+        }
     }
 }
 
@@ -53,7 +56,10 @@ impl Losses {
     /// Takes the counters since the connection was made. Returns how many more packets were lost.
     pub(super) fn update(&mut self, at: RunTime, counters: Packets) -> u64 {
         let last = std::mem::replace(&mut self.counters, counters);
-        let new = Packets { sent: counters.sent.saturating_sub(last.sent), lost: counters.lost.saturating_sub(last.lost) };
+        let new = Packets {
+            sent: counters.sent.saturating_sub(last.sent),
+            lost: counters.lost.saturating_sub(last.lost),
+        };
 
         let is_full = self.samples.len() >= LOSS_SAMPLES;
         match self.samples.back_mut() {
@@ -71,7 +77,8 @@ impl Losses {
 
     /// `None` if no packets were sent within the window.
     pub(super) fn recent(&self) -> Option<Packets> {
-        let sum = self.samples.iter().fold(Packets::default(), |sum, (_, packets)| sum.plus(*packets));
+        let sum =
+            self.samples.iter().fold(Packets::default(), |sum, (_, packets)| sum.plus(*packets));
         (sum.sent > 0).then_some(sum)
     }
 }
@@ -102,7 +109,10 @@ mod tests {
         assert_eq!(losses.recent(), None);
         for second in 1..=60u32 {
             let (sent, lost) = (u64::from(second) * 10, u64::from(second.min(30)) * 2);
-            assert_eq!(losses.update(RunTime::new(SECOND * second), packets(sent, lost)), if second <= 30 { 2 } else { 0 });
+            assert_eq!(
+                losses.update(RunTime::new(SECOND * second), packets(sent, lost)),
+                if second <= 30 { 2 } else { 0 }
+            );
             losses.expire(RunTime::new(SECOND * second));
         }
         let Packets { sent, lost } = losses.recent().unwrap();

@@ -38,8 +38,12 @@ impl TrafficTotals {
         totals.drops = self.drops;
     }
 
-    /// A row for each kind of message. `rates` has the messages per second of each kind at each node.
-    pub(crate) fn message_counts<'a>(&self, rates: impl Iterator<Item = (&'a str, f64)>) -> Vec<MessageCount> {
+    /// A row for each kind of message. `rates` has the messages per second of each kind at each
+    /// node.
+    pub(crate) fn message_counts<'a>(
+        &self,
+        rates: impl Iterator<Item = (&'a str, f64)>,
+    ) -> Vec<MessageCount> {
         // Rates are rounded after they are added, so that many small ones are not lost.
         let mut sums: SmallMap<&str, f64> = SmallMap::new();
         for (kind, rate) in rates {
@@ -53,7 +57,11 @@ impl TrafficTotals {
             bytes: total.bytes,
             sent: total.sent,
             duplicates: total.duplicates,
-            dropped: total.dropped.iter().map(|(reason, count)| (reason.to_string(), *count)).collect(),
+            dropped: total
+                .dropped
+                .iter()
+                .map(|(reason, count)| (reason.to_string(), *count))
+                .collect(),
         });
         rows.collect()
     }

@@ -1,13 +1,17 @@
 //! The traffic of one node, from the counters that it reports every second.
 //!
-//! A rate takes two readings that are at most [`RATE_SECONDS`] apart. The start of the node counts as one, with all counters at zero.
-//! Any other reading, such as the first one that a watcher gets, only sets the base for the next.
+//! A rate takes two readings that are at most [`RATE_SECONDS`] apart. The start of the node counts
+//! as one, with all counters at zero. Any other reading, such as the first one that a watcher gets,
+//! only sets the base for the next.
 //!
-//! A run also reads the counters between the seconds, as before a fault. Such a reading adds to the second that the next one completes.
+//! A run also reads the counters between the seconds, as before a fault. Such a reading adds to the
+//! second that the next one completes.
 
 use super::rates::{Losses, Packets, RecentCounts, sum_traffic};
 use super::totals::TrafficTotals;
-use crate::state::limits::{EARLY_READING, KINDS, PEER_TRAFFIC_SAMPLES, RATE_SECONDS, STATS_GAP, TRAFFIC_SAMPLES};
+use crate::state::limits::{
+    EARLY_READING, KINDS, PEER_TRAFFIC_SAMPLES, RATE_SECONDS, STATS_GAP, TRAFFIC_SAMPLES,
+};
 use crate::state::model::{Node, Outbox, Peer, TrafficSample};
 use crate::state::topics::bounded::{increase, push_bounded};
 use crate::state::topics::context::Context;
@@ -35,7 +39,8 @@ pub(crate) struct Traffic {
     seconds: u32,
     /// Seconds since the last sample of [`Peer::rate_history`] began.
     sampled_seconds: usize,
-    /// Bytes sent and received on connections that have ended. `None` until one has, and in the histories of earlier releases.
+    /// Bytes sent and received on connections that have ended. `None` until one has, and in the
+    /// histories of earlier releases.
     sent_on_closed: Option<u64>,
     received_on_closed: Option<u64>,
 }
@@ -60,12 +65,21 @@ pub(crate) struct LinkTraffic {
 
 impl Traffic {
     /// Also adds what is new to `totals`.
-    pub(crate) fn apply(&mut self, context: &Context<'_>, event: &Event, totals: &mut TrafficTotals) {
+    pub(crate) fn apply(
+        &mut self,
+        context: &Context<'_>,
+        event: &Event,
+        totals: &mut TrafficTotals,
+    ) {
         let at = context.at;
         match event {
             Event::Started { .. } => {
                 self.skip_seconds(self.unmeasured(at).as_secs());
-                *self = Self { samples: std::mem::take(&mut self.samples), measured_until: Some(at), ..Self::default() };
+                *self = Self {
+                    samples: std::mem::take(&mut self.samples),
+                    measured_until: Some(at),
+                    ..Self::default()
+                };
             }
             Event::Connected { connection, .. } => {
                 self.links.insert(*connection, LinkTraffic::default());
@@ -89,17 +103,30 @@ impl Traffic {
                 self.duplicates = *duplicates;
                 self.peer_bandwidth = *peer_bandwidth;
             }
-            Event::PeerMessages { connection, kinds, requests } if let Some(link) = self.links.get_mut(connection) => {
+            Event::PeerMessages { connection, kinds, requests }
+                if let Some(link) = self.links.get_mut(connection) =>
+            {
                 link.kinds = Some(kinds.iter().take(KINDS).cloned().collect());
                 link.requests = Some(*requests);
             }
-            Event::Outbox { connection, stats } if let Some(link) = self.links.get_mut(connection) => {
+            Event::Outbox { connection, stats }
+                if let Some(link) = self.links.get_mut(connection) =>
+            {
                 increase(&mut totals.drops, stats.dropped.saturating_sub(link.outbox.dropped));
-                link.outbox =
-                    Outbox { messages: stats.messages as u64, bytes: stats.bytes as u64, age: stats.age, dropped: stats.dropped };
+                link.outbox = Outbox {
+                    messages: stats.messages as u64,
+                    bytes: stats.bytes as u64,
+                    age: stats.age,
+                    dropped: stats.dropped,
+                };
             }
-            Event::Loss { connection, sent, lost } if let Some(link) = self.links.get_mut(connection) => {
-                increase(&mut totals.drops, link.losses.update(at, Packets { sent: *sent, lost: *lost }));
+            Event::Loss { connection, sent, lost }
+                if let Some(link) = self.links.get_mut(connection) =>
+            {
+                increase(
+                    &mut totals.drops,
+                    link.losses.update(at, Packets { sent: *sent, lost: *lost }),
+                );
             }
             _ => {}
         }
@@ -107,12 +134,18 @@ impl Traffic {
 
     /// Since the node started.
     pub(crate) fn bytes_sent(&self) -> u64 {
-        self.links.values().map(|link| link.total.bytes_out).fold(self.sent_on_closed.unwrap_or(0), u64::saturating_add)
+        self.links
+            .values()
+            .map(|link| link.total.bytes_out)
+            .fold(self.sent_on_closed.unwrap_or(0), u64::saturating_add)
     }
 
     /// Since the node started.
     pub(crate) fn bytes_received(&self) -> u64 {
-        self.links.values().map(|link| link.total.bytes_in).fold(self.received_on_closed.unwrap_or(0), u64::saturating_add)
+        self.links
+            .values()
+            .map(|link| link.total.bytes_in)
+            .fold(self.received_on_closed.unwrap_or(0), u64::saturating_add)
     }
 
     fn has_recent_reading(&self, now: RunTime) -> bool {
@@ -148,7 +181,8 @@ impl Traffic {
         // New kinds appear between the known ones.
         let mut known = std::mem::take(&mut self.received).into_iter().peekable();
         for kind in kinds.iter().take(KINDS) {
-            let (before, mut recent) = known.next_if(|(before, _)| before.kind == kind.kind).unwrap_or_default();
+            let (before, mut recent) =
+                known.next_if(|(before, _)| before.kind == kind.kind).unwrap_or_default();
             recent.add(kind.count.saturating_sub(before.count));
             if before != *kind {
                 totals.add_messages(&before, kind);
@@ -185,7 +219,11 @@ impl Traffic {
             if self.sampled_seconds > 0 {
                 link.rate_history.pop();
             }
-            push_bounded(&mut link.rate_history, bytes_in.saturating_add(bytes_out), PEER_TRAFFIC_SAMPLES);
+            push_bounded(
+                &mut link.rate_history,
+                bytes_in.saturating_add(bytes_out),
+                PEER_TRAFFIC_SAMPLES,
+            );
         }
         self.sampled_seconds = self.sampled_seconds.wrapping_add(1) % RATE_SECONDS;
 
@@ -218,7 +256,8 @@ impl Traffic {
         self.received.clear();
     }
 
-    /// Takes back the second that has just been counted, because nobody knows when its traffic has flowed.
+    /// Takes back the second that has just been counted, because nobody knows when its traffic has
+    /// flowed.
     fn begin_rates_anew(&mut self) {
         // Before a first reading, the seconds without traffic were never measured either.
         let is_first = self.last_report.is_none();
@@ -283,8 +322,13 @@ impl LinkTraffic {
     }
 
     fn count(&mut self, at: RunTime, counters: &PeerTraffic, totals: &mut TrafficTotals) {
-        let PeerTraffic { bytes_in, bytes_out, messages_in, messages_out, rate_used, receipt, .. } = *counters;
-        let before = std::mem::replace(&mut self.total, TrafficSample { bytes_in, bytes_out, messages_in, messages_out });
+        let PeerTraffic {
+            bytes_in, bytes_out, messages_in, messages_out, rate_used, receipt, ..
+        } = *counters;
+        let before = std::mem::replace(
+            &mut self.total,
+            TrafficSample { bytes_in, bytes_out, messages_in, messages_out },
+        );
         self.rate_used = rate_used;
         self.receipt = receipt;
         self.heard_at = counters.quiet_ms.map(|millis| at - Duration::from_millis(millis));
@@ -295,7 +339,12 @@ impl LinkTraffic {
             messages_in: messages_in.saturating_sub(before.messages_in),
             messages_out: messages_out.saturating_sub(before.messages_out),
         };
-        for (recent, count) in self.recent.iter_mut().zip([new.bytes_in, new.bytes_out, new.messages_in, new.messages_out]) {
+        for (recent, count) in self.recent.iter_mut().zip([
+            new.bytes_in,
+            new.bytes_out,
+            new.messages_in,
+            new.messages_out,
+        ]) {
             recent.add(count);
         }
         increase(&mut totals.bytes_in, new.bytes_in);

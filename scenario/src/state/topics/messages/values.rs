@@ -13,16 +13,30 @@ pub(crate) struct Values(NodeValues);
 
 impl Values {
     /// Also shows each new value in the sequence diagram.
-    pub(crate) fn apply(&mut self, context: &Context<'_>, event: &Event, sequence: &mut SequenceFold) {
+    pub(crate) fn apply(
+        &mut self,
+        context: &Context<'_>,
+        event: &Event,
+        sequence: &mut SequenceFold,
+    ) {
         match event {
             Event::Started { .. } => self.0.clear(),
             // Recordings and members of a class can contain anything.
-            Event::Value { name, value } if value.check(name).is_ok() && self.has_room_for(name) => {
+            Event::Value { name, value }
+                if value.check(name).is_ok() && self.has_room_for(name) =>
+            {
                 let shown = match value {
-                    ProtocolValue::Text(text) => ProtocolValue::Text(sanitize(&context.names.replace_ids(text))),
+                    ProtocolValue::Text(text) => {
+                        ProtocolValue::Text(sanitize(&context.names.replace_ids(text)))
+                    }
                     number => number.clone(),
                 };
-                sequence.set_value(context.at.output(), &context.names.node(context.node), name, shown.clone());
+                sequence.set_value(
+                    context.at.output(),
+                    &context.names.node(context.node),
+                    name,
+                    shown.clone(),
+                );
                 self.0.insert(name.clone(), shown);
             }
             _ => {}

@@ -31,11 +31,15 @@ impl NodePayments {
     fn apply(&mut self, event: &Event) {
         match event {
             Event::Started { balance, tip, .. } => {
-                // A node doesn't say how many payments its stored chain has, but that is usually the one with which it stopped.
+                // A node doesn't say how many payments its stored chain has, but that is usually
+                // the one with which it stopped.
                 let confirmed = if self.tip == Some(*tip) { self.confirmed } else { 0 };
-                *self = Self { balance: Some(*balance), confirmed, tip: Some(*tip), ..Self::default() };
+                *self =
+                    Self { balance: Some(*balance), confirmed, tip: Some(*tip), ..Self::default() };
             }
-            Event::TransactionAccepted { .. } => self.changed_mempool = Some(self.pending().saturating_add(1)),
+            Event::TransactionAccepted { .. } => {
+                self.changed_mempool = Some(self.pending().saturating_add(1))
+            }
             Event::TrafficStats { mempool, mempool_bytes, next_block, .. } => {
                 self.next_block = next_block.map(|count| count as u64);
                 self.mempool = *mempool as u64;
@@ -89,12 +93,15 @@ impl NodePayments {
 
 /// The payments of a whole run.
 ///
-/// Nodes report how many payments they have, but not which, so the number that all of them have together is counted like this:
+/// Nodes report how many payments they have, but not which, so the number that all of them have
+/// together is counted like this:
 ///
 /// - Each submission adds one, although most nodes don't have that payment yet.
-/// - It is never less than what a single node has. That covers payments from a store or from other nodes, and events that were lost.
-/// - When payments may be gone, because a node has stopped, one has failed, or a mempool has shrunk without a block, nobody knows how many
-///   the other nodes still have. The count then starts again from the node that has the most.
+/// - It is never less than what a single node has. That covers payments from a store or from other
+///   nodes, and events that were lost.
+/// - When payments may be gone, because a node has stopped, one has failed, or a mempool has shrunk
+///   without a block, nobody knows how many the other nodes still have. The count then starts again
+///   from the node that has the most.
 #[derive(Clone, Default)]
 pub(crate) struct PaymentCount {
     submitted: u64,
@@ -114,13 +121,20 @@ impl PaymentCount {
             }
             Event::Started { .. } if node.known() > 0 => self.recount(),
             Event::Payment { status, .. } if has_failed(status) => self.recount(),
-            Event::TrafficStats { mempool, .. } if (*mempool as u64) < node.pending() => self.recount(),
+            Event::TrafficStats { mempool, .. } if (*mempool as u64) < node.pending() => {
+                self.recount()
+            }
             _ => {}
         }
 
         node.apply(event);
         // Other readings come only with an audience, and must not change what a story says.
-        if matches!(event, Event::TransactionAccepted { .. } | Event::TipChanged { .. } | Event::TrafficStats { .. }) {
+        if matches!(
+            event,
+            Event::TransactionAccepted { .. }
+                | Event::TipChanged { .. }
+                | Event::TrafficStats { .. }
+        ) {
             self.known = self.known.max(node.known());
         }
     }
@@ -134,7 +148,8 @@ impl PaymentCount {
         self.submitted
     }
 
-    /// The payments that wait for a block: those that running nodes have, less those on the chain that has the most.
+    /// The payments that wait for a block: those that running nodes have, less those on the chain
+    /// that has the most.
     pub(crate) fn waiting<'a>(&self, running: impl Iterator<Item = &'a NodePayments>) -> u64 {
         let mut known = self.known;
         let mut confirmed = 0;

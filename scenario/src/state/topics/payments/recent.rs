@@ -2,7 +2,9 @@
 
 use crate::limits::MAX_SAMPLE_PAYMENT;
 use crate::state::limits::{LATEST_PAYMENTS, PAYMENT_STEPS, PAYMENTS};
-use crate::state::model::{self, AccountId, Involvement, PaymentStatus, PaymentStep, Transfer, TxId};
+use crate::state::model::{
+    self, AccountId, Involvement, PaymentStatus, PaymentStep, Transfer, TxId,
+};
 use crate::state::topics::bounded::{Unlisted, increase, push_bounded};
 use crate::state::topics::context::Context;
 use crate::state::topics::output::Shared;
@@ -24,7 +26,8 @@ pub(crate) struct RecentPayments {
     listed: SmallMap<TxId, Shared<Payment, model::Payment>>,
     last_number: u64,
     unlisted_reversals: Unlisted<TxId>,
-    /// The last selection that a miner has reported. Only clusters ask for it, and they have no history.
+    /// The last selection that a miner has reported. Only clusters ask for it, and they have no
+    /// history.
     #[serde(skip)]
     next_block: Option<Arc<[TxId]>>,
 }
@@ -55,16 +58,24 @@ struct Step {
 
 impl RecentPayments {
     /// `is_running` tells whether another node can still report.
-    pub(crate) fn apply(&mut self, now: RunTime, node: u32, event: &Event, is_running: impl Fn(u32) -> bool) {
+    pub(crate) fn apply(
+        &mut self,
+        now: RunTime,
+        node: u32,
+        event: &Event,
+        is_running: impl Fn(u32) -> bool,
+    ) {
         match *event {
             Event::Payment { id, transfer, status, is_kept, is_received, age } => {
                 let payment = self.find_or_add(id, transfer, now - age, node);
                 payment.is_kept |= is_kept;
                 payment.is_received |= is_received;
 
-                // A payment reaches the receiver's mempool later than the sender's, perhaps when it is in a block elsewhere. And only the
-                // sender knows whether it has replaced the payment on purpose.
-                let knows_best = is_received && !matches!(status, PaymentStatus::Pending | PaymentStatus::Replaced { .. });
+                // A payment reaches the receiver's mempool later than the sender's, perhaps when it
+                // is in a block elsewhere. And only the sender knows whether it has replaced the
+                // payment on purpose.
+                let knows_best = is_received
+                    && !matches!(status, PaymentStatus::Pending | PaymentStatus::Replaced { .. });
                 if knows_best || !is_running(payment.node) {
                     payment.node = node;
                 }
@@ -72,9 +83,15 @@ impl RecentPayments {
                     payment.set_status(status, now, age);
                 }
             }
-            Event::NextBlock { ref transactions } => self.next_block = Some(transactions.as_slice().into()),
+            Event::NextBlock { ref transactions } => {
+                self.next_block = Some(transactions.as_slice().into())
+            }
             Event::TransactionAccepted { id, from } => {
-                let Some(payment) = self.listed.get_mut(&id).filter(|payment| payment.steps.len() == 1) else { return };
+                let Some(payment) =
+                    self.listed.get_mut(&id).filter(|payment| payment.steps.len() == 1)
+                else {
+                    return;
+                };
                 let payment = payment.edit();
                 payment.reached = (payment.reached.0.saturating_add(1), now.since(payment.at));
                 if from.is_none() {
@@ -85,8 +102,14 @@ impl RecentPayments {
         }
     }
 
-    /// Lists an [`Event::EarlierPayment`]. Its time is unknown, so it gets that of the node's start.
-    pub(crate) fn add_earlier(&mut self, context: &Context<'_>, event: &Event, started_at: RunTime) {
+    /// Lists an [`Event::EarlierPayment`]. Its time is unknown, so it gets that of the node's
+    /// start.
+    pub(crate) fn add_earlier(
+        &mut self,
+        context: &Context<'_>,
+        event: &Event,
+        started_at: RunTime,
+    ) {
         let Event::EarlierPayment { id, transfer, status, is_kept } = *event else { return };
         let payment = self.find_or_add(id, transfer, started_at, context.node);
         payment.is_kept |= is_kept;
@@ -101,7 +124,13 @@ impl RecentPayments {
         }
     }
 
-    fn find_or_add(&mut self, id: TxId, transfer: Transfer, at: RunTime, node: u32) -> &mut Payment {
+    fn find_or_add(
+        &mut self,
+        id: TxId,
+        transfer: Transfer,
+        at: RunTime,
+        node: u32,
+    ) -> &mut Payment {
         let payment = self.listed.get_or_insert_with(id, || {
             increase(&mut self.last_number, 1);
             self.unlisted_reversals.remove(&id);
@@ -123,7 +152,8 @@ impl RecentPayments {
         payment.edit()
     }
 
-    /// Drops the least important payments if the list is full. `own` is the account of a single node.
+    /// Drops the least important payments if the list is full. `own` is the account of a single
+    /// node.
     pub(crate) fn shrink(&mut self, now: RunTime, own: Option<AccountId>) {
         // Many at once, because choosing them takes a pass over all.
         if self.listed.len() < 2 * PAYMENTS {
@@ -171,12 +201,18 @@ impl RecentPayments {
         self.unlisted_reversals.count(now)
     }
 
-    /// The [income](is_income) that is in a block, with the time at which it was seen to get there, oldest first.
+    /// The [income](is_income) that is in a block, with the time at which it was seen to get there,
+    /// oldest first.
     pub(crate) fn income(&self) -> Vec<(RunTime, Transfer)> {
         let mut income = Vec::new();
-        for payment in self.listed.values().filter(|payment| is_income(payment.is_received, &payment.transfer)) {
+        for payment in
+            self.listed.values().filter(|payment| is_income(payment.is_received, &payment.transfer))
+        {
             let is_news = payment.number != EARLIER || payment.steps.len() > 1;
-            if is_news && let Some(Step { at, status: PaymentStatus::Confirmed { .. } }) = payment.steps.last() {
+            if is_news
+                && let Some(Step { at, status: PaymentStatus::Confirmed { .. } }) =
+                    payment.steps.last()
+            {
                 income.push((*at, payment.transfer));
             }
         }
@@ -200,7 +236,8 @@ pub(crate) const fn is_income(is_received: bool, transfer: &Transfer) -> bool {
 impl Payment {
     /// Sorts the oldest first. Only the chain tells the order of earlier payments.
     const fn order(&self) -> (u64, u64, u64) {
-        let height = if let PaymentStatus::Confirmed { height, .. } = self.status { height } else { 0 };
+        let height =
+            if let PaymentStatus::Confirmed { height, .. } = self.status { height } else { 0 };
         (self.number, height, self.transfer.nonce)
     }
 
@@ -213,9 +250,13 @@ impl Payment {
         self.status = status;
         push_bounded(&mut self.steps, Step { at: now - age, status }, PAYMENT_STEPS);
         match status {
-            PaymentStatus::Reversed { .. } => self.warns_until = Some(now + REVERSAL_WARNING.saturating_sub(age)),
+            PaymentStatus::Reversed { .. } => {
+                self.warns_until = Some(now + REVERSAL_WARNING.saturating_sub(age))
+            }
             // After a reversal, only a bump or the payer's own decision replaces a payment.
-            PaymentStatus::Confirmed { .. } | PaymentStatus::Replaced { .. } => self.warns_until = None,
+            PaymentStatus::Confirmed { .. } | PaymentStatus::Replaced { .. } => {
+                self.warns_until = None
+            }
             _ => {}
         }
     }
@@ -231,7 +272,11 @@ impl Payment {
             reached: self.reached,
             status: self.status,
             node: self.node,
-            steps: self.steps.iter().map(|step| PaymentStep { at: step.at.output(), status: step.status }).collect(),
+            steps: self
+                .steps
+                .iter()
+                .map(|step| PaymentStep { at: step.at.output(), status: step.status })
+                .collect(),
             warns_until: self.warns_until.map(RunTime::output),
         }
     }
@@ -244,16 +289,35 @@ mod tests {
 
     const SENDER: u32 = 0;
     const RECEIVER: u32 = 1;
-    const CONFIRMED: PaymentStatus = PaymentStatus::Confirmed { block: BlockId([1; 32]), height: 8 };
+    const CONFIRMED: PaymentStatus =
+        PaymentStatus::Confirmed { block: BlockId([1; 32]), height: 8 };
     const REVERSED: PaymentStatus = PaymentStatus::Reversed { by: None };
 
-    fn report(payments: &mut RecentPayments, second: u64, node: u32, number: u16, status: PaymentStatus) {
+    fn report(
+        payments: &mut RecentPayments,
+        second: u64,
+        node: u32,
+        number: u16,
+        status: PaymentStatus,
+    ) {
         let mut id = TxId::default();
         id.0[..2].copy_from_slice(&number.to_be_bytes());
-        let transfer =
-            Transfer { chain: ChainId(1), from: AccountId([1; 32]), to: AccountId([2; 32]), amount: 5, fee: 1, nonce: 0 };
-        let event =
-            Event::Payment { id, transfer, status, is_kept: number == 0, is_received: node == RECEIVER, age: Duration::ZERO };
+        let transfer = Transfer {
+            chain: ChainId(1),
+            from: AccountId([1; 32]),
+            to: AccountId([2; 32]),
+            amount: 5,
+            fee: 1,
+            nonce: 0,
+        };
+        let event = Event::Payment {
+            id,
+            transfer,
+            status,
+            is_kept: number == 0,
+            is_received: node == RECEIVER,
+            age: Duration::ZERO,
+        };
         let now = RunTime::new(Duration::from_secs(second));
         payments.apply(now, node, &event, |_| true);
         payments.shrink(now, None);
@@ -269,7 +333,8 @@ mod tests {
         report(&mut payments, 5, SENDER, 0, PaymentStatus::Returned);
         report(&mut payments, 6, RECEIVER, 0, REVERSED);
         let [payment] = &payments.output()[..] else { panic!("not one payment") };
-        let life: Vec<_> = payment.steps.iter().map(|step| (step.at.as_secs(), step.status)).collect();
+        let life: Vec<_> =
+            payment.steps.iter().map(|step| (step.at.as_secs(), step.status)).collect();
         assert_eq!(life, [(1, PaymentStatus::Pending), (2, CONFIRMED), (6, REVERSED)]);
         assert_eq!(payment.warns_until, Some(Duration::from_secs(3_606)));
         report(&mut payments, 7, RECEIVER, 0, CONFIRMED);
@@ -291,8 +356,13 @@ mod tests {
         report(&mut payments, 1, SENDER, 0, PaymentStatus::Pending);
         report(&mut payments, 1, RECEIVER, 1, REVERSED);
         report(&mut payments, 2, SENDER, 0, CONFIRMED);
-        (2..5_000).for_each(|number| report(&mut payments, 2, SENDER, number, PaymentStatus::Pending));
+        (2..5_000)
+            .for_each(|number| report(&mut payments, 2, SENDER, number, PaymentStatus::Pending));
         let list = payments.output();
-        assert!(list.len() < 2 * PAYMENTS && list[list.len() - 1].is_kept && list[list.len() - 2].status == REVERSED);
+        assert!(
+            list.len() < 2 * PAYMENTS
+                && list[list.len() - 1].is_kept
+                && list[list.len() - 2].status == REVERSED
+        );
     }
 }

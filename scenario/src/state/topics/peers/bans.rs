@@ -41,7 +41,12 @@ impl Bans {
                 self.add(Target::Peer(*peer), context.names.peer(peer), reason, context.at + *time);
             }
             Event::AddressBanned { address, reason, time } => {
-                self.add(Target::Address(*address), host_name(*address), reason, context.at + *time);
+                self.add(
+                    Target::Address(*address),
+                    host_name(*address),
+                    reason,
+                    context.at + *time,
+                );
             }
             Event::Unbanned { peer } => self.remove(Target::Peer(*peer)),
             Event::AddressUnbanned { address } => self.remove(Target::Address(*address)),
@@ -53,12 +58,19 @@ impl Bans {
         self.remove(id);
 
         if self.listed.len() >= BANS
-            && let Some(shortest) = (0..self.listed.len()).min_by_key(|position| self.listed[*position].until)
+            && let Some(shortest) =
+                (0..self.listed.len()).min_by_key(|position| self.listed[*position].until)
         {
             let displaced = self.listed.remove(shortest);
             self.unlisted.insert(displaced.id, displaced.until);
         }
-        self.listed.push(Ban { id, name, reason: reason.to_string(), until, is_by_user: *reason == BanReason::UserRequest });
+        self.listed.push(Ban {
+            id,
+            name,
+            reason: reason.to_string(),
+            until,
+            is_by_user: *reason == BanReason::UserRequest,
+        });
     }
 
     fn remove(&mut self, id: Target) {

@@ -23,11 +23,17 @@ struct Break {
 
 impl Breaks {
     /// `connections` are those from before the event.
-    pub(crate) fn apply(&mut self, context: &Context<'_>, event: &Event, connections: &Connections) {
+    pub(crate) fn apply(
+        &mut self,
+        context: &Context<'_>,
+        event: &Event,
+        connections: &Connections,
+    ) {
         match event {
             Event::Started { .. } => self.0.clear(),
             Event::Disconnected { connection, peer, reason, .. } if is_break(reason) => {
-                let was_ready = connections.get(*connection).is_some_and(|closed| closed.is_ready());
+                let was_ready =
+                    connections.get(*connection).is_some_and(|closed| closed.is_ready());
                 if was_ready && !connections.is_duplicate(*connection) {
                     push_bounded(&mut self.0, Break { at: context.at, peer: *peer }, BREAKS);
                 }
@@ -37,7 +43,9 @@ impl Breaks {
     }
 
     pub(crate) fn fill(&self, node: &mut Node, now: RunTime, names: &Names) {
-        for Break { at, peer } in self.0.iter().filter(|broken| now.since(broken.at) < BREAKS_WINDOW) {
+        for Break { at, peer } in
+            self.0.iter().filter(|broken| now.since(broken.at) < BREAKS_WINDOW)
+        {
             node.broken_links.push(BrokenLink {
                 at: at.output(),
                 peer: *peer,
@@ -48,9 +56,21 @@ impl Breaks {
     }
 }
 
-/// Whether the link is to blame for the end of a connection. That doesn't depend on `ended_by`: a node that closes after a timeout, or
-/// without a goodbye that arrives, only reacts to a link that has failed.
+/// Whether the link is to blame for the end of a connection. That doesn't depend on `ended_by`: a
+/// node that closes after a timeout, or without a goodbye that arrives, only reacts to a link that
+/// has failed.
 const fn is_break(reason: &DisconnectReason) -> bool {
-    use DisconnectReason::{Aborted, ClosedByPeer, ConnectionReset, Encryption, FrameTimeout, Network, PingTimeout};
-    matches!(reason, PingTimeout(_) | FrameTimeout | ClosedByPeer | ConnectionReset | Aborted | Network(_) | Encryption(_))
+    use DisconnectReason::{
+        Aborted, ClosedByPeer, ConnectionReset, Encryption, FrameTimeout, Network, PingTimeout,
+    };
+    matches!(
+        reason,
+        PingTimeout(_)
+            | FrameTimeout
+            | ClosedByPeer
+            | ConnectionReset
+            | Aborted
+            | Network(_)
+            | Encryption(_)
+    )
 }

@@ -21,7 +21,8 @@ use std::time::Duration;
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Connections {
-    /// By connection rather than by peer, so that a late event of an old connection can't affect a newer one.
+    /// By connection rather than by peer, so that a late event of an old connection can't affect a
+    /// newer one.
     open: SmallMap<ConnectionId, Connection>,
     /// The reputations of disconnected peers, oldest first. The node remembers them too.
     remembered: Vec<(NodeId, Reputation)>,
@@ -56,9 +57,11 @@ struct PeerFacts {
     version: u32,
     balance: Option<u64>,
     height: u64,
-    /// `None` if the node is too old to emit [`Event::PeerTip`]. The height is then inferred from other events.
+    /// `None` if the node is too old to emit [`Event::PeerTip`]. The height is then inferred from
+    /// other events.
     is_height_lower_bound: Option<bool>,
-    /// For such a node, the height of the highest block that the peer has mined. It isn't counted if another peer sent it first.
+    /// For such a node, the height of the highest block that the peer has mined. It isn't counted
+    /// if another peer sent it first.
     mined: u64,
     /// A height that the peer has reported and the node hasn't reached, and since when.
     lead: Option<(u64, RunTime)>,
@@ -83,14 +86,18 @@ impl PeerFacts {
 
     /// Why the node refuses the peer's chain, if that has more work than its own.
     fn better_chain(&self) -> Option<Obstacle> {
-        self.obstacle.filter(|obstacle| !matches!(obstacle, Obstacle::FinalBlock { has_more_work: false, .. }))
+        self.obstacle.filter(|obstacle| {
+            !matches!(obstacle, Obstacle::FinalBlock { has_more_work: false, .. })
+        })
     }
 }
 
 impl Connections {
     pub(crate) fn apply(&mut self, context: &Context<'_>, event: &Event) {
         match event {
-            Event::Started { max_peers, .. } => *self = Self { max_peers: saturating_u32(*max_peers), ..Self::default() },
+            Event::Started { max_peers, .. } => {
+                *self = Self { max_peers: saturating_u32(*max_peers), ..Self::default() }
+            }
             Event::Connected { connection, address, direction, peer } => {
                 let opened = Connection {
                     id: Formatted::new(*peer),
@@ -116,7 +123,12 @@ impl Connections {
             }
             Event::Disconnected { connection, .. } => self.close(context.at, *connection),
             Event::Reputation { connection, peer, delta, value, reason } => {
-                let change = Change { at: context.at, delta: *delta, value: *value, reason: reason.to_string() };
+                let change = Change {
+                    at: context.at,
+                    delta: *delta,
+                    value: *value,
+                    reason: reason.to_string(),
+                };
                 self.change_reputation(*connection, *peer, change);
             }
             // The node forgets the reputation too.
@@ -128,8 +140,12 @@ impl Connections {
                 }
             }
 
-            Event::Punched { connection, .. } if let Some(facts) = self.facts(*connection) => facts.is_punched = true,
-            Event::PeerTip { connection, height, is_lower_bound } if let Some(facts) = self.facts(*connection) => {
+            Event::Punched { connection, .. } if let Some(facts) = self.facts(*connection) => {
+                facts.is_punched = true
+            }
+            Event::PeerTip { connection, height, is_lower_bound }
+                if let Some(facts) = self.facts(*connection) =>
+            {
                 if height.saturating_sub(facts.height) >= DOWNLOAD_BLOCKS {
                     facts.downloaded_at = Some(context.at);
                 }
@@ -149,15 +165,25 @@ impl Connections {
             Event::RoundTrip { connection, time } if let Some(facts) = self.facts(*connection) => {
                 facts.rtt = Some(*time);
                 facts.silent_since = None;
-                push_bounded(&mut facts.rtt_history, u64::try_from(time.as_micros()).unwrap_or(u64::MAX), RTT_SAMPLES);
+                push_bounded(
+                    &mut facts.rtt_history,
+                    u64::try_from(time.as_micros()).unwrap_or(u64::MAX),
+                    RTT_SAMPLES,
+                );
             }
-            Event::RequestSent { connection, request } if let Some(facts) = self.facts(*connection) => {
+            Event::RequestSent { connection, request }
+                if let Some(facts) = self.facts(*connection) =>
+            {
                 facts.last_request = Some(request.to_string());
             }
-            Event::AddressesReceived { connection, count, .. } if let Some(facts) = self.facts(*connection) => {
+            Event::AddressesReceived { connection, count, .. }
+                if let Some(facts) = self.facts(*connection) =>
+            {
                 facts.last_received = Some(plural(*count as u64, "address", "addresses"));
             }
-            Event::TransactionAccepted { id, from: Some(connection) } if let Some(facts) = self.facts(*connection) => {
+            Event::TransactionAccepted { id, from: Some(connection) }
+                if let Some(facts) = self.facts(*connection) =>
+            {
                 facts.last_received = Some(format!("transaction {}", id.short()));
             }
             Event::BlockReceived { connection, height, miner, .. } => {
@@ -165,13 +191,20 @@ impl Connections {
                     facts.last_received = Some(format!("block {height}"));
                 }
                 // A miner has its own block, whoever relayed it first.
-                for open in self.open.values_mut().filter(|open| open.facts.is_height_inferred() && open.id().account() == *miner)
+                for open in self
+                    .open
+                    .values_mut()
+                    .filter(|open| open.facts.is_height_inferred() && open.id().account() == *miner)
                 {
                     open.facts.mined = open.facts.mined.max(*height);
                     open.facts.height = open.facts.height.max(*height);
                 }
             }
-            Event::Dropped { connection, reason, .. } if let Some(facts) = self.facts(*connection) => facts.drops.add(*reason),
+            Event::Dropped { connection, reason, .. }
+                if let Some(facts) = self.facts(*connection) =>
+            {
+                facts.drops.add(*reason)
+            }
             Event::Health { scores } => {
                 for (connection, score) in scores {
                     if let Some(facts) = self.facts(*connection) {
@@ -181,7 +214,8 @@ impl Connections {
             }
             Event::Balances { peers } => {
                 for open in self.open.values_mut() {
-                    open.facts.balance = peers.iter().find(|(id, _)| *id == open.id()).map(|(_, balance)| *balance);
+                    open.facts.balance =
+                        peers.iter().find(|(id, _)| *id == open.id()).map(|(_, balance)| *balance);
                 }
             }
             _ => {}
@@ -195,7 +229,11 @@ impl Connections {
     /// A block or a payment can turn out to be invalid after its sender has left.
     fn change_reputation(&mut self, connection: ConnectionId, peer: NodeId, change: Change) {
         let open = self.open.get_mut(&connection).map(|open| &mut open.reputation);
-        let remembered = self.remembered.iter_mut().find(|(id, _)| *id == peer).map(|(_, reputation)| reputation);
+        let remembered = self
+            .remembered
+            .iter_mut()
+            .find(|(id, _)| *id == peer)
+            .map(|(_, reputation)| reputation);
         if let Some(reputation) = open.or(remembered) {
             reputation.add(change);
         }
@@ -203,7 +241,9 @@ impl Connections {
 
     fn set_reputations(&mut self, at: RunTime, peers: &[PeerTraffic]) {
         for peer in peers {
-            if let Some((open, value)) = self.open.get_mut(&ConnectionId(peer.connection)).zip(peer.reputation) {
+            if let Some((open, value)) =
+                self.open.get_mut(&ConnectionId(peer.connection)).zip(peer.reputation)
+            {
                 open.reputation.set(at, value);
             }
         }
@@ -241,12 +281,16 @@ impl Connections {
         }
     }
 
-    /// Why the node cannot follow its peers: one has proved a better chain that it refuses, and more than half are on that side.
+    /// Why the node cannot follow its peers: one has proved a better chain that it refuses, and
+    /// more than half are on that side.
     pub(crate) fn obstacle(&self) -> Option<Obstacle> {
         let obstacle = self.open.values().find_map(|open| open.facts.better_chain())?;
         let is_clock = matches!(obstacle, Obstacle::Clock { .. });
-        // A peer that only gets blocks through this node has none to show, but its clock says who is wrong.
-        let is_opposed = |facts: &PeerFacts| facts.better_chain().is_some() || is_clock && facts.clock_offset > Some(0);
+        // A peer that only gets blocks through this node has none to show, but its clock says who
+        // is wrong.
+        let is_opposed = |facts: &PeerFacts| {
+            facts.better_chain().is_some() || is_clock && facts.clock_offset > Some(0)
+        };
 
         let peers = || self.open.values().filter(|open| open.is_ready());
         let opposed = peers().filter(|open| is_opposed(&open.facts)).count();
@@ -296,10 +340,12 @@ impl Connections {
         self.open.values().find(|open| open.id() == peer)
     }
 
-    /// Whether the node has another ready connection to the same peer. One of the two is then closed, and no peer has come or gone.
+    /// Whether the node has another ready connection to the same peer. One of the two is then
+    /// closed, and no peer has come or gone.
     pub(crate) fn is_duplicate(&self, connection: ConnectionId) -> bool {
         let Some(this) = self.get(connection) else { return false };
-        self.iter().any(|(other, open)| other != connection && open.id() == this.id() && open.is_ready())
+        self.iter()
+            .any(|(other, open)| other != connection && open.id() == this.id() && open.is_ready())
     }
 
     pub(crate) fn fill(&self, node: &mut Node, now: RunTime) {

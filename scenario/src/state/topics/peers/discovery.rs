@@ -30,40 +30,65 @@ struct AddressBook {
 
 impl Discovery {
     /// `connections` are those from before the event.
-    pub(crate) fn apply(&mut self, context: &Context<'_>, event: &Event, connections: &Connections) {
+    pub(crate) fn apply(
+        &mut self,
+        context: &Context<'_>,
+        event: &Event,
+        connections: &Connections,
+    ) {
         match event {
             Event::Started { .. } => *self = Self::default(),
             Event::Reachability { reachability } => self.reachability = *reachability,
             Event::Connectivity { known, tried, counts } => {
                 self.known_addresses = saturating_u32(*known);
                 self.tried_addresses = saturating_u32(*tried);
-                self.connectivity =
-                    counts.iter().take(COUNTERS).map(|counter| (counter.name.to_string(), counter.count)).collect();
+                self.connectivity = counts
+                    .iter()
+                    .take(COUNTERS)
+                    .map(|counter| (counter.name.to_string(), counter.count))
+                    .collect();
             }
             Event::AddressBook { entries } => {
-                let entries = entries.iter().map(|entry| KnownAddress::new(entry, |start| context.names.starting_with(start)));
-                self.address_book = Some(Shared::new(AddressBook { at: context.at, entries: entries.collect() }));
+                let entries = entries.iter().map(|entry| {
+                    KnownAddress::new(entry, |start| context.names.starting_with(start))
+                });
+                self.address_book =
+                    Some(Shared::new(AddressBook { at: context.at, entries: entries.collect() }));
             }
-            Event::AddressesReceived { connection, known, .. } if connections.get(*connection).is_some() => {
+            Event::AddressesReceived { connection, known, .. }
+                if connections.get(*connection).is_some() =>
+            {
                 self.known_addresses = saturating_u32(*known);
             }
             Event::Connecting { .. } => {
                 increase(&mut self.dials.attempts, 1);
                 self.known_addresses = self.known_addresses.max(1);
             }
-            // The node reports its address book only every ten seconds, but it has reached the addresses that it dialed.
+            // The node reports its address book only every ten seconds, but it has reached the
+            // addresses that it dialed.
             Event::NewPeer { connection, .. } => {
-                let reached = connections.iter().filter(|(id, open)| open.is_outbound() && (open.is_ready() || id == connection));
+                let reached = connections.iter().filter(|(id, open)| {
+                    open.is_outbound() && (open.is_ready() || id == connection)
+                });
                 self.tried_addresses = self.tried_addresses.max(saturating_u32(reached.count()));
                 self.known_addresses = self.known_addresses.max(self.tried_addresses);
             }
             Event::DialFailed { reason, .. } => self.count_failure(of_dial(reason)),
             // The node has the peer, or no longer wants one.
-            Event::Disconnected { reason: DisconnectReason::Duplicate | DisconnectReason::ShuttingDown, .. } => {}
+            Event::Disconnected {
+                reason: DisconnectReason::Duplicate | DisconnectReason::ShuttingDown,
+                ..
+            } => {}
             Event::Disconnected { connection, reason, .. }
-                if connections.get(*connection).is_some_and(|closed| closed.is_outbound() && !closed.is_ready()) =>
+                if connections
+                    .get(*connection)
+                    .is_some_and(|closed| closed.is_outbound() && !closed.is_ready()) =>
             {
-                self.count_failure(if is_other_chain(reason) { "other-chain" } else { "handshake" });
+                self.count_failure(if is_other_chain(reason) {
+                    "other-chain"
+                } else {
+                    "handshake"
+                });
             }
             _ => {}
         }
@@ -120,12 +145,24 @@ mod tests {
         for reason in [DialError::Refused, DialError::OverQuic(Box::new(DialError::TimedOut))] {
             run.event(20, 0, Event::DialFailed { address, reason, retry_in: Duration::ZERO });
         }
-        run.event(30, 0, Event::Connected { connection: ConnectionId(1), address, direction: Direction::Outbound, peer: id(7) });
+        run.event(
+            30,
+            0,
+            Event::Connected {
+                connection: ConnectionId(1),
+                address,
+                direction: Direction::Outbound,
+                peer: id(7),
+            },
+        );
         run.disconnect(40, 0, 7, 1);
         run.connect_end(50, 0, id(7), 2, Direction::Outbound);
         run.disconnect(60, 0, 7, 2);
         let failures = ["handshake", "refused", "timeout"].map(|reason| (reason.to_owned(), 1));
         assert!(failures.iter().all(|(reason, _)| Dials::REASONS.contains(&reason.as_str())));
-        assert_eq!(run.snapshot(70).nodes[0].dials, Dials { attempts: 4, failures: failures.into() });
+        assert_eq!(
+            run.snapshot(70).nodes[0].dials,
+            Dials { attempts: 4, failures: failures.into() }
+        );
     }
 }

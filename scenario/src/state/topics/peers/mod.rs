@@ -1,6 +1,7 @@
 //! The peers of a node: those it is connected to, those it has banned, and how it finds more.
 //!
-//! The bytes and blocks that a connection carries belong to the topics `messages` and `sync`, which add them to each peer of a snapshot.
+//! The bytes and blocks that a connection carries belong to the topics `messages` and `sync`, which
+//! add them to each peer of a snapshot.
 
 mod bans;
 mod breaks;

@@ -70,12 +70,20 @@ impl Reputation {
 
     fn sum_up(&mut self, Change { at, delta, reason, .. }: Change) {
         let loss = u64::from(delta.unsigned_abs());
-        match self.unlisted.iter_mut().rfind(|sum| sum.reason == reason && at.since(sum.at) < Duration::from_secs(1)) {
+        match self
+            .unlisted
+            .iter_mut()
+            .rfind(|sum| sum.reason == reason && at.since(sum.at) < Duration::from_secs(1))
+        {
             Some(sum) => {
                 increase(&mut sum.count, 1);
                 increase(&mut sum.loss, loss);
             }
-            None => push_bounded(&mut self.unlisted, Penalties { at, reason, count: 1, loss }, PENALTY_SUMS),
+            None => push_bounded(
+                &mut self.unlisted,
+                Penalties { at, reason, count: 1, loss },
+                PENALTY_SUMS,
+            ),
         }
     }
 
@@ -88,7 +96,8 @@ impl Reputation {
         // It decays between two reports.
         let current = decayed(value, now.since(at));
         peer.reputation = points(current);
-        peer.reputation_terms = self.sums.as_ref().unwrap_or(&Sums::default()).terms(value, current);
+        peer.reputation_terms =
+            self.sums.as_ref().unwrap_or(&Sums::default()).terms(value, current);
         peer.reputation_history = self.changes.iter().map(Change::output).collect();
         peer.unlisted_penalties = self.unlisted.iter().rev().map(Penalties::output).collect();
     }
@@ -107,7 +116,12 @@ impl Change {
 
 impl Penalties {
     fn output(&self) -> model::Penalties {
-        model::Penalties { at: self.at.output(), reason: self.reason.clone(), count: self.count, loss: self.loss as f64 / 100.0 }
+        model::Penalties {
+            at: self.at.output(),
+            reason: self.reason.clone(),
+            count: self.count,
+            loss: self.loss as f64 / 100.0,
+        }
     }
 }
 
@@ -123,7 +137,12 @@ mod tests {
     fn sums_of_penalties_are_bounded() {
         let mut reputation = Reputation::default();
         for reason in 0..=REPUTATION_CHANGES + PENALTY_SUMS {
-            reputation.add(Change { at: RunTime::default(), delta: -1, value: -1, reason: reason.to_string() });
+            reputation.add(Change {
+                at: RunTime::default(),
+                delta: -1,
+                value: -1,
+                reason: reason.to_string(),
+            });
         }
         assert_eq!(reputation.unlisted.len(), PENALTY_SUMS);
     }

@@ -1,7 +1,7 @@
 //! Sums up the changes of a reputation by their causes. All numbers are in hundredths.
 //!
-//! The node reports penalties, rewards and the resulting value. Decay and the cap explain the difference between those as far as they
-//! can, and the rest is shown as unknown.
+//! The node reports penalties, rewards and the resulting value. Decay and the cap explain the
+//! difference between those as far as they can, and the rest is shown as unknown.
 
 use super::reputation::Change;
 use crate::state::limits::REPUTATION_REASONS;
@@ -53,11 +53,16 @@ impl Sums {
 
     /// The reputation went from `before` to `after` without a reported change.
     pub(super) fn add_decay(&mut self, before: i32, passed: Duration, after: i32) {
-        // The decay is linear within each half-life, so it is up to twice as fast as if it had begun with `before`.
+        // The decay is linear within each half-life, so it is up to twice as fast as if it had
+        // begun with `before`.
         let most = i64::from(decayed(before, passed.saturating_mul(2))) - i64::from(before);
         let observed = i64::from(after) - i64::from(before);
         let is_plausible = (most.min(0) - ROUNDING..=most.max(0) + ROUNDING).contains(&observed);
-        let decay = if is_plausible { observed } else { i64::from(decayed(before, passed)) - i64::from(before) };
+        let decay = if is_plausible {
+            observed
+        } else {
+            i64::from(decayed(before, passed)) - i64::from(before)
+        };
         self.decayed = self.decayed.saturating_add(decay);
     }
 
@@ -66,12 +71,19 @@ impl Sums {
         let mut terms: Vec<ReputationTerm> = self.reasons.iter().map(ReasonSum::term).collect();
         terms.shared_sort_by(|a, b| a.points.total_cmp(&b.points));
 
-        let explained =
-            self.reasons.iter().map(|reason| reason.sum).chain([self.capped, self.decayed]).fold(0, i64::saturating_add);
+        let explained = self
+            .reasons
+            .iter()
+            .map(|reason| reason.sum)
+            .chain([self.capped, self.decayed])
+            .fold(0, i64::saturating_add);
         let others = [
             (ReputationCause::Unknown, i64::from(reported).saturating_sub(explained)),
             (ReputationCause::Cap, self.capped),
-            (ReputationCause::Decay, self.decayed.saturating_add(i64::from(current) - i64::from(reported))),
+            (
+                ReputationCause::Decay,
+                self.decayed.saturating_add(i64::from(current) - i64::from(reported)),
+            ),
         ];
         for (cause, sum) in others {
             if sum != 0 {
@@ -112,7 +124,11 @@ mod tests {
         sums.add_change(0, Duration::ZERO, &change(200, 200, "block"));
         sums.add_change(200, Duration::from_secs(600), &change(-500, -400, "spam"));
         sums.add_change(-400, Duration::ZERO, &change(-500, -900, "spam"));
-        let expected = [(conduct("spam", 2), -10.0), (conduct("block", 1), 2.0), (ReputationCause::Decay, -0.5)];
+        let expected = [
+            (conduct("spam", 2), -10.0),
+            (conduct("block", 1), 2.0),
+            (ReputationCause::Decay, -0.5),
+        ];
         assert_eq!(terms(&sums, -900, -850), expected);
     }
 
@@ -121,7 +137,10 @@ mod tests {
         let mut sums = Sums::default();
         sums.add_change(0, Duration::ZERO, &change(9_950, 9_950, "block"));
         sums.add_change(9_950, Duration::ZERO, &change(200, 10_000, "block"));
-        assert_eq!(terms(&sums, 10_000, 10_000), [(conduct("block", 2), 101.5), (ReputationCause::Cap, -1.5)]);
+        assert_eq!(
+            terms(&sums, 10_000, 10_000),
+            [(conduct("block", 2), 101.5), (ReputationCause::Cap, -1.5)]
+        );
     }
 
     #[test]
@@ -129,7 +148,10 @@ mod tests {
         let mut sums = Sums::default();
         sums.add_change(0, Duration::ZERO, &change(2_000, 2_000, "block"));
         sums.add_decay(2_000, Duration::ZERO, 1_500);
-        assert_eq!(terms(&sums, 1_500, 1_500), [(conduct("block", 1), 20.0), (ReputationCause::Unknown, -5.0)]);
+        assert_eq!(
+            terms(&sums, 1_500, 1_500),
+            [(conduct("block", 1), 20.0), (ReputationCause::Unknown, -5.0)]
+        );
     }
 
     #[test]
@@ -137,8 +159,15 @@ mod tests {
         let mut sums = Sums::default();
         let count = REPUTATION_REASONS as i32 + 1;
         for reason in 0..count {
-            sums.add_change(-100 * reason, Duration::ZERO, &change(-100, -100 * (reason + 1), &reason.to_string()));
+            sums.add_change(
+                -100 * reason,
+                Duration::ZERO,
+                &change(-100, -100 * (reason + 1), &reason.to_string()),
+            );
         }
-        assert_eq!(terms(&sums, -100 * count, -100 * count)[REPUTATION_REASONS..], [(ReputationCause::Unknown, -1.0)]);
+        assert_eq!(
+            terms(&sums, -100 * count, -100 * count)[REPUTATION_REASONS..],
+            [(ReputationCause::Unknown, -1.0)]
+        );
     }
 }

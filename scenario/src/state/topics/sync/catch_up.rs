@@ -1,4 +1,5 @@
-//! One synchronization, from the first request until the node has the whole chain. It continues after a time without peers.
+//! One synchronization, from the first request until the node has the whole chain. It continues
+//! after a time without peers.
 
 use crate::state::limits::{HEADER_SOURCES, PENDING_REQUESTS};
 use crate::state::model::{AwaitedBlock, Node, Senders, SyncDetails};
@@ -70,7 +71,8 @@ impl CatchUp {
         self.advance(at);
     }
 
-    /// The height above which blocks have arrived. It's below the `start` of a node whose own branch has lost.
+    /// The height above which blocks have arrived. It's below the `start` of a node whose own
+    /// branch has lost.
     pub(super) fn base(&self, start: u64) -> u64 {
         self.sources.lowest.map_or(start, |lowest| start.min(lowest.saturating_sub(1)))
     }
@@ -83,7 +85,11 @@ impl CatchUp {
         let Sources { headers_from, headers_took, requests, .. } = &self.sources;
         let height = node.height.saturating_add(1);
         let awaited = requests.get(&height).and_then(|(connection, at)| {
-            Some(AwaitedBlock { height, from: node.peer(connection.0)?.name.clone(), requested_at: at.output() })
+            Some(AwaitedBlock {
+                height,
+                from: node.peer(connection.0)?.name.clone(),
+                requested_at: at.output(),
+            })
         });
         SyncDetails {
             headers_from: headers_from.clone(),

@@ -1,4 +1,5 @@
-//! How far a node has synchronized, what it downloads from whom, and whether it lags behind the others.
+//! How far a node has synchronized, what it downloads from whom, and whether it lags behind the
+//! others.
 
 mod catch_up;
 mod past;
@@ -7,7 +8,9 @@ mod progress;
 pub(crate) use progress::Progress;
 
 use crate::state::limits::{DOWNLOAD_RANGES, HISTORY_BLOCKS, LAG_BLOCKS, LAG_GRACE, STALLED};
-use crate::state::model::{self, BlockRange, DownloadState, Node, NodeState, Obstacle, SyncDetails, SyncPhase};
+use crate::state::model::{
+    self, BlockRange, DownloadState, Node, NodeState, Obstacle, SyncDetails, SyncPhase,
+};
 use crate::state::topics::bounded::{increase, saturating_u32};
 use crate::state::topics::condition::Condition;
 use crate::state::topics::context::Context;
@@ -60,7 +63,13 @@ struct Download {
 }
 
 impl SyncState {
-    pub(crate) fn apply(&mut self, context: &Context<'_>, event: &Event, connections: &Connections, condition: &Condition) {
+    pub(crate) fn apply(
+        &mut self,
+        context: &Context<'_>,
+        event: &Event,
+        connections: &Connections,
+        condition: &Condition,
+    ) {
         let at = context.at;
         match event {
             Event::Started { height, .. } => {
@@ -69,14 +78,15 @@ impl SyncState {
             }
             Event::TipChanged { height, .. } => self.follow_tip(*height),
             Event::Sync { phase, height, headers, target, downloaded, from, state, history } => {
-                self.was_complete =
-                    *phase == SyncPhase::Synced || is_searching(*phase) && (self.was_complete || condition.is_first());
+                self.was_complete = *phase == SyncPhase::Synced
+                    || is_searching(*phase) && (self.was_complete || condition.is_first());
                 if *phase == SyncPhase::Synced {
                     self.finish(at, *height);
                 }
                 self.enter(at, *phase, *height);
                 self.follow_headers(at, *headers, *target);
-                // A block that the node validates has counted when it arrived, unless the node has mined it.
+                // A block that the node validates has counted when it arrived, unless the node has
+                // mined it.
                 let has_new_headers = *headers > self.headers && *phase != SyncPhase::Validating;
                 if has_new_headers || *state > self.state {
                     self.advance(at);
@@ -85,7 +95,8 @@ impl SyncState {
                 self.target = *target;
                 self.headers = *headers;
                 self.downloaded = *downloaded;
-                self.from = from.and_then(|from| connections.get(from)).map(|open| open.name().to_owned());
+                self.from =
+                    from.and_then(|from| connections.get(from)).map(|open| open.name().to_owned());
                 self.state = *state;
                 self.history = *history;
             }
@@ -99,18 +110,25 @@ impl SyncState {
                     download.window = saturating_u32(peer.window);
                 }
             }
-            Event::RequestSent { connection, request: Requested::Block(height) } if let Some(catch_up) = &mut self.catch_up => {
+            Event::RequestSent { connection, request: Requested::Block(height) }
+                if let Some(catch_up) = &mut self.catch_up =>
+            {
                 catch_up.note_request(at, *height, *connection);
             }
-            Event::BlockReceived { connection, height, .. } if let Some(open) = connections.get(*connection) => {
+            Event::BlockReceived { connection, height, .. }
+                if let Some(open) = connections.get(*connection) =>
+            {
                 if let Some(catch_up) = &mut self.catch_up {
                     catch_up.count_received(at, *height, open.name());
                 }
                 self.count_block(at, *connection);
             }
-            Event::BlockMined { .. } if let Some(catch_up) = &mut self.catch_up => catch_up.count_mined(),
+            Event::BlockMined { .. } if let Some(catch_up) = &mut self.catch_up => {
+                catch_up.count_mined()
+            }
             Event::TrafficStats { condition, .. } if condition.is_receiving => self.advance(at),
-            // A proven height is the target until the node reports one. A node that is in sync has found that chain to be lighter.
+            // A proven height is the target until the node reports one. A node that is in sync has
+            // found that chain to be lighter.
             Event::PeerHeight { connection, height }
                 if self.phase != SyncPhase::Synced && connections.get(*connection).is_some() =>
             {
@@ -141,9 +159,13 @@ impl SyncState {
                 self.start = height;
             }
             (false, true) => self.advance(at),
-            (true, false) if let Some(catch_up) = &mut self.catch_up => catch_up.interrupt(at.since(self.since)),
+            (true, false) if let Some(catch_up) = &mut self.catch_up => {
+                catch_up.interrupt(at.since(self.since))
+            }
             // A history of version 1 has none.
-            (true, true) if self.catch_up.is_none() => self.catch_up = Some(CatchUp::new(at, self.start)),
+            (true, true) if self.catch_up.is_none() => {
+                self.catch_up = Some(CatchUp::new(at, self.start))
+            }
             _ => {}
         }
         // The steps of a synchronization are timed as one.
@@ -176,17 +198,26 @@ impl SyncState {
         }
     }
 
-    /// The node is about to be in sync. A few blocks are part of following the chain, and don't replace the last catch-up.
+    /// The node is about to be in sync. A few blocks are part of following the chain, and don't
+    /// replace the last catch-up.
     fn finish(&mut self, at: RunTime, height: u64) {
-        if let Some((blocks, took)) = self.download(at).filter(|(blocks, _)| *blocks > HISTORY_BLOCKS)
+        if let Some((blocks, took)) =
+            self.download(at).filter(|(blocks, _)| *blocks > HISTORY_BLOCKS)
             && let Some(catch_up) = &self.catch_up
         {
             let senders = catch_up.senders();
-            self.past.last = Some(Finished { heights: (catch_up.base(self.start), height), blocks, took, ended_at: at, senders });
+            self.past.last = Some(Finished {
+                heights: (catch_up.base(self.start), height),
+                blocks,
+                took,
+                ended_at: at,
+                senders,
+            });
         }
     }
 
-    /// The node reports its best header. If that is far above the last one, it is from the peer that was asked.
+    /// The node reports its best header. If that is far above the last one, it is from the peer
+    /// that was asked.
     fn follow_headers(&mut self, at: RunTime, headers: u64, target: u64) {
         let Some((_, time)) = self.download(at) else { return };
         let Some(catch_up) = &mut self.catch_up else { return };
@@ -242,7 +273,8 @@ impl SyncState {
 
     /// `node` is complete.
     pub(crate) fn details(&self, node: &Node) -> SyncDetails {
-        let mut details = self.catch_up.as_ref().map(|catch_up| catch_up.details(node)).unwrap_or_default();
+        let mut details =
+            self.catch_up.as_ref().map(|catch_up| catch_up.details(node)).unwrap_or_default();
         self.past.fill(&mut details);
         details
     }
@@ -255,7 +287,8 @@ impl SyncState {
     pub(crate) fn node_state(&self, now: RunTime, height: u64, goal: u64) -> NodeState {
         let lag = goal.saturating_sub(height);
         let missing = self.target.saturating_sub(height).max(lag);
-        let is_syncing = matches!(self.phase, SyncPhase::Headers | SyncPhase::State) || is_downloading(self.phase);
+        let is_syncing = matches!(self.phase, SyncPhase::Headers | SyncPhase::State)
+            || is_downloading(self.phase);
         let is_overdue = self.behind_since.is_some_and(|since| now.since(since) >= LAG_GRACE);
 
         if is_syncing && missing >= LAG_BLOCKS {
@@ -271,7 +304,8 @@ impl SyncState {
         self.target
     }
 
-    /// The blocks that peers have sent in the current synchronization, and how long it has run; `None` without one.
+    /// The blocks that peers have sent in the current synchronization, and how long it has run;
+    /// `None` without one.
     pub(crate) fn download(&self, now: RunTime) -> Option<(u64, Duration)> {
         let catch_up = self.catch_up.as_ref()?;
         let current = if is_step(self.phase) { now.since(self.since) } else { Duration::ZERO };
@@ -286,7 +320,8 @@ impl SyncState {
         }
     }
 
-    /// When the download of a chain that is known to exist last made progress, if that was too long ago.
+    /// When the download of a chain that is known to exist last made progress, if that was too long
+    /// ago.
     fn stalled_since(&self, now: RunTime, node: &Node) -> Option<RunTime> {
         let is_behind = self.target > node.height || node.state == NodeState::Syncing;
         let is_proven = is_step(self.phase) && (!is_searching(self.phase) || is_behind);
@@ -294,17 +329,26 @@ impl SyncState {
         (is_proven && now.since(since) >= STALLED).then_some(since)
     }
 
-    /// Blocks per second. The tip stands still while another branch is downloaded, so the arriving blocks count then.
+    /// Blocks per second. The tip stands still while another branch is downloaded, so the arriving
+    /// blocks count then.
     fn speed(&self, now: RunTime) -> Option<f64> {
         if self.validated > 0 {
             return self.progress.rate(now);
         }
-        let rates = self.downloads.values().filter_map(|download| download.progress.as_ref()?.rate(now));
+        let rates =
+            self.downloads.values().filter_map(|download| download.progress.as_ref()?.rate(now));
         rates.reduce(|sum, rate| sum + rate)
     }
 
-    /// `node` already has its state, its height, its failures and its peers. A node whose height is unknown has no `lag`.
-    pub(crate) fn fill(&self, node: &mut Node, now: RunTime, lag: Option<u64>, obstacle: Option<Obstacle>) {
+    /// `node` already has its state, its height, its failures and its peers. A node whose height is
+    /// unknown has no `lag`.
+    pub(crate) fn fill(
+        &self,
+        node: &mut Node,
+        now: RunTime,
+        lag: Option<u64>,
+        obstacle: Option<Obstacle>,
+    ) {
         let stalled_since = self.stalled_since(now, node);
         node.lag = lag.unwrap_or_default();
         node.sync = model::Sync {
@@ -342,7 +386,9 @@ impl SyncState {
         }
 
         for peer in &mut node.peers {
-            let Some(download) = self.downloads.get(&ConnectionId(peer.connection)) else { continue };
+            let Some(download) = self.downloads.get(&ConnectionId(peer.connection)) else {
+                continue;
+            };
             peer.requested_blocks = (download.requested, download.window);
             peer.received_blocks = download.received;
             if is_moving && let Some(progress) = &download.progress {
@@ -352,7 +398,8 @@ impl SyncState {
     }
 }
 
-/// Whether a node that synchronizes up to the height `target` downloads this block to catch up, and not because it is new.
+/// Whether a node that synchronizes up to the height `target` downloads this block to catch up, and
+/// not because it is new.
 pub(crate) fn is_history(height: u64, target: u64) -> bool {
     height.saturating_add(HISTORY_BLOCKS) < target
 }

@@ -10,7 +10,8 @@ use std::time::Duration;
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(super) struct Past {
     pub last: Option<Finished>,
-    /// Each change of the lag. The first one may be older than [`LAG_HISTORY`], because it lasts until the second.
+    /// Each change of the lag. The first one may be older than [`LAG_HISTORY`], because it lasts
+    /// until the second.
     lag: Vec<(RunTime, u64)>,
 }
 
@@ -28,7 +29,11 @@ impl Past {
     /// Notes the lag, if it has changed and the last change is a second old.
     pub(super) fn sample_lag(&mut self, now: RunTime, missing: u64) {
         let lag = if missing < LAG_BLOCKS { 0 } else { missing };
-        if self.lag.last().is_some_and(|(at, last)| *last == lag || now.since(*at) < Duration::from_secs(1)) {
+        if self
+            .lag
+            .last()
+            .is_some_and(|(at, last)| *last == lag || now.since(*at) < Duration::from_secs(1))
+        {
             return;
         }
 
@@ -39,13 +44,10 @@ impl Past {
 
     pub(super) fn fill(&self, details: &mut SyncDetails) {
         details.lag = self.lag.iter().map(|(at, lag)| (at.output(), *lag)).collect();
-        details.last = self.last.clone().map(|Finished { heights, blocks, took, ended_at, senders }| FinishedCatchUp {
-            heights,
-            blocks,
-            took,
-            ended_at: ended_at.output(),
-            senders,
-        });
+        details.last =
+            self.last.clone().map(|Finished { heights, blocks, took, ended_at, senders }| {
+                FinishedCatchUp { heights, blocks, took, ended_at: ended_at.output(), senders }
+            });
     }
 }
 

@@ -1,14 +1,16 @@
 //! The speed of a download, as an exponential moving average.
 //!
-//! Blocks arrive in batches, which can be seconds apart if the bandwidth is limited. So only a rise of the count is a reading, and the
-//! speed is measured from one rise to the next. It is unknown before the second rise, and once the next one is overdue.
+//! Blocks arrive in batches, which can be seconds apart if the bandwidth is limited. So only a rise
+//! of the count is a reading, and the speed is measured from one rise to the next. It is unknown
+//! before the second rise, and once the next one is overdue.
 //!
-//! The time left would swing with that speed. It goes by a longer average instead, and follows even that only once it has clearly changed.
-//! A download starts slowly, so there is no time left until that average has settled.
+//! The time left would swing with that speed. It goes by a longer average instead, and follows even
+//! that only once it has clearly changed. A download starts slowly, so there is no time left until
+//! that average has settled.
 
 use crate::state::limits::{
-    ESTIMATE_EVIDENCE, ESTIMATE_OUTRUN, ESTIMATE_REACH, ESTIMATE_SMOOTHING, ESTIMATE_TOLERANCE, SYNC_SAMPLE, SYNC_SMOOTHING,
-    SYNC_STALL, SYNC_STALL_BLOCKS, SYNC_STALL_PAUSES,
+    ESTIMATE_EVIDENCE, ESTIMATE_OUTRUN, ESTIMATE_REACH, ESTIMATE_SMOOTHING, ESTIMATE_TOLERANCE,
+    SYNC_SAMPLE, SYNC_SMOOTHING, SYNC_STALL, SYNC_STALL_BLOCKS, SYNC_STALL_PAUSES,
 };
 use crate::state::topics::time::RunTime;
 use crate::values::format;
@@ -37,8 +39,8 @@ struct Pace {
     average: f64,
     /// The average when it last changed clearly.
     held: f64,
-    /// Since when it has been steady. Once the average covers its full time, only a leap resets it, or the time left would flicker.
-    /// `None` in the histories of earlier releases.
+    /// Since when it has been steady. Once the average covers its full time, only a leap resets it,
+    /// or the time left would flicker. `None` in the histories of earlier releases.
     steady_since: Option<RunTime>,
 }
 
@@ -80,14 +82,17 @@ impl Progress {
         let measured = height.saturating_sub(last_height) as f64 / interval.as_secs_f64();
         let elapsed = at.since(self.began);
         let smooth = |earlier: Option<f64>, smoothing: Duration| {
-            // At the start, smooths over the elapsed time only. Otherwise the first measurement would dominate.
+            // At the start, smooths over the elapsed time only. Otherwise the first measurement
+            // would dominate.
             let weight = (-interval.as_secs_f64() / smoothing.min(elapsed).as_secs_f64()).exp();
             earlier.map_or(measured, |earlier| earlier * weight + measured * (1.0 - weight))
         };
         self.rate = Some(smooth(self.rate, SYNC_SMOOTHING));
 
         let average = smooth(self.pace.map(|pace| pace.average), ESTIMATE_SMOOTHING);
-        self.pace = Some(self.pace.map_or(Pace::new(average, at), |pace| pace.follow(average, elapsed, at)));
+        self.pace = Some(
+            self.pace.map_or(Pace::new(average, at), |pace| pace.follow(average, elapsed, at)),
+        );
     }
 
     /// The next reading counts as the first.
@@ -97,23 +102,27 @@ impl Progress {
         self.pace = None;
     }
 
-    /// Blocks per second, unless the next block is so late that the rate says nothing about the rest.
+    /// Blocks per second, unless the next block is so late that the rate says nothing about the
+    /// rest.
     pub(crate) fn rate(&self, now: RunTime) -> Option<f64> {
         let rate = self.rate?;
         let idle = now.since(self.last.0);
-        let patience = self.pause.unwrap_or_default().saturating_mul(SYNC_STALL_PAUSES).max(SYNC_STALL);
+        let patience =
+            self.pause.unwrap_or_default().saturating_mul(SYNC_STALL_PAUSES).max(SYNC_STALL);
         let has_stalled = idle >= patience && idle.as_secs_f64() * rate >= SYNC_STALL_BLOCKS;
         (!has_stalled).then_some(rate)
     }
 
-    /// Estimated time for the missing blocks; `None` without a steady rate, and at less than a block in 20 seconds.
+    /// Estimated time for the missing blocks; `None` without a steady rate, and at less than a
+    /// block in 20 seconds.
     pub(crate) fn eta(&self, now: RunTime, missing: u64) -> Option<Duration> {
         let rate = self.rate(now).filter(|rate| *rate >= 0.05)?;
         let pace = self.pace.filter(|pace| rate < pace.held * ESTIMATE_OUTRUN)?;
         let left = Duration::try_from_secs_f64(missing as f64 / pace.held).ok()?;
 
         let (shortest, longest) = ESTIMATE_EVIDENCE;
-        let is_steady = self.last.0.since(pace.steady_since?) >= (left / ESTIMATE_REACH).clamp(shortest, longest);
+        let is_steady = self.last.0.since(pace.steady_since?)
+            >= (left / ESTIMATE_REACH).clamp(shortest, longest);
         is_steady.then(|| format::round_estimate(left))
     }
 }
@@ -168,7 +177,10 @@ mod tests {
         for second in (1..200).filter(|second| second % 20 < 10) {
             height += 200;
             progress.update(at(second), height);
-            assert!(second < 60 || progress.eta(at(second), 30_000 - height).is_some(), "after {second} s");
+            assert!(
+                second < 60 || progress.eta(at(second), 30_000 - height).is_some(),
+                "after {second} s"
+            );
         }
     }
 

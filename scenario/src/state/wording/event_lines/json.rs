@@ -14,14 +14,21 @@ pub(super) fn json_line(event: &NodeEvent, names: &Names) -> Option<String> {
     // Events that are only drawn have no level.
     usual_level(&event.event)?;
     use Event::{Mining, PeerHeight, ProtocolMessage, RequestSent, RoundTrip};
-    if let RoundTrip { .. } | PeerHeight { .. } | RequestSent { .. } | Mining { .. } | ProtocolMessage(_) = event.event {
+    if let RoundTrip { .. }
+    | PeerHeight { .. }
+    | RequestSent { .. }
+    | Mining { .. }
+    | ProtocolMessage(_) = event.event
+    {
         return None;
     }
     let Ok(Value::Object(mut fields)) = serde_json::to_value(&event.event) else { return None };
     let (at, node) = (json_time(event.at), names.node(event.node));
     let mut line = json!({ "at": at, "node": node, "event": fields.remove("event")? });
     let reason = event.event.reason().map(|reason| Value::from(reason.to_string()));
-    if names.has_streams && matches!(event.event, Event::BlockMined { .. } | Event::BlockReceived { .. }) {
+    if names.has_streams
+        && matches!(event.event, Event::BlockMined { .. } | Event::BlockReceived { .. })
+    {
         // Events leave out the first one.
         fields.entry("stream").or_insert(0.into());
     }
@@ -40,14 +47,20 @@ pub(super) fn json_line(event: &NodeEvent, names: &Names) -> Option<String> {
 fn to_milliseconds(value: &Value) -> Option<Value> {
     let (seconds, nanos) = (value.get("secs")?.as_u64()?, value.get("nanos")?.as_u64()?);
     let micros = seconds.saturating_mul(1_000_000).saturating_add(nanos / 1_000);
-    Some(if micros.is_multiple_of(1_000) { Value::from(micros / 1_000) } else { Value::from(micros as f64 / 1_000.0) })
+    Some(if micros.is_multiple_of(1_000) {
+        Value::from(micros / 1_000)
+    } else {
+        Value::from(micros as f64 / 1_000.0)
+    })
 }
 
 /// The JSON line of a control without a line feed; `None` if it is not printed.
 pub(super) fn json_control(at: Time, control: &RunEvent, names: &Names) -> Option<String> {
     let at = json_time(at);
     let line = match control {
-        RunEvent::Down { node, reason } => json!({ "at": at, "node": names.node(*node), "event": "down", "reason": reason }),
+        RunEvent::Down { node, reason } => {
+            json!({ "at": at, "node": names.node(*node), "event": "down", "reason": reason })
+        }
         // Scripts know this as a node that is down.
         RunEvent::Silent { node, reason } => {
             json!({ "at": at, "node": names.node(*node), "event": "down", "reason": reason, "silent": true })
@@ -56,7 +69,9 @@ pub(super) fn json_control(at: Time, control: &RunEvent, names: &Names) -> Optio
         RunEvent::Failure { failure } if !matches!(failure.kind, FailureKind::Error(_)) => {
             json!({ "at": at, "event": "failure", "text": failure.text })
         }
-        RunEvent::Scene(Scene { note: Some(note), .. }) => json!({ "at": at, "event": "note", "text": note }),
+        RunEvent::Scene(Scene { note: Some(note), .. }) => {
+            json!({ "at": at, "event": "note", "text": note })
+        }
         _ => return None,
     };
     Some(line.to_string())

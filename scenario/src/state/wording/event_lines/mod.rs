@@ -3,10 +3,11 @@
 //! A text line has the time, by default in UTC, the node and a description:
 //! `2026-11-20T18:10:08Z n0 received block 12 (a4f1c2d3) from n3: 3 transactions`.
 //!
-//! A JSON line is an object with `at` (RFC 3339, UTC, milliseconds), `node` (its name), `event` (its name in kebab case, such as
-//! `block-mined`), and the fields of the [`Event`], sorted by name. Ids are 64 hex digits, amounts are in the smallest unit,
-//! reputations in hundredths. A duration `x` is written as `x_ms`, in milliseconds with up to three decimals. Names of events and
-//! fields do not change, but new ones may be added.
+//! A JSON line is an object with `at` (RFC 3339, UTC, milliseconds), `node` (its name), `event`
+//! (its name in kebab case, such as `block-mined`), and the fields of the [`Event`], sorted by
+//! name. Ids are 64 hex digits, amounts are in the smallest unit, reputations in hundredths. A
+//! duration `x` is written as `x_ms`, in milliseconds with up to three decimals. Names of events
+//! and fields do not change, but new ones may be added.
 //!
 //! Text lines have the levels error, warn and info, unless another level is set:
 //!
@@ -25,11 +26,13 @@
 //! | tip-changed, addresses-received, published, dropped | no | yes |
 //! | round-trip, peer-height, peer-tip, peer-messages, request-sent, mining, next-block, transfers, downloads, traffic-stats, outbox, loss, protocol-message | no | no |
 //!
-//! Text lines leave out and count a flood of rumors, connections or payments, as the log file does. Blocks received during
-//! synchronization are not printed, only its progress. Faults are text lines. A missed expectation or a violated
-//! agreement has a line in both formats (JSON: `"event":"failure"` with `text`).
+//! Text lines leave out and count a flood of rumors, connections or payments, as the log file does.
+//! Blocks received during synchronization are not printed, only its progress. Faults are text
+//! lines. A missed expectation or a violated agreement has a line in both formats (JSON:
+//! `"event":"failure"` with `text`).
 //!
-//! The output of a preset begins with its title and description (JSON: `"event":"preset"` with `title` and `about`).
+//! The output of a preset begins with its title and description (JSON: `"event":"preset"` with
+//! `title` and `about`).
 
 mod json;
 mod syncs;
@@ -72,8 +75,14 @@ pub enum LineTime {
     Elapsed,
 }
 
-/// The text line of an event without its time and without a line feed; `None` if the event is not printed up to this level.
-fn plain_line(event: &NodeEvent, names: &Names, peer_name: &dyn Fn(ConnectionId) -> String, highest: LogLevel) -> Option<String> {
+/// The text line of an event without its time and without a line feed; `None` if the event is not
+/// printed up to this level.
+fn plain_line(
+    event: &NodeEvent,
+    names: &Names,
+    peer_name: &dyn Fn(ConnectionId) -> String,
+    highest: LogLevel,
+) -> Option<String> {
     let level = match event.event {
         // Without a dashboard, nothing else shows that the node is busy.
         Event::Sync { .. } | Event::Connecting { .. } => LogLevel::Info,
@@ -95,7 +104,9 @@ fn plain_line(event: &NodeEvent, names: &Names, peer_name: &dyn Fn(ConnectionId)
 
 /// Whether plain lines up to this level depend on an event.
 pub fn affects_lines(event: &Event, highest: LogLevel) -> bool {
-    use Event::{BlockReceived, Connected, Connecting, Disconnected, Listening, NewPeer, Started, Sync};
+    use Event::{
+        BlockReceived, Connected, Connecting, Disconnected, Listening, NewPeer, Started, Sync,
+    };
     matches!(
         event,
         BlockReceived { .. }
@@ -120,7 +131,8 @@ fn system_time(at: Time) -> SystemTime {
     SystemTime::UNIX_EPOCH.checked_add(since).unwrap_or(SystemTime::UNIX_EPOCH)
 }
 
-/// Prints the events of one or more nodes. A closed pipe is not an error: the lines after it are omitted.
+/// Prints the events of one or more nodes. A closed pipe is not an error: the lines after it are
+/// omitted.
 pub struct Lines<W> {
     out: W,
     /// Whether the output is a closed pipe.
@@ -187,9 +199,13 @@ impl<W: Write> Lines<W> {
 
     fn plain_time(&self, at: Time) -> String {
         match self.time {
-            (LineTime::Seconds, _) => humantime::format_rfc3339_seconds(system_time(at)).to_string(),
+            (LineTime::Seconds, _) => {
+                humantime::format_rfc3339_seconds(system_time(at)).to_string()
+            }
             (LineTime::Millis, _) => json_time(at),
-            (LineTime::Elapsed, start) => format!("{:>7}", crate::values::format::seconds(at.since(start))),
+            (LineTime::Elapsed, start) => {
+                format!("{:>7}", crate::values::format::seconds(at.since(start)))
+            }
         }
     }
 
@@ -242,7 +258,9 @@ impl<W: Write> Lines<W> {
 
     /// The text line of an event without a line feed; `None` if it is not printed.
     fn event_text(&mut self, event: &NodeEvent) -> Option<String> {
-        if self.repeats.is_repeat(event.at, event.node, &event.event) && !self.prints(LogLevel::Debug) {
+        if self.repeats.is_repeat(event.at, event.node, &event.event)
+            && !self.prints(LogLevel::Debug)
+        {
             return None;
         }
 
@@ -263,7 +281,8 @@ impl<W: Write> Lines<W> {
         }
     }
 
-    /// Takes new names of nodes, and returns the line for a note, a fault, a failure, or a node that is down.
+    /// Takes new names of nodes, and returns the line for a note, a fault, a failure, or a node
+    /// that is down.
     fn control_line(&mut self, at: Time, control: &RunEvent) -> Option<String> {
         match control {
             RunEvent::Named { node, name } => self.names.set_name(*node, name),
@@ -280,11 +299,16 @@ impl<W: Write> Lines<W> {
     /// The text line of a control without a line feed; `None` if it is not printed.
     fn control_text(&self, at: Time, control: &RunEvent) -> Option<String> {
         let (level, sentence) = match control {
-            RunEvent::Down { node, reason } => (LogLevel::Warn, format!("{} is down: {reason}", self.names.node(*node))),
-            RunEvent::Silent { node, reason } => {
-                (LogLevel::Warn, format!("{} is down or does not answer: {reason}", self.names.node(*node)))
+            RunEvent::Down { node, reason } => {
+                (LogLevel::Warn, format!("{} is down: {reason}", self.names.node(*node)))
             }
-            RunEvent::Log { target, text, .. } if target == FAULTS => (LogLevel::Warn, sanitize(text)),
+            RunEvent::Silent { node, reason } => (
+                LogLevel::Warn,
+                format!("{} is down or does not answer: {reason}", self.names.node(*node)),
+            ),
+            RunEvent::Log { target, text, .. } if target == FAULTS => {
+                (LogLevel::Warn, sanitize(text))
+            }
             // An error has the line of its event.
             RunEvent::Failure { failure } if !matches!(failure.kind, FailureKind::Error(_)) => {
                 (LogLevel::Error, format!("the run has failed: {}", sanitize(&failure.text)))
@@ -299,7 +323,9 @@ impl<W: Write> Lines<W> {
     pub fn skip(&mut self, line: &Record) {
         match line {
             Record::Event(event) => self.learn(event),
-            Record::Control { control: RunEvent::Named { node, name }, .. } => self.names.set_name(*node, name),
+            Record::Control { control: RunEvent::Named { node, name }, .. } => {
+                self.names.set_name(*node, name)
+            }
             Record::Control { .. } => {}
         }
     }
@@ -308,12 +334,15 @@ impl<W: Write> Lines<W> {
     pub fn line(&mut self, line: &Record) -> std::io::Result<()> {
         match line {
             Record::Event(event) => self.write(event),
-            Record::Control { at, control } => self.control_line(*at, control).map_or(Ok(()), |line| self.print(&line)),
+            Record::Control { at, control } => {
+                self.control_line(*at, control).map_or(Ok(()), |line| self.print(&line))
+            }
         }
     }
 
-    /// Prints all that is in a queue, with times that are earlier by `lead`. Where lines were dropped, a line shows their number
-    /// (JSON: `"event":"events-lost"` with `count`), whatever the level.
+    /// Prints all that is in a queue, with times that are earlier by `lead`. Where lines were
+    /// dropped, a line shows their number (JSON: `"event":"events-lost"` with `count`), whatever
+    /// the level.
     pub fn drain(&mut self, queue: &EventQueue, lead: Duration) -> std::io::Result<()> {
         self.print_gap()?;
         for record in self.take(queue, lead) {
@@ -362,7 +391,9 @@ impl<W: Write> Lines<W> {
         let at = json_time(end);
         self.print(&match self.format {
             Format::Json => json!({ "at": at, "event": "events-lost", "count": lines }).to_string(),
-            Format::Plain => format!("{at} warning: {lines} events arrived faster than they could be printed"),
+            Format::Plain => {
+                format!("{at} warning: {lines} events arrived faster than they could be printed")
+            }
         })
     }
 
@@ -374,11 +405,16 @@ impl<W: Write> Lines<W> {
     fn print(&mut self, line: &str) -> std::io::Result<()> {
         // The bar is drawn again below this line.
         let clear = if self.bar.take().is_some() { "\r\x1b[K" } else { "" };
-        let result = if self.is_closed { Ok(()) } else { writeln!(self.out, "{clear}{}", escape_unprintable(line)) };
+        let result = if self.is_closed {
+            Ok(())
+        } else {
+            writeln!(self.out, "{clear}{}", escape_unprintable(line))
+        };
         self.check(result)
     }
 
-    /// Draws the bar of a node, unless another node's is there: they would replace each other several times a second.
+    /// Draws the bar of a node, unless another node's is there: they would replace each other
+    /// several times a second.
     fn draw_bar(&mut self, node: u32, bar: &str) -> std::io::Result<()> {
         if self.is_closed || self.bar.is_some_and(|other| other != node) {
             return Ok(());

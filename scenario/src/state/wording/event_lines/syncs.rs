@@ -1,7 +1,7 @@
 //! Keeps a synchronization from flooding the output.
 //!
-//! - Its progress is printed when the phase changes, and every [`PROGRESS_INTERVAL`] while it is under way. Downloading and validating
-//!   blocks alternate, so they count as one phase.
+//! - Its progress is printed when the phase changes, and every [`PROGRESS_INTERVAL`] while it is
+//!   under way. Downloading and validating blocks alternate, so they count as one phase.
 //! - The old blocks that it receives are not printed.
 
 use crate::state::limits::{HISTORY_BLOCKS, PROGRESS_INTERVAL};
@@ -27,7 +27,8 @@ struct SyncReport {
 impl SyncReport {
     /// Whether the report after this one is printed.
     fn is_next_due(&self, phase: SyncPhase, at: Time) -> bool {
-        let is_same_phase = self.phase == phase || is_downloading(self.phase) && is_downloading(phase);
+        let is_same_phase =
+            self.phase == phase || is_downloading(self.phase) && is_downloading(phase);
         !is_same_phase || is_under_way(phase) && at.since(self.printed) >= PROGRESS_INTERVAL
     }
 }
@@ -38,14 +39,22 @@ impl Syncs {
             Event::Started { .. } => {
                 self.0.remove(&event.node);
             }
-            Event::Sync { phase, height, target, .. } => self.add_report(event.node, event.at, phase, height, target),
+            Event::Sync { phase, height, target, .. } => {
+                self.add_report(event.node, event.at, phase, height, target)
+            }
             _ => {}
         }
     }
 
     fn add_report(&mut self, node: u32, at: Time, phase: SyncPhase, height: u64, target: u64) {
         let now = elapsed(at);
-        let mut report = SyncReport { phase, target, progress: Progress::new(now, height), is_printed: true, printed: at };
+        let mut report = SyncReport {
+            phase,
+            target,
+            progress: Progress::new(now, height),
+            is_printed: true,
+            printed: at,
+        };
         if let Some(previous) = self.0.remove(&node) {
             if !previous.is_next_due(phase, at) {
                 report.is_printed = false;
@@ -65,19 +74,33 @@ impl Syncs {
         let Some(report) = self.0.get(&event.node) else { return false };
         match event.event {
             Event::Sync { .. } => !report.is_printed,
-            Event::BlockReceived { height, .. } => report.phase != SyncPhase::Synced && is_history(height, report.target),
+            Event::BlockReceived { height, .. } => {
+                report.phase != SyncPhase::Synced && is_history(height, report.target)
+            }
             _ => false,
         }
     }
 
     /// The progress that the event of the last update reports.
     pub(super) fn line(&self, event: &NodeEvent) -> Option<SyncLine<'_>> {
-        let Event::Sync { phase, height, headers, target, state, .. } = event.event else { return None };
+        let Event::Sync { phase, height, headers, target, state, .. } = event.event else {
+            return None;
+        };
         let progress = &self.0.get(&event.node)?.progress;
-        let is_active = matches!(phase, SyncPhase::Headers | SyncPhase::State | SyncPhase::Blocks | SyncPhase::Validating);
+        let is_active = matches!(
+            phase,
+            SyncPhase::Headers | SyncPhase::State | SyncPhase::Blocks | SyncPhase::Validating
+        );
         // A new block is not worth a bar.
         let is_long = target.saturating_sub(height) > HISTORY_BLOCKS;
-        (is_active && is_long).then_some(SyncLine { phase, height, headers, target, state, progress })
+        (is_active && is_long).then_some(SyncLine {
+            phase,
+            height,
+            headers,
+            target,
+            state,
+            progress,
+        })
     }
 }
 

@@ -2,8 +2,8 @@ use super::*;
 use crate::testing::run::{block, id, transaction};
 use rumormill_node::chain::{BlockError, PoolError};
 use rumormill_node::proto::{
-    BanReason, Condition, Contribution, DialError, Direction, DisconnectReason, Misbehavior, PeerTraffic, ReputationReason,
-    Requested, SubmitError, SyncPhase,
+    BanReason, Condition, Contribution, DialError, Direction, DisconnectReason, Misbehavior,
+    PeerTraffic, ReputationReason, Requested, SubmitError, SyncPhase,
 };
 use std::io::Error;
 
@@ -28,16 +28,31 @@ fn events_with_lines() -> Vec<(Event, Option<&'static str>, bool)> {
     let reason = || DisconnectReason::ConnectionReset;
     vec![
         (
-            Event::Started { id: peer, height: 7, tip: block(1), balance: 100, max_peers: 40, mining: Some(2_000) },
+            Event::Started {
+                id: peer,
+                height: 7,
+                tip: block(1),
+                balance: 100,
+                max_peers: 40,
+                mining: Some(2_000),
+            },
             Some("started as 00000003 at height 7, mining at 2000 hashes per second"),
             true,
         ),
         (Event::Listening { address }, Some("listening on 127.0.0.1:8080"), true),
         (Event::Mapped { address }, Some("reachable from outside at 127.0.0.1:8080"), true),
-        (Event::Unmapped { address }, Some("no longer reachable from outside at 127.0.0.1:8080"), true),
+        (
+            Event::Unmapped { address },
+            Some("no longer reachable from outside at 127.0.0.1:8080"),
+            true,
+        ),
         (Event::Connecting { address }, Some("connecting to 127.0.0.1:8080"), true),
         (
-            Event::DialFailed { address, reason: DialError::Refused, retry_in: Duration::from_millis(1_630) },
+            Event::DialFailed {
+                address,
+                reason: DialError::Refused,
+                retry_in: Duration::from_millis(1_630),
+            },
             Some("cannot connect to 127.0.0.1:8080: connection refused; trying again in 1.6 s"),
             true,
         ),
@@ -46,19 +61,49 @@ fn events_with_lines() -> Vec<(Event, Option<&'static str>, bool)> {
             Some("connected to 127.0.0.1:8080 (alice)"),
             true,
         ),
-        (Event::Connected { connection, address, direction: Direction::Inbound, peer: external_peer }, None, true),
         (
-            Event::NewPeer { connection, peer: external_peer, address, agent: "x/1\u{1b}[31m".into(), version: 1, height: 12 },
+            Event::Connected {
+                connection,
+                address,
+                direction: Direction::Inbound,
+                peer: external_peer,
+            },
+            None,
+            true,
+        ),
+        (
+            Event::NewPeer {
+                connection,
+                peer: external_peer,
+                address,
+                agent: "x/1\u{1b}[31m".into(),
+                version: 1,
+                height: 12,
+            },
             Some("new peer 00000009 at 127.0.0.1:8080: x/1\u{fffd}[31m, protocol 1, height 12"),
             true,
         ),
         (
-            Event::Disconnected { connection, peer, address, reason: reason(), query: false, traffic: PeerTraffic::default() },
+            Event::Disconnected {
+                connection,
+                peer,
+                address,
+                reason: reason(),
+                query: false,
+                traffic: PeerTraffic::default(),
+            },
             Some("disconnected from alice (127.0.0.1:8080): connection reset"),
             true,
         ),
         (
-            Event::Disconnected { connection, peer, address, reason: reason(), query: true, traffic: PeerTraffic::default() },
+            Event::Disconnected {
+                connection,
+                peer,
+                address,
+                reason: reason(),
+                query: true,
+                traffic: PeerTraffic::default(),
+            },
             None,
             true,
         ),
@@ -87,17 +132,29 @@ fn events_with_lines() -> Vec<(Event, Option<&'static str>, bool)> {
             true,
         ),
         (
-            Event::Banned { peer, reason: BanReason::Misbehavior(Misbehavior::InvalidBlock), time: Duration::from_secs(600) },
+            Event::Banned {
+                peer,
+                reason: BanReason::Misbehavior(Misbehavior::InvalidBlock),
+                time: Duration::from_secs(600),
+            },
             Some("banned alice for 10 min: sent an invalid block"),
             true,
         ),
         (Event::Unbanned { peer }, Some("the ban of alice has ended"), true),
         (
-            Event::AddressBanned { address: address.ip(), reason: BanReason::UserRequest, time: Duration::from_secs(600) },
+            Event::AddressBanned {
+                address: address.ip(),
+                reason: BanReason::UserRequest,
+                time: Duration::from_secs(600),
+            },
             Some("banned the address 127.0.0.1 for 10 min: requested by the user"),
             true,
         ),
-        (Event::AddressUnbanned { address: address.ip() }, Some("the ban of the address 127.0.0.1 has ended"), true),
+        (
+            Event::AddressUnbanned { address: address.ip() },
+            Some("the ban of the address 127.0.0.1 has ended"),
+            true,
+        ),
         (Event::Health { scores: vec![(connection, 87)] }, None, true),
         (Event::Connectivity { known: 3, tried: 2, counts: Vec::new() }, None, true),
         (Event::AddressesReceived { connection, count: 14, known: 25 }, None, true),
@@ -146,9 +203,16 @@ fn events_with_lines() -> Vec<(Event, Option<&'static str>, bool)> {
             true,
         ),
         (Event::TransactionAccepted { id: transaction(1), from: Some(connection) }, None, true),
-        (Event::TransactionAccepted { id: transaction(1), from: None }, Some("submitted transaction 01000000"), true),
         (
-            Event::TransactionRejected { id: transaction(1), reason: SubmitError::Mempool(PoolError::Known) },
+            Event::TransactionAccepted { id: transaction(1), from: None },
+            Some("submitted transaction 01000000"),
+            true,
+        ),
+        (
+            Event::TransactionRejected {
+                id: transaction(1),
+                reason: SubmitError::Mempool(PoolError::Known),
+            },
             Some("transaction 01000000 rejected: already in the mempool"),
             true,
         ),
@@ -168,7 +232,11 @@ fn events_with_lines() -> Vec<(Event, Option<&'static str>, bool)> {
             Some("sync: headers 20 of 40 from connection 5"),
             true,
         ),
-        (Event::Downloads { peers: Vec::new(), requested: vec![(1, 2)], downloaded: Vec::new() }, None, false),
+        (
+            Event::Downloads { peers: Vec::new(), requested: vec![(1, 2)], downloaded: Vec::new() },
+            None,
+            false,
+        ),
         (
             Event::TrafficStats {
                 peers: vec![PeerTraffic::default()],
@@ -184,7 +252,14 @@ fn events_with_lines() -> Vec<(Event, Option<&'static str>, bool)> {
             false,
         ),
         (
-            Event::Statistics { blocks: 1, transactions: 30, balance: 55_000, peers: 3, mempool: 2, unstored: 0 },
+            Event::Statistics {
+                blocks: 1,
+                transactions: 30,
+                balance: 55_000,
+                peers: 3,
+                mempool: 2,
+                unstored: 0,
+            },
             Some("1 block, 30 transactions, balance 550.00, 3 peers, 2 in the mempool"),
             true,
         ),
@@ -201,7 +276,10 @@ fn events_with_lines() -> Vec<(Event, Option<&'static str>, bool)> {
 fn plain_lines_describe_events() {
     for (event, line, _) in events_with_lines() {
         let want = line.map(|line| format!("n0 {line}"));
-        assert_eq!(plain_line(&node_event(event), &names(), &connection_name, LogLevel::Info), want);
+        assert_eq!(
+            plain_line(&node_event(event), &names(), &connection_name, LogLevel::Info),
+            want
+        );
     }
 }
 
@@ -212,7 +290,8 @@ fn json_lines_are_objects_with_time_node_and_event() {
         let line = json_line(&node_event(event), &names());
         assert_eq!(line.is_some(), printed, "{name}");
         let Some(line) = line else { continue };
-        let begin = format!("{{\"at\":\"2026-11-20T18:10:08.123Z\",\"node\":\"n0\",\"event\":\"{name}\"");
+        let begin =
+            format!("{{\"at\":\"2026-11-20T18:10:08.123Z\",\"node\":\"n0\",\"event\":\"{name}\"");
         assert!(line.starts_with(&begin), "{line}");
         assert!(!line.contains('\n') && !line.contains("nanos"), "{line}");
         assert!(serde_json::from_str::<serde_json::Value>(&line).unwrap().is_object());
@@ -224,13 +303,21 @@ fn json_fields_have_stable_names() {
     let line = |event| json_line(&node_event(event), &names()).unwrap();
     let address = "127.0.0.1:8080".parse().unwrap();
     let retry_in = Duration::from_micros(1_630_500);
-    let failed = line(Event::DialFailed { address, reason: DialError::Failed("a \"b\"".into()), retry_in });
+    let failed =
+        line(Event::DialFailed { address, reason: DialError::Failed("a \"b\"".into()), retry_in });
     assert!(
         failed.ends_with(r#""event":"dial-failed","address":"127.0.0.1:8080","reason":"a \"b\"","retry_in_ms":1630.5}"#),
         "{failed}"
     );
-    let banned = line(Event::Banned { peer: id(3), reason: BanReason::UserRequest, time: Duration::from_secs(10) });
-    let want = format!(r#""event":"banned","peer":"{}","reason":"requested by the user","time_ms":10000}}"#, id(3));
+    let banned = line(Event::Banned {
+        peer: id(3),
+        reason: BanReason::UserRequest,
+        time: Duration::from_secs(10),
+    });
+    let want = format!(
+        r#""event":"banned","peer":"{}","reason":"requested by the user","time_ms":10000}}"#,
+        id(3)
+    );
     assert!(banned.ends_with(&want), "{banned}");
 }
 
@@ -245,9 +332,14 @@ fn times_have_the_chosen_form_and_end_with_the_year_9999() {
         let mut out = Vec::new();
         let mut lines = Lines::new(&mut out, Format::Plain, names()).with_time(form, AT);
         lines.write(&NodeEvent { at, node: 0, event: Event::Stopped }).unwrap();
-        lines.line(&Record::Control { at, control: RunEvent::fault("restart n0".to_owned()) }).unwrap();
+        lines
+            .line(&Record::Control { at, control: RunEvent::fault("restart n0".to_owned()) })
+            .unwrap();
         lines.flush().unwrap();
-        assert_eq!(String::from_utf8(out).unwrap(), format!("{time} n0 stopped\n{time} restart n0\n"));
+        assert_eq!(
+            String::from_utf8(out).unwrap(),
+            format!("{time} n0 stopped\n{time} restart n0\n")
+        );
     }
 }
 
@@ -265,7 +357,9 @@ fn lines(format: Format, events: Vec<(u64, Event)>) -> Vec<String> {
     lines.flush().unwrap();
     assert!(!lines.is_closed);
     let text = String::from_utf8(out).unwrap();
-    text.lines().map(|line| line.split_once(" n0 ").map_or(line, |parts| parts.1).to_owned()).collect()
+    text.lines()
+        .map(|line| line.split_once(" n0 ").map_or(line, |parts| parts.1).to_owned())
+        .collect()
 }
 
 #[test]
@@ -323,19 +417,34 @@ fn text_lines_have_at_most_the_chosen_level() {
     let count = |level| {
         let mut out = Vec::new();
         let mut lines = Lines::new(&mut out, Format::Plain, names()).with_level(level);
-        for event in [Event::Warning { text: "full".into() }, Event::Stopped, Event::Mining { height: 1, difficulty: 1 }] {
+        for event in [
+            Event::Warning { text: "full".into() },
+            Event::Stopped,
+            Event::Mining { height: 1, difficulty: 1 },
+        ] {
             lines.write(&node_event(event)).unwrap();
         }
-        lines.line(&Record::Control { at: AT, control: RunEvent::Down { node: 0, reason: "killed".into() } }).unwrap();
+        lines
+            .line(&Record::Control {
+                at: AT,
+                control: RunEvent::Down { node: 0, reason: "killed".into() },
+            })
+            .unwrap();
         drop(lines);
         String::from_utf8(out).unwrap().lines().count()
     };
-    assert_eq!([LogLevel::Error, LogLevel::Warn, LogLevel::Info, LogLevel::Debug].map(count), [0, 2, 3, 4]);
+    assert_eq!(
+        [LogLevel::Error, LogLevel::Warn, LogLevel::Info, LogLevel::Debug].map(count),
+        [0, 2, 3, 4]
+    );
 }
 
 #[test]
 fn events_without_a_json_line_are_omitted() {
-    let lines = lines(Format::Json, vec![(0, Event::Stopped), (1, Event::Mining { height: 1, difficulty: 1 })]);
+    let lines = lines(
+        Format::Json,
+        vec![(0, Event::Stopped), (1, Event::Mining { height: 1, difficulty: 1 })],
+    );
     assert_eq!(lines.len(), 1);
     assert!(lines[0].starts_with('{') && lines[0].ends_with('}'));
 }
@@ -391,12 +500,19 @@ fn number_of_dropped_events_is_printed() {
 #[test]
 fn dropped_lines_are_counted_where_they_are_missing() {
     let queue = EventQueue::new();
-    let warning = |text: &str| NodeEvent { at: Time(0), node: 0, event: Event::Warning { text: text.to_owned() } };
+    let warning = |text: &str| NodeEvent {
+        at: Time(0),
+        node: 0,
+        event: Event::Warning { text: text.to_owned() },
+    };
     let mut out = Vec::new();
     let mut lines = Lines::new(&mut out, Format::Json, Names::of_run(&RunInfo::default()));
 
     queue.push(warning("one"));
-    queue.push(NodeEvent { event: Event::Mining { height: 1, difficulty: 1 }, ..warning("has no line") });
+    queue.push(NodeEvent {
+        event: Event::Mining { height: 1, difficulty: 1 },
+        ..warning("has no line")
+    });
     queue.push(warning("two"));
     lines.discard(&queue, Duration::ZERO);
     queue.push(warning("three"));
@@ -411,14 +527,24 @@ fn dropped_lines_are_counted_where_they_are_missing() {
 
 #[test]
 fn flood_of_rumors_is_cut_off_in_text_but_not_in_json() {
-    let rumor = node_event(Event::Rumor { id: rumormill_node::chain::Hash256([1; 32]), origin: id(3), text: "spam".to_owned() });
-    for (format, level, expected) in
-        [(Format::Plain, LogLevel::Info, 20), (Format::Plain, LogLevel::Debug, 100), (Format::Json, LogLevel::Info, 100)]
-    {
+    let rumor = node_event(Event::Rumor {
+        id: rumormill_node::chain::Hash256([1; 32]),
+        origin: id(3),
+        text: "spam".to_owned(),
+    });
+    for (format, level, expected) in [
+        (Format::Plain, LogLevel::Info, 20),
+        (Format::Plain, LogLevel::Debug, 100),
+        (Format::Json, LogLevel::Info, 100),
+    ] {
         let mut lines = Lines::new(Vec::new(), format, names()).with_level(level);
         for _ in 0..100 {
             lines.write(&rumor).unwrap();
         }
-        assert_eq!(String::from_utf8(lines.out).unwrap().lines().count(), expected, "{format:?} {level:?}");
+        assert_eq!(
+            String::from_utf8(lines.out).unwrap().lines().count(),
+            expected,
+            "{format:?} {level:?}"
+        );
     }
 }

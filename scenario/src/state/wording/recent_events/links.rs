@@ -1,4 +1,5 @@
-//! Puts the rows about links into words. The subject of a departure is whoever ended the connection.
+//! Puts the rows about links into words. The subject of a departure is whoever ended the
+//! connection.
 //!
 //! | Ended by | A single node | Several nodes |
 //! |---|---|---|
@@ -28,11 +29,22 @@ impl Ends {
     }
 }
 
-pub(super) fn sentence(setting: Setting<'_>, row: &Row, repeats: Option<&str>, length: Length) -> String {
+pub(super) fn sentence(
+    setting: Setting<'_>,
+    row: &Row,
+    repeats: Option<&str>,
+    length: Length,
+) -> String {
     let mut links = Vec::new();
     for item in row.items.values() {
         let reporter = setting.fold.names.node(item.report.node).into_owned();
-        links.extend(item.report.incident.what.peer().map(|peer| Ends { reporter, peer: called(setting, peer) }));
+        links.extend(
+            item.report
+                .incident
+                .what
+                .peer()
+                .map(|peer| Ends { reporter, peer: called(setting, peer) }),
+        );
     }
 
     let (Kind::Departure(ended_by) | Kind::Recovery(ended_by)) = row.kind else {
@@ -47,8 +59,12 @@ pub(super) fn sentence(setting: Setting<'_>, row: &Row, repeats: Option<&str>, l
         last = match (length, Reason::of(reason)) {
             (Length::Full, _) => format!("{last}: {reason}"),
             (_, Reason::Stopped) => format!("{} shut down", peers(&links)),
-            (_, Reason::Rejected) if setting.is_single => format!("{} dropped this node", peers(&links)),
-            (_, Reason::Banned) if setting.is_single => format!("{} banned this node", peers(&links)),
+            (_, Reason::Rejected) if setting.is_single => {
+                format!("{} dropped this node", peers(&links))
+            }
+            (_, Reason::Banned) if setting.is_single => {
+                format!("{} banned this node", peers(&links))
+            }
             (_, reason) => last + &reason.clause(),
         };
     }
@@ -79,7 +95,9 @@ fn arrival(setting: Setting<'_>, row: &Row, links: &[Ends]) -> String {
     if setting.is_single {
         let predicate = match comeback {
             _ if row.kind == (Kind::Arrival { is_return: false }) => "joined".to_owned(),
-            Comeback::After(away) if away >= Duration::from_secs(1) => format!("is back after {}", format::duration(away)),
+            Comeback::After(away) if away >= Duration::from_secs(1) => {
+                format!("is back after {}", format::duration(away))
+            }
             _ if links.len() == 1 => "is back".to_owned(),
             _ => "are back".to_owned(),
         };
@@ -98,7 +116,11 @@ fn departure(setting: Setting<'_>, links: &[Ends], ended_by: EndedBy) -> String 
     let verb = ended_by.verb();
     if setting.is_single {
         let peers = peers(links);
-        return if ended_by == EndedBy::Peer { format!("{peers} {verb}") } else { format!("{verb} {peers}") };
+        return if ended_by == EndedBy::Peer {
+            format!("{peers} {verb}")
+        } else {
+            format!("{verb} {peers}")
+        };
     }
 
     let mut actors = distinct(links.iter().map(|link| link.reporter.clone()).collect());
@@ -109,7 +131,10 @@ fn departure(setting: Setting<'_>, links: &[Ends], ended_by: EndedBy) -> String 
 
     let subject = enumerate(&actors, "nodes");
     if actors.len() == 1 || others.len() == 1 {
-        return format!("{subject} {verb} {}", enumerate(&others, if actors.len() == 1 { "peers" } else { "nodes" }));
+        return format!(
+            "{subject} {verb} {}",
+            enumerate(&others, if actors.len() == 1 { "peers" } else { "nodes" })
+        );
     }
     // Names on both sides would claim a link between each two.
     let verb = if ended_by == EndedBy::Peer { "closed" } else { verb };
@@ -123,7 +148,9 @@ fn peers(links: &[Ends]) -> String {
 /// The ends of a row's only link, in the same order whichever has reported.
 fn pair(row: &Row, Ends { reporter, peer }: &Ends) -> String {
     match row.items.first_key_value() {
-        Some((Subject::Link(lower, _), item)) if *lower != item.report.node => format!("{peer} and {reporter}"),
+        Some((Subject::Link(lower, _), item)) if *lower != item.report.node => {
+            format!("{peer} and {reporter}")
+        }
         _ => format!("{reporter} and {peer}"),
     }
 }

@@ -8,9 +8,9 @@
 //! | `reorgs` | Adds the reorgs that no journal has |
 //! | `coins` | Adds a single node's lost rewards and income, for the dashboard |
 //!
-//! Scripts get a row for each kind of report, with its reason. The dashboard gets a short sentence for each
-//! [episode](crate::state::diagnosis::episodes), with those rows as its details. Both are made from the same reports, when they are
-//! needed and something has changed.
+//! Scripts get a row for each kind of report, with its reason. The dashboard gets a short sentence
+//! for each [episode](crate::state::diagnosis::episodes), with those rows as its details. Both are
+//! made from the same reports, when they are needed and something has changed.
 
 mod coins;
 mod links;
@@ -62,7 +62,11 @@ struct Lists {
 
 impl RecentEvents {
     pub(crate) fn add_action(&mut self, at: Time, node: Option<u32>, sentence: &str) {
-        push_bounded(&mut self.actions, Action { at, node, sentence: sentence.to_owned() }, ACTIONS);
+        push_bounded(
+            &mut self.actions,
+            Action { at, node, sentence: sentence.to_owned() },
+            ACTIONS,
+        );
         self.announced_at = Some(at);
         self.revision += 1;
     }
@@ -74,7 +78,11 @@ impl RecentEvents {
     /// The log line of a fault follows its action. Earlier versions have recorded only that line.
     pub(crate) fn add_fault(&mut self, setting: Setting<'_>, at: Time, line: &str) {
         if self.announced_at.is_none_or(|announced| at.since(announced) >= RESTART_GAP) {
-            push_bounded(&mut self.actions, Action { at, node: None, sentence: line.to_owned() }, ACTIONS);
+            push_bounded(
+                &mut self.actions,
+                Action { at, node: None, sentence: line.to_owned() },
+                ACTIONS,
+            );
         }
         push_bounded(&mut self.faults, Arc::new(sentences::notice(setting, at, line)), ACTIONS);
         self.revision += 1;
@@ -91,13 +99,18 @@ impl RecentEvents {
         self.revision += 1;
     }
 
-    /// Fills in the events of the run, and those of each watched node. The snapshot already has its nodes and reorgs.
+    /// Fills in the events of the run, and those of each watched node. The snapshot already has its
+    /// nodes and reorgs.
     pub(crate) fn fill(&mut self, setting: Setting<'_>, snapshot: &mut Snapshot) {
         // A history can bring any number of reorgs.
-        let revision = Some((self.revision + setting.fold.revision()).wrapping_add(snapshot.totals.reorgs));
+        let revision =
+            Some((self.revision + setting.fold.revision()).wrapping_add(snapshot.totals.reorgs));
         if self.for_scripts.revision != revision {
-            let of_nodes = watched(setting).map(|node| (node, self.flat(setting.alone(), snapshot, Some(node)).into())).collect();
-            self.for_scripts = Lists { revision, of_run: self.flat(setting, snapshot, None), of_nodes };
+            let of_nodes = watched(setting)
+                .map(|node| (node, self.flat(setting.alone(), snapshot, Some(node)).into()))
+                .collect();
+            self.for_scripts =
+                Lists { revision, of_run: self.flat(setting, snapshot, None), of_nodes };
         }
 
         snapshot.events.clone_from(&self.for_scripts.of_run);
@@ -107,8 +120,14 @@ impl RecentEvents {
     }
 
     /// The events as the dashboard lists them, for the snapshot that was filled last.
-    pub(crate) fn past(&mut self, setting: Setting<'_>, snapshot: &Snapshot, history: &History) -> Past {
-        let revision = self.for_scripts.revision.map(|revision| revision.wrapping_add(history.revision()));
+    pub(crate) fn past(
+        &mut self,
+        setting: Setting<'_>,
+        snapshot: &Snapshot,
+        history: &History,
+    ) -> Past {
+        let revision =
+            self.for_scripts.revision.map(|revision| revision.wrapping_add(history.revision()));
         if self.past_revision != revision {
             self.past_revision = revision;
             let mut reports = self.reports(setting, None);
@@ -121,20 +140,32 @@ impl RecentEvents {
 
             self.past.events_of_nodes.clear();
             for node in watched(setting) {
-                let own = episodes(self.reports(setting, Some(node)), &[], &setting.fold.names, None);
+                let own =
+                    episodes(self.reports(setting, Some(node)), &[], &setting.fold.names, None);
                 let reorgs = reorgs::events(setting.alone(), &snapshot.reorgs, Some(node));
-                self.past.events_of_nodes.insert(node, grouped(setting.alone(), Rows::default(), own, reorgs));
+                self.past
+                    .events_of_nodes
+                    .insert(node, grouped(setting.alone(), Rows::default(), own, reorgs));
             }
         }
 
-        let records = snapshot.nodes.iter().filter_map(|node| Some((node.index, history.record_of(snapshot, node)?))).collect();
+        let records = snapshot
+            .nodes
+            .iter()
+            .filter_map(|node| Some((node.index, history.record_of(snapshot, node)?)))
+            .collect();
         Past { network: snapshot.network.clone(), records, ..self.past.clone() }
     }
 
     /// Those of all nodes or of one, oldest first and without echoes.
     fn reports(&self, setting: Setting<'_>, only: Option<u32>) -> Vec<Report> {
         let mut reports = Vec::new();
-        for (&node, journal) in setting.fold.journals().iter().filter(|(node, _)| only.is_none_or(|only| only == **node)) {
+        for (&node, journal) in setting
+            .fold
+            .journals()
+            .iter()
+            .filter(|(node, _)| only.is_none_or(|only| only == **node))
+        {
             for (incident, comeback) in journal.with_comebacks() {
                 reports.push(Report { node, incident: incident.clone(), comeback });
             }
@@ -142,19 +173,28 @@ impl RecentEvents {
         reports.shared_sort_by_key(|report| report.incident.at);
 
         let mut echoes = Echoes::default();
-        reports.retain(|report| !echoes.is_echo(&setting.fold.names, report.node, &report.incident.what));
+        reports.retain(|report| {
+            !echoes.is_echo(&setting.fold.names, report.node, &report.incident.what)
+        });
         reports.extend(self.recent.iter().cloned());
         reports
     }
 
-    fn flat(&self, setting: Setting<'_>, snapshot: &Snapshot, only: Option<u32>) -> Vec<Arc<RecentEvent>> {
+    fn flat(
+        &self,
+        setting: Setting<'_>,
+        snapshot: &Snapshot,
+        only: Option<u32>,
+    ) -> Vec<Arc<RecentEvent>> {
         let mut events = if only.is_none() { self.faults.clone() } else { Vec::new() };
         events.extend(in_full(setting, self.settled.clone(), self.reports(setting, only)));
         events.extend(reorgs::events(setting, &snapshot.reorgs, only));
 
         let mut events = newest_first(events);
         // Recordings of earlier versions have a node that fails among the faults too.
-        events.dedup_by(|older, newer| older.reporter.is_none() && (older.time, &older.text) == (newer.time, &newer.text));
+        events.dedup_by(|older, newer| {
+            older.reporter.is_none() && (older.time, &older.text) == (newer.time, &newer.text)
+        });
         events
     }
 }
@@ -192,18 +232,28 @@ struct Told {
 }
 
 /// Adds episodes and finished events to some rows, and returns all their events, newest first.
-fn grouped(setting: Setting<'_>, mut rows: Rows, episodes: Vec<Episode>, finished: Vec<Arc<RecentEvent>>) -> Arc<[EventGroup]> {
+fn grouped(
+    setting: Setting<'_>,
+    mut rows: Rows,
+    episodes: Vec<Episode>,
+    finished: Vec<Arc<RecentEvent>>,
+) -> Arc<[EventGroup]> {
     let mut stories = Vec::new();
     for Episode { lead, parts } in episodes {
         match lead {
             Lead::Report(report) => rows.add(setting, report, parts),
-            Lead::Story(at, story) => add_story(&mut stories, sentences::story(setting, at, &story), parts),
+            Lead::Story(at, story) => {
+                add_story(&mut stories, sentences::story(setting, at, &story), parts)
+            }
         }
     }
 
     let mut groups = Vec::new();
     for Told { mut event, count, parts } in stories {
-        event.text.extend(sentences::repeats(count, event.since, event.time).map(|repeats| format!(" ({repeats})")));
+        event.text.extend(
+            sentences::repeats(count, event.since, event.time)
+                .map(|repeats| format!(" ({repeats})")),
+        );
         groups.push(EventGroup::new(Arc::new(event), details(setting, parts)));
     }
     for row in rows.into_rows() {
@@ -211,7 +261,10 @@ fn grouped(setting: Setting<'_>, mut rows: Rows, episodes: Vec<Episode>, finishe
         let full = sentences::event(setting, &row, Length::Full).filter(|full| *full != event);
         let parts = details(setting, row.items.into_values().flat_map(|item| item.parts).collect());
         // A lead is among its own parts.
-        groups.push(EventGroup::new(event, if parts.len() > 1 { parts } else { Vec::from_iter(full) }));
+        groups.push(EventGroup::new(
+            event,
+            if parts.len() > 1 { parts } else { Vec::from_iter(full) },
+        ));
     }
     groups.extend(finished.into_iter().map(EventGroup::from));
 
@@ -221,7 +274,9 @@ fn grouped(setting: Setting<'_>, mut rows: Rows, episodes: Vec<Episode>, finishe
 }
 
 fn add_story(stories: &mut Vec<Told>, event: RecentEvent, parts: Vec<Report>) {
-    let repeated = stories.iter().rposition(|it| it.event.text == event.text && event.time.since(it.event.time) < REPEAT_GAP);
+    let repeated = stories.iter().rposition(|it| {
+        it.event.text == event.text && event.time.since(it.event.time) < REPEAT_GAP
+    });
     let mut told = Told { event, count: 1, parts };
     if let Some(position) = repeated {
         let earlier = stories.remove(position);

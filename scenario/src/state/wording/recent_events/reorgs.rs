@@ -1,7 +1,7 @@
 //! Lists the reorgs that no journal has: all of an experiment, and otherwise those of one block.
 //!
-//! Two miners often find a block at the same time, so reorgs of one block are routine, and are folded like other repeats. A deeper one
-//! keeps its row, which opens its branches.
+//! Two miners often find a block at the same time, so reorgs of one block are routine, and are
+//! folded like other repeats. A deeper one keeps its row, which opens its branches.
 
 use super::sentences::repeats;
 use crate::state::limits::REPEAT_GAP;
@@ -10,13 +10,21 @@ use crate::state::wording::Setting;
 use crate::values::format::plural;
 use std::sync::Arc;
 
-/// `reorgs` are given newest first, and the events are returned oldest first. `only` leaves out the reorgs of other nodes.
-pub(super) fn events(setting: Setting<'_>, reorgs: &[Arc<Reorg>], only: Option<u32>) -> Vec<Arc<RecentEvent>> {
-    let own = reorgs.iter().rev().filter(|reorg| only.is_none_or(|node| reorg.nodes.contains(&node)));
+/// `reorgs` are given newest first, and the events are returned oldest first. `only` leaves out the
+/// reorgs of other nodes.
+pub(super) fn events(
+    setting: Setting<'_>,
+    reorgs: &[Arc<Reorg>],
+    only: Option<u32>,
+) -> Vec<Arc<RecentEvent>> {
+    let own =
+        reorgs.iter().rev().filter(|reorg| only.is_none_or(|node| reorg.nodes.contains(&node)));
     let (deep, shallow): (Vec<_>, Vec<_>) = own.partition(|reorg| reorg.deepest > 1);
 
     let mut events = Vec::new();
-    for series in shallow.chunk_by(|earlier, later| later.at.0.saturating_sub(earlier.at.0) < REPEAT_GAP) {
+    for series in
+        shallow.chunk_by(|earlier, later| later.at.0.saturating_sub(earlier.at.0) < REPEAT_GAP)
+    {
         events.extend(event(setting, series, only));
     }
     if !setting.fold.has_journals() {
@@ -25,7 +33,11 @@ pub(super) fn events(setting: Setting<'_>, reorgs: &[Arc<Reorg>], only: Option<u
     events
 }
 
-fn event(setting: Setting<'_>, series: &[&Arc<Reorg>], only: Option<u32>) -> Option<Arc<RecentEvent>> {
+fn event(
+    setting: Setting<'_>,
+    series: &[&Arc<Reorg>],
+    only: Option<u32>,
+) -> Option<Arc<RecentEvent>> {
     let Setting { fold, is_single, .. } = setting;
     let last = *series.last()?;
     let since = fold.start() + series.first()?.at.0;

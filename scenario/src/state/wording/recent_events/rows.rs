@@ -1,11 +1,15 @@
 //! Decides which incidents share a row. Two steps keep the list short:
 //!
-//! 1. **Repeats are folded.** If the same happens to a node or a link again, its earlier [`Item`] is taken out of its row, and returns
-//!    with a higher count. From its second drop on, a link has one item for all its drops and returns.
-//! 2. **Items that are alike share a row**: those of the same [`Kind`] and count that happened at the same moment.
+//! 1. **Repeats are folded.** If the same happens to a node or a link again, its earlier [`Item`]
+//!    is taken out of its row, and returns with a higher count. From its second drop on, a link has
+//!    one item for all its drops and returns.
+//! 2. **Items that are alike share a row**: those of the same [`Kind`] and count that happened at
+//!    the same moment.
 
 use crate::state::diagnosis::episodes::Report;
-use crate::state::limits::{RECENT_EVENTS, REPEAT_GAP, RESTART_GAP, SAME_LOSS, SAME_MISBEHAVIOR, SAME_MOMENT};
+use crate::state::limits::{
+    RECENT_EVENTS, REPEAT_GAP, RESTART_GAP, SAME_LOSS, SAME_MISBEHAVIOR, SAME_MOMENT,
+};
 use crate::state::model::{EndedBy, TxId};
 use crate::state::records::Happening;
 use crate::state::topics::bounded::push_bounded;
@@ -17,7 +21,8 @@ use std::collections::BTreeMap;
 use std::mem::{Discriminant, discriminant};
 use std::time::Duration;
 
-/// What incidents must have in common to be listed as one: all that a sentence about several of them says.
+/// What incidents must have in common to be listed as one: all that a sentence about several of
+/// them says.
 #[derive(Clone, PartialEq, Eq)]
 pub(super) enum Kind {
     Start,
@@ -64,10 +69,14 @@ impl Kind {
             Happening::Silent { time: Some(_) } => Self::Silence,
             Happening::Downloaded { .. } => Self::Download,
             Happening::Penalized { peer, .. } => Self::Penalty(peer.id),
-            Happening::Banned { peer, reason, .. } => Self::Ban { peer: peer.id, reason: reason.clone() },
+            Happening::Banned { peer, reason, .. } => {
+                Self::Ban { peer: peer.id, reason: reason.clone() }
+            }
             Happening::Unbanned { peer } => Self::Unban(peer.id),
             Happening::Reversed { payment, .. } => Self::Reversal(*payment),
-            Happening::Joined { .. } => Self::Arrival { is_return: setting.is_single && report.comeback != Comeback::None },
+            Happening::Joined { .. } => {
+                Self::Arrival { is_return: setting.is_single && report.comeback != Comeback::None }
+            }
             Happening::Left { ended_by, .. } => Self::Departure(*ended_by),
             other => Self::Exactly(other.clone()),
         }
@@ -82,7 +91,8 @@ impl Kind {
         if self.is_about_link() { 0 } else { 1 }
     }
 
-    /// A journal has only some of a peer's penalties, and a payment is reversed once, so a count of their reports would mislead.
+    /// A journal has only some of a peer's penalties, and a payment is reversed once, so a count of
+    /// their reports would mislead.
     const fn is_counted(&self) -> bool {
         !matches!(self, Self::Penalty(_) | Self::Reversal(_))
     }
@@ -106,7 +116,9 @@ pub(super) enum Subject {
 
 impl Subject {
     fn of(setting: Setting<'_>, Report { node, incident, .. }: &Report) -> Self {
-        let (Happening::Joined { peer } | Happening::Left { peer, .. }) = &incident.what else { return Self::Node(*node) };
+        let (Happening::Joined { peer } | Happening::Left { peer, .. }) = &incident.what else {
+            return Self::Node(*node);
+        };
         match setting.fold.names.index_of(&peer.id) {
             Some(other) => Self::Link(other.min(*node), other.max(*node)),
             None => Self::Connection(*node, peer.id),
@@ -137,7 +149,8 @@ pub(super) struct Row {
 impl Row {
     fn is_for(&self, kind: &Kind, item: &Item) -> bool {
         let Some(known) = self.items.values().next() else { return false };
-        let are_in_step = known.count == item.count && (item.count == 1 || distance(known.first, item.first) < SAME_MOMENT);
+        let are_in_step = known.count == item.count
+            && (item.count == 1 || distance(known.first, item.first) < SAME_MOMENT);
         self.kind == *kind && are_in_step && distance(self.began, item.last) < self.moment(item)
     }
 
@@ -147,7 +160,9 @@ impl Row {
         match self.kind {
             Kind::Penalty(_) | Kind::Ban { .. } => SAME_MISBEHAVIOR,
             // Each node has its own timeout for a frozen peer.
-            Kind::Departure(_) if self.items.values().all(|known| peer(known) == peer(item)) => SAME_LOSS,
+            Kind::Departure(_) if self.items.values().all(|known| peer(known) == peer(item)) => {
+                SAME_LOSS
+            }
             _ => SAME_MOMENT,
         }
     }
@@ -203,9 +218,12 @@ impl List {
         self.place(kind, subject, item);
     }
 
-    /// The first drop of a link and its return are two items, which tell the reason and the time away.
+    /// The first drop of a link and its return are two items, which tell the reason and the time
+    /// away.
     fn add_arrival(&mut self, kind: Kind, subject: Subject, item: Item) {
-        let Some(position) = self.find(subject, item.last, &|_| true) else { return self.place(kind, subject, item) };
+        let Some(position) = self.find(subject, item.last, &|_| true) else {
+            return self.place(kind, subject, item);
+        };
         let row = &self.0[position];
         let count = row.items.get(&subject).map_or(0, |previous| previous.count);
 
@@ -237,18 +255,31 @@ impl List {
         self.place(kind, subject, item);
     }
 
-    /// A node that starts right after its end was restarted, and the fault that did so has its own row.
+    /// A node that starts right after its end was restarted, and the fault that did so has its own
+    /// row.
     fn forget_short_outage(&mut self, subject: Subject, now: Time) {
         let Some(position) = self.find(subject, now, &|known| *known == Kind::Down) else { return };
-        if self.0[position].items.get(&subject).is_some_and(|down| down.count == 1 && now.since(down.last) < RESTART_GAP) {
+        if self.0[position]
+            .items
+            .get(&subject)
+            .is_some_and(|down| down.count == 1 && now.since(down.last) < RESTART_GAP)
+        {
             self.take(position, subject);
         }
     }
 
-    /// The position of the newest row of some kinds that has an item about a subject, unless that is too old to be repeated.
-    fn find(&self, subject: Subject, now: Time, is_wanted: &dyn Fn(&Kind) -> bool) -> Option<usize> {
+    /// The position of the newest row of some kinds that has an item about a subject, unless that
+    /// is too old to be repeated.
+    fn find(
+        &self,
+        subject: Subject,
+        now: Time,
+        is_wanted: &dyn Fn(&Kind) -> bool,
+    ) -> Option<usize> {
         let is_recent = |item: &Item| now.since(item.last) < REPEAT_GAP;
-        self.0.iter().rposition(|row| is_wanted(&row.kind) && row.items.get(&subject).is_some_and(is_recent))
+        self.0
+            .iter()
+            .rposition(|row| is_wanted(&row.kind) && row.items.get(&subject).is_some_and(is_recent))
     }
 
     /// Takes an item out of the row at a position, and removes the row if that was its last one.
@@ -261,9 +292,11 @@ impl List {
         Some(item)
     }
 
-    /// An item never moves before an earlier one about the same subject, which would tell its story in the wrong order.
+    /// An item never moves before an earlier one about the same subject, which would tell its story
+    /// in the wrong order.
     fn place(&mut self, kind: Kind, subject: Subject, item: Item) {
-        let mut later_rows = self.0.iter_mut().rev().take_while(|row| !row.items.contains_key(&subject));
+        let mut later_rows =
+            self.0.iter_mut().rev().take_while(|row| !row.items.contains_key(&subject));
         if let Some(row) = later_rows.find(|row| row.is_for(&kind, &item)) {
             row.items.insert(subject, item);
             return;

@@ -26,37 +26,61 @@ pub(super) enum Length {
 
 pub(super) fn notice(setting: Setting<'_>, time: Time, text: &str) -> RecentEvent {
     let at = setting.fold.run_time(time).output();
-    RecentEvent { at, time, since: time, severity: Some(Severity::Notice), text: sanitize(text), ..RecentEvent::default() }
+    RecentEvent {
+        at,
+        time,
+        since: time,
+        severity: Some(Severity::Notice),
+        text: sanitize(text),
+        ..RecentEvent::default()
+    }
 }
 
 pub(super) fn story(setting: Setting<'_>, time: Time, story: &Story) -> RecentEvent {
     let (mut nodes, severity): (BTreeSet<u32>, _) = match story {
         Story::Action(action) => (action.node.into_iter().collect(), Severity::Notice),
-        Story::Sanction(Sanction { judges, measure: Measure::Drop, .. }) => (judges.clone(), Severity::Warning),
-        Story::Sanction(Sanction { judges, measure: Measure::Ban, .. }) => (judges.clone(), Severity::Critical),
+        Story::Sanction(Sanction { judges, measure: Measure::Drop, .. }) => {
+            (judges.clone(), Severity::Warning)
+        }
+        Story::Sanction(Sanction { judges, measure: Measure::Ban, .. }) => {
+            (judges.clone(), Severity::Critical)
+        }
         Story::Expelled(Measure::Drop, _) => (BTreeSet::new(), Severity::Warning),
         Story::Expelled(Measure::Ban, _) => (BTreeSet::new(), Severity::Critical),
         Story::Readmitted(_) => (BTreeSet::new(), Severity::Notice),
-        Story::Began(cause) | Story::Found(cause) => (cause.nodes().into_iter().collect(), Severity::Warning),
+        Story::Began(cause) | Story::Found(cause) => {
+            (cause.nodes().into_iter().collect(), Severity::Warning)
+        }
         Story::Ended(cause) => (cause.nodes().into_iter().collect(), Severity::Notice),
     };
-    let names: Vec<String> = nodes.iter().map(|node| setting.fold.names.node(*node).into_owned()).collect();
+    let names: Vec<String> =
+        nodes.iter().map(|node| setting.fold.names.node(*node).into_owned()).collect();
     let who = enumerate(&names, "nodes");
     let [is, was] = if names.len() == 1 { ["is", "was"] } else { ["are", "were"] };
     let reporter = nodes.first().copied();
 
     let text = match story {
-        Story::Action(action) => return RecentEvent { nodes, ..notice(setting, time, &action.sentence) },
+        Story::Action(action) => {
+            return RecentEvent { nodes, ..notice(setting, time, &action.sentence) };
+        }
         Story::Sanction(Sanction { measure, culprit, offense, .. }) => {
             nodes.extend(setting.fold.names.index_of(&culprit.id));
             let verb = if *measure == Measure::Ban { "banned" } else { "dropped" };
             format!("{who} {verb} {}{}", called(setting, culprit), offense.clause())
         }
-        Story::Expelled(Measure::Drop, peers) => format!("{} dropped you for your reputation", all_called(setting, peers)),
-        Story::Expelled(Measure::Ban, peers) => format!("{} banned you", all_called(setting, peers)),
+        Story::Expelled(Measure::Drop, peers) => {
+            format!("{} dropped you for your reputation", all_called(setting, peers))
+        }
+        Story::Expelled(Measure::Ban, peers) => {
+            format!("{} banned you", all_called(setting, peers))
+        }
         Story::Readmitted(peers) => format!("You are back with {}", all_called(setting, peers)),
-        Story::Began(Cause::Split(_) | Cause::Partition(_)) => format!("{who} {was} cut off from the others"),
-        Story::Found(Cause::Split(_) | Cause::Partition(_)) => format!("{who} {was} cut off before you began watching"),
+        Story::Began(Cause::Split(_) | Cause::Partition(_)) => {
+            format!("{who} {was} cut off from the others")
+        }
+        Story::Found(Cause::Split(_) | Cause::Partition(_)) => {
+            format!("{who} {was} cut off before you began watching")
+        }
         Story::Ended(Cause::Split(_) | Cause::Partition(_)) => format!("{who} {is} back"),
         Story::Began(Cause::BadLinks(_)) => format!("{who}'s links began to fail"),
         Story::Found(Cause::BadLinks(_)) => format!("{who}'s links were already failing"),
@@ -104,29 +128,46 @@ pub(super) fn event(setting: Setting<'_>, row: &Row, length: Length) -> Option<A
     }))
 }
 
-/// `20 times in 4m 10s`. Journals and lists are bounded, so a count is only true together with its period.
+/// `20 times in 4m 10s`. Journals and lists are bounded, so a count is only true together with its
+/// period.
 pub(super) fn repeats(count: u64, first: Time, last: Time) -> Option<String> {
     (count > 1).then(|| format!("{count} times in {}", format::duration(last.since(first))))
 }
 
 const fn severity(report: &Report) -> Option<Severity> {
     use Happening::{
-        AddressBanned, Attacked, Banned, Crashed, Down, Failed, Frozen, Penalized, Reorg, Reversed, Silent, Slept, Started,
-        Stopped,
+        AddressBanned, Attacked, Banned, Crashed, Down, Failed, Frozen, Penalized, Reorg, Reversed,
+        Silent, Slept, Started, Stopped,
     };
     match report.incident.what {
         Started if !matches!(report.comeback, Comeback::None) => Some(Severity::Notice),
-        Stopped | Banned { is_by_user: true, .. } | AddressBanned { is_by_user: true, .. } => Some(Severity::Notice),
-        Frozen { .. } | Slept { .. } | Silent { .. } | Penalized { .. } | Reorg { .. } => Some(Severity::Warning),
-        Crashed | Failed { .. } | Down { .. } | Banned { .. } | AddressBanned { .. } => Some(Severity::Critical),
+        Stopped | Banned { is_by_user: true, .. } | AddressBanned { is_by_user: true, .. } => {
+            Some(Severity::Notice)
+        }
+        Frozen { .. } | Slept { .. } | Silent { .. } | Penalized { .. } | Reorg { .. } => {
+            Some(Severity::Warning)
+        }
+        Crashed | Failed { .. } | Down { .. } | Banned { .. } | AddressBanned { .. } => {
+            Some(Severity::Critical)
+        }
         Reversed { .. } | Attacked { .. } => Some(Severity::Critical),
         _ => None,
     }
 }
 
 /// The sentence of a row that isn't about links: who did what, how often, and why.
-fn sentence(setting: Setting<'_>, row: &Row, lead: &Item, repeats: Option<&str>, length: Length) -> Option<String> {
-    let names: Vec<String> = row.items.values().map(|item| setting.fold.names.node(item.report.node).into_owned()).collect();
+fn sentence(
+    setting: Setting<'_>,
+    row: &Row,
+    lead: &Item,
+    repeats: Option<&str>,
+    length: Length,
+) -> Option<String> {
+    let names: Vec<String> = row
+        .items
+        .values()
+        .map(|item| setting.fold.names.node(item.report.node).into_owned())
+        .collect();
     let who = enumerate(&names, "nodes");
     let by = if setting.is_single { String::new() } else { format!(" by {who}") };
     let what = &lead.report.incident.what;
@@ -175,8 +216,12 @@ fn sentence(setting: Setting<'_>, row: &Row, lead: &Item, repeats: Option<&str>,
 
 /// `bob restarted, and was back in 2 s`. `nodes` are the names of those that have reported it.
 fn outage(setting: Setting<'_>, row: &Row, lead: &Item, nodes: &[String]) -> String {
-    let mut peers: Vec<String> =
-        row.items.values().filter_map(|item| item.report.incident.what.peer()).map(|peer| called(setting, peer)).collect();
+    let mut peers: Vec<String> = row
+        .items
+        .values()
+        .filter_map(|item| item.report.incident.what.peer())
+        .map(|peer| called(setting, peer))
+        .collect();
     peers.sort_unstable();
     peers.dedup();
     let names = if peers.is_empty() { nodes } else { &peers };
@@ -187,7 +232,9 @@ fn outage(setting: Setting<'_>, row: &Row, lead: &Item, nodes: &[String]) -> Str
         _ => in_general(&lead.report, number),
     };
     let predicate = match (end, lead.report.comeback) {
-        (end, Comeback::After(away)) if names.len() == 1 && lead.count == 1 && away >= RESTART_GAP => {
+        (end, Comeback::After(away))
+            if names.len() == 1 && lead.count == 1 && away >= RESTART_GAP =>
+        {
             let away = format::duration(away.max(Duration::from_secs(1)));
             format!("{}, and was back in {away}", end.as_deref().unwrap_or("restarted"))
         }
@@ -205,13 +252,23 @@ fn outage(setting: Setting<'_>, row: &Row, lead: &Item, nodes: &[String]) -> Str
 /// What one node did once.
 fn with_details(report: &Report) -> Option<String> {
     Some(match (&report.incident.what, report.comeback) {
-        (Happening::Started, Comeback::After(away)) => format!("started again after {}", format::duration(away)),
+        (Happening::Started, Comeback::After(away)) => {
+            format!("started again after {}", format::duration(away))
+        }
         (Happening::Down { .. }, _) => "is down".to_owned(),
         (Happening::Frozen { time }, _) => format!("was frozen for {}", format::duration(*time)),
-        (Happening::Slept { time }, _) => format!("slept for {}, or its clock jumped", format::duration(*time)),
-        (Happening::Silent { time: Some(time) }, _) => format!("did not answer for {}", format::duration(*time)),
+        (Happening::Slept { time }, _) => {
+            format!("slept for {}, or its clock jumped", format::duration(*time))
+        }
+        (Happening::Silent { time: Some(time) }, _) => {
+            format!("did not answer for {}", format::duration(*time))
+        }
         (Happening::Downloaded { blocks, time }, _) => {
-            format!("downloaded {} in {}", plural(*blocks, "block", "blocks"), format::millis(*time))
+            format!(
+                "downloaded {} in {}",
+                plural(*blocks, "block", "blocks"),
+                format::millis(*time)
+            )
         }
         _ => return in_general(report, Number::Singular),
     })
@@ -233,14 +290,18 @@ fn in_general(report: &Report, number: Number) -> Option<String> {
         Happening::Started => match report.comeback {
             Comeback::None => "started",
             Comeback::After(_) => "started again",
-            Comeback::NewIdentity => choose("started with a new identity", "started with new identities"),
+            Comeback::NewIdentity => {
+                choose("started with a new identity", "started with new identities")
+            }
         },
         Happening::Stopped => "stopped",
         Happening::Crashed => choose("crashed or was killed", "crashed or were killed"),
         Happening::Failed { .. } => "failed",
         Happening::Down { .. } => "went down",
         Happening::Frozen { .. } => choose("was frozen", "were frozen"),
-        Happening::Slept { .. } => choose("slept, or its clock jumped", "slept, or their clocks jumped"),
+        Happening::Slept { .. } => {
+            choose("slept, or its clock jumped", "slept, or their clocks jumped")
+        }
         Happening::Silent { time: None } => "stopped answering",
         Happening::Silent { time: Some(_) } => "did not answer for a while",
         Happening::Downloaded { .. } => "caught up",
@@ -255,7 +316,8 @@ pub(super) fn common_reason(row: &Row) -> Option<&str> {
     let mut reasons = row.items.values().map(|item| item.report.incident.what.reason());
     let first = reasons.next()??;
     // One example of what a peer does wrong says more than none.
-    (matches!(row.kind, Kind::Penalty(_)) || reasons.all(|reason| reason == Some(first))).then_some(first)
+    (matches!(row.kind, Kind::Penalty(_)) || reasons.all(|reason| reason == Some(first)))
+        .then_some(first)
 }
 
 fn all_called(setting: Setting<'_>, peers: &[NamedPeer]) -> String {
@@ -266,7 +328,9 @@ fn all_called(setting: Setting<'_>, peers: &[NamedPeer]) -> String {
 /// An observed node has its present name, and any other peer the one that it had at the time.
 pub(super) fn called(setting: Setting<'_>, peer: &NamedPeer) -> String {
     let names = &setting.fold.names;
-    names.index_of(&peer.id).map_or_else(|| peer.name.clone(), |index| names.node(index).into_owned())
+    names
+        .index_of(&peer.id)
+        .map_or_else(|| peer.name.clone(), |index| names.node(index).into_owned())
 }
 
 /// The reorg that a node has reported at a time, if its blocks are still known.

@@ -15,11 +15,21 @@ fn alice() -> Run {
     run
 }
 
-fn close(run: &mut Run, millis: u64, (node, peer): (u32, u32), connection: u64, reason: DisconnectReason) {
+fn close(
+    run: &mut Run,
+    millis: u64,
+    (node, peer): (u32, u32),
+    connection: u64,
+    reason: DisconnectReason,
+) {
     let connection = ConnectionId(connection);
     let address = ([127, 0, 0, 1], 8_080).into();
     let traffic = PeerTraffic::default();
-    run.event(millis, node, Event::Disconnected { connection, peer: id(peer), address, reason, query: false, traffic });
+    run.event(
+        millis,
+        node,
+        Event::Disconnected { connection, peer: id(peer), address, reason, query: false, traffic },
+    );
 }
 
 const TIMEOUT: DisconnectReason = DisconnectReason::PingTimeout(Duration::from_secs(42));
@@ -36,9 +46,14 @@ fn links_that_change_together_are_one_event() {
     run.connect(100, 0, 1, 1);
     run.connect(100, 2, 3, 2);
     // A link that comes up again counts once.
-    [(0, 3), (1, 4), (1, 5)].into_iter().for_each(|(peer, connection)| run.connect(10_000, 3, peer, connection));
+    [(0, 3), (1, 4), (1, 5)]
+        .into_iter()
+        .for_each(|(peer, connection)| run.connect(10_000, 3, peer, connection));
     run.connect(20_000, 1, 2, 9);
-    assert_eq!(texts(&mut run, 21_000), ["n1 and n2 connected", "n3 connected to 2 peers", "2 links came up"]);
+    assert_eq!(
+        texts(&mut run, 21_000),
+        ["n1 and n2 connected", "n3 connected to 2 peers", "2 links came up"]
+    );
     run.disconnect(30_000, 1, 2, 9);
     run.disconnect(30_010, 2, 1, 9);
     let events = texts(&mut run, 31_000);
@@ -73,7 +88,10 @@ fn watched_node_has_only_its_own_events() {
     run.connect(100, 1, 2, 2);
 
     let own = run.snapshot(1_000).nodes[0].events.clone().unwrap();
-    assert_eq!(own.iter().map(|event| event.text.as_str()).collect::<Vec<_>>(), ["ben joined", "started"]);
+    assert_eq!(
+        own.iter().map(|event| event.text.as_str()).collect::<Vec<_>>(),
+        ["ben joined", "started"]
+    );
 }
 
 #[test]
@@ -94,22 +112,41 @@ fn node_that_runs_again_is_not_listed_as_down() {
     }
     assert_eq!(
         texts(&mut run, 4_000),
-        ["n1 started (2 times in 0 s)", "n1 went down (2 times in 1 s)", "n0 started", "n0 is down: killed"]
+        [
+            "n1 started (2 times in 0 s)",
+            "n1 went down (2 times in 1 s)",
+            "n0 started",
+            "n0 is down: killed"
+        ]
     );
 }
 
 #[test]
 fn neither_traffic_nor_restless_peers_displace_a_ban() {
     let mut run = single_node();
-    run.event(100, 0, Event::Banned { peer: id(9), reason: BanReason::UserRequest, time: Duration::from_secs(600) });
+    run.event(
+        100,
+        0,
+        Event::Banned {
+            peer: id(9),
+            reason: BanReason::UserRequest,
+            time: Duration::from_secs(600),
+        },
+    );
     for round in 1..=300 {
         run.mined(round * 1_000, 0, round, round);
         run.connect_end(round * 1_000, 0, id(7), round, Direction::Inbound);
         run.disconnect(round * 1_000 + 500, 0, 7, round);
     }
     let events = texts(&mut run, 301_000);
-    assert!(events[0].starts_with(":8007 disconnected 300 times") && events[1] == ":8007 joined", "{events:?}");
-    assert_eq!(events.last(), Some(&format!("{} was banned: requested by the user", id(9).short())));
+    assert!(
+        events[0].starts_with(":8007 disconnected 300 times") && events[1] == ":8007 joined",
+        "{events:?}"
+    );
+    assert_eq!(
+        events.last(),
+        Some(&format!("{} was banned: requested by the user", id(9).short()))
+    );
 }
 
 #[test]
@@ -119,7 +156,12 @@ fn peers_that_come_and_go_together_are_one_event() {
     (1..=4).for_each(|peer| run.connect_end(100, 0, id(peer), peer.into(), Direction::Inbound));
     (1..=2).for_each(|peer| run.disconnect(10_000, 0, peer, peer.into()));
     run.connect_end(94_000, 0, id(2), 5, Direction::Inbound);
-    let expected = [":8002 is back after 1m 24s", ":8001 and :8002 left: closed by the peer", "4 peers joined", "started"];
+    let expected = [
+        ":8002 is back after 1m 24s",
+        ":8001 and :8002 left: closed by the peer",
+        "4 peers joined",
+        "started",
+    ];
     assert_eq!(texts(&mut run, 95_000), expected);
 }
 
@@ -199,7 +241,8 @@ fn link_that_keeps_dropping_is_one_row_although_both_ends_report_it() {
             run.disconnect(round * 10_000 + 4_000, 0, 1, round - 1);
             run.connect(round * 10_000 + 5_000, 0, 1, round);
         }
-        let folded = "n0 and n1 disconnected 20 times in 3m 15s and are back; last: n1 dropped n0: no pong within 42 s";
+        let folded = "n0 and n1 disconnected 20 times in 3m 15s and are back; last: n1 dropped \
+                      n0: no pong within 42 s";
         assert_eq!(texts(&mut run, 206_000)[..2], [folded, "n0 and n1 connected"]);
     }
 }
@@ -218,19 +261,26 @@ fn repeat_after_a_long_calm_is_news() {
 
 #[test]
 fn closing_a_duplicate_is_a_departure_only_if_no_connection_takes_over() {
-    for reason in [DisconnectReason::Duplicate, DisconnectReason::Goodbye(GoodbyeReason::Duplicate)] {
+    for reason in [DisconnectReason::Duplicate, DisconnectReason::Goodbye(GoodbyeReason::Duplicate)]
+    {
         let mut run = alice();
         run.connect_end(100, 0, id(1), 1, Direction::Inbound);
         close(&mut run, 1_000, (0, 1), 1, reason.clone());
         assert_eq!(run.snapshot(1_100).nodes[0].absent_peers, []);
         run.connect_end(1_200, 0, id(1), 2, Direction::Outbound);
         assert_eq!(texts(&mut run, 10_000), [":8001 joined", "started"]);
-        assert_eq!(run.snapshot(10_000).relays.iter().map(|row| row.kind).collect::<Vec<_>>(), [RelayKind::Connect]);
+        assert_eq!(
+            run.snapshot(10_000).relays.iter().map(|row| row.kind).collect::<Vec<_>>(),
+            [RelayKind::Connect]
+        );
 
         close(&mut run, 20_000, (0, 1), 2, reason);
         let snapshot = run.snapshot(25_000);
         assert!(snapshot.events[0].text.contains("another connection"), "{:?}", snapshot.events);
-        assert_eq!((snapshot.events[0].at.as_secs(), snapshot.nodes[0].absent_peers.len()), (20, 1));
+        assert_eq!(
+            (snapshot.events[0].at.as_secs(), snapshot.nodes[0].absent_peers.len()),
+            (20, 1)
+        );
         assert_eq!(snapshot.relays[0].kind, RelayKind::Disconnect);
     }
 }
@@ -240,7 +290,14 @@ fn node_with_a_new_identity_has_not_restarted() {
     let mut run = Run::of_kind(RunKind::Watch, &["dave"], 1_700_000_000);
     run.started(0, 0, 0);
     run.event(5_000, 0, Event::Stopped);
-    let started = Event::Started { id: id(9), height: 0, tip: block(0), balance: 0, max_peers: 8, mining: None };
+    let started = Event::Started {
+        id: id(9),
+        height: 0,
+        tip: block(0),
+        balance: 0,
+        max_peers: 8,
+        mining: None,
+    };
     run.event(9_000, 0, started);
 
     assert_eq!(texts(&mut run, 10_000), ["started with a new identity", "stopped", "started"]);

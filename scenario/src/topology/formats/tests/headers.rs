@@ -3,7 +3,8 @@
 use super::{Link, Network, Node, error, ms, parse};
 
 /// Common names, both for two nodes and for the columns with the ends of links.
-const PAIRS: [(&str, &str); 5] = [("node1", "node2"), ("Node_2", "Node_1"), ("node-a", "node-b"), ("u", "v"), ("V", "u")];
+const PAIRS: [(&str, &str); 5] =
+    [("node1", "node2"), ("Node_2", "Node_1"), ("node-a", "node-b"), ("u", "v"), ("V", "u")];
 
 /// The numbers of nodes and of links.
 fn size(text: &str) -> (usize, usize) {
@@ -18,7 +19,8 @@ fn warnings(text: &str) -> Vec<String> {
 
 #[test]
 fn row_with_a_number_is_a_link() {
-    for (a, b) in PAIRS.into_iter().chain([("source", "target"), ("src", "dst"), ("node", "city")]) {
+    for (a, b) in PAIRS.into_iter().chain([("source", "target"), ("src", "dst"), ("node", "city")])
+    {
         let text = format!("source,target,latency\n{a},{b},10 ms\n{b},x,20\n");
         let latencies: Vec<_> = parse(&text).links.iter().map(|link| link.there.latency).collect();
 
@@ -29,7 +31,8 @@ fn row_with_a_number_is_a_link() {
 #[test]
 fn bad_value_does_not_turn_a_link_into_a_header() {
     for value in ["#DIV/0!", "about 10", "-10"] {
-        let message = error(&format!("source,target,latency\nnode1,node2,{value}\nnode2,node3,20\n"));
+        let message =
+            error(&format!("source,target,latency\nnode1,node2,{value}\nnode2,node3,20\n"));
 
         assert!(message.starts_with("file:2:13"), "{message}");
     }
@@ -56,7 +59,10 @@ fn common_names_of_nodes_make_a_link() {
 
 #[test]
 fn exported_links_survive_the_names_of_columns() {
-    let names = ["source", "target", "from", "to", "u", "V", "node1", "node2", "id", "name", "region", "up", "latency"];
+    let names = [
+        "source", "target", "from", "to", "u", "V", "node1", "node2", "id", "name", "region", "up",
+        "latency",
+    ];
     for a in names {
         for b in names.into_iter().filter(|b| *b != a) {
             let nodes = [a, b, "x"].map(|name| Node { name: name.to_owned(), ..Node::default() });
@@ -108,9 +114,17 @@ fn headers_stay_headers() {
 
 #[test]
 fn header_that_could_be_a_link_gets_a_warning() {
-    for text in ["node1,node2\nnode2,node3\n", "node1 node2\nnode2 node3\n", "node1,node2,\nnode2,node3,5\n"] {
+    for text in [
+        "node1,node2\nnode2,node3\n",
+        "node1 node2\nnode2 node3\n",
+        "node1,node2,\nnode2,node3,5\n",
+    ] {
         assert_eq!(size(text), (2, 1), "{text}");
-        assert_eq!(warnings(text), [r#""node1" and "node2" are read as a header, but could be a link"#], "{text}");
+        assert_eq!(
+            warnings(text),
+            [r#""node1" and "node2" are read as a header, but could be a link"#],
+            "{text}"
+        );
     }
 }
 
@@ -130,6 +144,7 @@ fn only_the_bandwidths_of_shadow_1_are_in_kibibytes() {
         assert_eq!(network.nodes[0].download, download, "{name}");
     }
 
-    let from_igraph = parse("graph [ node [ id 0 bandwidthup 8 ] node [ id 1 ] edge [ source 0 target 1 ] ]");
+    let from_igraph =
+        parse("graph [ node [ id 0 bandwidthup 8 ] node [ id 1 ] edge [ source 0 target 1 ] ]");
     assert_eq!(from_igraph.nodes[0].upload, Some(1_000_000));
 }

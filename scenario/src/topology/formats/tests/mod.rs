@@ -17,7 +17,9 @@ fn ms(ms: f64) -> Option<Duration> {
 
 /// The latencies from a to b and back, in milliseconds.
 fn latencies(network: &Network) -> [f64; 2] {
-    [(0, 1), (1, 0)].map(|(from, to)| network.conditions(from, to).unwrap().latency.unwrap().as_secs_f64() * 1e3)
+    [(0, 1), (1, 0)].map(|(from, to)| {
+        network.conditions(from, to).unwrap().latency.unwrap().as_secs_f64() * 1e3
+    })
 }
 
 const EXPECTED: &str = "\
@@ -42,8 +44,16 @@ fn all_formats_give_the_same_network() {
         place: None,
     };
     assert_eq!(expected.nodes[0], zurich);
-    let there = Conditions { latency: ms(12.5), jitter: ms(2.0), loss: Some(5_000), bandwidth: Some(1_250_000) };
-    assert_eq!(expected.links, [Link { ends: (0, 1), there, back: Conditions { latency: ms(20.0), ..there } }]);
+    let there = Conditions {
+        latency: ms(12.5),
+        jitter: ms(2.0),
+        loss: Some(5_000),
+        bandwidth: Some(1_250_000),
+    };
+    assert_eq!(
+        expected.links,
+        [Link { ends: (0, 1), there, back: Conditions { latency: ms(20.0), ..there } }]
+    );
     assert_eq!(expected.to_csv(), EXPECTED);
     let graphml = r#"<?xml version='1.0' encoding='utf-8'?>
 <graphml xmlns="http://graphml.graphdrawing.org/xmlns">
@@ -89,8 +99,9 @@ fn links_without_a_second_direction_are_the_same_in_both() {
         "id,region\na,x\nb,y\nsource,target,latency\na,b,20",
         "source,target,latency\na,b,20\n\nid,region\na,x\nb,y",
         "graph [ node [ id 1 ] node [ id 2 ] edge [ source 2 target 1 latency 20 ] ]",
-        "<graphml><key id='l' for='edge' attr.name='rtt'/><graph edgedefault='undirected'><node id='a'/><node id='b'/>\
-         <edge source='a' target='b'><data key='l'>40</data></edge></graph></graphml>",
+        "<graphml><key id='l' for='edge' attr.name='rtt'/><graph edgedefault='undirected'><node \
+         id='a'/><node id='b'/><edge source='a' target='b'><data \
+         key='l'>40</data></edge></graph></graphml>",
     ] {
         assert_eq!(latencies(&parse(text)), [20.0, 20.0], "{text}");
     }
@@ -132,14 +143,17 @@ fn units_are_in_the_name_or_the_value_or_neither() {
         let network = parse(&format!("source,target,{name}\na,b,{value}"));
         assert_eq!(network.links[0].there.bandwidth, Some(12_500_000), "{name}, {value}");
     }
-    for (name, value) in [("loss", "0.02"), ("packet_loss", "2%"), ("Loss (%)", "2"), ("loss_percent", "2.0")] {
+    for (name, value) in
+        [("loss", "0.02"), ("packet_loss", "2%"), ("Loss (%)", "2"), ("loss_percent", "2.0")]
+    {
         let network = parse(&format!("source,target,{name}\na,b,{value}"));
         assert_eq!(network.links[0].there.loss, Some(20_000), "{name}, {value}");
     }
 }
 
 fn remarks(text: &str) -> Vec<String> {
-    let (_, remarks) = Network::parse_with_remarks("file", text).unwrap_or_else(|error| panic!("{error}\n{text}"));
+    let (_, remarks) =
+        Network::parse_with_remarks("file", text).unwrap_or_else(|error| panic!("{error}\n{text}"));
     remarks.columns().chain(remarks.warnings.iter().map(|(what, _)| what.clone())).collect()
 }
 
@@ -149,10 +163,13 @@ fn names_keep_their_units_without_underscores_in_all_formats() {
         [
             format!("source,target,{name}\na,b,{value}"),
             format!("1 2 {{'{name}': {value}}}\n2 3"),
-            format!("graph [ node [ id 0 ] node [ id 1 ] edge [ source 0 target 1 {name} {value} ] ]"),
             format!(
-                "<graphml><key id='k' for='edge' attr.name='{name}'/><graph><node id='a'/><node id='b'/>\
-                 <edge source='a' target='b'><data key='k'>{value}</data></edge></graph></graphml>"
+                "graph [ node [ id 0 ] node [ id 1 ] edge [ source 0 target 1 {name} {value} ] ]"
+            ),
+            format!(
+                "<graphml><key id='k' for='edge' attr.name='{name}'/><graph><node id='a'/><node \
+                 id='b'/><edge source='a' target='b'><data \
+                 key='k'>{value}</data></edge></graph></graphml>"
             ),
         ]
     };
@@ -177,8 +194,14 @@ fn names_keep_their_units_without_underscores_in_all_formats() {
             assert_eq!(parse(&text).links[0].there, expected, "{text}");
         }
     }
-    assert_eq!(remarks("source,target,delays\na,b,0.02"), ["`delays` is the latency of links, in s: 20 ms"]);
-    assert_eq!(remarks("source,target,delays\na,b,2")[1], "the latency is read in ms, although its name ends with s");
+    assert_eq!(
+        remarks("source,target,delays\na,b,0.02"),
+        ["`delays` is the latency of links, in s: 20 ms"]
+    );
+    assert_eq!(
+        remarks("source,target,delays\na,b,2")[1],
+        "the latency is read in ms, although its name ends with s"
+    );
     assert_eq!(latencies(&parse("source,target,latencys\na,b,20")), [20.0; 2]);
 }
 
@@ -190,20 +213,29 @@ fn unit_can_be_in_another_column() {
         r#"bandwidth_unit "GB/s" bandwidth 1.25"#,
         r#"capacity "10G""#,
     ] {
-        let network = parse(&format!("graph [ node [ id 0 ] node [ id 1 ] edge [ source 0 target 1 {attributes} ] ]"));
-        assert_eq!((network.links[0].there.bandwidth, network.unused.len()), (Some(1_250_000_000), 0), "{attributes}");
+        let network = parse(&format!(
+            "graph [ node [ id 0 ] node [ id 1 ] edge [ source 0 target 1 {attributes} ] ]"
+        ));
+        assert_eq!(
+            (network.links[0].there.bandwidth, network.unused.len()),
+            (Some(1_250_000_000), 0),
+            "{attributes}"
+        );
     }
     assert_eq!(latencies(&parse("source,target,latency,latency_unit\na,b,0.25,s")), [250.0; 2]);
 }
 
 #[test]
 fn each_column_is_described_with_its_unit_and_range() {
-    let text = "id,stake\na,1\nb,2\nc,3\nsource,target,rtt,Loss (%),capacity\na,b,22,1,400G\nb,c,236,1,155";
+    let text = "id,stake\na,1\nb,2\nc,3\nsource,target,rtt,Loss \
+                (%),capacity\na,b,22,1,400G\nb,c,236,1,155";
     let expected = [
         "`stake` is the hash power of nodes, relative to each other: 1 to 3",
-        "`rtt` is the round trip of links, and half of it their latency, in ms (assumed): 22 ms to 236 ms",
+        "`rtt` is the round trip of links, and half of it their latency, in ms (assumed): 22 ms \
+         to 236 ms",
         "`Loss (%)` is the loss of links, in percent: 1%",
-        "`capacity` is the bandwidth of links, in the units of its values or in Mbit/s (assumed): 155 Mbit/s to 400 Gbit/s",
+        "`capacity` is the bandwidth of links, in the units of its values or in Mbit/s (assumed): \
+         155 Mbit/s to 400 Gbit/s",
         "1 bandwidth is above 100 Gbit/s",
     ];
     assert_eq!(remarks(text), expected);
@@ -211,7 +243,8 @@ fn each_column_is_described_with_its_unit_and_range() {
 
 #[test]
 fn best_of_parallel_links_counts() {
-    let text = "source,target,latency_ms,bandwidth_mbit_s\na,b,9,100\na,b,5,10\na,b,5,20\nb,c,1,1\nc,b,2,1";
+    let text = "source,target,latency_ms,bandwidth_mbit_s\na,b,9,100\na,b,5,10\na,b,5,20\nb,c,1,\
+                1\nc,b,2,1";
     let best = Conditions { latency: ms(5.0), bandwidth: Some(2_500_000), ..Conditions::default() };
     assert_eq!(parse(text).links[0], Link { ends: (0, 1), there: best, back: best });
     assert_eq!(remarks(text)[2..], ["1 pair of nodes has parallel links, such as a and b"]);
@@ -220,37 +253,66 @@ fn best_of_parallel_links_counts() {
 #[test]
 fn numbers_missing_values_and_labels_are_read_as_programs_write_them() {
     let link = |attributes: &str| {
-        parse(&format!("graph [ node [ id 0 ] node [ id 1 ] edge [ source 0 target 1 {attributes} ] ]")).links[0].there
+        parse(&format!(
+            "graph [ node [ id 0 ] node [ id 1 ] edge [ source 0 target 1 {attributes} ] ]"
+        ))
+        .links[0]
+            .there
     };
-    for number in ["1.E-05", "1e-05", "+1.0e-5", ".00001", "NP.FLOAT64(1E-05)", "\"np.float64(0.00001)\""] {
+    for number in
+        ["1.E-05", "1e-05", "+1.0e-5", ".00001", "NP.FLOAT64(1E-05)", "\"np.float64(0.00001)\""]
+    {
         assert_eq!(link(&format!("loss {number}")).loss, Some(10), "{number}");
     }
     for missing in ["NAN", "NaN", "\"\"", "\"<NA>\"", "\"#N/A\"", "None", "NP.FLOAT64(NAN)"] {
-        assert_eq!(link(&format!("latency {missing} bandwidth +INF")), Conditions::default(), "{missing}");
+        assert_eq!(
+            link(&format!("latency {missing} bandwidth +INF")),
+            Conditions::default(),
+            "{missing}"
+        );
     }
-    let nodes = parse("graph [ node [ id 0 label \"New&#10;York\" region NAN ] node [ id 1 label \"NA\" region \"NA\" ] ]").nodes;
+    let nodes = parse(
+        "graph [ node [ id 0 label \"New&#10;York\" region NAN ] node [ id 1 label \"NA\" region \
+         \"NA\" ] ]",
+    )
+    .nodes;
     let names: Vec<_> = nodes.iter().map(|node| (&*node.name, node.region.as_deref())).collect();
     assert_eq!(names, [("New York", None), ("NA", Some("NA"))]);
 }
 
 #[test]
 fn edge_lists_need_no_header() {
-    for text in ["0 1\n1 2", "# SNAP\n0\t1\n1\t2\n", "0,1\r\n1,2\r\n", "0 1 {}\n1 2 {}", "0 1 2.5\n1 2 1.0"] {
+    for text in
+        ["0 1\n1 2", "# SNAP\n0\t1\n1\t2\n", "0,1\r\n1,2\r\n", "0 1 {}\n1 2 {}", "0 1 2.5\n1 2 1.0"]
+    {
         assert_eq!(parse(text), parse("source,target\n0,1\n1,2"), "{text}");
     }
-    assert_eq!(remarks("a b 2.5\nb c 1"), ["the file has columns without a name, which are not used"]);
-    for text in
-        ["a b {'weight': 1, 'latency_ms': 12.5}\nb c {}", "a b {'latency': np.float64(12.5)}\nb c", "from to delay\na b 12.5"]
-    {
+    assert_eq!(
+        remarks("a b 2.5\nb c 1"),
+        ["the file has columns without a name, which are not used"]
+    );
+    for text in [
+        "a b {'weight': 1, 'latency_ms': 12.5}\nb c {}",
+        "a b {'latency': np.float64(12.5)}\nb c",
+        "from to delay\na b 12.5",
+    ] {
         assert_eq!(latencies(&parse(text)), [12.5; 2], "{text}");
     }
 }
 
 #[test]
 fn commas_belong_to_names_only_if_spaces_separate_the_cells() {
-    for text in ["Salem,+OR7 Dover,+DE3 30\nDover,+DE3 Troy,+NY1 9", "Salem,OR Dover,DE\nDover,DE Troy", "R 1,R 2\nR 2,R 3"] {
+    for text in [
+        "Salem,+OR7 Dover,+DE3 30\nDover,+DE3 Troy,+NY1 9",
+        "Salem,OR Dover,DE\nDover,DE Troy",
+        "R 1,R 2\nR 2,R 3",
+    ] {
         assert_eq!(parse(text).links.len(), 2, "{text}");
-        assert_eq!(parse(text).links.iter().map(|link| link.ends).collect::<Vec<_>>(), [(0, 1), (1, 2)], "{text}");
+        assert_eq!(
+            parse(text).links.iter().map(|link| link.ends).collect::<Vec<_>>(),
+            [(0, 1), (1, 2)],
+            "{text}"
+        );
     }
 }
 
@@ -272,7 +334,10 @@ fn header_of_a_joined_table_is_no_link() {
 #[test]
 fn lowest_latency_is_not_one_in_minutes() {
     let network = parse("source,target,latency_min\na,b,1");
-    assert_eq!((network.links[0].there.latency, network.unused), (None, vec!["latency_min".to_owned()]));
+    assert_eq!(
+        (network.links[0].there.latency, network.unused),
+        (None, vec!["latency_min".to_owned()])
+    );
 }
 
 #[test]
@@ -283,7 +348,8 @@ fn tables_are_read_as_spreadsheets_save_them() {
         "source\ttarget\tlatency_ms\na\tb\t12,5",
         "sep=;\nsource;target;latency_ms\na;b;12,5",
         "Latencies of 2026,,\n,,\n source , target , latency_ms \n a , b , 12.5 ",
-        "# measured\n,source,target,latency_ms\n# twice\n0,a,b,12.5\n,source,target,latency_ms\n1,b,a,1.25E+01",
+        "# measured\n,source,target,latency_ms\n# \
+         twice\n0,a,b,12.5\n,source,target,latency_ms\n1,b,a,1.25E+01",
     ] {
         assert_eq!(latencies(&parse(text)), [12.5, 12.5], "{text}");
     }
@@ -311,59 +377,109 @@ fn errors_name_place_cause_and_fix() {
         ("", "file:1:1: the file is empty"),
         (
             "1,2,3\n",
-            "file:1:1: no line names the source and target columns: add a header such as source,target,latency_ms, or check its spelling. A matrix must be square, with the same labels on its rows and columns",
+            "file:1:1: no line names the source and target columns: add a header such as \
+             source,target,latency_ms, or check its spelling. A matrix must be square, with the \
+             same labels on its rows and columns",
         ),
-        ("id,region\na,x", "file:1:1: the file has nodes but no links: append a table with the columns source and target"),
-        ("source,target,delay\n\n# x\n\"a\",b,fast", "file:4:7: \"fast\" is not a number: write a time such as 20 or 20ms"),
-        ("source,target,delay\na,b,-1", "file:2:5: \"-1\" is negative: write a time such as 20 or 20ms"),
-        ("source,target,delay\na,b,inf", "file:2:5: \"inf\" is not a number: write a time such as 20 or 20ms"),
-        ("source,target,delay\na,b,1e999", "file:2:5: \"1e999\" is not a number: write a time such as 20 or 20ms"),
+        (
+            "id,region\na,x",
+            "file:1:1: the file has nodes but no links: append a table with the columns source \
+             and target",
+        ),
+        (
+            "source,target,delay\n\n# x\n\"a\",b,fast",
+            "file:4:7: \"fast\" is not a number: write a time such as 20 or 20ms",
+        ),
+        (
+            "source,target,delay\na,b,-1",
+            "file:2:5: \"-1\" is negative: write a time such as 20 or 20ms",
+        ),
+        (
+            "source,target,delay\na,b,inf",
+            "file:2:5: \"inf\" is not a number: write a time such as 20 or 20ms",
+        ),
+        (
+            "source,target,delay\na,b,1e999",
+            "file:2:5: \"1e999\" is not a number: write a time such as 20 or 20ms",
+        ),
         (
             "source,target,loss\na,b,2",
-            "file:2:5: \"2\" is a share without a unit, and these are below 1: write a share such as 2% or 0.02",
+            "file:2:5: \"2\" is a share without a unit, and these are below 1: write a share such \
+             as 2% or 0.02",
         ),
         ("source,target,loss\na,b,200%", "file:2:5: more than 100% is lost"),
         (
             "source,target,bandwidth\na,b,100000000",
-            "file:2:5: a bandwidth of 100000000 Mbit/s is impossible: wanted are 1 kbit/s to 100 Gbit/s. Without a unit, it is in Mbit/s",
+            "file:2:5: a bandwidth of 100000000 Mbit/s is impossible: wanted are 1 kbit/s to 100 \
+             Gbit/s. Without a unit, it is in Mbit/s",
         ),
         (
             "source,target,latency\na,b,0.25\nb,c,0.1",
-            "file:2:5: no latency has a unit, and all are below 1: rename `latency` to `latency_s` if they are in seconds, or to `latency_ms`",
+            "file:2:5: no latency has a unit, and all are below 1: rename `latency` to \
+             `latency_s` if they are in seconds, or to `latency_ms`",
         ),
-        ("source,target,latency\na,b,\"1,234\"", "file:2:5: \"1,234\" can mean 1234 or 1.2340: write one of these"),
+        (
+            "source,target,latency\na,b,\"1,234\"",
+            "file:2:5: \"1,234\" can mean 1234 or 1.2340: write one of these",
+        ),
         (
             "source,target,latency\na,b,12,5",
-            "file:2:8: this line has more cells than the header, which has 3: write numbers with a point, or in quotation marks",
+            "file:2:8: this line has more cells than the header, which has 3: write numbers with \
+             a point, or in quotation marks",
         ),
-        ("source,target\na,\"b\nb,c", "file:2:1: a cell in this line does not end: is a quotation mark missing?"),
+        (
+            "source,target\na,\"b\nb,c",
+            "file:2:1: a cell in this line does not end: is a quotation mark missing?",
+        ),
         ("source,target\na", "file:2:1: the target of a link is missing"),
         (
             "one,other\na,b\nb,c",
-            "file:1:1: no line names the source and target columns: add a header such as source,target,latency_ms, or check its spelling. A matrix must be square, with the same labels on its rows and columns",
+            "file:1:1: no line names the source and target columns: add a header such as \
+             source,target,latency_ms, or check its spelling. A matrix must be square, with the \
+             same labels on its rows and columns",
         ),
-        ("id,region\nana,x\nana,y\nsource,target\nana,ana", "file:3:1: the node \"ana\" is listed twice: remove one of them"),
+        (
+            "id,region\nana,x\nana,y\nsource,target\nana,ana",
+            "file:3:1: the node \"ana\" is listed twice: remove one of them",
+        ),
         (
             "id,region\nana,x\nbob,y\nsource,target\nana,bobb",
-            "file:5:5: a link leads to the node \"bobb\", which does not exist: did you mean \"bob\"?",
+            "file:5:5: a link leads to the node \"bobb\", which does not exist: did you mean \
+             \"bob\"?",
         ),
         (
             "id,name\n1,ana\n2,bob\nsource,target\n1,bob",
-            "file:5:3: a link leads to the node \"bob\", which does not exist: that is the name of \"2\", and links need its id",
+            "file:5:3: a link leads to the node \"bob\", which does not exist: that is the name \
+             of \"2\", and links need its id",
         ),
         (&xml("<node/>"), "file:2:8: a node has neither an id nor a name"),
-        (&xml("<node id='a'><graph>"), "file:2:21: a node contains a graph: save the network without groups"),
+        (
+            &xml("<node id='a'><graph>"),
+            "file:2:21: a node contains a graph: save the network without groups",
+        ),
         (&xml("&x;"), "file:2:8: unknown entity &x;"),
         (&xml(&deep), "file:2:194: too many elements within each other"),
-        ("<graphml><graph><node id='a'/>", "file:1:31: the file is not complete: the last element does not end"),
+        (
+            "<graphml><graph><node id='a'/>",
+            "file:1:31: the file is not complete: the last element does not end",
+        ),
         ("<gexf/>", "file:1:1: the file begins with <gexf>: export the network as GraphML"),
         (
             "<!DOCTYPE g [<!ENTITY a \"aaaa\"><!ENTITY b \"&a;&a;\">]><graphml/>",
             "file:1:1: the file defines entities, which are not allowed: save it without them",
         ),
-        ("graph [ node [ id 1 ]", "file:1:22: the file ends within a list: a ] is missing, or the file is not complete"),
-        ("graph [ node [ id \"1 ] ]", "file:1:19: this text does not end: is a quotation mark missing?"),
-        (&format!("graph [ x [ {}", "y [ ".repeat(100)), "file:1:267: too many lists within each other"),
+        (
+            "graph [ node [ id 1 ]",
+            "file:1:22: the file ends within a list: a ] is missing, or the file is not complete",
+        ),
+        (
+            "graph [ node [ id \"1 ] ]",
+            "file:1:19: this text does not end: is a quotation mark missing?",
+        ),
+        (
+            &format!("graph [ x [ {}", "y [ ".repeat(100)),
+            "file:1:267: too many lists within each other",
+        ),
         (&format!("graph [\n{nodes}]"), "file:20002:1: the network has more than 20000 nodes"),
     ] {
         assert_eq!(error(text), expected, "{}", &text[..text.len().min(200)]);
@@ -375,8 +491,15 @@ fn files_are_read_in_the_encodings_of_spreadsheets() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("network.csv");
     let text = "source;target;latency_ms\r\nZürich;Kraków–1;12,5\r\n";
-    let western = |text: &str| text.replace('ó', "o").chars().map(|c| if c == '–' { 0x96 } else { c as u8 }).collect::<Vec<_>>();
-    let utf16 = |mark: &[u8], unit: fn(u16) -> [u8; 2]| [mark, &text.encode_utf16().flat_map(unit).collect::<Vec<_>>()].concat();
+    let western = |text: &str| {
+        text.replace('ó', "o")
+            .chars()
+            .map(|c| if c == '–' { 0x96 } else { c as u8 })
+            .collect::<Vec<_>>()
+    };
+    let utf16 = |mark: &[u8], unit: fn(u16) -> [u8; 2]| {
+        [mark, &text.encode_utf16().flat_map(unit).collect::<Vec<_>>()].concat()
+    };
     for (bytes, city) in [
         (text.as_bytes().to_vec(), "Kraków–1"),
         ([b"\xef\xbb\xbf", text.as_bytes()].concat(), "Kraków–1"),
@@ -386,22 +509,33 @@ fn files_are_read_in_the_encodings_of_spreadsheets() {
     ] {
         std::fs::write(&path, bytes).unwrap();
         let (network, _) = Network::read(&path).unwrap();
-        assert_eq!((&*network.nodes[0].name, &*network.nodes[1].name, latencies(&network)), ("Zürich", city, [12.5; 2]));
+        assert_eq!(
+            (&*network.nodes[0].name, &*network.nodes[1].name, latencies(&network)),
+            ("Zürich", city, [12.5; 2])
+        );
     }
-    for (bytes, cause) in
-        [(&b"\x1f\x8b\x08\0"[..], "compressed"), (b"PK\x03\x04", "save its table as CSV"), (b"a,b\0\0", "not text")]
-    {
+    for (bytes, cause) in [
+        (&b"\x1f\x8b\x08\0"[..], "compressed"),
+        (b"PK\x03\x04", "save its table as CSV"),
+        (b"a,b\0\0", "not text"),
+    ] {
         std::fs::write(&path, bytes).unwrap();
         assert!(Network::read(&path).unwrap_err().to_string().contains(cause));
     }
-    assert!(Network::read(directory.path()).unwrap_err().to_string().contains("cannot read the network"));
+    assert!(
+        Network::read(directory.path())
+            .unwrap_err()
+            .to_string()
+            .contains("cannot read the network")
+    );
 }
 
 #[test]
 fn names_stay_text_in_spreadsheets() {
     let names = ["=1+1", "@sum", "-x", "'=a", "'b", "#c", "d,\"e\"", "<&>"];
     let nodes = names.map(|name| Node { name: name.to_owned(), ..Node::default() });
-    let links = vec![Link { ends: (0, 1), ..Link::default() }, Link { ends: (5, 7), ..Link::default() }];
+    let links =
+        vec![Link { ends: (0, 1), ..Link::default() }, Link { ends: (5, 7), ..Link::default() }];
     let network = Network { nodes: nodes.to_vec(), links, unused: Vec::new() };
     let csv = network.to_csv();
     assert!(csv.lines().all(|line| !line.starts_with(['=', '@', '-'])), "{csv}");
@@ -412,8 +546,18 @@ fn names_stay_text_in_spreadsheets() {
 
 fn conditions() -> impl Strategy<Value = Conditions> {
     let time = || proptest::option::of((0u64..5_000_000_000).prop_map(Duration::from_nanos));
-    (time(), time(), proptest::option::of(0u32..=1_000_000), proptest::option::of(125u64..=12_500_000_000))
-        .prop_map(|(latency, jitter, loss, bandwidth)| Conditions { latency, jitter, loss, bandwidth })
+    (
+        time(),
+        time(),
+        proptest::option::of(0u32..=1_000_000),
+        proptest::option::of(125u64..=12_500_000_000),
+    )
+        .prop_map(|(latency, jitter, loss, bandwidth)| Conditions {
+            latency,
+            jitter,
+            loss,
+            bandwidth,
+        })
 }
 
 proptest! {
@@ -501,7 +645,11 @@ fn edge_list_can_begin_with_an_id() {
 
 #[test]
 fn column_of_units_applies_to_the_column_that_it_is_named_after() {
-    let gml = |values| format!("graph [ edge [ source 0 target 1 LinkSpeed \"1\" LinkSpeedUnits \"G\" {values} ] ]");
+    let gml = |values| {
+        format!(
+            "graph [ edge [ source 0 target 1 LinkSpeed \"1\" LinkSpeedUnits \"G\" {values} ] ]"
+        )
+    };
     assert_eq!(parse(&gml("bandwidth 8")).links[0].there.bandwidth, Some(1_000_000));
     assert!(error(&gml("bandwidth 1000000000")).contains("Without a unit, it is in Mbit/s"));
 }
@@ -512,23 +660,53 @@ fn mistake_in_a_matrix_is_named() {
     let with_column = ",a,b,c,Total\na,0,1,2,3\nb,1,0,4,5\nc,2,4,0,6\n";
     let bare = "0 12 80\n12 0 71\n80 71 0\n";
     for (text, expected) in [
-        (labeled.replace("\nparis", "\nparsi"), "file:3:1: the matrix has a row \"parsi\" and a column \"paris\""),
-        (format!("name{}", labeled.replace(",tokyo", ",tokio")), "a row \"tokyo\" and a column \"tokio\""),
-        ("ms,0,1,2\n0,0,12,80\n1,12,0,71\n3,80,71,0\n".to_owned(), "a row \"3\" and a column \"2\""),
+        (
+            labeled.replace("\nparis", "\nparsi"),
+            "file:3:1: the matrix has a row \"parsi\" and a column \"paris\"",
+        ),
+        (
+            format!("name{}", labeled.replace(",tokyo", ",tokio")),
+            "a row \"tokyo\" and a column \"tokio\"",
+        ),
+        (
+            "ms,0,1,2\n0,0,12,80\n1,12,0,71\n3,80,71,0\n".to_owned(),
+            "a row \"3\" and a column \"2\"",
+        ),
         (format!("Latencies in ms\n{labeled}"), "file:1:1: \"Latencies in ms\" is a title"),
         (format!("Latencies,,,\nMay,,,\n{labeled}"), "file:1:1: \"Latencies\" is a title"),
         (format!("My latencies\n{bare}"), "\"My latencies\" is a title"),
-        (format!("{labeled}Total,265,259,478\n"), "file:5:1: the row \"Total\" of the matrix is a total"),
+        (
+            format!("{labeled}Total,265,259,478\n"),
+            "file:5:1: the row \"Total\" of the matrix is a total",
+        ),
         (format!("{labeled}rome,1,2,3\n"), "the row \"rome\" of the matrix has no column"),
         (with_column.to_owned(), "file:1:1: the column \"Total\" of the matrix is a total"),
-        (format!("{with_column}Total,3,5,6,\n"), "file:5:1: the last row and column of the matrix (\"Total\") are totals"),
-        (format!("{with_column}Total,3,5,6,14\n").replace("Total", "Summe"), "(\"Summe\") are totals"),
-        (format!("{bare}92 83 151\n"), "file:4:1: the matrix has 3 columns, so the row that starts with \"92\""),
+        (
+            format!("{with_column}Total,3,5,6,\n"),
+            "file:5:1: the last row and column of the matrix (\"Total\") are totals",
+        ),
+        (
+            format!("{with_column}Total,3,5,6,14\n").replace("Total", "Summe"),
+            "(\"Summe\") are totals",
+        ),
+        (
+            format!("{bare}92 83 151\n"),
+            "file:4:1: the matrix has 3 columns, so the row that starts with \"92\"",
+        ),
         ("0 12 80 92\n10 0 71 81\n80 71 0 151\n".to_owned(), "the column that starts with \"92\""),
-        (labeled.replace(",236\n", "\n"), "file:3:1: the row \"paris\" needs one value for each of the 3 columns, but has 2"),
+        (
+            labeled.replace(",236\n", "\n"),
+            "file:3:1: the row \"paris\" needs one value for each of the 3 columns, but has 2",
+        ),
         (labeled.replace("paris", "berlin"), "file:3:1: the matrix has two rows \"berlin\""),
-        ("0,x,80,5\n12,0,71,5\n80,71,0,y\n5,5,5,0\n".to_owned(), "\"x\" in the matrix is not a number"),
-        ("source,target,latency\na,b,5\nTotal,,5\n".to_owned(), "file:3:1: the row \"Total\" is a total"),
+        (
+            "0,x,80,5\n12,0,71,5\n80,71,0,y\n5,5,5,0\n".to_owned(),
+            "\"x\" in the matrix is not a number",
+        ),
+        (
+            "source,target,latency\na,b,5\nTotal,,5\n".to_owned(),
+            "file:3:1: the row \"Total\" is a total",
+        ),
         ("{\"nodes\": []}".to_owned(), "seems to be JSON"),
     ] {
         let error = error(&text);
@@ -551,9 +729,14 @@ fn thousands_separator_is_never_taken_for_a_decimal_mark_silently() {
     ] {
         assert!(error(text).contains("\"50,050\" can mean 50050 or 50.0500"), "{text}");
     }
-    for (delimiter, number) in [(";", "50,050"), (";", "50.050"), ("\t", "50,050"), ("|", "50,050")] {
-        let remarks = remarks(&format!("source;target;bandwidth\na;b;{number}").replace(';', delimiter));
-        assert_eq!(remarks[1], format!("{number:?} is read as a number with three decimals, not as 50050"));
+    for (delimiter, number) in [(";", "50,050"), (";", "50.050"), ("\t", "50,050"), ("|", "50,050")]
+    {
+        let remarks =
+            remarks(&format!("source;target;bandwidth\na;b;{number}").replace(';', delimiter));
+        assert_eq!(
+            remarks[1],
+            format!("{number:?} is read as a number with three decimals, not as 50050")
+        );
     }
     assert_eq!(remarks("source;target;bandwidth\na;b;50,050\nb;c;1,5").len(), 1);
     assert_eq!(latencies(&parse("source target latency\na b 12,5")), [12.5; 2]);

@@ -7,7 +7,8 @@ use rumormill_node::chain::Ledger;
 use rumormill_node::proto::Time;
 use rumormill_scenario::state::model::{Node, NodeState, ProblemKind};
 
-/// A view has never seen the blocks that a branch rivals if it begins this far below the top. Its node is then only shown as behind.
+/// A view has never seen the blocks that a branch rivals if it begins this far below the top. Its
+/// node is then only shown as behind.
 const REMEMBERED_HEIGHTS: u64 = 100;
 
 pub(super) fn lifecycle(exam: &mut Examination<'_>, index: u32, shown: &Node) {
@@ -19,19 +20,39 @@ pub(super) fn lifecycle(exam: &mut Examination<'_>, index: u32, shown: &Node) {
         // The claim about its condition checks that it was asked to stop.
         if shown.state == NodeState::Down && !shown.has_stopped_cleanly {
             let is_reported = exam.has_problem(&ProblemKind::NodeDown, shown);
-            exam.expect(Claim::FaultShown, is_reported, || format!("n{index} is down without a problem"));
+            exam.expect(Claim::FaultShown, is_reported, || {
+                format!("n{index} is down without a problem")
+            });
         }
         return;
     }
 
     let uptime = exam.view.snapshot.clock.elapsed - shown.started_at;
-    exam.expect_eq(Claim::Lifecycle, index, "the uptime", uptime, truth.now().since(*starts.last().unwrap_or(&Time(0))));
-    exam.expect_eq(Claim::Lifecycle, index, "paused as", shown.is_paused, truth.holds(Fact::Paused(index)));
+    exam.expect_eq(
+        Claim::Lifecycle,
+        index,
+        "the uptime",
+        uptime,
+        truth.now().since(*starts.last().unwrap_or(&Time(0))),
+    );
+    exam.expect_eq(
+        Claim::Lifecycle,
+        index,
+        "paused as",
+        shown.is_paused,
+        truth.holds(Fact::Paused(index)),
+    );
 
     if let Some(record) = &shown.record {
         let real = starts.len() as u64 - 1;
-        let is_true = if record.has_more_restarts { record.restarts <= real } else { record.restarts == real };
-        exam.expect(Claim::Restarts, is_true, || format!("n{index} shows {} restarts instead of {real}", record.restarts));
+        let is_true = if record.has_more_restarts {
+            record.restarts <= real
+        } else {
+            record.restarts == real
+        };
+        exam.expect(Claim::Restarts, is_true, || {
+            format!("n{index} shows {} restarts instead of {real}", record.restarts)
+        });
     }
 }
 
@@ -39,12 +60,24 @@ pub(super) fn tip(exam: &mut Examination<'_>, Subject { index, shown, real }: Su
     let ledger = real.ledger();
     let tip = ledger.tip();
     let balance = ledger.state().get(&real.id().account()).map_or(0, |account| account.balance);
-    exam.expect_eq(Claim::Tip, index, "the tip", (shown.height, &shown.tip), (tip.height, &tip.id.to_string()));
+    exam.expect_eq(
+        Claim::Tip,
+        index,
+        "the tip",
+        (shown.height, &shown.tip),
+        (tip.height, &tip.id.to_string()),
+    );
     exam.expect_eq(Claim::Tip, index, "the balance", shown.balance, balance);
 
     // A block is reported as final once that is on disk.
     if !exam.truth.held_within(Fact::DiskFull(index), super::NEWS) {
-        exam.expect_eq(Claim::Tip, index, "the final height", shown.final_height, ledger.final_block().map(|block| block.height));
+        exam.expect_eq(
+            Claim::Tip,
+            index,
+            "the final height",
+            shown.final_height,
+            ledger.final_block().map(|block| block.height),
+        );
     }
 }
 
@@ -62,7 +95,8 @@ pub(super) fn fork(exam: &mut Examination<'_>) {
     let snapshot = &exam.view.snapshot;
     let truth = exam.truth;
     let public = snapshot.nodes.iter().filter(|node| !node.hides_blocks());
-    let ledgers: Vec<&Ledger> = public.filter_map(|node| truth.node(node.index)).map(|node| node.ledger()).collect();
+    let ledgers: Vec<&Ledger> =
+        public.filter_map(|node| truth.node(node.index)).map(|node| node.ledger()).collect();
 
     let top = ledgers.iter().map(|ledger| ledger.tip().height).max().unwrap_or(0);
 
@@ -72,14 +106,20 @@ pub(super) fn fork(exam: &mut Examination<'_>) {
             let common = last_common_height(one, other);
             let lower = one.tip().height.min(other.tip().height);
             if lower > common {
-                partings.push(Parting { common, shorter: lower - common, is_recent: top - lower < REMEMBERED_HEIGHTS });
+                partings.push(Parting {
+                    common,
+                    shorter: lower - common,
+                    is_recent: top - lower < REMEMBERED_HEIGHTS,
+                });
             }
         }
     }
 
     let since = partings.iter().map(|parting| parting.common).min();
     match snapshot.fork() {
-        Some(fork) => exam.expect(Claim::Fork, Some(fork.since) == since, || format!("a fork since {} is {since:?}", fork.since)),
+        Some(fork) => exam.expect(Claim::Fork, Some(fork.since) == since, || {
+            format!("a fork since {} is {since:?}", fork.since)
+        }),
         // Two blocks at the same height are only a race.
         None => {
             let is_race = partings.iter().all(|parting| parting.shorter < 2 || !parting.is_recent);
@@ -88,17 +128,23 @@ pub(super) fn fork(exam: &mut Examination<'_>) {
     }
 }
 
-/// "split into 2 parts". A link is there as long as one end has it and neither has banned the other, and a node without any is alone rather than a part.
+/// "split into 2 parts". A link is there as long as one end has it and neither has banned the
+/// other, and a node without any is alone rather than a part.
 pub(super) fn split(exam: &mut Examination<'_>) {
     let truth = exam.truth;
     let is_cut = |from: u32, to: u32| truth.simulation.link(from as usize, to as usize).cut;
-    let has_wire = |from: u32, to: u32| truth.tape(from).run.wires.values().any(|wire| truth.index(&wire.peer) == to);
+    let has_wire = |from: u32, to: u32| {
+        truth.tape(from).run.wires.values().any(|wire| truth.index(&wire.peer) == to)
+    };
     let is_blocked = |from: u32, to: u32| is_cut(from, to) || has_banned(exam.view, from, to);
-    let is_linked = |a: u32, b: u32| (has_wire(a, b) || has_wire(b, a)) && !is_blocked(a, b) && !is_blocked(b, a);
+    let is_linked = |a: u32, b: u32| {
+        (has_wire(a, b) || has_wire(b, a)) && !is_blocked(a, b) && !is_blocked(b, a)
+    };
 
     let mut parts: Vec<Vec<u32>> = Vec::new();
     for (node, _) in truth.running() {
-        let (linked, others): (Vec<_>, _) = parts.into_iter().partition(|part| part.iter().any(|other| is_linked(node, *other)));
+        let (linked, others): (Vec<_>, _) =
+            parts.into_iter().partition(|part| part.iter().any(|other| is_linked(node, *other)));
         parts = others;
         parts.push(linked.into_iter().flatten().chain([node]).collect());
     }
@@ -107,5 +153,7 @@ pub(super) fn split(exam: &mut Examination<'_>) {
     let groups = parts.iter().filter(|part| part.len() > 1).count();
     // In the first seconds, the nodes are still connecting.
     let least = if exam.elapsed > super::NEWS { groups } else { 0 };
-    exam.expect(Claim::Split, (least..=parts.len()).contains(&shown), || format!("{shown} parts are really {parts:?}"));
+    exam.expect(Claim::Split, (least..=parts.len()).contains(&shown), || {
+        format!("{shown} parts are really {parts:?}")
+    });
 }

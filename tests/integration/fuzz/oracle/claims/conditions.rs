@@ -31,7 +31,8 @@ fn ban_in_header(exam: &mut Examination<'_>) {
     }
 
     let mut bans = (0..truth.scenario.nodes).flat_map(|other| &truth.tape(other).diary.bans);
-    let is_true = truth.peers(index).is_empty() && bans.any(|(_, banned)| truth.index(banned) == index);
+    let is_true =
+        truth.peers(index).is_empty() && bans.any(|(_, banned)| truth.index(banned) == index);
     exam.expect(Claim::Bans, is_true, || format!("n{index} isn't {text}"));
 }
 
@@ -42,7 +43,9 @@ fn is_true(exam: &Examination<'_>, index: u32, shown: &Node, condition: Conditio
         return match condition {
             Condition::ToStart => truth.tape(index).starts.is_empty(),
             Condition::Stopped => is_watched && truth.applied.shut_down.contains(&index),
-            Condition::Down => exam.view.viewer != Viewer::Operator || !truth.applied.shut_down.contains(&index),
+            Condition::Down => {
+                exam.view.viewer != Viewer::Operator || !truth.applied.shut_down.contains(&index)
+            }
             _ => false,
         };
     };
@@ -53,8 +56,13 @@ fn is_true(exam: &Examination<'_>, index: u32, shown: &Node, condition: Conditio
     let peers = truth.peers(index);
     let others = || (0..truth.scenario.nodes).filter(|other| *other != index);
     let is_cut = |from: u32, to: u32| truth.simulation.link(from as usize, to as usize).cut;
-    let is_below = |other: u32| truth.node(other).is_some_and(|other| other.ledger().tip().height > real.ledger().tip().height);
-    let is_hostile = |peer: &u32| exam.view.snapshot.node(*peer).is_some_and(|peer| peer.adversary.is_some());
+    let is_below = |other: u32| {
+        truth
+            .node(other)
+            .is_some_and(|other| other.ledger().tip().height > real.ledger().tip().height)
+    };
+    let is_hostile =
+        |peer: &u32| exam.view.snapshot.node(*peer).is_some_and(|peer| peer.adversary.is_some());
     let uptime = truth.now().since(*truth.tape(index).starts.last().unwrap());
 
     match condition {
@@ -71,12 +79,17 @@ fn is_true(exam: &Examination<'_>, index: u32, shown: &Node, condition: Conditio
         }
         Condition::Behind => truth.holds(Fact::KnowsBetterChain(index)) || others().any(is_below),
         Condition::Branch(_) => {
-            truth.running().any(|(_, other)| other.ledger().tip().id != real.ledger().tip().id) && !peers.is_empty()
+            truth.running().any(|(_, other)| other.ledger().tip().id != real.ledger().tip().id)
+                && !peers.is_empty()
         }
         // The claims about the sync status and about links look at these more closely.
-        Condition::InSync | Condition::Syncing | Condition::Stuck | Condition::BadLinks => !peers.is_empty(),
+        Condition::InSync | Condition::Syncing | Condition::Stuck | Condition::BadLinks => {
+            !peers.is_empty()
+        }
         Condition::Stalled => truth.holds(Fact::KnowsBetterChain(index)) || !peers.is_empty(),
-        Condition::Banned | Condition::Penalized | Condition::Flooding => truth.scenario.is_adversary(index),
+        Condition::Banned | Condition::Penalized | Condition::Flooding => {
+            truth.scenario.is_adversary(index)
+        }
         // Nobody sleeps, or pauses a download.
         _ => false,
     }
@@ -88,15 +101,21 @@ fn last_values(exam: &mut Examination<'_>, index: u32, shown: &Node) {
     let real = tape.tips.last().map(|(_, tip)| (tip.height, tape.balance));
     let values = shown.lasting((shown.height, shown.balance));
     let text = exam.view.assessment.status_of(&exam.view.snapshot, shown).text;
-    let told = text.split_once("block ").map(|(_, height)| height.replace(',', "").parse::<u64>().unwrap());
+    let told = text
+        .split_once("block ")
+        .map(|(_, height)| height.replace(',', "").parse::<u64>().unwrap());
     let describe = || format!("n{index} ended at {real:?}, but shows {values:?} and \"{text}\"");
 
     if values == Known::Unknown {
         // Only a watcher can have missed them.
-        let is_true = told.is_none() && shown.lag == 0 && (real.is_none() || exam.view.viewer == Viewer::Operator);
+        let is_true = told.is_none()
+            && shown.lag == 0
+            && (real.is_none() || exam.view.viewer == Viewer::Operator);
         exam.expect(Claim::UnknownValues, is_true, describe);
     } else {
-        let is_true = real.is_some_and(|real| values == Known::Old(real) && told.is_none_or(|told| told == real.0));
+        let is_true = real.is_some_and(|real| {
+            values == Known::Old(real) && told.is_none_or(|told| told == real.0)
+        });
         exam.expect(Claim::OldValues, is_true, describe);
     }
 }

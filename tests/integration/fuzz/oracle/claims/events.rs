@@ -30,11 +30,18 @@ struct Party {
 impl Party {
     /// `n1`, `n1, n2 and n3` or `4 nodes`. No words mean the viewer's own node.
     fn read(words: &str, own: Option<u32>) -> Self {
-        let mut named: Vec<u32> = words.split([' ', ',']).filter_map(|word| word.strip_prefix('n')?.parse().ok()).collect();
+        let mut named: Vec<u32> = words
+            .split([' ', ','])
+            .filter_map(|word| word.strip_prefix('n')?.parse().ok())
+            .collect();
         if words.trim().is_empty() {
             named.extend(own);
         }
-        let count = words.split_whitespace().next().and_then(|word| word.parse().ok()).unwrap_or(named.len());
+        let count = words
+            .split_whitespace()
+            .next()
+            .and_then(|word| word.parse().ok())
+            .unwrap_or(named.len());
         Self { named, count }
     }
 
@@ -66,9 +73,15 @@ impl Row<'_> {
 
     /// The sentence about the departure, if it has one.
     fn departure(&self) -> Option<Departure<'_>> {
-        let sentence = self.text.split_once("; last: ").map_or(self.text.as_str(), |(_, last)| last);
+        let sentence =
+            self.text.split_once("; last: ").map_or(self.text.as_str(), |(_, last)| last);
         let sentence = sentence.split(": ").next()?;
-        let verbs = [("dropped", Side::Node), ("left", Side::Peer), ("closed", Side::Peer), ("lost", Side::Neither)];
+        let verbs = [
+            ("dropped", Side::Node),
+            ("left", Side::Peer),
+            ("closed", Side::Peer),
+            ("lost", Side::Neither),
+        ];
         let departure = verbs.into_iter().find_map(|(verb, by)| {
             let (subject, object) = sentence.split_once(verb)?;
             Some(Departure { subject, by, object })
@@ -102,7 +115,9 @@ impl Sighting {
 pub(super) fn check(exam: &mut Examination<'_>) {
     let events = &exam.view.snapshot.events;
     let is_sorted = events.is_sorted_by(|newer, older| newer.time >= older.time);
-    exam.expect(Claim::EventOrder, is_sorted, || format!("the events are not newest first: {events:?}"));
+    exam.expect(Claim::EventOrder, is_sorted, || {
+        format!("the events are not newest first: {events:?}")
+    });
 
     let sightings = sightings(exam);
     let aliases = aliases(exam);
@@ -110,10 +125,12 @@ pub(super) fn check(exam: &mut Examination<'_>) {
     for row in rows.iter().filter(|row| row.event.reporter.is_some()) {
         if let Some((claim, is_true)) = judge(exam, row, &sightings) {
             let Row { event, text, .. } = row;
-            let describe = || format!("{text:?} is listed for {:?} to {:?}", event.since, event.time);
+            let describe =
+                || format!("{text:?} is listed for {:?} to {:?}", event.since, event.time);
             exam.expect(claim, is_true, describe);
             if row.times > 1 {
-                let has_span = text.contains(&format!(" in {}", format::duration(event.time.since(event.since))));
+                let has_span = text
+                    .contains(&format!(" in {}", format::duration(event.time.since(event.since))));
                 exam.expect(Claim::Repeats, is_true && has_span, describe);
             }
         }
@@ -126,7 +143,9 @@ pub(super) fn check(exam: &mut Examination<'_>) {
             let is_about_duplicate = row.text.contains("another connection");
             is_about_duplicate && judge(exam, row, &sightings).is_none_or(|(_, is_true)| !is_true)
         });
-        exam.expect(Claim::Handover, false_one.is_none(), || format!("{:?} is listed", false_one.map(|row| &row.text)));
+        exam.expect(Claim::Handover, false_one.is_none(), || {
+            format!("{:?} is listed", false_one.map(|row| &row.text))
+        });
     }
 }
 
@@ -169,10 +188,11 @@ fn read<'a>(event: &'a RecentEvent, aliases: &[(String, usize)]) -> Row<'a> {
     let text = event.text.split(' ').map(rename).collect::<Vec<_>>().join(" ");
 
     let head = text.split(": ").next().unwrap_or_default();
-    let (statement, times) = match head.split_once(" times in ").and_then(|(before, _)| before.rsplit_once(' ')) {
-        Some((statement, times)) => (statement, times.trim_start_matches('(').parse().unwrap()),
-        None => (head, 1),
-    };
+    let (statement, times) =
+        match head.split_once(" times in ").and_then(|(before, _)| before.rsplit_once(' ')) {
+            Some((statement, times)) => (statement, times.trim_start_matches('(').parse().unwrap()),
+            None => (head, 1),
+        };
     Row { event, statement: statement.to_owned(), times, text }
 }
 
@@ -194,12 +214,24 @@ fn judge(exam: &Examination<'_>, row: &Row<'_>, sightings: &[Sighting]) -> Optio
         let starts = |node| truth.tape(node).starts.iter().skip(skipped).copied().collect();
         (Claim::StartsAndEnds, has_happened(exam, row, &nodes, TOGETHER, &starts))
     } else if let Some(nodes) = before(&["crashed", "is down", "are down", "went down"]) {
-        (Claim::StartsAndEnds, has_happened(exam, row, &nodes, TOGETHER, &|node| truth.tape(node).diary.kills.clone()))
+        (
+            Claim::StartsAndEnds,
+            has_happened(exam, row, &nodes, TOGETHER, &|node| truth.tape(node).diary.kills.clone()),
+        )
     } else if let Some(nodes) = before(&["stopped"]) {
         (Claim::StartsAndEnds, has_stopped(exam, row, &nodes))
     } else if let Some((peer, by)) = row.statement.split_once(" was banned") {
         let peer = truth.ids[*Party::read(peer, None).named.first()? as usize];
-        let bans = |node| truth.tape(node).diary.bans.iter().filter(|ban| ban.1 == peer).map(|ban| ban.0).collect();
+        let bans = |node| {
+            truth
+                .tape(node)
+                .diary
+                .bans
+                .iter()
+                .filter(|ban| ban.1 == peer)
+                .map(|ban| ban.0)
+                .collect()
+        };
         let nodes = Party::read(by.trim_start_matches(" by "), exam.view.only);
         (Claim::ListedBan, has_happened(exam, row, &nodes, ONE_CAUSE, &bans))
     } else if row.statement.contains("reorg") {
@@ -209,8 +241,15 @@ fn judge(exam: &Examination<'_>, row: &Row<'_>, sightings: &[Sighting]) -> Optio
     })
 }
 
-/// Whether the nodes did something exactly as often as the row says. `real` returns when a node did it.
-fn has_happened(exam: &Examination<'_>, row: &Row<'_>, nodes: &Party, spread: Duration, real: &dyn Fn(u32) -> Vec<Time>) -> bool {
+/// Whether the nodes did something exactly as often as the row says. `real` returns when a node did
+/// it.
+fn has_happened(
+    exam: &Examination<'_>,
+    row: &Row<'_>,
+    nodes: &Party,
+    spread: Duration,
+    real: &dyn Fn(u32) -> Vec<Time>,
+) -> bool {
     let period = row.period(nodes.count, spread);
     nodes.is_among(observed(exam).filter(|node| {
         let times = real(*node).into_iter().filter(|at| period.contains(at)).count();
@@ -223,18 +262,28 @@ fn has_stopped(exam: &Examination<'_>, row: &Row<'_>, nodes: &Party) -> bool {
     let period = row.period(nodes.count, TOGETHER);
     nodes.is_among(observed(exam).filter(|node| {
         let stops = exam.truth.tape(*node).diary.stops.iter();
-        stops.filter(|at| **at + SHUTDOWN >= *period.start() && *at <= period.end()).count() >= row.times
+        stops.filter(|at| **at + SHUTDOWN >= *period.start() && *at <= period.end()).count()
+            >= row.times
     }))
 }
 
 fn has_reorganized(exam: &Examination<'_>, row: &Row<'_>) -> bool {
     let Some((subject, object)) = row.statement.split_once("dropped ") else { return false };
-    let Some(depth) = object.split(' ').find_map(|word| word.parse::<u64>().ok()) else { return false };
+    let Some(depth) = object.split(' ').find_map(|word| word.parse::<u64>().ok()) else {
+        return false;
+    };
     let reorgs = |node| exam.truth.tape(node).diary.reorgs.iter();
 
     if exam.view.only.is_some() {
-        let times = |node| reorgs(node).filter(|reorg| reorg.1 == depth).map(|reorg| reorg.0).collect();
-        return has_happened(exam, row, &Party::read(subject, exam.view.only), Duration::ZERO, &times);
+        let times =
+            |node| reorgs(node).filter(|reorg| reorg.1 == depth).map(|reorg| reorg.0).collect();
+        return has_happened(
+            exam,
+            row,
+            &Party::read(subject, exam.view.only),
+            Duration::ZERO,
+            &times,
+        );
     }
 
     // A cluster counts the nodes that switch between the same branches as one reorg.
@@ -242,12 +291,15 @@ fn has_reorganized(exam: &Examination<'_>, row: &Row<'_>) -> bool {
     let period = row.event.since..=row.event.time + last;
     let depths = |node| reorgs(node).filter(|reorg| period.contains(&reorg.0)).map(|reorg| reorg.1);
     let switches = observed(exam).flat_map(depths).filter(|real| *real == depth).count();
-    let has_nodes = row.times > 1 || Party::read(subject, None).is_among(observed(exam).filter(|node| depths(*node).count() > 0));
+    let has_nodes = row.times > 1
+        || Party::read(subject, None)
+            .is_among(observed(exam).filter(|node| depths(*node).count() > 0));
     has_nodes && switches >= row.times
 }
 
 fn has_arrived(exam: &Examination<'_>, row: &Row<'_>, sightings: &[Sighting]) -> bool {
-    let (subject, object) = row.statement.split_once(" connected to ").unwrap_or((&row.statement, ""));
+    let (subject, object) =
+        row.statement.split_once(" connected to ").unwrap_or((&row.statement, ""));
     let subject = subject.split(" after ").next().unwrap_or_default();
     let party = Party::read(subject, None);
     let links = match exam.view.only {
@@ -259,41 +311,68 @@ fn has_arrived(exam: &Examination<'_>, row: &Row<'_>, sightings: &[Sighting]) ->
     let period = row.period(links, TOGETHER);
     let is_meant = |sighting: &&Sighting| match exam.view.only {
         Some(_) => party.allows(sighting.peer),
-        None if party.named.len() == 2 => party.allows(sighting.node) && party.allows(sighting.peer),
+        None if party.named.len() == 2 => {
+            party.allows(sighting.node) && party.allows(sighting.peer)
+        }
         None => party.allows(sighting.node) || party.allows(sighting.peer),
     };
-    let arrivals = sightings.iter().filter(|it| it.contact.end.is_none() && period.contains(&it.contact.at)).filter(is_meant);
+    let arrivals = sightings
+        .iter()
+        .filter(|it| it.contact.end.is_none() && period.contains(&it.contact.at))
+        .filter(is_meant);
     let arrivals: Vec<&Sighting> = arrivals.collect();
 
     let is_exact = links == 1 && exam.view.only.is_some();
     let has_count = |link: &(u32, u32)| {
         let times = || arrivals.iter().filter(|it| it.link() == *link).map(|it| it.contact.at);
-        // A node that wakes up handles several connections at one instant, of which only one may belong to this row.
+        // A node that wakes up handles several connections at one instant, of which only one may
+        // belong to this row.
         let in_between = times().filter(|at| at > period.start() && at < period.end()).count();
         times().count() >= row.times && (!is_exact || in_between <= row.times.saturating_sub(2))
     };
-    links > 0 && arrivals.iter().map(|it| it.link()).filter(has_count).collect::<BTreeSet<_>>().len() >= links
+    links > 0
+        && arrivals.iter().map(|it| it.link()).filter(has_count).collect::<BTreeSet<_>>().len()
+            >= links
 }
 
-fn has_departed(exam: &Examination<'_>, row: &Row<'_>, departure: &Departure<'_>, sightings: &[Sighting]) -> bool {
+fn has_departed(
+    exam: &Examination<'_>,
+    row: &Row<'_>,
+    departure: &Departure<'_>,
+    sightings: &[Sighting],
+) -> bool {
     let subject = Party::read(departure.subject, exam.view.only);
     let object = Party::read(departure.object, exam.view.only);
-    let links = if departure.object.contains("links") { object.count } else { subject.count * object.count };
+    let links = if departure.object.contains("links") {
+        object.count
+    } else {
+        subject.count * object.count
+    };
     let period = row.period(links, ONE_LOSS);
 
     let mut real = BTreeSet::new();
     for sighting in sightings.iter().filter(|sighting| period.contains(&sighting.contact.at)) {
         let Sighting { node, peer, contact } = *sighting;
         let (actor, other) = if departure.by == Side::Peer { (peer, node) } else { (node, peer) };
-        if contact.end.is_none_or(|end| end.by != departure.by) || !subject.allows(actor) || !object.allows(other) {
+        if contact.end.is_none_or(|end| end.by != departure.by)
+            || !subject.allows(actor)
+            || !object.allows(other)
+        {
             continue;
         }
 
-        let on_link: Vec<&Sighting> = sightings.iter().filter(|other| other.link() == sighting.link()).collect();
+        let on_link: Vec<&Sighting> =
+            sightings.iter().filter(|other| other.link() == sighting.link()).collect();
         let drops = count_drops(&on_link, &period);
         let is_back = row.text.contains(" back;");
-        let has_state = on_link.iter().any(|it| it.contact.at == row.event.time && it.contact.end.is_none() == is_back);
-        let is_true = if links == 1 { drops.contains(&row.times) && has_state } else { *drops.end() >= row.times };
+        let has_state = on_link
+            .iter()
+            .any(|it| it.contact.at == row.event.time && it.contact.end.is_none() == is_back);
+        let is_true = if links == 1 {
+            drops.contains(&row.times) && has_state
+        } else {
+            *drops.end() >= row.times
+        };
         if is_true {
             real.insert((actor, other));
         }
@@ -303,37 +382,50 @@ fn has_departed(exam: &Examination<'_>, row: &Row<'_>, departure: &Departure<'_>
 
 /// A link drops when the first of its ends notices. A ban has its own row.
 ///
-/// A failed handover is known only after [`HANDOVER`]. If the other end loses the link meanwhile, it's as true to count one drop as two.
+/// A failed handover is known only after [`HANDOVER`]. If the other end loses the link meanwhile,
+/// it's as true to count one drop as two.
 fn count_drops(on_link: &[&Sighting], period: &RangeInclusive<Time>) -> RangeInclusive<usize> {
     let mut drops = Vec::new();
     for pair in on_link.windows(2) {
         let [before, it] = [pair[0].contact, pair[1].contact];
-        if before.end.is_none() && it.end.is_some_and(|end| !end.is_ban) && period.contains(&it.at) {
+        if before.end.is_none() && it.end.is_some_and(|end| !end.is_ban) && period.contains(&it.at)
+        {
             drops.push(pair[1]);
         }
     }
 
     let may_be_one = |pair: &&[&Sighting]| {
         let is_handover = pair[0].contact.end.is_some_and(|end| end.is_duplicate);
-        is_handover && pair[0].node != pair[1].node && pair[1].contact.at.since(pair[0].contact.at) < HANDOVER
+        is_handover
+            && pair[0].node != pair[1].node
+            && pair[1].contact.at.since(pair[0].contact.at) < HANDOVER
     };
     drops.len() - drops.windows(2).filter(may_be_one).count()..=drops.len()
 }
 
-/// No scenario is long enough for a second row about the drops of one link, or about the crashes of one node.
+/// No scenario is long enough for a second row about the drops of one link, or about the crashes of
+/// one node.
 fn repeats_are_folded(exam: &mut Examination<'_>, rows: &[Row<'_>]) {
     let mut seen = BTreeSet::new();
     for row in rows {
         let (what, words) = match row.departure() {
             Some(Departure { subject, object, .. }) => ("departure", vec![subject, object]),
-            None if let Some((subject, _)) = row.statement.split_once("crashed") => ("crash", vec![subject]),
+            None if let Some((subject, _)) = row.statement.split_once("crashed") => {
+                ("crash", vec![subject])
+            }
             None => continue,
         };
 
-        let parties: Vec<Party> = words.iter().map(|words| Party::read(words, exam.view.only)).collect();
+        let parties: Vec<Party> =
+            words.iter().map(|words| Party::read(words, exam.view.only)).collect();
         if parties.iter().all(|party| party.named.len() == 1) {
-            let is_new = seen.insert((what, parties.iter().map(|party| party.named[0]).collect::<BTreeSet<_>>()));
-            exam.expect(Claim::Repeats, is_new, || format!("{:?} is repeated in a newer row", row.text));
+            let is_new = seen.insert((
+                what,
+                parties.iter().map(|party| party.named[0]).collect::<BTreeSet<_>>(),
+            ));
+            exam.expect(Claim::Repeats, is_new, || {
+                format!("{:?} is repeated in a newer row", row.text)
+            });
         }
     }
 }
@@ -348,8 +440,14 @@ fn departures_are_listed(exam: &mut Examination<'_>, rows: &[Row<'_>], sightings
 
     for (position, sighting) in sightings.iter().enumerate().rev().take(REMEMBERED) {
         let is_same_link = |other: &&Sighting| other.link() == sighting.link();
-        let is_first = sightings[..position].iter().rfind(is_same_link).is_some_and(|before| before.contact.end.is_none());
-        let has_lasted = sightings[position..].iter().filter(is_same_link).all(|later| later.contact.end.is_some());
+        let is_first = sightings[..position]
+            .iter()
+            .rfind(is_same_link)
+            .is_some_and(|before| before.contact.end.is_none());
+        let has_lasted = sightings[position..]
+            .iter()
+            .filter(is_same_link)
+            .all(|later| later.contact.end.is_some());
         let Sighting { node, peer, contact } = *sighting;
         if !is_first || !has_lasted || exam.truth.now().since(contact.at) < SAMPLE {
             continue;
@@ -357,15 +455,23 @@ fn departures_are_listed(exam: &mut Examination<'_>, rows: &[Row<'_>], sightings
 
         let is_listed = rows.iter().any(|row| {
             let is_about_both = match own {
-                Some(_) => row.text.contains(" peers") || Party::read(&row.statement, None).named.contains(&peer),
+                Some(_) => {
+                    row.text.contains(" peers")
+                        || Party::read(&row.statement, None).named.contains(&peer)
+                }
                 None => row.event.nodes.contains(&node) && row.event.nodes.contains(&peer),
             };
             let spread = if row.departure().is_some() { ONE_LOSS } else { ONE_CAUSE };
             let is_end = row.departure().is_some() || row.statement.contains("was banned");
-            is_about_both && is_end && (row.event.since..=row.event.time + spread).contains(&contact.at)
+            is_about_both
+                && is_end
+                && (row.event.since..=row.event.time + spread).contains(&contact.at)
         });
         exam.expect(Claim::DepartureListed, is_listed, || {
-            format!("nothing says {sighting:?}: {:?}", rows.iter().map(|row| &row.text).collect::<Vec<_>>())
+            format!(
+                "nothing says {sighting:?}: {:?}",
+                rows.iter().map(|row| &row.text).collect::<Vec<_>>()
+            )
         });
     }
 }

@@ -44,7 +44,9 @@ pub(super) fn check(exam: &mut Examination<'_>) {
         let Some(number) = shown(exam, figure) else { continue };
         let end = snapshot.curves.get(&figure).and_then(|curve| curve.points().last());
         let is_true = end.is_some_and(|(at, value)| *value == number && *at <= exam.elapsed);
-        exam.expect(Claim::Curve, is_true, || format!("the curve of {figure:?} ends with {end:?} instead of {number}"));
+        exam.expect(Claim::Curve, is_true, || {
+            format!("the curve of {figure:?} ends with {end:?} instead of {number}")
+        });
     }
 }
 
@@ -55,7 +57,9 @@ fn shown(exam: &Examination<'_>, figure: StageFigure) -> Option<u64> {
 /// `None`: there is nothing to measure, so the stage must have no number.
 fn expect(exam: &mut Examination<'_>, figure: StageFigure, real: Option<u64>) {
     let shown = shown(exam, figure);
-    exam.expect(Claim::StageFigure, shown == real, || format!("{figure:?} is {shown:?} instead of {real:?}"));
+    exam.expect(Claim::StageFigure, shown == real, || {
+        format!("{figure:?} is {shown:?} instead of {real:?}")
+    });
 }
 
 /// In parts per million.
@@ -75,8 +79,13 @@ fn nodes(exam: &mut Examination<'_>) {
         expect(exam, NodeHeight, truth.node(0).map(|node| node.ledger().tip().height));
     }
 
-    let tallies = truth.scenario.honest_nodes().into_iter().flat_map(|node| &truth.tape(node).tallies);
-    expect(exam, ReorgDepth, Some(tallies.flat_map(|tally| &tally.reorgs).copied().max().unwrap_or(0)));
+    let tallies =
+        truth.scenario.honest_nodes().into_iter().flat_map(|node| &truth.tape(node).tallies);
+    expect(
+        exam,
+        ReorgDepth,
+        Some(tallies.flat_map(|tally| &tally.reorgs).copied().max().unwrap_or(0)),
+    );
 
     let theirs = hash_rate(truth, is_adversary);
     expect(exam, AdversaryPower, share(theirs, hash_rate(truth, |_| true)));
@@ -98,12 +107,20 @@ fn blocks(exam: &mut Examination<'_>) {
     let mined = blocks.len() as u64;
     expect(exam, Mined, Some(mined));
 
-    let first = truth.tapes.iter().filter_map(|tape| tape.tips.first()).map(|(_, tip)| tip.height).max().unwrap_or(0);
+    let first = truth
+        .tapes
+        .iter()
+        .filter_map(|tape| tape.tips.first())
+        .map(|(_, tip)| tip.height)
+        .max()
+        .unwrap_or(0);
     let highest_mined = blocks.iter().map(|(_, height)| **height).max().unwrap_or(0);
-    let highest = truth.running().map(|(_, node)| node.ledger().tip().height).max().unwrap_or(highest_mined);
+    let highest =
+        truth.running().map(|(_, node)| node.ledger().tip().height).max().unwrap_or(highest_mined);
     let mut growth = highest.saturating_sub(first);
 
-    // A node that mines before it has the preloaded chain begins a branch below its end, and that may be the main chain.
+    // A node that mines before it has the preloaded chain begins a branch below its end, and that
+    // may be the main chain.
     let lowest = blocks.iter().map(|(_, height)| **height).min().unwrap_or(u64::MAX);
     if lowest <= first {
         let most = highest.saturating_sub(lowest - 1).min(mined);
@@ -119,8 +136,20 @@ fn blocks(exam: &mut Examination<'_>) {
 fn traffic(exam: &mut Examination<'_>) {
     let truth = exam.truth;
     let carried = Carried::new(truth, &all_runs(truth));
-    expect_within(exam, Claim::StageFigure, "Messages", shown(exam, Messages), carried.range(|sums| sums.messages_out));
-    expect_within(exam, Claim::StageFigure, "Bytes", shown(exam, Bytes), carried.range(|sums| sums.bytes_out));
+    expect_within(
+        exam,
+        Claim::StageFigure,
+        "Messages",
+        shown(exam, Messages),
+        carried.range(|sums| sums.messages_out),
+    );
+    expect_within(
+        exam,
+        Claim::StageFigure,
+        "Bytes",
+        shown(exam, Bytes),
+        carried.range(|sums| sums.bytes_out),
+    );
 
     // A node that was paused reports the bytes of several seconds at once.
     if truth.scenario.timeline.is_empty() {

@@ -13,13 +13,22 @@ pub(super) fn check(exam: &mut Examination<'_>) {
     let text = &status.text;
 
     let is_calm = status.severity < Some(Severity::Warning);
-    let worst = view.assessment.problems().first().filter(|group| group.problem.severity >= Severity::Warning);
-    exam.expect(Claim::Header, !is_calm || worst.is_none(), || format!("\"{text}\" hides {worst:?}"));
+    let worst = view
+        .assessment
+        .problems()
+        .first()
+        .filter(|group| group.problem.severity >= Severity::Warning);
+    exam.expect(Claim::Header, !is_calm || worst.is_none(), || {
+        format!("\"{text}\" hides {worst:?}")
+    });
     // That is what `status` and RPC say.
     if view.viewer == Viewer::Node {
         let (severity, health) = health(&view.snapshot);
-        let is_healthy = is_calm && view.snapshot.problems.iter().all(|problem| problem.severity < Severity::Warning);
-        exam.expect(Claim::Header, (severity < Some(Severity::Warning)) == is_healthy, || format!("\"{text}\" is {health}"));
+        let is_healthy = is_calm
+            && view.snapshot.problems.iter().all(|problem| problem.severity < Severity::Warning);
+        exam.expect(Claim::Header, (severity < Some(Severity::Warning)) == is_healthy, || {
+            format!("\"{text}\" is {health}")
+        });
     }
 
     if view.only.is_none() && view.snapshot.nodes.len() > 1 {
@@ -33,15 +42,24 @@ pub(super) fn check(exam: &mut Examination<'_>) {
 
 /// The honest nodes that the view shows. A double spend makes an adversary of any node.
 fn honest_nodes(exam: &Examination<'_>) -> Vec<u32> {
-    exam.view.snapshot.nodes.iter().filter(|node| node.adversary.is_none()).map(|node| node.index).collect()
+    exam.view
+        .snapshot
+        .nodes
+        .iter()
+        .filter(|node| node.adversary.is_none())
+        .map(|node| node.index)
+        .collect()
 }
 
 /// "n2 is down", or "3 nodes are down"
 fn names_the_dead(exam: &mut Examination<'_>, text: &str) {
     let truth = exam.truth;
-    let has_stopped = |node: &u32| exam.view.viewer == Viewer::Operator && truth.applied.shut_down.contains(node);
+    let has_stopped =
+        |node: &u32| exam.view.viewer == Viewer::Operator && truth.applied.shut_down.contains(node);
     let mut dead = honest_nodes(exam);
-    dead.retain(|node| truth.node(*node).is_none() && !truth.tape(*node).starts.is_empty() && !has_stopped(node));
+    dead.retain(|node| {
+        truth.node(*node).is_none() && !truth.tape(*node).starts.is_empty() && !has_stopped(node)
+    });
 
     let is_true = match dead[..] {
         [] => !text.contains(" down"),
@@ -60,8 +78,11 @@ fn agreement(exam: &mut Examination<'_>, text: &str) {
     let honest = honest_nodes(exam);
     let running: Vec<_> = honest.iter().filter_map(|node| truth.node(*node)).collect();
     let all = if running.len() == 2 { "both".to_owned() } else { format!("all {}", running.len()) };
-    let is_everybody = who.starts_with(&all) && who.contains("running") == (running.len() < honest.len());
-    exam.expect(Claim::Agreement, is_everybody, || format!("{} of {} nodes run: \"{text}\"", running.len(), honest.len()));
+    let is_everybody =
+        who.starts_with(&all) && who.contains("running") == (running.len() < honest.len());
+    exam.expect(Claim::Agreement, is_everybody, || {
+        format!("{} of {} nodes run: \"{text}\"", running.len(), honest.len())
+    });
 
     let blocks: BTreeSet<_> = running.iter().map(|node| node.ledger().at_height(height)).collect();
     let is_common = blocks.len() == 1 && !blocks.contains(&None);
@@ -71,7 +92,8 @@ fn agreement(exam: &mut Examination<'_>, text: &str) {
 fn has_no_trouble(exam: &mut Examination<'_>, text: &str) {
     let truth = exam.truth;
     for node in honest_nodes(exam) {
-        let has_had_time = truth.tape(node).starts.last().is_some_and(|start| truth.now().since(*start) >= NEWS);
+        let has_had_time =
+            truth.tape(node).starts.last().is_some_and(|start| truth.now().since(*start) >= NEWS);
         let is_alone = has_had_time && truth.has_held_for(Fact::Alone(node), NEWS);
         let is_fine = !is_alone && !truth.holds(Fact::Paused(node));
         exam.expect(Claim::Header, is_fine, || format!("n{node} is alone or frozen: \"{text}\""));

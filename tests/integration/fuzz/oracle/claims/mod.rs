@@ -1,6 +1,8 @@
-//! The claims of a view, each compared with its ground truth. `docs/internals/invariants.md` gives an overview.
+//! The claims of a view, each compared with its ground truth. `docs/internals/invariants.md` gives
+//! an overview.
 //!
-//! A claim is exact unless its check names one of the tolerances below. Never widen one to make a seed pass.
+//! A claim is exact unless its check names one of the tolerances below. Never widen one to make a
+//! seed pass.
 
 mod chain;
 mod coins;
@@ -32,12 +34,13 @@ use strum::VariantArray;
 
 /// The oracle looks once a second, and nodes report their condition as often.
 const SAMPLE: Duration = Duration::from_secs(1);
-/// Until a peer's news has arrived: a ping interval with its jitter, a round trip of the worst link in which packets are lost several
-/// times, and a [`SAMPLE`].
+/// Until a peer's news has arrived: a ping interval with its jitter, a round trip of the worst link
+/// in which packets are lost several times, and a [`SAMPLE`].
 const NEWS: Duration = Duration::from_secs(8);
 /// A download counts as stalled after ten seconds, and a claim as unproven.
 const PATIENCE: Duration = Duration::from_secs(10);
-/// Until a node has fetched or refused a peer's chain: its [`PATIENCE`] with another peer, and then the [`NEWS`] from this one.
+/// Until a node has fetched or refused a peer's chain: its [`PATIENCE`] with another peer, and then
+/// the [`NEWS`] from this one.
 const CATCHING_UP: Duration = PATIENCE.saturating_add(NEWS);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, VariantArray)]
@@ -51,7 +54,8 @@ pub(super) enum Claim {
     Path,
     PathTime,
     RumorWaits,
-    /// A rumor that went into a dead connection doesn't count as sent once that connection has ended.
+    /// A rumor that went into a dead connection doesn't count as sent once that connection has
+    /// ended.
     RumorSent,
     Peers,
     PeerHeight,
@@ -74,7 +78,8 @@ pub(super) enum Claim {
     AddressBook,
     LastSuccess,
     InSync,
-    /// A node that has received no block of a chain that its peer has always had is neither in sync nor ready.
+    /// A node that has received no block of a chain that its peer has always had is neither in sync
+    /// nor ready.
     NeverCaughtUp,
     /// A node that keeps up with its honest peers hasn't stalled, whatever an adversary offers.
     KeepsUp,
@@ -146,23 +151,34 @@ impl Claim {
         match self {
             Self::StageFigure | Self::Curve | Self::AskedFor => &[Viewer::Cluster],
             Self::Agreement => &[Viewer::Cluster, Viewer::Operator],
-            Self::Fork | Self::Split | Self::Path | Self::PathTime | Self::Conversation => &[Viewer::Cluster],
-            Self::SilentLink | Self::BanAsCause | Self::LinkCell => &[Viewer::Cluster, Viewer::Operator],
+            Self::Fork | Self::Split | Self::Path | Self::PathTime | Self::Conversation => {
+                &[Viewer::Cluster]
+            }
+            Self::SilentLink | Self::BanAsCause | Self::LinkCell => {
+                &[Viewer::Cluster, Viewer::Operator]
+            }
             Self::DroppingLink => &[Viewer::Cluster, Viewer::Node, Viewer::Operator],
             Self::OldValues => &[Viewer::Cluster, Viewer::Watcher, Viewer::Operator],
             Self::SplitOnce | Self::LossyNodeOnce => &[Viewer::Cluster, Viewer::Operator],
             Self::RestartOnce => &[Viewer::Cluster, Viewer::Node, Viewer::Operator],
             Self::BytesSent | Self::CrashLoop => &[Viewer::Node],
             Self::UnknownValues => &[Viewer::Operator],
-            Self::Header | Self::Condition => &[Viewer::Cluster, Viewer::Node, Viewer::Watcher, Viewer::Operator],
+            Self::Header | Self::Condition => {
+                &[Viewer::Cluster, Viewer::Node, Viewer::Watcher, Viewer::Operator]
+            }
             Self::Restarts => &[Viewer::Watcher],
             Self::ListedBan | Self::Sanction => &[Viewer::Cluster, Viewer::Node],
-            Self::Downloaded | Self::LostRewards | Self::RumorWaits | Self::RumorSent => &[Viewer::Node],
+            Self::Downloaded | Self::LostRewards | Self::RumorWaits | Self::RumorSent => {
+                &[Viewer::Node]
+            }
             Self::OwnPayments | Self::PaidYou => &[Viewer::Node, Viewer::Watcher],
             Self::FirstRate => &[Viewer::Watcher],
             Self::SteadySpeed | Self::NeverCaughtUp => &[Viewer::Cluster, Viewer::Node],
-            // The watched node is the source of the downloads, and isn't always next to an adversary.
-            Self::Speed | Self::Stalled | Self::Bans | Self::LowerPeerHeight => &[Viewer::Cluster, Viewer::Node],
+            // The watched node is the source of the downloads, and isn't always next to an
+            // adversary.
+            Self::Speed | Self::Stalled | Self::Bans | Self::LowerPeerHeight => {
+                &[Viewer::Cluster, Viewer::Node]
+            }
             _ => &[Viewer::Cluster, Viewer::Node, Viewer::Watcher],
         }
     }
@@ -204,15 +220,23 @@ impl Examination<'_> {
         *self.findings.checked.entry((claim, viewer)).or_default() += 1;
         if !holds {
             let elapsed = self.elapsed;
-            self.findings
-                .false_claims
-                .entry(claim)
-                .or_insert_with(|| format!("at {elapsed:?} in the {viewer:?} view, {}", describe()));
+            self.findings.false_claims.entry(claim).or_insert_with(|| {
+                format!("at {elapsed:?} in the {viewer:?} view, {}", describe())
+            });
         }
     }
 
-    fn expect_eq<T: PartialEq + fmt::Debug>(&mut self, claim: Claim, node: u32, what: &str, shown: T, real: T) {
-        self.expect(claim, shown == real, || format!("n{node} shows {what} {shown:?} instead of {real:?}"));
+    fn expect_eq<T: PartialEq + fmt::Debug>(
+        &mut self,
+        claim: Claim,
+        node: u32,
+        what: &str,
+        shown: T,
+        real: T,
+    ) {
+        self.expect(claim, shown == real, || {
+            format!("n{node} shows {what} {shown:?} instead of {real:?}")
+        });
     }
 
     /// The index in the scenario of a node in the snapshot.
@@ -226,11 +250,20 @@ impl Examination<'_> {
 
     /// Whether the view has such a problem about a node or one of its peers.
     fn has_problem(&self, kind: &ProblemKind, node: &Node) -> bool {
-        self.view.snapshot.problems.iter().any(|problem| problem.kind == *kind && problems::blamed(problem) == Some(node.index))
+        self.view
+            .snapshot
+            .problems
+            .iter()
+            .any(|problem| problem.kind == *kind && problems::blamed(problem) == Some(node.index))
     }
 }
 
-pub(super) fn check<'a>(view: &'a View, truth: &'a Truth<'a>, elapsed: Duration, findings: &'a mut Findings) {
+pub(super) fn check<'a>(
+    view: &'a View,
+    truth: &'a Truth<'a>,
+    elapsed: Duration,
+    findings: &'a mut Findings,
+) {
     let exam = &mut Examination { view, truth, elapsed, findings };
     if view.only.is_some_and(|node| truth.scenario.is_adversary(node)) {
         return;

@@ -25,13 +25,24 @@ fn last_heard(exam: &mut Examination<'_>, index: u32, peer: &Peer, wire: &Wire) 
     let shown = peer.heard_at.map(|at| exam.view.snapshot.clock.elapsed.saturating_sub(at));
     let real = exam.truth.now().since(wire.last_input);
     let is_true = shown.is_some_and(|shown| shown.abs_diff(real) <= ROUNDING);
-    exam.expect(Claim::LastHeard, is_true, || format!("n{index} last heard {} {shown:?} ago instead of {real:?}", peer.name));
+    exam.expect(Claim::LastHeard, is_true, || {
+        format!("n{index} last heard {} {shown:?} ago instead of {real:?}", peer.name)
+    });
 }
 
 fn kinds(exam: &mut Examination<'_>, index: u32, peer: &Peer, wire: &Wire) {
-    let shown: BTreeMap<&str, (u64, u64)> =
-        peer.kinds.iter().flat_map(|kinds| kinds.iter()).map(|row| (&*row.kind, row.bytes)).collect();
-    let real = wire.kinds.iter().filter(|(_, bytes)| **bytes != (0, 0)).map(|(kind, bytes)| (*kind, *bytes)).collect();
+    let shown: BTreeMap<&str, (u64, u64)> = peer
+        .kinds
+        .iter()
+        .flat_map(|kinds| kinds.iter())
+        .map(|row| (&*row.kind, row.bytes))
+        .collect();
+    let real = wire
+        .kinds
+        .iter()
+        .filter(|(_, bytes)| **bytes != (0, 0))
+        .map(|(kind, bytes)| (*kind, *bytes))
+        .collect();
     exam.expect_eq(Claim::TrafficByKind, index, "the bytes by kind", shown, real);
 }
 
@@ -46,15 +57,32 @@ fn conversation(exam: &mut Examination<'_>, index: u32, peer: &Peer, wire: &Wire
 
     let heard = exam.truth.overheard.connections.get(&peer.connection);
     if heard.is_none_or(|heard| !heard.has_gap) {
-        let real = wire.kinds.iter().filter(|(_, bytes)| bytes.0 > 0).map(|(kind, bytes)| (*kind, bytes.0)).collect();
-        exam.expect_eq(Claim::Conversation, index, "the captured bytes by kind", heard.map(|heard| &heard.kinds), Some(&real));
+        let real = wire
+            .kinds
+            .iter()
+            .filter(|(_, bytes)| bytes.0 > 0)
+            .map(|(kind, bytes)| (*kind, bytes.0))
+            .collect();
+        exam.expect_eq(
+            Claim::Conversation,
+            index,
+            "the captured bytes by kind",
+            heard.map(|heard| &heard.kinds),
+            Some(&real),
+        );
     }
 }
 
 fn reputation_terms(exam: &mut Examination<'_>, index: u32, peer: &Peer, wire: &Wire) {
     let hundredths = |points: f64| (points * 100.0).round() as i64;
     let sum: i64 = peer.reputation_terms.iter().map(|term| hundredths(term.points)).sum();
-    exam.expect_eq(Claim::Reputation, index, "the sum of the terms", sum, hundredths(peer.reputation));
+    exam.expect_eq(
+        Claim::Reputation,
+        index,
+        "the sum of the terms",
+        sum,
+        hundredths(peer.reputation),
+    );
 
     let mut shown = BTreeMap::new();
     for term in &peer.reputation_terms {
@@ -72,7 +100,12 @@ fn reputation_terms(exam: &mut Examination<'_>, index: u32, peer: &Peer, wire: &
     }
 }
 
-fn trouble(exam: &mut Examination<'_>, Subject { index, shown, real }: Subject<'_>, peer: &Peer, wire: &Wire) {
+fn trouble(
+    exam: &mut Examination<'_>,
+    Subject { index, shown, real }: Subject<'_>,
+    peer: &Peer,
+    wire: &Wire,
+) {
     let truth = exam.truth;
     let other = truth.index(&wire.peer);
     match exam.view.snapshot.peer_trouble(shown, peer) {
@@ -80,12 +113,22 @@ fn trouble(exam: &mut Examination<'_>, Subject { index, shown, real }: Subject<'
             let pinged = wire.round_trip.map_or(wire.opened, |(sent, _)| sent);
             let since = truth.ago(truth.now().since(pinged) + NEWS);
             let height = real.ledger().tip().height;
-            let is_true = truth.tape(other).tips_since(since).any(|tip| tip.height + blocks <= height);
-            exam.expect(Claim::PeerBehind, is_true, || format!("n{index} at {height} calls n{other} {blocks} blocks behind"));
+            let is_true =
+                truth.tape(other).tips_since(since).any(|tip| tip.height + blocks <= height);
+            exam.expect(Claim::PeerBehind, is_true, || {
+                format!("n{index} at {height} calls n{other} {blocks} blocks behind")
+            });
         }
         Some(PeerTrouble::Flooding(rate)) => {
-            let recent = wire.arrivals.iter().rev().take_while(|at| **at >= truth.ago(RATE_WINDOW + NEWS)).count() as u64;
-            exam.expect(Claim::Traffic, recent >= rate, || format!("n{index} says that n{other} sends {rate} messages a second"));
+            let recent = wire
+                .arrivals
+                .iter()
+                .rev()
+                .take_while(|at| **at >= truth.ago(RATE_WINDOW + NEWS))
+                .count() as u64;
+            exam.expect(Claim::Traffic, recent >= rate, || {
+                format!("n{index} says that n{other} sends {rate} messages a second")
+            });
         }
         _ => {}
     }

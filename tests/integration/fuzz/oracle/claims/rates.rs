@@ -13,10 +13,12 @@ const SECONDS: u32 = 5;
 const WARM_UP: Duration = Duration::from_secs(7);
 /// The time left appears a few batches later, once they have confirmed the speed.
 const ESTIMATE_DELAY: Duration = Duration::from_secs(25);
-/// It ignores small changes of the speed, and is rounded by up to this many seconds even near the end.
+/// It ignores small changes of the speed, and is rounded by up to this many seconds even near the
+/// end.
 const ESTIMATE_ERROR: f64 = 0.5;
 const ESTIMATE_ROUNDING: f64 = 5.0;
-/// The share by which a smoothed speed may differ from the mean, because the first batch has another size than the rest.
+/// The share by which a smoothed speed may differ from the mean, because the first batch has
+/// another size than the rest.
 const SMOOTHING_ERROR: f64 = 0.1;
 
 pub(super) fn check(exam: &mut Examination<'_>, subject: Subject<'_>) {
@@ -37,20 +39,26 @@ fn traffic(exam: &mut Examination<'_>, claim: Claim, index: u32, shown: &Node) {
     let truth = exam.truth;
     let window = SECONDS * SAMPLE;
     // After a start or a pause, the average covers fewer seconds.
-    if uptime(exam, index) <= window + SAMPLE || truth.held_within(Fact::Paused(index), window + SAMPLE) {
+    if uptime(exam, index) <= window + SAMPLE
+        || truth.held_within(Fact::Paused(index), window + SAMPLE)
+    {
         return;
     }
 
     // A single reading gives no rate, and the view has to admit that.
     if shown.lacks_rates {
         let is_true = claim == Claim::FirstRate && shown.rate() == (0, 0);
-        exam.expect(claim, is_true, || format!("n{index} has no rates, and shows {:?}", shown.rate()));
+        exam.expect(claim, is_true, || {
+            format!("n{index} has no rates, and shows {:?}", shown.rate())
+        });
         return;
     }
 
     let start = truth.ago(window);
     for peer in &shown.peers {
-        let Some(wire) = truth.tape(index).run.wires.get(&ConnectionId(peer.connection)) else { continue };
+        let Some(wire) = truth.tape(index).run.wires.get(&ConnectionId(peer.connection)) else {
+            continue;
+        };
         let rate_from = |start: Time| {
             let first = wire.parts.partition_point(|(at, _)| *at < start);
             let bytes: u64 = wire.parts[first..].iter().map(|(_, bytes)| bytes).sum();
@@ -59,15 +67,21 @@ fn traffic(exam: &mut Examination<'_>, claim: Claim, index: u32, shown: &Node) {
         // What arrived at the very moment of a reading may be on either side of it.
         let real = rate_from(start + Duration::from_micros(1))..=rate_from(start);
         exam.expect(claim, real.contains(&peer.rate.0), || {
-            format!("n{index} shows {} bytes a second from {} instead of {real:?}", peer.rate.0, peer.name)
+            format!(
+                "n{index} shows {} bytes a second from {} instead of {real:?}",
+                peer.rate.0, peer.name
+            )
         });
     }
 }
 
-/// A limited download arrives in batches. Its speed is the mean over whole batches, also in the pauses between them.
+/// A limited download arrives in batches. Its speed is the mean over whole batches, also in the
+/// pauses between them.
 fn steady_speed(exam: &mut Examination<'_>, Subject { index, shown, .. }: Subject<'_>) {
     let truth = exam.truth;
-    if truth.scenario.situation != Situation::SteadyDownload || shown.sync_status() != SyncStatus::Downloading {
+    if truth.scenario.situation != Situation::SteadyDownload
+        || shown.sync_status() != SyncStatus::Downloading
+    {
         return;
     }
     let [first, .., last] = truth.tape(index).blocks[..] else { return };
@@ -79,7 +93,9 @@ fn steady_speed(exam: &mut Examination<'_>, Subject { index, shown, .. }: Subjec
     let real = before_last_batch as f64 / last.since(first).as_secs_f64();
     let speed = shown.sync.blocks_per_second;
     let is_true = (speed / real - 1.0).abs() <= SMOOTHING_ERROR;
-    exam.expect(Claim::SteadySpeed, is_true, || format!("n{index} shows {speed} blocks/s instead of {real}"));
+    exam.expect(Claim::SteadySpeed, is_true, || {
+        format!("n{index} shows {speed} blocks/s instead of {real}")
+    });
 
     let left = shown.missing_blocks() as f64 / real;
     let eta = shown.sync.eta;
@@ -87,7 +103,9 @@ fn steady_speed(exam: &mut Examination<'_>, Subject { index, shown, .. }: Subjec
         Some(eta) => (eta.as_secs_f64() - left).abs() <= left * ESTIMATE_ERROR + ESTIMATE_ROUNDING,
         None => truth.now().since(first) < ESTIMATE_DELAY,
     };
-    exam.expect(Claim::SteadySpeed, is_true, || format!("n{index} shows {eta:?} left instead of {left} s"));
+    exam.expect(Claim::SteadySpeed, is_true, || {
+        format!("n{index} shows {eta:?} left instead of {left} s")
+    });
 }
 
 /// An address has worked for as long as the node there was a peer, whichever side had dialed.
@@ -104,9 +122,17 @@ fn last_successes(exam: &mut Examination<'_>, Subject { index, shown, .. }: Subj
         }
 
         let address = truth.simulation.address_of(other as usize).to_string();
-        for entry in book.entries.iter().filter(|entry| entry.address == address && entry.state != DialState::Connected) {
-            let is_true = entry.last_success.is_some_and(|age| !was_peer_within((age + passed).saturating_sub(SAMPLE)));
-            exam.expect(Claim::LastSuccess, is_true, || format!("n{index} had n{other} as a peer later than {entry:?} says"));
+        for entry in book
+            .entries
+            .iter()
+            .filter(|entry| entry.address == address && entry.state != DialState::Connected)
+        {
+            let is_true = entry
+                .last_success
+                .is_some_and(|age| !was_peer_within((age + passed).saturating_sub(SAMPLE)));
+            exam.expect(Claim::LastSuccess, is_true, || {
+                format!("n{index} had n{other} as a peer later than {entry:?} says")
+            });
         }
     }
 }

@@ -19,7 +19,9 @@ pub(super) fn paths(exam: &mut Examination<'_>) {
         for hop in &relay.hops {
             let Some(from) = hop.from else { continue };
             let times = delivery_times(truth, key, from, hop.node);
-            exam.expect(Claim::Path, !times.is_empty(), || format!("n{from} never sent {} to n{}", relay.id, hop.node));
+            exam.expect(Claim::Path, !times.is_empty(), || {
+                format!("n{from} never sent {} to n{}", relay.id, hop.node)
+            });
 
             let shown = truth.ago(age) + hop.after;
             exam.expect(Claim::PathTime, times.contains(&shown), || {
@@ -47,13 +49,18 @@ pub(super) fn waiting_rumors(exam: &mut Examination<'_>, author: u32) {
         }
 
         let text = &rumor.note;
-        let has_arrived = (0..truth.scenario.nodes).any(|node| truth.tape(node).published.contains(text.as_bytes()));
+        let has_arrived = (0..truth.scenario.nodes)
+            .any(|node| truth.tape(node).published.contains(text.as_bytes()));
 
         if rumor.sent_to.is_empty() {
-            exam.expect(Claim::RumorWaits, !has_arrived, || format!("{text:?} is waiting, though a peer has it"));
+            exam.expect(Claim::RumorWaits, !has_arrived, || {
+                format!("{text:?} is waiting, though a peer has it")
+            });
         } else if truth.peers(author).is_empty() {
             // While the node has a connection, the rumor may be on its way.
-            exam.expect(Claim::RumorSent, has_arrived, || format!("{text:?} was sent, but nobody has it"));
+            exam.expect(Claim::RumorSent, has_arrived, || {
+                format!("{text:?} was sent, but nobody has it")
+            });
         }
     }
 }

@@ -10,7 +10,9 @@ fn node<'a>(simulation: &'a Simulation, word: &str) -> Option<&'a State> {
 }
 
 fn number(word: &str) -> f64 {
-    word.trim_end_matches([',', '.', ':', '%']).parse().unwrap_or_else(|_| panic!("{word} is no number"))
+    word.trim_end_matches([',', '.', ':', '%'])
+        .parse()
+        .unwrap_or_else(|_| panic!("{word} is no number"))
 }
 
 fn speed(node: &State) -> f64 {
@@ -21,17 +23,31 @@ fn speed(node: &State) -> f64 {
 pub(super) fn check(line: &str, simulation: &Simulation) {
     let words: Vec<&str> = line.split(' ').collect();
     let Some(subject) = words.get(1).and_then(|word| node(simulation, word)) else { return };
-    let rating = |judge: &str| f64::from(node(simulation, judge).unwrap().reputation(&subject.id(), simulation.now())) / 100.0;
+    let rating = |judge: &str| {
+        f64::from(node(simulation, judge).unwrap().reputation(&subject.id(), simulation.now()))
+            / 100.0
+    };
 
     for start in 1..words.len() {
         let holds = match words[start..] {
             [judge, "rates", "it", value, ..] => (rating(judge) - number(value)).abs() <= 1.0,
-            [judge, "has" | "have", "banned", "it" | "it:" | "it,", ..] if judge != "nodes" => rating(judge) <= -40.0,
-            ["back", "in", "sync", "with", peers, ..] => subject.ready_peers().len() as f64 == number(peers),
-            ["is", "at", "block", height, ..] => subject.ledger().tip().height as f64 == number(height),
-            ["block", height, "of", ..] if line.contains("is syncing") => subject.ledger().tip().height as f64 == number(height),
+            [judge, "has" | "have", "banned", "it" | "it:" | "it,", ..] if judge != "nodes" => {
+                rating(judge) <= -40.0
+            }
+            ["back", "in", "sync", "with", peers, ..] => {
+                subject.ready_peers().len() as f64 == number(peers)
+            }
+            ["is", "at", "block", height, ..] => {
+                subject.ledger().tip().height as f64 == number(height)
+            }
+            ["block", height, "of", ..] if line.contains("is syncing") => {
+                subject.ledger().tip().height as f64 == number(height)
+            }
             ["has", share, "of", "the", "hash", "power", ..] if words[0] == "●" => {
-                (100.0 * speed(subject) / simulation.nodes().map(speed).sum::<f64>() - number(share)).abs() <= 0.5
+                (100.0 * speed(subject) / simulation.nodes().map(speed).sum::<f64>()
+                    - number(share))
+                .abs()
+                    <= 0.5
             }
             ["isn't", "mining", ..] => subject.mining().is_none(),
             _ => true,
@@ -47,7 +63,13 @@ pub(super) fn is_paid(simulation: &Simulation, attacker: usize, victim: usize) -
     let ledger = victim.ledger();
 
     let ids = std::iter::successors(Some(ledger.tip().id), |id| Some(ledger.header(id)?.parent));
-    let mut transfers =
-        ids.filter_map(|id| ledger.body(&id)).flat_map(|block| block.transactions.clone()).map(|signed| signed.transfer);
-    transfers.any(|transfer| transfer.from == payer && transfer.to == victim.id().account() && transfer.amount == 10 * COIN)
+    let mut transfers = ids
+        .filter_map(|id| ledger.body(&id))
+        .flat_map(|block| block.transactions.clone())
+        .map(|signed| signed.transfer);
+    transfers.any(|transfer| {
+        transfer.from == payer
+            && transfer.to == victim.id().account()
+            && transfer.amount == 10 * COIN
+    })
 }

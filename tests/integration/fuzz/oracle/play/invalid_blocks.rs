@@ -3,13 +3,20 @@
 use super::table::{FRAME, Table, play};
 use std::time::Duration;
 
-/// A ledger doesn't always keep a block that it has refused. Without forks, it has validated all others.
+/// A ledger doesn't always keep a block that it has refused. Without forks, it has validated all
+/// others.
 fn check(table: &Table<'_>) {
     let truth = table.truth.borrow();
     for block in &table.shown.chain {
         let id = block.hashes.0;
         let is_valid = truth.simulation().nodes().any(|node| node.ledger().is_valid(&id));
-        assert_eq!(table.shown.flaws.contains_key(&id), !is_valid, "block {} {}", block.height, block.id);
+        assert_eq!(
+            table.shown.flaws.contains_key(&id),
+            !is_valid,
+            "block {} {}",
+            block.height,
+            block.id
+        );
     }
 }
 

@@ -96,7 +96,10 @@ fn every_node_shows_a_rumor_with_the_peer_that_it_came_through() {
             table.type_in(&format!(":n{node}\n"));
             let screen = table.screen();
             let row = screen.lines().find(|row| row.contains("★ n0 \"n5 owes me\""));
-            assert!(row.is_some_and(|row| row.contains(&format!("n{} → n{node} ", node - 1))), "{screen}");
+            assert!(
+                row.is_some_and(|row| row.contains(&format!("n{} → n{node} ", node - 1))),
+                "{screen}"
+            );
         }
     });
 }
@@ -126,7 +129,10 @@ fn double_spend_is_won_with_the_defaults_and_given_up_without_hash_power() {
         table.choose("Double-spend");
         table.await_line(1, "n3 is ");
         table.await_line(20, "n3 is racing");
-        table.await_line(40, "n3 has won: its branch is the main chain, and n2 has lost 10.00 coins");
+        table.await_line(
+            40,
+            "n3 has won: its branch is the main chain, and n2 has lost 10.00 coins",
+        );
         assert!(!claims::is_paid(table.truth.borrow().simulation(), 3, 2));
 
         table.type_in("!5\n").unwrap().unwrap();
@@ -236,9 +242,12 @@ fn act_at_random(table: &mut Table<'_>, rng: &mut ChaCha8Rng) {
         return;
     };
 
-    let text = answer.unwrap_or_else(|refusal| panic!("{refusal}, although it is offered in\n{menu}")).text;
+    let text = answer
+        .unwrap_or_else(|refusal| panic!("{refusal}, although it is offered in\n{menu}"))
+        .text;
     let is_followed = |line: String| line.contains(&text) || line.starts_with(['★', '◆', '◐', '●']);
-    // A consequence can take the line at once, as when the removed node was in the middle of a fault.
+    // A consequence can take the line at once, as when the removed node was in the middle of a
+    // fault.
     let is_listed = |screen: String| screen.matches(&text).count() > before.matches(&text).count();
     let is_shown = (0..4).any(|_| is_followed(table.next_line()) || is_listed(table.screen()));
     assert!(is_shown, "{text:?} isn't shown after\n{menu}\n{}", table.screen());
@@ -259,7 +268,8 @@ fn undo_offered(table: &mut Table<'_>) -> bool {
     is_offered
 }
 
-/// Undoes everything, and then reverses what `u` passes over: removed nodes, and an added one that was the last.
+/// Undoes everything, and then reverses what `u` passes over: removed nodes, and an added one that
+/// was the last.
 fn undo_all(table: &mut Table<'_>) {
     while undo_offered(table) {}
 
@@ -275,7 +285,11 @@ fn undo_all(table: &mut Table<'_>) {
 /// The peers and the hash rate of each running node.
 fn setup(table: &Table<'_>) -> BTreeMap<NodeId, (Vec<NodeId>, Option<Mining>)> {
     let truth = table.truth.borrow();
-    truth.simulation().nodes().map(|node| (node.id(), (node.ready_peers(), node.mining()))).collect()
+    truth
+        .simulation()
+        .nodes()
+        .map(|node| (node.id(), (node.ready_peers(), node.mining())))
+        .collect()
 }
 
 fn play_at_random(seed: u64) {
@@ -301,8 +315,12 @@ fn play_at_random(seed: u64) {
         for _ in 0..600 {
             table.pass(Duration::from_secs(1));
             let truth = table.truth.borrow();
-            let tips: Vec<_> = truth.simulation().nodes().map(|node| node.ledger().tip().id).collect();
-            if setup(table) == untouched && tips.len() == table.shown.nodes.len() && tips.iter().all(|tip| *tip == tips[0]) {
+            let tips: Vec<_> =
+                truth.simulation().nodes().map(|node| node.ledger().tip().id).collect();
+            if setup(table) == untouched
+                && tips.len() == table.shown.nodes.len()
+                && tips.iter().all(|tip| *tip == tips[0])
+            {
                 return;
             }
         }

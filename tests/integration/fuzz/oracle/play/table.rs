@@ -8,8 +8,8 @@ use rumormill_scenario::preset::EngineKind;
 use rumormill_scenario::state::model::{Answer, HostReport, Misconduct, RunSnapshot};
 use rumormill_scenario::state::{RunEvent, RunInfo, RunState};
 use rumormill_scenario::{
-    Backend, NodeAction, NodeFactory, Plan, Preset, Readers, RunListener, RunSettings, Scenario, ScenarioRunner,
-    SimulationBackend, Speed,
+    Backend, NodeAction, NodeFactory, Plan, Preset, Readers, RunListener, RunSettings, Scenario,
+    ScenarioRunner, SimulationBackend, Speed,
 };
 use rumormill_ui::{App, Gesture, Input, Key, KeyCode, Options, Switching};
 use std::cell::RefCell;
@@ -59,7 +59,10 @@ pub(crate) fn play(seed: u64, (columns, rows): (u16, u16), game: impl FnOnce(&mu
     let audience = Arc::new(Audience { state: Mutex::new(state), last_answer: Mutex::default() });
     let for_events = Arc::clone(&audience);
 
-    let settings = RunSettings { readers: Readers { observers: true, ..Readers::default() }, ..RunSettings::default() };
+    let settings = RunSettings {
+        readers: Readers { observers: true, ..Readers::default() },
+        ..RunSettings::default()
+    };
     // Playing would miss them.
     let mut plan = Plan::new(&preset);
     plan.expectations.clear();
@@ -72,8 +75,14 @@ pub(crate) fn play(seed: u64, (columns, rows): (u16, u16), game: impl FnOnce(&mu
     runner.start();
 
     let size = Rect::new(0, 0, columns, rows);
-    let mut table =
-        Table { truth: &truth, app: App::new(Options::default()), shown: RunSnapshot::default(), runner, audience, size };
+    let mut table = Table {
+        truth: &truth,
+        app: App::new(Options::default()),
+        shown: RunSnapshot::default(),
+        runner,
+        audience,
+        size,
+    };
     table.app.set_switching(Switching::Allowed);
     table.pass(Duration::from_secs(40));
     game(&mut table);
@@ -88,7 +97,12 @@ impl Table<'_> {
             self.runner.turn();
         }
 
-        let run = self.audience.state.lock().unwrap().run_snapshot(self.truth.borrow().start_time() + until);
+        let run = self
+            .audience
+            .state
+            .lock()
+            .unwrap()
+            .run_snapshot(self.truth.borrow().start_time() + until);
         self.shown = run.clone();
         self.app.set_run_snapshot(run);
         self.app.animate(time);
@@ -97,7 +111,9 @@ impl Table<'_> {
     pub(super) fn screen(&mut self) -> String {
         let mut buffer = Buffer::empty(self.size);
         self.app.draw(self.size, &mut buffer);
-        let row = |cells: &[ratatui::buffer::Cell]| cells.iter().map(|cell| cell.symbol()).chain(["\n"]).collect::<String>();
+        let row = |cells: &[ratatui::buffer::Cell]| {
+            cells.iter().map(|cell| cell.symbol()).chain(["\n"]).collect::<String>()
+        };
         buffer.content.chunks(self.size.width.into()).map(row).collect()
     }
 
@@ -105,8 +121,10 @@ impl Table<'_> {
     pub(super) fn line(&mut self) -> String {
         let screen = self.screen();
         let rows: Vec<&str> = screen.lines().rev().skip(1).collect();
-        let continuations = rows.iter().take_while(|row| row.starts_with("   ") && !row.trim().is_empty()).count();
-        let words: Vec<&str> = rows[..=continuations].iter().rev().flat_map(|row| row.split_whitespace()).collect();
+        let continuations =
+            rows.iter().take_while(|row| row.starts_with("   ") && !row.trim().is_empty()).count();
+        let words: Vec<&str> =
+            rows[..=continuations].iter().rev().flat_map(|row| row.split_whitespace()).collect();
         words.join(" ")
     }
 
@@ -122,7 +140,8 @@ impl Table<'_> {
 
     /// Types a text, with a line feed for Enter.
     pub(super) fn type_in(&mut self, text: &str) -> Option<Answer> {
-        let code = |character| if character == '\n' { KeyCode::Enter } else { KeyCode::Char(character) };
+        let code =
+            |character| if character == '\n' { KeyCode::Enter } else { KeyCode::Char(character) };
         text.chars().map(|character| self.press(code(character))).last().flatten()
     }
 

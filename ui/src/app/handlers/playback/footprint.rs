@@ -1,9 +1,12 @@
 //! Estimates the memory that it takes to keep a snapshot.
 //!
-//! Snapshots share the rows that haven't changed, so a snapshot only costs what the previous kept one doesn't have. The estimate covers
-//! the lists that grow with the nodes, their peers and their traffic.
+//! Snapshots share the rows that haven't changed, so a snapshot only costs what the previous kept
+//! one doesn't have. The estimate covers the lists that grow with the nodes, their peers and their
+//! traffic.
 
-use rumormill_scenario::state::model::{ChainBlock, Node, Past, Peer, RecentEvent, Relay, Reorg, RunSnapshot, Snapshot};
+use rumormill_scenario::state::model::{
+    ChainBlock, Node, Past, Peer, RecentEvent, Relay, Reorg, RunSnapshot, Snapshot,
+};
 use std::collections::HashSet;
 use std::sync::Arc;
 
@@ -234,10 +237,14 @@ mod tests {
     fn shared_rows_count_once() {
         let line = || Arc::new(LogLine { text: "x".repeat(100_000), ..LogLine::default() });
         let first = Snapshot { logs: vec![line(), line()], ..Snapshot::default() };
-        let second = Snapshot { logs: vec![Arc::clone(&first.logs[1]), line()], ..Snapshot::default() };
+        let second =
+            Snapshot { logs: vec![Arc::clone(&first.logs[1]), line()], ..Snapshot::default() };
 
         let [first, second] = [first, second].map(|snapshot| RunSnapshot::from(Arc::new(snapshot)));
         let mut scale = Scale::default();
-        assert_eq!([&first, &second, &second].map(|snapshot| scale.weigh(snapshot) / 100_000), [2, 1, 0]);
+        assert_eq!(
+            [&first, &second, &second].map(|snapshot| scale.weigh(snapshot) / 100_000),
+            [2, 1, 0]
+        );
     }
 }

@@ -1,6 +1,7 @@
 //! Which moment of the run is shown, and how fast the run goes on.
 //!
-//! The dashboard shows the latest snapshot, unless one of these applies. The run goes on meanwhile, and any command ends all three.
+//! The dashboard shows the latest snapshot, unless one of these applies. The run goes on meanwhile,
+//! and any command ends all three.
 //!
 //! | The user has | What is shown |
 //! |---|---|
@@ -8,7 +9,8 @@
 //! | Frozen the screen | What was shown then |
 //! | Rewound a live run | The run a fixed time ago, from `moments` |
 //!
-//! A replay keeps no past, because it can be asked for any moment. Those commands come from `requests`, as do the ones for the speed.
+//! A replay keeps no past, because it can be asked for any moment. Those commands come from
+//! `requests`, as do the ones for the speed.
 
 mod footprint;
 mod moments;
@@ -22,7 +24,9 @@ use crate::state::pacing::{Approach, Pacing};
 use crate::state::spread::Spread;
 use moments::Moments;
 use requests::Requests;
-use rumormill_scenario::state::model::{ClockMode, HostCommand, PlaybackRequest, RunSnapshot, Snapshot};
+use rumormill_scenario::state::model::{
+    ClockMode, HostCommand, PlaybackRequest, RunSnapshot, Snapshot,
+};
 use slides::{Autoplay, Slides};
 use std::time::Duration;
 
@@ -117,11 +121,20 @@ impl Playback {
                 Outcome::Send(HostCommand::Playback(PlaybackRequest::TogglePause))
             }
             Action::Step => Outcome::Send(HostCommand::Playback(PlaybackRequest::Step)),
-            Action::Faster => send_or(self.requests.change_speed(shown, true), "there is no higher speed"),
-            Action::Slower => send_or(self.requests.change_speed(shown, false), "there is no lower speed; P pauses"),
+            Action::Faster => {
+                send_or(self.requests.change_speed(shown, true), "there is no higher speed")
+            }
+            Action::Slower => send_or(
+                self.requests.change_speed(shown, false),
+                "there is no lower speed; P pauses",
+            ),
 
-            Action::SeekBack | Action::SeekForward => self.seek(shown, action == Action::SeekForward),
-            Action::PreviousMark => send_or(self.requests.seek_mark(shown, false), "no earlier mark"),
+            Action::SeekBack | Action::SeekForward => {
+                self.seek(shown, action == Action::SeekForward)
+            }
+            Action::PreviousMark => {
+                send_or(self.requests.seek_mark(shown, false), "no earlier mark")
+            }
             Action::NextMark => send_or(self.requests.seek_mark(shown, true), "no later mark"),
             Action::Home | Action::End if let Some(recording) = &shown.recording => {
                 Outcome::Send(self.requests.seek_to_end(recording, action == Action::End))
@@ -162,8 +175,13 @@ impl Playback {
         let shown = &ui.snapshot;
         if shown.controls.pause {
             let is_second_press = self.leaving.is_some() && shown.clock.mode == ClockMode::Live;
-            self.leaving = Some((shown.slide, if is_second_press { Approach::Skipping } else { Approach::Playing }));
-            Outcome::Send(HostCommand::Playback(PlaybackRequest::Slide(shown.slide.saturating_add(1))))
+            self.leaving = Some((
+                shown.slide,
+                if is_second_press { Approach::Skipping } else { Approach::Playing },
+            ));
+            Outcome::Send(HostCommand::Playback(PlaybackRequest::Slide(
+                shown.slide.saturating_add(1),
+            )))
         } else if is_at_answer(shown) {
             Outcome::rejected("this is the last step")
         } else {
@@ -236,9 +254,13 @@ impl Playback {
         self.slides.is_in_past() || !self.is_rewound() && shown.waits_for_reader()
     }
 
-    /// How the run gets to the slide that the presenter has asked for, while the screen follows it there.
+    /// How the run gets to the slide that the presenter has asked for, while the screen follows it
+    /// there.
     pub(crate) fn approach(&self, shown: &Snapshot) -> Option<Approach> {
-        let is_live = shown.clock.mode == ClockMode::Live && !self.is_frozen && !self.is_rewound() && !self.slides.is_in_past();
+        let is_live = shown.clock.mode == ClockMode::Live
+            && !self.is_frozen
+            && !self.is_rewound()
+            && !self.slides.is_in_past();
         let (_, approach) = self.leaving?;
         is_live.then_some(approach)
     }

@@ -5,11 +5,13 @@ use rumormill_scenario::state::model::{ClockMode, RunSnapshot};
 use std::collections::VecDeque;
 use std::time::Duration;
 
-/// Bytes of all snapshots that are kept: a minute of twelve busy nodes, with a frame every few seconds.
+/// Bytes of all snapshots that are kept: a minute of twelve busy nodes, with a frame every few
+/// seconds.
 const BUDGET: usize = 16 << 20;
 /// How many snapshots back the history goes: a minute at four snapshots a second.
 const SPAN: usize = 240;
-/// How far one step goes back: five seconds at four snapshots a second, whatever the speed of the run is.
+/// How far one step goes back: five seconds at four snapshots a second, whatever the speed of the
+/// run is.
 const STEP: usize = 20;
 /// The fewest snapshots that are kept, however large they are: enough for one whole step.
 const MIN_SNAPSHOTS: usize = 2;
@@ -21,8 +23,8 @@ struct Kept {
     snapshot: RunSnapshot,
 }
 
-/// The last minute of a run, within [`BUDGET`]. The larger the snapshots, the fewer frames the past has, down to one for each step.
-/// Beyond that, it gets shorter.
+/// The last minute of a run, within [`BUDGET`]. The larger the snapshots, the fewer frames the past
+/// has, down to one for each step. Beyond that, it gets shorter.
 #[derive(Default)]
 pub(super) struct Moments {
     /// Oldest first.
@@ -44,7 +46,9 @@ impl Moments {
         }
         let is_paused = snapshot.clock.mode == ClockMode::Paused;
         let previous = self.latest.replace(snapshot.clone());
-        if is_paused && previous.is_some_and(|previous| previous.clock.elapsed == snapshot.clock.elapsed) {
+        if is_paused
+            && previous.is_some_and(|previous| previous.clock.elapsed == snapshot.clock.elapsed)
+        {
             // A long pause would push out everything that has happened.
             return self.shown().cloned().unwrap_or(snapshot);
         }
@@ -82,12 +86,19 @@ impl Moments {
         if self.behind == 0 {
             return self.latest.as_ref();
         }
-        self.kept.iter().rfind(|kept| kept.number + self.behind <= self.count).map(|kept| &kept.snapshot)
+        self.kept
+            .iter()
+            .rfind(|kept| kept.number + self.behind <= self.count)
+            .map(|kept| &kept.snapshot)
     }
 
     /// Goes back or towards the present. Returns what to show then; `None` if it cannot go further.
     pub(super) fn step(&mut self, back: bool) -> Option<RunSnapshot> {
-        let behind = if back { (self.behind + STEP).min(self.reach()) } else { self.behind.saturating_sub(STEP) };
+        let behind = if back {
+            (self.behind + STEP).min(self.reach())
+        } else {
+            self.behind.saturating_sub(STEP)
+        };
         if behind == self.behind {
             return None;
         }
@@ -134,12 +145,14 @@ mod tests {
         assert_eq!(moments.age(), None);
     }
 
-    /// Adds snapshots that each have a new text of this size. Returns the bytes that stay in memory, and how far back they reach.
+    /// Adds snapshots that each have a new text of this size. Returns the bytes that stay in
+    /// memory, and how far back they reach.
     fn keep_large_snapshots(bytes: usize) -> (usize, u64) {
         let mut moments = Moments::default();
         let mut lines = Vec::new();
         for now in 0..1_000 {
-            let line = Arc::new(LogLine { text: String::with_capacity(bytes), ..LogLine::default() });
+            let line =
+                Arc::new(LogLine { text: String::with_capacity(bytes), ..LogLine::default() });
             lines.push(Arc::downgrade(&line));
             let snapshot = Snapshot { logs: vec![line], ..Snapshot::clone(&snapshot_at(now)) };
             assert_eq!(moments.add(Arc::new(snapshot).into()).generation, now);
@@ -153,7 +166,10 @@ mod tests {
     #[test]
     fn large_snapshots_reach_as_far_back_with_fewer_frames() {
         let (bytes, reach) = keep_large_snapshots(500_000);
-        assert!(bytes <= BUDGET && (230..240).contains(&reach), "{bytes} bytes reach {reach} snapshots back");
+        assert!(
+            bytes <= BUDGET && (230..240).contains(&reach),
+            "{bytes} bytes reach {reach} snapshots back"
+        );
     }
 
     #[test]
@@ -162,7 +178,10 @@ mod tests {
         assert!(bytes <= BUDGET && reach >= 60, "{bytes} bytes reach {reach} snapshots back");
 
         let (bytes, reach) = keep_large_snapshots(2 * BUDGET);
-        assert!(bytes <= MIN_SNAPSHOTS * 2 * BUDGET && reach >= STEP as u64, "{bytes} bytes reach {reach} snapshots back");
+        assert!(
+            bytes <= MIN_SNAPSHOTS * 2 * BUDGET && reach >= STEP as u64,
+            "{bytes} bytes reach {reach} snapshots back"
+        );
     }
 
     #[test]

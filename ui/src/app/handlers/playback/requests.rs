@@ -4,7 +4,8 @@ use rumormill_scenario::state::model::{Clock, HostCommand, PlaybackRequest, Reco
 use std::time::Duration;
 
 /// Speeds that `+` and `-` step through, in percent of real time.
-const SPEEDS: [u32; 11] = [10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000, 10_000, Clock::FULL_SPEED];
+const SPEEDS: [u32; 11] =
+    [10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000, 10_000, Clock::FULL_SPEED];
 /// Distance of a seek.
 const SEEK: Duration = Duration::from_secs(5);
 /// Within this time after a mark, the previous mark is the one before it, as in music players.
@@ -46,7 +47,11 @@ impl Requests {
     /// Returns `None` at the lowest and the highest speed.
     pub(super) fn change_speed(&mut self, snapshot: &Snapshot, up: bool) -> Option<HostCommand> {
         let now = self.speed.get().unwrap_or(snapshot.clock.speed_percent);
-        let next = if up { SPEEDS.iter().find(|speed| **speed > now) } else { SPEEDS.iter().rev().find(|speed| **speed < now) };
+        let next = if up {
+            SPEEDS.iter().find(|speed| **speed > now)
+        } else {
+            SPEEDS.iter().rev().find(|speed| **speed < now)
+        };
         let next = *next?;
         self.speed.set(next);
         Some(HostCommand::Playback(PlaybackRequest::Speed(next)))
@@ -65,7 +70,11 @@ impl Requests {
     pub(super) fn seek(&mut self, snapshot: &Snapshot, forward: bool) -> Option<HostCommand> {
         let recording = snapshot.recording.as_ref()?;
         let now = self.position(snapshot);
-        Some(self.seek_to(if forward { now.saturating_add(SEEK).min(recording.length) } else { now.saturating_sub(SEEK) }))
+        Some(self.seek_to(if forward {
+            now.saturating_add(SEEK).min(recording.length)
+        } else {
+            now.saturating_sub(SEEK)
+        }))
     }
 
     /// Seeks to the start or the end.
@@ -99,7 +108,10 @@ mod tests {
     fn speed_steps_up_and_down() {
         let mut snapshot = snapshots::snapshot(snapshots::TICK);
         let mut requests = Requests::default();
-        assert_eq!(requests.change_speed(&snapshot, true), Some(HostCommand::Playback(PlaybackRequest::Speed(200))));
+        assert_eq!(
+            requests.change_speed(&snapshot, true),
+            Some(HostCommand::Playback(PlaybackRequest::Speed(200)))
+        );
         assert_eq!(
             requests.change_speed(&snapshot, true),
             Some(HostCommand::Playback(PlaybackRequest::Speed(500))),
@@ -114,11 +126,17 @@ mod tests {
         );
         let mut requests = Requests::default();
         let all: Vec<_> = std::iter::from_fn(|| requests.change_speed(&snapshot, true)).collect();
-        assert_eq!(all.last(), Some(&HostCommand::Playback(PlaybackRequest::Speed(Clock::FULL_SPEED))));
+        assert_eq!(
+            all.last(),
+            Some(&HostCommand::Playback(PlaybackRequest::Speed(Clock::FULL_SPEED)))
+        );
         let all: Vec<_> = std::iter::from_fn(|| requests.change_speed(&snapshot, false)).collect();
         assert_eq!(all.last(), Some(&HostCommand::Playback(PlaybackRequest::Speed(10))));
         snapshot.clock.speed_percent = 130;
-        assert_eq!(Requests::default().change_speed(&snapshot, true), Some(HostCommand::Playback(PlaybackRequest::Speed(200))));
+        assert_eq!(
+            Requests::default().change_speed(&snapshot, true),
+            Some(HostCommand::Playback(PlaybackRequest::Speed(200)))
+        );
     }
 
     #[test]

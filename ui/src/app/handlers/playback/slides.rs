@@ -1,4 +1,5 @@
-//! Presents a story like a slide deck: the next note, earlier ones with their pictures, and autoplay.
+//! Presents a story like a slide deck: the next note, earlier ones with their pictures, and
+//! autoplay.
 
 use rumormill_scenario::state::model::{RunSnapshot, Snapshot};
 use std::collections::BTreeMap;
@@ -27,8 +28,10 @@ impl Slides {
             return;
         }
 
-        // The first snapshot may be from just before the pause. Later ones may have a fault that the note knows nothing about.
-        let is_better = |kept: &RunSnapshot| snapshot.waits_for_reader() && snapshot.faults == kept.faults;
+        // The first snapshot may be from just before the pause. Later ones may have a fault that
+        // the note knows nothing about.
+        let is_better =
+            |kept: &RunSnapshot| snapshot.waits_for_reader() && snapshot.faults == kept.faults;
         if self.kept.get(&snapshot.slide).is_none_or(is_better) {
             self.kept.insert(snapshot.slide, snapshot.clone());
             self.drop_old_repeats();
@@ -39,8 +42,10 @@ impl Slides {
     fn drop_old_repeats(&mut self) {
         let step = |snapshot: &Snapshot| snapshot.stage.as_ref().map(|stage| stage.steps.0);
         let pairs = self.kept.values().zip(self.kept.iter().skip(1));
-        let repeats: Vec<u32> =
-            pairs.filter(|(before, (_, own))| step(before) == step(own)).map(|(_, (slide, _))| *slide).collect();
+        let repeats: Vec<u32> = pairs
+            .filter(|(before, (_, own))| step(before) == step(own))
+            .map(|(_, (slide, _))| *slide)
+            .collect();
         if repeats.len() > REPEATED_NOTES {
             self.kept.remove(&repeats[0]);
         }
@@ -52,7 +57,8 @@ impl Slides {
 
     /// The slide before what is shown; `None` at the first one.
     pub(super) fn back(&mut self) -> Option<RunSnapshot> {
-        let (slide, snapshot) = self.kept.range(..self.shown.unwrap_or(position(&self.present))).next_back()?;
+        let (slide, snapshot) =
+            self.kept.range(..self.shown.unwrap_or(position(&self.present))).next_back()?;
         self.shown = Some(*slide);
         Some(snapshot.clone())
     }
@@ -60,7 +66,8 @@ impl Slides {
     /// The slide after the earlier one that is shown, or else the present.
     pub(super) fn forward(&mut self) -> RunSnapshot {
         let after = self.shown.map_or(u32::MAX, |slide| slide + 1);
-        let next = self.kept.range(after..).next().filter(|(slide, _)| **slide < position(&self.present));
+        let next =
+            self.kept.range(after..).next().filter(|(slide, _)| **slide < position(&self.present));
         self.shown = next.map(|(slide, _)| *slide);
         next.map_or(&self.present, |(_, snapshot)| snapshot).clone()
     }

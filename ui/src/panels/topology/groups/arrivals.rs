@@ -19,7 +19,8 @@ pub(super) fn timed_block<'a>(ctx: &RenderContext<'a>) -> Option<&'a Relay> {
     ctx.ui.spread.latest()
 }
 
-/// Draws an arrow for the link over which the block first entered each group. Returns how many there are.
+/// Draws an arrow for the link over which the block first entered each group. Returns how many
+/// there are.
 pub(super) fn draw_route(ctx: &mut RenderContext<'_>, boxes: &Boxes, block: &Relay) -> usize {
     let mut arrows = Vec::new();
     for (position, group) in boxes.groups.iter().enumerate() {
@@ -29,7 +30,12 @@ pub(super) fn draw_route(ctx: &mut RenderContext<'_>, boxes: &Boxes, block: &Rel
         if groups.0 != groups.1
             && let Some(route) = route(boxes, groups)
         {
-            arrows.push(Line { groups, route, kind: Kind::Named, label: (Rect::ZERO, String::new()) });
+            arrows.push(Line {
+                groups,
+                route,
+                kind: Kind::Named,
+                label: (Rect::ZERO, String::new()),
+            });
         }
     }
 
@@ -44,7 +50,8 @@ pub(super) fn draw_route(ctx: &mut RenderContext<'_>, boxes: &Boxes, block: &Rel
     arrows.len()
 }
 
-/// The lower border of a box says when all of its nodes had the block, or that one of them has mined it.
+/// The lower border of a box says when all of its nodes had the block, or that one of them has
+/// mined it.
 pub(super) fn draw_time(ctx: &mut RenderContext<'_>, group: &Group, block: &Relay) {
     let hops = hops_of(ctx, group, block);
     let text = match hops.iter().map(|hop| hop.after).max() {

@@ -1,7 +1,8 @@
 //! Gives each group a box, and each of its nodes a place in there.
 //!
-//! The boxes stand in up to three columns, in the order in which the layout of the run has the groups from left to right and from top to
-//! bottom. The gaps between them are for the lines. On a poster, a larger group has a larger box, and each box fills its slot.
+//! The boxes stand in up to three columns, in the order in which the layout of the run has the
+//! groups from left to right and from top to bottom. The gaps between them are for the lines. On a
+//! poster, a larger group has a larger box, and each box fills its slot.
 
 use super::filling::{self, Label, RING_ROWS};
 use crate::canvas::line_writer::width;
@@ -15,7 +16,8 @@ use rumormill_scenario::state::model::{Layout, Snapshot};
 /// What the nodes without a group are called, such as those that were added.
 const UNGROUPED: &str = "other nodes";
 const MAX_GROUPS: usize = 9;
-/// Columns and rows between two boxes: at least enough for a number on a line, and if possible for `24 links`.
+/// Columns and rows between two boxes: at least enough for a number on a line, and if possible for
+/// `24 links`.
 const MIN_GAP: (u16, u16) = (5, 1);
 const GAP: (u16, u16) = (16, 4);
 /// The frame of a box and its margin.
@@ -25,7 +27,8 @@ const MIN_BOX: (u16, u16) = (12, 3);
 /// A group with no more nodes has its links drawn, if its box has room for a ring.
 const SMALL_GROUP: usize = 4;
 const LONGEST_NAME: usize = 12;
-/// What a node weighs when a poster deals out its room, and what the frame and the title of a box add to its width.
+/// What a node weighs when a poster deals out its room, and what the frame and the title of a box
+/// add to its width.
 const NODE_WEIGHT: usize = 4;
 const FRAME_WEIGHT: usize = 4 * NODE_WEIGHT;
 
@@ -49,18 +52,21 @@ pub(super) struct Group {
 }
 
 impl Boxes {
-    /// `None` if the boxes have no room for their nodes. The last row of `inside` stays free for a legend.
+    /// `None` if the boxes have no room for their nodes. The last row of `inside` stays free for a
+    /// legend.
     pub(in crate::panels::topology) fn fit(ctx: &RenderContext<'_>, inside: Rect) -> Option<Self> {
         let snapshot = ctx.snapshot;
         let is_poster = ctx.poster.is_some();
-        let area = Rect { height: inside.height.saturating_sub(1), ..inside }.inner(Margin::new(1, inside.height / 20));
+        let area = Rect { height: inside.height.saturating_sub(1), ..inside }
+            .inner(Margin::new(1, inside.height / 20));
         let mut groups = groups(snapshot);
         if groups.len() > MAX_GROUPS {
             return None;
         }
 
         let peers = snapshot.external_peers.iter().map(|peer| &peer.name);
-        let names: Vec<&String> = snapshot.nodes.iter().map(|node| &node.name).chain(peers).collect();
+        let names: Vec<&String> =
+            snapshot.nodes.iter().map(|node| &node.name).chain(peers).collect();
         let mut places = vec![Place { cell: (area.x, area.y), label: Rect::ZERO }; names.len()];
         let mut group_of = vec![0; names.len()];
 
@@ -70,7 +76,11 @@ impl Boxes {
                 group.fill(slot, &labels(ctx, group, &names))?
             } else {
                 // The title of a box names a group of one well enough.
-                let named = group.members.iter().map(|member| names[*member]).filter(|name| **name != group.name);
+                let named = group
+                    .members
+                    .iter()
+                    .map(|member| names[*member])
+                    .filter(|name| **name != group.name);
                 let longest = named.map(|name| width(name).min(LONGEST_NAME)).max().unwrap_or(0);
                 group.arrange(slot, longest as u16)?
             };
@@ -86,7 +96,11 @@ impl Boxes {
 fn labels(ctx: &RenderContext<'_>, group: &Group, names: &[&String]) -> Vec<Label> {
     let mut labels = Vec::new();
     for member in &group.members {
-        let is_named = ctx.snapshot.nodes.get(*member).is_some_and(|node| ctx.spotlight.names(&Subject::Node(node.index)));
+        let is_named = ctx
+            .snapshot
+            .nodes
+            .get(*member)
+            .is_some_and(|node| ctx.spotlight.names(&Subject::Node(node.index)));
         let longest = if is_named { usize::from(u8::MAX) } else { LONGEST_NAME };
         labels.push(Label { columns: width(names[*member]).min(longest) as u16 + 2, is_named });
     }
@@ -96,10 +110,17 @@ fn labels(ctx: &RenderContext<'_>, group: &Group, names: &[&String]) -> Vec<Labe
 fn groups(snapshot: &Snapshot) -> Vec<Group> {
     let of_nodes = snapshot.nodes.iter().map(|node| node.group.as_deref().unwrap_or(UNGROUPED));
     let mut groups: Vec<Group> = Vec::new();
-    for (member, name) in of_nodes.chain(snapshot.external_peers.iter().map(|_| UNGROUPED)).enumerate() {
+    for (member, name) in
+        of_nodes.chain(snapshot.external_peers.iter().map(|_| UNGROUPED)).enumerate()
+    {
         match groups.iter_mut().find(|group| group.name == name) {
             Some(group) => group.members.push(member),
-            None => groups.push(Group { name: name.to_owned(), members: vec![member], frame: Rect::ZERO, is_ring: false }),
+            None => groups.push(Group {
+                name: name.to_owned(),
+                members: vec![member],
+                frame: Rect::ZERO,
+                is_ring: false,
+            }),
         }
     }
     groups
@@ -108,7 +129,8 @@ fn groups(snapshot: &Snapshot) -> Vec<Group> {
 /// The middle of a group in the layout of the run. Those that the run hasn't planned come last.
 fn center(snapshot: &Snapshot, group: &Group) -> (usize, usize) {
     let nodes = group.members.iter().filter_map(|member| snapshot.nodes.get(*member));
-    let places: Vec<_> = nodes.filter_map(|node| snapshot.layout.places.get(node.index as usize)).collect();
+    let places: Vec<_> =
+        nodes.filter_map(|node| snapshot.layout.places.get(node.index as usize)).collect();
     if places.is_empty() {
         return (Layout::SIZE.into(), Layout::SIZE.into());
     }
@@ -119,8 +141,14 @@ fn center(snapshot: &Snapshot, group: &Group) -> (usize, usize) {
 }
 
 /// The area that each group may fill.
-fn slots(snapshot: &Snapshot, groups: &[Group], area: Rect, is_weighted: bool) -> Option<Vec<Rect>> {
-    let mut order: Vec<(usize, (usize, usize))> = groups.iter().map(|group| center(snapshot, group)).enumerate().collect();
+fn slots(
+    snapshot: &Snapshot,
+    groups: &[Group],
+    area: Rect,
+    is_weighted: bool,
+) -> Option<Vec<Rect>> {
+    let mut order: Vec<(usize, (usize, usize))> =
+        groups.iter().map(|group| center(snapshot, group)).enumerate().collect();
     order.shared_sort_by_key(|(_, (column, _))| *column);
 
     let count = groups.len();
@@ -134,7 +162,9 @@ fn slots(snapshot: &Snapshot, groups: &[Group], area: Rect, is_weighted: bool) -
 
     let mut widths = divide(area.x, area.width, columns, (MIN_BOX.0, MIN_GAP.0, GAP.0))?;
     if is_weighted {
-        let largest = stacks.iter().map(|stack| sizes(groups, stack).into_iter().max().unwrap_or(0) + FRAME_WEIGHT);
+        let largest = stacks
+            .iter()
+            .map(|stack| sizes(groups, stack).into_iter().max().unwrap_or(0) + FRAME_WEIGHT);
         weigh(&mut widths, &largest.collect::<Vec<_>>(), MIN_BOX.0);
     }
 
@@ -174,8 +204,14 @@ fn weigh(parts: &mut [(u16, u16)], weights: &[usize], least: u16) {
     }
 }
 
-/// The start and the length of equal parts with gaps between them. The gaps take about a quarter of the whole.
-fn divide(start: u16, length: u16, parts: usize, (least, least_gap, gap): (u16, u16, u16)) -> Option<Vec<(u16, u16)>> {
+/// The start and the length of equal parts with gaps between them. The gaps take about a quarter of
+/// the whole.
+fn divide(
+    start: u16,
+    length: u16,
+    parts: usize,
+    (least, least_gap, gap): (u16, u16, u16),
+) -> Option<Vec<(u16, u16)>> {
     let parts = u16::try_from(parts).ok()?;
     let gaps = parts.checked_sub(1)?;
     let most_gap = length.checked_sub(parts * least)? / gaps.max(1);
@@ -199,12 +235,15 @@ impl Group {
         ring.or_else(|| filling::rows(room, labels))
     }
 
-    /// Sets its frame within a slot, and returns the places of its members. They have names of this width, if there is room.
+    /// Sets its frame within a slot, and returns the places of its members. They have names of this
+    /// width, if there is room.
     fn arrange(&mut self, slot: Rect, name: u16) -> Option<Vec<Place>> {
         let room = slot.inner(Margin::new(FRAME.0 / 2, FRAME.1 / 2));
         let label = if name > 0 { name + 2 } else { 1 };
 
-        self.is_ring = (2..=SMALL_GROUP).contains(&self.members.len()) && room.height >= RING_ROWS && room.width >= 2 * label + 4;
+        self.is_ring = (2..=SMALL_GROUP).contains(&self.members.len())
+            && room.height >= RING_ROWS
+            && room.width >= 2 * label + 4;
         if self.is_ring {
             self.frame = middle_rows(slot, room.height.min(RING_ROWS + 2) + FRAME.1);
             let room = self.frame.inner(Margin::new(FRAME.0 / 2, FRAME.1 / 2));
@@ -219,7 +258,8 @@ impl Group {
     fn in_rows(&mut self, slot: Rect, label: u16, gap: u16) -> Option<Vec<Place>> {
         let room = slot.inner(Margin::new(FRAME.0 / 2, FRAME.1 / 2));
         let count = u16::try_from(self.members.len()).ok()?;
-        let rows = count.div_ceil(Some((room.width + gap) / (label + gap)).filter(|most| *most > 0)?);
+        let rows =
+            count.div_ceil(Some((room.width + gap) / (label + gap)).filter(|most| *most > 0)?);
         if rows > room.height {
             return None;
         }

@@ -1,4 +1,5 @@
-//! Spreads the nodes of a group over the inside of its box: on a ring, in a grid, or as bare symbols in lines.
+//! Spreads the nodes of a group over the inside of its box: on a ring, in a grid, or as bare
+//! symbols in lines.
 
 use crate::panels::topology::places::{self, Place};
 use ratatui::layout::{Margin, Rect};
@@ -23,7 +24,8 @@ fn widest(labels: &[Label]) -> u16 {
     labels.iter().map(|label| label.columns).max().unwrap_or(1)
 }
 
-/// The largest ring, if there is room for one that shows the links. They matter more than names, unless the note has one of those.
+/// The largest ring, if there is room for one that shows the links. They matter more than names,
+/// unless the note has one of those.
 pub(super) fn ring(room: Rect, labels: &[Label]) -> Option<Vec<Place>> {
     let with_names = ring_of(room, labels.len(), widest(labels));
     if with_names.is_some() || labels.iter().any(|label| label.is_named) {
@@ -34,13 +36,18 @@ pub(super) fn ring(room: Rect, labels: &[Label]) -> Option<Vec<Place>> {
 
 fn ring_of(room: Rect, count: usize, label: u16) -> Option<Vec<Place>> {
     let columns = room.width.checked_sub(2 * label - 1)?;
-    if !(2..=MAX_RING).contains(&count) || room.height < RING_ROWS || columns + 1 < RING_COLUMNS * count as u16 {
+    if !(2..=MAX_RING).contains(&count)
+        || room.height < RING_ROWS
+        || columns + 1 < RING_COLUMNS * count as u16
+    {
         return None;
     }
 
-    // A cell is twice as high as wide. With an odd number of rows, the ring is the same above and below its middle.
+    // A cell is twice as high as wide. With an odd number of rows, the ring is the same above and
+    // below its middle.
     let rows = ((columns * 2 / 3).clamp(RING_ROWS, room.height) - 1) | 1;
-    let places = on_ring(Rect { y: room.y + (room.height - rows) / 2, height: rows, ..room }, count, label);
+    let places =
+        on_ring(Rect { y: room.y + (room.height - rows) / 2, height: rows, ..room }, count, label);
     places::are_apart(&places, Margin::new(1, 0)).then_some(places)
 }
 
@@ -68,7 +75,8 @@ pub(super) fn rows(room: Rect, labels: &[Label]) -> Option<Vec<Place>> {
     }
 
     let bare = vec![1; labels.len()];
-    let named: Vec<u16> = labels.iter().map(|label| if label.is_named { label.columns } else { 1 }).collect();
+    let named: Vec<u16> =
+        labels.iter().map(|label| if label.is_named { label.columns } else { 1 }).collect();
     if named != bare
         && let Some(places) = lines(room, &named, 1).or_else(|| lines(room, &named, 0))
     {
@@ -95,7 +103,13 @@ fn grid(room: Rect, count: usize, label: u16) -> Option<Vec<Place>> {
     let down = ((room.height + 1) / rows).min(room.height.saturating_sub(1) / (rows - 1).max(1));
     let left = room.x + (room.width - (per_row - 1) * across - label) / 2;
     let top = room.y + (room.height - (rows - 1) * down - 1) / 2;
-    Some((0..count).map(|position| at(left + position % per_row * across, top + position / per_row * down, label)).collect())
+    Some(
+        (0..count)
+            .map(|position| {
+                at(left + position % per_row * across, top + position / per_row * down, label)
+            })
+            .collect(),
+    )
 }
 
 /// Labels of several widths, one after the other like words.
@@ -134,7 +148,10 @@ mod tests {
     #[test]
     fn named_node_keeps_its_name_when_the_others_lose_theirs() {
         let places = rows(Rect::new(3, 2, 11, 1), &labels(6, 4)).unwrap();
-        assert_eq!(places.iter().map(|place| place.label.width).collect::<Vec<_>>(), [1, 1, 1, 1, 5, 1]);
+        assert_eq!(
+            places.iter().map(|place| place.label.width).collect::<Vec<_>>(),
+            [1, 1, 1, 1, 5, 1]
+        );
     }
 
     #[test]
@@ -153,11 +170,18 @@ mod tests {
 
     #[test]
     fn labels_stay_inside_and_apart() {
-        for (width, height) in (0..45).flat_map(|width| (0..14).map(move |height| (width, height))) {
+        for (width, height) in (0..45).flat_map(|width| (0..14).map(move |height| (width, height)))
+        {
             let room = Rect::new(2, 1, width, height);
             for count in [1, 2, 3, 8, 10, 21] {
-                for places in [ring(room, &labels(count, 1)), rows(room, &labels(count, 1))].into_iter().flatten() {
-                    assert!(places.iter().all(|place| place.label.intersection(room) == place.label), "{room:?}: {places:?}");
+                for places in [ring(room, &labels(count, 1)), rows(room, &labels(count, 1))]
+                    .into_iter()
+                    .flatten()
+                {
+                    assert!(
+                        places.iter().all(|place| place.label.intersection(room) == place.label),
+                        "{room:?}: {places:?}"
+                    );
                     assert!(places::are_apart(&places, Margin::new(0, 0)), "{room:?}: {places:?}");
                 }
             }

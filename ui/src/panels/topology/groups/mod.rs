@@ -1,4 +1,5 @@
-//! A network of groups as boxes. One line stands for all links between two groups, and says how many they are.
+//! A network of groups as boxes. One line stands for all links between two groups, and says how
+//! many they are.
 
 mod arrivals;
 mod boxes;
@@ -52,7 +53,9 @@ impl Bundle {
         let mut labels = match (self.count(Kind::Cut), self.count(Kind::Punched)) {
             (0, 0) => Vec::new(),
             (cut, _) if cut == all => vec![format!("{links} cut"), format!("{all} cut")],
-            (0, punched) if punched == all => vec![format!("{links} punched"), format!("{all} punched")],
+            (0, punched) if punched == all => {
+                vec![format!("{links} punched"), format!("{all} punched")]
+            }
             (0, punched) => vec![format!("{links}, {punched} punched")],
             (cut, _) => vec![format!("{links}, {cut} cut")],
         };
@@ -77,7 +80,12 @@ impl Line {
     }
 }
 
-pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, boxes: &Boxes, colors: Option<&Colors<'_>>) {
+pub(super) fn draw(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    boxes: &Boxes,
+    colors: Option<&Colors<'_>>,
+) {
     let inside = ctx.frame(area, "Network", &super::note(ctx, area, colors));
     let legend = layout::bottom(inside, 1).1;
     if let Some(block) = arrivals::timed_block(ctx) {
@@ -96,7 +104,9 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, boxes: &Boxes, color
     if is_poster {
         for line in lines.iter().filter(|line| line.is_upright()) {
             draw_solid(ctx, line);
-            if let Some(dialed) = dialed_from_behind_routers(ctx.snapshot, boxes, &bundles[&line.groups]) {
+            if let Some(dialed) =
+                dialed_from_behind_routers(ctx.snapshot, boxes, &bundles[&line.groups])
+            {
                 draw_arrowhead(ctx, line, dialed);
                 has_arrows = true;
             }
@@ -155,10 +165,16 @@ fn bundles(ctx: &RenderContext<'_>, boxes: &Boxes) -> SmallMap<(usize, usize), B
 }
 
 /// Also returns the number of links for which there is no free way, or no place for a label.
-fn lines(boxes: &Boxes, bundles: &SmallMap<(usize, usize), Bundle>, is_poster: bool) -> (Vec<Line>, usize) {
+fn lines(
+    boxes: &Boxes,
+    bundles: &SmallMap<(usize, usize), Bundle>,
+    is_poster: bool,
+) -> (Vec<Line>, usize) {
     let mut between: Vec<_> = bundles.iter().filter(|((one, other), _)| one != other).collect();
     // A short line has the fewest places for its label.
-    between.shared_sort_by_key(|((one, other), _)| distance(boxes.groups[*one].frame, boxes.groups[*other].frame));
+    between.shared_sort_by_key(|((one, other), _)| {
+        distance(boxes.groups[*one].frame, boxes.groups[*other].frame)
+    });
 
     let are_many = between.len() > MAX_WORDY_LINES;
     let allows_slants = !is_poster || !are_many || boxes.area.height >= ROOM_FOR_SLANTS;
@@ -184,7 +200,13 @@ fn lines(boxes: &Boxes, bundles: &SmallMap<(usize, usize), Bundle>, is_poster: b
 }
 
 /// The longest text for which a route has room.
-fn label(route: &Route, bundle: &Bundle, is_terse: bool, area: Rect, taken: &[Rect]) -> Option<(Rect, String)> {
+fn label(
+    route: &Route,
+    bundle: &Bundle,
+    is_terse: bool,
+    area: Rect,
+    taken: &[Rect],
+) -> Option<(Rect, String)> {
     let mut texts = bundle.labels();
     if is_terse {
         texts.drain(..texts.len() - 1);
@@ -214,7 +236,8 @@ fn nearest(frame: Rect, (x, y): (u16, u16)) -> (u16, u16) {
     (x.clamp(frame.x, frame.right() - 1), y.clamp(frame.y, frame.bottom() - 1))
 }
 
-/// The flattest way between two boxes that touches no other. It may have to pass through the middle of the picture.
+/// The flattest way between two boxes that touches no other. It may have to pass through the middle
+/// of the picture.
 fn route(boxes: &Boxes, (one, other): (usize, usize)) -> Option<Route> {
     let ends = [one, other].map(|group| boxes.groups[group].frame);
     // Where two boxes share rows or columns, this is among those, which makes the line straight.
@@ -224,8 +247,15 @@ fn route(boxes: &Boxes, (one, other): (usize, usize)) -> Option<Route> {
         first.top().max(second.top()).midpoint(first.bottom().min(second.bottom()) - 1),
     );
 
-    let others: Vec<Rect> = boxes.groups.iter().map(|group| group.frame).filter(|frame| !ends.contains(frame)).collect();
-    let is_free = |cell: Position| boxes.area.contains(cell) && !others.iter().any(|frame| frame.contains(cell));
+    let others: Vec<Rect> = boxes
+        .groups
+        .iter()
+        .map(|group| group.frame)
+        .filter(|frame| !ends.contains(frame))
+        .collect();
+    let is_free = |cell: Position| {
+        boxes.area.contains(cell) && !others.iter().any(|frame| frame.contains(cell))
+    };
     for via in [halfway, (halfway.0, middle(boxes.area).1), middle(boxes.area)] {
         for bulge in BULGES {
             let route = Route::new(nearest(ends[0], via), nearest(ends[1], via), bulge);
@@ -238,10 +268,17 @@ fn route(boxes: &Boxes, (one, other): (usize, usize)) -> Option<Route> {
 }
 
 /// The links of the groups that have room for lines of their own.
-fn routes_within(boxes: &Boxes, bundles: &SmallMap<(usize, usize), Bundle>, is_poster: bool) -> Vec<(Route, Kind)> {
+fn routes_within(
+    boxes: &Boxes,
+    bundles: &SmallMap<(usize, usize), Bundle>,
+    is_poster: bool,
+) -> Vec<(Route, Kind)> {
     let mut routes = Vec::new();
-    for (_, bundle) in bundles.iter().filter(|((one, other), _)| one == other && boxes.groups[*one].is_ring) {
-        // Many dotted lines can't be followed, and the border of the box says that they are punched.
+    for (_, bundle) in
+        bundles.iter().filter(|((one, other), _)| one == other && boxes.groups[*one].is_ring)
+    {
+        // Many dotted lines can't be followed, and the border of the box says that they are
+        // punched.
         let is_solid = is_poster && bundle.count(Kind::Punched) == bundle.links.len();
         for ((from, to), kind) in &bundle.links {
             let kind = if is_solid { Kind::Normal } else { *kind };
@@ -254,7 +291,9 @@ fn routes_within(boxes: &Boxes, bundles: &SmallMap<(usize, usize), Bundle>, is_p
 /// Replaces the dots of an upright line, if its kind isn't told by their pattern.
 fn draw_solid(ctx: &mut RenderContext<'_>, line: &Line) {
     let [level, vertical] = match line.kind {
-        Kind::Normal | Kind::Hostile | Kind::Named => [ctx.glyphs.border.horizontal_top, ctx.glyphs.border.vertical_left],
+        Kind::Normal | Kind::Hostile | Kind::Named => {
+            [ctx.glyphs.border.horizontal_top, ctx.glyphs.border.vertical_left]
+        }
         Kind::Selected => ctx.glyphs.set.choose(["━", "┃"], ["=", "#"]),
         _ => return,
     };
@@ -266,15 +305,23 @@ fn draw_solid(ctx: &mut RenderContext<'_>, line: &Line) {
 }
 
 /// The group at which all links of a bundle were dialed, if nodes behind routers have dialed them.
-fn dialed_from_behind_routers(snapshot: &Snapshot, boxes: &Boxes, bundle: &Bundle) -> Option<usize> {
+fn dialed_from_behind_routers(
+    snapshot: &Snapshot,
+    boxes: &Boxes,
+    bundle: &Bundle,
+) -> Option<usize> {
     let mut dialed = None;
     for &((one, other), _) in &bundle.links {
         let index = snapshot.nodes.get(other)?.index;
         let peer = snapshot.nodes.get(one)?.peers.iter().find(|peer| peer.node == Some(index))?;
-        let (from, to) = if peer.direction == Direction::Outbound { (one, other) } else { (other, one) };
+        let (from, to) =
+            if peer.direction == Direction::Outbound { (one, other) } else { (other, one) };
 
         let group = boxes.group_of[to];
-        if peer.is_punched || !snapshot.nodes[from].reachability.is_behind_router() || *dialed.get_or_insert(group) != group {
+        if peer.is_punched
+            || !snapshot.nodes[from].reachability.is_behind_router()
+            || *dialed.get_or_insert(group) != group
+        {
             return None;
         }
     }
@@ -301,7 +348,10 @@ fn draw_arrowhead(ctx: &mut RenderContext<'_>, line: &Line, group: usize) {
 }
 
 fn is_true_of_all(ctx: &RenderContext<'_>, group: &Group, test: fn(Reachability) -> bool) -> bool {
-    group.members.iter().all(|member| ctx.snapshot.nodes.get(*member).is_some_and(|node| test(node.reachability)))
+    group
+        .members
+        .iter()
+        .all(|member| ctx.snapshot.nodes.get(*member).is_some_and(|node| test(node.reachability)))
 }
 
 /// On a poster, it also says whether all of its nodes are behind routers.
@@ -320,20 +370,30 @@ fn title(ctx: &RenderContext<'_>, group: &Group, columns: usize) -> String {
 fn draw_box(ctx: &mut RenderContext<'_>, group: &Group) {
     let first = group.members.first().and_then(|member| ctx.snapshot.nodes.get(*member));
     let style = first.map_or(ctx.theme.text, |node| ctx.name_style(&node.name));
-    Block::bordered().border_set(ctx.glyphs.border).border_style(style).render(group.frame.intersection(ctx.buf.area), ctx.buf);
+    Block::bordered()
+        .border_set(ctx.glyphs.border)
+        .border_style(style)
+        .render(group.frame.intersection(ctx.buf.area), ctx.buf);
 
     let borders = layout::inset(group.frame);
     let title = title(ctx, group, borders.width.into());
     ctx.line(borders).put(&title, style.bold());
 }
 
-/// The lower border of a box says how many links its nodes have among themselves. Outside of a poster, their lines are enough.
+/// The lower border of a box says how many links its nodes have among themselves. Outside of a
+/// poster, their lines are enough.
 fn draw_links_within(ctx: &mut RenderContext<'_>, group: &Group, within: Option<&Bundle>) {
     let borders = layout::inset(group.frame);
-    let is_strict = is_true_of_all(ctx, group, |known| matches!(known, Reachability::BehindRouter { keeps_port: false, .. }));
+    let is_strict = is_true_of_all(ctx, group, |known| {
+        matches!(known, Reachability::BehindRouter { keeps_port: false, .. })
+    });
     let texts = match within {
-        None if is_strict && ctx.poster.is_some() => vec!["its NAT picks random ports".to_owned(), "random ports".to_owned()],
-        None if group.members.len() > 1 => vec!["no links between them".to_owned(), "no links".to_owned()],
+        None if is_strict && ctx.poster.is_some() => {
+            vec!["its NAT picks random ports".to_owned(), "random ports".to_owned()]
+        }
+        None if group.members.len() > 1 => {
+            vec!["no links between them".to_owned(), "no links".to_owned()]
+        }
         Some(bundle) if !group.is_ring || ctx.poster.is_some() => {
             let labels = bundle.labels();
             std::iter::once(format!("{} inside", labels[0])).chain(labels).collect()
@@ -342,7 +402,9 @@ fn draw_links_within(ctx: &mut RenderContext<'_>, group: &Group, within: Option<
     };
     if let Some(text) = texts.iter().find(|text| width(text) + 2 <= borders.width.into()) {
         let style = ctx.theme.label;
-        ctx.line(layout::bottom(borders, 1).1).end_at(width(text) + 2).put(&format!(" {text} "), style);
+        ctx.line(layout::bottom(borders, 1).1)
+            .end_at(width(text) + 2)
+            .put(&format!(" {text} "), style);
     }
 }
 
@@ -353,7 +415,10 @@ fn draw_blocks(ctx: &mut RenderContext<'_>, boxes: &Boxes, lines: &[Line]) {
         let Some((from, to)) = snapshot.position(from).zip(snapshot.position(to)) else { continue };
         let [sender, receiver] = [from, to].map(|node| boxes.group_of[node]);
 
-        let route = match lines.iter().find(|line| line.groups == (sender.min(receiver), sender.max(receiver))) {
+        let route = match lines
+            .iter()
+            .find(|line| line.groups == (sender.min(receiver), sender.max(receiver)))
+        {
             Some(line) if sender < receiver => line.route,
             Some(line) => line.route.reversed(),
             None if sender == receiver && boxes.groups[sender].is_ring => {

@@ -1,4 +1,5 @@
-//! The rows below the picture of paths: which nodes are in trouble, and what the rings and colors mean.
+//! The rows below the picture of paths: which nodes are in trouble, and what the rings and colors
+//! mean.
 
 use super::rings::Rings;
 use crate::canvas::layout;
@@ -19,7 +20,8 @@ const ROOM_FOR_ONE: u16 = 4;
 /// The name of a group, and the style of its nodes.
 type Group<'a> = (&'a str, Style);
 
-/// The groups of the network, if they're few enough to have a color each. A poster has no room to name them.
+/// The groups of the network, if they're few enough to have a color each. A poster has no room to
+/// name them.
 pub(super) fn groups<'a>(ctx: &RenderContext<'a>) -> Vec<Group<'a>> {
     let mut groups: Vec<Group<'a>> = Vec::new();
     for node in ctx.snapshot.nodes.iter().filter(|node| node.adversary.is_none()) {
@@ -65,7 +67,9 @@ pub(super) fn draw(
         (Some(colors), _) => colors.draw_legend(ctx, row),
         _ if !groups.is_empty() => draw_groups(ctx, rest, groups),
         (None, Some(rings)) => draw_hops(ctx, row, rings),
-        (None, None) => legend::draw_entries(ctx, row, &[(ctx.glyphs.ok, ctx.theme.ok, "a node".to_owned())]),
+        (None, None) => {
+            legend::draw_entries(ctx, row, &[(ctx.glyphs.ok, ctx.theme.ok, "a node".to_owned())])
+        }
     }
 }
 
@@ -83,7 +87,12 @@ fn draw_groups(ctx: &mut RenderContext<'_>, area: Rect, groups: &[Group<'_>]) {
 fn unreached(ctx: &RenderContext<'_>) -> Option<legend::Entry> {
     let spread = &ctx.ui.spread;
     spread.latest()?;
-    let hollow = ctx.snapshot.nodes.iter().filter(|node| node.is_running() && spread.hops(node.index).is_none()).count();
+    let hollow = ctx
+        .snapshot
+        .nodes
+        .iter()
+        .filter(|node| node.is_running() && spread.hops(node.index).is_none())
+        .count();
     let untraced = spread.untraced().min(hollow);
 
     let mut parts = Vec::new();

@@ -1,5 +1,6 @@
-//! A network with too many links to draw, as the paths of its latest block or message: the origin in the middle, and a ring for
-//! each hop. The more room a node has, the more of it is drawn: a dot, a symbol, its name.
+//! A network with too many links to draw, as the paths of its latest block or message: the origin
+//! in the middle, and a ring for each hop. The more room a node has, the more of it is drawn: a
+//! dot, a symbol, its name.
 
 mod key;
 mod names;
@@ -18,7 +19,8 @@ use rumormill_scenario::state::model::{Hop, Node};
 
 /// The cells that each node needs for its path not to hide the others.
 const CELLS_FOR_PATH: usize = 8;
-/// With fewer, only the paths near the origin are drawn. They share the middle of the picture, so each needs more.
+/// With fewer, only the paths near the origin are drawn. They share the middle of the picture, so
+/// each needs more.
 const CELLS_FOR_INNER_PATH: usize = 20;
 /// The cells that each node needs to be a symbol instead of a dot.
 const CELLS_FOR_SYMBOL: usize = 4;
@@ -39,7 +41,12 @@ struct Mark<'a> {
     stands_out: bool,
 }
 
-pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, note: &str, colors: Option<&Colors<'_>>) {
+pub(super) fn draw(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    note: &str,
+    colors: Option<&Colors<'_>>,
+) {
     let snapshot = ctx.snapshot;
     let subject = ctx.ui.spread.name().unwrap_or_default();
     let inside = ctx.frame(area, "Network", if note.is_empty() { &subject } else { note });
@@ -52,13 +59,22 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, note: &str, colors: 
     let disk = Disk::of(&dots);
     let places = match &rings {
         Some(rings) => rings.dots(disk),
-        None => snapshot.nodes.iter().map(|node| node.index).zip(disk.scatter(snapshot.nodes.len())).collect(),
+        None => snapshot
+            .nodes
+            .iter()
+            .map(|node| node.index)
+            .zip(disk.scatter(snapshot.nodes.len()))
+            .collect(),
     };
 
     let cells = drawing.area() as usize;
     let mut links = 0;
     if let Some((hops, rings)) = hops.zip(rings.as_ref()) {
-        let most = if hops.len() * CELLS_FOR_PATH <= cells { hops.len() } else { cells / CELLS_FOR_INNER_PATH };
+        let most = if hops.len() * CELLS_FOR_PATH <= cells {
+            hops.len()
+        } else {
+            cells / CELLS_FOR_INNER_PATH
+        };
         links = draw_paths(ctx, &mut dots, hops, rings, &places, most);
     }
     let peers = draw_chosen_links(ctx, &mut dots, &places);
@@ -69,7 +85,8 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, note: &str, colors: 
         let Some(dot) = places.get(&node.index) else { continue };
         let mut mark = Mark::new(ctx, node, *dot, rings.as_ref(), colors);
         if peers.contains(&node.index) && !mark.stands_out {
-            mark = Mark { symbol: ctx.glyphs.ok, style: ctx.theme.accent, stands_out: true, ..mark };
+            mark =
+                Mark { symbol: ctx.glyphs.ok, style: ctx.theme.accent, stands_out: true, ..mark };
         } else if !groups.is_empty() && mark.symbol == ctx.glyphs.ok {
             // The rings tell the hops already.
             mark.style = ctx.name_style(&node.name);
@@ -82,23 +99,34 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, note: &str, colors: 
 }
 
 impl<'a> Mark<'a> {
-    fn new(ctx: &RenderContext<'_>, node: &'a Node, dot: Dot, rings: Option<&Rings>, colors: Option<&Colors<'_>>) -> Self {
+    fn new(
+        ctx: &RenderContext<'_>,
+        node: &'a Node,
+        dot: Dot,
+        rings: Option<&Rings>,
+        colors: Option<&Colors<'_>>,
+    ) -> Self {
         let theme = ctx.theme;
         let glyphs = ctx.glyphs;
         let condition = ctx.condition(node);
         let hops = rings.and_then(|rings| rings.hops(node.index));
         let has_it = hops.is_some() && ctx.ui.spread.has_arrived(node.index) != Some(false);
-        let is_in_trouble = !node.is_running() || condition.is_trouble() || condition == Condition::Adversary;
+        let is_in_trouble =
+            !node.is_running() || condition.is_trouble() || condition == Condition::Adversary;
 
         let (symbol, style) = match (condition, rings.zip(hops)) {
             _ if is_in_trouble => ctx.look(condition),
-            (_, Some((_, 0))) => (glyphs.message, colors.map_or(theme.title, |colors| colors.style(theme, node))),
+            (_, Some((_, 0))) => {
+                (glyphs.message, colors.map_or(theme.title, |colors| colors.style(theme, node)))
+            }
             _ if let Some(colors) = colors => {
                 let symbol = if has_it || rings.is_none() { glyphs.ok } else { glyphs.starting };
                 (symbol, colors.style(theme, node))
             }
             (Condition::Branch(branch), _) => theme.branch(branch),
-            (Condition::InSync, Some((rings, hops))) if has_it => (glyphs.ok, theme.step(hops - 1, rings.depth)),
+            (Condition::InSync, Some((rings, hops))) if has_it => {
+                (glyphs.ok, theme.step(hops - 1, rings.depth))
+            }
             (Condition::InSync, _) if rings.is_some() => (glyphs.starting, theme.label),
             _ => ctx.look(condition),
         };
@@ -107,11 +135,13 @@ impl<'a> Mark<'a> {
 
     fn cell(&self, area: Rect) -> Rect {
         let (x, y) = self.dot;
-        Rect::new(area.x + x.max(0) as u16 / 2, area.y + y.max(0) as u16 / 4, 1, 1).intersection(area)
+        Rect::new(area.x + x.max(0) as u16 / 2, area.y + y.max(0) as u16 / 4, 1, 1)
+            .intersection(area)
     }
 }
 
-/// Draws the links over which the block has come, for as many rings as hold `most` nodes. Returns their number.
+/// Draws the links over which the block has come, for as many rings as hold `most` nodes. Returns
+/// their number.
 fn draw_paths(
     ctx: &RenderContext<'_>,
     dots: &mut Dots,
@@ -134,8 +164,13 @@ fn draw_paths(
     count
 }
 
-/// Links a node to its peers if the note counts them, or else draws the selected link. Returns the nodes at the far ends.
-fn draw_chosen_links(ctx: &RenderContext<'_>, dots: &mut Dots, places: &SmallMap<u32, Dot>) -> Vec<u32> {
+/// Links a node to its peers if the note counts them, or else draws the selected link. Returns the
+/// nodes at the far ends.
+fn draw_chosen_links(
+    ctx: &RenderContext<'_>,
+    dots: &mut Dots,
+    places: &SmallMap<u32, Dot>,
+) -> Vec<u32> {
     let (node, peers): (u32, Vec<u32>) = match counts::node_with_named_peers(ctx) {
         Some(node) => (node.index, node.peers.iter().filter_map(|peer| peer.node).collect()),
         None => (ctx.ui.node, ctx.ui.here().link_to.into_iter().collect()),
@@ -159,7 +194,9 @@ fn draw_marks(ctx: &mut RenderContext<'_>, area: Rect, mut dots: Dots, marks: &[
         }
         dots.line(mark.dot, mark.dot, u8::try_from(rank).unwrap_or(u8::MAX), |_, _| true);
     }
-    dots.paint(ctx.buf, ctx.glyphs.set, |rank| styles.get(usize::from(rank)).copied().unwrap_or(theme.title));
+    dots.paint(ctx.buf, ctx.glyphs.set, |rank| {
+        styles.get(usize::from(rank)).copied().unwrap_or(theme.title)
+    });
 
     let has_symbols = marks.len() * CELLS_FOR_SYMBOL <= area.area() as usize;
     // Those that stand out come last, so that nothing covers them, and a click finds them.

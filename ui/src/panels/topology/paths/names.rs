@@ -1,4 +1,5 @@
-//! Names beside the nodes in the picture of paths. The selected node always has one, and the others as far as there is room.
+//! Names beside the nodes in the picture of paths. The selected node always has one, and the others
+//! as far as there is room.
 
 use super::Mark;
 use crate::canvas::line_writer::width;
@@ -23,7 +24,11 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, marks: &[Mark<'_>]) 
     let room = area.area() as usize / CELLS_FOR_NAME;
     let has_room_for_all = marks.len() <= room;
     // Among dots, a name can't avoid them all.
-    let nodes: Vec<_> = marks.iter().filter(|mark| has_room_for_all || mark.stands_out).map(|mark| mark.cell(area)).collect();
+    let nodes: Vec<_> = marks
+        .iter()
+        .filter(|mark| has_room_for_all || mark.stands_out)
+        .map(|mark| mark.cell(area))
+        .collect();
 
     let mut names: Vec<Rect> = Vec::new();
     for claim in [Claim::Chosen, Claim::StandsOut, Claim::Ordinary] {
@@ -40,7 +45,9 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, marks: &[Mark<'_>]) 
             let mut places = places(mark, area).filter(|place| is_free(*place, &names));
             let first = places.clone().next();
             let place = places.find(|place| is_free(*place, &nodes));
-            let Some(place) = (if claim == Claim::Chosen { place.or(first) } else { place }) else { continue };
+            let Some(place) = (if claim == Claim::Chosen { place.or(first) } else { place }) else {
+                continue;
+            };
             draw_name(ctx, area, place, mark);
             names.push(place);
         }
@@ -50,7 +57,8 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, marks: &[Mark<'_>]) 
 fn claim_of(ctx: &RenderContext<'_>, mark: &Mark<'_>) -> Claim {
     let index = mark.node.index;
     let here = ctx.ui.here();
-    let is_picked = has_cursor(ctx, mark.node) || here.link_to == Some(index) || here.marked.contains(&index);
+    let is_picked =
+        has_cursor(ctx, mark.node) || here.link_to == Some(index) || here.marked.contains(&index);
     if is_picked || ctx.spotlight.names(&Subject::Node(index)) {
         Claim::Chosen
     } else if mark.stands_out && ctx.poster.is_none() {
@@ -66,17 +74,25 @@ fn places(mark: &Mark<'_>, area: Rect) -> impl Iterator<Item = Rect> + Clone + u
     let columns = u16::try_from(width(&mark.node.name)).unwrap_or(u16::MAX);
     let right = Rect::new(cell.right(), cell.y, columns, 1);
     let left = Rect { x: cell.x.saturating_sub(columns), ..right };
-    let above = Rect { x: cell.x.saturating_sub(columns / 2), y: cell.y.saturating_sub(1), ..right };
+    let above =
+        Rect { x: cell.x.saturating_sub(columns / 2), y: cell.y.saturating_sub(1), ..right };
     let below = Rect { y: cell.bottom(), ..above };
 
     // Paths come from the middle, so the outer side is the emptier one.
-    let sides = if cell.x < area.x + area.width / 2 { [left, right, above, below] } else { [right, left, above, below] };
-    sides.into_iter().filter(move |place| place.intersection(area) == *place && !place.intersects(cell))
+    let sides = if cell.x < area.x + area.width / 2 {
+        [left, right, above, below]
+    } else {
+        [right, left, above, below]
+    };
+    sides
+        .into_iter()
+        .filter(move |place| place.intersection(area) == *place && !place.intersects(cell))
 }
 
 /// Whether a name would leave a gap to all these areas in its row. It may touch its own node.
 fn is_free(place: Rect, taken: &[Rect]) -> bool {
-    let padded = Rect { x: place.x.saturating_sub(1), width: place.width.saturating_add(2), ..place };
+    let padded =
+        Rect { x: place.x.saturating_sub(1), width: place.width.saturating_add(2), ..place };
     taken.iter().all(|other| !other.intersects(if other.width > 1 { padded } else { place }))
 }
 

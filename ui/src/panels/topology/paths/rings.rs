@@ -1,4 +1,5 @@
-//! Where each node stands in the picture of a block's paths: on a ring for its hops, within the sector of its sender.
+//! Where each node stands in the picture of a block's paths: on a ring for its hops, within the
+//! sector of its sender.
 
 use crate::widgets::dots::Dots;
 use rumormill_node::small_map::SmallMap;
@@ -28,12 +29,17 @@ impl Disk {
     fn dot(self, radius: f64, turn: f64) -> Dot {
         let (x, y) = self.center;
         let (sine, cosine) = (turn * TAU).sin_cos();
-        (x + (radius * sine * f64::from(x.min(2 * y))) as i32, y - (radius * cosine * f64::from(y)) as i32)
+        (
+            x + (radius * sine * f64::from(x.min(2 * y))) as i32,
+            y - (radius * cosine * f64::from(y)) as i32,
+        )
     }
 
     /// Dots that cover the disk evenly, like the seeds of a sunflower.
     pub(super) fn scatter(self, count: usize) -> impl Iterator<Item = Dot> {
-        (0..count).map(move |index| self.dot((index as f64 / count as f64).sqrt(), index as f64 * GOLDEN_RATIO))
+        (0..count).map(move |index| {
+            self.dot((index as f64 / count as f64).sqrt(), index as f64 * GOLDEN_RATIO)
+        })
     }
 }
 
@@ -44,7 +50,8 @@ struct Place {
     turn: f64,
 }
 
-/// The places of all nodes. Those that the block hasn't reached stand on a ring of their own, outside the others.
+/// The places of all nodes. Those that the block hasn't reached stand on a ring of their own,
+/// outside the others.
 pub(super) struct Rings {
     places: SmallMap<u32, Place>,
     /// The number of nodes on each ring.
@@ -59,9 +66,13 @@ impl Rings {
         let mut places = tree(hops);
         let depth = places.values().map(|place| place.ring).max().unwrap_or(0);
 
-        let unreached: Vec<_> = nodes.iter().filter(|node| !places.contains_key(&node.index)).collect();
+        let unreached: Vec<_> =
+            nodes.iter().filter(|node| !places.contains_key(&node.index)).collect();
         for (rank, node) in unreached.iter().enumerate() {
-            places.insert(node.index, Place { ring: depth + 1, turn: (rank as f64 + 0.25) / unreached.len() as f64 });
+            places.insert(
+                node.index,
+                Place { ring: depth + 1, turn: (rank as f64 + 0.25) / unreached.len() as f64 },
+            );
         }
 
         let mut sizes = vec![0; depth + 1 + usize::from(!unreached.is_empty())];
@@ -82,14 +93,17 @@ impl Rings {
         let mut dots = SmallMap::new();
         for (node, Place { ring, turn }) in self.places.iter() {
             let is_band = self.sizes[*ring] >= CROWDED;
-            // The fractional parts of the golden ratio's multiples are spread evenly, however many there are.
-            let inset = if is_band { (f64::from(*node) * GOLDEN_RATIO).fract() * band } else { 0.0 };
+            // The fractional parts of the golden ratio's multiples are spread evenly, however many
+            // there are.
+            let inset =
+                if is_band { (f64::from(*node) * GOLDEN_RATIO).fract() * band } else { 0.0 };
             dots.insert(*node, disk.dot(radii[*ring] - inset, *turn));
         }
         dots
     }
 
-    /// Halfway between equal distances and equal room for each node, so that a few late nodes don't squeeze all the others.
+    /// Halfway between equal distances and equal room for each node, so that a few late nodes don't
+    /// squeeze all the others.
     fn radii(&self) -> Vec<f64> {
         let last = (self.sizes.len() - 1).max(1) as f64;
         let others = self.places.len().saturating_sub(1).max(1) as f64;
@@ -115,8 +129,8 @@ impl Rings {
     }
 }
 
-/// Gives each node a sector as wide as the number of paths that end below it, so that no two paths cross. A node whose sender
-/// isn't known hangs from the origin.
+/// Gives each node a sector as wide as the number of paths that end below it, so that no two paths
+/// cross. A node whose sender isn't known hangs from the origin.
 fn tree(hops: &[Hop]) -> SmallMap<u32, Place> {
     let mut positions = SmallMap::new();
     let mut senders = Vec::new();
@@ -153,7 +167,10 @@ mod tests {
     #[test]
     fn wide_disk_is_twice_as_wide_as_high() {
         let disk = Disk { center: (100, 20) };
-        assert_eq!([disk.dot(0.0, 0.3), disk.dot(1.0, 0.0), disk.dot(1.0, 0.25)], [(100, 20), (100, 0), (140, 20)]);
+        assert_eq!(
+            [disk.dot(0.0, 0.3), disk.dot(1.0, 0.0), disk.dot(1.0, 0.25)],
+            [(100, 20), (100, 0), (140, 20)]
+        );
     }
 
     #[test]
@@ -169,12 +186,21 @@ mod tests {
     #[test]
     fn receivers_stand_in_the_sector_of_their_sender_and_the_unreached_outside() {
         // The sender of n6 isn't observed, and n7 lacks the block.
-        let hops = [(0, None), (1, Some(0)), (2, Some(0)), (3, Some(1)), (4, Some(2)), (5, Some(1)), (6, None)];
+        let hops = [
+            (0, None),
+            (1, Some(0)),
+            (2, Some(0)),
+            (3, Some(1)),
+            (4, Some(2)),
+            (5, Some(1)),
+            (6, None),
+        ];
         let hops = hops.map(|(node, from)| Hop { node, from, ..Hop::default() });
         let nodes: Vec<_> = (0..8).map(|index| Node { index, ..Node::default() }).collect();
         let rings = Rings::new(&hops, &nodes);
 
-        let eighths: Vec<_> = rings.places.values().map(|place| (place.ring, (place.turn * 8.0) as u8)).collect();
+        let eighths: Vec<_> =
+            rings.places.values().map(|place| (place.ring, (place.turn * 8.0) as u8)).collect();
         assert_eq!(eighths, [(0, 0), (1, 2), (1, 5), (2, 1), (2, 5), (2, 3), (1, 7), (3, 2)]);
         assert_eq!([rings.hops(5), rings.hops(7)], [Some(2), None]);
         assert_eq!([3, 4, 8].map(|most| rings.holding(most)), [1, 2, 4]);

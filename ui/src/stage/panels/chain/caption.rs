@@ -43,7 +43,8 @@ impl<'a> Branch<'a> {
         self.blocks.iter().chain([&self.tip]).any(|block| block.tip_of.contains(&node))
     }
 
-    /// Once the network's legend counts the nodes of each branch, that count applies. It leaves out those that are about to switch.
+    /// Once the network's legend counts the nodes of each branch, that count applies. It leaves out
+    /// those that are about to switch.
     fn followers(&self, ctx: &RenderContext<'_>, number: u8) -> u64 {
         let counts = ctx.ui.summary.assessment.counts();
         match counts.iter().find(|(condition, _)| *condition == Condition::Branch(number)) {
@@ -54,17 +55,29 @@ impl<'a> Branch<'a> {
 
     fn name(&self, ctx: &RenderContext<'_>) -> (String, Style) {
         let theme = ctx.theme;
-        let has_secret = ctx.snapshot.chain.iter().any(|block| block.is_secret && block.place != BlockPlace::Stale);
+        let has_secret = ctx
+            .snapshot
+            .chain
+            .iter()
+            .any(|block| block.is_secret && block.place != BlockPlace::Stale);
         match self.tip.place {
             BlockPlace::Stale if self.tip.is_secret => ("given up".to_owned(), theme.label),
-            BlockPlace::Stale => {
-                (if self.blocks.len() > 1 { "dropped" } else { ctx.ui.stale_or_invalid(self.tip) }.to_owned(), theme.warn)
-            }
+            BlockPlace::Stale => (
+                if self.blocks.len() > 1 { "dropped" } else { ctx.ui.stale_or_invalid(self.tip) }
+                    .to_owned(),
+                theme.warn,
+            ),
             _ if self.tip.is_secret => ("secret".to_owned(), theme.bad),
             _ if has_secret => ("public".to_owned(), theme.accent),
             BlockPlace::Branch(number) => {
                 let (letter, style) = theme.branch(number);
-                (format!("{letter}: {}", format::plural(self.followers(ctx, number), "node", "nodes")), style)
+                (
+                    format!(
+                        "{letter}: {}",
+                        format::plural(self.followers(ctx, number), "node", "nodes")
+                    ),
+                    style,
+                )
             }
             BlockPlace::Shared => ("main chain".to_owned(), theme.text),
         }
@@ -89,15 +102,22 @@ impl<'a> Branch<'a> {
             lines.push(Phrase::new(&format!("work {}", format::count(work)), style));
         }
 
-        if let Some(lead) = self.lead(ctx).filter(|lead| *lead != length && focus::names_value(ctx, lead)) {
+        if let Some(lead) =
+            self.lead(ctx).filter(|lead| *lead != length && focus::names_value(ctx, lead))
+        {
             lines.push(Phrase::default().value(&lead, style).text(" ahead", style));
         }
         if let Some(confirmations) = self.confirmations(ctx) {
             lines.push(Phrase::default().value(&confirmations, style));
         }
         for node in focus::nodes(ctx).into_iter().filter(|node| self.is_followed_by(node.index)) {
-            let name = Phrase::default().subject(&node.name, Some(Subject::Node(node.index)), style);
-            let words = if usize::from(name.width()) + IS_HERE.len() <= columns.into() { IS_HERE } else { "" };
+            let name =
+                Phrase::default().subject(&node.name, Some(Subject::Node(node.index)), style);
+            let words = if usize::from(name.width()) + IS_HERE.len() <= columns.into() {
+                IS_HERE
+            } else {
+                ""
+            };
             lines.push(name.text(words, style));
         }
 
@@ -108,18 +128,26 @@ impl<'a> Branch<'a> {
         if self.blocks.len() > 1 && payments > 1 && is_complete && is_at_stake {
             lines.push(Phrase::new(&payment_count(ctx, payments, columns), style));
             if let count @ 1.. = self.payments_in_both(&ctx.snapshot.chain) {
-                lines.push(Phrase::new(&format!("{} in both rows", format::count(count)), ctx.theme.label));
+                lines.push(Phrase::new(
+                    &format!("{} in both rows", format::count(count)),
+                    ctx.theme.label,
+                ));
             }
         }
 
         let has_room = lines.len() < area.height.into() && SINCE_FORK.len() <= columns.into();
-        if has_room && !self.blocks.is_empty() && self.tip.place == BlockPlace::Shared && !self.tip.is_secret {
+        if has_room
+            && !self.blocks.is_empty()
+            && self.tip.place == BlockPlace::Shared
+            && !self.tip.is_secret
+        {
             lines.insert(after_length, Phrase::new(SINCE_FORK, style));
         }
         lines
     }
 
-    /// The payments of a dropped branch that the winner had at the same heights, so that they needn't be mined again.
+    /// The payments of a dropped branch that the winner had at the same heights, so that they
+    /// needn't be mined again.
     fn payments_in_both(&self, chain: &[ChainBlock]) -> u64 {
         let beside = chain.partition_point(|block| block.height <= self.tip.height);
         in_common(chain, self.position)[..beside].iter().sum()
@@ -130,7 +158,12 @@ impl<'a> Branch<'a> {
         if self.is_stale() || !self.tip.is_secret {
             return None;
         }
-        let public = ctx.snapshot.chain.iter().rfind(|block| !block.is_secret).map_or(0, |block| block.height);
+        let public = ctx
+            .snapshot
+            .chain
+            .iter()
+            .rfind(|block| !block.is_secret)
+            .map_or(0, |block| block.height);
         Some(focus::length(self.tip.height.checked_sub(public)?))
     }
 
@@ -138,8 +171,16 @@ impl<'a> Branch<'a> {
     fn confirmations(&self, ctx: &RenderContext<'_>) -> Option<String> {
         let transfers = self.blocks.iter().flat_map(|block| card::story_payments(ctx, block));
         for transfer in transfers {
-            let Some(payment) = ctx.snapshot.payments.iter().find(|payment| payment.transfer == *transfer) else { continue };
-            let text = format::plural(ctx.snapshot.confirmations(payment), "confirmation", "confirmations");
+            let Some(payment) =
+                ctx.snapshot.payments.iter().find(|payment| payment.transfer == *transfer)
+            else {
+                continue;
+            };
+            let text = format::plural(
+                ctx.snapshot.confirmations(payment),
+                "confirmation",
+                "confirmations",
+            );
             if self.is_followed_by(payment.node) && focus::names_value(ctx, &text) {
                 return Some(text);
             }
@@ -158,14 +199,20 @@ pub(super) fn draw(
     pending: Option<Rect>,
 ) {
     let blocks = &ctx.snapshot.chain;
-    let Some(&last_card) = window.shown.iter().rfind(|position| window.lanes[**position] == lane) else { return };
+    let Some(&last_card) = window.shown.iter().rfind(|position| window.lanes[**position] == lane)
+    else {
+        return;
+    };
     let Some(card) = grid.card(blocks[last_card].height, lane) else { return };
     let card = pending.filter(|pending| pending.y == card.y).unwrap_or(card);
-    let mut area = Rect { x: card.right() + 1, width: grid.area.width, ..card }.intersection(grid.area);
+    let mut area =
+        Rect { x: card.right() + 1, width: grid.area.width, ..card }.intersection(grid.area);
 
     // On a narrow screen, the end of a branch may have no card.
     let mut later = (last_card..blocks.len()).filter(|other| window.lanes[*other] == lane);
-    let tip = later.rfind(|other| ancestors(blocks, *other).any(|block| block == last_card)).unwrap_or(last_card);
+    let tip = later
+        .rfind(|other| ancestors(blocks, *other).any(|block| block == last_card))
+        .unwrap_or(last_card);
     if tip != last_card {
         let style = ctx.theme.label;
         let more = grid.spacing.more(blocks[tip].height - blocks[last_card].height);

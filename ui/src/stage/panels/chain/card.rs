@@ -41,7 +41,9 @@ pub(super) enum Detail {
 impl Detail {
     pub(super) fn of(stage: &Stage) -> Self {
         match stage.block_capacity {
-            _ if stage.panels.iter().any(|panel| matches!(panel, StagePanel::Block { .. })) => Self::Hashes,
+            _ if stage.panels.iter().any(|panel| matches!(panel, StagePanel::Block { .. })) => {
+                Self::Hashes
+            }
             _ if !stage.streams.is_empty() => Self::Work,
             1..=SMALL_BLOCK => Self::Fees,
             _ => Self::Payments,
@@ -50,7 +52,10 @@ impl Detail {
 }
 
 /// The payments in a block that are a part of the story.
-pub(super) fn story_payments<'a>(ctx: &RenderContext<'_>, block: &'a ChainBlock) -> Vec<&'a Transfer> {
+pub(super) fn story_payments<'a>(
+    ctx: &RenderContext<'_>,
+    block: &'a ChainBlock,
+) -> Vec<&'a Transfer> {
     let all = block.transfers.iter().flat_map(|all| all.iter()).take(SMALL_BLOCK as usize);
     all.filter(|transfer| named(ctx, &transfer.from).is_some()).take(2).collect()
 }
@@ -83,7 +88,11 @@ fn style(ctx: &RenderContext<'_>, stage: &Stage, block: &ChainBlock) -> Style {
 
 pub(super) fn payment_count(ctx: &RenderContext<'_>, count: u64, columns: u16) -> String {
     let text = format::plural(count, "payment", "payments");
-    if text.len() <= columns.into() { text } else { format!("{} {}", ctx.glyphs.in_block, format::count(count)) }
+    if text.len() <= columns.into() {
+        text
+    } else {
+        format!("{} {}", ctx.glyphs.in_block, format::count(count))
+    }
 }
 
 pub(super) struct Card<'a> {
@@ -111,10 +120,12 @@ impl Card<'_> {
         }
 
         let has_story = !story_payments(ctx, self.block).is_empty();
-        let shows_height = detail == Detail::Payments && !self.has_traffic && inside.height > HEIGHT_SIZE.rows();
+        let shows_height =
+            detail == Detail::Payments && !self.has_traffic && inside.height > HEIGHT_SIZE.rows();
         let rows = inside.height - if shows_height && !has_story { HEIGHT_SIZE.rows() } else { 0 };
 
-        // On a crowded card, the first line joins the title. It may never push out a payment of the story.
+        // On a crowded card, the first line joins the title. It may never push out a payment of the
+        // story.
         let mut lines = self.lines(ctx, stage, inside);
         let behind_title = layout::left(top, title.width()).1;
         if lines.len() > rows.into() {
@@ -131,7 +142,9 @@ impl Card<'_> {
         match detail {
             Detail::Work => self.draw_work(ctx, rest, style),
             Detail::Payments if shows_height => self.draw_height(ctx, rest, style),
-            Detail::Payments if self.has_traffic && !has_story => self.draw_payments(ctx, rest, style),
+            Detail::Payments if self.has_traffic && !has_story => {
+                self.draw_payments(ctx, rest, style)
+            }
             _ => {}
         }
     }
@@ -145,7 +158,11 @@ impl Card<'_> {
         if self.is_stale() {
             return Phrase::new(&format!(" {} {height} ", ctx.glyphs.down), style);
         }
-        Phrase::default().subject(&format!(" {height} "), Some(Subject::Block(self.block.height)), style)
+        Phrase::default().subject(
+            &format!(" {height} "),
+            Some(Subject::Block(self.block.height)),
+            style,
+        )
     }
 
     fn draw_hashes(&self, ctx: &mut RenderContext<'_>, area: Rect) {
@@ -174,7 +191,10 @@ impl Card<'_> {
         let mut lines = Vec::new();
         if detail == Detail::Work {
             lines.push(Phrase::new(bars::stream(ctx, stage, block.stream).0, style.bold()));
-            lines.push(Phrase::new(&format!("work {}", format::count(block.difficulty)), theme.label));
+            lines.push(Phrase::new(
+                &format!("work {}", format::count(block.difficulty)),
+                theme.label,
+            ));
         } else {
             lines.push(self.miner_line(ctx, style, columns));
         }
@@ -182,10 +202,16 @@ impl Card<'_> {
         if detail == Detail::Fees {
             lines.extend(self.fullness(ctx, stage, style, columns));
         } else if detail == Detail::Payments && block.transactions > 0 && payments.is_empty() {
-            lines.push(Phrase::new(&payment_count(ctx, block.transactions.into(), columns), theme.label));
+            lines.push(Phrase::new(
+                &payment_count(ctx, block.transactions.into(), columns),
+                theme.label,
+            ));
         }
         if self.mined_again > 0 {
-            lines.push(Phrase::new(&format!("{} re-mined", format::count(self.mined_again)), theme.warn));
+            lines.push(Phrase::new(
+                &format!("{} re-mined", format::count(self.mined_again)),
+                theme.warn,
+            ));
         }
 
         for transfer in payments {
@@ -198,8 +224,14 @@ impl Card<'_> {
         }
 
         if self.shows_followers {
-            for node in focus::nodes(ctx).into_iter().filter(|node| block.tip_of.contains(&node.index)) {
-                let name = Phrase::default().subject(&node.name, Some(Subject::Node(node.index)), theme.text);
+            for node in
+                focus::nodes(ctx).into_iter().filter(|node| block.tip_of.contains(&node.index))
+            {
+                let name = Phrase::default().subject(
+                    &node.name,
+                    Some(Subject::Node(node.index)),
+                    theme.text,
+                );
                 if usize::from(name.width()) + IS_HERE.len() <= columns.into() {
                     lines.push(name.text(IS_HERE, theme.text));
                 } else {
@@ -217,23 +249,44 @@ impl Card<'_> {
         // The region of a miner says more than its name.
         let region = miner(ctx.snapshot, self.block).and_then(|node| node.group.as_deref());
         if let Some(region) = region.filter(|region| is_one_of_several(ctx.snapshot, region)) {
-            return Phrase::new(region, if self.is_stale() { style } else { ctx.name_style(name) }.bold());
+            return Phrase::new(
+                region,
+                if self.is_stale() { style } else { ctx.name_style(name) }.bold(),
+            );
         }
 
         let is_roomy = usize::from(columns) >= WORDS.len() + width(name).max("mallory".len());
         Phrase::new(if is_roomy { WORDS } else { "by " }, ctx.theme.label).text(name, style.bold())
     }
 
-    fn fullness(&self, ctx: &RenderContext<'_>, stage: &Stage, style: Style, columns: u16) -> Vec<Phrase> {
+    fn fullness(
+        &self,
+        ctx: &RenderContext<'_>,
+        stage: &Stage,
+        style: Style,
+        columns: u16,
+    ) -> Vec<Phrase> {
         let count = u64::from(self.block.transactions);
-        let amount = if count >= stage.block_capacity { "full".to_owned() } else { format!("{count}/{}", stage.block_capacity) };
-        let cells = bars::filled(ctx, count, stage.block_capacity, usize::from(columns).saturating_sub(" 99/99".len()));
+        let amount = if count >= stage.block_capacity {
+            "full".to_owned()
+        } else {
+            format!("{count}/{}", stage.block_capacity)
+        };
+        let cells = bars::filled(
+            ctx,
+            count,
+            stage.block_capacity,
+            usize::from(columns).saturating_sub(" 99/99".len()),
+        );
         let mut lines = vec![Phrase::new(format!("{cells} {amount}").trim_start(), style)];
 
         // A large block lists only its first transfers, which have the highest fees.
         let all = self.block.transfers.iter().filter(|listed| listed.len() as u64 == count);
         if let Some(lowest) = all.flat_map(|all| all.iter()).map(|transfer| transfer.fee).min() {
-            lines.push(Phrase::new(&format!("fees from {}", format::coins(lowest)), ctx.theme.label));
+            lines.push(Phrase::new(
+                &format!("fees from {}", format::coins(lowest)),
+                ctx.theme.label,
+            ));
         }
         lines
     }
@@ -242,7 +295,10 @@ impl Card<'_> {
     fn draw_height(&self, ctx: &mut RenderContext<'_>, area: Rect, style: Style) {
         let text = format::exact(self.block.height);
         let size = HEIGHT_SIZE;
-        if ctx.glyphs.set == GlyphSet::Unicode && size.rows() <= area.height && size.columns(&text) <= area.width.into() {
+        if ctx.glyphs.set == GlyphSet::Unicode
+            && size.rows() <= area.height
+            && size.columns(&text) <= area.width.into()
+        {
             digits::draw(ctx, layout::bottom(area, size.rows()).1, &text, size, style);
         }
     }
@@ -259,7 +315,10 @@ impl Card<'_> {
             } else if self.is_stale() {
                 (ctx.glyphs.set.choose("▫", "o"), theme.warn)
             } else {
-                (ctx.glyphs.set.choose("▪", "*"), if (number as u64) < self.mined_again { theme.warn } else { style })
+                (
+                    ctx.glyphs.set.choose("▪", "*"),
+                    if (number as u64) < self.mined_again { theme.warn } else { style },
+                )
             };
             ctx.line(Rect::new(cell.x, cell.y, 1, 1)).put(symbol, style);
         }
@@ -267,8 +326,10 @@ impl Card<'_> {
 
     /// Fills the area from below, by its work beside that of the heaviest recent block.
     fn draw_work(&self, ctx: &mut RenderContext<'_>, area: Rect, style: Style) {
-        let most = ctx.snapshot.chain.iter().map(|block| block.difficulty).max().unwrap_or(0).max(1);
-        let mut cells = (u128::from(self.block.difficulty) * u128::from(area.area())).div_ceil(most.into()) as usize;
+        let most =
+            ctx.snapshot.chain.iter().map(|block| block.difficulty).max().unwrap_or(0).max(1);
+        let mut cells = (u128::from(self.block.difficulty) * u128::from(area.area()))
+            .div_ceil(most.into()) as usize;
         for row in area.rows().rev() {
             let filled = cells.min(row.width.into());
             let text = ctx.glyphs.set.choose("▆", "#").repeat(filled);
@@ -296,7 +357,12 @@ pub(super) fn draw_pending(ctx: &mut RenderContext<'_>, area: Rect, transfer: &T
 }
 
 /// Who pays whom, and how much. The payer is the first to give way.
-fn payment_lines(ctx: &RenderContext<'_>, transfer: &Transfer, style: Style, area: Rect) -> Vec<Phrase> {
+fn payment_lines(
+    ctx: &RenderContext<'_>,
+    transfer: &Transfer,
+    style: Style,
+    area: Rect,
+) -> Vec<Phrase> {
     let from = ctx.snapshot.account_name(&transfer.from);
     let to = ctx.snapshot.account_name(&transfer.to);
     let coins = format::coins(transfer.amount);
@@ -321,7 +387,12 @@ fn payment_lines(ctx: &RenderContext<'_>, transfer: &Transfer, style: Style, are
 }
 
 /// What a payer has offered, and how long it has waited if the note tells.
-fn fee_lines(ctx: &RenderContext<'_>, transfer: &Transfer, style: Style, columns: u16) -> Vec<Phrase> {
+fn fee_lines(
+    ctx: &RenderContext<'_>,
+    transfer: &Transfer,
+    style: Style,
+    columns: u16,
+) -> Vec<Phrase> {
     const WORDS: &str = ": fee ";
     let from = ctx.snapshot.account_name(&transfer.from);
     let fee = format::coins(transfer.fee);
@@ -329,7 +400,9 @@ fn fee_lines(ctx: &RenderContext<'_>, transfer: &Transfer, style: Style, columns
     let payer = Phrase::default().subject(&from, focus::owner(ctx, &transfer.from), style);
     let mut lines = vec![payer.text(words, style).value(&fee, style)];
 
-    if let Some(payment) = ctx.snapshot.payments.iter().find(|payment| payment.transfer == *transfer) {
+    if let Some(payment) =
+        ctx.snapshot.payments.iter().find(|payment| payment.transfer == *transfer)
+    {
         let wait = format::millis(payment.since().saturating_sub(payment.at));
         if focus::names_value(ctx, &wait) {
             lines.push(Phrase::new("waited ", style).value(&wait, style));
@@ -340,5 +413,9 @@ fn fee_lines(ctx: &RenderContext<'_>, transfer: &Transfer, style: Style, columns
 
 /// Whether the picture shows the nodes by their groups, and others than this one mine too.
 fn is_one_of_several(snapshot: &Snapshot, group: &str) -> bool {
-    snapshot.layout.is_grouped && snapshot.nodes.iter().any(|node| node.mining.is_some() && node.group.as_deref() != Some(group))
+    snapshot.layout.is_grouped
+        && snapshot
+            .nodes
+            .iter()
+            .any(|node| node.mining.is_some() && node.group.as_deref() != Some(group))
 }

@@ -31,14 +31,18 @@ impl Focus {
     }
 }
 
-/// That of a reorg whose node and depth the note names, or of the last stale block if it counts those.
+/// That of a reorg whose node and depth the note names, or of the last stale block if it counts
+/// those.
 fn fork(ctx: &RenderContext<'_>) -> Option<u64> {
     let blocks = &ctx.snapshot.chain;
     if let Some(reorg) = ctx.snapshot.reorgs.iter().find(|reorg| names_reorg(ctx, reorg)) {
         return Some(reorg.fork);
     }
 
-    let counts_stale = [StageFigure::Stale, StageFigure::StaleRate].map(Subject::Figure).iter().any(|it| ctx.spotlight.names(it));
+    let counts_stale = [StageFigure::Stale, StageFigure::StaleRate]
+        .map(Subject::Figure)
+        .iter()
+        .any(|it| ctx.spotlight.names(it));
     if !counts_stale {
         return None;
     }
@@ -60,9 +64,15 @@ fn has_named_payer(ctx: &RenderContext<'_>, block: &ChainBlock) -> bool {
 /// The latest payment that waits for a block, if the note names its payer and its receiver.
 pub(super) fn pending<'a>(ctx: &RenderContext<'a>) -> Option<&'a Transfer> {
     let waiting = ctx.snapshot.payments.iter().filter(|payment| payment.status.is_waiting());
-    let named = waiting.filter(|it| owner(ctx, &it.transfer.from).is_some() && owner(ctx, &it.transfer.to).is_some());
-    let unmined =
-        named.filter(|it| !ctx.snapshot.chain.iter().any(|block| card::story_payments(ctx, block).contains(&&it.transfer)));
+    let named = waiting.filter(|it| {
+        owner(ctx, &it.transfer.from).is_some() && owner(ctx, &it.transfer.to).is_some()
+    });
+    let unmined = named.filter(|it| {
+        !ctx.snapshot
+            .chain
+            .iter()
+            .any(|block| card::story_payments(ctx, block).contains(&&it.transfer))
+    });
     unmined.max_by_key(|payment| payment.at).map(|payment| &payment.transfer)
 }
 

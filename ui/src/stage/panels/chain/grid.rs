@@ -9,8 +9,8 @@ pub(super) const MIN_ROWS: u16 = 3;
 /// A larger card would be mostly empty.
 const MAX_ROWS: u16 = 12;
 const MAX_COLUMNS: u16 = 26;
-/// Widths of the panel below which cards are narrower still, which is a phone; below which gaps are abbreviated; and from which the lines
-/// between cards are longer.
+/// Widths of the panel below which cards are narrower still, which is a phone; below which gaps are
+/// abbreviated; and from which the lines between cards are longer.
 const PHONE: u16 = 75;
 const NARROW: u16 = 90;
 const WIDE: u16 = 120;
@@ -29,7 +29,8 @@ pub(super) struct Spacing {
 }
 
 impl Spacing {
-    /// `has_payments` tells whether named nodes may pay each other. The cards are wide before they do, so that they don't jump.
+    /// `has_payments` tells whether named nodes may pay each other. The cards are wide before they
+    /// do, so that they don't jump.
     pub(super) const fn new(detail: Detail, has_payments: bool, width: u16) -> Self {
         // Each has room for its longest usual text.
         let card = match detail {
@@ -57,7 +58,8 @@ impl Spacing {
 
     /// The columns for the cards and their joints.
     fn room(self, gaps: usize) -> usize {
-        usize::from(self.width.saturating_sub(self.caption)).saturating_sub(gaps * usize::from(self.gap))
+        usize::from(self.width.saturating_sub(self.caption))
+            .saturating_sub(gaps * usize::from(self.gap))
     }
 
     pub(super) fn fits(self, cards: usize, gaps: usize) -> bool {
@@ -68,7 +70,10 @@ impl Spacing {
     fn stretched(self, gaps: usize) -> Self {
         let room = self.room(gaps) as u16;
         let cards = (room / (self.card + self.joint)).max(1);
-        Self { card: (room / cards).saturating_sub(self.joint).clamp(self.card, MAX_COLUMNS), ..self }
+        Self {
+            card: (room / cards).saturating_sub(self.joint).clamp(self.card, MAX_COLUMNS),
+            ..self
+        }
     }
 
     pub(super) fn more(self, blocks: u64) -> String {
@@ -88,7 +93,12 @@ pub(super) struct Grid<'a> {
 
 impl<'a> Grid<'a> {
     /// The cards grow to fill the area.
-    pub(super) fn new(area: Rect, spacing: Spacing, heights: &'a [u64], lanes: &'a [usize]) -> Self {
+    pub(super) fn new(
+        area: Rect,
+        spacing: Spacing,
+        heights: &'a [u64],
+        lanes: &'a [usize],
+    ) -> Self {
         let count = lanes.len().max(1) as u16;
         let rows = (area.height / count).min(MAX_ROWS);
         let margin = (area.height - rows * count) / 2;
@@ -106,7 +116,10 @@ impl<'a> Grid<'a> {
     pub(super) fn card(&self, height: u64, lane: usize) -> Option<Rect> {
         let Spacing { card, joint, gap, .. } = self.spacing;
         let column = self.heights.iter().position(|own| *own == height)?;
-        let x = self.area.x + joint + column as u16 * (card + joint) + gaps(&self.heights[..=column]) as u16 * gap;
+        let x = self.area.x
+            + joint
+            + column as u16 * (card + joint)
+            + gaps(&self.heights[..=column]) as u16 * gap;
         Some(Rect::new(x, self.top(lane)?, card, self.rows))
     }
 }

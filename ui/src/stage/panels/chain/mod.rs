@@ -1,5 +1,5 @@
-//! The chain as large cards, with a lane for each branch. `focus` finds what the note is about, `window` chooses the blocks, `grid` places
-//! them, and `card` and `caption` draw them.
+//! The chain as large cards, with a lane for each branch. `focus` finds what the note is about,
+//! `window` chooses the blocks, `grid` places them, and `card` and `caption` draw them.
 
 mod caption;
 mod card;
@@ -30,10 +30,14 @@ const LARGE_CARD: u16 = 6;
 /// The columns that a frame on all sides takes, with a margin.
 const FRAME_COLUMNS: u16 = 3;
 
-/// The rows that the panel needs inside its frame, and those that it can use: for two branches, unless the story is about the content of
-/// blocks.
+/// The rows that the panel needs inside its frame, and those that it can use: for two branches,
+/// unless the story is about the content of blocks.
 pub(super) fn rows(stage: &Stage) -> RangeInclusive<u16> {
-    let follows_payment = stage.panels.iter().flat_map(StagePanel::figures).any(|figure| figure == StageFigure::Payment);
+    let follows_payment = stage
+        .panels
+        .iter()
+        .flat_map(StagePanel::figures)
+        .any(|figure| figure == StageFigure::Payment);
     match Detail::of(stage) {
         Detail::Fees => LARGE_CARD..=LARGE_CARD,
         Detail::Hashes => CARD..=CARD,
@@ -50,14 +54,20 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
     let width = area.width.saturating_sub(if size == Size::Full { FRAME_COLUMNS } else { 0 });
     let spacing = Spacing::new(detail, has_payments, width);
 
-    let mined_again = if detail == Detail::Payments { mined_again(blocks) } else { vec![0; blocks.len()] };
+    let mined_again =
+        if detail == Detail::Payments { mined_again(blocks) } else { vec![0; blocks.len()] };
     let lanes = (area.height.saturating_sub(size.border_rows()) / MIN_ROWS).max(1);
     let room = Room { lanes: lanes.into(), fits: &|cards, gaps| spacing.fits(cards, gaps) };
     let window = Window::new(blocks, &roles(ctx, stage, &mined_again), &Focus::of_note(ctx), &room);
 
-    let others =
-        [(window.other_branches, "more branch", "more branches"), (window.left_out, "more dropped block", "more dropped blocks")];
-    let note = ctx.join(others.map(|(count, one, many)| (count > 0).then(|| format::plural(count as u64, one, many))));
+    let others = [
+        (window.other_branches, "more branch", "more branches"),
+        (window.left_out, "more dropped block", "more dropped blocks"),
+    ];
+    let note = ctx
+        .join(others.map(|(count, one, many)| {
+            (count > 0).then(|| format::plural(count as u64, one, many))
+        }));
     let inside = ctx.frame(area, "Chain", &note);
     if blocks.is_empty() {
         return draw_first_place(ctx, &Grid::new(inside, spacing, &[1], &[0]));
@@ -66,7 +76,9 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
     let grid = Grid::new(inside, spacing, &window.heights, &window.rows);
     let has_captions = spacing.caption > 0 && window.rows.len() + window.other_branches > 1;
     let shows_followers = !has_captions && detail != Detail::Fees;
-    let has_traffic = blocks.iter().any(|block| block.transactions as usize > card::story_payments(ctx, block).len());
+    let has_traffic = blocks
+        .iter()
+        .any(|block| block.transactions as usize > card::story_payments(ctx, block).len());
     for &position in &window.shown {
         let block = &blocks[position];
         let Some(area) = grid.card(block.height, window.lanes[position]) else { continue };
@@ -83,11 +95,13 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
     }
 }
 
-/// Shows a pending payment of the note where the next public block would go, and returns that place.
+/// Shows a pending payment of the note where the next public block would go, and returns that
+/// place.
 fn draw_pending(ctx: &mut RenderContext<'_>, window: &Window, grid: &Grid<'_>) -> Option<Rect> {
     let transfer = focus::pending(ctx)?;
     let blocks = &ctx.snapshot.chain;
-    let tip = blocks.iter().rposition(|block| !block.is_secret && block.place != BlockPlace::Stale)?;
+    let tip =
+        blocks.iter().rposition(|block| !block.is_secret && block.place != BlockPlace::Stale)?;
     let lane = window.lanes[tip];
     if window.shown.iter().rfind(|position| window.lanes[**position] == lane) != Some(&tip) {
         return None;
@@ -119,7 +133,9 @@ fn roles(ctx: &RenderContext<'_>, stage: &Stage, mined_again: &[u64]) -> Vec<Rol
     let most = mined_again.iter().copied().max().unwrap_or(0).max(1);
     let mut roles = Vec::new();
     for (block, again) in ctx.snapshot.chain.iter().zip(mined_again) {
-        let is_important = *again == most || card::is_slow(stage, block) || !card::story_payments(ctx, block).is_empty();
+        let is_important = *again == most
+            || card::is_slow(stage, block)
+            || !card::story_payments(ctx, block).is_empty();
         roles.push(Role { is_important, is_hostile: card::is_hostile(ctx.snapshot, block) });
     }
     roles
@@ -127,7 +143,9 @@ fn roles(ctx: &RenderContext<'_>, stage: &Stage, mined_again: &[u64]) -> Vec<Rol
 
 /// For each block beyond the last dropped branch, how many of that branch's payments it has.
 fn mined_again(blocks: &[ChainBlock]) -> Vec<u64> {
-    let Some(tip) = (0..blocks.len()).rfind(|position| window::dropped_length(blocks, *position) > 1) else {
+    let Some(tip) =
+        (0..blocks.len()).rfind(|position| window::dropped_length(blocks, *position) > 1)
+    else {
         return vec![0; blocks.len()];
     };
 
@@ -136,12 +154,16 @@ fn mined_again(blocks: &[ChainBlock]) -> Vec<u64> {
     counts
 }
 
-/// For each block that isn't stale, how many payments it has in common with the dropped branch that ends at `tip`.
+/// For each block that isn't stale, how many payments it has in common with the dropped branch that
+/// ends at `tip`.
 fn in_common(blocks: &[ChainBlock], tip: usize) -> Vec<u64> {
     let mut dropped = Vec::new();
-    for position in ancestors(blocks, tip).take_while(|position| blocks[*position].place == BlockPlace::Stale) {
+    for position in
+        ancestors(blocks, tip).take_while(|position| blocks[*position].place == BlockPlace::Stale)
+    {
         let transfers = blocks[position].transfers.as_deref().unwrap_or_default();
-        dropped.extend(transfers.iter().map(|transfer| (transfer.from, transfer.nonce, transfer.to)));
+        dropped
+            .extend(transfers.iter().map(|transfer| (transfer.from, transfer.nonce, transfer.to)));
     }
     let dropped: SmallSet<_> = dropped.into_iter().collect();
 
@@ -149,13 +171,16 @@ fn in_common(blocks: &[ChainBlock], tip: usize) -> Vec<u64> {
     for (block, count) in blocks.iter().zip(&mut counts) {
         if block.place != BlockPlace::Stale {
             let transfers = block.transfers.as_deref().unwrap_or_default();
-            *count = transfers.iter().filter(|it| dropped.contains(&(it.from, it.nonce, it.to))).count() as u64;
+            *count =
+                transfers.iter().filter(|it| dropped.contains(&(it.from, it.nonce, it.to))).count()
+                    as u64;
         }
     }
     counts
 }
 
-/// The line from each card to its parent, and the number of the blocks between them that have no card.
+/// The line from each card to its parent, and the number of the blocks between them that have no
+/// card.
 fn draw_joints(ctx: &mut RenderContext<'_>, window: &Window, grid: &Grid<'_>) {
     let blocks = &ctx.snapshot.chain;
     let Spacing { joint, gap, .. } = grid.spacing;
@@ -167,7 +192,10 @@ fn draw_joints(ctx: &mut RenderContext<'_>, window: &Window, grid: &Grid<'_>) {
 
         // The line leaves the parent's lane and reaches the card at the first row inside them.
         let row = card.y + 1;
-        let parent_row = block.parent.and_then(|parent| grid.top(window.lanes[parent])).map_or(row, |top| top + 1);
+        let parent_row = block
+            .parent
+            .and_then(|parent| grid.top(window.lanes[parent]))
+            .map_or(row, |top| top + 1);
         let middle = card.x - joint.div_ceil(2);
         for x in card.x - joint..middle {
             joints.connect(x, parent_row, parent_row);
@@ -177,8 +205,12 @@ fn draw_joints(ctx: &mut RenderContext<'_>, window: &Window, grid: &Grid<'_>) {
             joints.connect(x, row, row);
         }
 
-        let skipped = ancestors(blocks, position).skip(1).take_while(|parent| !window.shown.contains(parent)).count();
-        let follows_gap = window.heights[0] < block.height && !window.heights.contains(&(block.height - 1));
+        let skipped = ancestors(blocks, position)
+            .skip(1)
+            .take_while(|parent| !window.shown.contains(parent))
+            .count();
+        let follows_gap =
+            window.heights[0] < block.height && !window.heights.contains(&(block.height - 1));
         if skipped > 0 && follows_gap {
             let cells = Rect::new(card.x - joint - gap, parent_row, gap, 1).intersection(grid.area);
             let style = ctx.theme.label;
@@ -190,5 +222,7 @@ fn draw_joints(ctx: &mut RenderContext<'_>, window: &Window, grid: &Grid<'_>) {
 
 /// The positions of a block and of those before it.
 fn ancestors(blocks: &[ChainBlock], position: usize) -> impl Iterator<Item = usize> {
-    successors(Some(position), |position| blocks[*position].parent.filter(|parent| parent < position))
+    successors(Some(position), |position| {
+        blocks[*position].parent.filter(|parent| parent < position)
+    })
 }

@@ -1,5 +1,5 @@
-//! Chooses the blocks that get a card, and their lanes. A fork stays in sight: where not all of its blocks fit, those in the middle are
-//! left out.
+//! Chooses the blocks that get a card, and their lanes. A fork stays in sight: where not all of its
+//! blocks fit, those in the middle are left out.
 
 use super::ancestors;
 use super::focus::Focus;
@@ -38,7 +38,8 @@ pub(super) struct Window {
     pub heights: Vec<u64>,
     /// The positions of the blocks that get a card.
     pub shown: Vec<usize>,
-    /// Single stale blocks at these heights that get none, because they would be in the way of a fork.
+    /// Single stale blocks at these heights that get none, because they would be in the way of a
+    /// fork.
     pub left_out: usize,
     /// Lanes that get no row.
     pub other_branches: usize,
@@ -46,7 +47,12 @@ pub(super) struct Window {
 
 impl Window {
     /// `roles` has an entry for each block.
-    pub(super) fn new(blocks: &[ChainBlock], roles: &[Role], focus: &Focus, room: &Room<'_>) -> Self {
+    pub(super) fn new(
+        blocks: &[ChainBlock],
+        roles: &[Role],
+        focus: &Focus,
+        room: &Room<'_>,
+    ) -> Self {
         let mut window = Self {
             lanes: lanes::of_branches(blocks),
             rows: Vec::new(),
@@ -70,7 +76,8 @@ impl Window {
         self.fork.is_some_and(|fork| block.height == fork + 1)
     }
 
-    /// A later branch in the lane of a rival would read as its continuation, so it gets another one.
+    /// A later branch in the lane of a rival would read as its continuation, so it gets another
+    /// one.
     fn separate_later_forks(&mut self, blocks: &[ChainBlock]) {
         let mut is_rival = vec![false; blocks.len()];
         let mut rival_lanes = Vec::new();
@@ -88,12 +95,14 @@ impl Window {
         }
     }
 
-    /// The positions of the blocks on the branches of the fork. A single stale block is one of them only if it is the rival.
+    /// The positions of the blocks on the branches of the fork. A single stale block is one of them
+    /// only if it is the rival.
     fn forked(&self, blocks: &[ChainBlock]) -> Vec<usize> {
         let Some(fork) = self.fork else { return Vec::new() };
         let mut forked = Vec::new();
         let mut rivals = Vec::new();
-        for (position, block) in blocks.iter().enumerate().filter(|(_, block)| block.height > fork) {
+        for (position, block) in blocks.iter().enumerate().filter(|(_, block)| block.height > fork)
+        {
             if !is_single(blocks, &self.lanes, position) {
                 forked.push(position);
             } else if self.begins_branch(block) {
@@ -109,9 +118,18 @@ impl Window {
     }
 
     /// The heights that should get a card, the most urgent first.
-    fn wanted(&self, blocks: &[ChainBlock], roles: &[Role], focus: &Focus, forked: &[usize]) -> Vec<u64> {
-        let mut important: Vec<_> = forked.iter().filter(|it| roles[**it].is_important).map(|it| &blocks[*it]).collect();
-        important.shared_sort_by_key(|block| (block.place == BlockPlace::Stale, Reverse(block.difficulty)));
+    fn wanted(
+        &self,
+        blocks: &[ChainBlock],
+        roles: &[Role],
+        focus: &Focus,
+        forked: &[usize],
+    ) -> Vec<u64> {
+        let mut important: Vec<_> =
+            forked.iter().filter(|it| roles[**it].is_important).map(|it| &blocks[*it]).collect();
+        important.shared_sort_by_key(|block| {
+            (block.place == BlockPlace::Stale, Reverse(block.difficulty))
+        });
 
         let mut wanted = focus.heights.clone();
         // The first two lanes nearly always get a row.
@@ -120,7 +138,12 @@ impl Window {
         wanted.extend(important.first().map(|block| block.height));
         wanted.extend(self.fork);
         for lane in 0..3 {
-            wanted.extend(forked.iter().rfind(|position| self.lanes[**position] == lane).map(|tip| blocks[*tip].height));
+            wanted.extend(
+                forked
+                    .iter()
+                    .rfind(|position| self.lanes[**position] == lane)
+                    .map(|tip| blocks[*tip].height),
+            );
         }
         wanted.extend(important.iter().map(|block| block.height));
         wanted.extend(blocks.iter().rev().map(|block| block.height));
@@ -143,10 +166,18 @@ impl Window {
 
     fn choose_blocks(&mut self, blocks: &[ChainBlock], forked: &[usize]) {
         let has_rival = forked.iter().any(|position| self.lanes[*position] > 0);
-        for (position, block) in blocks.iter().enumerate().filter(|(_, block)| self.heights.contains(&block.height)) {
-            // Beside a fork, a single stale block would take the place of a caption, or make all cards smaller.
-            let is_beside = self.fork.is_some_and(|fork| block.height > fork) || self.lanes[position] > 1;
-            if has_rival && is_beside && !forked.contains(&position) && is_single(blocks, &self.lanes, position) {
+        for (position, block) in
+            blocks.iter().enumerate().filter(|(_, block)| self.heights.contains(&block.height))
+        {
+            // Beside a fork, a single stale block would take the place of a caption, or make all
+            // cards smaller.
+            let is_beside =
+                self.fork.is_some_and(|fork| block.height > fork) || self.lanes[position] > 1;
+            if has_rival
+                && is_beside
+                && !forked.contains(&position)
+                && is_single(blocks, &self.lanes, position)
+            {
                 self.left_out += 1;
             } else {
                 self.shown.push(position);
@@ -157,12 +188,15 @@ impl Window {
     /// The main chain comes first, and then the branches of the fork.
     fn choose_rows(&mut self, blocks: &[ChainBlock], count: usize) {
         let used: SmallSet<_> = self.shown.iter().map(|position| self.lanes[*position]).collect();
-        let rivals: Vec<_> = self.roots(blocks).into_iter().map(|position| self.lanes[position]).collect();
+        let rivals: Vec<_> =
+            self.roots(blocks).into_iter().map(|position| self.lanes[position]).collect();
 
         let mut rows = Vec::from_iter(used);
         let branches = rows.len();
         if rivals.len() > 1 {
-            rows.retain(|lane| *lane == 0 || rivals.contains(lane) || self.is_attached(blocks, *lane));
+            rows.retain(|lane| {
+                *lane == 0 || rivals.contains(lane) || self.is_attached(blocks, *lane)
+            });
         }
         rows.shared_sort_by_key(|lane| *lane > 0 && !rivals.contains(lane));
         rows.truncate(count);
@@ -170,23 +204,30 @@ impl Window {
         rows.shared_sort_by_key(|lane| *lane);
 
         self.shown.retain(|position| rows.contains(&self.lanes[*position]));
-        self.heights.retain(|height| self.shown.iter().any(|position| blocks[*position].height == *height));
+        self.heights
+            .retain(|height| self.shown.iter().any(|position| blocks[*position].height == *height));
         self.rows = rows;
     }
 
     /// Whether the picture shows where the branch in a lane begins.
     fn is_attached(&self, blocks: &[ChainBlock], lane: usize) -> bool {
         let first = self.shown.iter().find(|position| self.lanes[**position] == lane);
-        first.and_then(|position| blocks[*position].parent).is_some_and(|parent| self.shown.contains(&parent))
+        first
+            .and_then(|position| blocks[*position].parent)
+            .is_some_and(|parent| self.shown.contains(&parent))
     }
 
     /// The first cards of the branches.
     fn roots(&self, blocks: &[ChainBlock]) -> Vec<usize> {
-        self.shown.iter().copied().filter(|position| self.begins_branch(&blocks[*position])).collect()
+        self.shown
+            .iter()
+            .copied()
+            .filter(|position| self.begins_branch(&blocks[*position]))
+            .collect()
     }
 
-    /// Puts the branches in the order in which they began, and those of adversaries last. Unlike their rank, that doesn't change when
-    /// one of them wins.
+    /// Puts the branches in the order in which they began, and those of adversaries last. Unlike
+    /// their rank, that doesn't change when one of them wins.
     fn order_rivals(&mut self, blocks: &[ChainBlock], roles: &[Role]) {
         let Some(fork) = self.fork else { return };
         let mut roots = self.roots(blocks);
@@ -216,25 +257,37 @@ fn is_single(blocks: &[ChainBlock], lanes: &[usize], position: usize) -> bool {
         return false;
     }
     let mut same_lane = (0..blocks.len()).filter(|other| lanes[*other] == lanes[position]);
-    !same_lane.any(|other| blocks[other].parent == Some(position) || blocks[position].parent == Some(other))
+    !same_lane.any(|other| {
+        blocks[other].parent == Some(position) || blocks[position].parent == Some(other)
+    })
 }
 
 /// The stale blocks in a row that end with this one.
 pub(super) fn dropped_length(blocks: &[ChainBlock], tip: usize) -> u64 {
-    ancestors(blocks, tip).take_while(|position| blocks[*position].place == BlockPlace::Stale).count() as u64
+    ancestors(blocks, tip)
+        .take_while(|position| blocks[*position].place == BlockPlace::Stale)
+        .count() as u64
 }
 
-/// Where the branches that nodes follow part, or else where the last branch began that they have dropped.
+/// Where the branches that nodes follow part, or else where the last branch began that they have
+/// dropped.
 fn fork(blocks: &[ChainBlock], room: &Room<'_>) -> Option<u64> {
     let top = blocks.last()?;
-    let open = blocks.iter().find(|block| is_open(block)).map(|block| block.height.saturating_sub(1));
+    let open =
+        blocks.iter().find(|block| is_open(block)).map(|block| block.height.saturating_sub(1));
     // Two blocks of one height are soon decided, and would only make the picture jump.
     if open.is_some_and(|fork| top.height - fork > 1 || top.is_secret) {
         return open;
     }
 
-    let last_stale = blocks.iter().rfind(|block| block.place == BlockPlace::Stale).map(|block| block.height);
-    for (position, tip) in blocks.iter().enumerate().rev().take_while(|(_, block)| top.height - block.height <= REMEMBERED) {
+    let last_stale =
+        blocks.iter().rfind(|block| block.place == BlockPlace::Stale).map(|block| block.height);
+    for (position, tip) in blocks
+        .iter()
+        .enumerate()
+        .rev()
+        .take_while(|(_, block)| top.height - block.height <= REMEMBERED)
+    {
         // Where blocks often become stale, the newest one matters more than a short branch.
         let length = dropped_length(blocks, position);
         if length > 2 || length == 2 && Some(tip.height) == last_stale {
@@ -248,7 +301,8 @@ fn fork(blocks: &[ChainBlock], room: &Room<'_>) -> Option<u64> {
 }
 
 fn is_open(block: &ChainBlock) -> bool {
-    matches!(block.place, BlockPlace::Branch(_)) || block.is_secret && block.place != BlockPlace::Stale
+    matches!(block.place, BlockPlace::Branch(_))
+        || block.is_secret && block.place != BlockPlace::Stale
 }
 
 #[cfg(test)]
@@ -258,14 +312,20 @@ mod tests {
 
     const SIX_CARDS: Room<'_> = Room { lanes: 2, fits: &|cards, _| cards <= 6 };
 
-    /// Two branches after block 1, each with its place and its last height. The first one has begun earlier.
+    /// Two branches after block 1, each with its place and its last height. The first one has begun
+    /// earlier.
     fn chain(branches: [(BlockPlace, u64); 2]) -> Vec<ChainBlock> {
         let mut blocks = vec![ChainBlock { height: 1, place: Shared, ..ChainBlock::default() }];
         let mut tips = [0, 0];
         for height in 2..100 {
             for (tip, (place, last)) in tips.iter_mut().zip(branches) {
                 if height <= last {
-                    blocks.push(ChainBlock { height, parent: Some(*tip), place, ..ChainBlock::default() });
+                    blocks.push(ChainBlock {
+                        height,
+                        parent: Some(*tip),
+                        place,
+                        ..ChainBlock::default()
+                    });
                     *tip = blocks.len() - 1;
                 }
             }
@@ -274,24 +334,38 @@ mod tests {
     }
 
     fn window(blocks: &[ChainBlock], focus: &Focus) -> Window {
-        let roles: Vec<_> = blocks.iter().map(|block| Role { is_important: block.height == 5, is_hostile: false }).collect();
+        let roles: Vec<_> = blocks
+            .iter()
+            .map(|block| Role { is_important: block.height == 5, is_hostile: false })
+            .collect();
         Window::new(blocks, &roles, focus, &SIX_CARDS)
     }
 
     #[test]
     fn both_ends_of_a_dropped_branch_stay_in_sight() {
         let mut blocks = chain([(Shared, 20), (Stale, 9)]);
-        blocks.push(ChainBlock { height: 20, parent: Some(blocks.len() - 2), place: Stale, ..ChainBlock::default() });
+        blocks.push(ChainBlock {
+            height: 20,
+            parent: Some(blocks.len() - 2),
+            place: Stale,
+            ..ChainBlock::default()
+        });
 
         let window = window(&blocks, &Focus::default());
-        assert_eq!((window.fork, window.heights, window.left_out), (Some(1), vec![1, 2, 5, 9, 19, 20], 1));
+        assert_eq!(
+            (window.fork, window.heights, window.left_out),
+            (Some(1), vec![1, 2, 5, 9, 19, 20], 1)
+        );
     }
 
     #[test]
     fn branches_keep_their_rows_when_one_wins() {
         for length in [2, 4] {
-            for [first, second] in [[Branch(0), Branch(1)], [Branch(1), Branch(0)], [Stale, Shared]] {
-                let lanes = window(&chain([(first, length), (second, length + 1)]), &Focus::default()).lanes;
+            for [first, second] in [[Branch(0), Branch(1)], [Branch(1), Branch(0)], [Stale, Shared]]
+            {
+                let lanes =
+                    window(&chain([(first, length), (second, length + 1)]), &Focus::default())
+                        .lanes;
                 assert_eq!(lanes[..3], [0, 0, 1], "{first:?} and {second:?}");
                 assert_eq!(lanes.last(), Some(&1));
             }
@@ -311,10 +385,20 @@ mod tests {
     fn later_branch_does_not_continue_a_dropped_one() {
         let mut blocks = chain([(Shared, 7), (Stale, 2)]);
         let parent = Some(blocks.len() - 1);
-        blocks.extend([0, 1].map(|number| ChainBlock { height: 8, parent, place: Branch(number), ..ChainBlock::default() }));
+        blocks.extend([0, 1].map(|number| ChainBlock {
+            height: 8,
+            parent,
+            place: Branch(number),
+            ..ChainBlock::default()
+        }));
 
         let window = window(&blocks, &Focus { fork: Some(1), heights: Vec::new() });
-        let below: Vec<_> = window.shown.iter().filter(|it| window.lanes[**it] > 0).map(|it| blocks[*it].place).collect();
+        let below: Vec<_> = window
+            .shown
+            .iter()
+            .filter(|it| window.lanes[**it] > 0)
+            .map(|it| blocks[*it].place)
+            .collect();
         assert_eq!((below, window.other_branches), (vec![Stale], 1));
     }
 }

@@ -52,7 +52,9 @@ impl Scaled<'_> {
 
     fn fits(self, columns: u16) -> bool {
         match self.content {
-            Content::Number(text, _) | Content::Share(text, _) => self.size.columns(text) <= columns.into(),
+            Content::Number(text, _) | Content::Share(text, _) => {
+                self.size.columns(text) <= columns.into()
+            }
             Content::Unknown | Content::Bars(_) => true,
         }
     }
@@ -61,7 +63,10 @@ impl Scaled<'_> {
 /// The largest digits come first, up to `largest`, and a column before a row.
 pub(super) fn cells(figures: &[(Rank, &Content)], area: Rect, largest: DigitSize) -> Vec<Cell> {
     for lead in DigitSize::LARGEST_FIRST.into_iter().filter(|size| *size <= largest) {
-        for background in DigitSize::LARGEST_FIRST.into_iter().filter(|size| *size < lead || *size == DigitSize::Text) {
+        for background in DigitSize::LARGEST_FIRST
+            .into_iter()
+            .filter(|size| *size < lead || *size == DigitSize::Text)
+        {
             let scaled = scale(figures, lead, background);
             if let Some(cells) = column(&scaled, area, 1).or_else(|| row(&scaled, area)) {
                 return cells;
@@ -77,8 +82,18 @@ pub(super) fn cells(figures: &[(Rank, &Content)], area: Rect, largest: DigitSize
     stack(&scale(figures, DigitSize::Text, DigitSize::Text), area, 0)
 }
 
-fn scale<'a>(figures: &[(Rank, &'a Content)], lead: DigitSize, background: DigitSize) -> Vec<Scaled<'a>> {
-    figures.iter().map(|&(rank, content)| Scaled { content, size: if rank == Rank::Lead { lead } else { background } }).collect()
+fn scale<'a>(
+    figures: &[(Rank, &'a Content)],
+    lead: DigitSize,
+    background: DigitSize,
+) -> Vec<Scaled<'a>> {
+    figures
+        .iter()
+        .map(|&(rank, content)| Scaled {
+            content,
+            size: if rank == Rank::Lead { lead } else { background },
+        })
+        .collect()
 }
 
 fn column(figures: &[Scaled<'_>], area: Rect, gap: u16) -> Option<Vec<Cell>> {
@@ -87,7 +102,8 @@ fn column(figures: &[Scaled<'_>], area: Rect, gap: u16) -> Option<Vec<Cell>> {
     figures.iter().all(|figure| figure.fits(area.width)).then(|| stack(figures, area, spare))
 }
 
-/// The figures below each other. Bars take what they can use of the spare rows, and the rest goes around the figures.
+/// The figures below each other. Bars take what they can use of the spare rows, and the rest goes
+/// around the figures.
 fn stack(figures: &[Scaled<'_>], area: Rect, mut spare: u16) -> Vec<Cell> {
     let mut heights = Vec::new();
     for figure in figures {
@@ -114,7 +130,9 @@ fn stack(figures: &[Scaled<'_>], area: Rect, mut spare: u16) -> Vec<Cell> {
 
 fn row(figures: &[Scaled<'_>], area: Rect) -> Option<Vec<Cell>> {
     let columns = (area.width + GUTTER).checked_div(figures.len() as u16)?.saturating_sub(GUTTER);
-    if columns < COLUMN || figures.iter().any(|figure| figure.rows() > area.height || !figure.fits(columns)) {
+    if columns < COLUMN
+        || figures.iter().any(|figure| figure.rows() > area.height || !figure.fits(columns))
+    {
         return None;
     }
 
@@ -138,7 +156,8 @@ mod tests {
     use ratatui::style::Style;
 
     fn placed(ranks: [Rank; 2], columns: u16, rows: u16, largest: DigitSize) -> Vec<Cell> {
-        let [time, count] = ["178 ms", "2"].map(|text| Content::Number(text.to_owned(), Style::new()));
+        let [time, count] =
+            ["178 ms", "2"].map(|text| Content::Number(text.to_owned(), Style::new()));
         cells(&[(ranks[0], &time), (ranks[1], &count)], Rect::new(0, 0, columns, rows), largest)
     }
 
@@ -150,7 +169,10 @@ mod tests {
     fn digits_grow_with_their_panel() {
         let panels = [(78, 4), (26, 11), (28, 11), (78, 5), (40, 19), (51, 19), (104, 9)];
         let expected = [Text, Narrow, Wide, Wide, Tall, Huge, Huge];
-        assert_eq!(panels.map(|(columns, rows)| sizes([Lead; 2], columns, rows)), expected.map(|size| [size; 2]));
+        assert_eq!(
+            panels.map(|(columns, rows)| sizes([Lead; 2], columns, rows)),
+            expected.map(|size| [size; 2])
+        );
     }
 
     #[test]
@@ -169,10 +191,15 @@ mod tests {
     fn figures_stay_apart_and_inside_their_panel() {
         for columns in (0..130).step_by(9) {
             for rows in 0..30 {
-                let [first, second] = placed([Background, Lead], columns, rows, Huge)[..] else { panic!("a figure is missing") };
+                let [first, second] = placed([Background, Lead], columns, rows, Huge)[..] else {
+                    panic!("a figure is missing")
+                };
                 assert!(!first.area.intersects(second.area) || second.area.is_empty());
                 assert!(second.area.right() <= columns && second.area.bottom() <= rows);
-                assert!(rows < 4 || second.area.height > second.size.rows(), "cut off at {columns}x{rows}");
+                assert!(
+                    rows < 4 || second.area.height > second.size.rows(),
+                    "cut off at {columns}x{rows}"
+                );
             }
         }
     }

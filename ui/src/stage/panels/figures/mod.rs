@@ -34,12 +34,14 @@ pub(super) fn subject_of(stage: &Stage, figure: StageFigure) -> Option<Subject> 
     Some(Subject::of_figure(figure, *stage.numbers.get(&figure)?))
 }
 
-/// Whether the last note has named a figure. Unlike the spotlight, that lasts until the next note, so the panels keep still.
+/// Whether the last note has named a figure. Unlike the spotlight, that lasts until the next note,
+/// so the panels keep still.
 pub(super) fn is_named(stage: &Stage, figure: StageFigure) -> bool {
     stage.mentions.iter().any(|mention| mention.figure == Some(figure))
 }
 
-/// The figures that the last note has named, and that no panel of the preset shows. Heights are left to the panels with blocks.
+/// The figures that the last note has named, and that no panel of the preset shows. Heights are
+/// left to the panels with blocks.
 pub(super) fn unlisted(stage: &Stage) -> Vec<StageFigure> {
     let mut figures = Vec::new();
     for mention in &stage.mentions {
@@ -52,11 +54,14 @@ pub(super) fn unlisted(stage: &Stage) -> Vec<StageFigure> {
     figures
 }
 
-/// The point of a note is what it names of the preset's own figures. Otherwise it's whatever figure it names.
+/// The point of a note is what it names of the preset's own figures. Otherwise it's whatever figure
+/// it names.
 fn ranks(stage: &Stage, figures: &[StageFigure], contents: &[Content]) -> Vec<Rank> {
     let mut leads = Vec::new();
     for (figure, content) in figures.iter().zip(contents) {
-        if is_named(stage, *figure) || (*figure == StageFigure::Payment && has_named_value(stage, content)) {
+        if is_named(stage, *figure)
+            || (*figure == StageFigure::Payment && has_named_value(stage, content))
+        {
             leads.push(figure);
         }
     }
@@ -65,7 +70,10 @@ fn ranks(stage: &Stage, figures: &[StageFigure], contents: &[Content]) -> Vec<Ra
     if leads.iter().any(|figure| !added.contains(figure)) {
         leads.retain(|figure| !added.contains(figure));
     }
-    figures.iter().map(|figure| if leads.contains(&figure) { Rank::Lead } else { Rank::Background }).collect()
+    figures
+        .iter()
+        .map(|figure| if leads.contains(&figure) { Rank::Lead } else { Rank::Background })
+        .collect()
 }
 
 /// Whether the note names the amount or the state of a payment.
@@ -75,19 +83,33 @@ fn has_named_value(stage: &Stage, payment: &Content) -> bool {
     stage.mentions.iter().any(|mention| mention.text == amount || mention.text == state)
 }
 
-pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, title: Option<&str>, figures: &[StageFigure]) {
+pub(super) fn draw(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    stage: &Stage,
+    title: Option<&str>,
+    figures: &[StageFigure],
+) {
     let inside = frame(ctx, area, title.unwrap_or("So far"), "");
     let node = subject(ctx, stage);
-    let contents: Vec<_> = figures.iter().map(|figure| content(ctx, stage, node, *figure)).collect();
+    let contents: Vec<_> =
+        figures.iter().map(|figure| content(ctx, stage, node, *figure)).collect();
 
     let ranked: Vec<_> = ranks(stage, figures, &contents).into_iter().zip(&contents).collect();
-    let cells = grid::cells(&ranked, inside, ctx.glyphs.set.choose(DigitSize::Huge, DigitSize::Text));
+    let cells =
+        grid::cells(&ranked, inside, ctx.glyphs.set.choose(DigitSize::Huge, DigitSize::Text));
     for ((figure, content), cell) in figures.iter().zip(&contents).zip(cells) {
         draw_figure(ctx, cell, stage, *figure, content);
     }
 }
 
-fn draw_figure(ctx: &mut RenderContext<'_>, cell: Cell, stage: &Stage, figure: StageFigure, content: &Content) {
+fn draw_figure(
+    ctx: &mut RenderContext<'_>,
+    cell: Cell,
+    stage: &Stage,
+    figure: StageFigure,
+    content: &Content,
+) {
     let theme = ctx.theme;
     let (head, body) = layout::top(cell.area, 1);
     if body.is_empty() {
@@ -95,14 +117,21 @@ fn draw_figure(ctx: &mut RenderContext<'_>, cell: Cell, stage: &Stage, figure: S
     }
 
     let label = figure.label(subject(ctx, stage).map_or("", |node| &node.name));
-    let emphasis = subject_of(stage, figure).map_or(Style::new(), |subject| ctx.spot(&subject, Style::new()));
+    let emphasis =
+        subject_of(stage, figure).map_or(Style::new(), |subject| ctx.spot(&subject, Style::new()));
     // Large digits would be illegible in reverse, so their label points at them.
-    let (label_style, emphasis) = if cell.size == DigitSize::Text { (theme.text, emphasis) } else { (emphasis, Style::new()) };
+    let (label_style, emphasis) = if cell.size == DigitSize::Text {
+        (theme.text, emphasis)
+    } else {
+        (emphasis, Style::new())
+    };
     ctx.put_spotted(head, &label, label_style);
 
     match content {
         Content::Unknown => _ = ctx.line(body).put("none yet", theme.label),
-        Content::Number(text, style) if cell.size == DigitSize::Text => ctx.put_spotted(body, text, style.bold().patch(emphasis)),
+        Content::Number(text, style) if cell.size == DigitSize::Text => {
+            ctx.put_spotted(body, text, style.bold().patch(emphasis))
+        }
         Content::Number(text, style) => digits::draw(ctx, body, text, cell.size, *style),
         Content::Share(text, part) => {
             let (number, bar) = layout::top(body, cell.size.rows());
@@ -113,7 +142,8 @@ fn draw_figure(ctx: &mut RenderContext<'_>, cell: Cell, stage: &Stage, figure: S
     }
 }
 
-/// A bar that is divided between the adversaries and the honest nodes, with their names at its ends.
+/// A bar that is divided between the adversaries and the honest nodes, with their names at its
+/// ends.
 fn draw_share(ctx: &mut RenderContext<'_>, area: Rect, figure: StageFigure, part: u64) {
     let theme = ctx.theme;
     let left = format!("{} ", adversaries(ctx));
@@ -124,17 +154,30 @@ fn draw_share(ctx: &mut RenderContext<'_>, area: Rect, figure: StageFigure, part
     let symbol = ctx.glyphs.set.choose(if theme.has_palette { "▆" } else { "░" }, ".");
     let others = symbol.repeat(columns.saturating_sub(width(&theirs)));
     ctx.put_spotted(area, &left, theme.bad.bold());
-    ctx.line(area).skip(width(&left)).put(&theirs, theme.bad).put(&others, theme.accent).put(&right, theme.accent);
+    ctx.line(area)
+        .skip(width(&left))
+        .put(&theirs, theme.bad)
+        .put(&others, theme.accent)
+        .put(&right, theme.accent);
 }
 
 /// The name of the only adversary, or that of their group.
 fn adversaries<'a>(ctx: &RenderContext<'a>) -> &'a str {
     let mut all = ctx.snapshot.nodes.iter().filter(|node| node.adversary.is_some());
     let Some(first) = all.next() else { return "attackers" };
-    first.group.as_deref().filter(|group| all.all(|node| node.group.as_deref() == Some(group))).unwrap_or("attackers")
+    first
+        .group
+        .as_deref()
+        .filter(|group| all.all(|node| node.group.as_deref() == Some(group)))
+        .unwrap_or("attackers")
 }
 
-fn content(ctx: &RenderContext<'_>, stage: &Stage, node: Option<&Node>, figure: StageFigure) -> Content {
+fn content(
+    ctx: &RenderContext<'_>,
+    stage: &Stage,
+    node: Option<&Node>,
+    figure: StageFigure,
+) -> Content {
     use StageFigure::{AdversaryLinks, AdversaryPower, AdversaryShare};
 
     if figure == StageFigure::Payment {
@@ -142,7 +185,9 @@ fn content(ctx: &RenderContext<'_>, stage: &Stage, node: Option<&Node>, figure: 
     }
     if let Some(&value) = stage.numbers.get(&figure) {
         return match figure {
-            AdversaryPower | AdversaryShare | AdversaryLinks => Content::Share(figure.format(value), value),
+            AdversaryPower | AdversaryShare | AdversaryLinks => {
+                Content::Share(figure.format(value), value)
+            }
             _ => Content::Number(figure.format(value), ctx.theme.accent),
         };
     }
@@ -155,18 +200,29 @@ fn content(ctx: &RenderContext<'_>, stage: &Stage, node: Option<&Node>, figure: 
 }
 
 fn last_payment(ctx: &RenderContext<'_>, node: &Node) -> Option<Content> {
-    let payment = ctx.snapshot.payments.iter().find(|payment| payment.transfer.to.to_string() == node.id)?;
-    let text = format!("{} {}", format::coins(payment.transfer.amount), payments::state(ctx.snapshot, payment));
+    let payment =
+        ctx.snapshot.payments.iter().find(|payment| payment.transfer.to.to_string() == node.id)?;
+    let text = format!(
+        "{} {}",
+        format::coins(payment.transfer.amount),
+        payments::state(ctx.snapshot, payment)
+    );
     Some(Content::Number(text, payments::status_style(ctx, &payment.status)))
 }
 
 /// The label, the value and the color of each bar of a figure that has several values.
-fn rows(ctx: &RenderContext<'_>, stage: &Stage, node: Option<&Node>, figure: StageFigure) -> Vec<(String, u64, Style)> {
+fn rows(
+    ctx: &RenderContext<'_>,
+    stage: &Stage,
+    node: Option<&Node>,
+    figure: StageFigure,
+) -> Vec<(String, u64, Style)> {
     let mut rows = Vec::new();
     match figure {
         StageFigure::Hops => {
             let mut counts = SmallMap::<u8, u64>::new();
-            for hops in ctx.snapshot.nodes.iter().filter_map(|node| ctx.ui.spread.hops(node.index)) {
+            for hops in ctx.snapshot.nodes.iter().filter_map(|node| ctx.ui.spread.hops(node.index))
+            {
                 *counts.get_or_default(hops) += 1;
             }
             let depth = ctx.ui.spread.depth();
@@ -181,20 +237,36 @@ fn rows(ctx: &RenderContext<'_>, stage: &Stage, node: Option<&Node>, figure: Sta
         StageFigure::Streams => {
             for stream in 0..stage.streams.len() as u8 {
                 let (name, style) = bars::stream(ctx, stage, stream);
-                let blocks = ctx.snapshot.chain.iter().filter(|block| block.stream == stream && block.place != BlockPlace::Stale);
+                let blocks = ctx
+                    .snapshot
+                    .chain
+                    .iter()
+                    .filter(|block| block.stream == stream && block.place != BlockPlace::Stale);
                 rows.push((name.to_owned(), blocks.count() as u64, style));
             }
         }
         StageFigure::Sources => {
             for peer in node.iter().flat_map(|node| &node.peers) {
-                rows.push((peer.name.to_string(), peer.received_blocks, ctx.name_style(&peer.name)));
+                rows.push((
+                    peer.name.to_string(),
+                    peer.received_blocks,
+                    ctx.name_style(&peer.name),
+                ));
             }
         }
         StageFigure::Power => {
-            let miners = ctx.snapshot.nodes.iter().filter_map(|node| Some((node, node.mining?.tries_per_second)));
+            let miners = ctx
+                .snapshot
+                .nodes
+                .iter()
+                .filter_map(|node| Some((node, node.mining?.tries_per_second)));
             let total: f64 = miners.clone().map(|(_, rate)| rate as f64).sum();
             for (node, rate) in miners.filter(|(_, rate)| *rate > 0) {
-                rows.push((node.name.clone(), (rate as f64 / total * WHOLE as f64) as u64, ctx.name_style(&node.name)));
+                rows.push((
+                    node.name.clone(),
+                    (rate as f64 / total * WHOLE as f64) as u64,
+                    ctx.name_style(&node.name),
+                ));
             }
         }
         StageFigure::Miners => {
@@ -205,7 +277,11 @@ fn rows(ctx: &RenderContext<'_>, stage: &Stage, node: Option<&Node>, figure: Sta
         _ => {
             for (label, value) in stage.bars.get(&figure).into_iter().flatten() {
                 let are_successes = figure == StageFigure::Attempts && rows.is_empty();
-                rows.push((label.clone(), *value, if are_successes { ctx.theme.bad } else { ctx.theme.accent }));
+                rows.push((
+                    label.clone(),
+                    *value,
+                    if are_successes { ctx.theme.bad } else { ctx.theme.accent },
+                ));
             }
         }
     }

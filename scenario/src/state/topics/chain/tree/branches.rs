@@ -1,6 +1,7 @@
 //! Finds the branches that the nodes are on, and numbers them.
 //!
-//! A *head* is a tip from which no other tip descends. A node that is merely behind has no head of its own.
+//! A *head* is a tip from which no other tip descends. A node that is merely behind has no head of
+//! its own.
 //!
 //! | Heads that descend from a block | Its place |
 //! |---|---|
@@ -77,7 +78,11 @@ impl BlockTree {
     }
 
     fn heads(&self, parents: &[Option<usize>]) -> Heads {
-        let mut heads = Heads { positions: Vec::new(), above: vec![0; self.blocks.len()], known_from: u64::MAX };
+        let mut heads = Heads {
+            positions: Vec::new(),
+            above: vec![0; self.blocks.len()],
+            known_from: u64::MAX,
+        };
         let tips: SmallSet<usize> = self.tip_positions().map(|(_, tip)| tip).collect();
         for tip in tips.into_iter().rev() {
             if !self.is_further_head(tip, &heads) {
@@ -105,7 +110,8 @@ impl BlockTree {
         higher.above[tip] == 0 && (is_beside_their_chains || was_left_behind_on_a_branch)
     }
 
-    /// The branch of each head, in the order in which they claim their numbers. There are none without a fork.
+    /// The branch of each head, in the order in which they claim their numbers. There are none
+    /// without a fork.
     fn branches(&self, heads: &Heads, parents: &[Option<usize>]) -> Vec<HeadBranch> {
         let count = heads.positions.len();
         if count < 2 {
@@ -114,8 +120,11 @@ impl BlockTree {
 
         let mut branches = Vec::with_capacity(count);
         for &head in &heads.positions {
-            let positions: Vec<usize> = chain(head, parents).take_while(|position| heads.above[*position] < count).collect();
-            let numbered = positions.iter().copied().find(|position| self.blocks[*position].branch.is_some());
+            let positions: Vec<usize> = chain(head, parents)
+                .take_while(|position| heads.above[*position] < count)
+                .collect();
+            let numbered =
+                positions.iter().copied().find(|position| self.blocks[*position].branch.is_some());
             branches.push(HeadBranch { head, positions, numbered });
         }
         branches.shared_sort_by_key(|branch| (Reverse(branch.numbered), branch.head));
@@ -137,9 +146,11 @@ impl BlockTree {
         kept.into_iter().map(|number| number.or_else(|| free.next()).unwrap_or(u8::MAX)).collect()
     }
 
-    /// Where the branch of each running node ends. Nodes whose tip is secret or not here are omitted.
+    /// Where the branch of each running node ends. Nodes whose tip is secret or not here are
+    /// omitted.
     pub(crate) fn branch_ends(&self) -> BTreeMap<u32, BranchEnd> {
-        let tips: Vec<(u32, usize)> = self.tip_positions().filter(|(_, tip)| !self.blocks[*tip].is_secret).collect();
+        let tips: Vec<(u32, usize)> =
+            self.tip_positions().filter(|(_, tip)| !self.blocks[*tip].is_secret).collect();
         let highest = self.highest_descendants(tips.iter().map(|(_, tip)| *tip).collect());
 
         let mut followers = vec![0_u32; self.blocks.len()];
@@ -150,7 +161,10 @@ impl BlockTree {
         let mut ends = BTreeMap::new();
         for (node, tip) in tips {
             let end = highest[tip];
-            ends.insert(node, BranchEnd { height: self.blocks[end].height(), is_shared: followers[end] > 1 });
+            ends.insert(
+                node,
+                BranchEnd { height: self.blocks[end].height(), is_shared: followers[end] > 1 },
+            );
         }
         ends
     }

@@ -1,16 +1,19 @@
 //! The recent blocks of all nodes, and the branches that the nodes are on.
 //!
-//! The tree has each block that any node has reported, and the tip of each running node. It validates nothing, and these always hold:
+//! The tree has each block that any node has reported, and the tip of each running node. It
+//! validates nothing, and these always hold:
 //!
-//! - The blocks are sorted by height, so a parent comes before its children. A block's *position* in that list is
-//!   valid until the list changes.
-//! - A block is there once, however many nodes report it. Later reports only fill in its header and its transfers.
-//! - A parent or the block of a tip may be missing: it is too old, has not arrived yet, or a recording lacks it. That alone is never
-//!   taken for a fork.
-//! - A block is secret from when a node that hides its blocks mines it, until an honest node has it or one of its secret
-//!   descendants.
+//! - The blocks are sorted by height, so a parent comes before its children. A block's *position*
+//!   in that list is valid until the list changes.
+//! - A block is there once, however many nodes report it. Later reports only fill in its header and
+//!   its transfers.
+//! - A parent or the block of a tip may be missing: it is too old, has not arrived yet, or a
+//!   recording lacks it. That alone is never taken for a fork.
+//! - A block is secret from when a node that hides its blocks mines it, until an honest node has it
+//!   or one of its secret descendants.
 //!
-//! `pruning` says which blocks are kept, and `branches` which of them are shared, on a branch or stale.
+//! `pruning` says which blocks are kept, and `branches` which of them are shared, on a branch or
+//! stale.
 
 mod branches;
 mod pruning;
@@ -53,7 +56,8 @@ impl BlockTree {
                     self.add(Block::stored(context, block), block.header.as_ref());
                 }
             }
-            Event::BlockMined { id, height, header, .. } | Event::BlockReceived { id, height, header, .. }
+            Event::BlockMined { id, height, header, .. }
+            | Event::BlockReceived { id, height, header, .. }
                 if let Some(block) = Block::new(context, event) =>
             {
                 self.add(block, header.as_deref());
@@ -67,13 +71,20 @@ impl BlockTree {
             Event::Transfers { id, transfers } if let Some(known) = self.get_mut(id) => {
                 known.transfers.get_or_insert_with(|| transfers.as_slice().into());
             }
-            Event::BlockInvalid { id, changed: Some(body), .. } if let Some(known) = self.get_mut(id) => {
+            Event::BlockInvalid { id, changed: Some(body), .. }
+                if let Some(known) = self.get_mut(id) =>
+            {
                 let node = context.names.node(context.node).into_owned();
                 let sender = context.names.peer(&body.peer);
-                known.refused.get_or_insert_with(|| Arc::new(RefusedCopy { node, sender, body: **body }));
+                known
+                    .refused
+                    .get_or_insert_with(|| Arc::new(RefusedCopy { node, sender, body: **body }));
             }
             // These say nothing about the block itself.
-            Event::BlockInvalid { reason: BlockError::BodyMismatch | BlockError::Unchecked, .. } => {}
+            Event::BlockInvalid {
+                reason: BlockError::BodyMismatch | BlockError::Unchecked,
+                ..
+            } => {}
             Event::BlockInvalid { id, reason, .. } if let Some(known) = self.get_mut(id) => {
                 known.flaw = Some(reason.to_string());
             }
@@ -144,13 +155,15 @@ impl BlockTree {
         }
     }
 
-    /// Stores the branches, so that they keep their numbers whenever snapshots are taken. Returns whether anything has changed.
+    /// Stores the branches, so that they keep their numbers whenever snapshots are taken. Returns
+    /// whether anything has changed.
     pub(crate) fn tick(&mut self) -> bool {
         let has_changed = std::mem::take(&mut self.has_changed);
         if has_changed {
             let places = self.places(&self.parents());
             for (block, place) in self.blocks.iter_mut().zip(places) {
-                block.branch = if let BlockPlace::Branch(number) = place { Some(number) } else { None };
+                block.branch =
+                    if let BlockPlace::Branch(number) = place { Some(number) } else { None };
             }
         }
         has_changed
@@ -176,14 +189,19 @@ impl BlockTree {
     /// A block and its known ancestors, highest first.
     pub(super) fn ancestry(&self, tip: &BlockId) -> impl Iterator<Item = &TreeBlock> {
         let position = self.blocks.iter().rposition(|known| known.block.id == *tip);
-        successors(position, |position| self.parent(*position)).map(|position| &self.blocks[position])
+        successors(position, |position| self.parent(*position))
+            .map(|position| &self.blocks[position])
     }
 
     /// Whether a number belongs to another branch than the one that begins with `first`.
     pub(super) fn has_reused(&self, number: u8, first: BlockId) -> bool {
-        let mut holders = self.blocks.iter().filter(|known| known.branch == Some(number)).peekable();
+        let mut holders =
+            self.blocks.iter().filter(|known| known.branch == Some(number)).peekable();
         holders.peek().is_some()
-            && holders.all(|known| known.block.id != first && known.dropped.iter().all(|stretch| stretch.first != first))
+            && holders.all(|known| {
+                known.block.id != first
+                    && known.dropped.iter().all(|stretch| stretch.first != first)
+            })
     }
 
     /// The blocks up to the highest tip. Higher ones are waiting for validation.
@@ -194,7 +212,11 @@ impl BlockTree {
 
         let mut lines = Vec::with_capacity(count);
         for (position, block) in self.blocks[..count].iter().enumerate() {
-            lines.push(ChainBlock { parent: parents[position], place: places[position], ..block.output() });
+            lines.push(ChainBlock {
+                parent: parents[position],
+                place: places[position],
+                ..block.output()
+            });
         }
         for (node, tip) in self.tip_positions() {
             lines[tip].tip_of.push(node);
@@ -216,11 +238,16 @@ impl BlockTree {
 
     /// Gives the lowest block of each branch the totals of its dropped ancestors.
     fn add_dropped_totals(&self, lines: &mut [ChainBlock]) {
-        let begins_branch = |line: &ChainBlock| line.parent.is_none() && matches!(line.place, BlockPlace::Branch(_));
-        let roots: Vec<usize> = (0..lines.len()).filter(|position| begins_branch(&lines[*position])).collect();
+        let begins_branch = |line: &ChainBlock| {
+            line.parent.is_none() && matches!(line.place, BlockPlace::Branch(_))
+        };
+        let roots: Vec<usize> =
+            (0..lines.len()).filter(|position| begins_branch(&lines[*position])).collect();
 
         // What all remaining branches have in common is no longer part of the fork.
-        let is_common = |stretch: &&Stretch| roots.iter().all(|root| self.blocks[*root].dropped.contains(stretch));
+        let is_common = |stretch: &&Stretch| {
+            roots.iter().all(|root| self.blocks[*root].dropped.contains(stretch))
+        };
         for &root in &roots {
             let own = self.blocks[root].dropped.iter().skip_while(is_common);
             lines[root].earlier = Stretch::sum(own).map(Stretch::output);
@@ -229,13 +256,17 @@ impl BlockTree {
 
     /// Each running node with the position of its tip, unless that block is missing.
     fn tip_positions(&self) -> impl Iterator<Item = (u32, usize)> {
-        self.tips.iter().filter_map(|(node, (height, id))| Some((*node, self.position(*height, id)?)))
+        self.tips
+            .iter()
+            .filter_map(|(node, (height, id))| Some((*node, self.position(*height, id)?)))
     }
 
     fn position(&self, height: u64, id: &BlockId) -> Option<usize> {
         let first = self.blocks.partition_point(|block| block.height() < height);
-        let found =
-            self.blocks[first..].iter().take_while(|block| block.height() == height).position(|known| known.block.id == *id);
+        let found = self.blocks[first..]
+            .iter()
+            .take_while(|block| block.height() == height)
+            .position(|known| known.block.id == *id);
         found.map(|offset| first + offset)
     }
 

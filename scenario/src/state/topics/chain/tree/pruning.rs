@@ -9,7 +9,8 @@
 //! A fork can be older than the lowest block, so dropping the lowest ones has two exceptions:
 //!
 //! - The last block of a branch stays, because the fork lasts as long as a node follows it.
-//! - Any other block of a fork leaves its totals with its children, so that the whole length of each branch is still known.
+//! - Any other block of a fork leaves its totals with its children, so that the whole length of
+//!   each branch is still known.
 
 use super::BlockTree;
 use crate::state::limits::{TREE_BLOCKS, TREE_HEIGHTS};
@@ -48,7 +49,8 @@ impl BlockTree {
         self.blocks.splice(..count, kept);
     }
 
-    /// While the nodes of one side are down, no block is on a branch. The fork is back when they are, so a rival counts too.
+    /// While the nodes of one side are down, no block is on a branch. The fork is back when they
+    /// are, so a rival counts too.
     fn is_in_fork(&self, position: usize) -> bool {
         self.blocks[position].branch.is_some() || self.has_rival(position)
     }
@@ -63,7 +65,8 @@ impl BlockTree {
 
     /// Whether another block has the same height.
     fn has_rival(&self, position: usize) -> bool {
-        let neighbors = self.blocks[..position].last().into_iter().chain(self.blocks.get(position + 1));
+        let neighbors =
+            self.blocks[..position].last().into_iter().chain(self.blocks.get(position + 1));
         neighbors.map(TreeBlock::height).any(|height| height == self.blocks[position].height())
     }
 
@@ -74,9 +77,14 @@ impl BlockTree {
         last.add(&parent.block);
         parent.dropped.push(last);
 
-        let children: Vec<_> = higher.iter_mut().filter(|child| child.block.parent == parent.block.id).collect();
+        let children: Vec<_> =
+            higher.iter_mut().filter(|child| child.block.parent == parent.block.id).collect();
         // A stale block beside a branch doesn't split it.
-        let splits = children.iter().filter(|child| child.branch.is_some() || parent.branch.is_none()).count() > 1;
+        let splits = children
+            .iter()
+            .filter(|child| child.branch.is_some() || parent.branch.is_none())
+            .count()
+            > 1;
         for child in children {
             child.dropped.clone_from(&parent.dropped);
             if splits {
@@ -85,8 +93,8 @@ impl BlockTree {
         }
     }
 
-    /// Drops the chains that no running node follows, if the highest block is on one of them. Otherwise a chain that was reset would be
-    /// hidden below the old one.
+    /// Drops the chains that no running node follows, if the highest block is on one of them.
+    /// Otherwise a chain that was reset would be hidden below the old one.
     pub(crate) fn forget_abandoned_chain(&mut self) {
         let Some(highest_tip) = self.tips.values().map(|(height, _)| *height).max() else { return };
         let roots = self.roots();

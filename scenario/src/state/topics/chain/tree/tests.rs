@@ -3,8 +3,8 @@ use crate::state::limits::TREE_HEIGHTS;
 use crate::testing::run::{Run, block};
 use BlockPlace::{Branch, Shared, Stale};
 
-/// Adds blocks on top of each other, and makes the last one the tip of the nodes. Their heights are the last two digits of their
-/// numbers.
+/// Adds blocks on top of each other, and makes the last one the tip of the nodes. Their heights are
+/// the last two digits of their numbers.
 fn grow(tree: &mut BlockTree, parent: u64, numbers: impl IntoIterator<Item = u64>, nodes: &[u32]) {
     let mut last = parent;
     for number in numbers {
@@ -34,8 +34,14 @@ fn nodes_that_are_behind_are_on_the_same_branch() {
     tree.set_tip(2, 0, block(0));
     assert_eq!(places(&tree), []);
     let blocks = tree.output();
-    assert_eq!(blocks.iter().map(|block| block.parent).collect::<Vec<_>>(), [None, Some(0), Some(1)]);
-    assert_eq!(blocks.iter().map(|block| &*block.tip_of).collect::<Vec<_>>(), [&[1][..], &[], &[0, 3]]);
+    assert_eq!(
+        blocks.iter().map(|block| block.parent).collect::<Vec<_>>(),
+        [None, Some(0), Some(1)]
+    );
+    assert_eq!(
+        blocks.iter().map(|block| &*block.tip_of).collect::<Vec<_>>(),
+        [&[1][..], &[], &[0, 3]]
+    );
 }
 
 #[test]
@@ -65,11 +71,19 @@ fn branches_keep_their_numbers_until_they_end() {
     // The second branch becomes the longer one, and splits.
     grow(&mut tree, 203, [204, 205], &[2, 3]);
     grow(&mut tree, 204, [305], &[0]);
-    let split = [(103, Branch(0)), (203, Branch(1)), (204, Branch(1)), (205, Branch(1)), (305, Branch(2))];
+    let split =
+        [(103, Branch(0)), (203, Branch(1)), (204, Branch(1)), (205, Branch(1)), (305, Branch(2))];
     assert_eq!(places(&tree), named(split));
     // The new part wins.
     grow(&mut tree, 305, [306], &[0, 2, 3]);
-    let won = [(103, Branch(0)), (203, Branch(2)), (204, Branch(2)), (205, Stale), (305, Branch(2)), (306, Branch(2))];
+    let won = [
+        (103, Branch(0)),
+        (203, Branch(2)),
+        (204, Branch(2)),
+        (205, Stale),
+        (305, Branch(2)),
+        (306, Branch(2)),
+    ];
     assert_eq!(places(&tree), named(won));
     // A new branch gets the free number.
     grow(&mut tree, 2, [403], &[3]);
@@ -88,7 +102,8 @@ fn numbers_do_not_depend_on_snapshots() {
     for (tree, has_snapshots) in trees.iter_mut().zip([true, false]) {
         for step in [2, 1, 3, 1, 2, 3, 2] {
             let height = tree.top + 1;
-            let parent = tree.tips.get(&step).map_or(0, |(height, _)| u64::from(step) * 100 + height);
+            let parent =
+                tree.tips.get(&step).map_or(0, |(height, _)| u64::from(step) * 100 + height);
             tree.add(Block::numbered(parent + 1, block(parent), height), None);
             tree.set_tip(step, height, block(parent + 1));
             if has_snapshots {
@@ -105,7 +120,8 @@ fn nodes_with_different_tips_are_on_branches_while_they_run() {
     let mut run = Run::new(3);
     run.mined(1_000, 0, 11, 1);
     run.mined(1_000, 1, 21, 1);
-    let mut branches = |millis| run.snapshot(millis).nodes.iter().map(|node| node.branch).collect::<Vec<_>>();
+    let mut branches =
+        |millis| run.snapshot(millis).nodes.iter().map(|node| node.branch).collect::<Vec<_>>();
     assert_eq!(branches(2_000), [Some(0), Some(1), None]);
     run.event(2_100, 0, Event::Stopped);
     let snapshot = run.snapshot(3_000);
@@ -113,7 +129,10 @@ fn nodes_with_different_tips_are_on_branches_while_they_run() {
     assert_eq!(snapshot.chain.iter().map(|block| block.place).collect::<Vec<_>>(), [Stale, Shared]);
     run.event(3_100, 1, Event::Stopped);
     run.event(3_100, 2, Event::Stopped);
-    assert!(run.snapshot(4_000).chain.iter().all(|block| block.place == Shared), "nothing is known without running nodes");
+    assert!(
+        run.snapshot(4_000).chain.iter().all(|block| block.place == Shared),
+        "nothing is known without running nodes"
+    );
 }
 
 #[test]
@@ -139,7 +158,8 @@ fn last_hundred_heights_are_kept() {
         tree.add(Block::numbered(height, block(height - 1), height), None);
         tree.set_tip(0, height.min(150), block(height.min(150)));
     }
-    let heights = |tree: &BlockTree| tree.output().iter().map(|block| block.height).collect::<Vec<_>>();
+    let heights =
+        |tree: &BlockTree| tree.output().iter().map(|block| block.height).collect::<Vec<_>>();
     assert_eq!(heights(&tree), (51..=150).collect::<Vec<_>>(), "block 152 waits for its parent");
     tree.add(Block::numbered(999, block(49), 50), None);
     tree.set_tip(0, u64::MAX, block(3));
@@ -185,12 +205,17 @@ fn dropped_blocks_count_from_where_the_remaining_branches_split() {
     let mut tree = BlockTree::default();
     for height in 1..=TREE_HEIGHTS + 50 {
         for node in 0..3 {
-            tree.add(Block::numbered(number(node, height), block(number(node, height - 1)), height), None);
+            tree.add(
+                Block::numbered(number(node, height), block(number(node, height - 1)), height),
+                None,
+            );
             tree.set_tip(node, height, block(number(node, height)));
         }
         tree.tick();
     }
-    let dropped = |tree: &BlockTree| tree.output().iter().filter_map(|block| Some(block.earlier?.count)).collect::<Vec<_>>();
+    let dropped = |tree: &BlockTree| {
+        tree.output().iter().filter_map(|block| Some(block.earlier?.count)).collect::<Vec<_>>()
+    };
     assert_eq!(dropped(&tree), [50, 50, 50]);
 
     tree.remove_tip(0);

@@ -1,4 +1,5 @@
-//! The feed of relayed messages: a trace of each block, transaction and published message, and notes about other events in between.
+//! The feed of relayed messages: a trace of each block, transaction and published message, and
+//! notes about other events in between.
 
 mod trace;
 
@@ -22,7 +23,8 @@ use trace::{Arrival, Item, Source, Trace};
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Relays {
-    /// Oldest first. Each list has its own limit, so that frequent entries don't displace rare ones; see [`list_of`].
+    /// Oldest first. Each list has its own limit, so that frequent entries don't displace rare
+    /// ones; see [`list_of`].
     lists: [Vec<Entry>; 4],
     #[serde(skip)]
     seen: RecentIds,
@@ -79,7 +81,10 @@ impl Relays {
                 }
             }
             Event::BlockMined { id, height, .. } => {
-                self.add_arrival(Item::Block { id: *id, height: *height, miner: context.id }, arrival(Source::Local));
+                self.add_arrival(
+                    Item::Block { id: *id, height: *height, miner: context.id },
+                    arrival(Source::Local),
+                );
             }
             Event::BlockReceived { id, height, miner, peer, .. } => {
                 // A block that a node downloads to catch up starts no trace either.
@@ -89,26 +94,38 @@ impl Relays {
                 let block = Item::Block { id: *id, height: *height, miner: NodeId(miner.0) };
                 self.add_arrival(block, arrival(Source::of_peer(*peer, context.names)));
             }
-            Event::DoubleSpend { stage: DoubleSpendStage::Published, secret, .. } => self.publish_branch(context, *secret),
+            Event::DoubleSpend { stage: DoubleSpendStage::Published, secret, .. } => {
+                self.publish_branch(context, *secret)
+            }
             Event::TransactionAccepted { id, from } => {
-                self.add_arrival(Item::Transaction(*id), arrival(source(*from, connections, context.names)));
+                self.add_arrival(
+                    Item::Transaction(*id),
+                    arrival(source(*from, connections, context.names)),
+                );
             }
             Event::Published { id, topic, kind, from, .. } => {
-                self.add_arrival(Item::Message { id: *id, topic, kind }, arrival(source(*from, connections, context.names)));
+                self.add_arrival(
+                    Item::Message { id: *id, topic, kind },
+                    arrival(source(*from, connections, context.names)),
+                );
             }
             Event::Rumor { id, origin, text } if let Some(trace) = find(&mut self.lists, &id.0) => {
                 trace.set_rumor(*origin, text);
                 self.limit_rumors(RUMORS_OF_SENDER, &|other| other == *origin);
                 self.limit_rumors(RUMORS, &|_| true);
             }
-            Event::Relayed { id, to } if let Some(trace) = find(&mut self.lists, &id.0) => trace.add_receivers(to, connections),
+            Event::Relayed { id, to } if let Some(trace) = find(&mut self.lists, &id.0) => {
+                trace.add_receivers(to, connections)
+            }
             Event::Disconnected { peer, query: false, traffic, .. }
                 if let Some(quiet) = traffic.quiet_ms
                     && !connections.has_peer(*peer) =>
             {
                 self.take_back_rumors(context.id, *peer, context.at - Duration::from_millis(quiet));
             }
-            Event::Dropped { id, reason, .. } if let Some(trace) = find(&mut self.lists, &id.0) => trace.add_drop(*reason),
+            Event::Dropped { id, reason, .. } if let Some(trace) = find(&mut self.lists, &id.0) => {
+                trace.add_drop(*reason)
+            }
             Event::BlockInvalid { id, .. } if let Some(trace) = find(&mut self.lists, &id.0) => {
                 trace.add_drop(DropReason::Invalid);
             }
@@ -116,7 +133,8 @@ impl Relays {
         }
     }
 
-    /// A node publishes the last blocks that it has mined. The time for which it kept them secret says nothing about the network.
+    /// A node publishes the last blocks that it has mined. The time for which it kept them secret
+    /// says nothing about the network.
     fn publish_branch(&mut self, context: &Context<'_>, length: u64) {
         let entries = self.lists[list_of(RelayKind::Block)].iter_mut().rev();
         let own = entries.filter_map(|entry| match entry {
@@ -134,7 +152,8 @@ impl Relays {
             return trace.add_arrival(arrival);
         }
 
-        // If the item was seen before, its trace has been displaced, and a late arrival doesn't start a new one.
+        // If the item was seen before, its trace has been displaced, and a late arrival doesn't
+        // start a new one.
         if !self.seen.insert(&item.id()) {
             return;
         }
@@ -148,7 +167,8 @@ impl Relays {
         push_bounded(entries, Entry::Trace(Box::new(Trace::new(item, arrival))), RELAYS[list]);
     }
 
-    /// A lost peer no longer counts as a receiver of the rumors that a node has written since it last heard from that peer.
+    /// A lost peer no longer counts as a receiver of the rumors that a node has written since it
+    /// last heard from that peer.
     fn take_back_rumors(&mut self, author: NodeId, peer: NodeId, heard_at: RunTime) {
         for entry in &mut self.lists[list_of(RelayKind::Message)] {
             if let Entry::Trace(trace) = entry
@@ -162,7 +182,10 @@ impl Relays {
     /// Drops the rumor that exceeds the limit for some senders.
     fn limit_rumors(&mut self, limit: usize, is_sender: &dyn Fn(NodeId) -> bool) {
         let entries = &mut self.lists[list_of(RelayKind::Message)];
-        let mut theirs = entries.iter().enumerate().filter(|(_, entry)| entry.rumor_origin().is_some_and(is_sender));
+        let mut theirs = entries
+            .iter()
+            .enumerate()
+            .filter(|(_, entry)| entry.rumor_origin().is_some_and(is_sender));
         if let Some((oldest, _)) = theirs.nth_back(limit) {
             entries.remove(oldest);
         }
@@ -184,7 +207,8 @@ impl Relays {
         push_bounded(&mut self.lists[list], Entry::Note(Shared::new(note)), RELAYS[list]);
     }
 
-    /// All entries, list by list. `with_miners`: the path of a block begins with its miner, even if that is not observed.
+    /// All entries, list by list. `with_miners`: the path of a block begins with its miner, even if
+    /// that is not observed.
     pub(crate) fn output(&mut self, names: &Names, with_miners: bool) -> Vec<Arc<Relay>> {
         let rows = self.lists.iter_mut().flatten().map(|entry| match entry {
             Entry::Trace(trace) => trace.output(names, with_miners),
@@ -196,7 +220,13 @@ impl Relays {
 
 impl Note {
     fn output(&self) -> Relay {
-        Relay { at: self.at.output(), kind: self.kind, path: self.path.clone(), note: self.text.clone(), ..Relay::default() }
+        Relay {
+            at: self.at.output(),
+            kind: self.kind,
+            path: self.path.clone(),
+            note: self.text.clone(),
+            ..Relay::default()
+        }
     }
 }
 
@@ -208,7 +238,8 @@ fn find<'a>(lists: &'a mut [Vec<Entry>], id: &[u8; 32]) -> Option<&'a mut Trace>
 }
 
 fn source(from: Option<ConnectionId>, connections: &Connections, names: &Names) -> Source {
-    from.and_then(|from| connections.get(from)).map_or(Source::Local, |open| Source::of_peer(open.id(), names))
+    from.and_then(|from| connections.get(from))
+        .map_or(Source::Local, |open| Source::of_peer(open.id(), names))
 }
 
 #[cfg(test)]

@@ -5,7 +5,9 @@ use crate::state::model::{RelayKind, Snapshot};
 use crate::testing::run::{Run, block, id, transaction};
 use rumormill_node::chain::Hash256;
 use rumormill_node::chain::{AccountId, ChainId, Transfer};
-use rumormill_node::proto::{ConnectionId, Direction, DisconnectReason, Event, PeerTraffic, StoredBlock, SyncPhase};
+use rumormill_node::proto::{
+    ConnectionId, Direction, DisconnectReason, Event, PeerTraffic, StoredBlock, SyncPhase,
+};
 use std::time::Duration;
 
 /// Five nodes in a row. The connection of a node to the next one has its index.
@@ -50,7 +52,17 @@ fn rumor_written_after_a_peer_fell_silent_has_not_reached_it() {
     run.connect_end(0, 0, id(1), connection.0, Direction::Inbound);
     for (millis, text) in [(1_000, "heard"), (3_000, "queued")] {
         let message = Hash256(transaction(millis).0);
-        run.event(millis, 0, Event::Published { id: message, topic: "rumor".into(), kind: "text".into(), bytes: 1, from: None });
+        run.event(
+            millis,
+            0,
+            Event::Published {
+                id: message,
+                topic: "rumor".into(),
+                kind: "text".into(),
+                bytes: 1,
+                from: None,
+            },
+        );
         run.event(millis, 0, Event::Rumor { id: message, origin: id(0), text: text.to_owned() });
         run.event(millis, 0, Event::Relayed { id: message, to: vec![connection] });
     }
@@ -58,11 +70,16 @@ fn rumor_written_after_a_peer_fell_silent_has_not_reached_it() {
     let traffic = PeerTraffic { quiet_ms: Some(8_000), ..PeerTraffic::default() };
     let reason = DisconnectReason::PingTimeout(Duration::from_secs(6));
     let address = "127.0.0.1:8080".parse().unwrap();
-    run.event(10_000, 0, Event::Disconnected { connection, peer: id(1), address, reason, query: false, traffic });
+    run.event(
+        10_000,
+        0,
+        Event::Disconnected { connection, peer: id(1), address, reason, query: false, traffic },
+    );
 
     let snapshot = run.snapshot(11_000);
     let rumors = snapshot.relays.iter().filter(|relay| relay.kind == RelayKind::Message);
-    let mut receivers: Vec<_> = rumors.map(|relay| (relay.note.as_str(), relay.sent_to.len())).collect();
+    let mut receivers: Vec<_> =
+        rumors.map(|relay| (relay.note.as_str(), relay.sent_to.len())).collect();
     receivers.sort_unstable();
     assert_eq!(receivers, [("heard", 1), ("queued", 0)]);
 }
@@ -76,7 +93,9 @@ fn snapshots_share_what_has_not_changed() {
     run.received(3_010, 1, 8, 2, (2, 1));
     let after = run.snapshot(4_000);
     let is_shared = |height| {
-        let relay = |snapshot: &Snapshot| Arc::clone(snapshot.relays.iter().find(|relay| relay.height == Some(height)).unwrap());
+        let relay = |snapshot: &Snapshot| {
+            Arc::clone(snapshot.relays.iter().find(|relay| relay.height == Some(height)).unwrap())
+        };
         Arc::ptr_eq(&relay(&before), &relay(&after))
     };
     assert!(is_shared(1));
@@ -96,7 +115,10 @@ fn node_that_restarts_later_does_not_prolong_the_spread() {
     run.connect(5_000, 3, 4, 9);
     run.received(6_000, 4, 7, 1, (3, 9));
     let relay = &blocks(&mut run, 7_000)[0];
-    assert_eq!((relay.took, relay.p95, relay.seen.0), (Duration::from_millis(30), Duration::from_millis(30), 5));
+    assert_eq!(
+        (relay.took, relay.p95, relay.seen.0),
+        (Duration::from_millis(30), Duration::from_millis(30), 5)
+    );
     assert_eq!(relay.path.last().unwrap(), "n3");
 }
 
@@ -147,7 +169,8 @@ fn first_arrivals_are_recorded_as_hops() {
     run.body(1_200, 2, 7, 1, (1, 2));
     let snapshot = run.snapshot(1_300);
     let relay = snapshot.relays.iter().find(|relay| relay.height == Some(1)).unwrap();
-    let hops: Vec<_> = relay.hops.iter().map(|hop| (hop.node, hop.from, hop.after.as_millis())).collect();
+    let hops: Vec<_> =
+        relay.hops.iter().map(|hop| (hop.node, hop.from, hop.after.as_millis())).collect();
     assert_eq!(hops, [(0, None, 0), (3, Some(0), 40), (1, Some(0), 50), (2, Some(1), 90)]);
     assert_eq!(relay.seen, (4, 4));
     // From an external peer.
@@ -170,7 +193,9 @@ fn only_running_nodes_are_expected_to_receive_a_block() {
 #[test]
 fn transaction_is_traced_by_its_connections() {
     let mut run = row();
-    for (millis, node, from) in [(10, 1, None), (20, 2, Some(1)), (30, 3, Some(2)), (40, 4, Some(99))] {
+    for (millis, node, from) in
+        [(10, 1, None), (20, 2, Some(1)), (30, 3, Some(2)), (40, 4, Some(99))]
+    {
         let from = from.map(ConnectionId);
         run.event(millis, node, Event::TransactionAccepted { id: transaction(3), from });
     }
@@ -191,7 +216,10 @@ fn path_starts_at_an_external_peer() {
     assert_eq!(snapshot.relays[0].path, [":8070", "n0"]);
     assert_eq!(snapshot.relays[1].path, [":8070", "n0"]);
     assert_eq!(snapshot.relays[1].seen, (1, 1));
-    assert_eq!(snapshot.nodes[0].peers[0].last_received, Some(format!("transaction {}", transaction(3).short())));
+    assert_eq!(
+        snapshot.nodes[0].peers[0].last_received,
+        Some(format!("transaction {}", transaction(3).short()))
+    );
     // Its name is learned later.
     run.apply(3_000, RunEvent::PeerNames { names: vec![(id(70), "bob".to_owned())] });
     assert_eq!(run.snapshot(3_000).relays[0].path, ["bob", "n0"]);
@@ -203,7 +231,11 @@ fn each_receiver_of_a_relayed_payment_is_listed_once() {
     run.connect_end(0, 0, id(71), 2, Direction::Inbound);
     run.event(1_100, 0, Event::TransactionAccepted { id: transaction(3), from: None });
     for _ in 0..2 {
-        run.event(1_300, 0, Event::Relayed { id: Hash256(transaction(3).0), to: vec![ConnectionId(2)] });
+        run.event(
+            1_300,
+            0,
+            Event::Relayed { id: Hash256(transaction(3).0), to: vec![ConnectionId(2)] },
+        );
     }
     assert_eq!(run.snapshot(2_000).relays[0].sent_to, [":8071"]);
 }
@@ -244,7 +276,20 @@ fn blocks_downloaded_during_synchronization_are_not_listed() {
     run.connect_end(0, 0, id(70), 1, Direction::Outbound);
     let (headers, target, downloaded, from) = (500, 500, 0, None);
     let phase = SyncPhase::Blocks;
-    run.event(1, 0, Event::Sync { phase, height: 0, headers, target, downloaded, from, state: None, history: 0 });
+    run.event(
+        1,
+        0,
+        Event::Sync {
+            phase,
+            height: 0,
+            headers,
+            target,
+            downloaded,
+            from,
+            state: None,
+            history: 0,
+        },
+    );
     for height in 1..=500 {
         run.received(height, 0, height, height, (70, 1));
     }
@@ -259,7 +304,10 @@ fn reorg_is_listed() {
     run.event(5, 3, Event::Reorg { depth: 2, fork_height: 9, old_tip, new_tip });
     let snapshot = run.snapshot(10);
     let relay = &snapshot.relays[0];
-    assert_eq!((relay.kind, relay.path.as_slice()), (RelayKind::Reorg, ["n3".to_owned()].as_slice()));
+    assert_eq!(
+        (relay.kind, relay.path.as_slice()),
+        (RelayKind::Reorg, ["n3".to_owned()].as_slice())
+    );
     // Without the blocks, the ids of the tips name the branches.
     assert_eq!(relay.note, "dropped 2 blocks after block 9");
     assert_eq!(snapshot.totals.reorgs, 1);
@@ -280,10 +328,12 @@ fn percentiles_count_all_arrivals() {
     assert_eq!([relay.p50, relay.p95], [last / 2, 1_044].map(Duration::from_millis));
 }
 
-/// Mines a branch of `count` blocks on `node` above the genesis block. Its first block has the number `first`.
+/// Mines a branch of `count` blocks on `node` above the genesis block. Its first block has the
+/// number `first`.
 fn branch(run: &mut Run, node: u32, first: u64, count: u64) {
     for height in 1..=count {
-        let (id, parent) = (block(first + height), block(if height == 1 { 0 } else { first + height - 1 }));
+        let (id, parent) =
+            (block(first + height), block(if height == 1 { 0 } else { first + height - 1 }));
         let mined = Event::BlockMined {
             id,
             parent,
@@ -302,7 +352,11 @@ fn branch(run: &mut Run, node: u32, first: u64, count: u64) {
 
 /// A node that is `depth` blocks up the branch of `n0` follows that of `n5`.
 fn switch(run: &mut Run, at: u64, node: u32, depth: u64) {
-    run.event(at, node, Event::Reorg { depth, fork_height: 0, old_tip: block(100 + depth), new_tip: block(205) });
+    run.event(
+        at,
+        node,
+        Event::Reorg { depth, fork_height: 0, old_tip: block(100 + depth), new_tip: block(205) },
+    );
 }
 
 #[test]
@@ -317,10 +371,19 @@ fn nodes_that_switch_together_are_one_reorg() {
     let snapshot = run.snapshot(4_000);
     let [reorg] = &snapshot.reorgs[..] else { panic!("{:?}", snapshot.reorgs) };
     assert_eq!((&reorg.nodes[..], reorg.deepest, reorg.fork), ([2, 0, 1].as_slice(), 4, 0));
-    let heights = |blocks: &[crate::state::model::ChainBlock]| blocks.iter().map(|block| block.height).collect::<Vec<_>>();
-    assert_eq!((heights(&reorg.old.blocks), heights(&reorg.new.blocks)), (vec![1, 2, 3, 4], vec![1, 2, 3, 4, 5]));
-    let rows: Vec<_> = snapshot.relays.iter().filter(|relay| relay.kind == RelayKind::Reorg).collect();
-    assert_eq!((rows.len(), &*rows[0].path[0], &*rows[0].note), (1, "3 nodes", "dropped up to 4 blocks of A for B"));
+    let heights = |blocks: &[crate::state::model::ChainBlock]| {
+        blocks.iter().map(|block| block.height).collect::<Vec<_>>()
+    };
+    assert_eq!(
+        (heights(&reorg.old.blocks), heights(&reorg.new.blocks)),
+        (vec![1, 2, 3, 4], vec![1, 2, 3, 4, 5])
+    );
+    let rows: Vec<_> =
+        snapshot.relays.iter().filter(|relay| relay.kind == RelayKind::Reorg).collect();
+    assert_eq!(
+        (rows.len(), &*rows[0].path[0], &*rows[0].note),
+        (1, "3 nodes", "dropped up to 4 blocks of A for B")
+    );
     assert_eq!((snapshot.totals.reorgs, snapshot.totals.combined_reorgs), (3, 1));
 }
 
@@ -344,7 +407,11 @@ fn a_switch_back_and_a_late_one_are_other_reorgs() {
     branch(&mut run, 0, 100, 4);
     branch(&mut run, 5, 200, 5);
     switch(&mut run, 3_000, 0, 4);
-    run.event(4_000, 0, Event::Reorg { depth: 5, fork_height: 0, old_tip: block(205), new_tip: block(104) });
+    run.event(
+        4_000,
+        0,
+        Event::Reorg { depth: 5, fork_height: 0, old_tip: block(205), new_tip: block(104) },
+    );
     switch(&mut run, 5_000, 0, 4);
     assert_eq!(run.snapshot(5_000).reorgs.len(), 3);
     switch(&mut run, 60_000, 1, 4);
@@ -356,7 +423,14 @@ fn blocks_have_their_transfers() {
     let mut run = Run::new(2);
     run.mined(1_000, 0, 1, 1);
     run.mined(2_000, 0, 2, 2);
-    let transfer = Transfer { chain: ChainId(1), from: id(0).account(), to: id(1).account(), amount: 1_250, fee: 1, nonce: 0 };
+    let transfer = Transfer {
+        chain: ChainId(1),
+        from: id(0).account(),
+        to: id(1).account(),
+        amount: 1_250,
+        fee: 1,
+        nonce: 0,
+    };
     // Each node of another program may report them.
     for node in 0..2 {
         run.event(2_001, node, Event::Transfers { id: block(2), transfers: vec![transfer] });

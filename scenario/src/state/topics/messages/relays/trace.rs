@@ -94,7 +94,8 @@ pub(super) struct Trace {
     last: u32,
     /// The number of running nodes at the last arrival.
     running: u32,
-    /// All running nodes have the item. The times of nodes that join or restart later say nothing about its spread.
+    /// All running nodes have the item. The times of nodes that join or restart later say nothing
+    /// about its spread.
     is_complete: bool,
     /// The first peers that it was passed on to.
     sent_to: Vec<NamedPeer>,
@@ -107,7 +108,8 @@ pub(super) struct Trace {
 
 impl Trace {
     pub(super) fn new(item: Item<'_>, first: Arrival) -> Self {
-        let mut trace = Self { key: id_prefix(&item.id()), kind: item.kind(), at: first.at, ..Self::default() };
+        let mut trace =
+            Self { key: id_prefix(&item.id()), kind: item.kind(), at: first.at, ..Self::default() };
         match item {
             Item::Block { id, height, miner } => {
                 trace.short_id = id.short();
@@ -136,7 +138,8 @@ impl Trace {
         self.miner == Some(node)
     }
 
-    /// Counts the times from now on, unless the item has left its first node. The events of several processes do not come in order.
+    /// Counts the times from now on, unless the item has left its first node. The events of several
+    /// processes do not come in order.
     pub(super) fn begin_again(&mut self, at: RunTime) {
         if self.arrivals.len() == 1 {
             self.at = at;
@@ -163,7 +166,8 @@ impl Trace {
             return;
         }
         // The connection of a block is always known, so this is its miner.
-        let is_late_origin = self.kind == RelayKind::Block && source == Source::Local && !self.arrivals.is_empty();
+        let is_late_origin =
+            self.kind == RelayKind::Block && source == Source::Local && !self.arrivals.is_empty();
 
         self.begin_by(at);
         let from = if let Source::Node(from) = source { Some(from) } else { None };
@@ -187,9 +191,12 @@ impl Trace {
         self.is_complete |= saturating_u32(self.arrivals.len()) >= running;
     }
 
-    /// Replaces the hop of an unreported sender, which was added with the time of the first receiver.
+    /// Replaces the hop of an unreported sender, which was added with the time of the first
+    /// receiver.
     fn correct(&mut self, hop: Hop) {
-        let Some(assumed) = self.hops.iter_mut().find(|known| known.node == hop.node) else { return };
+        let Some(assumed) = self.hops.iter_mut().find(|known| known.node == hop.node) else {
+            return;
+        };
         if let Ok(position) = self.times.binary_search(&assumed.after) {
             self.times[position] = hop.after;
             self.times.sort_unstable();
@@ -197,7 +204,8 @@ impl Trace {
         *assumed = hop;
     }
 
-    /// Counts the times from an arrival before the first one. The events of several processes do not come in order.
+    /// Counts the times from an arrival before the first one. The events of several processes do
+    /// not come in order.
     fn begin_by(&mut self, at: RunTime) {
         let earlier = self.at.since(at);
         if earlier.is_zero() {
@@ -205,7 +213,13 @@ impl Trace {
         }
 
         self.at = at;
-        for time in self.hops.iter_mut().map(|hop| &mut hop.after).chain(&mut self.times).chain([&mut self.took]) {
+        for time in self
+            .hops
+            .iter_mut()
+            .map(|hop| &mut hop.after)
+            .chain(&mut self.times)
+            .chain([&mut self.took])
+        {
             *time = time.saturating_add(earlier);
         }
     }

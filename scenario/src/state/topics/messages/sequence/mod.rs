@@ -1,13 +1,17 @@
 //! Keeps the last rows of the [`Sequence`] diagram, and finds out what has become of each message.
 //!
-//! A message to a peer has no number on the wire. So an arrival belongs to the oldest message with the same nodes and content that is
-//! still expected. The sender's driver tells which datagrams its link has lost or duplicated, and the end of a connection loses the rest.
+//! A message to a peer has no number on the wire. So an arrival belongs to the oldest message with
+//! the same nodes and content that is still expected. The sender's driver tells which datagrams its
+//! link has lost or duplicated, and the end of a connection loses the rest.
 //!
 //! The diagram is not part of a history, so it keeps its rows in their public form.
 
-use crate::state::limits::{LATE_MESSAGE, SEQUENCE_BYTES, SEQUENCE_FAULTS, SEQUENCE_NAMES, SEQUENCE_REPORTS, SEQUENCE_ROWS};
+use crate::state::limits::{
+    LATE_MESSAGE, SEQUENCE_BYTES, SEQUENCE_FAULTS, SEQUENCE_NAMES, SEQUENCE_REPORTS, SEQUENCE_ROWS,
+};
 use crate::state::model::{
-    Mark, NodeValues, ProtocolValue, RunFailure, Sequence, SequenceEntry, SequenceMessage, SequenceRow, Severity,
+    Mark, NodeValues, ProtocolValue, RunFailure, Sequence, SequenceEntry, SequenceMessage,
+    SequenceRow, Severity,
 };
 use crate::state::topics::context::Context;
 use crate::state::topics::names::Names;
@@ -21,7 +25,8 @@ use std::time::Duration;
 /// A sender and a receiver; `None` for published messages.
 type Route = (String, Option<String>);
 
-/// The number of the row that stands for the forgotten ones. Rows of failures count down from the top.
+/// The number of the row that stands for the forgotten ones. Rows of failures count down from the
+/// top.
 const GAP_NUMBER: u64 = u64::MAX / 2;
 
 /// Where a message is kept.
@@ -38,7 +43,8 @@ struct Activity {
     /// When it last got a message, and the rows that show that one.
     received_at: Duration,
     received: Vec<Place>,
-    /// The number of the first row after its last change. A message of an earlier row that arrives now has missed that.
+    /// The number of the first row after its last change. A message of an earlier row that arrives
+    /// now has missed that.
     changed_before: u64,
 }
 
@@ -75,7 +81,8 @@ pub(crate) struct SequenceFold {
     routes: BTreeMap<Route, Traffic>,
     /// The last values of the nodes that are down.
     stopped: BTreeMap<String, NodeValues>,
-    /// The pairs of nodes between which a message has arrived, and whether they are still connected.
+    /// The pairs of nodes between which a message has arrived, and whether they are still
+    /// connected.
     links: BTreeMap<[String; 2], bool>,
 }
 
@@ -98,27 +105,42 @@ impl SequenceFold {
                 self.mark_chain(at, node(), format!("built block {height} ({})", id.short()), None);
             }
             Event::Reorg { depth, fork_height, .. } if !self.is_unused() => {
-                let text = format!("reorg: dropped {} after block {fork_height}", plural(*depth, "block", "blocks"));
+                let text = format!(
+                    "reorg: dropped {} after block {fork_height}",
+                    plural(*depth, "block", "blocks")
+                );
                 self.mark_chain(at, node(), text, Some(Severity::Warning));
             }
-            Event::Started { .. } if let Some((node, values)) = self.stopped.remove_entry(&*names.node(index)) => {
+            Event::Started { .. }
+                if let Some((node, values)) = self.stopped.remove_entry(&*names.node(index)) =>
+            {
                 // A restart ends the node at the same moment.
                 if matches!(self.last_mark(at, &node), Some(Mark::Down(_))) {
                     self.bytes -= self.rows.pop_back().map_or(0, |row| size(&row));
                     self.next_number -= 1;
                 }
-                self.mark(at, node, Mark::Values { values: Vec::new(), before_restart: Some(values) });
+                self.mark(
+                    at,
+                    node,
+                    Mark::Values { values: Vec::new(), before_restart: Some(values) },
+                );
             }
-            Event::Disconnected { peer, reason, query: false, .. } if !self.routes.is_empty() || !self.links.is_empty() => {
+            Event::Disconnected { peer, reason, query: false, .. }
+                if !self.routes.is_empty() || !self.links.is_empty() =>
+            {
                 let (node, peer) = (node(), names.peer(peer));
-                for route in [(node.clone(), Some(peer.clone())), (peer.clone(), Some(node.clone()))] {
+                for route in
+                    [(node.clone(), Some(peer.clone())), (peer.clone(), Some(node.clone()))]
+                {
                     self.lose(&route, "the connection ended");
                 }
                 if *reason != DisconnectReason::Duplicate {
                     self.change_link(at, node, peer, false);
                 }
             }
-            Event::NewPeer { peer, .. } if !self.links.is_empty() => self.change_link(at, node(), names.peer(peer), true),
+            Event::NewPeer { peer, .. } if !self.links.is_empty() => {
+                self.change_link(at, node(), names.peer(peer), true)
+            }
             _ => {}
         }
     }
@@ -128,11 +150,17 @@ impl SequenceFold {
         learn(&mut self.value_names, name);
         self.note_change(at, node);
         match self.last_mark(at, node) {
-            Some(Mark::Values { values, .. }) => match values.iter_mut().find(|(known, _)| known == name) {
-                Some((_, old)) => *old = value,
-                None => values.push((name.to_owned(), value)),
-            },
-            _ => self.mark(at, node.to_owned(), Mark::Values { values: vec![(name.to_owned(), value)], before_restart: None }),
+            Some(Mark::Values { values, .. }) => {
+                match values.iter_mut().find(|(known, _)| known == name) {
+                    Some((_, old)) => *old = value,
+                    None => values.push((name.to_owned(), value)),
+                }
+            }
+            _ => self.mark(
+                at,
+                node.to_owned(),
+                Mark::Values { values: vec![(name.to_owned(), value)], before_restart: None },
+            ),
         }
     }
 
@@ -141,7 +169,8 @@ impl SequenceFold {
         self.mark(at, node, Mark::Note { text, severity });
     }
 
-    /// A node has changed, which is the effect of the message that it has just received, if there is one.
+    /// A node has changed, which is the effect of the message that it has just received, if there
+    /// is one.
     fn note_change(&mut self, at: Duration, node: &str) {
         let activity = self.activities.entry(node.to_owned()).or_default();
         activity.changed_before = self.next_number;
@@ -157,16 +186,25 @@ impl SequenceFold {
 
     pub(crate) fn stop(&mut self, at: Duration, node: &str, values: NodeValues, reason: &str) {
         self.stopped.insert(node.to_owned(), values);
-        let routes: Vec<_> = self.routes.keys().filter(|(_, to)| to.as_deref() == Some(node)).cloned().collect();
+        let routes: Vec<_> =
+            self.routes.keys().filter(|(_, to)| to.as_deref() == Some(node)).cloned().collect();
         routes.iter().for_each(|route| self.lose(route, &format!("{node} went down")));
         // Its own row explains why it loses its peers, but not when they are back.
-        self.links.iter_mut().filter(|(ends, _)| ends.iter().any(|end| end == node)).for_each(|(_, is_up)| *is_up = false);
+        self.links
+            .iter_mut()
+            .filter(|(ends, _)| ends.iter().any(|end| end == node))
+            .for_each(|(_, is_up)| *is_up = false);
         self.mark(at, node.to_owned(), Mark::Down(sanitize(reason)));
     }
 
-    /// Without these rows, nodes that cannot send to each other would look as if they had nothing to say.
+    /// Without these rows, nodes that cannot send to each other would look as if they had nothing
+    /// to say.
     fn change_link(&mut self, at: Duration, node: String, peer: String, is_up: bool) {
-        if self.links.get_mut(&link(&node, &peer)).is_some_and(|was_up| std::mem::replace(was_up, is_up) != is_up) {
+        if self
+            .links
+            .get_mut(&link(&node, &peer))
+            .is_some_and(|was_up| std::mem::replace(was_up, is_up) != is_up)
+        {
             self.mark(at, node, Mark::Link { peer, is_up });
         }
     }
@@ -176,30 +214,43 @@ impl SequenceFold {
     }
 
     fn follow(&mut self, at: Duration, node: String, step: &MessageStep, names: &Names) {
-        let mut message = |from, to, MessageContent { protocol, kind, data, .. }: &MessageContent| {
-            learn(&mut self.protocols, protocol);
-            let (kind, data) = (sanitize(kind), sanitize(&names.replace_known_ids(data)));
-            SequenceMessage { from, to, kind, data, ..SequenceMessage::default() }
-        };
+        let mut message =
+            |from, to, MessageContent { protocol, kind, data, .. }: &MessageContent| {
+                learn(&mut self.protocols, protocol);
+                let (kind, data) = (sanitize(kind), sanitize(&names.replace_known_ids(data)));
+                SequenceMessage { from, to, kind, data, ..SequenceMessage::default() }
+            };
         match step {
             MessageStep::Sent { number, to, content, cause } => {
                 let cause = cause.as_ref().and_then(|cause| match cause {
-                    MessageCause::Message { from, kind } => Some(sanitize(&format!("{kind} from {}", names.peer(from)))),
+                    MessageCause::Message { from, kind } => {
+                        Some(sanitize(&format!("{kind} from {}", names.peer(from))))
+                    }
                     MessageCause::Timer(name) => Some(sanitize(&format!("the timer {name}"))),
                     _ => None,
                 });
                 let is_followed = to.map_or(names.count() > 1, |to| names.index_of(&to).is_some());
                 let message = message(node.clone(), to.map(|to| names.peer(&to)), content);
                 let route = (node, message.to.clone());
-                let place = self.add_sent(at, SequenceMessage { cause, sent: Some(at), is_followed, ..message });
-                self.routes.entry(route).or_default().expected.push_back(Expected { place, number: *number, copies: 1 });
+                let place = self.add_sent(
+                    at,
+                    SequenceMessage { cause, sent: Some(at), is_followed, ..message },
+                );
+                self.routes.entry(route).or_default().expected.push_back(Expected {
+                    place,
+                    number: *number,
+                    copies: 1,
+                });
                 self.forget_excess();
             }
             MessageStep::Received { from, publication, content } => {
-                let message = message(names.peer(from), publication.is_none().then(|| node.clone()), content);
+                let message =
+                    message(names.peer(from), publication.is_none().then(|| node.clone()), content);
                 self.receive(at, node, *publication, message);
             }
-            MessageStep::Lost { number, reason } => self.set_copies(&node, *number, 0, Some(reason.to_string())),
+            MessageStep::Lost { number, reason } => {
+                self.set_copies(&node, *number, 0, Some(reason.to_string()))
+            }
             MessageStep::Duplicated { number } => self.set_copies(&node, *number, 2, None),
             MessageStep::Stored => self.note_change(at, &node),
             MessageStep::Timer { name } => {
@@ -214,7 +265,8 @@ impl SequenceFold {
     /// Adds a message to the last row if the two are a broadcast, or else gives it a row.
     fn add_sent(&mut self, at: Duration, message: SequenceMessage) -> Place {
         if let Some(row) = self.rows.back_mut().filter(|row| is_broadcast(row, &message))
-            && let SequenceRow { number, entry: SequenceEntry::Message(first), .. } = Arc::make_mut(row)
+            && let SequenceRow { number, entry: SequenceEntry::Message(first), .. } =
+                Arc::make_mut(row)
         {
             self.bytes += message_size(&message);
             first.copies.push(message);
@@ -230,8 +282,14 @@ impl SequenceFold {
 
     /// The driver of a node has decided about the message that it has just sent.
     fn set_copies(&mut self, node: &str, number: u64, copies: usize, loss: Option<String>) {
-        let own = self.routes.range_mut((node.to_owned(), None)..).take_while(|((from, _), _)| from == node);
-        let Some(expected) = own.filter_map(|(_, traffic)| traffic.expected.back_mut()).find(|it| it.number == number) else {
+        let own = self
+            .routes
+            .range_mut((node.to_owned(), None)..)
+            .take_while(|((from, _), _)| from == node);
+        let Some(expected) = own
+            .filter_map(|(_, traffic)| traffic.expected.back_mut())
+            .find(|it| it.number == number)
+        else {
             return;
         };
         expected.copies = copies;
@@ -240,8 +298,17 @@ impl SequenceFold {
         }
     }
 
-    fn receive(&mut self, at: Duration, node: String, publication: Option<u64>, mut message: SequenceMessage) {
-        if publication.is_none() && !self.stopped.contains_key(&message.from) && message.from != node {
+    fn receive(
+        &mut self,
+        at: Duration,
+        node: String,
+        publication: Option<u64>,
+        mut message: SequenceMessage,
+    ) {
+        if publication.is_none()
+            && !self.stopped.contains_key(&message.from)
+            && message.from != node
+        {
             self.links.entry(link(&node, &message.from)).or_insert(true);
         }
         let rows = &mut self.rows;
@@ -251,10 +318,14 @@ impl SequenceFold {
                 let row = rows.get(position_of(rows, expected.place.row)?)?;
                 let sent = row.entry.message()?.parts().nth(expected.place.part)?;
                 let is_same = publication.map_or_else(
-                    || sent.arrivals.len() < expected.copies && (&sent.kind, &sent.data) == (&message.kind, &message.data),
+                    || {
+                        sent.arrivals.len() < expected.copies
+                            && (&sent.kind, &sent.data) == (&message.kind, &message.data)
+                    },
                     |number| number == expected.number,
                 );
-                // One that was taken as lost may have been under way when its sender saw the connection end.
+                // One that was taken as lost may have been under way when its sender saw the
+                // connection end.
                 is_same.then(|| (sent.loss.as_ref().map(|_| usize::MAX - position), position))
             };
             Some((traffic.expected.iter().enumerate().filter_map(rank).min()?.1, traffic))
@@ -270,11 +341,14 @@ impl SequenceFold {
         sent.arrivals.push((node.clone(), at));
         sent.loss = None;
 
-        // An arrow is drawn where its message is sent. If that would mislead, the arrival gets a row of its own.
-        let mut is_late = self.activities.get(&node).is_some_and(|activity| place.row < activity.changed_before);
+        // An arrow is drawn where its message is sent. If that would mislead, the arrival gets a
+        // row of its own.
+        let mut is_late =
+            self.activities.get(&node).is_some_and(|activity| place.row < activity.changed_before);
         let is_again = publication.is_none() && sent.arrivals.len() > 1;
         if publication.is_none() {
-            is_late |= place.row < traffic.last_arrived || sent.sent.is_some_and(|sent| at.saturating_sub(sent) >= LATE_MESSAGE);
+            is_late |= place.row < traffic.last_arrived
+                || sent.sent.is_some_and(|sent| at.saturating_sub(sent) >= LATE_MESSAGE);
             traffic.last_arrived = traffic.last_arrived.max(place.row);
             if sent.arrivals.len() == copies {
                 traffic.expected.remove(position);
@@ -302,7 +376,9 @@ impl SequenceFold {
     /// The messages that are under way on a route are lost.
     fn lose(&mut self, route: &Route, reason: &str) {
         for expected in self.routes.get(route).into_iter().flat_map(|traffic| &traffic.expected) {
-            if let Some(message) = message_mut(&mut self.rows, expected.place).filter(|message| message.is_under_way()) {
+            if let Some(message) =
+                message_mut(&mut self.rows, expected.place).filter(|message| message.is_under_way())
+            {
                 message.loss = Some(reason.to_owned());
             }
         }
@@ -328,7 +404,8 @@ impl SequenceFold {
     }
 
     fn forget_excess(&mut self) {
-        while self.rows.len() > SEQUENCE_ROWS || self.bytes > SEQUENCE_BYTES && self.rows.len() > 1 {
+        while self.rows.len() > SEQUENCE_ROWS || self.bytes > SEQUENCE_BYTES && self.rows.len() > 1
+        {
             self.forget_oldest();
         }
     }
@@ -337,7 +414,9 @@ impl SequenceFold {
         let Some(row) = self.rows.pop_front() else { return };
         self.bytes -= size(&row);
         match &row.entry {
-            SequenceEntry::Mark { node, mark: Mark::Link { peer, .. } } => _ = self.links.remove(&link(node, peer)),
+            SequenceEntry::Mark { node, mark: Mark::Link { peer, .. } } => {
+                _ = self.links.remove(&link(node, peer))
+            }
             SequenceEntry::Mark { node, mark } => {
                 let earlier = Arc::make_mut(&mut self.earlier);
                 let mut values = earlier.remove(node);
@@ -371,13 +450,17 @@ impl SequenceFold {
 
     /// The faults from before the first row, and a row that says so.
     fn forgotten_part(&self) -> Vec<Arc<SequenceRow>> {
-        let Some(first) = self.rows.front().filter(|first| first.number > 0) else { return Vec::new() };
-        let entry = SequenceEntry::Gap("only faults and claims are kept from before this line".to_owned());
+        let Some(first) = self.rows.front().filter(|first| first.number > 0) else {
+            return Vec::new();
+        };
+        let entry =
+            SequenceEntry::Gap("only faults and claims are kept from before this line".to_owned());
         let gap = Arc::new(SequenceRow { number: GAP_NUMBER, at: first.at, entry });
         self.earlier_faults.iter().cloned().chain([gap]).collect()
     }
 
-    /// The diagram, with the failures of the run at their times; `None` if no protocol has done anything.
+    /// The diagram, with the failures of the run at their times; `None` if no protocol has done
+    /// anything.
     pub(crate) fn snapshot(&self, failures: &[Arc<RunFailure>], names: &Names) -> Option<Sequence> {
         if self.is_unused() && !failures.iter().any(|failure| failure.is_of_protocol()) {
             return None;
@@ -388,22 +471,38 @@ impl SequenceFold {
             let marks = failure.marks.iter().map(|mark| {
                 (
                     mark.at,
-                    SequenceEntry::Mark { node: names.node(mark.node).into_owned(), mark: Mark::Evidence(mark.text.clone()) },
+                    SequenceEntry::Mark {
+                        node: names.node(mark.node).into_owned(),
+                        mark: Mark::Evidence(mark.text.clone()),
+                    },
                 )
             });
             marks.chain([(failure.at, SequenceEntry::Failure(Arc::clone(failure)))])
         });
-        // The runner learns of a failure after the events around it, so these rows have numbers of their own.
+        // The runner learns of a failure after the events around it, so these rows have numbers of
+        // their own.
         for (number, (at, entry)) in (0..=u64::MAX).rev().zip(entries) {
             // A part of a failure follows the other marks of its event, and not its messages.
-            let is_beside =
-                |row: &Arc<SequenceRow>| row.at == at && row.entry.message().is_none() && row.entry.nodes().eq(entry.nodes());
-            let beside = rows.iter().rposition(is_beside).filter(|_| entry.nodes().next().is_some());
-            let position = beside.or_else(|| rows.iter().rposition(|row| row.at <= at)).map_or(0, |before| before + 1);
+            let is_beside = |row: &Arc<SequenceRow>| {
+                row.at == at && row.entry.message().is_none() && row.entry.nodes().eq(entry.nodes())
+            };
+            let beside =
+                rows.iter().rposition(is_beside).filter(|_| entry.nodes().next().is_some());
+            let position = beside
+                .or_else(|| rows.iter().rposition(|row| row.at <= at))
+                .map_or(0, |before| before + 1);
             rows.insert(position, Arc::new(SequenceRow { number, at, entry }));
         }
-        let (protocols, value_names, earlier) = (self.protocols.clone(), self.value_names.clone(), Arc::clone(&self.earlier));
-        Some(Sequence { protocols, value_names, rows, reports: self.reports.clone().into(), earlier, ..Sequence::default() })
+        let (protocols, value_names, earlier) =
+            (self.protocols.clone(), self.value_names.clone(), Arc::clone(&self.earlier));
+        Some(Sequence {
+            protocols,
+            value_names,
+            rows,
+            reports: self.reports.clone().into(),
+            earlier,
+            ..Sequence::default()
+        })
     }
 }
 
@@ -432,9 +531,12 @@ fn message_size(message: &SequenceMessage) -> usize {
 /// Whether a message says the same as those of a row, at the same moment, to another node.
 fn is_broadcast(row: &SequenceRow, message: &SequenceMessage) -> bool {
     let SequenceEntry::Message(first) = &row.entry else { return false };
-    let is_same =
-        (&first.from, first.sent, &first.kind, &first.data) == (&message.from, message.sent, &message.kind, &message.data);
-    is_same && first.to.is_some() && message.to.is_some() && first.parts().all(|part| part.to != message.to)
+    let is_same = (&first.from, first.sent, &first.kind, &first.data)
+        == (&message.from, message.sent, &message.kind, &message.data);
+    is_same
+        && first.to.is_some()
+        && message.to.is_some()
+        && first.parts().all(|part| part.to != message.to)
 }
 
 /// The message of the row that shows its arrival at one node.
@@ -446,7 +548,12 @@ fn arrival_at(message: &SequenceMessage, node: &str) -> SequenceMessage {
         data: message.data.clone(),
         cause: message.cause.clone(),
         sent: message.sent,
-        arrivals: message.arrivals.iter().filter(|(receiver, _)| receiver == node).cloned().collect(),
+        arrivals: message
+            .arrivals
+            .iter()
+            .filter(|(receiver, _)| receiver == node)
+            .cloned()
+            .collect(),
         is_followed: message.is_followed,
         ..SequenceMessage::default()
     }
@@ -456,9 +563,13 @@ fn position_of(rows: &VecDeque<Arc<SequenceRow>>, number: u64) -> Option<usize> 
     usize::try_from(number.checked_sub(rows.front()?.number)?).ok()
 }
 
-fn message_mut(rows: &mut VecDeque<Arc<SequenceRow>>, Place { row, part }: Place) -> Option<&mut SequenceMessage> {
+fn message_mut(
+    rows: &mut VecDeque<Arc<SequenceRow>>,
+    Place { row, part }: Place,
+) -> Option<&mut SequenceMessage> {
     let position = position_of(rows, row)?;
-    let (SequenceEntry::Message(first) | SequenceEntry::Arrival(first)) = &mut Arc::make_mut(rows.get_mut(position)?).entry
+    let (SequenceEntry::Message(first) | SequenceEntry::Arrival(first)) =
+        &mut Arc::make_mut(rows.get_mut(position)?).entry
     else {
         return None;
     };

@@ -13,7 +13,11 @@ fn sequence(run: &mut Run) -> Sequence {
 fn rows(run: &mut Run) -> Vec<String> {
     let time = |at: Duration| at.as_millis().to_string();
     let line = |row: &Arc<SequenceRow>| {
-        let end = row.entry.message().and_then(|message| message.history(&time).pop()).map(|end| format!(": {end}"));
+        let end = row
+            .entry
+            .message()
+            .and_then(|message| message.history(&time).pop())
+            .map(|end| format!(": {end}"));
         format!("{} {}{}", time(row.at), row.entry.label().0, end.unwrap_or_default())
     };
     sequence(run).rows.iter().map(line).collect()
@@ -59,7 +63,10 @@ fn arrival_gets_a_row_if_it_is_overtaken_or_slow() {
     for (at, data) in [(130, "2"), (140, "1"), (1_120, "3")] {
         run.arrived(at, (0, 1), "append", data);
     }
-    assert_eq!(rows(&mut run)[3..], ["140 late: append: arrived at 140", "1120 late: append: arrived at 1120"]);
+    assert_eq!(
+        rows(&mut run)[3..],
+        ["140 late: append: arrived at 140", "1120 late: append: arrived at 1120"]
+    );
 }
 
 #[test]
@@ -90,22 +97,38 @@ fn restart_loses_messages_and_values_and_ends_a_repetition() {
     );
     let sequence = sequence(&mut run);
     assert!(!sequence.repeats().contains(&true) && sequence.value_names == ["term", "role"]);
-    assert_eq!([2, 3, 5].map(|position| sequence.values_at("n1", position).map(|values| values.len())), [Some(2), Some(2), None]);
+    assert_eq!(
+        [2, 3, 5].map(|position| sequence.values_at("n1", position).map(|values| values.len())),
+        [Some(2), Some(2), None]
+    );
 }
 
 #[test]
 fn published_message_is_one_row_and_one_of_a_stranger_has_no_start() {
     let (mut run, content) = (Run::new(3), MessageContent::new("raft", "alive", b"null"));
     for number in [7, 8] {
-        run.event(number, 0, MessageStep::Sent { number, to: None, content: content.clone(), cause: None }.into());
+        run.event(
+            number,
+            0,
+            MessageStep::Sent { number, to: None, content: content.clone(), cause: None }.into(),
+        );
     }
     for node in [1, 2] {
-        run.event(20, node, MessageStep::Received { from: id(0), publication: Some(8), content: content.clone() }.into());
+        run.event(
+            20,
+            node,
+            MessageStep::Received { from: id(0), publication: Some(8), content: content.clone() }
+                .into(),
+        );
     }
     run.arrived(30, (9, 1), "hello", "1");
     assert_eq!(
         rows(&mut run),
-        ["7 alive: it has not arrived so far", "8 alive: reached n1 at 20, n2 at 20", "30 hello: arrived at 30"]
+        [
+            "7 alive: it has not arrived so far",
+            "8 alive: reached n1 at 20, n2 at 20",
+            "30 hello: arrived at 30"
+        ]
     );
 }
 
@@ -114,11 +137,16 @@ fn old_rows_are_forgotten_but_not_their_values_and_reports() {
     let mut run = Run::new(2);
     run.value(1, 0, "term", 3);
     run.report(2, 0, &format!("follows {}", id(1)));
-    for (data, kept) in [("1".to_owned(), SEQUENCE_ROWS), ("1".repeat(1_020), SEQUENCE_BYTES / 1_024)] {
+    for (data, kept) in
+        [("1".to_owned(), SEQUENCE_ROWS), ("1".repeat(1_020), SEQUENCE_BYTES / 1_024)]
+    {
         (0..=SEQUENCE_ROWS as u64).for_each(|number| run.sent(10, (0, 1), number, "beat", &data));
         let sequence = sequence(&mut run);
         assert_eq!(
-            (sequence.rows.len(), run.run_state.fold.sequence.routes.values().map(|it| it.expected.len()).sum()),
+            (
+                sequence.rows.len(),
+                run.run_state.fold.sequence.routes.values().map(|it| it.expected.len()).sum()
+            ),
             (kept, kept)
         );
         assert_eq!(sequence.values_at("n0", 0), Some([("term".to_owned(), 3.into())].into()));
@@ -132,7 +160,10 @@ fn failure_stands_at_its_moment_although_it_is_known_later() {
     [10, 20, 30].into_iter().for_each(|at| run.value(at, 0, "term", at));
     run.violation(250, [(10, 0), (20, 1)]);
     let rows = rows(&mut run);
-    assert_eq!([&rows[..4], &rows[5..]].concat(), ["10 term 10", "10 leader = n0", "20 term 20", "20 leader = n1", "30 term 30"]);
+    assert_eq!(
+        [&rows[..4], &rows[5..]].concat(),
+        ["10 term 10", "10 leader = n0", "20 term 20", "20 leader = n1", "30 term 30"]
+    );
 }
 
 #[test]
@@ -141,7 +172,9 @@ fn link_that_has_carried_a_message_gets_one_row_when_it_ends_and_returns() {
     [1, 2].into_iter().for_each(|peer| run.connect(1, 0, peer, peer.into()));
     run.sent(10, (0, 1), 1, "beat", "1");
     run.arrived(20, (0, 1), "beat", "1");
-    [(1, 0, 1), (0, 1, 1), (0, 2, 2)].into_iter().for_each(|(node, peer, connection)| run.disconnect(30, node, peer, connection));
+    [(1, 0, 1), (0, 1, 1), (0, 2, 2)]
+        .into_iter()
+        .for_each(|(node, peer, connection)| run.disconnect(30, node, peer, connection));
     run.connect(40, 0, 1, 3);
     run.apply(50, RunEvent::Down { node: 1, reason: "killed".to_owned() });
     run.disconnect(60, 0, 1, 3);
@@ -161,12 +194,19 @@ fn link_that_has_carried_a_message_gets_one_row_when_it_ends_and_returns() {
 }
 
 fn deliveries(run: &mut Run, position: usize) -> Vec<Delivery> {
-    sequence(run).rows[position].entry.message().unwrap().deliveries().map(|(_, delivery)| delivery).collect()
+    sequence(run).rows[position]
+        .entry
+        .message()
+        .unwrap()
+        .deliveries()
+        .map(|(_, delivery)| delivery)
+        .collect()
 }
 
 #[test]
 fn equal_message_that_has_an_effect_is_no_repeat() {
-    let claim = Event::Agreed { protocol: "raft".to_owned(), key: "k".to_owned(), value: "1".to_owned() };
+    let claim =
+        Event::Agreed { protocol: "raft".to_owned(), key: "k".to_owned(), value: "1".to_owned() };
     let effects: [&dyn Fn(&mut Run); 5] = [
         &|_| {},
         &|run| run.value(210, 1, "role", "leader"),
@@ -192,8 +232,14 @@ fn message_that_missed_a_decision_arrives_after_it() {
     run.sent(100, (0, 1), 1, "yes", "1");
     run.value(110, 1, "outcome", "abort");
     run.arrived(120, (0, 1), "yes", "1");
-    assert_eq!(rows(&mut run), ["100 yes: arrived at 120", "110 outcome abort", "120 late: yes: arrived at 120"]);
-    assert_eq!([deliveries(&mut run, 0), deliveries(&mut run, 2)], [[Delivery::UnderWay], [Delivery::Arrived]]);
+    assert_eq!(
+        rows(&mut run),
+        ["100 yes: arrived at 120", "110 outcome abort", "120 late: yes: arrived at 120"]
+    );
+    assert_eq!(
+        [deliveries(&mut run, 0), deliveries(&mut run, 2)],
+        [[Delivery::UnderWay], [Delivery::Arrived]]
+    );
     assert!(!sequence(&mut run).repeats().contains(&true));
 }
 
@@ -224,8 +270,15 @@ fn built_blocks_and_reorgs_are_marked() {
     let block = BlockId([0xab; 32]);
     run.value(1, 0, "epoch", 1);
     run.event(10, 0, Event::BlockBuilt { id: block, height: 4 });
-    run.event(20, 1, Event::Reorg { depth: 2, fork_height: 1, old_tip: BlockId([1; 32]), new_tip: block });
-    assert_eq!(rows(&mut run)[1..], ["10 built block 4 (abababab)", "20 reorg: dropped 2 blocks after block 1"]);
+    run.event(
+        20,
+        1,
+        Event::Reorg { depth: 2, fork_height: 1, old_tip: BlockId([1; 32]), new_tip: block },
+    );
+    assert_eq!(
+        rows(&mut run)[1..],
+        ["10 built block 4 (abababab)", "20 reorg: dropped 2 blocks after block 1"]
+    );
 }
 
 #[test]
@@ -254,6 +307,9 @@ fn timer_is_a_repeat_unless_it_has_a_visible_effect() {
     }
     run.value(300, 1, "state", "aborted");
 
-    assert_eq!(rows(&mut run), ["100 timer tick", "200 timer tick", "300 timer tick", "300 state aborted"]);
+    assert_eq!(
+        rows(&mut run),
+        ["100 timer tick", "200 timer tick", "300 timer tick", "300 state aborted"]
+    );
     assert_eq!(sequence(&mut run).repeats(), [false, true, false, false]);
 }

@@ -1,4 +1,5 @@
-//! Tells the user of a single node what has happened to their coins: which rewards a reorg took, and who has paid them.
+//! Tells the user of a single node what has happened to their coins: which rewards a reorg took,
+//! and who has paid them.
 
 use super::rows::distance;
 use super::sentences::notice;
@@ -13,7 +14,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 /// Returns those events, and removes the reorgs that they stand for from both lists.
-pub(super) fn events(setting: Setting<'_>, reports: &mut Vec<Report>, reorgs: &mut Vec<Arc<Reorg>>) -> Vec<Arc<RecentEvent>> {
+pub(super) fn events(
+    setting: Setting<'_>,
+    reports: &mut Vec<Report>,
+    reorgs: &mut Vec<Arc<Reorg>>,
+) -> Vec<Arc<RecentEvent>> {
     if !setting.is_single || !setting.fold.has_journals() {
         return Vec::new();
     }
@@ -33,7 +38,8 @@ pub(super) fn events(setting: Setting<'_>, reports: &mut Vec<Report>, reorgs: &m
     events
 }
 
-/// Reorgs in a row that have each cost rewards, as when a node keeps mining while a better chain arrives.
+/// Reorgs in a row that have each cost rewards, as when a node keeps mining while a better chain
+/// arrives.
 struct Setback {
     /// Oldest first.
     steps: Vec<Arc<Reorg>>,
@@ -45,7 +51,9 @@ fn setbacks(setting: Setting<'_>) -> Vec<Setback> {
     let mut current: Option<Setback> = None;
     for (reorg, loss) in setting.fold.reorgs.with_losses() {
         match (&mut current, loss) {
-            (Some(setback), Some(loss)) if setback.continues_with(&reorg, loss) => setback.add(reorg, loss),
+            (Some(setback), Some(loss)) if setback.continues_with(&reorg, loss) => {
+                setback.add(reorg, loss)
+            }
             _ => {
                 finished.extend(current);
                 current = loss.map(|total| Setback { steps: vec![reorg], total });
@@ -58,7 +66,8 @@ fn setbacks(setting: Setting<'_>) -> Vec<Setback> {
 
 impl Setback {
     fn continues_with(&self, reorg: &Reorg, loss: Loss) -> bool {
-        let is_soon = self.steps.last().is_some_and(|last| reorg.at.0.saturating_sub(last.at.0) < REORG_GAP);
+        let is_soon =
+            self.steps.last().is_some_and(|last| reorg.at.0.saturating_sub(last.at.0) < REORG_GAP);
         // A second switch at one fork can bring back blocks that are already counted.
         let is_new_fork = self.steps.iter().all(|step| step.fork != reorg.fork);
         is_soon && is_new_fork && loss.has_more_work == self.total.has_more_work
@@ -74,18 +83,27 @@ impl Setback {
     fn event(&self, setting: Setting<'_>) -> Option<RecentEvent> {
         let Loss { blocks, amount, is_lower_bound, has_more_work } = self.total;
         let at_least = if is_lower_bound { "at least " } else { "" };
-        let winner = if has_more_work { "a chain with more work" } else { "the chain that your protocol chose" };
+        let winner = if has_more_work {
+            "a chain with more work"
+        } else {
+            "the chain that your protocol chose"
+        };
         let in_all = if self.steps.len() > 1 { " in all" } else { "" };
-        let text = format!("You lost {at_least}{} in rewards{in_all}: {winner} replaced {blocks} of your blocks", coins(amount));
+        let text = format!(
+            "You lost {at_least}{} in rewards{in_all}: {winner} replaced {blocks} of your blocks",
+            coins(amount)
+        );
 
-        let mut event = own_event(setting, self.steps.first()?.at.0, self.steps.last()?.at.0, &text);
+        let mut event =
+            own_event(setting, self.steps.first()?.at.0, self.steps.last()?.at.0, &text);
         event.severity = Some(Severity::Warning);
         event.reorg = self.steps.iter().max_by_key(|step| step.deepest).cloned();
         Some(event)
     }
 }
 
-/// A journal has only the depth and the time of a reorg, and a watcher has moved that time to its own clock.
+/// A journal has only the depth and the time of a reorg, and a watcher has moved that time to its
+/// own clock.
 fn remove_report(setting: Setting<'_>, reports: &mut Vec<Report>, reorg: &Reorg) {
     let time = setting.fold.start() + reorg.at.0;
     let mut nearest = None;
@@ -117,10 +135,12 @@ fn incomes(setting: Setting<'_>) -> Vec<Income> {
     let mut incomes: Vec<Income> = Vec::new();
     for (at, transfer) in setting.fold.payments.income() {
         let at = at.output();
-        let mut income = Income { payer: transfer.from, amount: transfer.amount, count: 1, first: at, last: at };
+        let mut income =
+            Income { payer: transfer.from, amount: transfer.amount, count: 1, first: at, last: at };
 
-        let continued =
-            incomes.iter().rposition(|known| known.payer == income.payer && at.saturating_sub(known.last) < INCOME_GAP);
+        let continued = incomes.iter().rposition(|known| {
+            known.payer == income.payer && at.saturating_sub(known.last) < INCOME_GAP
+        });
         if let Some(position) = continued {
             let earlier = incomes.remove(position);
             income.amount = income.amount.saturating_add(earlier.amount);
@@ -135,15 +155,26 @@ fn incomes(setting: Setting<'_>) -> Vec<Income> {
 impl Income {
     fn event(&self, setting: Setting<'_>) -> RecentEvent {
         let payer = setting.fold.names.account(&self.payer);
-        let parts = if self.count > 1 { format!(" in {} payments", self.count) } else { String::new() };
-        own_event(setting, self.first, self.last, &format!("{payer} paid you {}{parts}", coins(self.amount)))
+        let parts =
+            if self.count > 1 { format!(" in {} payments", self.count) } else { String::new() };
+        own_event(
+            setting,
+            self.first,
+            self.last,
+            &format!("{payer} paid you {}{parts}", coins(self.amount)),
+        )
     }
 }
 
 fn own_event(setting: Setting<'_>, first: Duration, last: Duration, text: &str) -> RecentEvent {
     let start = setting.fold.start();
     let reporter = setting.fold.nodes.keys().next().copied();
-    RecentEvent { since: start + first, severity: None, reporter, ..notice(setting, start + last, text) }
+    RecentEvent {
+        since: start + first,
+        severity: None,
+        reporter,
+        ..notice(setting, start + last, text)
+    }
 }
 
 #[cfg(test)]
