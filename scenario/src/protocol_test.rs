@@ -21,8 +21,8 @@ pub struct ProtocolTest {
 }
 
 impl ProtocolTest {
-    /// A test with the preset `chaos`, which picks the nodes, the link conditions and the faults at
-    /// random. `create` is called whenever a node starts or restarts.
+    /// Creates a test with the preset `chaos`, which picks the nodes, the link conditions and the
+    /// faults at random. `create` is called whenever a node starts or restarts.
     pub fn new<P: Protocol + 'static>(create: impl Fn() -> P + Send + Sync + 'static) -> Self {
         Self {
             protocols: ProtocolFactories::default().with(create),
@@ -43,11 +43,11 @@ impl ProtocolTest {
         self
     }
 
-    /// Runs these seeds, one after the other.
+    /// Simulates the preset once for each of these seeds, in order.
     ///
     /// # Panics
-    /// If a run fails, with its seed, the reason and the values that the seed drew. Also if the
-    /// preset is invalid, or if there is no seed.
+    /// Panics if a run fails, naming its seed, the reason and the values that the seed drew. Also
+    /// panics if the preset is invalid, or if there is no seed.
     #[track_caller]
     pub fn run(&self, seeds: impl IntoIterator<Item = u64>) {
         if let Err(failure) = self.first_failure(&mut seeds.into_iter()) {
@@ -79,7 +79,7 @@ impl ProtocolTest {
         Ok(())
     }
 
-    /// The error is the reason for the failure.
+    /// Simulates one run of the preset. If the run fails, returns the reason.
     fn simulate(&self, preset: &Preset) -> Result<(), String> {
         let plan = Plan::new(preset);
         let mut factory = NodeFactory::new(preset, None);

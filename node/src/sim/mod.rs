@@ -79,13 +79,14 @@ pub struct Simulation {
     hosts: Vec<Host>,
     agenda: Agenda,
     world: World,
-    /// One for each thread.
+    /// The caches of validation results, one for each thread.
     workers: Vec<Worker>,
-    /// One for each partition.
+    /// The events in transit between nodes, in one mailbox for each group of nodes that a thread
+    /// runs.
     mailboxes: Vec<Mailbox>,
-    /// The number of threads, if it was set.
+    /// The number of threads that the user asked for, if any.
     threads: Option<usize>,
-    /// The number of cores.
+    /// The number of cores on this machine, which is the default limit on threads.
     cores: usize,
     load: Load,
 }
@@ -124,41 +125,42 @@ impl Simulation {
         self.threads = Some(count);
     }
 
-    /// Sets the receiver of all events.
+    /// Sets the callback that receives the events of all nodes.
     pub fn set_events(&mut self, events: EventSink) {
         self.world.events = Some(events);
     }
 
-    /// Sets what decides which events are reported. Each thread calls it for the nodes that it
-    /// runs, before the events of all are sorted.
+    /// Sets the filter that decides which events are reported. Each thread applies it to its own
+    /// nodes, before the events of all threads are sorted.
     pub fn set_event_filter(&mut self, filter: EventFilter) {
         self.world.filter = Some(filter);
     }
 
-    /// The default address of a node, whether it exists yet or not.
+    /// Returns the default address of the node with this index, even if that node hasn't been added
+    /// yet.
     pub fn address(index: usize) -> SocketAddr {
         World::address(index)
     }
 
-    /// Gives a node that has not been started yet an address in a public network, a /16. Numbers
-    /// beyond 20,000 repeat.
+    /// Moves a node's address into the public /16 network with this number. Call it before the node
+    /// starts. Numbers beyond 20,000 repeat.
     pub fn set_network(&mut self, index: usize, network: u32) {
         self.world.set_network(index, network);
     }
 
-    /// Gives each of two stopped nodes the address that the other has had.
+    /// Swaps the addresses of two stopped nodes.
     #[cfg(test)]
     pub(crate) fn swap_addresses(&mut self, one: usize, other: usize) {
         self.world.swap_addresses(one, other);
     }
 
-    /// Puts a node that has not been started yet behind a router. See
-    /// [`NatTraversal`](crate::proto::NatTraversal) for what it does about that.
+    /// Puts a node behind a NAT router. Call it before the node starts. See
+    /// [`NatTraversal`](crate::proto::NatTraversal) for how the node copes.
     pub fn set_router(&mut self, index: usize, router: Router) {
         self.world.routers.insert(index, router);
     }
 
-    /// Has a node send long messages to one peer after the other, and not to several at a time.
+    /// Makes a node upload long messages to one peer at a time, instead of to several at once.
     pub fn set_sequential_uploads(&mut self, index: usize, sequential: bool) {
         if let Some(host) = self.hosts.get_mut(index) {
             host.sequential_uploads = sequential;
@@ -173,12 +175,12 @@ impl Simulation {
         }
     }
 
-    /// The address of a node.
+    /// Returns the current address of the node with this index.
     pub fn address_of(&self, index: usize) -> SocketAddr {
         self.world.address_of(index)
     }
 
-    /// Sets the addresses of a DNS name. Without addresses it no longer resolves.
+    /// Sets the addresses that a DNS name resolves to. An empty list removes the name.
     pub fn name(&mut self, host: &str, addresses: Vec<IpAddr>) {
         if addresses.is_empty() {
             self.world.names.remove(host);
@@ -190,7 +192,7 @@ impl Simulation {
     /// Adds a node with this store and starts it. Returns its index.
     ///
     /// # Errors
-    /// If the store cannot be read or holds another chain.
+    /// Fails if the store cannot be read or holds another chain.
     pub fn add(
         &mut self,
         config: Config,
@@ -225,19 +227,19 @@ impl Simulation {
         index
     }
 
-    /// Has a node tell its peers from its next start on that it does not listen, because nobody
-    /// outside of the simulation can dial it.
+    /// Makes a node tell its peers that it accepts no inbound connections, because nobody outside
+    /// the simulation can dial it. Takes effect at the node's next start.
     pub fn stop_listening(&mut self, index: usize) {
         if let Some(host) = self.hosts.get_mut(index) {
             host.config.port = 0;
         }
     }
 
-    /// Adds a node that stands for one outside of the simulation, with its id and address.
-    /// `behavior` exchanges messages with it. Returns the index.
+    /// Adds a proxy for a real node outside the simulation, with that node's id and address, and
+    /// returns the proxy's index. `behavior` exchanges messages with the real node.
     ///
     /// # Errors
-    /// Those of [`Simulation::restart`].
+    /// Fails for the same reasons as [`Simulation::restart`].
     pub fn add_gateway(
         &mut self,
         outside: NodeId,
@@ -261,30 +263,30 @@ impl Simulation {
         (self.now, self.started) = (now, now);
     }
 
-    /// Sets the behavior of a node from its next start on; `None` for an honest one.
+    /// Sets how a node misbehaves from its next start on. `None` makes it honest.
     pub fn set_behavior(&mut self, index: usize, wrap: Option<BehaviorWrapper>) {
         if let Some(host) = self.hosts.get_mut(index) {
             host.wrap = wrap;
         }
     }
 
-    /// Has a node capture its messages from its next start on. This has no effect on what happens
-    /// in the simulation.
+    /// Makes a node capture its messages from its next start on. This doesn't affect the course of
+    /// the simulation.
     pub fn set_capture(&mut self, index: usize, scope: Scope) {
         if let Some(host) = self.hosts.get_mut(index) {
             host.capture_scope = Some(Box::new(scope));
         }
     }
 
-    /// The capture of a node, if it runs and has one.
+    /// Returns the messages that a node has captured, or `None` if it is stopped or captures none.
     pub fn capture(&mut self, index: usize) -> Option<&mut Capture> {
         self.hosts.get_mut(index)?.capture.as_deref_mut()
     }
 
-    /// Starts a stopped node from its store. Does nothing if it runs.
+    /// Starts a stopped node from its store. Does nothing if the node is running.
     ///
     /// # Errors
-    /// If the store cannot be read or holds another chain.
+    /// Fails if the store cannot be read or holds another chain.
     pub fn restart(&mut self, index: usize) -> Result<(), StoreError> {
         let start = |host: &mut Host, cx: &mut Context<'_>| {
             if host.node.is_none() { host.start(cx) } else { Ok(()) }
@@ -319,7 +321,8 @@ impl Simulation {
         }
     }
 
-    /// The address book that a node saved, if it did. A change has an effect at its next start.
+    /// Returns the address book that a node has saved, if any. Changes take effect at the node's
+    /// next start.
     pub fn saved_addresses_mut(&mut self, index: usize) -> Option<&mut SavedAddresses> {
         self.hosts.get_mut(index)?.addresses.as_deref_mut()
     }
@@ -335,7 +338,7 @@ impl Simulation {
         self.world.conditions(from, to)
     }
 
-    /// Sets the conditions of all links without their own conditions.
+    /// Sets the default conditions, which apply to every link that has none of its own.
     pub fn set_links(&mut self, conditions: LinkConditions) {
         self.world.set_default_conditions(conditions);
         for index in 0..self.hosts.len() {
@@ -348,8 +351,8 @@ impl Simulation {
         self.world.validation_time = time;
     }
 
-    /// Makes each block larger on links, as if it had more transactions, which its receivers do not
-    /// know yet.
+    /// Adds this many bytes to each block on the wire, as if it had more transactions that its
+    /// receivers haven't seen.
     pub fn set_block_padding(&mut self, bytes: usize) {
         self.world.block_padding = bytes;
     }
@@ -381,14 +384,14 @@ impl Simulation {
         });
     }
 
-    /// Sends an order to a node, after the commands so far.
+    /// Sends an [`Order`] to a node, which handles it after the commands that were sent earlier.
     #[doc(hidden)]
     pub fn order(&mut self, index: usize, order: Order) {
         self.with_host(index, |host, cx| host.schedule(cx.now, SimEvent::Order(Box::new(order))));
     }
 
-    /// Has a node handle a command now, and returns the id of the payment or message that it has
-    /// created, if any. A paused node handles it when it resumes, so there is no id.
+    /// Makes a node handle a command immediately, and returns the id of the payment or message that
+    /// it creates, if any. A paused node handles it when it resumes, so there is no id.
     #[doc(hidden)]
     pub fn originate(
         &mut self,
@@ -398,25 +401,26 @@ impl Simulation {
         self.with_host(index, |host, cx| host.originate(command, cx)).unwrap_or(Ok(None))
     }
 
-    /// Has a node handle a command that submits a transaction now. Returns `None` if it is paused
-    /// or does not run.
+    /// Makes a node handle a command that submits a transaction immediately, and returns its
+    /// answer. Returns `None` if the node is paused or stopped.
     #[cfg(feature = "tcp")]
     pub(crate) fn submit(&mut self, index: usize, command: Command) -> Option<Submission> {
         self.with_host(index, |host, cx| host.submit(command, cx)).flatten()
     }
 
-    /// A block of a running node, from its memory or its store.
+    /// Looks up a block in a running node's memory or store.
     pub fn block(&self, index: usize, id: &BlockId) -> Option<Arc<Block>> {
         let in_memory = self.node(index)?.ledger().body(id);
         in_memory.or_else(|| self.hosts.get(index)?.store.block(id).ok().flatten())
     }
 
-    /// Has a node report counters now. This has no effect on what happens in the simulation.
+    /// Makes a node report these counters immediately. This doesn't affect the course of the
+    /// simulation.
     pub fn read(&mut self, index: usize, counters: Counters) {
         self.with_host(index, |host, cx| host.read(counters, cx));
     }
 
-    /// A node, if it runs.
+    /// Returns the state of the node with this index, or `None` if it isn't running.
     pub fn node(&self, index: usize) -> Option<&State> {
         self.hosts.get(index)?.node.as_deref().map(NodeBehavior::state)
     }
@@ -426,27 +430,27 @@ impl Simulation {
         self.hosts.iter().filter_map(|host| host.node.as_deref().map(NodeBehavior::state))
     }
 
-    /// Number of nodes, running or not.
+    /// Returns the number of nodes, including stopped ones.
     pub fn len(&self) -> usize {
         self.hosts.len()
     }
 
-    /// Whether there are no nodes.
+    /// Returns whether the simulation has no nodes.
     pub fn is_empty(&self) -> bool {
         self.hosts.is_empty()
     }
 
-    /// The virtual time.
+    /// Returns the current virtual time.
     pub fn now(&self) -> Time {
         self.now
     }
 
-    /// Virtual time since the start.
+    /// Returns the virtual time that has passed since the simulation started.
     pub fn elapsed(&self) -> Duration {
         self.now.since(self.started)
     }
 
-    /// Number of delivered messages.
+    /// Returns the total number of messages that have been delivered to nodes.
     pub fn delivered(&self) -> u64 {
         self.hosts.iter().map(|host| host.delivered).sum()
     }
@@ -470,13 +474,13 @@ impl Simulation {
         first.and_then(|index| self.with_host(index, Host::step)).is_some()
     }
 
-    /// Runs for some virtual time.
+    /// Advances the simulation by `duration` of virtual time.
     pub fn run_for(&mut self, duration: Duration) {
         self.run_to(self.now + duration, || true);
     }
 
-    /// Runs until `done` returns true, but not longer than `limit`. Checks every `interval`.
-    /// Returns whether it did.
+    /// Advances the simulation until `done` returns true, checking every `interval` of virtual
+    /// time. Returns false if `limit` passes first.
     pub fn run_until(
         &mut self,
         limit: Duration,
@@ -499,7 +503,8 @@ impl Simulation {
         tips.next().is_none_or(|first| tips.all(|tip| tip == first))
     }
 
-    /// Changes a node, and delivers what it sends and reports.
+    /// Calls `action` on a node's host, and then delivers the messages and events that result.
+    /// Returns `None` if there is no such node.
     fn with_host<T>(
         &mut self,
         index: usize,

@@ -46,7 +46,7 @@ use serde_json::{Map, Value, json};
 use std::pin::Pin;
 use std::sync::Arc;
 
-/// Why a method failed.
+/// Why an RPC method failed.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum RpcError {
     #[error("{0}")]
@@ -58,7 +58,7 @@ pub enum RpcError {
     NoToken,
     #[error("{0} is down")]
     NodeDown(String),
-    /// The node or the run did not do it.
+    /// The node or the run refused the request, for the given reason.
     #[error("{0}")]
     Rejected(String),
     #[error("{0}")]
@@ -82,7 +82,8 @@ impl RpcError {
     pub(crate) const NODE_DOWN: i32 = -32_002;
     pub(crate) const NOT_NEXT_NONCE: i32 = -32_012;
 
-    /// The codes up to -32000 are free for servers.
+    /// Returns the JSON-RPC error code. The standard leaves the codes from -32099 to -32000 to
+    /// servers.
     pub fn code(&self) -> i32 {
         match self {
             Self::Parameters(_) => Self::INVALID_PARAMETERS,
@@ -113,16 +114,16 @@ impl From<RequestError> for RpcError {
 #[serde(deny_unknown_fields)]
 struct NoParameters {}
 
-/// A call of a method.
+/// One call of an RPC method, with its parsed parameters.
 struct Call<P> {
     server: Arc<Context>,
-    /// The name of the node that it is about; `None`: the first one.
+    /// The name of the node that the call is about. `None` means the first node.
     node: Option<String>,
     parameters: P,
 }
 
 impl<P> Call<P> {
-    /// The current state of the node.
+    /// Returns the latest snapshot of the node that the call is about.
     fn node(&self) -> Result<Node, RpcError> {
         let snapshot = self.server.run.snapshot();
         self.find_node(&snapshot).cloned()
@@ -135,7 +136,8 @@ impl<P> Call<P> {
         }
     }
 
-    /// Access to a node on sockets.
+    /// Returns a client for the node that the call is about, which must run on sockets in this
+    /// process.
     fn client(&self) -> Result<NodeClient, RpcError> {
         let needs_sockets = "this method needs nodes on sockets in one process: start the cluster \
                              with --engine sockets, and without --processes";
@@ -146,7 +148,8 @@ impl<P> Call<P> {
         }
     }
 
-    /// Access to the state of a node, which may be simulated.
+    /// Returns a client for the node that the call is about, which must run in this process, but
+    /// may be simulated.
     fn any_client(&self) -> Result<NodeClient, RpcError> {
         let nodes = &self.server.nodes;
         if nodes.is_empty() {
@@ -166,23 +169,25 @@ impl<P> Call<P> {
     }
 }
 
-/// Collects methods and their descriptions.
+/// Collects the RPC methods and their OpenRPC descriptions.
 struct Registry {
     entries: SmallMap<&'static str, RegisteredMethod>,
     schemas: SchemaGenerator,
     methods: Vec<Value>,
 }
 
-/// A method, and what a call of it is checked against.
+/// An RPC method's handler, with the access level and the parameter names that calls are checked
+/// against.
 struct RegisteredMethod {
     access: Access,
-    /// The names of its parameters in order.
+    /// The names of the method's parameters, in positional order.
     names: Vec<String>,
-    /// `None` for those that need a WebSocket.
+    /// The method's handler, or `None` if the method needs a WebSocket.
     method: Option<Method>,
 }
 
-/// Runs a method. The arguments are the name of the node and the parameters.
+/// The handler of an RPC method. It takes the server's context, the name of the node and the
+/// parameters.
 type Method = Arc<dyn Fn(Arc<Context>, Option<String>, Value) -> MethodFuture + Send + Sync>;
 type MethodFuture = Pin<Box<dyn Future<Output = Result<Box<RawValue>, RpcError>> + Send>>;
 
@@ -215,8 +220,8 @@ impl Registry {
             .insert(name, RegisteredMethod { access, names, method: Some(Arc::new(method)) });
     }
 
-    /// The same for a method that calls [`Call::client`], which needs nodes on sockets in this
-    /// process.
+    /// Registers a method that calls [`Call::client`], and documents that it needs nodes on sockets
+    /// in this process.
     fn add_direct<P, R, F>(
         &mut self,
         name: &'static str,
@@ -232,8 +237,8 @@ impl Registry {
         self.mark_last(documentation::SOCKETS);
     }
 
-    /// The same for a method that calls [`Call::any_client`], which needs the nodes in this
-    /// process.
+    /// Registers a method that calls [`Call::any_client`], and documents that it needs the nodes in
+    /// this process.
     fn add_in_process<P, R, F>(
         &mut self,
         name: &'static str,
@@ -255,7 +260,8 @@ impl Registry {
         }
     }
 
-    /// For the last method, if nobody would want to call it without choosing the node.
+    /// Adds the `node` parameter to the example of the method that was registered last. This suits
+    /// methods that nobody would call without choosing a node.
     fn show_node_in_example(&mut self) {
         if let Some(node) =
             self.methods.last_mut().and_then(|method| method["params"].as_array_mut()?.last_mut())
@@ -338,7 +344,7 @@ impl Registry {
     }
 }
 
-/// The methods of a server.
+/// The RPC methods that a server offers, which it calls by name.
 pub struct Methods {
     server: Arc<Context>,
     entries: SmallMap<&'static str, RegisteredMethod>,
@@ -404,7 +410,7 @@ pub(crate) fn document() -> Value {
     methods().1
 }
 
-/// All methods, and the document that describes them.
+/// Registers all RPC methods, and returns them with the OpenRPC document that describes them.
 fn methods() -> (SmallMap<&'static str, RegisteredMethod>, Value) {
     let settings = SchemaSettings::draft07()
         .with(|settings| settings.definitions_path = "/components/schemas".into());
@@ -428,8 +434,8 @@ fn methods() -> (SmallMap<&'static str, RegisteredMethod>, Value) {
     (registry.entries, document)
 }
 
-/// The method that the user probably means: one that's spelled almost the same, or one that ends
-/// with the word.
+/// Returns the method that the user probably means: one whose name ends with `guess`, or one that's
+/// spelled almost the same.
 pub(crate) fn similar_method<'a>(guess: &str, names: &[&'a str]) -> Option<&'a str> {
     let completed = names
         .iter()

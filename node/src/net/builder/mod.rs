@@ -52,9 +52,9 @@ pub enum StartError {
     /// The address is in use or not available.
     #[error("cannot listen on {address}: {}", listen_advice(source))]
     Listen {
-        /// The address.
+        /// The address that the node tried to listen on.
         address: SocketAddr,
-        /// The system's error.
+        /// The operating system's reason for refusing the address.
         source: io::Error,
     },
     /// The store or the data directory cannot be used.
@@ -111,8 +111,8 @@ impl NodeBuilder {
         }
     }
 
-    /// Sets the configuration. What [`Self::bootstrap`] and [`Self::mine`] set applies in addition,
-    /// whatever the order of the calls.
+    /// Sets the node's configuration. The values of [`Self::bootstrap`] and [`Self::mine`] apply in
+    /// addition, whatever the order of the calls.
     pub fn config(mut self, config: Config) -> Self {
         let earlier = std::mem::replace(&mut self.config, config);
         self.config.bootstrap.extend(earlier.bootstrap);
@@ -125,13 +125,13 @@ impl NodeBuilder {
         Self { listen: Some(address.into()), ..self }
     }
 
-    /// Adds addresses to connect to first.
+    /// Adds bootstrap addresses, which the node connects to first.
     pub fn bootstrap(mut self, addresses: impl IntoIterator<Item = SocketAddr>) -> Self {
         self.config.bootstrap.extend(addresses);
         self
     }
 
-    /// Mines at this rate.
+    /// Makes the node mine, at this many hashes per second.
     pub fn mine(mut self, tries_per_second: u64) -> Self {
         self.config.mining = Some(Mining { tries_per_second });
         self
@@ -151,13 +151,13 @@ impl NodeBuilder {
         self
     }
 
-    /// Secures connections in this way.
+    /// Sets the transport, which decides how the node's connections are encrypted.
     pub fn transport(self, transport: Transport) -> Self {
         Self { transport, ..self }
     }
 
-    /// Lets pages from these origins, such as `https://class.example.org`, connect over a
-    /// WebSocket. Without them, only a page from the IP address that it connects to may.
+    /// Lets web pages from these origins, such as `https://class.example.org`, connect over a
+    /// WebSocket. By default, a page may only connect to the IP address that it was loaded from.
     pub fn trusted_origins(self, origins: Vec<String>) -> Self {
         Self { origins, ..self }
     }
@@ -168,8 +168,8 @@ impl NodeBuilder {
         self
     }
 
-    /// Keeps keys, chain and address book in this directory, which stays locked until the node has
-    /// stopped.
+    /// Stores the node's keys, chain and address book in this directory, which stays locked until
+    /// the node has stopped.
     pub fn data_directory(mut self, directory: DataDirectory) -> Self {
         self.storage.data_directory = Some(directory);
         self
@@ -240,10 +240,10 @@ impl NodeBuilder {
         self
     }
 
-    /// Starts the node in the current runtime. Returns once it listens.
+    /// Starts the node in the current tokio runtime, and returns once it is listening.
     ///
     /// # Errors
-    /// Nothing keeps running after an error.
+    /// [`StartError`] lists the reasons. Nothing keeps running after an error.
     pub fn spawn(self) -> impl Future<Output = Result<Node, StartError>> + Send {
         // Without this type, each program that uses the crate would compile the whole driver again,
         // with its own settings.

@@ -69,7 +69,7 @@ const STOP_TIMEOUT: Duration = SNAPSHOT_SHUTDOWN.saturating_add(Duration::from_s
 pub struct Node {
     pub(super) client: NodeClient,
     pub(super) address: Option<SocketAddr>,
-    /// The node runs as long as this exists.
+    /// Keeps the driver's request channel open. The node shuts down once this is dropped.
     pub(super) _requests: mpsc::UnboundedSender<Request>,
     pub(super) pause: Arc<PauseControl>,
     pub(super) links: Arc<LinkTable>,
@@ -77,8 +77,8 @@ pub struct Node {
     pub(super) task: JoinHandle<Result<(), StopError>>,
 }
 
-/// Sends commands and queries to a [`Node`], which does not keep it running. A node provides all
-/// methods of its client.
+/// A cloneable handle that sends commands and queries to a [`Node`], without keeping the node
+/// running. A `Node` dereferences to its client, so it has all of these methods too.
 #[derive(Clone, Debug)]
 pub struct NodeClient {
     id: NodeId,
@@ -86,7 +86,7 @@ pub struct NodeClient {
     publish_pace: Arc<PublishPace>,
 }
 
-/// Where the requests of a client go.
+/// The destination of a [`NodeClient`]'s requests: the driver's task, or a simulation.
 #[derive(Clone, Debug)]
 enum Target {
     Task(mpsc::WeakUnboundedSender<Request>),
@@ -126,7 +126,7 @@ pub enum MiningError {
     /// The node has stopped, or stopped before it answered.
     #[error("the node has stopped")]
     Stopped,
-    /// The blocks of this chain take time, not hashes.
+    /// The chain doesn't use proof of work, so hashing faster can't produce a block sooner.
     #[error("only a block with proof of work can be mined on request")]
     NoProofOfWork,
     /// The next block would be too far in the future to be valid.
@@ -147,14 +147,14 @@ pub enum MiningError {
 pub struct StopError(String);
 
 impl StopError {
-    /// Creates an error with this reason.
+    /// Creates an error that says why the node's last blocks weren't stored.
     pub fn new(reason: impl Into<String>) -> Self {
         Self(reason.into())
     }
 }
 
 impl Node {
-    /// Configures a node on this chain.
+    /// Returns a builder for a node on the chain that `spec` describes.
     pub fn builder(spec: impl Into<Arc<ChainSpec>>) -> NodeBuilder {
         NodeBuilder::new(spec.into())
     }
@@ -164,7 +164,8 @@ impl Node {
         self.address
     }
 
-    /// The messages on its connections, if it was built with [`NodeBuilder::capture`].
+    /// Returns the captured messages of the node's connections, if the node was built with
+    /// [`NodeBuilder::capture`].
     pub fn capture(&self) -> Option<&SharedCapture> {
         self.capture.as_ref()
     }
@@ -184,7 +185,8 @@ impl Node {
         self.links.set(peer, conditions);
     }
 
-    /// The same for all peers that have no conditions of their own.
+    /// Sets the default conditions of what this node sends, for all peers that have none of their
+    /// own.
     #[doc(hidden)]
     pub fn set_other_links(&self, conditions: LinkConditions) {
         self.links.set_general(conditions);
@@ -245,7 +247,7 @@ impl NodeClient {
         matches!(self.target, Target::Simulation(..))
     }
 
-    /// The node's id.
+    /// Returns the id by which peers know the node.
     pub fn id(&self) -> NodeId {
         self.id
     }
@@ -404,12 +406,12 @@ impl NodeClient {
         self.request(|reply| Request::Deliver(Box::new(delivery), reply)).await
     }
 
-    /// Sends a command without waiting. Does nothing if the node has stopped.
+    /// Sends a command to the node without waiting. Does nothing if the node has stopped.
     pub fn command(&self, command: Command) {
         self.send(Request::Command(command));
     }
 
-    /// Sends an order without waiting.
+    /// Sends an [`Order`] to the node without waiting for it to be handled.
     #[doc(hidden)]
     pub fn order(&self, order: Order) {
         self.send(Request::Order(order));

@@ -60,25 +60,25 @@ use trace::Tracer;
 /// Peers run a protocol with the same name, or ignore its messages.
 #[allow(unused_variables, reason = "the default methods do nothing")]
 pub trait Protocol: Send {
-    /// The name of the protocol, at most 256 bytes long. Messages of other names are not delivered
-    /// to it.
+    /// Returns the name of the protocol, at most 256 bytes long. The protocol only receives
+    /// messages that were sent under this name.
     fn name(&self) -> &'static str;
 
-    /// The node starts. It has no peers yet.
+    /// Called when the node starts, before it has any peers.
     fn on_start(&mut self, cx: &mut ProtocolContext<'_>) {}
 
-    /// The node has a new peer.
+    /// Called when the node has a new peer.
     fn on_peer_connected(&mut self, cx: &mut ProtocolContext<'_>, peer: NodeId) {}
 
-    /// A peer disconnected.
+    /// Called when a peer has disconnected.
     fn on_peer_disconnected(&mut self, cx: &mut ProtocolContext<'_>, peer: NodeId) {}
 
-    /// A peer, or this node itself, sent a message; see [`ProtocolContext::send`] and
-    /// [`ProtocolContext::send_datagram`].
+    /// Called when a peer, or this node itself, has sent the protocol a message; see
+    /// [`ProtocolContext::send`] and [`ProtocolContext::send_datagram`].
     fn on_message(&mut self, cx: &mut ProtocolContext<'_>, from: NodeId, kind: &str, data: &[u8]) {}
 
-    /// A node published a message; see [`ProtocolContext::publish`]. A message arrives once, unless
-    /// someone repeats it after minutes. Its origin is not authenticated.
+    /// Called when a published message arrives; see [`ProtocolContext::publish`]. Each message
+    /// arrives once, unless someone repeats it minutes later. Its origin is not authenticated.
     fn on_published(
         &mut self,
         cx: &mut ProtocolContext<'_>,
@@ -88,20 +88,22 @@ pub trait Protocol: Send {
     ) {
     }
 
-    /// A peer confirmed the message with this number, or `is_delivered` is false: no receipt
-    /// arrived within 9 s. The peer may still have received it. See [`ProtocolContext::deliver`].
+    /// Called with the outcome of [`ProtocolContext::deliver`] for the message with this number. If
+    /// `is_delivered` is false, no receipt arrived within 9 s, but the peer may still have received
+    /// the message.
     fn on_delivery(&mut self, cx: &mut ProtocolContext<'_>, number: u64, is_delivered: bool) {}
 
-    /// A timer fired; see [`ProtocolContext::set_timer`].
+    /// Called when a timer fires; see [`ProtocolContext::set_timer`].
     fn on_timer(&mut self, cx: &mut ProtocolContext<'_>, timer: u64) {}
 
-    /// The main chain has a new tip. It can be several blocks above the one before.
+    /// Called when the main chain has a new tip, which can be several blocks above the previous
+    /// one.
     fn on_tip(&mut self, cx: &mut ProtocolContext<'_>, id: BlockId, height: u64) {}
 
-    /// The main chain has switched to another branch. [`Protocol::on_tip`] follows.
+    /// Called when the main chain has switched to another branch. [`Protocol::on_tip`] follows.
     fn on_reorg(&mut self, cx: &mut ProtocolContext<'_>, reorg: ChainReorg) {}
 
-    /// A payment from or to this node's account has a new status.
+    /// Called when a payment from or to this node's account has a new status.
     fn on_payment(
         &mut self,
         cx: &mut ProtocolContext<'_>,
@@ -111,22 +113,24 @@ pub trait Protocol: Send {
     ) {
     }
 
-    /// A block has become final, and that is on disk; see [`ProtocolContext::finalize`]. After a
-    /// restart, this reports the stored one.
+    /// Called when a block has become final and that is stored on disk; see
+    /// [`ProtocolContext::finalize`]. After a restart, it is called with the stored final block.
     fn on_final(&mut self, cx: &mut ProtocolContext<'_>, id: BlockId, height: u64) {}
 
-    /// The node has built a block for [`ProtocolContext::request_block`]. It need not be on the
-    /// main chain.
+    /// Called when the node has built the block that [`ProtocolContext::request_block`] asked for.
+    /// The block need not be on the main chain.
     fn on_block_built(&mut self, cx: &mut ProtocolContext<'_>, id: BlockId, height: u64) {}
 
-    /// The node has refused to make a block final, to build on it, or to fetch it.
+    /// Called when the node has refused the protocol's request to finalize a block, to build on it,
+    /// or to fetch it.
     fn on_refused(&mut self, cx: &mut ProtocolContext<'_>, refusal: Refusal) {}
 
-    /// The node has validated the block of [`ProtocolContext::fetch_block`]. It need not be on the
-    /// main chain.
+    /// Called when the node has validated the block that [`ProtocolContext::fetch_block`] asked
+    /// for. The block need not be on the main chain.
     fn on_block_fetched(&mut self, cx: &mut ProtocolContext<'_>, id: BlockId, height: u64) {}
 
-    /// What the dashboard calls a timer that is about to fire, in place of its number.
+    /// Returns the name that the dashboard shows in place of the number of a timer that is about to
+    /// fire.
     fn timer_name(&self, timer: u64) -> Option<&str> {
         None
     }
@@ -136,12 +140,12 @@ pub trait Protocol: Send {
 #[derive(Clone, Default)]
 pub struct ProtocolFactories {
     list: Vec<Arc<dyn Fn() -> Box<dyn Protocol> + Send + Sync>>,
-    /// How many of the first ones are traced.
+    /// How many protocols at the start of the list have their messages traced.
     traced: usize,
 }
 
 impl ProtocolFactories {
-    /// Adds a protocol.
+    /// Adds a protocol, which `create` makes anew each time a node starts.
     #[must_use]
     pub fn with<P: Protocol + 'static>(
         mut self,
@@ -151,9 +155,9 @@ impl ProtocolFactories {
         self
     }
 
-    /// Has the nodes report each message of the protocols that were added so far, as
-    /// [`Event::ProtocolMessage`](super::Event::ProtocolMessage). That takes time, but does not
-    /// change what they do.
+    /// Makes nodes report each message of the protocols added so far as an
+    /// [`Event::ProtocolMessage`](crate::Event::ProtocolMessage). Tracing takes time, but doesn't
+    /// change what the protocols do.
     #[must_use]
     pub fn traced(self) -> Self {
         Self { traced: self.list.len(), ..self }
@@ -183,10 +187,12 @@ impl ProtocolFactories {
     }
 }
 
-/// What a [`Protocol`] can do.
+/// A [`Protocol`]'s access to its node. Through it, the protocol sends messages, sets timers,
+/// stores data and reads the chain.
 pub struct ProtocolContext<'a> {
     protocol: &'static str,
-    /// Position of the protocol, for its timers.
+    /// The protocol's position in the node's list of protocols, which identifies the owner of its
+    /// timers.
     index: usize,
     cx: &'a mut Context,
     peers: &'a mut Peers,
@@ -198,16 +204,16 @@ pub struct ProtocolContext<'a> {
     values: &'a mut BTreeMap<String, ProtocolValue>,
     stable: &'a mut StableStorage,
     own_messages: &'a mut Vec<OwnMessage>,
-    /// `None` if the protocol is not traced.
+    /// Records the protocol's messages for observers, or `None` if the protocol is not traced.
     tracer: Option<Tracer<'a>>,
 }
 
-/// The position of a protocol, and the kind and the data of a message that it has sent to its own
-/// node.
+/// A message that a protocol has sent to its own node: the protocol's position in the list, the
+/// message's kind, and its data.
 type OwnMessage = (usize, String, Bytes);
 
 impl ProtocolContext<'_> {
-    /// The current time.
+    /// Returns the node's current time, which is virtual in a simulation.
     pub fn now(&self) -> Time {
         self.cx.now
     }
@@ -222,18 +228,19 @@ impl ProtocolContext<'_> {
         self.relay.neighbors(self.peers).map(|(_, id)| id).collect()
     }
 
-    /// Whether the user gave the address of a peer, so that this node dialed it there. Others may
-    /// have found this node themselves.
+    /// Returns whether this node dialed the peer at an address that the user supplied. Any other
+    /// peer may have found this node by itself.
     pub fn is_given(&self, peer: &NodeId) -> bool {
         self.given_address(peer).is_some()
     }
 
-    /// The address at which [`Self::is_given`] is true.
+    /// Returns the user-supplied address at which this node dialed the peer, if [`Self::is_given`]
+    /// is true.
     pub fn given_address(&self, peer: &NodeId) -> Option<SocketAddr> {
         self.peers.values().filter(|known| known.id == *peer).find_map(|known| known.given)
     }
 
-    /// The host names that led to this address.
+    /// Returns the user-supplied host names through which this node reached the peer.
     pub fn given_hosts(&self, peer: &NodeId) -> impl Iterator<Item = &HostPeer> {
         self.peers.values().filter(|known| known.id == *peer).flat_map(|known| &known.given_hosts)
     }
@@ -248,14 +255,15 @@ impl ProtocolContext<'_> {
     /// [`MAX_DATA`](crate::wire::limits::MAX_DATA).
     ///
     /// While the connection lasts, these messages arrive once and in order. A bad link delays them.
-    /// If it is so slow that its [`Outbox`](super::Outbox) overflows, the oldest are lost;
-    /// [`Self::deliver`] notices that.
+    /// If the link is so slow that its [`Outbox`](crate::proto::Outbox) overflows, the oldest are
+    /// lost; [`Self::deliver`] notices that.
     pub fn send(&mut self, to: NodeId, kind: &str, data: impl Into<Bytes>) -> bool {
         self.send_with(to, kind, data.into(), false)
     }
 
-    /// The same, but the [conditions](crate::LinkConditions) of the link lose, duplicate and
-    /// reorder these messages, and a cut link drops them.
+    /// Sends an unreliable message to a peer. Unlike with [`Self::send`], the link's
+    /// [conditions](crate::LinkConditions) can lose, duplicate or reorder it, and a cut link drops
+    /// it.
     pub fn send_datagram(&mut self, to: NodeId, kind: &str, data: impl Into<Bytes>) -> bool {
         self.send_with(to, kind, data.into(), true)
     }
@@ -291,10 +299,12 @@ impl ProtocolContext<'_> {
         true
     }
 
-    /// Sends a message to a peer and waits for a receipt. Without one, it is sent again after 3 s,
-    /// up to three times in total, also over a new connection. The peer's protocol gets it at most
-    /// once. Returns its number for [`Protocol::on_delivery`], or `None` if the data is too long or
-    /// 1,024 messages wait for their receipts.
+    /// Sends a message to a peer and asks for a receipt. Without one, the message is sent again
+    /// after 3 s, up to three times in total, even over a new connection. The peer's protocol gets
+    /// it at most once.
+    ///
+    /// Returns the message's number for [`Protocol::on_delivery`], or `None` if the data is too
+    /// long or 1,024 messages are already waiting for receipts.
     pub fn deliver(&mut self, to: NodeId, kind: &str, data: impl Into<Bytes>) -> Option<u64> {
         let data = Some(data.into())
             .filter(|data| publish::fits(kind, data) && self.receipts.have_room())?;
@@ -342,15 +352,17 @@ pub(super) struct Protocols {
     list: Vec<Box<dyn Protocol>>,
     relay: PublishRelay,
     receipts: Receipts,
-    /// Those that they have [heard](ProtocolContext::heard).
+    /// The ids of the rumors that the protocols have [heard](ProtocolContext::heard).
     rumors: RecentIds,
-    /// What the node does for them when their methods have returned.
+    /// Commands that the protocols have issued, which the node executes once their callbacks have
+    /// returned.
     requests: Vec<Command>,
     values: BTreeMap<String, ProtocolValue>,
     stable: StableStorage,
     own_messages: Vec<OwnMessage>,
-    /// The positions of those that are traced, and the number of their last message.
+    /// The positions in `list` of the protocols whose messages are traced.
     traced: Vec<usize>,
+    /// The sequence number of the last traced message.
     last_traced: u64,
 }
 
@@ -360,7 +372,7 @@ impl Protocols {
         self.list.push(protocol);
     }
 
-    /// Calls a method of the protocols that match.
+    /// Invokes the callback `method` on each protocol for which `matches` returns true.
     fn call(
         &mut self,
         cx: &mut Context,
@@ -412,7 +424,8 @@ impl Protocols {
         self.call(cx, peers, ledger, |_, _| true, |protocol, cx| protocol.on_start(cx));
     }
 
-    /// A peer that supports custom protocols completed its handshake.
+    /// Tells the relay and the protocols that a peer which supports custom protocols has completed
+    /// its handshake.
     pub(super) fn on_new_peer(
         &mut self,
         cx: &mut Context,
@@ -432,7 +445,8 @@ impl Protocols {
         );
     }
 
-    /// A connection was closed. Can be called more than once.
+    /// Tells the relay and the protocols that a connection has closed. Calling it more than once is
+    /// harmless.
     pub(super) fn on_closed(
         &mut self,
         cx: &mut Context,
@@ -487,7 +501,8 @@ impl Protocols {
         }
     }
 
-    /// A receipt is missing.
+    /// Handles an overdue receipt: sends the message again, or reports that its delivery has
+    /// failed.
     pub(super) fn on_receipt_timer(
         &mut self,
         cx: &mut Context,
@@ -500,7 +515,7 @@ impl Protocols {
         }
     }
 
-    /// Tells whoever has sent a message what became of it.
+    /// Reports the outcome of a delivery to its sender, which is a protocol or the user.
     fn report_delivery(
         &mut self,
         cx: &mut Context,
@@ -524,7 +539,7 @@ impl Protocols {
         }
     }
 
-    /// The gossip of published messages.
+    /// Returns the gossip state of published messages.
     pub(super) fn gossip(&self) -> &Gossip {
         &self.relay.gossip
     }
@@ -547,7 +562,7 @@ impl Protocols {
         self.relay.deliver(cx, peers, deliveries);
     }
 
-    /// An outbox has dropped a message.
+    /// Tells the relay that a peer's outbox has dropped a message.
     pub(super) fn on_dropped(
         &mut self,
         cx: &mut Context,
@@ -558,8 +573,8 @@ impl Protocols {
         self.relay.on_dropped(cx, peers, to, message);
     }
 
-    /// Sends a message to a peer at the request of a user. `names` are those of the protocol and
-    /// the message.
+    /// Sends a message to a peer at the user's request. `names` holds the name of the protocol and
+    /// the kind of the message.
     pub(super) fn send(
         &self,
         cx: &mut Context,
@@ -582,7 +597,8 @@ impl Protocols {
         }
     }
 
-    /// The same with a receipt. [`Event::Delivery`] always follows.
+    /// Sends a message to a peer at the user's request, and asks for a receipt. An
+    /// [`Event::Delivery`] always follows.
     pub(super) fn deliver(
         &mut self,
         cx: &mut Context,
@@ -620,8 +636,8 @@ impl Protocols {
         }
     }
 
-    /// Whether a message for this protocol is delivered, and so confirmed. One without a protocol
-    /// is for the node itself.
+    /// Returns whether this node accepts, and so confirms, messages for the protocol `name`. A
+    /// message with an empty name is for the node itself.
     fn accepts(&self, name: &str) -> bool {
         name.is_empty() || self.list.iter().any(|protocol| protocol.name() == name)
     }

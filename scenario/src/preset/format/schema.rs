@@ -27,7 +27,7 @@ pub fn schema() -> &'static Value {
     &SCHEMA
 }
 
-/// The keyword for a default that is no plain value, in words.
+/// The schema keyword that describes a default in words, for a default that isn't a plain value.
 pub(crate) const DEFAULT_IN_WORDS: &str = "x-default";
 
 /// Moves the defaults in words to the end of the descriptions, because editors show only those.
@@ -41,11 +41,11 @@ fn mention_defaults(schema: &mut Value) {
     object.values_mut().for_each(mention_defaults);
 }
 
-/// The schema of the tables that presets share with single nodes. The meaning of each key and its
-/// default are still apart.
+/// Returns the schema of the tables that presets share with single nodes. Unlike in [`schema`],
+/// defaults aren't appended to the descriptions.
 ///
-/// Every start of the program needs it for its options, and deriving the schema of a whole preset
-/// would take most of that start.
+/// The program needs this for its options at every start, and deriving the schema of a whole preset
+/// would take most of the startup time.
 pub(crate) fn tuning_schema() -> &'static Value {
     static SCHEMA: LazyLock<Value> = LazyLock::new(derive::<Tuning>);
     &SCHEMA
@@ -59,7 +59,7 @@ fn derive<T: JsonSchema>() -> Value {
     schema
 }
 
-/// The part for the fault of an entry in the timeline.
+/// Returns the part of the preset schema that describes the `fault` of a timeline entry.
 pub(crate) fn fault_schema() -> &'static Value {
     &schema()["properties"]["timeline"]["items"]["oneOf"][0]["properties"]["fault"]
 }
@@ -136,7 +136,7 @@ fn simplify_table(schema: &mut Map<String, Value>) {
     }
 }
 
-/// The variants of a table, each with the keys that all of them share.
+/// Splits the schema of a table into its variants, and adds the keys that they share to each.
 fn variants(mut table: Map<String, Value>) -> Vec<Map<String, Value>> {
     let options = ["oneOf", "anyOf"].into_iter().find_map(|key| table.shift_remove(key));
     let Some(Value::Array(options)) = options else { return vec![table] };
@@ -162,7 +162,7 @@ fn variants(mut table: Map<String, Value>) -> Vec<Map<String, Value>> {
 pub(crate) struct Variant<'s>(pub &'s Value);
 
 impl<'s> Variant<'s> {
-    /// All variants of a table, of which most have only one.
+    /// Returns all variants of a table's schema. Most tables have only one.
     pub(crate) fn all(table: &'s Value) -> Vec<Self> {
         match table["oneOf"].as_array() {
             Some(variants) => variants.iter().map(Self).collect(),
@@ -203,12 +203,12 @@ pub(crate) fn keys<'s>(variants: &[Variant<'s>]) -> Vec<&'s str> {
     keys
 }
 
-/// Whether it is a table with any keys and values.
+/// Returns whether the schema describes a table that accepts any keys and values.
 pub(crate) fn is_free_table(schema: &Value) -> bool {
     schema["additionalProperties"] == true
 }
 
-/// The names that a value can have, if it is one of several.
+/// Returns the allowed names if the schema describes a choice between names.
 pub(crate) fn names(schema: &Value) -> Option<Vec<&str>> {
     let names =
         schema["enum"].as_array().map(|names| names.iter().filter_map(Value::as_str).collect());
