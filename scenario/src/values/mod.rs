@@ -7,6 +7,7 @@
 //! its file, and suggests the name with the smallest edit distance.
 
 pub(crate) mod decimal;
+mod descriptions;
 pub(crate) mod exact;
 pub mod format;
 mod link_change;
@@ -20,6 +21,8 @@ mod system_files;
 pub mod toml_errors;
 pub(crate) mod units;
 
+#[doc(hidden)]
+pub use descriptions::unwrap_descriptions;
 pub use format::format_duration;
 pub use link_change::LinkChange;
 pub use parse::{

@@ -37,6 +37,7 @@ use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::state::model::{Node, Snapshot};
 use rumormill_scenario::values::toml_errors::nearest;
+use rumormill_scenario::values::unwrap_descriptions;
 use schemars::generate::{SchemaGenerator, SchemaSettings};
 use schemars::{JsonSchema, Schema};
 use serde::de::DeserializeOwned;
@@ -303,12 +304,22 @@ impl Registry {
         for (name, mut schema) in properties {
             let text = schema.as_object_mut().and_then(|schema| schema.remove("description"));
             let required = required.contains(&Value::from(&*name));
-            parameters.push(json!({ "name": name, "description": text, "required": required, "schema": schema }));
+            parameters.push(json!({
+                "name": name,
+                "description": text,
+                "required": required,
+                "schema": schema,
+            }));
         }
         if name != "rpc.discover" {
             let text =
                 "Which node of a cluster, by its name, id or address. Defaults to the first.";
-            let node = json!({ "name": NODE, "description": text, "required": false, "schema": { "type": "string" } });
+            let node = json!({
+                "name": NODE,
+                "description": text,
+                "required": false,
+                "schema": { "type": "string" },
+            });
             parameters.insert(node_position, node);
             names.insert(node_position, NODE.to_owned());
         }
@@ -331,7 +342,7 @@ impl Registry {
     }
 
     fn document(&mut self) -> Value {
-        json!({
+        let mut document = json!({
             "openrpc": "1.3.2",
             "info": {
                 "title": "Rumormill",
@@ -340,7 +351,9 @@ impl Registry {
             },
             "methods": self.methods,
             "components": { "schemas": self.schemas.take_definitions(true) },
-        })
+        });
+        unwrap_descriptions(&mut document);
+        document
     }
 }
 

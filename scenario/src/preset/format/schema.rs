@@ -5,6 +5,7 @@
 use crate::preset::model::tuning::Tuning;
 use crate::preset::{DRAW_TABLE, Preset};
 use crate::values::units::Unit;
+use crate::values::unwrap_descriptions;
 use schemars::JsonSchema;
 use schemars::generate::SchemaSettings;
 use serde_json::{Map, Value, json};
@@ -17,7 +18,8 @@ pub fn schema() -> &'static Value {
         schema["title"] = json!("Rumormill preset");
         // No type has this table, because its keys depend on the rest of the file.
         schema["properties"][DRAW_TABLE] = json!({
-            "description": "Values that each seed draws from a list. The keys are paths, as for `--set`.",
+            "description":
+                "Values that each seed draws from a list. The keys are paths, as for `--set`.",
             "type": "object",
             "additionalProperties": true,
         });
@@ -55,6 +57,7 @@ fn derive<T: JsonSchema>() -> Value {
     let settings =
         SchemaSettings::draft2020_12().with(|settings| settings.inline_subschemas = true);
     let mut schema = settings.into_generator().into_root_schema_for::<T>().to_value();
+    unwrap_descriptions(&mut schema);
     simplify(&mut schema);
     schema
 }
