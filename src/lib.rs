@@ -1,8 +1,22 @@
-//! Rumormill: a peer-to-peer blockchain playground in a terminal.
+//! Rumormill: a peer-to-peer blockchain playground for the terminal.
 //!
-//! [`cli`] has the arguments and a thin file for each subcommand. Those that show a run do so in a
-//! [`session`], which connects the run with the dashboard, the log, a recording and the [`rpc`]
-//! server. A program with custom protocols calls [`cli::main_with`].
+//! This crate is the program. [`cli`] defines the arguments, and has a thin file for each
+//! subcommand. A subcommand that shows a run starts a [`session`], which connects the run to the
+//! dashboard, the log, a recording and the [`rpc`] server. To build your own program with custom
+//! protocols, call [`cli::main_with`].
+//!
+//! # Where things are
+//!
+//! The node and the dashboard are crates of their own:
+//!
+//! | To find | Crate | Folder in the repository |
+//! |---|---|---|
+//! | Networking | [`rumormill_node`] | `node/src/net` |
+//! | Gossip | [`rumormill_node`] | `node/src/proto/gossip`, `node/src/proto/relay` |
+//! | Sync | [`rumormill_node`] | `node/src/proto/sync` |
+//! | Mining | [`rumormill_node`] | `node/src/proto/miner.rs`, `node/src/net/miner.rs` |
+//! | The dashboard | [`rumormill_ui`] | `ui/src` |
+//! | Presets and faults | [`rumormill_scenario`] | `scenario/src/preset`, `scenario/src/run` |
 
 #![forbid(unsafe_code)]
 

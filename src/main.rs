@@ -1,52 +1,26 @@
-//! Parses the command line and calls the command.
+//! Rumormill: a peer-to-peer blockchain playground for the terminal.
+//!
+//! This file only calls `src/cli`, which parses the command line and runs the subcommand.
+//!
+//! # Where things are
+//!
+//! | To find | Look in |
+//! |---|---|
+//! | Networking | `node/src/net` for sockets, and `node/src/sim` for the simulated network |
+//! | Gossip | `node/src/proto/gossip`, and `node/src/proto/relay` for blocks and transactions |
+//! | Sync | `node/src/proto/sync` |
+//! | Mining | `node/src/proto/miner.rs` picks the block, and `node/src/net/miner.rs` hashes it |
+//! | The dashboard | `ui/src`, starting with `ui/src/app` |
+//! | Starting a node or a cluster | `src/session` |
+//! | Running a preset | `scenario/src/run` |
+//!
+//! `docs/internals/architecture.md` shows how they fit together.
 
 #![forbid(unsafe_code)]
 
 #[cfg(all(target_os = "linux", feature = "jemalloc"))]
-#[global_allocator]
-static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
+mod allocator;
 
 fn main() -> std::process::ExitCode {
     rumormill::cli::main()
-}
-
-#[cfg(all(test, target_os = "linux", feature = "jemalloc"))]
-mod tests {
-    use std::hint::black_box;
-    use std::time::{Duration, Instant};
-
-    /// Resident memory of this process in KiB.
-    fn resident() -> u64 {
-        let status = std::fs::read_to_string("/proc/self/status").unwrap();
-        let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:")).unwrap();
-        line.trim().trim_end_matches(" kB").parse().unwrap()
-    }
-
-    /// The sizes are those of unread answers with 2,000 headers.
-    #[test]
-    fn freed_memory_is_returned_to_the_system() {
-        const FRAME: usize = 334_000;
-        const FRAMES: usize = 500;
-        let before = resident();
-        let mut kept = Vec::new();
-        for _ in 0..2 {
-            let mut frames = Vec::new();
-            for _ in 0..FRAMES {
-                frames.push(black_box(vec![1_u8; FRAME]));
-                // Small allocations between the frames keep glibc from returning them.
-                kept.push(black_box(vec![1_u8; 64]));
-            }
-        }
-        let most = before + (FRAME * FRAMES / 10 / 1024) as u64;
-        let began = Instant::now();
-        while resident() > most {
-            assert!(
-                began.elapsed() < Duration::from_secs(60),
-                "{} KiB instead of {before}",
-                resident()
-            );
-            std::thread::sleep(Duration::from_millis(100));
-        }
-        assert_eq!(kept.len(), 2 * FRAMES);
-    }
 }

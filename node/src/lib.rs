@@ -1,7 +1,8 @@
 //! A peer-to-peer blockchain node as a library.
 //!
-//! A node connects to peers, synchronizes a chain of blocks, mines, and relays transactions. Its
-//! core is a deterministic state machine without I/O, which runs over TCP or in a simulation.
+//! A node connects to peers, syncs a chain of blocks, mines, and spreads transactions and messages
+//! by gossip. Its core is a deterministic state machine without I/O, which runs over TCP or in a
+//! simulation.
 //!
 //! # Example
 //!
@@ -14,6 +15,17 @@
 //!
 //! `examples/payment.rs` has two nodes that pay each other, and `examples/simulation.rs` a hundred simulated ones. To test your own
 //! [`Protocol`] under faults, see `ProtocolTest` in the crate `rumormill-scenario`.
+//!
+//! # Where things are
+//!
+//! | To find | Folder in the repository |
+//! |---|---|
+//! | Networking | `node/src/net` has the sockets, and `node/src/wire` the messages |
+//! | Peers and reputation | `node/src/proto/peers`, and `node/src/proto/discovery` to find them |
+//! | Gossip | `node/src/proto/gossip`, and `node/src/proto/relay` for blocks and transactions |
+//! | Sync | `node/src/proto/sync` |
+//! | Mining | `node/src/proto/miner.rs` picks the block, and `node/src/net/miner.rs` hashes it |
+//! | The dashboard | `ui/src`, which is the crate `rumormill-ui` |
 //!
 //! # Drivers
 //!
@@ -33,16 +45,16 @@
 //!
 //! # Modules
 //!
-//! What most programs need is at the root. The modules contain the rest:
+//! The types that most programs need are re-exported at the root. The modules contain the rest:
 //!
 //! | Module | Content |
 //! |---|---|
 //! | [`chain`] | blocks, transactions, validation, fork choice, mempool |
 //! | [`wire`] | messages and their encoding |
-//! | [`proto`] | the state machine: peers, discovery, relay, synchronization |
+//! | [`proto`] | the state machine: peers, discovery, gossip, sync, mining |
 //! | [`capture`] | the first and the latest messages of each connection |
 //! | [`link`] | link conditions: latency, loss, bandwidth |
-//! | `net` | the TCP driver |
+//! | `net` | networking: the TCP driver |
 //! | [`sim`] | the simulation |
 //! | [`store`] | stores for blocks, keys and addresses |
 //!
@@ -57,6 +69,7 @@ mod compat;
 pub mod link;
 #[cfg(feature = "tcp")]
 #[allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "does I/O")]
+#[doc(alias = "networking")]
 pub mod net;
 /// The part of the TCP driver that a node in a web page uses: the handshake and the encryption.
 #[cfg(all(feature = "browser", not(feature = "tcp")))]
@@ -65,6 +78,7 @@ pub mod net {
     pub mod limits;
     pub mod secure;
 }
+#[doc(alias("gossip", "sync", "mining"))]
 pub mod proto;
 #[doc(hidden)] // For the other crates of Rumormill.
 pub mod shared_sort;

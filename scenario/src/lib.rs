@@ -1,5 +1,9 @@
 //! Runs a preset against a network of nodes, and follows what happens.
 //!
+//! The nodes come from [`rumormill_node`], which has the networking (`node/src/net`), gossip
+//! (`node/src/proto/gossip`), sync (`node/src/proto/sync`) and mining (`node/src/proto/miner.rs`).
+//! The dashboard (`ui/src`) draws the snapshots that this crate's [`state`] produces.
+//!
 //! # Run a preset
 //!
 //! ```
@@ -53,7 +57,7 @@
 //!         }
 //!     }
 //!
-//!     fn on_message(&mut self, cx: &mut ProtocolContext<'_>, _from: NodeId, _kind: &str, data: &[u8]) {
+//!     fn on_message(&mut self, cx: &mut ProtocolContext<'_>, _: NodeId, _: &str, data: &[u8]) {
 //!         cx.agree("the number", &String::from_utf8_lossy(data));
 //!     }
 //! }
@@ -71,16 +75,16 @@
 //!
 //! # Modules
 //!
-//! Each module uses only those above it in this table. What a program needs to run a preset is also
-//! at the root.
+//! Each module uses only those above it in this table. The types that a program needs to run a
+//! preset are re-exported at the root.
 //!
 //! | Module | Contents |
 //! |---|---|
 //! | [`limits`] | the limits of presets and runs |
-//! | [`values`] | durations, sizes, shares and selections of nodes, as people write and read them |
+//! | [`values`] | durations, sizes, shares and selections of nodes, as people write them |
 //! | `catalogue` | the name, unit and formula of each measure |
 //! | [`topology`] | generated networks, and those in CSV, GraphML and GML |
-//! | [`preset`] | the file format with its reader and writer: settings, faults, the timeline, expectations |
+//! | [`preset`] | the file format with its reader and writer: settings, faults, expectations |
 //! | [`state`] | the state of a run, its problems, and its log lines |
 //! | [`measure`] | measurements, statistics, and the expectation checker |
 //! | [`run`] | the runner, the fault scheduler, adversaries and backends |

@@ -3,6 +3,9 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+/// The folders with the sources of the crates.
+const SOURCES: [&str; 5] = ["src", "node/src", "scenario/src", "ui/src", "web/src"];
+
 fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
 }
@@ -32,10 +35,7 @@ fn production_code(path: &Path) -> String {
 
 #[test]
 fn modules_have_one_style_and_folders_say_what_they_do() {
-    for path in ["src", "node/src", "scenario/src", "ui/src", "web/src"]
-        .iter()
-        .flat_map(|source| rust_files(&root().join(source)))
-    {
+    for path in SOURCES.iter().flat_map(|source| rust_files(&root().join(source))) {
         let (name, text) = (path.display(), fs::read_to_string(&path).unwrap());
         assert!(!text.contains("#[path"), "{name} has a path attribute");
         assert!(
@@ -90,7 +90,7 @@ fn folders_use_only_those_below_them() {
         for path in rust_files(&source) {
             let inside = path.strip_prefix(&source).unwrap();
             let folder = inside.iter().next().unwrap().to_str().unwrap().trim_end_matches(".rs");
-            if matches!(folder, "lib" | "main" | "compat") {
+            if matches!(folder, "lib" | "main" | "allocator" | "compat") {
                 continue;
             }
             let own = layer(folder)
@@ -338,4 +338,26 @@ fn dependencies_without_reason(manifest: &str) -> Vec<&str> {
         previous = line;
     }
     found
+}
+
+#[test]
+fn signposts_name_each_topic_and_point_at_existing_paths() {
+    const FOLDERS: [&str; 6] = ["src/", "node/", "scenario/", "ui/", "web/", "docs/"];
+
+    let libraries = SOURCES.map(|source| format!("{source}/lib.rs"));
+    for file in libraries.iter().map(String::as_str).chain(["src/main.rs"]) {
+        let text = fs::read_to_string(root().join(file)).unwrap();
+        let header: String = text.lines().filter_map(|line| line.strip_prefix("//!")).collect();
+
+        for topic in ["networking", "gossip", "sync", "mining", "dashboard"] {
+            assert!(header.to_lowercase().contains(topic), "{file} doesn't mention {topic}");
+        }
+
+        let is_path = |text: &&str| FOLDERS.iter().any(|folder| text.starts_with(folder));
+        let paths: Vec<&str> = header.split('`').filter(is_path).collect();
+        assert!(!paths.is_empty(), "{file} points nowhere");
+        for path in paths {
+            assert!(root().join(path).exists(), "{file} points at {path}, which doesn't exist");
+        }
+    }
 }

@@ -17,19 +17,24 @@
 //! assert!(text.contains("alice"));
 //! ```
 //!
-//! Clusters, single nodes and replays share it. Without the feature `terminal` it does no I/O, and
-//! runs in a browser too.
+//! Clusters, single nodes and replays all use this dashboard. Without the feature `terminal` it
+//! does no I/O, and runs in a browser too.
+//!
+//! The dashboard only shows what nodes report. Their networking (`node/src/net`), gossip
+//! (`node/src/proto/gossip`), sync (`node/src/proto/sync`) and mining (`node/src/proto/miner.rs`)
+//! are in the crate `rumormill-node`.
 //!
 //! | Module | Contents |
 //! |---|---|
 //! | `style` | colors and symbols |
-//! | `view_id`, `keys` | the names of the views; the table of key bindings, which drives the dispatch, the footer, the menu and the help |
+//! | `view_id` | the names of the views |
+//! | `keys` | the key bindings, which drive the dispatch, the footer, the menu and the help |
 //! | `canvas` | areas of the screen, and text in them |
-//! | `state` | the snapshot, the stack of screens and the selection, and what panels need to draw |
+//! | `state` | the snapshot, the stack of screens, the selection, and data for the panels |
 //! | `widgets` | frames, tables, lists and charts |
 //! | `input` | the command line and pop-ups |
 //! | `panels`, `views` | the parts of the views, and the views |
-//! | `stage` | what a demo or a lesson shows in place of the views, with its state and its keys |
+//! | `stage` | what a demo or a lesson shows in place of the views, with its state and keys |
 //! | `picker` | the list of presets and lessons, from which the user starts another run |
 //! | `app` | the dashboard itself: snapshots and inputs in, frames and commands out |
 //! | [`terminal`] | runs the dashboard on a terminal and restores it at the end |
@@ -69,7 +74,7 @@ pub use style::theme::ThemeName;
 #[cfg(feature = "terminal")]
 pub use terminal::{restore_terminal, resume, run, show, terminal_columns};
 
-/// The names of the views, which stories can open.
+/// Returns the lowercase names by which a preset's story can open the dashboard's views.
 pub fn view_names() -> impl Iterator<Item = String> + Clone {
     view_id::ViewId::ALL.iter().map(|view| view.name().to_lowercase())
 }

@@ -1,8 +1,13 @@
 //! The playground in a browser page: runs a preset or plays a recording, and draws the dashboard
 //! into cells.
 //!
-//! The page calls it in a worker: [`Playground::turn`] again and again, [`Playground::draw`] for
-//! each picture, and one function for each kind of input.
+//! The page runs a [`Playground`] in a web worker. It calls [`Playground::turn`] in a loop,
+//! [`Playground::draw`] for each frame, and one method for each kind of input.
+//!
+//! This crate only connects the page to the others. The dashboard is in `ui/src`. Gossip
+//! (`node/src/proto/gossip`), sync (`node/src/proto/sync`) and mining (`node/src/proto/miner.rs`)
+//! are the node's, and networking is simulated (`node/src/sim`), except for the WebSocket in
+//! `web/src/connection.rs`.
 
 #![forbid(unsafe_code)]
 
