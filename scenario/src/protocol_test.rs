@@ -11,7 +11,35 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 /// A run fails if the protocol violates an [`agree`](rumormill_node::ProtocolContext::agree), calls
 /// [`fail`](rumormill_node::ProtocolContext::fail) or panics, or if it misses an expectation of the
 /// preset. The runs are those of `rumormill cluster --seed`, so a failure can be watched and shrunk
-/// there. The [first page](crate#test-a-protocol) has an example.
+/// there.
+///
+/// # Example
+///
+/// Every node must decide on the same leader, whatever faults it suffers:
+///
+/// ```
+/// use rumormill_node::{Protocol, ProtocolContext};
+/// use rumormill_scenario::ProtocolTest;
+///
+/// struct LowestIdLeads;
+///
+/// impl Protocol for LowestIdLeads {
+///     fn name(&self) -> &'static str {
+///         "lowest-id-leads"
+///     }
+///
+///     fn on_start(&mut self, cx: &mut ProtocolContext<'_>) {
+///         let leader = cx.members().iter().min().unwrap().to_string();
+///         cx.agree("the leader", &leader);
+///     }
+/// }
+///
+/// // Panics if two nodes name different leaders with either seed.
+/// ProtocolTest::new(|| LowestIdLeads).set("nodes.count=3").run(1..=2);
+/// ```
+///
+/// The [crate's front page](crate#test-a-protocol) shows a protocol that sends messages, and what
+/// a failure looks like.
 #[derive(Clone)]
 #[must_use = "nothing is tested before `run` is called"]
 pub struct ProtocolTest {

@@ -67,12 +67,43 @@ use world::{PORT, World};
 /// counts, which a new version number alone must not change.
 const AGENT: &str = "rumormill/0.1.0";
 
-/// A network of nodes in virtual time.
+/// A simulated network of nodes, which runs in virtual time. The same seed always gives the same
+/// run.
 ///
-/// It judges nothing: a protocol's [`agree`](crate::ProtocolContext::agree) and
-/// [`fail`](crate::ProtocolContext::fail) are only events here, so a violation goes unnoticed. To
-/// test a protocol, use `ProtocolTest` from the crate `rumormill-scenario`, whose first page has an
-/// example. It injects faults, and fails the test with the seed.
+/// # Example
+///
+/// Alice mines for ten seconds of virtual time, and Bob follows her chain:
+///
+/// ```
+/// use rumormill_node::proto::Mining;
+/// use rumormill_node::store::MemoryStore;
+/// use rumormill_node::{ChainSpec, Config, KeyPair, Simulation};
+/// use std::time::Duration;
+///
+/// // A block takes a second on average, at 50 hashes per second.
+/// let spec = ChainSpec::lab().with_miners(1_000, 50);
+/// let seed = 1;
+/// let mut simulation = Simulation::new(spec.into(), seed);
+///
+/// let miner = Config { mining: Some(Mining { tries_per_second: 50 }), ..Config::default() };
+/// let alice = simulation.add(miner, KeyPair::from_seed([1; 32]), Box::new(MemoryStore::new()))?;
+///
+/// let follower = Config { bootstrap: vec![Simulation::address(alice)], ..Config::default() };
+/// let bob = simulation.add(follower, KeyPair::from_seed([2; 32]), Box::new(MemoryStore::new()))?;
+///
+/// simulation.run_for(Duration::from_secs(10));
+///
+/// assert!(simulation.node(bob).unwrap().ledger().tip().height > 0);
+/// assert!(simulation.agrees());
+/// # Ok::<(), rumormill_node::store::StoreError>(())
+/// ```
+///
+/// # Testing protocols
+///
+/// A simulation checks nothing by itself. A protocol's [`agree`](crate::ProtocolContext::agree) and
+/// [`fail`](crate::ProtocolContext::fail) only emit events here, so a violation goes unnoticed. To
+/// test a protocol, use `ProtocolTest` from the crate `rumormill-scenario`, which injects faults
+/// and reports the seed that fails.
 pub struct Simulation {
     now: Time,
     started: Time,
@@ -263,7 +294,8 @@ impl Simulation {
         (self.now, self.started) = (now, now);
     }
 
-    /// Sets how a node misbehaves from its next start on. `None` makes it honest.
+    /// Sets the wrapper around a node's state machine from its next start on, which can add
+    /// protocols or make the node misbehave. `None` gives a plain, honest node.
     pub fn set_behavior(&mut self, index: usize, wrap: Option<BehaviorWrapper>) {
         if let Some(host) = self.hosts.get_mut(index) {
             host.wrap = wrap;

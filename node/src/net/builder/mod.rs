@@ -26,6 +26,32 @@ use std::sync::Arc;
 ///
 /// By default, a node has a new random key, keeps its chain in memory, does not listen, and does
 /// not mine.
+///
+/// # Example
+///
+/// A node with a fixed identity, which accepts connections on any free port:
+///
+/// ```
+/// # #[tokio::main(flavor = "current_thread")]
+/// # async fn main() -> Result<(), Box<dyn std::error::Error>> {
+/// use rumormill_node::{ChainSpec, KeyPair, Node};
+///
+/// let keys = KeyPair::from_seed([7; 32]);
+/// let id = keys.node_id();
+///
+/// let node = Node::builder(ChainSpec::lab())
+///     .keys(keys)
+///     .listen(([127, 0, 0, 1], 0))
+///     .spawn()
+///     .await?;
+///
+/// assert_eq!(node.id(), id);
+/// assert_ne!(node.address().unwrap().port(), 0);
+///
+/// node.stop().await?;
+/// # Ok(())
+/// # }
+/// ```
 #[must_use = "a node starts with `spawn`"]
 pub struct NodeBuilder {
     spec: Arc<ChainSpec>,

@@ -44,16 +44,18 @@ const STOP_TIMEOUT: Duration = SNAPSHOT_SHUTDOWN.saturating_add(Duration::from_s
 /// Dropping the handle shuts the node down in the background, as long as the runtime lives. Use
 /// [`Node::stop`] to wait until everything is stored.
 ///
+/// # Example
+///
+/// Alice mines a block, and Bob syncs it from her:
+///
 /// ```
 /// # #[tokio::main(flavor = "current_thread")]
 /// # async fn main() -> Result<(), Box<dyn std::error::Error>> {
-/// use rumormill_node::Node;
-/// use rumormill_node::chain::ChainSpec;
+/// use rumormill_node::{ChainSpec, Node};
 ///
 /// let alice = Node::builder(ChainSpec::lab()).listen(([127, 0, 0, 1], 0)).spawn().await?;
 /// let block = alice.mine_block().await?;
 ///
-/// // Bob connects to Alice, and downloads her block.
 /// let bob = Node::builder(ChainSpec::lab()).bootstrap(alice.address()).spawn().await?;
 /// let mut events = bob.events();
 /// while bob.tip().await?.height == 0 {

@@ -51,13 +51,60 @@ use std::sync::Arc;
 use std::time::Duration;
 use trace::Tracer;
 
-/// A protocol of a user, as a state machine.
+/// A custom protocol: your own state machine, which runs inside a node and talks to its peers.
 ///
 /// The node calls the methods one at a time, and waits for them, so they must be fast. A protocol
 /// that uses only the time and the randomness of its context behaves the same in every simulation
 /// with the same seed.
 ///
-/// Peers run a protocol with the same name, or ignore its messages.
+/// A peer that runs no protocol with the same name ignores this one's messages.
+///
+/// # Example
+///
+/// Two simulated nodes greet each other. To run the same protocol over TCP, pass it to
+/// `NodeBuilder::protocol`.
+///
+/// ```
+/// use rumormill_node::proto::ProtocolFactories;
+/// use rumormill_node::store::MemoryStore;
+/// use rumormill_node::{ChainSpec, Config, KeyPair, NodeId, Protocol, ProtocolContext, Simulation};
+/// use std::sync::mpsc;
+/// use std::time::Duration;
+///
+/// struct Greeter {
+///     heard: mpsc::Sender<Vec<u8>>,
+/// }
+///
+/// impl Protocol for Greeter {
+///     fn name(&self) -> &'static str {
+///         "greeter"
+///     }
+///
+///     fn on_peer_connected(&mut self, cx: &mut ProtocolContext<'_>, peer: NodeId) {
+///         cx.send(peer, "greeting", "hello");
+///     }
+///
+///     fn on_message(&mut self, _: &mut ProtocolContext<'_>, _: NodeId, _: &str, data: &[u8]) {
+///         self.heard.send(data.to_vec()).unwrap();
+///     }
+/// }
+///
+/// let (heard, greetings) = mpsc::channel();
+/// let protocols = ProtocolFactories::default().with(move || Greeter { heard: heard.clone() });
+///
+/// let mut simulation = Simulation::new(ChainSpec::lab().into(), 1);
+/// for (key, bootstrap) in [(1, vec![]), (2, vec![Simulation::address(0)])] {
+///     let config = Config { bootstrap, ..Config::default() };
+///     let keys = KeyPair::from_seed([key; 32]);
+///     let node = simulation.add_stopped(config, keys, Box::new(MemoryStore::new()));
+///     simulation.set_behavior(node, protocols.behavior(None));
+///     simulation.restart(node)?;
+/// }
+/// simulation.run_for(Duration::from_secs(1));
+///
+/// assert_eq!(greetings.try_iter().collect::<Vec<_>>(), [b"hello", b"hello"]);
+/// # Ok::<(), rumormill_node::store::StoreError>(())
+/// ```
 #[allow(unused_variables, reason = "the default methods do nothing")]
 pub trait Protocol: Send {
     /// Returns the name of the protocol, at most 256 bytes long. The protocol only receives
