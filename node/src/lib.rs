@@ -13,8 +13,9 @@
 #![cfg_attr(not(feature = "tcp"), doc = "// Needs the feature `tcp`.")]
 //! ```
 //!
-//! `examples/payment.rs` has two nodes that pay each other, and `examples/simulation.rs` a hundred simulated ones. To test your own
-//! [`Protocol`] under faults, see `ProtocolTest` in the crate `rumormill-scenario`.
+//! `examples/payment.rs` has two nodes that pay each other, and `examples/simulation.rs` a hundred
+//! simulated ones. To test your own [`Protocol`] under faults, see `ProtocolTest` in the crate
+//! `rumormill-scenario`.
 //!
 //! # Where things are
 //!
@@ -29,15 +30,18 @@
 //!
 //! # Drivers
 //!
-//! [`proto::State`] takes an input and the current time, and returns outputs. It owns no socket, clock, thread or file. A driver
-//! delivers the inputs and executes the outputs:
+//! [`proto::State`] takes an input and the current time, and returns outputs. It owns no socket,
+//! clock, thread or file. A driver delivers the inputs and executes the outputs:
 //!
-//! - `net` runs a node over TCP, with encryption, files and the real clock. Its `Node` is the handle to a running node.
-//! - [`sim`] runs many nodes in virtual time. The same seed produces the same trace, byte for byte, on any number of threads.
+//! - `net` runs a node over TCP, with encryption, files and the real clock. Its `Node` is the
+//!   handle to a running node.
+//! - [`sim`] runs many nodes in virtual time. The same seed produces the same trace, byte for byte,
+//!   on any number of threads.
 //!
 //! # Features
 //!
-//! - `tcp`: the TCP driver and the database. Without it, the crate does no I/O and compiles to WebAssembly.
+//! - `tcp`: the TCP driver and the database. Without it, the crate does no I/O and compiles to
+//!   WebAssembly.
 //! - `tls`: `tcp` with [`Transport::Tls`](net::Transport::Tls).
 //! - `quic`: `tls` with [`Transport::Quic`](net::Transport::Quic).
 //! - `net` (default): all of the above.
@@ -58,7 +62,8 @@
 //! | [`sim`] | the simulation |
 //! | [`store`] | stores for blocks, keys and addresses |
 //!
-//! Items that this documentation hides are for Rumormill's own crates, and may change in any version.
+//! Items that this documentation hides are for Rumormill's own crates, and may change in any
+//! version.
 
 #![forbid(unsafe_code)]
 #![warn(missing_docs)]
