@@ -34,9 +34,9 @@ use std::time::Duration;
 use wasm_bindgen::prelude::wasm_bindgen;
 use web_time::Instant;
 
-/// Time between two states that the dashboard shows.
+/// The interval between the snapshots that the dashboard shows.
 const SNAPSHOT_INTERVAL: Duration = Duration::from_millis(250);
-/// How long a replay may wait before it goes on.
+/// How long the page waits before it advances an idle replay again.
 const REPLAY_WAIT: Duration = Duration::from_millis(20);
 
 enum Source {
@@ -50,13 +50,14 @@ enum Source {
 pub struct Playground {
     source: Source,
     app: App,
-    /// The latest state.
+    /// The latest snapshot of the run.
     snapshot: RunSnapshot,
     picture: Picture,
-    /// When time passed last, and when the last state was shown.
+    /// When [`Playground::turn`] last advanced the run.
     turned: Instant,
+    /// When the dashboard last got a new snapshot.
     shown: Instant,
-    /// Something has changed on the screen.
+    /// Whether the screen has changed since it was last drawn.
     needs_drawing: bool,
 }
 
@@ -67,7 +68,7 @@ impl Playground {
     /// which the run pauses.
     ///
     /// # Errors
-    /// What is wrong with the preset or the settings.
+    /// Fails with a message that says what is wrong with the preset or the settings.
     pub fn simulate(
         name: &str,
         text: &str,
@@ -84,7 +85,7 @@ impl Playground {
     /// Starts the first run of a lesson. `tried` are changes of its second run, as `KEY=VALUE`.
     ///
     /// # Errors
-    /// What is wrong with the number or the changes.
+    /// Fails if the lesson's number or one of the changes is invalid.
     pub fn lesson(number: usize, tried: Vec<String>, theme: &str) -> Result<Self, String> {
         Ok(Self::new(Source::Run(Box::new(Run::start_lesson(number, &tried)?)), theme))
     }
@@ -111,16 +112,16 @@ impl Playground {
     /// `192.168.1.5:8080` or `class.example.org:8080`.
     ///
     /// # Errors
-    /// What is wrong with the seed or the address.
+    /// Fails if the seed or the address is invalid.
     pub fn join(name: &str, seed: &[u8], address: &str, theme: &str) -> Result<Self, String> {
         let seed = seed.try_into().map_err(|_| "a secret key has 32 bytes".to_owned())?;
         Ok(Self::new(Source::Member(Box::new(Member::start(name, seed, address)?)), theme))
     }
 
-    /// The WebSocket to the node outside is open, or has closed.
+    /// Tells the page's node that its WebSocket to the remote node has opened or closed.
     ///
     /// # Errors
-    /// The browser provides no randomness.
+    /// Fails if the browser provides no randomness.
     pub fn set_connected(&mut self, connected: bool) -> Result<(), String> {
         match &mut self.source {
             Source::Member(member) if connected => return member.connect(),
@@ -130,20 +131,21 @@ impl Playground {
         Ok(())
     }
 
-    /// Whether the node uses the WebSocket. Otherwise it must be closed.
+    /// Returns whether the page's node is using the WebSocket. If it isn't, the page must close the
+    /// socket.
     pub fn is_connected(&self) -> bool {
         matches!(&self.source, Source::Member(member) if member.is_connected())
     }
 
-    /// Bytes arrived over the WebSocket.
+    /// Passes bytes that have arrived over the WebSocket to the page's node.
     ///
     /// # Errors
-    /// They are not from a node. The WebSocket must be closed.
+    /// Fails if the bytes don't come from a node. The page must then close the WebSocket.
     pub fn receive(&mut self, bytes: &[u8]) -> Result<(), String> {
         if let Source::Member(member) = &mut self.source { member.receive(bytes) } else { Ok(()) }
     }
 
-    /// What the WebSocket has to send.
+    /// Takes the bytes that the page must send over the WebSocket.
     pub fn written(&mut self) -> Vec<u8> {
         if let Source::Member(member) = &mut self.source {
             member.take_written()
@@ -175,10 +177,11 @@ impl Playground {
         playground
     }
 
-    /// Lets time pass for a moment. Returns after how many milliseconds to call it again.
+    /// Advances the run by a short step. Returns how many milliseconds to wait before the next
+    /// call.
     ///
     /// # Errors
-    /// If the rest of a recording cannot be read.
+    /// Fails if the rest of a recording cannot be read.
     pub fn turn(&mut self) -> Result<f64, String> {
         let now = Instant::now();
         let passed = now - std::mem::replace(&mut self.turned, now);
@@ -240,7 +243,7 @@ impl Playground {
         self.picture.draw(|area, buffer| self.app.draw(area, buffer))
     }
 
-    /// The symbols of these cells, one a line.
+    /// Returns the symbols of the cells that the last [`Playground::draw`] changed, one per line.
     pub fn symbols(&mut self) -> String {
         std::mem::take(&mut self.picture.symbols)
     }
@@ -250,18 +253,19 @@ impl Playground {
         self.app.text(&self.picture.shown)
     }
 
-    /// What screen readers announce; empty if there is nothing new.
+    /// Returns the text that a screen reader should announce, which is empty if there is nothing
+    /// new.
     pub fn news(&mut self, after_key: bool) -> String {
         self.app.announcement(&self.picture.shown, after_key)
     }
 
-    /// A key as browsers name it: a character, or `ArrowUp`. Returns whether the user wants to
-    /// leave the run.
+    /// Handles a key press. `name` is the browser's name for the key, such as `a` or `ArrowUp`.
+    /// Returns whether the user wants to leave the run.
     pub fn key(&mut self, name: &str) -> bool {
         key_code(name).is_some_and(|code| self.handle(&Input::Key(Key { code, control: false })))
     }
 
-    /// Returns whether the user wants to leave the run.
+    /// Handles a mouse click on a cell. Returns whether the user wants to leave the run.
     pub fn click(&mut self, column: u16, row: u16) -> bool {
         self.handle(&Input::Click { column, row })
     }
@@ -275,7 +279,8 @@ impl Playground {
         self.respond(&Gesture::Action(action.to_owned()));
     }
 
-    /// Runs a text as the command line does. Returns whether the user wants to leave the run.
+    /// Runs `text` as if it had been typed on the dashboard's command line. Returns whether the
+    /// user wants to leave the run.
     pub fn command(&mut self, text: &str) -> bool {
         self.respond(&Gesture::Command(text.to_owned()))
     }
@@ -288,18 +293,21 @@ impl Playground {
         self.handle(&Input::Paste(text.to_owned()));
     }
 
-    /// Returns whether the user wants to leave the run.
+    /// Passes a key, click or paste to the dashboard. Returns whether the user wants to leave the
+    /// run.
     fn handle(&mut self, input: &Input) -> bool {
         self.respond(&input.clone().into())
     }
 
-    /// Passes something on to the dashboard. Returns whether the user wants to leave the run.
+    /// Passes a gesture to the dashboard, and executes the command that results. Returns whether
+    /// the user wants to leave the run.
     fn respond(&mut self, gesture: &Gesture) -> bool {
         self.needs_drawing = true;
         self.app.command_for(gesture).is_some_and(|command| self.execute(command))
     }
 
-    /// Returns whether the user wants to leave the run.
+    /// Executes a command on the simulation, replay or node. Returns whether the user wants to
+    /// leave the run.
     fn execute(&mut self, command: HostCommand) -> bool {
         let leaves = command == HostCommand::Playback(PlaybackRequest::Quit);
         match &mut self.source {
@@ -313,7 +321,7 @@ impl Playground {
         leaves
     }
 
-    /// What the controls of the page show, as JSON; `status.rs` describes the fields.
+    /// Returns the state of the page's controls as JSON. `status.rs` describes the fields.
     pub fn status(&self) -> String {
         let run = if let Source::Run(run) = &self.source { Some(&**run) } else { None };
         status::to_json(&self.snapshot, &self.app, run, matches!(self.source, Source::Member(_)))
@@ -325,8 +333,8 @@ impl Playground {
         self.execute(HostCommand::Playback(PlaybackRequest::TogglePause));
     }
 
-    /// Goes to a moment of a replay, or to a later one of a simulation, which pauses there. Returns
-    /// whether it can: for an earlier moment, a simulation must be started again.
+    /// Seeks to a moment of a replay, or skips a simulation ahead and pauses it there. Returns
+    /// false if that isn't possible: a simulation has to be restarted to reach an earlier moment.
     pub fn seek(&mut self, seconds: f64) -> bool {
         // The clock of a run has whole microseconds.
         let moment = Duration::from_micros((seconds * 1e6).round() as u64);
@@ -343,22 +351,22 @@ impl Playground {
         true
     }
 
-    /// Hurries to a later `step` of [`Playground::status`] in a simulation, or to the last one if
-    /// its story is shorter.
+    /// Fast-forwards a simulation to a later `step` of its story, as numbered in
+    /// [`Playground::status`], or to the last step if the story is shorter.
     pub fn go_to_step(&mut self, step: u32) {
         if let Source::Run(run) = &mut self.source {
             run.wanted_slide = Some(step);
         }
     }
 
-    /// What the student expects of a lesson. Its answer repeats it.
+    /// Records the student's prediction for a lesson, which the lesson's answer quotes.
     pub fn predict(&mut self, text: &str) {
         if let Source::Run(run) = &mut self.source {
             run.simulation.set_prediction(text);
         }
     }
 
-    /// Replaces the `hashedText` of [`Playground::status`].
+    /// Sets the text that the hash demo hashes, which is `hashedText` in [`Playground::status`].
     pub fn set_hashed_text(&mut self, text: &str) {
         self.app.set_hashed_text(text);
         self.needs_drawing = true;
@@ -368,34 +376,36 @@ impl Playground {
     /// [`Playground::status`].
     ///
     /// # Errors
-    /// What is wrong with the receiver or the amount.
+    /// Fails if the receiver or the amount is invalid.
     pub fn pay(&mut self, account: &str, amount: &str) -> Result<(), String> {
         let command = status::payment(&self.snapshot, account, amount)?;
         self.execute(command);
         Ok(())
     }
 
-    /// The preset that repeats a simulation, with its changes, its seed and the manual faults.
+    /// Returns the text of a preset that reproduces the simulation, including its changes, its seed
+    /// and the user's faults.
     pub fn whole_preset(&self) -> Option<String> {
         if let Source::Run(run) = &self.source { Some(run.whole_preset()) } else { None }
     }
 
-    /// A text that the user has copied, once.
+    /// Takes the text that the user has copied, so that the page can put it on the clipboard.
     pub fn copied(&mut self) -> Option<String> {
         self.app.copied.take()
     }
 
-    /// A preset with the faults of the user, once after each request to save it.
+    /// Takes the preset that the user has asked to save, which includes the user's faults. Each
+    /// request yields it once.
     pub fn saved_preset(&mut self) -> Option<String> {
         if let Source::Run(run) = &self.source { run.saved_preset() } else { None }
     }
 
-    /// The name that the user has given that preset, if any.
+    /// Returns the name that the user has chosen for the saved preset, if any.
     pub fn saved_name(&self) -> Option<String> {
         if let Source::Run(run) = &self.source { run.saved_name() } else { None }
     }
 
-    /// Begins to record from the present state of the run. Returns whether it can be recorded.
+    /// Starts recording the run from its current state. Returns false if it isn't a simulation.
     pub fn record(&mut self) -> bool {
         let Source::Run(run) = &mut self.source else { return false };
         run.simulation.record();
@@ -411,7 +421,8 @@ impl Playground {
         }
     }
 
-    /// The result of a run whose expectations have been evaluated, as JSON; empty before.
+    /// Returns the result of the run as JSON, or an empty string until its expectations have been
+    /// evaluated.
     pub fn result(&self) -> String {
         if let Source::Run(run) = &self.source { run.result() } else { String::new() }
     }
