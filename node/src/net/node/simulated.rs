@@ -1,6 +1,6 @@
 //! Clients for the nodes of a simulation.
 
-use super::{NodeClient, RequestError, Target};
+use super::{NodeClient, RequestError};
 use crate::chain::NodeId;
 use crate::net::driver::Request;
 use crate::sim::{Simulation, Submission};
@@ -26,11 +26,7 @@ impl Default for SimulatedClients {
 impl SimulatedClients {
     /// Creates a client for the node with this index and id.
     pub fn client(&self, index: usize, id: NodeId) -> NodeClient {
-        NodeClient {
-            id,
-            target: Target::Simulation(index, self.sender.clone()),
-            publish_pace: Default::default(),
-        }
+        NodeClient::of_simulation(id, index, self.sender.clone())
     }
 
     /// Answers the requests that have arrived. Those for a node that does not run fail with

@@ -1,10 +1,12 @@
 use super::super::clock::Clock;
+use super::events::subscription;
 use super::*;
-use crate::chain::{KeyPair, Transfer, ValidationJob};
+use crate::chain::{Account, BlockId, KeyPair, Transaction, Transfer, ValidationJob};
+use crate::net::limits::EVENT_BUFFER;
 use crate::proto::limits::OUTBOX_MESSAGES;
 use crate::proto::{
     Backlog, Bandwidth, BehaviorWrapper, Config, ConnectionId, Event, Input, Mining, NodeBehavior,
-    Output, Priority, Time,
+    Output, Priority, State, Time,
 };
 use crate::store::fixture::{Chain, spec};
 use crate::store::{Batch, DiskSwitch, MemoryStore, SharedStore, Store};
