@@ -1,24 +1,35 @@
-//! Custom protocols: state machines of users. They run over sockets and in the simulation.
+//! Custom protocols: users' own state machines, which run over sockets and in the simulation.
 //!
-//! A protocol sends messages to one peer, or publishes them to all nodes. `publish` relays those,
-//! `own_rumors` keeps the user's rumors for peers that are away, and `receipts` repeats a message
-//! to a peer until it is confirmed. `chain` shows the chain to protocols, `situation` their cluster
-//! and parameters, `stable` keeps their data through restarts, `observation` has what they tell
-//! observers, `rumors` lets observers follow what they spread by themselves, and `trace` reports
-//! their messages to those observers.
+//! This file calls a node's protocols. Most of the others add methods to [`ProtocolContext`]:
+//!
+//! | File | Topic |
+//! |---|---|
+//! | `protocol` | the [`Protocol`] trait |
+//! | `sending` | sending a message to one peer, or publishing it to all nodes |
+//! | `publish` | the gossip of published messages |
+//! | `own_rumors` | keeping the user's rumors for peers that are offline |
+//! | `receipts` | resending a message until the peer confirms it |
+//! | `chain`, `situation` | what a protocol sees of the chain, its cluster and its parameters |
+//! | `stable` | stable storage, which survives restarts |
+//! | `observation` | the values and verdicts that a protocol reports to observers |
+//! | `rumors` | letting observers follow the rumors that a protocol spreads by itself |
+//! | `trace` | reporting each of a protocol's messages to observers |
 
 mod chain;
 mod observation;
 mod own_rumors;
+mod protocol;
 mod publish;
 mod receipts;
 mod rumors;
+mod sending;
 mod situation;
 mod stable;
 mod trace;
 
 pub use chain::ChainReorg;
 pub(super) use own_rumors::Reader;
+pub use protocol::{Protocol, ProtocolFactories};
 #[cfg(test)]
 pub(super) use publish::publication_id;
 pub use receipts::{Delivery, DeliveryResult};
@@ -29,14 +40,10 @@ pub use trace::{MessageCause, MessageContent, MessageLoss, MessageStep};
 use super::context::Context;
 use super::feed::Stage;
 use super::gossip::{Deliveries, Gossip};
-use super::limits::{HELD_MESSAGES, OWN_MESSAGE_DELAY};
 use super::peers::Peers;
 use super::timers::Timer;
-use super::{
-    BehaviorWrapper, Command, ConnectionId, Event, HostPeer, Output, ProtocolValue, Refusal, State,
-    Time,
-};
-use crate::chain::{BlockId, Ledger, NodeId, PaymentStatus, Transfer, TxId};
+use super::{Command, ConnectionId, Event, HostPeer, ProtocolValue, Time};
+use crate::chain::{Ledger, NodeId};
 use crate::util::RecentIds;
 use crate::wire::limits::MAX_TEXT;
 use crate::wire::{Message, MessageKind};
@@ -47,192 +54,8 @@ use receipts::{Receipts, Settled, Waiter};
 use stable::StableStorage;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::sync::Arc;
 use std::time::Duration;
 use trace::Tracer;
-
-/// A custom protocol: your own state machine, which runs inside a node and talks to its peers.
-///
-/// The node calls the methods one at a time, and waits for them, so they must be fast. A protocol
-/// that uses only the time and the randomness of its context behaves the same in every simulation
-/// with the same seed.
-///
-/// A peer that runs no protocol with the same name ignores this one's messages.
-///
-/// # Example
-///
-/// Two simulated nodes greet each other. To run the same protocol over TCP, pass it to
-/// `NodeBuilder::protocol`.
-///
-/// ```
-/// use rumormill_node::proto::ProtocolFactories;
-/// use rumormill_node::store::MemoryStore;
-/// use rumormill_node::{ChainSpec, Config, KeyPair, NodeId, Protocol, ProtocolContext, Simulation};
-/// use std::sync::mpsc;
-/// use std::time::Duration;
-///
-/// struct Greeter {
-///     heard: mpsc::Sender<Vec<u8>>,
-/// }
-///
-/// impl Protocol for Greeter {
-///     fn name(&self) -> &'static str {
-///         "greeter"
-///     }
-///
-///     fn on_peer_connected(&mut self, cx: &mut ProtocolContext<'_>, peer: NodeId) {
-///         cx.send(peer, "greeting", "hello");
-///     }
-///
-///     fn on_message(&mut self, _: &mut ProtocolContext<'_>, _: NodeId, _: &str, data: &[u8]) {
-///         self.heard.send(data.to_vec()).unwrap();
-///     }
-/// }
-///
-/// let (heard, greetings) = mpsc::channel();
-/// let protocols = ProtocolFactories::default().with(move || Greeter { heard: heard.clone() });
-///
-/// let mut simulation = Simulation::new(ChainSpec::lab().into(), 1);
-/// for (key, bootstrap) in [(1, vec![]), (2, vec![Simulation::address(0)])] {
-///     let config = Config { bootstrap, ..Config::default() };
-///     let keys = KeyPair::from_seed([key; 32]);
-///     let node = simulation.add_stopped(config, keys, Box::new(MemoryStore::new()));
-///     simulation.set_behavior(node, protocols.behavior(None));
-///     simulation.restart(node)?;
-/// }
-/// simulation.run_for(Duration::from_secs(1));
-///
-/// assert_eq!(greetings.try_iter().collect::<Vec<_>>(), [b"hello", b"hello"]);
-/// # Ok::<(), rumormill_node::store::StoreError>(())
-/// ```
-#[allow(unused_variables, reason = "the default methods do nothing")]
-pub trait Protocol: Send {
-    /// Returns the name of the protocol, at most 256 bytes long. The protocol only receives
-    /// messages that were sent under this name.
-    fn name(&self) -> &'static str;
-
-    /// Called when the node starts, before it has any peers.
-    fn on_start(&mut self, cx: &mut ProtocolContext<'_>) {}
-
-    /// Called when the node has a new peer.
-    fn on_peer_connected(&mut self, cx: &mut ProtocolContext<'_>, peer: NodeId) {}
-
-    /// Called when a peer has disconnected.
-    fn on_peer_disconnected(&mut self, cx: &mut ProtocolContext<'_>, peer: NodeId) {}
-
-    /// Called when a peer, or this node itself, has sent the protocol a message; see
-    /// [`ProtocolContext::send`] and [`ProtocolContext::send_datagram`].
-    fn on_message(&mut self, cx: &mut ProtocolContext<'_>, from: NodeId, kind: &str, data: &[u8]) {}
-
-    /// Called when a published message arrives; see [`ProtocolContext::publish`]. Each message
-    /// arrives once, unless someone repeats it minutes later. Its origin is not authenticated.
-    fn on_published(
-        &mut self,
-        cx: &mut ProtocolContext<'_>,
-        origin: NodeId,
-        kind: &str,
-        data: &[u8],
-    ) {
-    }
-
-    /// Called with the outcome of [`ProtocolContext::deliver`] for the message with this number. If
-    /// `is_delivered` is false, no receipt arrived within 9 s, but the peer may still have received
-    /// the message.
-    fn on_delivery(&mut self, cx: &mut ProtocolContext<'_>, number: u64, is_delivered: bool) {}
-
-    /// Called when a timer fires; see [`ProtocolContext::set_timer`].
-    fn on_timer(&mut self, cx: &mut ProtocolContext<'_>, timer: u64) {}
-
-    /// Called when the main chain has a new tip, which can be several blocks above the previous
-    /// one.
-    fn on_tip(&mut self, cx: &mut ProtocolContext<'_>, id: BlockId, height: u64) {}
-
-    /// Called when the main chain has switched to another branch. [`Protocol::on_tip`] follows.
-    fn on_reorg(&mut self, cx: &mut ProtocolContext<'_>, reorg: ChainReorg) {}
-
-    /// Called when a payment from or to this node's account has a new status.
-    fn on_payment(
-        &mut self,
-        cx: &mut ProtocolContext<'_>,
-        id: TxId,
-        transfer: &Transfer,
-        status: &PaymentStatus,
-    ) {
-    }
-
-    /// Called when a block has become final and that is stored on disk; see
-    /// [`ProtocolContext::finalize`]. After a restart, it is called with the stored final block.
-    fn on_final(&mut self, cx: &mut ProtocolContext<'_>, id: BlockId, height: u64) {}
-
-    /// Called when the node has built the block that [`ProtocolContext::request_block`] asked for.
-    /// The block need not be on the main chain.
-    fn on_block_built(&mut self, cx: &mut ProtocolContext<'_>, id: BlockId, height: u64) {}
-
-    /// Called when the node has refused the protocol's request to finalize a block, to build on it,
-    /// or to fetch it.
-    fn on_refused(&mut self, cx: &mut ProtocolContext<'_>, refusal: Refusal) {}
-
-    /// Called when the node has validated the block that [`ProtocolContext::fetch_block`] asked
-    /// for. The block need not be on the main chain.
-    fn on_block_fetched(&mut self, cx: &mut ProtocolContext<'_>, id: BlockId, height: u64) {}
-
-    /// Returns the name that the dashboard shows in place of the number of a timer that is about to
-    /// fire.
-    fn timer_name(&self, timer: u64) -> Option<&str> {
-        None
-    }
-}
-
-/// Creates the protocols of a node each time it starts.
-#[derive(Clone, Default)]
-pub struct ProtocolFactories {
-    list: Vec<Arc<dyn Fn() -> Box<dyn Protocol> + Send + Sync>>,
-    /// How many protocols at the start of the list have their messages traced.
-    traced: usize,
-}
-
-impl ProtocolFactories {
-    /// Adds a protocol, which `create` makes anew each time a node starts.
-    #[must_use]
-    pub fn with<P: Protocol + 'static>(
-        mut self,
-        create: impl Fn() -> P + Send + Sync + 'static,
-    ) -> Self {
-        self.list.push(Arc::new(move || Box::new(create())));
-        self
-    }
-
-    /// Makes nodes report each message of the protocols added so far as an
-    /// [`Event::ProtocolMessage`](crate::Event::ProtocolMessage). Tracing takes time, but doesn't
-    /// change what the protocols do.
-    #[must_use]
-    pub fn traced(self) -> Self {
-        Self { traced: self.list.len(), ..self }
-    }
-
-    /// Whether there are no protocols.
-    pub fn is_empty(&self) -> bool {
-        self.list.is_empty()
-    }
-
-    /// Returns a wrapper that adds the protocols to a new node, and then applies `behavior`, if
-    /// there is one.
-    pub fn behavior(&self, behavior: Option<BehaviorWrapper>) -> Option<BehaviorWrapper> {
-        if self.is_empty() {
-            return behavior;
-        }
-        let factories = self.clone();
-        Some(Arc::new(move |mut state: State| {
-            for (index, create) in factories.list.iter().enumerate() {
-                state.add_traced_protocol(create(), index < factories.traced);
-            }
-            match &behavior {
-                Some(wrap) => wrap(state),
-                None => Box::new(state),
-            }
-        }))
-    }
-}
 
 /// A [`Protocol`]'s access to its node. Through it, the protocol sends messages, sets timers,
 /// stores data and reads the chain.
@@ -295,91 +118,6 @@ impl ProtocolContext<'_> {
     /// A random number from 0 to `end` - 1, or 0 if `end` is 0.
     pub fn random(&mut self, end: usize) -> usize {
         (self.cx.rng.next_u64() % end.max(1) as u64) as usize
-    }
-
-    /// Sends a message to a peer, or to this node itself. `kind` names it on the dashboard. Returns
-    /// false if the peer is not connected, or if the data is longer than
-    /// [`MAX_DATA`](crate::wire::limits::MAX_DATA).
-    ///
-    /// While the connection lasts, these messages arrive once and in order. A bad link delays them.
-    /// If the link is so slow that its [`Outbox`](crate::proto::Outbox) overflows, the oldest are
-    /// lost; [`Self::deliver`] notices that.
-    pub fn send(&mut self, to: NodeId, kind: &str, data: impl Into<Bytes>) -> bool {
-        self.send_with(to, kind, data.into(), false)
-    }
-
-    /// Sends an unreliable message to a peer. Unlike with [`Self::send`], the link's
-    /// [conditions](crate::LinkConditions) can lose, duplicate or reorder it, and a cut link drops
-    /// it.
-    pub fn send_datagram(&mut self, to: NodeId, kind: &str, data: impl Into<Bytes>) -> bool {
-        self.send_with(to, kind, data.into(), true)
-    }
-
-    fn send_with(&mut self, to: NodeId, kind: &str, data: Bytes, is_datagram: bool) -> bool {
-        if !publish::fits(kind, &data) {
-            return false;
-        }
-        if to == self.cx.id && self.own_messages.len() < HELD_MESSAGES {
-            if self.own_messages.is_empty() {
-                self.cx.set_timer(OWN_MESSAGE_DELAY, Timer::OwnMessages);
-            }
-            self.own_messages.push((self.index, kind.to_owned(), data));
-            return true;
-        }
-        let traced = self.trace_sent(to, kind, &data);
-        let Some(connection) = self.relay.connection(self.peers, &to) else {
-            traced.into_iter().for_each(|number| {
-                self.cx.event(MessageStep::Lost { number, reason: MessageLoss::NoPeer }.into())
-            });
-            return false;
-        };
-        let (protocol, kind, first) =
-            (self.protocol.to_owned(), kind.to_owned(), self.cx.out.len());
-        // A datagram is counted like any other message.
-        self.peers.send(self.cx, connection, Message::Custom { receipt: 0, protocol, kind, data });
-        for output in self.cx.out[first..].iter_mut().filter(|_| is_datagram) {
-            if let Output::Send { message, .. } = output {
-                *output =
-                    Output::SendDatagram { to: connection, message: Arc::clone(message), traced };
-            }
-        }
-        true
-    }
-
-    /// Sends a message to a peer and asks for a receipt. Without one, the message is sent again
-    /// after 3 s, up to three times in total, even over a new connection. The peer's protocol gets
-    /// it at most once.
-    ///
-    /// Returns the message's number for [`Protocol::on_delivery`], or `None` if the data is too
-    /// long or 1,024 messages are already waiting for receipts.
-    pub fn deliver(&mut self, to: NodeId, kind: &str, data: impl Into<Bytes>) -> Option<u64> {
-        let data = Some(data.into())
-            .filter(|data| publish::fits(kind, data) && self.receipts.have_room())?;
-        self.trace_sent(to, kind, &data);
-        let delivery = Delivery::new(to, self.protocol, kind, data);
-        Some(self.receipts.send(
-            self.cx,
-            self.peers,
-            self.relay,
-            Waiter::Protocol(self.index),
-            delivery,
-        ))
-    }
-
-    /// Sends a message to all other nodes that run this protocol. Nodes that do not run it pass it
-    /// on. Returns false if the data is longer than [`MAX_DATA`](crate::wire::limits::MAX_DATA).
-    pub fn publish(&mut self, kind: &str, data: impl Into<Bytes>) -> bool {
-        let data = data.into();
-        let Some(nonce) = publish::nonce(self.cx, self.protocol, kind, &data) else { return false };
-        self.trace_numbered(nonce, None, kind, &data);
-        self.relay.publish(
-            self.cx,
-            self.peers,
-            nonce,
-            (self.protocol.to_owned(), kind.to_owned()),
-            data,
-        );
-        true
     }
 
     /// Calls [`Protocol::on_timer`] with the number `timer` after some time.

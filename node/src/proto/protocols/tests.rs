@@ -9,7 +9,7 @@ use crate::sim::Simulation;
 use crate::store::MemoryStore;
 use crate::wire::MessageKind;
 use crate::wire::limits::MAX_DATA;
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 
 const SECOND: Duration = Duration::from_secs(1);
 
