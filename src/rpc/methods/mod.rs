@@ -6,6 +6,7 @@
 
 pub(super) mod chain;
 mod documentation;
+mod error;
 mod events;
 mod lab;
 mod messages;
@@ -23,16 +24,16 @@ mod short_ids;
 
 pub use documentation::documentation;
 pub(crate) use documentation::works_on;
+pub(crate) use error::RpcError;
 pub(crate) use events::SUBSCRIBE;
 pub(super) use events::{Feed, UNSUBSCRIBE};
 pub(crate) use parameters::parameter_names;
 
 use super::Context;
-use super::limits::SUBSCRIPTIONS;
 use super::server::access::Access;
 use names::find_node;
 use positions::{AFTER_NODE, NODE};
-use rumormill_node::net::{NodeClient, RequestError};
+use rumormill_node::net::NodeClient;
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::state::model::{Node, Snapshot};
@@ -46,69 +47,6 @@ use serde_json::value::{RawValue, to_raw_value};
 use serde_json::{Map, Value, json};
 use std::pin::Pin;
 use std::sync::Arc;
-
-/// Why an RPC method failed.
-#[derive(Clone, Debug, thiserror::Error)]
-pub enum RpcError {
-    #[error("{0}")]
-    Parameters(String),
-    #[error(
-        "this method needs the token: send the header \"Authorization: Bearer TOKEN\". The token \
-         is in the file rpc-token in the data directory"
-    )]
-    NoToken,
-    #[error("{0} is down")]
-    NodeDown(String),
-    /// The node or the run refused the request, for the given reason.
-    #[error("{0}")]
-    Rejected(String),
-    #[error("{0}")]
-    Unsupported(&'static str),
-    #[error("this run is read-only (--readonly)")]
-    ReadOnly,
-    #[error("{0}")]
-    UnknownMethod(String),
-    #[error("this connection already has {SUBSCRIPTIONS} subscriptions, which is the limit")]
-    TooManySubscriptions,
-    #[error(
-        "{0} is not the next nonce of the sender, or another transaction is taking it: sign again \
-         with `next_nonce`"
-    )]
-    NotNextNonce(u64),
-}
-
-impl RpcError {
-    pub(crate) const INVALID_PARAMETERS: i32 = -32_602;
-    pub(crate) const UNKNOWN_METHOD: i32 = -32_601;
-    pub(crate) const NODE_DOWN: i32 = -32_002;
-    pub(crate) const NOT_NEXT_NONCE: i32 = -32_012;
-
-    /// Returns the JSON-RPC error code. The standard leaves the codes from -32099 to -32000 to
-    /// servers.
-    pub fn code(&self) -> i32 {
-        match self {
-            Self::Parameters(_) => Self::INVALID_PARAMETERS,
-            Self::NoToken => -32_001,
-            Self::NodeDown(_) => Self::NODE_DOWN,
-            Self::Rejected(_) => -32_003,
-            Self::Unsupported(_) | Self::ReadOnly => -32_004,
-            Self::UnknownMethod(_) => Self::UNKNOWN_METHOD,
-            Self::TooManySubscriptions => -32_006,
-            Self::NotNextNonce(_) => Self::NOT_NEXT_NONCE,
-        }
-    }
-}
-
-impl From<RequestError> for RpcError {
-    fn from(error: RequestError) -> Self {
-        match error {
-            RequestError::Stopped => Self::NodeDown("the node".to_owned()),
-            RequestError::Rejected(_) | RequestError::Unstored(_) => {
-                Self::Rejected(error.to_string())
-            }
-        }
-    }
-}
 
 /// Parameters of a method that has none.
 #[derive(Deserialize, JsonSchema)]
