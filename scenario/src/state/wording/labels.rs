@@ -145,16 +145,13 @@ pub fn describe(
     names: &Names,
     peer_name: &dyn Fn(ConnectionId) -> String,
 ) -> String {
-    let in_stream = |stream: u8| {
-        if names.has_streams || stream > 0 { format!(", stream {stream}") } else { String::new() }
-    };
     let text = match event {
-        Event::Started { id, height, mining, .. } => {
-            let mining = mining.map_or_else(
-                || "not mining".to_owned(),
-                |tries| format!("mining at {tries} hashes per second"),
-            );
-            format!("started as {} at height {height}, {mining}", id.short())
+        Event::Started { id, height, mining: Some(rate), .. } => {
+            let id = id.short();
+            format!("started as {id} at height {height}, mining at {rate} hashes per second")
+        }
+        Event::Started { id, height, mining: None, .. } => {
+            format!("started as {} at height {height}, not mining", id.short())
         }
         Event::Listening { address } => format!("listening on {address}"),
         Event::Mapped { address } => format!("reachable from outside at {address}"),
@@ -168,21 +165,19 @@ pub fn describe(
             )
         }
         Event::PunchFailed { peer, address, reason, pause, .. } => {
-            let pause = pause
-                .map_or_else(String::new, |pause| format!("; trying again in {}", duration(pause)));
-            format!("hole punching to {} ({address}) failed: {reason}{pause}", names.peer(peer))
+            let retry = retry_clause(*pause);
+            format!("hole punching to {} ({address}) failed: {reason}{retry}", names.peer(peer))
         }
         Event::AddressForgotten { address } => format!("forgot the address {address}"),
         Event::Connecting { address } => format!("connecting to {address}"),
         Event::DialFailed { address, reason, retry_in } => {
-            format!(
-                "cannot connect to {address}: {reason}; trying again in {}",
-                duration(*retry_in)
-            )
+            format!("cannot connect to {address}: {reason}{}", retry_clause(Some(*retry_in)))
         }
-        Event::Connected { address, direction, peer, .. } => {
-            let preposition = if *direction == Direction::Outbound { "to" } else { "from" };
-            format!("connected {preposition} {address} ({})", names.peer(peer))
+        Event::Connected { address, direction: Direction::Outbound, peer, .. } => {
+            format!("connected to {address} ({})", names.peer(peer))
+        }
+        Event::Connected { address, peer, .. } => {
+            format!("connected from {address} ({})", names.peer(peer))
         }
         Event::NewPeer { peer, address, agent, version, height, .. } => {
             let (agent, _) = split_agent(agent);
@@ -204,7 +199,8 @@ pub fn describe(
             format!("{} is at height {height}", peer_name(*connection))
         }
         Event::Reputation { peer, delta, value, reason, .. } => {
-            let (before, after) = (hundredths(value.saturating_sub(*delta)), hundredths(*value));
+            let before = hundredths(value.saturating_sub(*delta));
+            let after = hundredths(*value);
             format!("reputation of {}: {before} -> {after}: {reason}", names.peer(peer))
         }
         Event::Banned { peer, reason, time } => {
@@ -220,16 +216,12 @@ pub fn describe(
         Event::AddressUnbanned { address } => {
             format!("the ban of the address {} has ended", host_name(*address))
         }
-        Event::Health { scores } => {
-            let scores = scores
-                .iter()
-                .map(|(connection, score)| format!("{} {score}%", peer_name(*connection)));
-            format!("health: {}", scores.collect::<Vec<_>>().join(", "))
-        }
+        Event::Health { scores } => describe_health(scores, peer_name),
         Event::Connectivity { known, tried, counts } => {
+            let addresses = plural(*known as u64, "address", "addresses");
             let counts: String =
                 counts.iter().map(|count| format!(", {} {}", count.name, count.count)).collect();
-            format!("{}, {tried} tried{counts}", plural(*known as u64, "address", "addresses"))
+            format!("{addresses}, {tried} tried{counts}")
         }
         Event::AddressesReceived { connection, count, known } => {
             format!(
@@ -244,7 +236,7 @@ pub fn describe(
                 "mined block {height} ({}): {transactions}, reward {}{}",
                 id.short(),
                 coins(*reward),
-                in_stream(*stream)
+                stream_clause(*stream, names)
             )
         }
         Event::BlockReceived { id, height, transactions, peer, stream, .. } => {
@@ -253,7 +245,7 @@ pub fn describe(
                 "received block {height} ({}) from {}: {transactions}{}",
                 id.short(),
                 names.peer(peer),
-                in_stream(*stream)
+                stream_clause(*stream, names)
             )
         }
         Event::TipChanged { id, height, .. } => format!("tip is block {height} ({})", id.short()),
@@ -291,21 +283,16 @@ pub fn describe(
             is_received: true,
             ..
         } => {
-            let (amount, from) = (coins(transfer.amount), names.account(&transfer.from));
+            let amount = coins(transfer.amount);
+            let from = names.account(&transfer.from);
             format!("received {amount} from {from}: payment {} is in block {height}", id.short())
         }
         Event::Payment { id, transfer, status, .. } => {
             describe_payment(id, transfer, status, &|account| names.account(account))
         }
         Event::Published { topic, kind, bytes, from, .. } => {
-            let source = from.map_or_else(
-                || "published".to_owned(),
-                |from| format!("received from {}", peer_name(from)),
-            );
-            match *bytes as u64 {
-                0 => format!("{topic} {kind} {source}"),
-                bytes => format!("{topic} {kind} {source}: {}", plural(bytes, "byte", "bytes")),
-            }
+            let how = describe_publication(*bytes as u64, from.map(peer_name));
+            format!("{topic} {kind} {how}")
         }
         Event::Rumor { origin, text, .. } => format!("rumor from {}: {text}", names.peer(origin)),
         Event::Dropped { id, connection, reason } => {
@@ -325,12 +312,9 @@ pub fn describe(
         Event::Agreed { protocol, key, value } => names
             .replace_known_ids(&format!("{protocol}: all nodes must agree that {key} is {value}")),
         Event::ProtocolMessage(step) => describe_step(step, names).unwrap_or_else(|| values(event)),
-        Event::Delivery { peer, result, .. } => match result.confirmed_after {
-            Some(time) => {
-                format!("{} confirmed a message after {}", names.peer(peer), millis(time))
-            }
-            None => format!("{} did not confirm a message in time", names.peer(peer)),
-        },
+        Event::Delivery { peer, result, .. } => {
+            describe_delivery(&names.peer(peer), result.confirmed_after)
+        }
         Event::ProtocolFailed { protocol, text, .. } => format!("{protocol} has failed: {text}"),
         Event::BlockFetched { id, height } => {
             format!("fetched block {height} {} on request", id.short())
@@ -355,10 +339,8 @@ pub fn describe(
         Event::MiningChanged { tries_per_second: None } => "stopped mining".to_owned(),
         Event::ChainStalled { .. } => "no new block for much longer than the block time".to_owned(),
         Event::Sync { phase, height, headers, target, from, .. } => {
-            format!(
-                "sync: {}",
-                describe_sync(*phase, *height, *headers, *target, from.map(peer_name))
-            )
+            let source = from.map(peer_name);
+            format!("sync: {}", describe_sync(*phase, *height, *headers, *target, source))
         }
         Event::Statistics { blocks, transactions, balance, peers, mempool, unstored } => format!(
             "{}, {}, balance {}, {}, {mempool} in the mempool{}",
@@ -366,7 +348,7 @@ pub fn describe(
             plural(*transactions, "transaction", "transactions"),
             coins(*balance),
             plural(*peers as u64, "peer", "peers"),
-            if *unstored > 0 { format!(", {unstored} not stored") } else { String::new() },
+            unstored_clause(*unstored),
         ),
         Event::Warning { text } => text.clone(),
         Event::Stopped => "stopped".to_owned(),
@@ -375,6 +357,52 @@ pub fn describe(
     };
     // User agents and reasons can come from untrusted peers.
     sanitize(&text)
+}
+
+/// Returns the end of a sentence that says when the node tries again, or nothing without a backoff.
+fn retry_clause(backoff: Option<Duration>) -> String {
+    match backoff {
+        Some(backoff) => format!("; trying again in {}", duration(backoff)),
+        None => String::new(),
+    }
+}
+
+/// Returns the end of a sentence that names a block's stream, or nothing if there is only one.
+fn stream_clause(stream: u8, names: &Names) -> String {
+    if names.has_streams || stream > 0 { format!(", stream {stream}") } else { String::new() }
+}
+
+/// Returns the end of a sentence that counts the blocks that aren't stored, if there are any.
+fn unstored_clause(unstored: u64) -> String {
+    if unstored > 0 { format!(", {unstored} not stored") } else { String::new() }
+}
+
+fn describe_health(
+    scores: &[(ConnectionId, u8)],
+    peer_name: &dyn Fn(ConnectionId) -> String,
+) -> String {
+    let scores: Vec<String> = scores
+        .iter()
+        .map(|(connection, score)| format!("{} {score}%", peer_name(*connection)))
+        .collect();
+    format!("health: {}", scores.join(", "))
+}
+
+/// Describes the source and the size of a gossip message. Without a `sender`, the node has
+/// published the message itself.
+fn describe_publication(bytes: u64, sender: Option<String>) -> String {
+    let source = match sender {
+        Some(sender) => format!("received from {sender}"),
+        None => "published".to_owned(),
+    };
+    if bytes == 0 { source } else { format!("{source}: {}", plural(bytes, "byte", "bytes")) }
+}
+
+fn describe_delivery(peer: &str, confirmed_after: Option<Duration>) -> String {
+    match confirmed_after {
+        Some(time) => format!("{peer} confirmed a message after {}", millis(time)),
+        None => format!("{peer} did not confirm a message in time"),
+    }
 }
 
 /// `secret` and `public` are the lengths of the two branches.
@@ -427,14 +455,14 @@ fn describe_sync(
 }
 
 fn describe_step(step: &MessageStep, names: &Names) -> Option<String> {
-    let line = |MessageContent { protocol, kind, data, .. }: &MessageContent, way: String| {
-        format!("{protocol}: {kind} {way}: {}", names.replace_known_ids(data))
+    let line = |MessageContent { protocol, kind, data, .. }: &MessageContent, route: String| {
+        format!("{protocol}: {kind} {route}: {}", names.replace_known_ids(data))
     };
     Some(match step {
-        MessageStep::Sent { to, content, .. } => line(
-            content,
-            format!("to {}", to.map_or_else(|| "all".to_owned(), |to| names.peer(&to))),
-        ),
+        MessageStep::Sent { to: Some(to), content, .. } => {
+            line(content, format!("to {}", names.peer(to)))
+        }
+        MessageStep::Sent { to: None, content, .. } => line(content, "to all".to_owned()),
         MessageStep::Received { from, content, .. } => {
             line(content, format!("from {}", names.peer(from)))
         }
@@ -453,8 +481,9 @@ fn values(event: &Event) -> String {
         let value = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
         format!("{} {value}", name.replace('_', " "))
     });
-    let (name, values) =
-        (<&str>::from(event).replace('-', " "), values.collect::<Vec<_>>().join(", "));
+    let values = values.collect::<Vec<_>>().join(", ");
+
+    let name = <&str>::from(event).replace('-', " ");
     if values.is_empty() { name } else { format!("{name}: {values}") }
 }
 

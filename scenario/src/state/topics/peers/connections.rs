@@ -11,7 +11,7 @@ use crate::state::topics::names::{Names, split_agent};
 use crate::state::topics::output::Formatted;
 use crate::state::topics::time::RunTime;
 use crate::values::format::plural;
-use rumormill_node::chain::NodeId;
+use rumormill_node::chain::{AccountId, NodeId};
 use rumormill_node::proto::{ConnectionId, Event, Obstacle, PeerCondition, PeerTraffic};
 use rumormill_node::small_map::SmallMap;
 use serde::{Deserialize, Serialize};
@@ -80,6 +80,39 @@ struct PeerFacts {
 }
 
 impl PeerFacts {
+    fn complete_handshake(&mut self, agent: &str, version: u32, height: u64) {
+        let (agent, _) = split_agent(agent);
+        self.is_ready = true;
+        agent.clone_into(&mut self.agent);
+        self.version = version;
+        self.height = height;
+    }
+
+    /// Records the height of a peer's tip. A jump of [`DOWNLOAD_BLOCKS`] or more shows that the
+    /// peer is downloading the chain.
+    fn set_tip(&mut self, at: RunTime, height: u64, is_lower_bound: bool) {
+        if height.saturating_sub(self.height) >= DOWNLOAD_BLOCKS {
+            self.downloaded_at = Some(at);
+        }
+        self.height = height;
+        self.is_height_lower_bound = Some(is_lower_bound);
+    }
+
+    /// Infers a peer's height from the one that it announced, unless the node reports its tip.
+    fn infer_height(&mut self, announced: u64) {
+        if self.is_height_inferred() {
+            self.height = self.mined.max(announced);
+        }
+    }
+
+    fn add_round_trip(&mut self, time: Duration) {
+        self.rtt = Some(time);
+        self.silent_since = None;
+
+        let micros = u64::try_from(time.as_micros()).unwrap_or(u64::MAX);
+        push_bounded(&mut self.rtt_history, micros, RTT_SAMPLES);
+    }
+
     const fn is_height_inferred(&self) -> bool {
         self.is_height_lower_bound.is_none()
     }
@@ -99,29 +132,16 @@ impl Connections {
                 *self = Self { max_peers: saturating_u32(*max_peers), ..Self::default() }
             }
             Event::Connected { connection, address, direction, peer } => {
-                let opened = Connection {
-                    id: Formatted::new(*peer),
-                    name: context.names.peer(peer),
-                    node: context.names.index_of(peer),
-                    has_given_name: context.names.is_given(peer),
-                    address: Formatted::new(*address),
-                    direction: *direction,
-                    connected_at: context.at,
-                    facts: PeerFacts::default(),
-                    reputation: self.recall_reputation(*peer),
-                };
-                self.open.insert(*connection, opened);
+                self.connect(context, *connection, *peer, *address, *direction);
             }
             Event::NewPeer { connection, address, agent, version, height, .. }
                 if let Some(open) = self.open.get_mut(connection) =>
             {
                 open.address = Formatted::new(*address);
-                open.facts.is_ready = true;
-                split_agent(agent).0.clone_into(&mut open.facts.agent);
-                open.facts.version = u32::from(*version);
-                open.facts.height = *height;
+                open.facts.complete_handshake(agent, u32::from(*version), *height);
             }
             Event::Disconnected { connection, .. } => self.close(context.at, *connection),
+
             Event::Reputation { connection, peer, delta, value, reason } => {
                 let change = Change {
                     at: context.at,
@@ -131,45 +151,44 @@ impl Connections {
                 };
                 self.change_reputation(*connection, *peer, change);
             }
-            // The node forgets the reputation too.
-            Event::Unbanned { peer } => self.remembered.retain(|(id, _)| id != peer),
-            Event::Pardoned { peer } => {
-                self.remembered.retain(|(id, _)| id != peer);
-                for open in self.open.values_mut().filter(|open| open.id() == *peer) {
-                    open.reputation = Reputation::default();
-                }
-            }
+            // When a ban ends, the node forgets the peer's reputation too.
+            Event::Unbanned { peer } => self.forget_reputation(*peer),
+            Event::Pardoned { peer } => self.pardon(*peer),
 
-            Event::Punched { connection, .. } if let Some(facts) = self.facts(*connection) => {
-                facts.is_punched = true
-            }
-            Event::PeerTip { connection, height, is_lower_bound }
-                if let Some(facts) = self.facts(*connection) =>
-            {
-                if height.saturating_sub(facts.height) >= DOWNLOAD_BLOCKS {
-                    facts.downloaded_at = Some(context.at);
-                }
-                facts.height = *height;
-                facts.is_height_lower_bound = Some(*is_lower_bound);
-            }
-            Event::PeerHeight { connection, height }
-                if let Some(facts) = self.facts(*connection)
-                    && facts.is_height_inferred() =>
-            {
-                facts.height = facts.mined.max(*height);
-            }
             Event::TrafficStats { peers, condition, .. } => {
                 self.set_reputations(context.at, peers);
                 self.set_conditions(context.at, &condition.peers);
             }
+            Event::BlockReceived { connection, height, miner, .. } => {
+                if let Some(facts) = self.facts(*connection) {
+                    facts.last_received = Some(format!("block {height}"));
+                }
+                self.infer_miner_height(*miner, *height);
+            }
+            Event::Health { scores } => self.set_health(scores),
+            Event::Balances { peers } => self.set_balances(peers),
+            _ => self.update_facts(context.at, event),
+        }
+    }
+
+    /// Applies an event that only changes what is known about the peer of one connection.
+    fn update_facts(&mut self, at: RunTime, event: &Event) {
+        match event {
+            Event::Punched { connection, .. } if let Some(facts) = self.facts(*connection) => {
+                facts.is_punched = true;
+            }
+            Event::PeerTip { connection, height, is_lower_bound }
+                if let Some(facts) = self.facts(*connection) =>
+            {
+                facts.set_tip(at, *height, *is_lower_bound);
+            }
+            Event::PeerHeight { connection, height }
+                if let Some(facts) = self.facts(*connection) =>
+            {
+                facts.infer_height(*height);
+            }
             Event::RoundTrip { connection, time } if let Some(facts) = self.facts(*connection) => {
-                facts.rtt = Some(*time);
-                facts.silent_since = None;
-                push_bounded(
-                    &mut facts.rtt_history,
-                    u64::try_from(time.as_micros()).unwrap_or(u64::MAX),
-                    RTT_SAMPLES,
-                );
+                facts.add_round_trip(*time);
             }
             Event::RequestSent { connection, request }
                 if let Some(facts) = self.facts(*connection) =>
@@ -186,39 +205,74 @@ impl Connections {
             {
                 facts.last_received = Some(format!("transaction {}", id.short()));
             }
-            Event::BlockReceived { connection, height, miner, .. } => {
-                if let Some(facts) = self.facts(*connection) {
-                    facts.last_received = Some(format!("block {height}"));
-                }
-                // A miner has its own block, whoever relayed it first.
-                for open in self
-                    .open
-                    .values_mut()
-                    .filter(|open| open.facts.is_height_inferred() && open.id().account() == *miner)
-                {
-                    open.facts.mined = open.facts.mined.max(*height);
-                    open.facts.height = open.facts.height.max(*height);
-                }
-            }
             Event::Dropped { connection, reason, .. }
                 if let Some(facts) = self.facts(*connection) =>
             {
-                facts.drops.add(*reason)
-            }
-            Event::Health { scores } => {
-                for (connection, score) in scores {
-                    if let Some(facts) = self.facts(*connection) {
-                        facts.health = Some((*score).min(100));
-                    }
-                }
-            }
-            Event::Balances { peers } => {
-                for open in self.open.values_mut() {
-                    open.facts.balance =
-                        peers.iter().find(|(id, _)| *id == open.id()).map(|(_, balance)| *balance);
-                }
+                facts.drops.add(*reason);
             }
             _ => {}
+        }
+    }
+
+    /// Adds a connection whose handshake is still to come.
+    fn connect(
+        &mut self,
+        context: &Context<'_>,
+        connection: ConnectionId,
+        peer: NodeId,
+        address: SocketAddr,
+        direction: Direction,
+    ) {
+        let opened = Connection {
+            id: Formatted::new(peer),
+            name: context.names.peer(&peer),
+            node: context.names.index_of(&peer),
+            has_given_name: context.names.is_given(&peer),
+            address: Formatted::new(address),
+            direction,
+            connected_at: context.at,
+            facts: PeerFacts::default(),
+            reputation: self.recall_reputation(peer),
+        };
+        self.open.insert(connection, opened);
+    }
+
+    fn forget_reputation(&mut self, peer: NodeId) {
+        self.remembered.retain(|(id, _)| *id != peer);
+    }
+
+    /// Resets the reputation of a peer, whether it is connected or not.
+    fn pardon(&mut self, peer: NodeId) {
+        self.forget_reputation(peer);
+        for open in self.open.values_mut().filter(|open| open.id() == peer) {
+            open.reputation = Reputation::default();
+        }
+    }
+
+    /// Raises the inferred height of the peer that mined a block. A miner has its own block,
+    /// whoever relayed it first.
+    fn infer_miner_height(&mut self, miner: AccountId, height: u64) {
+        for open in self.open.values_mut() {
+            if open.facts.is_height_inferred() && open.id().account() == miner {
+                open.facts.mined = open.facts.mined.max(height);
+                open.facts.height = open.facts.height.max(height);
+            }
+        }
+    }
+
+    fn set_health(&mut self, scores: &[(ConnectionId, u8)]) {
+        for (connection, score) in scores {
+            if let Some(facts) = self.facts(*connection) {
+                facts.health = Some((*score).min(100));
+            }
+        }
+    }
+
+    /// Replaces the balances of all peers. The balance of a peer that isn't listed becomes unknown.
+    fn set_balances(&mut self, balances: &[(NodeId, u64)]) {
+        for open in self.open.values_mut() {
+            let listed = balances.iter().find(|(id, _)| *id == open.id());
+            open.facts.balance = listed.map(|(_, balance)| *balance);
         }
     }
 
