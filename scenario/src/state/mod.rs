@@ -18,18 +18,19 @@
 //!
 //! # Layers
 //!
-//! Each layer uses only those above it in this table.
+//! Each layer uses only those above it in this list.
 //!
-//! | Layer | Job |
-//! |---|---|
-//! | [`limits`] | The bounds of all lists |
-//! | [`model`] | What comes out: the public types of a snapshot |
-//! | `records` | What comes in, and its queue |
-//! | `topics` | The private core. Each topic owns its data, how events change it, and its saved form |
-//! | `fold` | Routes events to the topics, fills snapshots, and saves and restores the history for a watcher |
-//! | [`diagnosis`] | Finds and explains the problems in a snapshot, and ranks the conditions of its nodes and links |
-//! | `wording` | Puts events into words: log lines, incidents, notes and [`Lines`] |
-//! | `run_state` | [`RunState`], which calls the others in order |
+//! 1. [`limits`] has the bounds of all lists.
+//! 2. [`model`] is what comes out: the public types of a snapshot.
+//! 3. `records` is what comes in, and its queue.
+//! 4. `topics` is the private core. Each topic owns its data, how events change it, and its saved
+//!    form.
+//! 5. `fold` routes events to the topics, fills snapshots, and saves and restores the history for a
+//!    watcher.
+//! 6. [`diagnosis`] finds and explains the problems in a snapshot, and ranks the conditions of its
+//!    nodes and links.
+//! 7. `wording` puts events into words: log lines, incidents, notes and [`Lines`].
+//! 8. `run_state` has [`RunState`], which calls the others in order.
 //!
 //! To show a new fact, keep it in its topic, add a field to the [`model`], and fill that in the
 //! same topic. The history carries it to a watcher without further code; a test asks you to approve

@@ -4,8 +4,8 @@ use super::finding::Finding;
 use crate::state::model::{FaultKind, Node, NodeState, Peer, RunKind, Severity, Snapshot};
 use std::time::Duration;
 
-/// The peers of a process that has ended have lost their connections after this time, and have
-/// received its last messages.
+/// How long after a process ends its peers have received its last messages and lost their
+/// connections to it.
 const LAST_WORDS: Duration = Duration::from_secs(2);
 
 /// Whether the watcher has lost a node that its peers still reach.
@@ -26,14 +26,15 @@ pub(super) fn is_unreachable(snapshot: &Snapshot, node: &Node) -> bool {
     }
 }
 
-/// A node that has never answered has no id yet, and goes by its address.
+/// Returns the connections that other nodes have to `node`. A node that has never answered has no
+/// id yet, and is matched by its address.
 fn connections_to<'a>(snapshot: &'a Snapshot, node: &'a Node) -> impl Iterator<Item = &'a Peer> {
     let peers = snapshot.nodes.iter().flat_map(|other| &other.peers);
     peers.filter(|peer| peer.node == Some(node.index) || peer.address == node.name)
 }
 
-/// The node's start, or the end of its last sleep, freeze or silence. Those are the only warnings
-/// that have a length.
+/// Returns when a node started, or when its last sleep, freeze or silence ended, whichever is
+/// later. Those absences are the only warnings that have a length.
 pub(super) fn awake_since(node: &Node) -> Duration {
     let troubles = node.record.iter().flat_map(|record| &record.troubles);
     let absences = troubles
@@ -42,8 +43,8 @@ pub(super) fn awake_since(node: &Node) -> Duration {
 }
 
 impl Snapshot {
-    /// The nodes that have mined, if the chain has halted because none of them runs. It is empty
-    /// while peers that aren't observed may mine.
+    /// Returns the mining nodes if the chain has halted because none of them runs. The list is
+    /// empty otherwise, and while peers that aren't observed may mine.
     pub(super) fn lost_miners(&self) -> Vec<&Node> {
         let miners: Vec<&Node> = self
             .nodes

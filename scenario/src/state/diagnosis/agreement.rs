@@ -8,13 +8,14 @@ use rumormill_node::small_map::SmallMap;
 use std::cmp::Reverse;
 use std::time::Duration;
 
-/// Only nodes this close to the best tip are compared; the others are reported as lagging.
+/// The most blocks that a node may lag behind the best tip and still be checked for a fork. Nodes
+/// further behind are reported as lagging.
 const SIMILAR_LAG: u64 = 2;
-/// Names listed in a set of nodes.
+/// The most names or name ranges that a list of nodes spells out before it says "and N more".
 const MAX_NAMES: usize = 6;
 
-/// The running nodes that can reach each other. A single node is a partition if a fault cuts its
-/// links.
+/// Groups the running nodes into partitions, whose members can reach each other. A single node is a
+/// partition only if a fault cuts its links.
 pub(crate) fn partitions(snapshot: &Snapshot) -> Vec<Vec<&Node>> {
     fn find(parents: &mut [usize], mut node: usize) -> usize {
         while parents[node] != node {
@@ -56,7 +57,8 @@ pub(crate) fn partitions(snapshot: &Snapshot) -> Vec<Vec<&Node>> {
     partitions.filter(is_partition).collect()
 }
 
-/// `n0, n1, n7` or `n3..n6`. Other names than these have no order, so they are not abbreviated.
+/// Formats the names of nodes as `n0, n1, n7` or `n3..n6`. Only numbered names have an order, so no
+/// others are abbreviated.
 pub(super) fn names(nodes: &[&Node]) -> String {
     let names = nodes
         .chunk_by(|a, b| a.index + 1 == b.index && a.is_numbered() && b.is_numbered())
@@ -86,7 +88,7 @@ pub(super) fn split_or_fork<'a>(survey: &Survey<'a>) -> Option<Finding<'a>> {
     (parts.count() > 1).then(|| sides.finding(snapshot))
 }
 
-/// A node's block at a height, and when the node received it.
+/// Returns the id of a node's block at a height, and when the node received it.
 fn block_at(node: &Node, height: u64) -> Option<(BlockId, Duration)> {
     if node.height == height {
         return Some((node.tip.parse().ok()?, node.tip_since));

@@ -14,13 +14,15 @@ use std::time::Duration;
 
 pub(crate) struct Diagnosis {
     pub assessment: Assessment,
-    /// For [`Snapshot::problems`].
+    /// The ungrouped problems, which become [`Snapshot::problems`].
     pub problems: Vec<Problem>,
-    /// Those whose beginning and end are events.
+    /// The current causes of problems whose beginning and end are listed as events.
     pub causes: Vec<Cause>,
 }
 
-/// `since_action` is the time since a fault has last begun or ended, if that is known.
+/// Diagnoses a snapshot: finds its problems, groups them by cause, and ranks its nodes and links.
+///
+/// `since_action` is the time since a fault last began or ended, if that is known.
 pub(crate) fn examine(snapshot: &Snapshot, since_action: Option<Duration>) -> Diagnosis {
     let survey = Survey::new(snapshot);
     let findings = survey.findings();
@@ -59,7 +61,8 @@ fn ungrouped(problem: &Problem) -> ProblemGroup {
 }
 
 impl Assessment {
-    /// If a program has put problems of its own into the snapshot, they are listed as they are.
+    /// Assesses a snapshot. If a program has put problems of its own into it, they are listed as
+    /// they are.
     pub fn new(snapshot: &Snapshot) -> Self {
         let Diagnosis { mut assessment, problems, .. } = examine(snapshot, None);
         if snapshot.problems != problems {
@@ -68,7 +71,8 @@ impl Assessment {
         assessment
     }
 
-    /// Adds to the reports of each node what the others and the runner know about it.
+    /// Decides the condition of each node, from its own reports and from what the other nodes and
+    /// the runner know about it.
     fn rank_nodes(&mut self, Survey { snapshot, links, .. }: &Survey<'_>) {
         let complaints = Complaints::new(snapshot);
         let cut_off = snapshot.cut_off_nodes();
@@ -102,7 +106,7 @@ impl Assessment {
         }
     }
 
-    /// What is wrong now and wasn't asked for, with one entry for each incident. The worst comes
+    /// Returns the current problems that the user didn't cause on purpose, grouped by cause, worst
     /// first.
     pub fn problems(&self) -> &[ProblemGroup] {
         &self.problems
@@ -112,7 +116,7 @@ impl Assessment {
         self.conditions.get(&node.index).copied().unwrap_or(Condition::ToStart)
     }
 
-    /// How many nodes are in each condition, the worst first.
+    /// Returns how many nodes are in each condition, worst first.
     pub fn counts(&self) -> Vec<(Condition, u64)> {
         let mut counts: SmallMap<Condition, u64> = SmallMap::new();
         for condition in self.conditions.values() {
@@ -121,8 +125,8 @@ impl Assessment {
         counts.into_iter().collect()
     }
 
-    /// Continues the word for the condition of a node, if only others know the reason:
-    /// `by 3 nodes for spamming`.
+    /// Returns the reason for a node's condition, if only other nodes know it. The text follows the
+    /// condition's word, as in `banned` + `by 3 nodes for spamming`.
     pub fn reason(&self, node: &Node) -> Option<String> {
         self.reasons.get(&node.index).cloned()
     }
@@ -134,12 +138,12 @@ impl Assessment {
         }
     }
 
-    /// The status of the whole run, as in the header.
+    /// Returns the status of the whole run, as the dashboard's header shows it.
     pub const fn status(&self) -> &Status {
         &self.status
     }
 
-    /// The status of one node, as at the top of its page.
+    /// Returns the status of one node, as the top of its page shows it.
     pub fn status_of(&self, snapshot: &Snapshot, node: &Node) -> Status {
         let condition = self.condition(node);
         let word = condition.word();

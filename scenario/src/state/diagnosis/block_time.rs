@@ -1,20 +1,22 @@
-//! Tells how fast the chain grows at present.
+//! Estimates the current block time: how fast the chain grows.
 
 use super::absence::awake_since;
 use crate::state::model::{BlockPlace, ChainBlock, Snapshot};
 use std::time::Duration;
 
-/// Blocks over which the time between them is averaged.
+/// The number of recent blocks over which the block time is averaged.
 const AVERAGED_BLOCKS: usize = 20;
-/// A mean of fewer intervals is mostly chance.
+/// The fewest block intervals that give a block time. A mean of fewer is mostly noise.
 const MIN_INTERVALS: u32 = 4;
-/// After this many mean intervals without a block, the mean no longer holds. By chance, one block
-/// in 400 takes that long.
+/// The number of mean intervals without a new block after which the mean block time no longer
+/// holds. By chance, one block in 400 takes that long.
 const OVERDUE: u32 = 6;
 
-/// The mean time between the latest blocks. It follows those that all nodes have, and then a
-/// `branch`, or else the first one. Those from before a break in mining don't count. `None` if too
-/// few are left, or if the chain has halted.
+/// Returns the mean time between the latest blocks, or `None` if there are too few or the chain has
+/// halted.
+///
+/// It follows the blocks that all nodes have, and then `branch`, or else the first branch. Blocks
+/// from before a break in mining don't count.
 pub fn block_time(snapshot: &Snapshot, branch: Option<u8>) -> Option<Duration> {
     if !snapshot.lost_miners().is_empty() {
         return None;
@@ -46,8 +48,8 @@ fn is_followed(block: &ChainBlock, branch: Option<u8>) -> bool {
     }
 }
 
-/// For how long mining has gone on without a break, as far as the view can tell: the longest time
-/// that a miner has been awake, or else any node.
+/// Returns how long mining has gone on without a break, as far as the snapshot shows: the longest
+/// time that a miner has been awake, or any node if none mines.
 fn mining_time(snapshot: &Snapshot) -> Option<Duration> {
     let running = snapshot.nodes.iter().filter(|node| node.is_running());
     let first = running.min_by_key(|node| (node.mining.is_none(), awake_since(node)))?;

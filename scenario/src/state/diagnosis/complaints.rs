@@ -1,4 +1,5 @@
-//! What nodes hold against each other. A node that floods its peers has nothing to report itself.
+//! Collects the bans, penalties and floods that nodes report about each other. A node that floods
+//! its peers has nothing to report itself.
 
 use super::Condition;
 use crate::state::model::{Node, PeerTrouble, RunKind, Snapshot};
@@ -7,20 +8,21 @@ use crate::values::format;
 use rumormill_node::small_map::SmallMap;
 use std::cmp::Ordering;
 
-/// The worst that others hold against a node.
+/// The worst misbehavior that other nodes report about a node: a ban, a penalty or a flood.
 #[derive(Clone, Debug)]
 pub(super) struct Complaint {
     pub condition: Condition,
-    /// The number of nodes that bring it.
+    /// The number of nodes that make the complaint.
     nodes: u64,
-    /// The name of the first of them, and what it has observed.
+    /// The name of the first node that made the complaint.
     first: String,
+    /// What the first accuser observed, as the end of a phrase: ` for spamming`.
     reason: String,
 }
 
 impl Complaint {
-    /// Continues the word for its condition: `by 3 nodes for spamming`, or
-    /// `alice with 900 messages a second`.
+    /// Returns the text that follows the word for the accused node's condition:
+    /// `by 3 nodes for spamming`, or `alice with 900 messages a second`.
     pub(super) fn describe(&self) -> String {
         let by = if self.condition == Condition::Flooding { "" } else { "by " };
         match self.nodes {
@@ -30,7 +32,7 @@ impl Complaint {
     }
 }
 
-/// By the id of the node that they are about.
+/// The worst complaint about each node, keyed by the accused node's id.
 #[derive(Debug, Default)]
 pub(super) struct Complaints(SmallMap<String, Complaint>);
 

@@ -5,7 +5,7 @@ use super::readiness::{is_alone, is_failing, needs_peers};
 use super::{Condition, has_no_peers};
 use crate::state::model::{Node, NodeState, RunKind, Snapshot, SyncStatus};
 
-/// The condition of a node as far as its own reports go.
+/// Returns the condition of a node, judging only by its own reports.
 pub(super) fn own_condition(snapshot: &Snapshot, node: &Node) -> Condition {
     let of_sync = match node.sync_status() {
         SyncStatus::NotRunning if is_unreachable(snapshot, node) => return Condition::Unreachable,

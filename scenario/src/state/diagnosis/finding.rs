@@ -11,59 +11,63 @@ use crate::state::records::Reason;
 use rumormill_node::proto::Failure;
 use std::time::Duration;
 
-/// Where a finding has a node and a peer, the node has observed it about that peer.
+/// A symptom that the diagnosis has detected in a snapshot, with its evidence. Where a variant has
+/// a node and a peer, the node has observed the symptom in that peer.
 #[derive(Clone)]
 pub(super) enum Finding<'a> {
     Down(&'a Node),
-    /// The watcher has lost it, but its peers haven't.
+    /// The watcher can't reach a node, but the node's peers still can.
     Unreachable(&'a Node),
-    /// They don't answer the watcher.
+    /// The listed nodes don't answer the watcher.
     Silent(Vec<&'a Node>),
     Paused(&'a Node),
     SameKey(&'a Node, &'a Node),
     Failing(&'a Node, FailingPart<'a>),
-    /// Nodes of older versions report this instead of a failing part.
+    /// A node has blocks that it couldn't store. Older releases report this instead of a failing
+    /// component.
     Unstored(&'a Node),
-    /// The nodes of a cluster share one clock, so they report the same error.
+    /// The clock of the listed nodes is behind the chain's timestamps. The nodes of a cluster share
+    /// one clock, so they report the same error.
     ClockBehindChain(Vec<&'a Node>, &'a str),
-    /// Its clock differs from those of these peers, which are most of its peers.
+    /// A node's clock differs from the clocks of the listed peers, which are most of its peers.
     OddClock(&'a Node, Vec<&'a Peer>),
 
-    /// These nodes can't reach the largest part of the network.
+    /// The network is split: the listed nodes can't reach its largest part.
     Split(Vec<&'a Node>, Option<Barrier<'a>>),
     NoPeers(&'a Node, Isolation<'a>),
     BadLink(&'a BadLink<'a>),
-    /// This many, of one node or else all over the network.
+    /// Several links are bad: the node that they belong to, or `None` if they are all over the
+    /// network, and their number.
     BadLinks(Option<&'a Node>, usize),
-    /// With their median round trip.
+    /// The network's links are slow, with the given median round-trip time.
     SlowLinks(Duration),
     Overload,
 
     Fork(Dissent<'a>),
     Syncing(&'a Node),
     SyncPaused(&'a Node),
-    /// With the time at which that began.
+    /// A node's sync has made no progress since the given time.
     SyncStalled(&'a Node, Duration),
     Stuck(&'a Node, Obstacle),
     Lagging(&'a Node),
-    /// With the time at which that began.
+    /// The chain hasn't grown since the given time, for the given cause.
     NoBlocks(Duration, Standstill),
 
     Banned(Vec<(&'a Node, &'a Ban)>),
     Penalized(&'a Node, &'a Peer, Loss<'a>),
     FullOutbox(&'a Node, &'a Peer),
-    /// With the time at which that began.
+    /// A node's peer hasn't answered since the given time.
     PeerSilent(&'a Node, &'a Peer, Duration),
     Flooding(&'a Node, &'a Peer),
     RefusedChain(&'a Node, &'a Peer, Obstacle),
     ClockDiffers(&'a Node, &'a Peer),
     UnprovenHeight(&'a Node, &'a Peer),
 
-    /// With its position among the expectations.
+    /// An expectation of the preset was missed. The number is its position among the expectations.
     Missed(usize, &'a ExpectationLine),
-    /// With the number of further ones that aren't listed.
+    /// A reorg has reversed a payment. The number counts further reversals that aren't listed.
     Reversed(&'a Payment, u64),
-    /// The nodes that have logged this text, and when.
+    /// A logged warning: the nodes that logged it, each with the time, and its text.
     Warned(Vec<(&'a Node, Duration)>, &'a str),
 }
 
@@ -79,11 +83,11 @@ impl FailingPart<'_> {
     }
 }
 
-/// What is known to keep nodes apart.
+/// The known reason why nodes can't connect to each other: a fault or a ban.
 #[derive(Clone, Copy)]
 pub(super) enum Barrier<'a> {
     Fault,
-    /// The one that ends first, and the node that has made it.
+    /// A ban keeps the nodes apart: the node that imposed it, and the ban that ends first.
     Ban(&'a Node, &'a Ban),
 }
 
@@ -93,17 +97,18 @@ pub(super) enum Isolation<'a> {
     Barrier(Barrier<'a>),
     SameKey,
     NoAddress,
-    /// The last attempt or connection has ended for this reason.
+    /// The node's last dial or connection to a peer ended for the given reason.
     Absent(&'a AbsentPeer, &'a str),
     Unknown,
 }
 
-/// The nodes whose block at a height differs from the majority's.
+/// A fork: the nodes whose block at a height differs from the majority's.
 #[derive(Clone)]
 pub(super) struct Dissent<'a> {
     pub nodes: Vec<&'a Node>,
     pub height: u64,
-    /// The block before differs too, so it is more than a race between two miners.
+    /// Whether the previous block differs too, so that the fork is more than a race between two
+    /// miners.
     pub is_deep: bool,
 }
 
@@ -112,9 +117,9 @@ pub(super) struct Dissent<'a> {
 pub(super) enum Standstill {
     /// No node mines, and all peers are observed.
     NoMiner,
-    /// The last blocks are this far ahead of the clock.
+    /// The timestamps of the latest blocks are ahead of the clock by the given time.
     Clock(Duration),
-    /// The miners need this long for a block on average.
+    /// The difficulty is so high that the miners need the given time for a block on average.
     Difficulty(Duration),
     Unknown,
 }
@@ -128,7 +133,8 @@ pub(super) struct Loss<'a> {
 }
 
 impl<'a> Finding<'a> {
-    /// The node that it is about or that has observed it, and that node's peer.
+    /// Returns the node that the finding is about or that observed it, and the peer concerned, if
+    /// any.
     pub(super) fn parties(&self) -> (Option<&'a Node>, Option<&'a Peer>) {
         use Finding::*;
         match *self {
@@ -167,7 +173,7 @@ impl<'a> Finding<'a> {
         }
     }
 
-    /// The observed node at the other end, if it is about a link, a peer or a ban.
+    /// Returns the observed node at the other end, if the finding is about a link, a peer or a ban.
     pub(super) fn other_node(&self, snapshot: &'a Snapshot) -> Option<&'a Node> {
         match self {
             Self::BadLink(link) => snapshot.node(link.other?),
@@ -192,7 +198,7 @@ impl<'a> Finding<'a> {
         }
     }
 
-    /// The nearest of the released kinds.
+    /// Returns the public [`ProblemKind`] that is closest to the finding.
     pub(super) fn kind(&self) -> ProblemKind {
         match self {
             Self::Down(_) | Self::Unreachable(_) | Self::Silent(_) => ProblemKind::NodeDown,
@@ -229,7 +235,8 @@ impl<'a> Finding<'a> {
         }
     }
 
-    /// Scripts look only now and then, so they are also told of downloads and of the recent past.
+    /// Returns whether the finding is a problem at this moment. Scripts poll only now and then, so
+    /// the findings also cover downloads and the recent past.
     pub(super) fn is_wrong_now(&self, snapshot: &Snapshot) -> bool {
         match self {
             Self::Syncing(_) | Self::Reversed(..) | Self::Warned(..) => false,
@@ -240,13 +247,13 @@ impl<'a> Finding<'a> {
         }
     }
 
-    /// Whether it is normal for nodes that find each other again after a fault.
+    /// Returns whether the finding is normal while nodes reconnect after a fault.
     pub(super) const fn is_aftermath(&self) -> bool {
         use Finding::{BadLink, BadLinks, Fork, Lagging, NoPeers, Split};
         matches!(self, NoPeers(..) | Split(..) | Fork(_) | Lagging(_) | BadLink(_) | BadLinks(..))
     }
 
-    /// Whether the user has asked for it, with a command or a preset.
+    /// Returns whether the user caused the finding on purpose, with a command or a preset.
     pub(super) fn is_intended(&self, snapshot: &'a Snapshot) -> bool {
         // The members of a class act on their own.
         let is_cluster = Host::deduced_from(snapshot).kind == HostKind::Cluster;

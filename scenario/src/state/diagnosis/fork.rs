@@ -6,12 +6,14 @@ use crate::state::model::{BlockPlace, Fork, Node, Snapshot};
 use rumormill_node::small_map::SmallMap;
 use rumormill_node::small_set::SmallSet;
 
-/// Blocks of the second longest branch from which on a fork does not resolve by itself.
+/// The length in blocks of the second longest branch at which competing branches count as a fork,
+/// because they no longer resolve by themselves.
 const FORK_BLOCKS: u64 = 2;
 
 impl Snapshot {
-    /// The current fork. Two blocks that were found at the same time are none yet, because the next
-    /// block decides between them, unless it cannot reach both sides of a split network.
+    /// Returns the current fork, if any. Two blocks found at the same time aren't a fork yet,
+    /// because the next block decides between them, unless it can't reach both sides of a split
+    /// network.
     pub fn fork(&self) -> Option<Fork> {
         let mut ends: SmallMap<u8, u64> = SmallMap::new();
         // The others do not know of a secret branch.
@@ -31,8 +33,8 @@ impl Snapshot {
             .then_some(Fork { branches: ends.len(), since })
     }
 
-    /// The highest block that all of these nodes have: not one that is still on its way, or that
-    /// has a rival.
+    /// Returns the height of the highest block that all of `nodes` have. A block that is still
+    /// propagating, or that has a rival, doesn't count.
     pub fn common_height(&self, nodes: &[&Node]) -> u64 {
         let branches: SmallSet<u8> = nodes.iter().filter_map(|node| node.branch).collect();
         let is_contested = |place| {
@@ -60,12 +62,13 @@ impl Snapshot {
         partitions(self).len()
     }
 
-    /// The nodes of each side while faults split the network; empty otherwise.
+    /// Returns the node indices on each side while faults split the network, and nothing otherwise.
     pub fn sides(&self) -> Vec<Vec<u32>> {
         if self.links.iter().any(|link| link.cut) { self.nodes_of_parts() } else { Vec::new() }
     }
 
-    /// The nodes of each part while the network is split, whatever has split it; empty otherwise.
+    /// Returns the node indices in each partition while the network is split for any reason, and
+    /// nothing otherwise.
     pub fn nodes_of_parts(&self) -> Vec<Vec<u32>> {
         let parts = partitions(self);
         if parts.len() < 2 {

@@ -1,17 +1,17 @@
-//! Groups findings under what they have in common, so that one incident is one problem.
+//! Groups findings by root cause, so that one incident is one problem.
 //!
-//! Each cause takes its symptoms from those that are left, in this order:
+//! Each cause takes its symptoms from the findings that are left, in this order:
 //!
-//! | Cause | Its symptoms |
-//! |---|---|
-//! | Two nodes have one key | They find no peers |
-//! | The watcher has lost several nodes | Those nodes |
-//! | A node is down or paused | What its peers say about it, the nodes that had no other peer, and the chain that halts without it |
-//! | A node can't save its data | Its other failures to write |
-//! | The network is split | The nodes that fall behind, and what the sides say about each other |
-//! | A node's clock differs from its peers' | The blocks that either side refuses |
-//! | Several links are bad | Those links, and if all belong to one node, its lag and its reputation |
-//! | Several nodes complain about one peer | The other complaints |
+//! 1. Two nodes have the same key: they find no peers.
+//! 2. The watcher has lost several nodes: the findings about those nodes.
+//! 3. A node is down or paused: what its peers say about it, the nodes that had no other peer, and
+//!    the chain that halts without it.
+//! 4. A node can't save its data: its other failures to write.
+//! 5. The network is split: the nodes that fall behind, and what the sides say about each other.
+//! 6. A node's clock differs from its peers': the blocks that either side refuses.
+//! 7. Several links are bad: those links, and if all belong to one node, its lag and its
+//!    reputation.
+//! 8. Several nodes complain about one peer: the other complaints.
 
 use super::finding::Finding;
 use super::{ProblemGroup, Survey};
@@ -19,7 +19,7 @@ use crate::state::model::{Node, NodeState, Obstacle, Peer, RunKind, Severity, Sn
 use rumormill_node::shared_sort::SharedSort;
 use std::cmp::Reverse;
 
-/// The other parts that a full disk stops.
+/// The components that a full disk stops, besides the store and the address book.
 const WRITING_PARTS: [&str; 2] = ["log", "recording"];
 
 pub(super) struct Group<'a> {
@@ -46,12 +46,13 @@ impl Group<'_> {
 
 struct Grouping<'a> {
     snapshot: &'a Snapshot,
-    /// The findings that no cause has taken yet.
+    /// The findings that haven't been assigned to a cause yet.
     loose: Vec<Finding<'a>>,
     groups: Vec<Group<'a>>,
 }
 
-/// Leaves out what isn't wrong now. A cause comes before a finding that has none.
+/// Groups the findings that are current problems by root cause, and leaves out the rest. The groups
+/// with a known cause come first.
 pub(super) fn group<'a>(survey: &'a Survey<'a>, mut findings: Vec<Finding<'a>>) -> Vec<Group<'a>> {
     let snapshot = survey.snapshot;
     findings.retain(|finding| finding.is_wrong_now(snapshot));
@@ -90,7 +91,8 @@ impl<'a> Grouping<'a> {
         }
     }
 
-    /// Only a watcher sees both nodes. A node that knows of its twin says so in its own finding.
+    /// Adds a group for each running node that has another's key. Only a watcher sees both nodes; a
+    /// node that knows of the duplicate says so in its own finding.
     fn same_keys(&mut self) {
         if self.snapshot.kind != RunKind::Watch {
             return;
@@ -130,8 +132,8 @@ impl<'a> Grouping<'a> {
         self.groups.push(Group { cause: sides.finding(snapshot), symptoms });
     }
 
-    /// The node that differs from the most peers comes first, and leaves those nothing to be blamed
-    /// for.
+    /// Adds a group for each node whose clock differs from most of its peers'. The node that
+    /// differs from the most peers goes first and takes the symptoms, so its peers aren't blamed.
     fn odd_clocks(&mut self) {
         let mut suspects = Vec::new();
         for node in &self.snapshot.nodes {
@@ -219,7 +221,7 @@ fn involves(snapshot: &Snapshot, finding: &Finding<'_>, node: &Node) -> bool {
         .any(|party| party.index == node.index)
 }
 
-/// Whether a link that carries nothing is enough to cause it.
+/// Returns whether a link that delivers nothing is enough to cause the finding.
 const fn is_about_link(finding: &Finding<'_>) -> bool {
     use Finding::{BadLink, FullOutbox, PeerSilent, Penalized, UnprovenHeight};
     matches!(
@@ -228,7 +230,7 @@ const fn is_about_link(finding: &Finding<'_>) -> bool {
     )
 }
 
-/// Whether its node lacks peers or blocks.
+/// Returns whether the finding says that a node lacks peers or blocks.
 const fn is_isolation(finding: &Finding<'_>) -> bool {
     matches!(finding, Finding::NoPeers(..) | Finding::Lagging(_) | Finding::SyncStalled(..))
 }
@@ -242,7 +244,7 @@ const fn is_about_clock(finding: &Finding<'_>) -> bool {
     }
 }
 
-/// Whether all former peers of a node are down, and `absent` is one of them.
+/// Returns whether all former peers of the node `alone` are down, and `absent` is one of them.
 fn has_lost_its_peers_with(snapshot: &Snapshot, alone: &Node, absent: &Node) -> bool {
     let mut former = alone.absent_peers.iter().filter_map(|peer| peer.id.as_ref());
     let is_down = |id: &String| {

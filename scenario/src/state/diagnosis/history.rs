@@ -11,21 +11,21 @@ use rumormill_node::proto::Time;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// A cause is an event once it has lasted this long. A watcher sees shorter ones while it attaches
-/// to its nodes one by one.
+/// How long the cause of a problem must last to be listed as an event. A watcher sees shorter ones
+/// while it attaches to its nodes one by one.
 const LASTING: Duration = Duration::from_secs(2);
-/// Links that are bad again within this time have never been well.
+/// The time within which links that turn bad again count as never having recovered.
 pub(super) const RELAPSE: Duration = Duration::from_secs(60);
-/// Troubles that are this close are one, which limits their number. The strip of a node can't tell
-/// them apart anyway.
+/// The longest gap across which two periods of trouble are merged, which limits their number. A
+/// node's uptime strip can't tell them apart anyway.
 const SAME_TROUBLE: Duration = Duration::from_secs(10);
-/// The latest periods are kept.
+/// The number of most recent problem periods that are kept.
 const PERIODS: usize = 32;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Cause {
     Split(Sides),
-    /// A split that a fault has made.
+    /// A network split that a fault has caused.
     Partition(Sides),
     BadLinks(u32),
     Disk(u32),
@@ -51,14 +51,15 @@ impl Cause {
         }
     }
 
-    /// Whether its end would show. A node that is down says nothing about its disk, and one without
-    /// peers nothing about its clock.
+    /// Returns whether the snapshot would show the end of this cause. A node that is down says
+    /// nothing about its disk, and one without peers nothing about its clock.
     fn is_observable(&self, snapshot: &Snapshot) -> bool {
         let mut nodes = self.nodes().into_iter().filter_map(|index| snapshot.node(index));
         nodes.any(|node| node.is_running() && (matches!(self, Self::Disk(_)) || !is_alone(node)))
     }
 
-    /// The sides of a split may change while it lasts.
+    /// Returns whether two observations are of the same cause. The sides of a split may change
+    /// while it lasts.
     fn is_same(&self, other: &Self) -> bool {
         match (self, other) {
             (
@@ -70,25 +71,26 @@ impl Cause {
     }
 }
 
-/// The time for which a cause was observed.
+/// The period during which the cause of a problem was observed.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Period {
     pub cause: Cause,
     pub began: Time,
     pub ended: Option<Time>,
-    /// A watcher has found it at its first look, so it began at some time before.
+    /// Whether the cause was already there when a watcher first looked, so that it began at some
+    /// earlier time.
     pub was_underway: bool,
 }
 
 #[derive(Clone, Default)]
 pub(crate) struct History {
-    /// Those that have lasted, oldest first.
+    /// The periods of the causes that have lasted long enough to be events, oldest first.
     pub(super) periods: Vec<Period>,
-    /// Those that haven't lasted yet.
+    /// The periods of the causes that are still too new to be events.
     recent: Vec<Period>,
-    /// The watched nodes that only their peers reach.
+    /// The indices of the watched nodes that their peers reach, but the watcher doesn't.
     pub(super) unreachable: Vec<u32>,
-    /// Rises whenever one of those has changed.
+    /// A counter that rises whenever the periods or the unreachable nodes change.
     revision: u64,
     troubles: BTreeMap<u32, Vec<Trouble>>,
 }
@@ -98,7 +100,8 @@ impl History {
         self.revision
     }
 
-    /// `now` is the time of the snapshot.
+    /// Records which causes of problems are present in a snapshot taken at `now`, and which watched
+    /// nodes are in trouble.
     pub(crate) fn observe(
         &mut self,
         snapshot: &Snapshot,
@@ -185,8 +188,8 @@ impl History {
         }
     }
 
-    /// The record of a watched node from its journal, and the troubles that only its watcher has
-    /// seen.
+    /// Returns the track record of a watched node: what its journal says, and the troubles that
+    /// only the watcher has seen.
     pub(crate) fn record_of(&self, snapshot: &Snapshot, node: &Node) -> Option<TrackRecord> {
         let mut record = node.record.clone().filter(|_| snapshot.kind == RunKind::Watch)?;
         // A journal tells when a node was down, but not that all was well in between.

@@ -17,13 +17,13 @@ impl AbsentPeer {
         }
     }
 
-    /// Whether its last word was that it has banned the node.
+    /// Returns whether the peer's last dial or connection ended because it has banned the node.
     #[doc(hidden)]
     pub fn has_banned_node(&self) -> bool {
         self.reason() == Some(Reason::Banned)
     }
 
-    /// Whether no node seems to listen at its address.
+    /// Returns whether no node seems to be listening at the peer's address.
     #[doc(hidden)]
     pub fn is_not_answering(&self) -> bool {
         // A former peer keeps the reason for which it left, but only a failed dial gives it a next
@@ -32,8 +32,8 @@ impl AbsentPeer {
         has_died || matches!(self.reason(), None | Some(Reason::NoAnswer | Reason::Stopped))
     }
 
-    /// Whether it is on another machine and has never answered, as a node that listens only on
-    /// loopback doesn't.
+    /// Returns whether the peer is on another machine and has never answered, which suggests that
+    /// it listens only on loopback.
     pub(super) fn may_be_on_loopback(&self) -> bool {
         self.id.is_none()
             && self.address.parse().is_ok_and(|address: SocketAddr| !address.ip().is_loopback())
@@ -79,16 +79,16 @@ fn why_alone<'a>(snapshot: &'a Snapshot, node: &'a Node) -> Isolation<'a> {
     absent.unwrap_or(Isolation::Unknown)
 }
 
-/// Whether a node has warned of another one with its key, and has had no peer for long since. It
-/// seldom repeats that warning.
+/// Returns whether a node has warned that another node has its key, and lost its last peer before
+/// that warning grew old. The warning is seldom repeated.
 fn has_twin(node: &Node) -> bool {
     node.warnings.iter().any(|(at, text)| {
         Reason::of(text) == Reason::SameKey && at.saturating_add(RECENT) >= node.alone_since
     })
 }
 
-/// Whether a warning is about a duplicate key, and the node has since got the peers that the other
-/// one kept from it.
+/// Returns whether a warning about a duplicate key is obsolete, because all of the node's peers
+/// have connected since.
 pub(super) fn is_rid_of_twin(node: &Node, at: Duration, warning: &str) -> bool {
     let mut peers = node.peers.iter().filter(|peer| peer.is_ready);
     Reason::of(warning) == Reason::SameKey
@@ -96,7 +96,7 @@ pub(super) fn is_rid_of_twin(node: &Node, at: Duration, warning: &str) -> bool {
         && peers.all(|peer| peer.connected_at > at)
 }
 
-/// The first ban to end between running nodes that `are_apart`.
+/// Returns the ban that ends first among those between running nodes for which `are_apart` holds.
 pub(super) fn ban_between<'a>(
     snapshot: &'a Snapshot,
     are_apart: &dyn Fn(u32, u32) -> bool,

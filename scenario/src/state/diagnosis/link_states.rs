@@ -6,24 +6,25 @@ use crate::state::model::{Link, LinkEnd, Node, PeerTrouble, Snapshot};
 use rumormill_node::small_map::SmallMap;
 use std::time::Duration;
 
-/// A slow link has at least this latency, and more than twice that of the usual link.
+/// The lowest latency at which a link can count as slow. It must also be more than twice the
+/// median.
 const SLOW: Duration = Duration::from_millis(25);
 
-/// The mildest comes first.
+/// The state of a link between two observed nodes, ordered from healthy to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum LinkState {
     Open,
     Slow,
-    /// One end waits in vain for the other.
+    /// One end of the link gets no answer from the other.
     Silent,
-    /// It is connected now, but keeps dropping.
+    /// The link is connected now, but keeps dropping.
     Unsteady,
-    /// Its connection has broken lately, and there is no new one.
+    /// The link's connection broke recently, and there is no new one.
     Lost,
-    /// One end has banned the other.
+    /// One end of the link has banned the other.
     Banned,
-    /// A fault cuts it.
+    /// A fault cuts the link.
     Cut,
 }
 
@@ -40,7 +41,7 @@ impl LinkState {
         }
     }
 
-    /// Whether its ends have a connection that nothing is known to have ended.
+    /// Returns whether the link's ends are connected, as far as is known.
     pub fn is_connected(self) -> bool {
         self < Self::Lost
     }
@@ -75,7 +76,8 @@ impl LinkStates {
         states
     }
 
-    /// A link that is connected again has got over what its ends remember.
+    /// Records why two nodes have no connection, keeping the worst reason. It is ignored if the
+    /// link is connected again.
     fn add_missing(&mut self, ends: (u32, u32), state: LinkState) {
         let known = self.0.get_or_insert_with(ends, || state);
         if !known.is_connected() {
@@ -87,7 +89,8 @@ impl LinkStates {
         self.0.get(&ends(one, other)).copied()
     }
 
-    /// Each link once, with its lower index first.
+    /// Iterates over the links and their states. Each link appears once, with its lower node index
+    /// first.
     pub fn iter(&self) -> impl Iterator<Item = ((u32, u32), LinkState)> {
         self.0.iter().map(|(ends, state)| (*ends, *state))
     }
@@ -133,7 +136,7 @@ fn finds_silent(snapshot: &Snapshot, node: &Node, other: &Node) -> bool {
         .any(|peer| matches!(snapshot.peer_trouble(node, peer), Some(PeerTrouble::Silent(_))))
 }
 
-/// Why a node has no connection to another, if it knows a reason.
+/// Returns why `node` has no connection to `other`, if it knows a reason: a ban or a broken link.
 fn of_missing(snapshot: &Snapshot, node: &Node, other: &Node) -> Option<LinkState> {
     if snapshot.has_ban_between(node.index, other.index) {
         return Some(LinkState::Banned);
@@ -154,7 +157,8 @@ pub fn slow_latency(snapshot: &Snapshot) -> Duration {
 }
 
 impl Link {
-    /// As configured, because that keeps still, or else as measured.
+    /// Returns the link's one-way latency: the configured one, because that is stable, or else half
+    /// the measured round trip.
     pub fn latency(&self) -> Option<Duration> {
         self.configured
             .map(|(there, back)| there.latency.max(back.latency))

@@ -12,14 +12,14 @@ use rumormill_node::chain::NodeId;
 use rumormill_node::small_map::SmallMap;
 use std::time::Duration;
 
-/// How long a ping has to go unanswered. A lost packet or two delay its pong for less.
+/// How long a ping must go unanswered before its link counts as silent. A lost packet or two delay
+/// the pong for less.
 const SILENCE: Duration = Duration::from_secs(3);
-/// A link keeps dropping once it has broken this often in the time for which a node lists its
-/// breaks.
+/// The number of recent breaks at which a link counts as dropping repeatedly.
 const BREAKS: u64 = 3;
-/// It has recovered if it hasn't broken for this long.
+/// How long a link that kept dropping must go without a break to count as recovered.
 const RECOVERY: Duration = Duration::from_secs(60);
-/// Bad links that are listed one by one. A bad network has hundreds.
+/// The most bad links that are listed as separate problems. A bad network has hundreds.
 const LISTED: usize = 8;
 
 /// The far end of a link. Between two observed nodes, that is the one with the higher index.
@@ -33,14 +33,17 @@ enum FarEnd {
 type Ends = (u32, FarEnd);
 
 pub(super) struct BadLink<'a> {
-    /// The node that has reported it.
+    /// The node that reported the bad link.
     pub node: &'a Node,
-    /// The id and the name of the other end, and its index if it is observed.
+    /// The id of the node at the link's other end.
     pub peer: NodeId,
+    /// The name of the node at the link's other end.
     pub name: &'a str,
+    /// The index of the node at the link's other end, if it is observed.
     pub other: Option<u32>,
     pub trouble: LinkTrouble,
-    /// A link that keeps dropping may have no connection.
+    /// The peer that doesn't answer, if the link is silent. `None` for a link that keeps dropping,
+    /// which may have no connection.
     pub silent_peer: Option<&'a Peer>,
 }
 
@@ -49,7 +52,7 @@ pub(super) struct BadLinks<'a> {
     links: SmallMap<Ends, BadLink<'a>>,
     /// The number of bad links of each node, and how many of them have no connection at the moment.
     of_nodes: SmallMap<u32, (usize, usize)>,
-    /// The node that is an end of all of them, if there are several.
+    /// The node that all bad links have in common, if there are several.
     pub hub: Option<&'a Node>,
 }
 
@@ -117,7 +120,8 @@ impl<'a> BadLinks<'a> {
         }
     }
 
-    /// A silent peer that isn't observed may just be frozen, and gets a notice instead.
+    /// Adds the links on which an observed peer doesn't answer `node`. A silent peer that isn't
+    /// observed may just be frozen, and gets a notice instead.
     fn add_silent(&mut self, snapshot: &Snapshot, node: &'a Node) {
         for peer in &node.peers {
             let Some((other, since)) = peer.node.zip(peer.silent_since) else { continue };
@@ -149,7 +153,7 @@ impl<'a> BadLinks<'a> {
         self.links.values().take(LISTED).map(Finding::BadLink)
     }
 
-    /// Those between observed nodes, by their indices.
+    /// Returns what is wrong with each bad link between two observed nodes, keyed by their indices.
     pub(super) fn troubles(&self) -> SmallMap<(u32, u32), LinkTrouble> {
         let between_nodes = self.links.iter().filter_map(|(ends, link)| match *ends {
             (near, FarEnd::Node(far)) => Some(((near, far), link.trouble)),
@@ -164,13 +168,14 @@ impl<'a> BadLinks<'a> {
         (bad, node.peers.iter().filter(|peer| peer.is_ready).count() + unconnected)
     }
 
-    /// The peers of a hub aren't blamed for their links to it.
+    /// Returns whether at least half of a node's links are bad. If all bad links lead to one node,
+    /// its peers aren't blamed for them.
     pub(super) fn are_half_of(&self, node: &Node) -> bool {
         let (bad, all) = self.share(node);
         bad > 0 && 2 * bad >= all && self.hub.is_none_or(|hub| hub.index == node.index)
     }
 
-    /// `to 3 of its 4 peers`
+    /// Describes how many of a node's links are bad, such as `to 3 of its 4 peers`.
     pub(super) fn describe_those_of(&self, node: &Node) -> String {
         match self.share(node) {
             (1, 1) => "to its only peer".to_owned(),
@@ -195,7 +200,8 @@ fn is_judged(node: &Node) -> bool {
     node.is_running() && !node.is_paused && node.adversary.is_none()
 }
 
-/// Whether nothing that is known keeps a node from hearing another.
+/// Returns whether `node` should be able to hear `other`: no cut or ban separates them, and `other`
+/// is running, unpaused and honest.
 fn is_open_to(snapshot: &Snapshot, node: &Node, other: u32) -> bool {
     let is_cut = snapshot.link(node.index, other).is_some_and(|link| link.cut);
     !is_cut

@@ -65,14 +65,16 @@ pub use sentences::explain_obstacle;
 pub use status::health;
 pub use sync::describe_sync;
 
-/// More recent changes may not have reached all nodes yet.
+/// How long a change takes to settle. A more recent one may not have reached all nodes yet.
 pub const SETTLED: Duration = Duration::from_secs(10);
-/// Time that nodes need to connect.
+/// How long nodes get to connect after the start of a run or a fault, before it counts as a
+/// problem.
 const WARM_UP: Duration = Duration::from_secs(5);
-/// Reversals that are listed one by one. A deep reorg can cause hundreds.
+/// The most reversed payments that are listed as separate problems. A deep reorg can cause
+/// hundreds.
 const LISTED_REVERSALS: usize = 5;
 
-/// All problems as scripts get them, worst first.
+/// Returns all problems in a snapshot, worst first and ungrouped, as scripts get them.
 pub fn diagnose(snapshot: &Snapshot) -> Vec<Problem> {
     examine(snapshot, None).problems
 }
@@ -81,7 +83,7 @@ pub fn diagnose(snapshot: &Snapshot) -> Vec<Problem> {
 struct Survey<'a> {
     snapshot: &'a Snapshot,
     parts: Vec<Vec<&'a Node>>,
-    /// `None` unless there are several parts.
+    /// The sides of a split network, or `None` if the network is in one piece.
     sides: Option<Sides>,
     links: BadLinks<'a>,
 }
@@ -92,7 +94,7 @@ impl<'a> Survey<'a> {
         Self { snapshot, sides: Sides::of(&parts), parts, links: BadLinks::new(snapshot) }
     }
 
-    /// Worst first.
+    /// Runs every detector on the snapshot, and returns the findings, worst first.
     fn findings(&self) -> Vec<Finding<'_>> {
         let snapshot = self.snapshot;
         let mut findings = Vec::new();
@@ -123,7 +125,8 @@ impl<'a> Survey<'a> {
     }
 }
 
-/// The nodes' own payments come first.
+/// Adds findings for the payments that a reorg has recently reversed, starting with those that the
+/// nodes sent or received themselves.
 fn reversals<'a>(snapshot: &'a Snapshot, findings: &mut Vec<Finding<'a>>) {
     let mut payments: Vec<_> = snapshot
         .payments
@@ -148,17 +151,17 @@ fn is_settled(snapshot: &Snapshot, since: Duration) -> bool {
     since.saturating_add(SETTLED) <= snapshot.clock.elapsed
 }
 
-/// `1 block behind`
+/// Formats a lag in blocks, such as `1 block behind`.
 fn behind(blocks: u64) -> String {
     format!("{} behind", format::plural(blocks, "block", "blocks"))
 }
 
-/// The time since a moment, as text.
+/// Formats the time between `since` and the snapshot.
 fn time_since(snapshot: &Snapshot, since: Duration) -> String {
     format::duration(snapshot.clock.elapsed.saturating_sub(since))
 }
 
-/// Missed expectations with their positions.
+/// Returns the missed expectations, each with its position in the list of all expectations.
 fn missed_expectations(snapshot: &Snapshot) -> impl Iterator<Item = (usize, &ExpectationLine)> {
     snapshot.expectations.iter().enumerate().filter(|(_, line)| line.verdict == Verdict::Missed)
 }

@@ -11,15 +11,16 @@ use rumormill_node::proto::{DisconnectReason, Event, Time};
 use rumormill_node::wire::GoodbyeReason;
 use std::time::Duration;
 
-/// How long after its end a misbehavior can still cause a sanction, because its messages are on
-/// their way.
+/// How long after a misbehavior ends it can still cause a drop or a ban, because its messages are
+/// still in flight.
 const AFTERMATH: Duration = Duration::from_secs(5);
 
-/// The sanctions for the latest misbehavior of a node.
+/// The drops and bans that peers have imposed on the user's node for its latest misbehavior.
 #[derive(Clone, Default)]
 pub(crate) struct OwnConduct {
     sanctions: Sanctions,
-    /// A later drop or ban has another cause.
+    /// The time until which drops and bans are attributed to the misbehavior. A later one has
+    /// another cause.
     counts_until: Time,
 }
 
@@ -68,7 +69,8 @@ impl OwnConduct {
         }
     }
 
-    /// `spamming, dropped twice`, or `None` while the node behaves.
+    /// Describes a node's misbehavior and its consequences, such as `spamming, dropped twice`.
+    /// Returns `None` while the node behaves.
     fn describe_misbehavior(&self, node: &Node) -> Option<String> {
         let activity = node.adversary.as_ref()?.parse::<Misconduct>().ok()?.activity();
         let Sanctions { drops, banned_by, .. } = &self.sanctions;
@@ -85,7 +87,7 @@ impl OwnConduct {
     }
 }
 
-/// `banned by ann`, if that is why a node is alone.
+/// Returns a status such as `banned by ann`, if bans are why a node has no peers.
 fn describe_ban(node: &Node) -> Option<String> {
     // A peer that no longer answers has stopped, whatever its last word was.
     let banning =

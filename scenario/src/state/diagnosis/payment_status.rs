@@ -3,7 +3,8 @@
 use crate::state::model::{AccountId, PaymentStatus, Rival, Transfer, TxId};
 use crate::values::format::coins;
 
-/// `payment 4ab6c1d0 of 12.50 from alice to bob is in block 8`
+/// Describes a payment and its status in a sentence, such as
+/// `payment 4ab6c1d0 of 12.50 from alice to bob is in block 8`.
 pub fn describe_payment(
     id: &TxId,
     transfer: &Transfer,
@@ -22,7 +23,8 @@ pub fn describe_payment(
     )
 }
 
-/// What a status means, as the rest of a sentence about the payment: `is in block 8`.
+/// Describes a payment's status as the rest of a sentence about the payment, such as
+/// `is in block 8`.
 pub fn describe_status(
     transfer: &Transfer,
     status: &PaymentStatus,

@@ -4,15 +4,15 @@ use crate::limits::DEFAULT_FEE;
 use crate::state::limits::{EXCESSIVE_FEE_FACTOR, FAR_BEHIND};
 use crate::values::format::coins;
 
-/// The warning about a node that is far behind the height that it synchronizes to.
+/// Returns a warning for a payer if the node's `height` is far behind the `target` of its sync.
 pub fn lag_warning(height: u64, target: u64) -> Option<String> {
     (target.saturating_sub(height) >= FAR_BEHIND).then(|| {
         format!("the node is at block {height} of {target}, so its balances and nonces are old")
     })
 }
 
-/// The warning about a fee that is above the amount and far above the usual one, as when the user
-/// has swapped the two. The usual fee is the median of the `waiting` payments of others.
+/// Returns a warning if a fee is above the amount and far above the usual fee, as when the user has
+/// swapped the two. The usual fee is the median of `waiting`, the fees of other pending payments.
 pub fn fee_warning(amount: u64, fee: u64, mut waiting: Vec<u64>) -> Option<String> {
     waiting.sort_unstable();
     let usual = waiting

@@ -7,11 +7,13 @@ use crate::state::model::{Ban, Node, Peer, PeerTrouble, RunKind, Snapshot};
 use rumormill_node::small_map::SmallMap;
 use rumormill_node::small_set::SmallSet;
 
-/// Minimum loss of reputation to report.
+/// The smallest recent loss of reputation, in points, that is reported as a problem.
 const REPUTATION_LOSS: f64 = 10.0;
-/// Minimum number of queued messages to report: far more than one block causes.
+/// The number of messages queued for a peer at which its outbox is reported as full. It is far more
+/// than one block causes.
 const OUTBOX_MESSAGES: u64 = 500;
-/// Minimum number of queued bytes to report: several full blocks.
+/// The number of bytes queued for a peer at which its outbox is reported as full: several full
+/// blocks.
 const OUTBOX_BYTES: u64 = 4_000_000;
 
 pub(super) fn bans<'a>(snapshot: &'a Snapshot, findings: &mut Vec<Finding<'a>>) {

@@ -8,11 +8,11 @@ use std::time::Duration;
 
 /// Time without a new tip after which a missing miner is reported.
 const NO_BLOCK: Duration = Duration::from_secs(30);
-/// Minimum lag of the run to report.
+/// How far a run must fall behind its schedule before the machine is reported as overloaded.
 pub(super) const MIN_RUN_LAG: Duration = Duration::from_millis(500);
-/// A slow round trip on any kind of link.
+/// The round-trip time at which any kind of link counts as slow.
 const SLOW_RTT: Duration = Duration::from_secs(2);
-/// Measured links needed to report that all are slow.
+/// The fewest links with a measured round trip that are needed to report that all links are slow.
 const MIN_MEASURED_LINKS: usize = 3;
 
 pub(super) fn slowness(snapshot: &Snapshot) -> Option<Finding<'_>> {
@@ -39,8 +39,8 @@ pub(super) fn slowness(snapshot: &Snapshot) -> Option<Finding<'_>> {
 }
 
 impl Snapshot {
-    /// Whether blocks come from a protocol's requests, so that mining is no remedy for a chain that
-    /// stands still.
+    /// Returns whether a custom protocol builds the blocks, so that mining is no remedy for a
+    /// stalled chain.
     pub(super) fn is_driven_by_protocol(&self) -> bool {
         let has_decided =
             self.nodes.iter().any(|node| node.has_built_blocks || node.final_height.is_some());

@@ -9,19 +9,21 @@ use rumormill_node::small_map::SmallMap;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// Time for which scripts are told of a warning.
+/// How long a node's warning stays among the problems that scripts get.
 pub(super) const RECENT: Duration = Duration::from_secs(300);
-/// With these failures, a node loses its new blocks when it stops, or may not get any.
+/// The components whose failure makes a node unready: it loses its new blocks when it stops, or may
+/// not get any.
 const DISABLING: [&str; 2] = [Failure::STORE, Failure::CLOCK];
 
-/// The RPC server is on another port than usual.
+/// The name under which a node reports that its RPC server isn't on the usual port.
 pub const RPC_PORT: &str = "rpc-port";
-/// The system allows fewer open files than the connections of the node may need.
+/// The name under which a node reports that the limit on open files is lower than its connections
+/// may need.
 pub const OPEN_FILES: &str = "open-files";
-/// The configuration is probably a mistake.
+/// The name under which a node reports that its configuration is probably a mistake.
 pub const CONFIGURATION: &str = "configuration";
 
-/// Whether a node does all its work although this part fails.
+/// Returns whether a node can still do all its work while the named component fails.
 pub(super) fn is_harmless(part: &str) -> bool {
     matches!(part, RPC_PORT | OPEN_FILES | CONFIGURATION)
 }
@@ -37,7 +39,8 @@ pub(super) fn is_alone(node: &Node) -> bool {
     node.is_running() && node.peers.iter().all(|peer| !peer.is_ready)
 }
 
-/// Whether a part of a running node fails, so that it can't do all its work.
+/// Returns whether a component of a running node is failing, so that the node can't do all its
+/// work.
 pub(super) fn is_failing(node: &Node) -> bool {
     node.unstored_blocks > 0 || node.failures.iter().any(|(part, _)| !is_harmless(part))
 }
@@ -48,24 +51,24 @@ pub(super) fn is_failing(node: &Node) -> bool {
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum CatchUp {
-    /// It follows its peers, though the latest blocks may still be on their way.
+    /// The node follows its peers, though the latest blocks may still be on their way.
     InSync,
-    /// It is the first node of its network, so there is nobody to catch up with.
+    /// The node is the first of its network, so there is nobody to catch up with.
     First,
-    /// It lacks no block that it knows of, but has no peer to ask.
+    /// The node lacks no block that it knows of, but has no peer to ask.
     Alone,
-    /// It lacks no block that it knows of, but the user has paused its synchronization.
+    /// The node lacks no block that it knows of, but the user has paused its synchronization.
     SyncPaused,
-    /// It has stopped, or hasn't started yet.
+    /// The node has stopped, or hasn't started yet.
     NotRunning,
-    /// It lacks blocks, or can't get new ones. A judgment that only a later version knows is read
-    /// as this one.
+    /// The node lacks blocks, or can't get new ones. A value that only a later version knows is
+    /// read as this one.
     #[serde(other)]
     Incomplete,
 }
 
 impl CatchUp {
-    /// Judges one of the snapshot's nodes.
+    /// Determines how far one of the snapshot's nodes has caught up with its network.
     pub fn of(snapshot: &Snapshot, node: &Node) -> Self {
         let has_known_blocks = node.missing_blocks() == 0;
         match node.sync_status() {
@@ -113,7 +116,7 @@ fn explain_catch_up(snapshot: &Snapshot, node: &Node) -> String {
     format!("{name} {reason}")
 }
 
-/// Why the nodes cannot be relied on, if that is so.
+/// Returns the reason why the first unready node isn't ready, or `None` if all nodes are.
 pub fn unready(snapshot: &Snapshot) -> Option<String> {
     snapshot.nodes.iter().find_map(|node| match CatchUp::of(snapshot, node) {
         CatchUp::InSync | CatchUp::First => {
@@ -123,8 +126,8 @@ pub fn unready(snapshot: &Snapshot) -> Option<String> {
     })
 }
 
-/// What keeps a node from being relied on, whatever its height. A node that has run and was then
-/// killed hasn't failed.
+/// Returns the error that makes a node unready whatever its height: a failed start, or a failure of
+/// its store or clock. A node that ran and was then killed hasn't failed.
 pub fn disabling_failure(node: &Node) -> Option<&str> {
     if !node.is_running() {
         let has_never_started = node.state == NodeState::Down && node.id.is_empty();
@@ -134,7 +137,7 @@ pub fn disabling_failure(node: &Node) -> Option<&str> {
     Some(error)
 }
 
-/// What a node says about it, if its clock is behind its chain.
+/// Returns a node's error message if its clock is behind its chain's timestamps.
 pub(super) fn clock_failure(node: &Node) -> Option<&str> {
     let (_, error) = node.failures.iter().find(|(part, _)| part == Failure::CLOCK)?;
     Some(error)

@@ -18,9 +18,10 @@ const OWN_KEY: &str = "Stop one, or start it with an empty --data-dir";
 
 #[derive(Default)]
 pub(super) struct Words {
-    /// It fits a line of 80 columns, unless it quotes a long error or name.
+    /// The sentence that states the problem. It fits in 80 columns, unless it quotes a long error
+    /// or name.
     pub sentence: String,
-    /// Further evidence, for the list of problems and for scripts.
+    /// Further evidence for the problem, shown in the list of problems and given to scripts.
     detail: String,
     pub advice: String,
     pub remedy: Option<Remedy>,
@@ -305,7 +306,8 @@ fn no_peers(snapshot: &Snapshot, node: &Node, why: Isolation<'_>) -> Words {
     }
 }
 
-/// Of two clocks, nobody can tell which one is wrong.
+/// Describes a node whose clock differs from its peers'. With only one peer, nobody can tell which
+/// clock is wrong.
 fn odd_clock(name: &str, peers: &[&Peer]) -> Words {
     let lead = lead(peers[0].clock_offset.unwrap_or(0).saturating_neg());
     match peers {
@@ -336,7 +338,8 @@ fn stuck(snapshot: &Snapshot, node: &Node, obstacle: Obstacle) -> Words {
     }
 }
 
-/// The cause and the remedy for a node that cannot follow its peers.
+/// Explains why a node can't follow its peers' chain and what to do about it, or returns `None` if
+/// it can.
 pub fn explain_obstacle(snapshot: &Snapshot, node: &Node) -> Option<String> {
     Some(stuck(snapshot, node, node.sync.obstacle?).text())
 }
@@ -380,7 +383,7 @@ fn reversed(snapshot: &Snapshot, payment: &Payment, unlisted: u64) -> Option<Str
     Some(format!("{what} ({} ago){more}", time_since(snapshot, reversal.at)))
 }
 
-/// `n2 and n3 are`
+/// Lists the names of nodes, followed by the verb that fits their number: `n2 and n3 are`.
 fn who(nodes: &[&Node], singular: &str, plural: &str) -> String {
     let names: Vec<String> = nodes.iter().map(|node| node.name.clone()).collect();
     format!("{} {}", enumerate(&names, "nodes"), if nodes.len() == 1 { singular } else { plural })
@@ -394,7 +397,7 @@ fn blocks(count: u64) -> String {
     plural(count, "block", "blocks")
 }
 
-/// `5m 00s ahead of`
+/// Formats a clock offset in seconds, such as `5m 00s ahead of`.
 fn lead(seconds: i64) -> String {
     let difference = format::duration(Duration::from_secs(seconds.unsigned_abs()));
     format!("{difference} {}", if seconds > 0 { "ahead of" } else { "behind" })
@@ -409,7 +412,8 @@ fn describe_ban(snapshot: &Snapshot, by: &Node, ban: &Ban) -> String {
     )
 }
 
-/// A node knows no name for a peer that it has never met.
+/// Returns the name of a banned peer. The observed node's name is preferred, because a node knows
+/// no name for a peer that it has never met.
 fn banned<'a>(snapshot: &'a Snapshot, ban: &'a Ban) -> &'a str {
     snapshot.nodes.iter().find(|node| node.id == ban.id).map_or(&ban.name, |node| &node.name)
 }

@@ -7,12 +7,13 @@ use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_map::SmallMap;
 use std::cmp::Reverse;
 
-/// The number of each running node's side, by its index. The largest side has the number 0.
+/// The sides of a split network: maps each running node's index to the number of its side. The
+/// largest side is number 0.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Sides(SmallMap<u32, usize>);
 
 impl Sides {
-    /// `None` unless the network is split.
+    /// Numbers the sides of a network by size, or returns `None` if it isn't split.
     pub(super) fn of(parts: &[Vec<&Node>]) -> Option<Self> {
         if parts.len() < 2 {
             return None;

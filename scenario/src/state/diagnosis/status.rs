@@ -11,12 +11,12 @@ use rumormill_node::shared_sort::SharedSort;
 use std::cmp::Reverse;
 use std::time::Duration;
 
-/// How long a missed expectation is the status. The run notices it within that time.
+/// How long a missed expectation is shown as the run's status. The run notices it within that time.
 const RECENT: Duration = Duration::from_secs(1);
-/// Characters of a status that contains a text of a protocol, so that the clock has room on a small
-/// screen.
+/// The most characters of a protocol's text that the status shows, so that the clock has room on a
+/// small screen.
 const MAX_STATUS: usize = 44;
-/// Topics that the header has room for.
+/// The number of issues that the status in the header has room to name.
 const NAMED_TOPICS: usize = 2;
 
 impl Status {
@@ -25,10 +25,10 @@ impl Status {
     }
 }
 
-/// Something about the whole network that is worth a place in its status.
+/// An issue of the whole network that is worth mentioning in its status.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Topic {
-    /// This many honest nodes are in a condition.
+    /// The given number of honest nodes are in the given condition.
     Nodes(Condition, u64),
     SameKey,
     Split,
@@ -46,7 +46,8 @@ impl Topic {
         }
     }
 
-    /// Among topics of one severity, a cause comes before its effects.
+    /// Returns the sort key among issues of the same severity, which puts a cause before its
+    /// effects.
     fn rank(self) -> (Condition, u8) {
         match self {
             Self::Nodes(condition, _) => (condition, 0),
@@ -58,7 +59,7 @@ impl Topic {
         }
     }
 
-    /// For the health: `1 down`
+    /// Describes the issue in a few words for the health summary, such as `1 down`.
     fn brief(self, Survey { snapshot, parts, links, .. }: &Survey<'_>) -> String {
         match self {
             Self::Nodes(Condition::Alone, _) if snapshot.nodes.len() == 1 => "no peers".to_owned(),
@@ -77,7 +78,7 @@ impl Topic {
         }
     }
 
-    /// For the header: `n2 is down`
+    /// Describes the issue in a sentence for the header, such as `n2 is down`.
     fn sentence(self, survey: &Survey<'_>, assessment: &Assessment) -> String {
         match self {
             Self::Nodes(condition, 1)
@@ -97,7 +98,7 @@ impl Topic {
     }
 }
 
-/// What the others do to an adversary is no problem.
+/// Returns the honest nodes that are in a condition. What happens to an adversary is no problem.
 fn honest_in<'a>(
     snapshot: &'a Snapshot,
     assessment: &Assessment,
@@ -109,7 +110,7 @@ fn honest_in<'a>(
         .filter(move |node| node.adversary.is_none() && assessment.condition(node) == condition)
 }
 
-/// Worst first.
+/// Returns the issues that the network's status should mention, worst first.
 pub(super) fn topics(
     survey: &Survey<'_>,
     assessment: &Assessment,
@@ -190,7 +191,8 @@ pub(super) fn of_run(survey: &Survey<'_>, assessment: &Assessment, topics: &[Top
     status
 }
 
-/// After a missed expectation the run goes on as usual, and has other news.
+/// Returns whether a failure of the run should still be shown as its status. A protocol's failure
+/// stays, but after a missed expectation the run goes on, and has other news.
 fn is_current(snapshot: &Snapshot, failure: &RunFailure) -> bool {
     failure.is_of_protocol() || snapshot.clock.elapsed <= failure.at.saturating_add(RECENT)
 }
@@ -201,7 +203,7 @@ fn shortened(text: &str) -> String {
         .map_or_else(|| text.to_owned(), |(end, _)| format!("{}...", &text[..end]))
 }
 
-/// `all 8 nodes agree on block 120`
+/// Returns the status of a network without issues, such as `all 8 nodes agree on block 120`.
 fn without_topics(snapshot: &Snapshot, assessment: &Assessment) -> Status {
     let honest: Vec<&Node> =
         snapshot.nodes.iter().filter(|node| node.adversary.is_none()).collect();
@@ -241,7 +243,8 @@ pub fn health(snapshot: &Snapshot) -> (Option<Severity>, String) {
     examine(snapshot, None).assessment.health
 }
 
-/// Unlike the status, it also counts the `problems` that only scripts get.
+/// Returns the health summary for scripts, with its severity. Unlike the dashboard's status, it
+/// also counts the `problems` that only scripts get.
 pub(super) fn for_scripts(
     survey: &Survey<'_>,
     assessment: &Assessment,

@@ -15,7 +15,7 @@ use crate::state::topics::sync::is_searching;
 use crate::values::format::exact;
 
 impl Node {
-    /// The first status that applies.
+    /// Returns whether the node is in sync, or else the first reason why it isn't.
     pub fn sync_status(&self) -> SyncStatus {
         let sync = &self.sync;
         if !self.is_running() {
@@ -39,7 +39,7 @@ impl Node {
         }
     }
 
-    /// The number of blocks that it is known to lack.
+    /// Returns the number of blocks that the node is known to lack.
     pub fn missing_blocks(&self) -> u64 {
         self.sync.target.saturating_sub(self.height).max(self.lag)
     }
@@ -59,13 +59,15 @@ impl Node {
         }
     }
 
-    /// Whether it asks for the headers of a chain that a peer has only claimed so far.
+    /// Returns whether the node is requesting the headers of a chain that a peer has only claimed
+    /// so far.
     pub(super) fn awaits_headers(&self) -> bool {
         is_searching(self.sync.phase) && self.sync.target <= self.height
     }
 }
 
-/// The [status](Node::sync_status) of a node in a few words, such as `syncing: 753 of 2,000`.
+/// Describes the [sync status](Node::sync_status) of a node in a few words, such as
+/// `syncing: 753 of 2,000`.
 pub fn describe_sync(snapshot: &Snapshot, node: &Node) -> String {
     let height = exact(node.height);
     let missing = node.missing_blocks();
@@ -120,7 +122,7 @@ pub fn describe_sync(snapshot: &Snapshot, node: &Node) -> String {
     }
 }
 
-/// `, last at block 936`, if that is known.
+/// Returns a suffix such as `, last at block 936`, if the node's last height is known.
 fn last_at_block(snapshot: &Snapshot, node: &Node) -> String {
     match node.lasting(node.height).last() {
         Some(height) if !snapshot.is_chainless => format!(", last at block {}", exact(height)),
@@ -130,7 +132,7 @@ fn last_at_block(snapshot: &Snapshot, node: &Node) -> String {
 
 pub(super) fn download(node: &Node) -> Option<Finding<'_>> {
     match node.sync_status() {
-        // That is among its failing parts.
+        // The failed sync is already reported as a failing component.
         _ if node.sync_failure().is_some() => None,
         SyncStatus::CannotFollow => Some(Finding::Stuck(node, node.sync.obstacle?)),
         SyncStatus::Paused if !node.is_paused => Some(Finding::SyncPaused(node)),
@@ -156,7 +158,8 @@ pub(super) fn lag<'a>(
     (!has_other_finding).then_some(Finding::Lagging(node))
 }
 
-/// Peers that don't keep a node from being in sync: the first one of each kind.
+/// Adds findings for peers with a refused chain, a different clock or an unproven height, which
+/// don't keep the node from being in sync. Only the first peer of each kind is reported.
 pub(super) fn odd_peers<'a>(snapshot: &Snapshot, node: &'a Node, findings: &mut Vec<Finding<'a>>) {
     let status = node.sync_status();
     if node.adversary.is_some() || matches!(status, SyncStatus::CannotFollow | SyncStatus::Paused) {
@@ -177,8 +180,8 @@ pub(super) fn odd_peers<'a>(snapshot: &Snapshot, node: &'a Node, findings: &mut 
     }
 }
 
-/// Whether a peer has long been ahead by its own account, and the node has no proof that it is
-/// right or wrong.
+/// Returns whether a peer has long claimed to be ahead, and the node can neither confirm nor refute
+/// that.
 fn has_unproven_lead(snapshot: &Snapshot, node: &Node, peer: &Peer) -> bool {
     let is_refused = matches!(
         peer.obstacle,

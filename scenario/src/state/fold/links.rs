@@ -8,7 +8,7 @@ use crate::state::topics::peers::Connection;
 use rumormill_node::chain::NodeId;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What the runner says about links, beyond what the nodes can see.
+/// The cuts and link conditions that the runner has applied, which the nodes can't see themselves.
 #[derive(Clone, Default)]
 pub(crate) struct Links {
     /// Pairs of nodes whose link is cut by a fault, the smaller index first.
@@ -16,7 +16,7 @@ pub(crate) struct Links {
     conditions: Vec<LinkLine>,
 }
 
-/// What one node reports about a link.
+/// One node's view of a link: its connection and the traffic on it.
 struct Report<'a> {
     ends: (u32, LinkEnd),
     node: u32,
@@ -83,7 +83,8 @@ fn external_peers(nodes: &BTreeMap<u32, NodeTopics>) -> BTreeMap<NodeId, Externa
     peers
 }
 
-/// `positions` has the position of each external peer in the snapshot.
+/// Collects every node's view of each of its links, sorted by the link's ends. `positions` has the
+/// position of each external peer in the snapshot.
 fn sorted_reports<'a>(
     nodes: &'a BTreeMap<u32, NodeTopics>,
     positions: &BTreeMap<NodeId, u32>,

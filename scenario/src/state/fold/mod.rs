@@ -46,17 +46,19 @@ pub(crate) struct Fold {
     traffic_totals: TrafficTotals,
     /// The traffic of all nodes together, one sample a second.
     traffic: Vec<TrafficSample>,
-    /// By node; empty in an experiment.
+    /// The journal of incidents of each node, by node index. An experiment has none.
     journals: BTreeMap<u32, Journal>,
-    /// Rises whenever a journal or a name changes, or what the events say about a node's coins.
+    /// A counter that rises whenever a journal, a name, or what the events say about a node's coins
+    /// changes.
     revision: u64,
-    /// When a node last slept or was frozen. Unless they are watched, all nodes do that together.
+    /// The last period in which a node slept or was frozen. Unless they are watched, all nodes do
+    /// that together.
     last_absence: Option<Range<RunTime>>,
-    /// When a fault last stopped pausing each node.
+    /// When a pause fault last ended for each node, by node index.
     pub resumed_at: BTreeMap<u32, RunTime>,
 
     kind: RunKind,
-    /// The run time zero.
+    /// The clock time that corresponds to run time zero.
     start: Time,
     /// When the dashboard or the recording began.
     began: RunTime,
@@ -64,19 +66,23 @@ pub(crate) struct Fold {
     ticks: u64,
     /// The number of running nodes.
     running: u32,
-    /// As of the last tick.
+    /// The end of the branch that each node follows, by node index, as of the last tick.
     branch_ends: BTreeMap<u32, BranchEnd>,
-    /// The watched nodes that are still sending their past.
+    /// The watched nodes that are still sending their past events, by index, with how new those are
+    /// to the watcher.
     attaching: BTreeMap<u32, Novelty>,
 }
 
-/// How new the events of a node are to its observer.
+/// Whether a node's events are live, or a replay of its past for a watcher that has just
+/// subscribed.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Novelty {
     Live,
-    /// From before the subscription. They say how things are, but not when a message got where.
+    /// The events are from before the subscription. They say how things are, but not when a message
+    /// arrived where.
     Past,
-    /// The same, and the watcher has already seen and counted this run of the node.
+    /// The events are from before the subscription, and the watcher has already seen and counted
+    /// this run of the node.
     Repeated,
 }
 
@@ -105,7 +111,7 @@ impl Fold {
         fold
     }
 
-    /// An empty fold with the same clock, for the watched nodes of another network.
+    /// Creates an empty fold with the same clock, for the watched nodes of another network.
     pub(crate) fn sibling(&self) -> Self {
         let run = RunInfo {
             kind: self.kind,
@@ -123,7 +129,8 @@ impl Fold {
         RunTime::new(time.since(self.start))
     }
 
-    /// The topics of a node, which is added if necessary; `None` if there are too many.
+    /// Returns the state of a node, adding the node if necessary. Returns `None` if there are too
+    /// many nodes.
     pub(crate) fn node_mut(&mut self, index: u32) -> Option<&mut NodeTopics> {
         if self.nodes.len() >= NODES && !self.nodes.contains_key(&index) {
             return None;
@@ -135,7 +142,8 @@ impl Fold {
         self.attaching.get(&index).copied().unwrap_or(Novelty::Live)
     }
 
-    /// Learns who is who from an event, so that its description already has the right names.
+    /// Learns the ids and names of nodes from an event, so that the event's description already
+    /// uses the right names.
     pub(crate) fn identify(
         &mut self,
         at: RunTime,
@@ -171,8 +179,8 @@ impl Fold {
         }
     }
 
-    /// A node that ran with a copy of another one's key has got its own, so its former id belongs
-    /// to the other one again.
+    /// Gives a node's former id back to the other node that has it. This happens when a node that
+    /// ran with a copy of another's key gets a key of its own.
     fn return_shared_id(&mut self, index: u32, new: NodeId) {
         let Some(former) = self
             .nodes
@@ -237,8 +245,8 @@ impl Fold {
         self.rename(names.iter().map(|(id, _)| *id));
     }
 
-    /// Shows the current names of these nodes wherever they are peers or miners. Topics keep a name
-    /// beside each id, because [`Names`] forgets old peers.
+    /// Updates the names of the nodes with these ids wherever they appear as peers or miners.
+    /// Topics keep a name beside each id, because [`Names`] forgets old peers.
     fn rename(&mut self, ids: impl IntoIterator<Item = NodeId>) {
         let ids: BTreeSet<NodeId> = ids.into_iter().collect();
         for node in self.nodes.values_mut() {
@@ -273,7 +281,7 @@ impl Fold {
         self.revision += 1;
     }
 
-    /// Called whenever a node has started or stopped.
+    /// Recounts the running nodes. Must be called whenever a node has started or stopped.
     fn count_running(&mut self) {
         self.running = saturating_u32(self.running_nodes().count());
         // A watcher can outlast the chain that it began with.
@@ -287,7 +295,8 @@ impl Fold {
         self.nodes.values().filter(|node| node.lifecycle.is_running())
     }
 
-    /// The queue has dropped events.
+    /// Records that the event queue has overflowed and dropped events, and adds a warning to every
+    /// node.
     pub(crate) fn note_loss(&mut self, at: RunTime, warning: &str) {
         self.payment_count.recount();
         for node in self.nodes.values_mut() {
@@ -315,7 +324,8 @@ impl Fold {
         Some(self.journals.entry(index).or_default())
     }
 
-    /// Keeps a sleep or a freeze out of the rates, unless it was before the observer's time.
+    /// Excludes the time that a node slept or was frozen from its rates, unless that ended before
+    /// the observer began.
     pub(crate) fn note_absence(&mut self, index: u32, from: Time, until: Time) {
         let absence = self.run_time(from)..self.run_time(until);
         if absence.end <= self.began {
@@ -391,8 +401,8 @@ impl Fold {
     }
 }
 
-/// The height that a node's lag is counted up to. A node that is alone on its branch misses the
-/// blocks of the others.
+/// Returns the height against which a node's lag is measured: the end of its branch, or the best
+/// height if it is alone on that branch.
 fn goal(end: Option<&BranchEnd>, best: u64) -> u64 {
     end.filter(|end| end.is_shared).map_or(best, |end| end.height)
 }

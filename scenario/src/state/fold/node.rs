@@ -25,13 +25,13 @@ pub(crate) struct NodeTopics {
     pub payments: NodePayments,
     pub traffic: Traffic,
     pub values: Values,
-    /// The histories of earlier releases have none.
+    /// The node's recently broken connections. The histories of earlier releases lack this field.
     #[serde(default)]
     pub breaks: Breaks,
 }
 
 impl NodeTopics {
-    /// Returns the last values of its protocols.
+    /// Tells every topic that the node has stopped, and returns the last values of its protocols.
     pub(super) fn stop(&mut self, at: RunTime, reason: &str) -> NodeValues {
         self.lifecycle.stop(at, reason);
         self.connections.stop();
@@ -43,7 +43,8 @@ impl NodeTopics {
         self.values.stop()
     }
 
-    /// The node's branch ends at the height `branch_end`, and its lag is counted up to `goal`.
+    /// Updates the parts of a node's state that depend on the time. Its branch ends at the height
+    /// `branch_end`, and its lag is measured against `goal`.
     pub(super) fn tick(&mut self, now: RunTime, branch_end: u64, goal: u64) {
         self.traffic.tick(now);
         self.bans.tick(now);
@@ -67,7 +68,8 @@ impl NodeTopics {
         }
     }
 
-    /// The order matters: `sync` and `traffic` add to the peers that `connections` lists.
+    /// Fills in a snapshot's node from its topics. The order matters: `sync` and `traffic` add to
+    /// the peers that `connections` lists.
     pub(super) fn fill(&self, node: &mut Node, now: RunTime, goal: u64) {
         self.lifecycle.fill(node, now, self.state(now, goal));
         self.condition.fill(node);

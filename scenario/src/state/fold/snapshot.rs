@@ -11,7 +11,8 @@ use crate::state::topics::time::RunTime;
 use std::collections::BTreeMap;
 
 impl Fold {
-    /// Fills in what the run has accumulated.
+    /// Fills in the parts of a snapshot that accumulate over the run: totals, reorgs and traffic
+    /// samples.
     pub(crate) fn fill_base(&self, base: &mut Snapshot) {
         self.traffic_totals.fill(&mut base.totals);
         self.reorgs.fill(&mut base.totals);
@@ -20,7 +21,8 @@ impl Fold {
         base.is_chainless &= self.nodes.values().all(|node| node.chain.is_unused());
     }
 
-    /// Adds how things are at a moment to a copy of that base.
+    /// Adds the state at `now` to a copy of the snapshot that [`fill_base`](Self::fill_base) has
+    /// prepared.
     pub(crate) fn fill(&self, snapshot: &mut Snapshot, now: RunTime) {
         snapshot.nodes = self.output_nodes(now);
         snapshot.last_removed = self
@@ -81,7 +83,8 @@ impl Fold {
         nodes
     }
 
-    /// A node that resumes first finds all the connections that its peers have given up meanwhile.
+    /// Returns whether a link broke because a fault paused one of its ends. A node that resumes
+    /// first finds all the connections that its peers have given up meanwhile.
     fn is_due_to_pause(&self, node: u32, broken: &BrokenLink) -> bool {
         let mut resumptions =
             broken.node.into_iter().chain([node]).filter_map(|end| self.resumed_at.get(&end));
@@ -100,8 +103,9 @@ impl Fold {
         Some(TrackRecord { since: from, troubles: vec![trouble], ..TrackRecord::default() })
     }
 
-    /// After a sleep, the last reports of a watched node are old until the next one arrives, and a
-    /// node knows nothing about the chain until it hears from a peer again.
+    /// Returns since when the information about a running node is stale, if it is. After a sleep,
+    /// the last reports of a watched node are old until the next one arrives, and a node knows
+    /// nothing about the chain until it hears from a peer again.
     fn outdated_since(&self, topics: &NodeTopics, node: &Node, now: RunTime) -> Option<RunTime> {
         if !node.is_running() {
             return None;

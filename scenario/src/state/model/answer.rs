@@ -9,7 +9,8 @@ use std::time::Duration;
 #[doc(hidden)]
 pub type Answer = Result<Receipt, Refusal>;
 
-/// An answer in words, for the line above the keys, the log and RPC.
+/// Returns the text of a command's receipt or refusal, for the line above the keys, the log and
+/// RPC.
 #[doc(hidden)]
 pub fn answer_text(answer: &Answer) -> String {
     match answer {
@@ -22,26 +23,26 @@ pub fn answer_text(answer: &Answer) -> String {
 #[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Receipt {
-    /// What was done: `fault #2: kill n3 for 30s`.
+    /// A description of what the command did, such as `fault #2: kill n3 for 30s`.
     pub text: String,
     pub began: Began,
 }
 
 impl Receipt {
-    /// For a command that leaves nothing to follow.
+    /// Creates a receipt for a command that has no lasting effect for the dashboard to track.
     pub fn plain(text: impl Into<String>) -> Self {
         Self { text: text.into(), began: Began::Nothing }
     }
 }
 
-/// Identifies what a command has set in motion, so that the dashboard can follow it.
+/// The lasting effect of a command, identified so that the dashboard can track its outcome.
 #[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Began {
     Nothing,
-    /// The recovery from something that has been undone.
+    /// The command undid a fault or a change, and the network is recovering from it.
     Recovery,
-    /// The fault with this number.
+    /// The command injected the fault with the given number.
     Fault(u32),
     Misconduct {
         fault: u32,
@@ -49,20 +50,21 @@ pub enum Began {
         how: Misconduct,
     },
     DoubleSpend {
-        /// `None` if the attacker uses its own hash power.
+        /// The number of the fault that lends the attacker hash power, or `None` if it uses its
+        /// own.
         fault: Option<u32>,
         attacker: u32,
         attempt: DoubleSpend,
         since: Duration,
     },
     Sent(Sent),
-    /// The first sync of this node.
+    /// The command added the node with the given index, which now begins its first sync.
     Newcomer(u32),
     Restart(u32),
     Link(u32, u32),
-    /// A node's ban of this peer.
+    /// The command made a node ban the given peer.
     Ban(NodeId),
-    /// Each of these nodes mines with so many hashes per second from now on.
+    /// A change of mining power: each affected node with its new rate in hashes per second.
     Mining(Vec<(u32, u64)>),
 }
 
@@ -85,13 +87,13 @@ pub enum Sent {
 #[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
-    /// The host doesn't take such commands.
+    /// The host doesn't support this kind of command.
     #[error("{0}")]
     Unsupported(&'static str),
-    /// Things already are as the command would have them.
+    /// The command would change nothing, because things already are as it asks.
     #[error("{0}")]
     Needless(String),
-    /// Its arguments or the state of the run rule it out.
+    /// The command's arguments or the state of the run rule it out.
     #[error("{0}")]
     Impossible(String),
 }

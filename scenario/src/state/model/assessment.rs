@@ -8,17 +8,19 @@ use std::time::Duration;
 /// The condition of each node and each link of a snapshot, and the status of the whole run.
 #[derive(Debug, Default, PartialEq)]
 pub struct Assessment {
-    /// By the index of the node.
+    /// The condition of each node, by node index.
     pub(crate) conditions: SmallMap<u32, Condition>,
     pub(crate) reasons: SmallMap<u32, String>,
-    /// By the indices of their ends, the lower one first.
+    /// What is wrong with each bad link, keyed by the indices of its ends, the lower one first.
     pub(crate) links: SmallMap<(u32, u32), LinkTrouble>,
     pub(crate) problems: Vec<ProblemGroup>,
     pub(crate) status: Status,
-    /// What [`health`](crate::state::diagnosis::health) returns.
+    /// The network's health summary and its severity, as
+    /// [`health`](crate::state::diagnosis::health) returns them.
     #[doc(hidden)]
     pub health: (Option<Severity>, String),
-    /// What the peers of the user's own node have done about its latest misbehavior.
+    /// The drops and bans that peers have imposed on the user's own node for its latest
+    /// misbehavior.
     #[doc(hidden)]
     pub sanctions: Sanctions,
 }
@@ -28,11 +30,11 @@ pub struct Assessment {
 #[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Sanctions {
-    /// How many connections its peers have ended because of its reputation.
+    /// The number of connections that peers have ended because of the node's reputation.
     pub drops: u64,
-    /// The names of the peers that have dropped it.
+    /// The names of the peers that have dropped the misbehaving node.
     pub dropped_by: Vec<String>,
-    /// The names of the peers that have banned it, even if the ban is over.
+    /// The names of the peers that have banned the misbehaving node, even if the ban is over.
     pub banned_by: Vec<String>,
 }
 
@@ -40,7 +42,7 @@ pub struct Sanctions {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Status {
-    /// `None` if all is well.
+    /// How serious the status is, or `None` if all is well.
     pub severity: Option<Severity>,
     pub text: String,
 }
@@ -49,23 +51,26 @@ pub struct Status {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum LinkTrouble {
-    /// It has broken this often in the last five minutes.
+    /// The link keeps dropping: it has broken the given number of times in the last five minutes.
     Dropping(u64),
-    /// One end has waited for a pong since then, and nothing else has arrived.
+    /// The link is silent: one end has waited for a pong since the given time, and nothing else has
+    /// arrived.
     Silent(Duration),
 }
 
-/// One incident, with the problems that it causes.
+/// A root cause, with the problems that follow from it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ProblemGroup {
-    /// One sentence, which fits a line of 80 columns unless it quotes a long error or name.
+    /// A summary of the problem in one sentence, which fits in 80 columns unless it quotes a long
+    /// error or name.
     pub headline: String,
-    /// A sentence about what to do. May be empty.
+    /// A sentence about what to do about the problem. May be empty.
     pub advice: String,
-    /// The whole incident. Its severity is that of its worst part.
+    /// The problem that stands for the whole group. Its severity is that of the group's worst part.
     pub problem: Problem,
-    /// The others of [`Snapshot::problems`](super::Snapshot::problems) that it stands for.
+    /// The other entries of [`Snapshot::problems`](super::Snapshot::problems) that have the same
+    /// cause.
     pub parts: Vec<Problem>,
     #[doc(hidden)]
     pub remedy: Option<Remedy>,
@@ -96,7 +101,8 @@ impl Remedy {
         format!("Press {key} to {purpose}")
     }
 
-    /// Only for the released [`Problem::keys`]. The dashboard knows the user's own keys.
+    /// Returns the default key for the remedy. It is only for the released [`Problem::keys`]; the
+    /// dashboard knows the user's own key bindings.
     pub(crate) const fn default_key(self) -> &'static str {
         match self {
             Self::Restart => "r",

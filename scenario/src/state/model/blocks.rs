@@ -13,33 +13,34 @@ use std::time::Duration;
 #[serde(default)]
 pub struct BlockLine {
     pub height: u64,
-    /// The short id: eight digits of the id, starting with the first one that is not zero.
+    /// The block's short id: eight hex digits of its id, starting with the first one that is not
+    /// zero.
     pub id: String,
     /// Name of the miner.
     pub miner: String,
-    /// Its account, which is a node id too.
+    /// The miner's account, which is also a node id.
     pub miner_id: NodeId,
     pub transactions: u32,
-    /// In bytes; 0 if size and number of transactions are unknown.
+    /// The block's size in bytes, or 0 if its size and number of transactions are unknown.
     pub size: u64,
-    /// The work that it adds to the chain; 0 if it is unknown.
+    /// The work that the block adds to the chain, or 0 if it is unknown.
     pub difficulty: u64,
     pub stream: u8,
-    /// When this node received it.
+    /// When the node received the block.
     pub at: Duration,
-    /// How old it was then.
+    /// How old the block was when the node received it.
     pub age: Duration,
-    /// Name of the peer that sent it; `None` if the node mined it.
+    /// The name of the peer that sent the block, or `None` if the node mined it.
     pub from: Option<String>,
-    /// Peers that reported that they added the block to their main chain. They report only blocks
-    /// of this node.
+    /// The number of peers that reported adding the block to their main chain. They report that
+    /// only for blocks that this node mined.
     pub accepted: u32,
-    /// Its whole id.
+    /// The block's full id.
     pub hash: BlockId,
 }
 
 impl BlockLine {
-    /// How old it is at a moment of the run.
+    /// Returns the age of the block at the run time `now`.
     pub fn age_at(&self, now: Duration) -> Duration {
         now.saturating_sub(self.at).saturating_add(self.age)
     }
@@ -50,40 +51,40 @@ impl BlockLine {
 #[serde(default)]
 pub struct ChainBlock {
     pub height: u64,
-    /// Short id.
+    /// The block's short id.
     pub id: String,
-    /// Position of its parent in [`Snapshot::chain`](super::Snapshot::chain); `None` if the parent
-    /// is not there.
+    /// The position of the block's parent in [`Snapshot::chain`](super::Snapshot::chain), or `None`
+    /// if the parent is not there.
     pub parent: Option<usize>,
     /// Name of the miner.
     pub miner: String,
-    /// Its account, which is a node id too.
+    /// The miner's account, which is also a node id.
     pub miner_id: NodeId,
     pub transactions: u32,
-    /// In bytes; 0 if size and number of transactions are unknown.
+    /// The block's size in bytes, or 0 if its size and number of transactions are unknown.
     pub size: u64,
-    /// The work that it adds to the chain; 0 if it is unknown.
+    /// The work that the block adds to the chain, or 0 if it is unknown.
     pub difficulty: u64,
     pub stream: u8,
-    /// When the first node had it.
+    /// When the first observed node had the block.
     pub at: Duration,
-    /// How old it was then.
+    /// How old the block was when the first observed node had it.
     pub age: Duration,
-    /// An adversary has mined it, and no honest node has seen it.
+    /// Whether an adversary has mined the block, and no honest node has seen it.
     pub is_secret: bool,
-    /// The transfers in it, in order; `None` if they are unknown. Of very large blocks, the first
-    /// ones.
+    /// The transfers in the block, in order, or `None` if they are unknown. For a very large block,
+    /// only the first ones.
     pub transfers: Option<Arc<[Transfer]>>,
     pub place: BlockPlace,
-    /// Indexes of the running nodes whose tip it is, sorted.
+    /// The sorted indices of the running nodes that have this block as their tip.
     pub tip_of: Vec<u32>,
-    /// Its whole id, and that of its parent; zero if they are unknown.
+    /// The full ids of the block and of its parent, or zero if they are unknown.
     pub hashes: (BlockId, BlockId),
-    /// `None` if no observed node has reported them.
+    /// Further fields of the block's header, or `None` if no observed node has reported them.
     pub header: Option<HeaderDetails>,
-    /// The first copy with changed transactions that a node has refused.
+    /// The first copy of the block with tampered transactions that a node has refused.
     pub refused: Option<Arc<RefusedCopy>>,
-    /// If it is the lowest listed block of a longer branch, the rest of that branch.
+    /// A summary of the older blocks of this branch, if this is its lowest listed block.
     pub earlier: Option<EarlierBlocks>,
 }
 
@@ -92,10 +93,11 @@ pub struct ChainBlock {
 #[non_exhaustive]
 pub struct EarlierBlocks {
     pub count: u64,
-    /// `None` if it is unknown, like the following fields.
+    /// The total work of the unlisted blocks, or `None` if it is unknown.
     pub work: Option<u64>,
+    /// The number of transactions in the unlisted blocks, or `None` if it is unknown.
     pub transactions: Option<u64>,
-    /// When the first node had the lowest of them.
+    /// When the first node had the lowest of the unlisted blocks, if that is known.
     pub at: Option<Duration>,
 }
 
@@ -103,56 +105,60 @@ pub struct EarlierBlocks {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct RefusedCopy {
-    /// The names of the node that has refused it, and of its sender.
+    /// The name of the node that refused the copy of the block.
     pub node: String,
+    /// The name of the peer that sent the copy of the block.
     pub sender: String,
     pub body: ChangedBody,
 }
 
 impl ChainBlock {
-    /// The number of blocks that it stands for: itself and the [`earlier`](Self::earlier) ones.
+    /// Returns the number of blocks that this entry stands for: itself and the
+    /// [`earlier`](Self::earlier) ones.
     pub(crate) fn span(&self) -> u64 {
         self.earlier.map_or(0, |earlier| earlier.count).saturating_add(1)
     }
 
-    /// The highest id that has the work of its difficulty, if that is known.
+    /// Returns the block's proof-of-work target, the highest id that meets its difficulty, if that
+    /// is known.
     pub fn target(&self) -> Option<BlockId> {
         (self.difficulty > 0).then(|| Header::target(self.difficulty))
     }
 
-    /// How old it is at a moment of the run.
+    /// Returns the age of the block at the run time `now`.
     pub fn age_at(&self, now: Duration) -> Duration {
         now.saturating_sub(self.at).saturating_add(self.age)
     }
 }
 
-/// Whose main chains a block is on.
+/// Where a block is in the tree: on the main chain of all nodes, of some, or of none.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum BlockPlace {
-    /// Those of all running nodes, or of all that have got this far.
+    /// The block is on the main chain of all running nodes, or of all that have reached its height.
     #[default]
     Shared,
-    /// Those of some nodes; the number is that of [`Node::branch`](super::Node::branch).
+    /// The block is on the main chain of only some nodes. The number is that of
+    /// [`Node::branch`](super::Node::branch).
     Branch(u8),
-    /// None.
+    /// The block is on no node's main chain.
     Stale,
 }
 
-/// Nodes that switched from one branch to another.
+/// A chain reorganization, in which one or more nodes switched from one branch to another.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Reorg {
-    /// When the first of them switched, and the last one so far.
+    /// When the first node switched branches, and when the last one so far did.
     pub at: (Duration, Duration),
     /// Height of the last common block.
     pub fork: u64,
-    /// Indexes of the nodes, in the order in which they switched.
+    /// The indices of the nodes that switched branches, in the order in which they did.
     pub nodes: Vec<u32>,
-    /// The most blocks that one of them dropped.
+    /// The depth of the reorg: the most blocks that any of its nodes dropped.
     pub deepest: u64,
-    /// The branch that they left.
+    /// The branch that the nodes left.
     pub old: Branch,
-    /// The branch that they follow since then.
+    /// The branch that the nodes switched to.
     pub new: Branch,
 }
 
@@ -171,7 +177,8 @@ impl Reorg {
         }
     }
 
-    /// What both branches are called: `A` and `B`, or else their short ids.
+    /// Returns the names of the old and the new branch: letters such as `A` and `B`, or else their
+    /// short ids.
     pub fn names(&self) -> [&str; 2] {
         self.letters().unwrap_or([&self.old.id, &self.new.id])
     }
@@ -182,7 +189,7 @@ impl Reorg {
         (old != new).then(|| [old, new].map(branch_letter))
     }
 
-    /// `dropped up to 4 blocks of A for B`
+    /// Describes what the reorg changed, such as `dropped up to 4 blocks of A for B`.
     pub fn change(&self) -> String {
         let up_to = if self.nodes.len() > 1 && self.deepest > 1 { "up to " } else { "" };
         let dropped = format!("dropped {up_to}{}", format::plural(self.deepest, "block", "blocks"));
@@ -200,14 +207,15 @@ pub fn branch_letter(number: u8) -> &'static str {
     LETTERS.get(position..=position).unwrap_or("*")
 }
 
-/// A branch as the node with the deepest reorg knew it.
+/// One side of a reorg, as the node with the deepest reorg knew it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Branch {
-    /// Its number in [`BlockPlace::Branch`] at that time, if nodes were on different branches.
+    /// The branch's number in [`BlockPlace::Branch`] at the time of the reorg, if nodes were on
+    /// different branches.
     pub number: Option<u8>,
-    /// Short id of its first block; of the tip, if its blocks are unknown.
+    /// The short id of the branch's first block, or of its tip if its blocks are unknown.
     pub id: String,
-    /// Its blocks, the lowest first.
+    /// The blocks of the branch, the lowest first.
     pub blocks: Vec<ChainBlock>,
 }

@@ -1,15 +1,16 @@
-//! A class: nodes on other machines that joined a dashboard.
+//! The topology and the ranking of a class: students' nodes on other machines that have joined a
+//! teacher's dashboard.
 
 use serde::{Deserialize, Serialize};
 use strum::{EnumString, IntoStaticStr, VariantNames as _};
 
-/// How the members of a class are linked.
+/// The network topology in which the students' nodes of a class are linked.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, EnumString, IntoStaticStr, strum::VariantNames,
 )]
 #[strum(serialize_all = "kebab-case", const_into_str)]
 pub enum ClassTopology {
-    /// They find their peers themselves.
+    /// No topology is imposed: the members find their peers themselves.
     #[default]
     Free,
     Line,
@@ -24,14 +25,14 @@ impl ClassTopology {
     pub const NAMES: &[&str] = Self::VARIANTS;
 }
 
-/// The place of a member in the ranking.
+/// The place of a student's node in the ranking of a class.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Standing {
-    /// Counted from 1. Members with the same blocks and balance share a place.
+    /// The member's rank, counted from 1. Members with the same blocks and balance share a place.
     pub place: u32,
     pub node: u32,
-    /// Its blocks on the main chain.
+    /// The number of blocks on the main chain that the member has mined.
     pub blocks: u64,
-    /// In hundredths of a coin.
+    /// The member's balance, in hundredths of a coin.
     pub balance: u64,
 }

@@ -8,7 +8,8 @@ use crate::preset::{DoubleSpend, Fault, TimedFault};
 use crate::values::Selection;
 use std::time::Duration;
 
-/// Identifies something that is in force. Unlike the number of a fault, it is never shown.
+/// Identifies an active fault or change, so that it can be undone. Unlike the number of a fault, it
+/// is never shown.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct EntryId(pub u64);
@@ -25,7 +26,7 @@ pub enum HostCommand {
     Run(RunRequest),
 }
 
-/// Changes what is shown of a run, and how fast. It has no effect on the nodes.
+/// A command that changes what is shown of a run, and how fast. It has no effect on the nodes.
 #[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PlaybackRequest {
@@ -34,7 +35,8 @@ pub enum PlaybackRequest {
     TogglePause,
     /// Process a single event of a paused run.
     Step,
-    /// Percent of real time, or [`Clock::FULL_SPEED`](super::Clock::FULL_SPEED).
+    /// Set the speed of the run, in percent of real time, or to
+    /// [`Clock::FULL_SPEED`](super::Clock::FULL_SPEED).
     Speed(u32),
     /// Go to a moment of the recording.
     Seek(Duration),
@@ -46,28 +48,28 @@ pub enum PlaybackRequest {
     Listen(Option<(u32, String)>),
 }
 
-/// Something that one node does itself, wherever it runs.
+/// A command that one node carries out itself, wherever it runs.
 #[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum NodeRequest {
     /// Publish a test message.
     Publish,
-    /// Publish a line for people to read.
+    /// Publish a chat message.
     Rumor { text: String },
     /// Pay from the node's account.
     Pay {
-        /// The account, 64 hex digits.
+        /// The receiver's account, as 64 hex digits.
         to: String,
-        /// The name that the user knows it by, or the account.
+        /// The name that the user knows the receiver by, or else its account.
         name: String,
-        /// In hundredths of a coin.
+        /// The amount to pay, in hundredths of a coin.
         amount: u64,
-        /// What the miner gets, in hundredths of a coin.
+        /// The fee that the miner gets, in hundredths of a coin.
         fee: u64,
     },
     /// Bump or cancel a waiting payment of the node's account.
     Replace {
-        /// What takes its place, with the same nonce and a higher fee.
+        /// The transfer that replaces the waiting payment, with the same nonce and a higher fee.
         transfer: Transfer,
     },
     /// Mine blocks at once, whether the node mines or not.
@@ -75,39 +77,40 @@ pub enum NodeRequest {
     /// Stop mining, or resume it at the hash rate that the node had.
     Mining { is_on: bool },
     Connect {
-        /// As typed: `127.0.0.1:8081`, a host name with a port, or the name of a node of the
-        /// cluster.
+        /// The address to dial, as the user typed it: `127.0.0.1:8081`, a host name with a port, or
+        /// the name of a node of the cluster.
         address: String,
     },
     /// Remove an address from the address book.
     Forget {
-        /// As typed: `127.0.0.1:8081`, a host name with a port, or the name of a node of the
-        /// cluster.
+        /// The address to forget, as the user typed it: `127.0.0.1:8081`, a host name with a port,
+        /// or the name of a node of the cluster.
         address: String,
     },
     Disconnect {
         /// The peer's id, 64 hex digits.
         id: String,
-        /// The name that the user knows it by.
+        /// The name that the user knows the peer by.
         name: String,
     },
     Ban {
         /// The peer's id, 64 hex digits.
         id: String,
-        /// The name that the user knows it by.
+        /// The name that the user knows the peer by.
         name: String,
-        /// `None`: the default, which rises with each ban of the peer.
+        /// How long the ban lasts, or `None` for the default, which rises with each ban of the
+        /// peer.
         duration: Option<Duration>,
     },
     Unban {
         /// The peer's id, 64 hex digits, or the banned IP address.
         id: String,
-        /// The name that the user knows it by.
+        /// The name that the user knows the peer by.
         name: String,
     },
 }
 
-/// Puts something in force, or ends it early.
+/// A command that starts a fault or another change to the network, or ends one early.
 #[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FaultRequest {
@@ -122,27 +125,28 @@ pub enum FaultRequest {
     DoubleSpend {
         attacker: u32,
         attempt: DoubleSpend,
-        /// The hash power that the attacker borrows, in parts per million; `None`: it uses its own.
+        /// The share of the hash power that the attacker borrows, in parts per million, or `None`
+        /// if it uses its own.
         share: Option<u32>,
     },
     /// Add a node with links to others.
     Add {
-        /// `None`: the next free index.
+        /// The index of the new node, or `None` for the next free one.
         node: Option<u32>,
         to: Selection,
-        /// Bytes per second that each peer can send it until it has caught up, so that its download
-        /// can be watched.
+        /// A limit on the bytes per second that each peer sends to the new node until it has caught
+        /// up, so that its download can be watched.
         bandwidth: Option<u64>,
     },
     Undo(UndoTarget),
 }
 
-/// Which of the things in force the user wants to end.
+/// The active fault or change that the user wants to undo.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum UndoTarget {
-    /// The latest one, whether it is a fault or a change. The dashboard names the one that it has
-    /// offered to undo.
+    /// The latest fault or change. The dashboard passes the id of the one that it has offered to
+    /// undo.
     Latest(Option<EntryId>),
     /// The fault with this number, or else the latest fault.
     Fault(Option<u32>),
@@ -153,13 +157,13 @@ pub enum UndoTarget {
     Misbehavior(u32),
 }
 
-/// Concerns the run as a whole, or needs a host that knows all its nodes.
+/// A command that concerns the run as a whole, or needs a host that knows all its nodes.
 #[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RunRequest {
     /// Stop or resume the mining of all nodes.
     AllMining { is_on: bool },
-    /// Have a node of a cluster mine with so many hashes per second.
+    /// Set the hash rate of a cluster's node, in hashes per second.
     HashRate { node: u32, rate: u64 },
     /// Start or stop the automatic payments.
     ToggleTraffic,
@@ -176,7 +180,7 @@ pub enum RunRequest {
 }
 
 impl FaultRequest {
-    /// The request for a fault as a preset has it.
+    /// Creates the request that injects a fault of the kind that presets describe.
     pub fn inject(kind: Fault, duration: Option<Duration>) -> Self {
         match (kind, duration) {
             (Fault::DoubleSpend { attacker, attempt }, None) => {
@@ -189,7 +193,7 @@ impl FaultRequest {
 }
 
 impl HostCommand {
-    /// The command for a fault as a preset has it.
+    /// Creates the command that injects a fault of the kind that presets describe.
     pub fn inject(kind: Fault, duration: Option<Duration>) -> Self {
         Self::Fault(FaultRequest::inject(kind, duration))
     }
@@ -206,7 +210,7 @@ impl HostCommand {
         )
     }
 
-    /// How long a fault or a ban lasts; `None` for other commands.
+    /// Returns the duration of a fault or a ban for editing, or `None` for other commands.
     pub fn duration_mut(&mut self) -> Option<&mut Option<Duration>> {
         match self {
             Self::Fault(FaultRequest::Inject(fault)) if !fault.kind.is_edit() => {

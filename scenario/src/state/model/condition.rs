@@ -2,65 +2,66 @@
 
 use super::Severity;
 
-/// What matters most about a node. They are ordered from the worst to the best, and a node is in
-/// the first one that applies.
+/// The most important fact about a node's health. The variants are ordered from worst to best, and
+/// a node is in the first one that applies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Condition {
-    /// It has crashed or failed, or a fault has ended it.
+    /// The node has crashed or failed, or a fault has killed it.
     Down,
-    /// It doesn't answer its watcher, and may still run.
+    /// The node doesn't answer its watcher, but may still be running.
     NoAnswer,
-    /// Its watcher has lost it, but its peers still reach it.
+    /// The watcher can't reach the node, but its peers still can.
     Unreachable,
-    /// A fault has frozen it.
+    /// A fault has paused the node.
     Paused,
-    /// Faults cut all its links.
+    /// Faults cut all of the node's links.
     CutOff,
-    /// Another watched node has banned it for what it did.
+    /// Another watched node has banned this node for misbehaving.
     Banned,
-    /// All its peers are adversaries.
+    /// All of the node's peers are adversaries.
     Eclipsed,
-    /// It refuses the chain of most of its peers.
+    /// The node refuses the chain of most of its peers.
     Stuck,
-    /// Its download makes no progress.
+    /// The node's download of the chain makes no progress.
     Stalled,
-    /// It has had the time to find a peer, and has none.
+    /// The node has had time to find a peer, but has none.
     Alone,
-    /// The user has paused its download.
+    /// The user has paused the node's download of the chain.
     SyncPaused,
-    /// It lacks blocks that others have, and isn't downloading them.
+    /// The node lacks blocks that others have, and isn't downloading them.
     Behind,
-    /// A part of it fails, such as its store.
+    /// A component of the node is failing, such as its store.
     Failing,
-    /// At least half of its links are silent or keep dropping.
+    /// At least half of the node's links are silent or keep dropping.
     BadLinks,
-    /// It has a poor reputation at another watched node.
+    /// The node has a poor reputation at another watched node.
     Penalized,
-    /// It floods another watched node.
+    /// The node floods another watched node with messages.
     Flooding,
-    /// Its [last news](super::Node::outdated_since) is from before a sleep.
+    /// The information about the node is [stale](super::Node::outdated_since): it is from before a
+    /// machine went to sleep.
     NoNews,
     Syncing,
-    /// It has just started, and has no peer yet.
+    /// The node has just started, and has no peer yet.
     Starting,
-    /// Its watcher has yet to reach it.
+    /// The watcher hasn't reached the node yet.
     Connecting,
-    /// It is the first node of its network, and waits for others.
+    /// The node is the first of its network, and is waiting for others.
     First,
-    /// It has shut down in order.
+    /// The node has shut down cleanly.
     Stopped,
-    /// It joins later.
+    /// The node joins the run later.
     ToStart,
-    /// It misbehaves on purpose, so what happens to it is no trouble.
+    /// The node misbehaves on purpose, so what happens to it isn't a problem.
     Adversary,
-    /// It is in sync with this branch of a fork.
+    /// The node is in sync with the given branch of a fork.
     Branch(u8),
     InSync,
 }
 
 impl Condition {
-    /// What every screen and RPC call it.
+    /// Returns the label that every screen and RPC use for the condition, such as `cut off`.
     pub fn word(self) -> &'static str {
         const BRANCHES: [&str; 6] =
             ["branch A", "branch B", "branch C", "branch D", "branch E", "branch F"];
@@ -95,7 +96,7 @@ impl Condition {
         }
     }
 
-    /// `None` if all is well.
+    /// Returns how serious the condition is, or `None` if all is well.
     pub fn severity(self) -> Option<Severity> {
         match self {
             Self::Down => Some(Severity::Critical),
@@ -105,12 +106,12 @@ impl Condition {
         }
     }
 
-    /// Whether somebody may have to do something about it.
+    /// Returns whether the condition is a warning or worse, so that somebody may have to act.
     pub fn is_trouble(self) -> bool {
         self.severity() >= Some(Severity::Warning)
     }
 
-    /// Says that this many nodes are in it: `2 behind`, or `1 with no answer`.
+    /// Describes a number of nodes in this condition, such as `2 behind` or `1 with no answer`.
     pub fn counted(self, count: u64) -> String {
         let count = crate::values::format::exact(count);
         match self {
@@ -122,7 +123,8 @@ impl Condition {
         }
     }
 
-    /// The verb that comes before its word in a sentence, for one node and for several.
+    /// Returns the verb that precedes the condition's label in a sentence, in the singular and the
+    /// plural.
     pub(crate) const fn verbs(self) -> [&'static str; 2] {
         match self {
             Self::NoAnswer => ["gives", "give"],

@@ -1,12 +1,12 @@
-//! A figure of the stage over time.
+//! The time series of a figure that a demo or lesson plots.
 
 use std::time::Duration;
 
-/// More than a wide terminal has dots in a row.
+/// The most points that a curve keeps, which is more than a wide terminal has dots in a row.
 const POINTS: usize = 512;
 
-/// The values of a figure since it was first measured. The longer the run, the further apart they
-/// are.
+/// The time series of a plotted figure since it was first measured. The longer the run, the further
+/// apart its points are.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Curve {
     points: Vec<(Duration, u64)>,
@@ -15,7 +15,8 @@ pub struct Curve {
 }
 
 impl Curve {
-    /// Oldest first. Each value holds until the next one, and the last is the present one.
+    /// Returns the curve's times and values, oldest first. Each value holds until the next one, and
+    /// the last is the current one.
     pub fn points(&self) -> &[(Duration, u64)] {
         &self.points
     }

@@ -9,22 +9,23 @@ use std::collections::BTreeMap;
 use std::net::Ipv6Addr;
 use std::time::Duration;
 
-/// Values of [`KnownAddress::source`], which RPC has released.
+/// The [`KnownAddress::source`] of an address that the user has given. RPC has released this value
+/// and the other two, so they can't change.
 const GIVEN: &str = "given";
 const KEPT: &str = "kept";
 const FROM_ITSELF: &str = "from itself";
 
-/// Attempts to get a peer since the node started.
+/// Counts a node's attempts to dial peers since it started.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Dials {
     pub attempts: u64,
-    /// By one of [`Dials::REASONS`].
+    /// The number of failed dials for each of the [`Dials::REASONS`].
     pub failures: BTreeMap<String, u64>,
 }
 
 impl Dials {
-    /// Why a dial can fail.
+    /// The names of the reasons why a dial can fail.
     pub const REASONS: [&str; 8] = [
         "refused",
         "timeout",
@@ -41,7 +42,7 @@ impl Dials {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct AddressBook {
-    /// The times of the entries are relative to this moment.
+    /// When the address book was reported. The times in its entries are relative to this moment.
     pub at: Duration,
     pub entries: Vec<KnownAddress>,
 }
@@ -50,21 +51,23 @@ pub struct AddressBook {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KnownAddress {
     pub address: String,
-    /// The name of the node there, if it is known.
+    /// The name of the node at this address, if it is known.
     pub name: Option<String>,
-    /// `given`, `from bob` or `from 82.2.0.0/16`
+    /// Where the address was learned, such as `given`, `from bob` or `from 82.2.0.0/16`.
     pub source: String,
-    /// Whether a dial has succeeded, also in an earlier run.
+    /// Whether a dial to the address has ever succeeded, including in an earlier run.
     pub has_answered: bool,
-    /// Time since a connection with it last worked in this run, whichever side had dialed.
+    /// The time since a connection with the address last worked in this run, whichever side had
+    /// dialed.
     pub last_success: Option<Duration>,
-    /// Failed dials and short connections in a row.
+    /// The number of consecutive failed dials and short-lived connections.
     pub failures: u32,
     pub state: DialState,
 }
 
 impl KnownAddress {
-    /// `name` returns the name of the node whose id begins with some bytes.
+    /// Converts an entry of a node's address book for display. `name` returns the name of the node
+    /// whose id begins with the given bytes.
     pub fn new(entry: &BookEntry, name: impl Fn(&[u8]) -> Option<String>) -> Self {
         let source = match &entry.source {
             None => GIVEN.to_owned(),
@@ -100,7 +103,7 @@ impl KnownAddress {
         }
     }
 
-    /// Its [`source`](Self::source) in words that follow "learned from".
+    /// Returns the address's [`source`](Self::source) as words that can follow "learned from".
     pub fn learned_from(&self) -> &str {
         match self.source.as_str() {
             GIVEN => "the user",

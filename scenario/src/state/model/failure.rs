@@ -11,29 +11,29 @@ use std::time::Duration;
 pub struct RunFailure {
     pub at: Duration,
     pub kind: FailureKind,
-    /// A few words for a header.
+    /// A summary of the failure in a few words, for a header.
     pub title: String,
-    /// What is wrong, in one line, with its nodes and times.
+    /// A one-line description of the failure, with its nodes and times.
     pub text: String,
-    /// Further lines, such as a traceback.
+    /// Further lines about the failure, such as a traceback.
     pub details: String,
-    /// What the nodes did that makes it a failure.
+    /// The evidence for the failure: what each node did, and when.
     pub marks: Vec<FailureMark>,
-    /// An expectation was missed because there was nothing to measure, and not because of a wrong
-    /// value.
+    /// Whether an expectation was missed because there was nothing to measure, and not because of a
+    /// wrong value.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_unmeasured: bool,
 }
 
-/// Equal for failures that differ only in their times and nodes.
+/// The kind of a run's failure. It is equal for failures that differ only in their times and nodes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum FailureKind {
-    /// Nodes have given a key different values, or have conflicting final blocks. It has the words
-    /// of the key, without its numbers and ids.
+    /// A safety violation: nodes have given a key different values, or have conflicting final
+    /// blocks. It holds the words of the key, without its numbers and ids.
     Violation(String),
-    /// A protocol cannot go on. It has the type of the exception.
+    /// A custom protocol has failed and can't go on. It holds the type of the exception.
     Error(String),
     /// The expectation with this text is missed.
     Expectation(String),
@@ -53,18 +53,20 @@ pub struct FailureMark {
 }
 
 impl RunFailure {
-    /// A failure that is neither of a certain node nor has details.
+    /// Creates a failure without details and without evidence from particular nodes.
     pub fn new(at: Duration, kind: FailureKind, title: String, text: String) -> Self {
         Self { at, kind, title, text, ..Self::default() }
     }
 
-    /// Whether it is a violation or an error, which decide a run at once.
+    /// Returns whether the failure is a protocol's safety violation or error, either of which
+    /// decides a run at once.
     pub fn is_of_protocol(&self) -> bool {
         matches!(self.kind, FailureKind::Violation(_) | FailureKind::Error(_))
     }
 
-    /// Whether a dashboard stops at it. An alternative story is about a run that goes otherwise
-    /// than its preset expects.
+    /// Returns whether the dashboard should stop at this failure. A missed expectation doesn't
+    /// interrupt an alternative story, which is about a run that goes differently than its preset
+    /// expects.
     pub fn interrupts(&self, stage: Option<&Stage>) -> bool {
         self.is_of_protocol() || stage.is_none_or(|stage| !stage.is_alternative)
     }

@@ -1,7 +1,8 @@
-//! What carries out the dashboard's commands, and which of them it takes.
+//! The host, which carries out the dashboard's commands, and its capabilities.
 //!
 //! Each host declares a [`Host`] before its first snapshot. [`Host::can`] alone decides what the
-//! dashboard offers, and [`Host::reason`] is what both of them tell a user who asks for more.
+//! dashboard offers, and [`Host::reason`] is what both the dashboard and the host tell a user who
+//! asks for more.
 
 use super::{PlaybackRequest, Refusal};
 use crate::preset::EngineKind;
@@ -9,23 +10,24 @@ use crate::preset::EngineKind;
 /// The commands that a run supports. The keys of the others are disabled.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Abilities {
-    /// Inject and undo faults.
+    /// Whether the user can inject and undo faults.
     pub faults: bool,
-    /// Connect, disconnect, ban and unban peers.
+    /// Whether the user can connect, disconnect, ban and unban peers.
     pub peers: bool,
-    /// Pause and resume the whole run.
+    /// Whether the user can pause and resume the whole run.
     pub pause: bool,
-    /// Process a single event of a paused run.
+    /// Whether the user can step through a paused run, one event at a time.
     pub step: bool,
-    /// Make the run go faster or slower.
+    /// Whether the user can change the speed of the run.
     pub speed: bool,
-    /// More nodes can join the run.
+    /// Whether more nodes can join the run.
     pub joining: bool,
-    /// Start and stop the automatic payments.
+    /// Whether the user can start and stop the automatic payments.
     pub traffic: bool,
 }
 
-/// What a host runs. For a replay, it is what was recorded.
+/// The kind of run behind a dashboard: a cluster, a class, one node or watched nodes. For a replay,
+/// it is the kind that was recorded.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum HostKind {
@@ -33,24 +35,24 @@ pub enum HostKind {
     Cluster,
     /// A teacher's node, and the members who have joined it.
     Class,
-    /// One node in a network of others, in this process or in a page.
+    /// One node in a network of others, running in this process or in a web page.
     #[default]
     Node,
     /// Nodes in other processes, reached by RPC.
     Watch,
 }
 
-/// An action that only some hosts can carry out.
+/// An action that only some kinds of run support.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Capability {
-    /// Pay, publish and manage peers.
+    /// The ability to make a node pay, publish messages and manage its peers.
     NodeRequests,
     /// Stop and resume mining.
     Mining,
     /// Mine blocks on request, which needs proof of work.
     InstantBlocks,
-    /// Slow links down, and undo.
+    /// The ability to slow links down, and to undo faults.
     Faults,
     /// Pause nodes, and cut the links between them.
     NetworkFaults,
@@ -75,8 +77,8 @@ pub enum Capability {
     Seek,
 }
 
-/// The commands that a host can be handed. A program written for an earlier release knows only
-/// some.
+/// The set of commands that the program behind a dashboard understands. One written for an earlier
+/// release knows only some.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CommandSet {
@@ -87,16 +89,18 @@ pub enum CommandSet {
     Basic,
 }
 
-/// What a host is, and what it can do.
+/// Describes the program that carries out a dashboard's commands: what kind of run it has, and what
+/// it can do.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Host {
     pub kind: HostKind,
     pub is_replay: bool,
     pub abilities: Abilities,
-    /// Without proof of work, blocks take time instead of hashes, so nothing can hurry them.
+    /// Whether the chain uses proof of work. Without it, blocks take time instead of hashes, so
+    /// nothing can hurry them.
     pub has_proof_of_work: bool,
-    /// A node on a public network must behave.
+    /// Whether the node is on a public network, where it must not be made to misbehave.
     pub is_public: bool,
     /// The class or the cluster that a single node has joined.
     pub joined: Option<HostKind>,
@@ -155,7 +159,8 @@ impl Host {
         Self::new(HostKind::Node, Abilities { peers: true, ..Abilities::default() })
     }
 
-    /// `expects_more` says whether further nodes may appear after the first.
+    /// Describes the host of `watch`, which reaches its nodes by RPC. `expects_more` says whether
+    /// further nodes may appear after the first.
     pub fn watch(expects_more: bool) -> Self {
         Self::new(
             HostKind::Watch,
@@ -168,12 +173,14 @@ impl Host {
         Self { is_replay: true, ..Self::new(recorded, abilities) }
     }
 
-    /// This host as it appears to somebody who has no keys to press.
+    /// Returns this host with all its abilities turned off, as it appears to somebody who has no
+    /// keys to press.
     pub fn without_controls(self) -> Self {
         Self { abilities: Abilities::default(), ..self }
     }
 
-    /// Whether a dashboard with so many nodes is that of one node in a network of others.
+    /// Returns whether a dashboard that shows `nodes` nodes is that of a single node in a network
+    /// of others.
     pub const fn is_single(&self, nodes: usize) -> bool {
         nodes == 1
             && matches!(self.kind, HostKind::Node | HostKind::Watch)
@@ -213,7 +220,7 @@ impl Host {
         }
     }
 
-    /// Why the host lacks a capability, or where to find it.
+    /// Returns a message that says why the host lacks a capability, or where it is available.
     pub fn reason(&self, capability: Capability) -> &'static str {
         let is_class = self.kind == HostKind::Class;
         match capability {
@@ -272,19 +279,22 @@ impl Host {
         }
     }
 
-    /// The answer to a command that needs a capability which the host lacks.
+    /// Returns the refusal of a command that needs a capability which the host lacks.
     pub fn refusal(&self, capability: Capability) -> Refusal {
         Refusal::Unsupported(self.reason(capability))
     }
 
+    /// Checks that the host has a capability.
+    ///
     /// # Errors
-    /// Why the host lacks the capability.
+    ///
+    /// Returns a refusal that says why the host lacks it.
     pub fn require(&self, capability: Capability) -> Result<(), Refusal> {
         if self.can(capability) { Ok(()) } else { Err(self.refusal(capability)) }
     }
 
-    /// How a host that runs in real time refuses a request to change its pace; `None` for the
-    /// requests that leave time alone.
+    /// Returns the refusal with which a host that runs in real time answers a request to pause,
+    /// step, seek or change speed. Returns `None` for other requests.
     pub fn refuse_pacing(&self, request: &PlaybackRequest) -> Option<Refusal> {
         let needed = match request {
             PlaybackRequest::Quit | PlaybackRequest::Listen(_) => return None,

@@ -1,12 +1,13 @@
-//! What a host is, its answers, its next undo and its settings. Only its own dashboard needs them,
-//! so recordings and watchers don't get them.
+//! The status of the host that carries out commands: its capabilities, its answers, its next undo
+//! and its settings. Only its own dashboard needs them, so recordings and watchers don't get them.
 
 use super::{Answer, EntryId, FaultKind, FaultLine, Host, Snapshot};
 use std::net::SocketAddr;
 
-/// The latest answers that are kept: more than a held key causes between two snapshots.
+/// The number of recent answers to commands that are kept: more than a held key causes between two
+/// snapshots.
 const ANSWERS: usize = 32;
-/// Characters of a fault's text that still fit beside the key in the footer.
+/// The most characters of a fault's description that fit beside the undo key in the footer.
 const SHORT_TEXT: usize = 12;
 
 /// A change of the [`HostStatus`].
@@ -23,19 +24,21 @@ pub enum HostReport {
 #[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct HostStatus {
-    /// `None` for the programs of earlier releases, which don't declare it.
+    /// The host's description of itself, or `None` for the programs of earlier releases, which
+    /// don't declare one.
     identity: Option<Host>,
-    /// In the order in which they were given.
+    /// The latest answers to commands, oldest first.
     answers: Vec<Answer>,
     /// The number of answers since the run began.
     pub answer_count: usize,
-    /// `None` if there is nothing to undo, or the host has only faults.
+    /// The fault or change that the undo key would end next. `None` if there is nothing to undo, or
+    /// the host only lists faults.
     pub next_undo: Option<Undoable>,
     pub directions: Directions,
     /// A sentence about each of the user's clusters that `watch` can't reach.
     pub unreachable: Vec<String>,
-    /// How many of the first expectations the dashboard leaves out. Those of a protocol come after
-    /// them.
+    /// The number of expectations at the start of the list that the dashboard hides. A protocol's
+    /// expectations come after them.
     pub(crate) hidden_expectations: usize,
 }
 
@@ -54,8 +57,8 @@ impl HostStatus {
         }
     }
 
-    /// The host as of one of its snapshots, whose [`controls`](Snapshot::controls) a program can
-    /// narrow at any time.
+    /// Returns the host's description as of one of its snapshots, whose
+    /// [`controls`](Snapshot::controls) a program can narrow at any time.
     pub fn identity(&self, snapshot: &Snapshot) -> Host {
         match self.identity {
             Some(host) => Host { abilities: snapshot.controls, ..host },
@@ -63,37 +66,37 @@ impl HostStatus {
         }
     }
 
-    /// The answers after the first `count`, as far as they are kept.
+    /// Returns the answers to commands after the first `count`, as far as they are still kept.
     pub fn answers_after(&self, count: usize) -> &[Answer] {
         let new = self.answer_count.saturating_sub(count);
         &self.answers[self.answers.len().saturating_sub(new)..]
     }
 }
 
-/// What it takes to start a peer for a single node.
+/// The address and options that a user needs to start another node that joins a single node.
 #[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Directions {
     /// Where other machines can dial the node.
     pub address: Option<SocketAddr>,
-    /// The words that put another node on the same chain and transport.
+    /// The command-line arguments that put another node on the same chain and transport.
     pub options: Vec<String>,
     /// The ports of the peers that the user has named. Their hosts may be names, which only the
     /// node resolves.
     pub dialed_ports: Vec<u16>,
 }
 
-/// Something in force that the user can undo.
+/// An active fault or change that the user can undo.
 #[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Undoable {
-    /// `None` if it is only known from the list of faults.
+    /// The id of the fault or change, or `None` if it is only known from the list of faults.
     pub id: Option<EntryId>,
-    /// Its number, if it is a fault.
+    /// The number of the fault, or `None` for another kind of change.
     pub fault: Option<u32>,
-    /// A word or two, to follow "undo": `kill n3`, `latency`.
+    /// A name of a word or two that can follow "undo", such as `kill n3` or `latency`.
     pub name: String,
-    /// `latency 200ms n3 <-> all`
+    /// The full description of the fault or change, such as `latency 200ms n3 <-> all`.
     pub text: String,
 }
 

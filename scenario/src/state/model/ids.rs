@@ -2,13 +2,13 @@
 
 use rumormill_node::chain::NodeId;
 
-/// A text with each word of 64 hexadecimal digits shortened like a block id.
-/// In the data of protocols, most ids that name no node are those of blocks.
+/// Shortens each word of 64 hex digits in a text as if it were a block id. In the data of
+/// protocols, most ids that name no node are those of blocks.
 pub(crate) fn with_short_ids(text: &str) -> String {
     replace_ids(text, |id| Some(rumormill_node::chain::BlockId(id.0).short()))
 }
 
-/// A text with each word of 64 hexadecimal digits replaced by its name, if it has one.
+/// Replaces each word of 64 hex digits in a text with its name, if it has one.
 pub(crate) fn replace_ids(text: &str, name: impl Fn(&NodeId) -> Option<String>) -> String {
     let replace = |piece: &str| {
         let word = piece.trim_end_matches(|c: char| !c.is_ascii_alphanumeric());

@@ -1,4 +1,4 @@
-//! Tells what is known about a node from what was known once, or never.
+//! Distinguishes a node's current values from stale and unknown ones.
 
 use super::Node;
 
@@ -6,13 +6,13 @@ use super::Node;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Known<T> {
     Now(T),
-    /// The last one from a node that is down or frozen.
+    /// A stale value: the last one from a node that is down or frozen.
     Old(T),
     Unknown,
 }
 
 impl<T> Known<T> {
-    /// The present value, or else the last one.
+    /// Returns the current value, or else the last known one.
     pub fn last(self) -> Option<T> {
         match self {
             Self::Now(value) | Self::Old(value) => Some(value),
@@ -24,7 +24,8 @@ impl<T> Known<T> {
 /// The numbers of a [`Node`] are zero where nothing is known. Pass them through one of these
 /// methods before you show them.
 impl Node {
-    /// For a value that outlasts a run of the node, such as its height or its balance.
+    /// Marks a value that survives a restart of the node, such as its height or balance, as
+    /// current, stale or unknown.
     pub fn lasting<T>(&self, value: T) -> Known<T> {
         // A node reports its tip with its start, and the rest of these values with it.
         if !self.is_running() && self.tip.is_empty() {
@@ -36,7 +37,8 @@ impl Node {
         }
     }
 
-    /// For a value that ends with a run of the node, such as its number of peers or its mempool.
+    /// Marks a value that ends when the node stops, such as its peer count or mempool, as current,
+    /// stale or unknown.
     pub fn passing<T>(&self, value: T) -> Known<T> {
         if self.is_running() { self.lasting(value) } else { Known::Unknown }
     }

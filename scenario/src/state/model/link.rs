@@ -7,18 +7,19 @@ use std::time::Duration;
 /// A connection between two nodes, or between a node and an external peer.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Link {
-    /// Index of a node; the smaller one between two observed nodes.
+    /// The index of the node at one end of the link. Between two observed nodes, it is the smaller
+    /// one.
     pub from: u32,
     pub to: LinkEnd,
-    /// Bytes per second in both directions together.
+    /// The link's traffic in bytes per second, in both directions together.
     pub rate: u64,
     /// Last round-trip time, measured by either end.
     pub rtt: Option<Duration>,
-    /// A fault cuts this link.
+    /// Whether a fault cuts this link.
     pub cut: bool,
     /// Measured packet loss in both directions together, parts per million.
     pub lost: Option<u32>,
-    /// Configured conditions: `from` to `to`, and back.
+    /// The link's configured conditions, such as latency and loss: from `from` to `to`, and back.
     pub configured: Option<(LinkConditions, LinkConditions)>,
     /// Whether hole punching made the connection.
     pub is_punched: bool,
@@ -28,7 +29,7 @@ pub struct Link {
 pub enum LinkEnd {
     /// Index of a node.
     Node(u32),
-    /// Position in `external_peers` of the snapshot.
+    /// A peer that isn't observed, by its position in the snapshot's `external_peers`.
     ExternalPeer(u32),
 }
 
@@ -44,7 +45,7 @@ impl Default for LinkEnd {
 pub struct BrokenLink {
     pub at: Duration,
     pub peer: NodeId,
-    /// What the peer is called.
+    /// The peer's name.
     pub name: String,
     /// The index of the peer, if it is observed.
     pub node: Option<u32>,

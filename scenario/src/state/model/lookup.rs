@@ -16,7 +16,7 @@ use std::iter::successors;
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
-/// Nodes follow different branches of the chain.
+/// A fork: a situation in which nodes follow different branches of the chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Fork {
     pub branches: usize,
@@ -25,8 +25,8 @@ pub struct Fork {
 }
 
 impl Snapshot {
-    /// The work in a block and those below it, down to the last one that all nodes have; `None` if
-    /// it is unknown.
+    /// Returns the total work of a branch, from `tip` down to the last block that all nodes have,
+    /// or `None` if it is unknown.
     pub fn branch_work(&self, tip: &ChainBlock) -> Option<u64> {
         let blocks = successors(Some(tip), |block| self.chain.get(block.parent?))
             .take_while(|block| block.place != BlockPlace::Shared);
@@ -46,7 +46,7 @@ impl Snapshot {
         matches!(self.kind, super::RunKind::Node)
     }
 
-    /// Whether its user has taken that node offline.
+    /// Returns whether this is the run of a single node that its user has taken offline.
     #[doc(hidden)]
     pub fn is_offline(&self) -> bool {
         self.is_own_node() && self.faults.iter().any(|fault| fault.kind == FaultKind::Partition)
@@ -57,13 +57,14 @@ impl Snapshot {
         std::iter::once(self).chain(self.other_networks.iter().map(|other| &**other))
     }
 
-    /// The index after the highest one that a node has, or had before it was removed.
+    /// Returns the next free node index: one above the highest that a node has, or had before it
+    /// was removed.
     pub fn next_index(&self) -> u32 {
         let highest = self.nodes.last().map(|node| node.index).max(self.last_removed);
         highest.map_or(0, |index| index.saturating_add(1))
     }
 
-    /// Position of the node with this index.
+    /// Returns the position in `nodes` of the node with this index.
     pub fn position(&self, index: u32) -> Option<usize> {
         self.nodes.binary_search_by_key(&index, |node| node.index).ok()
     }
@@ -89,7 +90,7 @@ impl Snapshot {
 
     /// Whether the story has paused the run, rather than the user at a later time.
     pub fn waits_for_reader(&self) -> bool {
-        /// A run that pauses for its story stops at most this much later.
+        /// The longest delay between a scene of the story and the pause that it causes.
         const PAUSE_DELAY: Duration = Duration::from_millis(500);
         let Some(moment) = self.story.last() else { return false };
         // A note without `pause` waits too if a presenter has asked for it.
@@ -127,15 +128,15 @@ impl Snapshot {
         name.map_or_else(|| account.short().into(), |name| name.as_str().into())
     }
 
-    /// The blocks from that of a payment to the tip of the node that reported it; 0 if it is in no
-    /// block.
+    /// Returns a payment's confirmations: the number of blocks from its own to the tip of the node
+    /// that reported it, or 0 if it is in no block.
     pub fn confirmations(&self, payment: &Payment) -> u64 {
         let PaymentStatus::Confirmed { height, .. } = payment.status else { return 0 };
         self.node(payment.node).map_or(height, |node| node.height).saturating_sub(height) + 1
     }
 
-    /// The payments with the payer and the nonce of one, itself included, oldest first. A chain can
-    /// contain only one of them.
+    /// Returns the payments that have the same payer and nonce as `payment`, including itself,
+    /// oldest first. A chain can contain only one of them.
     pub fn versions(&self, payment: &Payment) -> Vec<&Payment> {
         let has_nonce = |other: &&Payment| {
             (other.transfer.from, other.transfer.nonce)
@@ -223,13 +224,14 @@ impl Snapshot {
     }
 }
 
-/// The number of some blocks and their [`earlier`](ChainBlock::earlier) ones.
+/// Counts some blocks, including the unlisted [`earlier`](ChainBlock::earlier) ones that they stand
+/// for.
 pub fn total_blocks<'a>(blocks: impl IntoIterator<Item = &'a ChainBlock>) -> u64 {
     blocks.into_iter().map(ChainBlock::span).fold(0, u64::saturating_add)
 }
 
-/// The work in some blocks and their [`earlier`](ChainBlock::earlier) ones; `None` if it is
-/// unknown.
+/// Sums the work of some blocks, including the unlisted [`earlier`](ChainBlock::earlier) ones that
+/// they stand for. Returns `None` if any of it is unknown.
 pub fn total_work<'a>(blocks: impl IntoIterator<Item = &'a ChainBlock>) -> Option<u64> {
     let mut sum = 0_u64;
     for block in blocks {
@@ -243,12 +245,12 @@ pub fn total_work<'a>(blocks: impl IntoIterator<Item = &'a ChainBlock>) -> Optio
 }
 
 impl Relay {
-    /// The copies that arrived after the first one.
+    /// Returns the number of copies of the message that arrived after the first one.
     pub fn duplicates(&self) -> u64 {
         self.duplicates
     }
 
-    /// Whether it traces this block.
+    /// Returns whether this entry traces the propagation of `block`.
     pub fn is_of(&self, block: &ChainBlock) -> bool {
         self.key == Some(id_prefix(&block.hashes.0.0))
     }
@@ -266,33 +268,33 @@ impl Totals {
 }
 
 impl Node {
-    /// Its address, or its name in a simulation, where nodes have no address.
+    /// Returns the node's address, or its name in a simulation, where nodes have no address.
     pub fn address_or_name(&self) -> &str {
         if self.address.is_empty() { &self.name } else { &self.address }
     }
 
-    /// What programs call it: its name, or else its [default name](crate::state::default_name),
-    /// because a port can change.
+    /// Returns the name that scripts get for the node: its own, or else its [default
+    /// name](crate::state::default_name), because a port can change.
     pub fn stable_name(&self) -> &str {
         if self.is_unnamed { format::short_id(&self.id) } else { &self.name }
     }
 
-    /// The number of its bans, listed or not.
+    /// Returns the number of bans that the node has imposed, listed or not.
     pub fn ban_count(&self) -> u64 {
         self.unlisted_bans.saturating_add(self.bans.len() as u64)
     }
 
-    /// Whether it is only known by its number in the cluster, like `n3`.
+    /// Returns whether the node's name is just its index in the cluster, like `n3`.
     pub fn is_numbered(&self) -> bool {
         self.name == format!("n{}", self.index)
     }
 
-    /// Whether it tries to spend coins twice.
+    /// Returns whether the node is an adversary that attempts a double spend.
     pub fn spends_twice(&self) -> bool {
         self.adversary.as_deref() == Some(AttackKind::DOUBLE_SPEND)
     }
 
-    /// Whether it is an adversary that keeps blocks secret.
+    /// Returns whether the node is an adversary that keeps blocks secret.
     pub fn hides_blocks(&self) -> bool {
         self.adversary.as_deref().is_some_and(AttackKind::hides_blocks)
     }
@@ -301,7 +303,7 @@ impl Node {
         self.state.is_running()
     }
 
-    /// Why its synchronization cannot continue, and what helps, if its peers have dropped the
+    /// Returns why the node's sync can't continue, and what helps, if its peers have pruned the
     /// blocks that it needs.
     pub fn sync_failure(&self) -> Option<&str> {
         let failure = self.failures.iter().find(|(part, _)| part == Failure::SYNC);
@@ -309,8 +311,8 @@ impl Node {
         failure.filter(|_| self.sync.phase == SyncPhase::Blocks).map(|(_, error)| error.as_str())
     }
 
-    /// Height of its tip relative to the target of its synchronization, in percent; `None` if it
-    /// has no target. It is below 100 until the target is reached.
+    /// Returns the progress of the node's sync in percent, or `None` if it has no target. It is
+    /// below 100 until the target is reached.
     pub fn synced_percent(&self) -> Option<u64> {
         match self.sync.phase {
             _ if !self.is_running() => None,
@@ -328,7 +330,7 @@ impl Node {
         }
     }
 
-    /// Bytes per second, in and out.
+    /// Returns the node's current traffic in bytes per second, in and out.
     pub fn rate(&self) -> (u64, u64) {
         self.traffic.last().map_or((0, 0), |sample| (sample.bytes_in, sample.bytes_out))
     }

@@ -29,7 +29,7 @@ pub enum Misconduct {
 }
 
 impl Misconduct {
-    /// What a node is made to do.
+    /// Returns the misbehavior as an infinitive, such as `spam its peers`.
     pub(crate) const fn infinitive(self) -> &'static str {
         match self {
             Self::Spam => "spam its peers",
@@ -38,7 +38,8 @@ impl Misconduct {
         }
     }
 
-    /// What the user is doing, if it is their own node.
+    /// Returns the misbehavior as an activity, such as `spamming`, for the status of the user's own
+    /// node.
     #[doc(hidden)]
     pub const fn activity(self) -> &'static str {
         match self {
@@ -48,7 +49,7 @@ impl Misconduct {
         }
     }
 
-    /// What a node does, to follow its name.
+    /// Returns the misbehavior as words that follow a node's name, such as `spams its peers`.
     pub const fn action(self) -> &'static str {
         match self {
             Self::Spam => "spams its peers",

@@ -90,7 +90,7 @@ pub use sync_status::SyncStatus;
 /// The state of a run at one moment.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Snapshot {
-    /// Rises with each snapshot.
+    /// A counter that rises with each snapshot.
     pub generation: u64,
     /// The preset's title, or the node's name.
     pub title: String,
@@ -103,11 +103,11 @@ pub struct Snapshot {
     pub clock: Clock,
     /// The observed nodes, sorted by index.
     pub nodes: Vec<Node>,
-    /// Sorted by their ends.
+    /// The links between the nodes, and to external peers, sorted by their ends.
     pub links: Vec<Link>,
     /// Peers that are not observed themselves, sorted by id.
     pub external_peers: Vec<ExternalPeer>,
-    /// Worst first; see [`super::diagnosis`].
+    /// The problems that the [diagnosis](super::diagnosis) has found, worst first.
     pub problems: Vec<Problem>,
     /// Recently relayed messages, newest first. Snapshots share those that have not changed.
     pub relays: Vec<Arc<Relay>>,
@@ -132,48 +132,50 @@ pub struct Snapshot {
     pub others: Vec<(String, String)>,
     /// The members of a class, the best first; `None` in other runs.
     pub ranking: Option<Vec<Standing>>,
-    /// Sorted by kind.
+    /// The message counters of all nodes together, sorted by message kind.
     pub messages: Vec<MessageCount>,
-    /// What can be done to this run.
+    /// The commands that this run accepts from the user.
     pub controls: Abilities,
-    /// Set in a replay.
+    /// The recording that is being replayed, or `None` in a live run.
     pub recording: Option<Recording>,
     /// The result of the last command, and when it was carried out.
     pub notice: Option<(Duration, String)>,
-    /// Oldest first.
+    /// The recent log lines, oldest first.
     pub logs: Vec<Arc<LogLine>>,
     pub load: Load,
-    /// Newest first.
+    /// The notable recent events that the dashboard lists, newest first.
     pub events: Vec<Arc<RecentEvent>>,
     pub kind: RunKind,
-    /// What custom protocols have done lately; `None` if the run has none.
+    /// The recent messages and actions of custom protocols, as a sequence diagram. `None` if the
+    /// run has no custom protocol.
     pub sequence: Option<Sequence>,
-    /// The messages on the links that are on the stage, and on the one that the user has looked at
-    /// last.
+    /// The captured messages of the links that a demo or lesson shows, and of the link that the
+    /// user looked at last.
     pub conversations: Vec<Arc<Conversation>>,
     /// Why the run has failed, oldest first.
     pub failures: Vec<Arc<RunFailure>>,
-    /// It is a cluster in which no node has a block or mines.
+    /// Whether the run is a cluster that doesn't use the chain: no node has a block or mines.
     pub is_chainless: bool,
-    /// `None` while the run has no stage.
+    /// What a demo or lesson shows in place of the usual views, or `None` if the run has no such
+    /// stage.
     pub stage: Option<Arc<Stage>>,
-    /// The numbers of the stage over time.
+    /// The time series of each figure that a demo or lesson plots.
     pub curves: BTreeMap<StageFigure, Arc<Curve>>,
     /// The number of payments that wait for a block, whether [`payments`](Self::payments) lists
     /// them or not; `None` if it is unknown.
     pub waiting_payments: Option<u64>,
-    /// Recently reversed payments that [`payments`](Self::payments) has no room for.
+    /// The number of recently reversed payments that [`payments`](Self::payments) has no room for.
     pub unlisted_reversals: u64,
-    /// Earlier scenes that [`story`](Self::story) has no room for.
+    /// The number of earlier scenes that [`story`](Self::story) has no room for.
     pub unlisted_scenes: usize,
     /// The payments that a miner has selected for its next block, in order; `None` unless the stage
     /// shows them.
     pub next_block: Option<Arc<[TxId]>>,
-    /// The network of the watched nodes, if they tell it.
+    /// The name of the watched nodes' network, if they report it.
     pub network: Option<String>,
-    /// The watched nodes of other networks, which have their own chains.
+    /// A snapshot for each other network that has watched nodes. Each has its own chain.
     pub other_networks: Vec<Arc<Snapshot>>,
-    /// The single node sends small payments to its peers.
+    /// Whether the single node sends small sample payments to its peers.
     pub sends_sample_payments: bool,
     /// The number of notes so far. Each note is a slide, which a presenter can return to.
     pub slide: u32,
@@ -181,15 +183,15 @@ pub struct Snapshot {
     pub last_removed: Option<u32>,
 }
 
-/// What a run observes.
+/// The kind of a run, by the nodes that it observes: its own, remote ones, or a cluster.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum RunKind {
-    /// One node in this process, with its earlier runs.
+    /// The run observes one node in this process, including that node's earlier runs.
     Node,
-    /// Nodes in other processes, which may have run for long.
+    /// The run watches nodes in other processes, which may have been running for a long time.
     Watch,
-    /// Nodes that begin with the run: a cluster or a class. Recordings of earlier versions have no
+    /// The nodes start with the run: a cluster or a class. Recordings of earlier versions have no
     /// other kind.
     #[default]
     #[serde(other)]
@@ -216,12 +218,13 @@ impl Clock {
         self.elapsed.saturating_sub(self.began)
     }
 
-    /// The target speed while time passes.
+    /// Returns the target speed in percent of real time, or `None` while the run is paused or has
+    /// ended.
     pub fn live_speed(&self) -> Option<u32> {
         (self.mode == ClockMode::Live).then_some(self.speed_percent)
     }
 
-    /// As fast as the machine can; also in [`UserCommand::Speed`].
+    /// The speed that means "as fast as the machine can go". [`UserCommand::Speed`] accepts it too.
     pub const FULL_SPEED: u32 = u32::MAX;
 }
 
@@ -236,133 +239,138 @@ pub enum ClockMode {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Node {
-    /// Its number in the cluster.
+    /// The node's index in the cluster.
     pub index: u32,
-    /// `n0`, or a configured name. A single node without one is called by its port, such as
-    /// `:8081`.
+    /// The node's name: `n0`, or a configured one. A single node without a name is called by its
+    /// port, such as `:8081`.
     pub name: String,
-    /// 64 hex digits.
+    /// The node's id, as 64 hex digits.
     pub id: String,
-    /// The address that it listens on.
+    /// The address that the node listens on.
     pub address: String,
-    /// The group or region that the preset puts it in.
+    /// The group or region that the preset puts the node in.
     pub group: Option<String>,
-    /// How it misbehaves, such as `spam`; `None` for an honest node.
+    /// The node's kind of misbehavior, such as `spam`, or `None` for an honest node.
     pub adversary: Option<String>,
     pub state: NodeState,
     pub state_since: Duration,
-    /// When its last connection to a peer ended.
+    /// When the node lost its last connection to a peer.
     pub alone_since: Duration,
     /// Why the node is down.
     pub reason: Option<String>,
-    /// A fault pauses it.
+    /// Whether a fault has paused the node.
     pub is_paused: bool,
-    /// Height of its tip; see [`lasting`](Self::lasting).
+    /// The height of the node's tip. See [`lasting`](Self::lasting) for a node that isn't running.
     pub height: u64,
-    /// Id of its tip, 64 hex digits.
+    /// The id of the node's tip, as 64 hex digits.
     pub tip: String,
-    /// The branch that its tip is on, while the tips of the running nodes are on different ones.
+    /// The number of the branch that the node's tip is on, while the running nodes' tips are on
+    /// different branches.
     pub branch: Option<u8>,
-    /// Blocks behind the best tip of all nodes.
+    /// The number of blocks by which the node is behind the best tip of all nodes.
     pub lag: u64,
     pub tip_since: Duration,
-    /// The chain has stalled since then.
+    /// The node's report that its chain has stopped growing at the current tip, if it has.
     pub stall: Option<Stall>,
     pub sync: Sync,
-    /// Number of transactions, and their bytes.
+    /// The size of the node's mempool: the number of transactions, and their bytes.
     pub mempool: (u64, u64),
     /// The most bytes per second that the node sends to one peer.
     pub peer_bandwidth: Option<u64>,
-    /// In hundredths of a coin.
+    /// The balance of the node's account, in hundredths of a coin.
     pub balance: u64,
-    /// `None` if the node does not mine.
+    /// The node's hash rate and difficulty, or `None` if it doesn't mine.
     pub mining: Option<Mining>,
-    /// Mined blocks that became the tip.
+    /// The number of blocks that the node mined and that became its tip.
     pub blocks_mined: u64,
     pub blocks_received: u64,
-    /// Transactions on its main chain.
+    /// The number of transactions on the node's main chain.
     pub transactions: u64,
     /// Number of reorgs, and the depth of the deepest.
     pub reorgs: (u64, u64),
     pub peers: Vec<Peer>,
-    /// Peers that it dials or that have left, the latest first. Snapshots share those that have not
-    /// changed.
+    /// The peers that the node is dialing or that have left, the latest first. Snapshots share
+    /// those that have not changed.
     pub absent_peers: Vec<Arc<AbsentPeer>>,
     /// Limit of inbound and outbound connections together.
     pub max_peers: u32,
-    /// Blocks that the node could not store.
+    /// The number of blocks that the node could not store.
     pub unstored_blocks: u64,
-    /// Parts of the node that fail at the moment, with what fails and why.
+    /// The node's components that are failing now, each with its name and error message.
     pub failures: Vec<(String, String)>,
     /// The last warnings and when they were given, oldest first, at most 4.
     pub warnings: Vec<(Duration, String)>,
-    /// Warnings since the node started.
+    /// The number of warnings since the node started.
     pub warning_count: u64,
-    /// The node knows no address and never had a peer. It is the first of its network, and needs no
-    /// peers.
+    /// Whether the node is the first of its network, and so needs no peers: it knows no address and
+    /// never had a peer.
     pub is_first: bool,
     pub bans: Vec<Ban>,
-    /// One sample a second, oldest first, at most 120. The last one is the sum of the rates of the
-    /// peers.
+    /// The node's traffic, one sample a second, oldest first, at most 120. The last one is the sum
+    /// of the rates of its peers.
     pub traffic: Vec<TrafficSample>,
-    /// Its rates of traffic and those of its peers are unknown, because they take two readings of
-    /// its counters.
+    /// Whether the traffic rates of the node and its peers are still unknown, because they take two
+    /// readings of its counters.
     pub lacks_rates: bool,
-    /// The last blocks of its main chain, newest first, at most 32.
+    /// The last blocks of the node's main chain, newest first, at most 32.
     pub blocks: Vec<BlockLine>,
     /// Size of the address book.
     pub known_addresses: u32,
-    /// Known addresses that the node was connected to at least once.
+    /// The number of known addresses that the node has connected to at least once.
     pub tried_addresses: u32,
     /// Counters of peer discovery by name: `exchange addresses`, `links recovered`.
     pub connectivity: Vec<(String, u64)>,
-    /// Whether others can dial it.
+    /// Whether other nodes can dial this node.
     pub reachability: Reachability,
-    /// What its custom protocols have set, by name. The ids of nodes are replaced by their names.
+    /// The values that the node's custom protocols have set, by name. Node ids in them are replaced
+    /// by names.
     pub values: BTreeMap<String, ProtocolValue>,
-    /// When it last started.
+    /// When the node last started.
     pub started_at: Duration,
-    /// Transactions that blocks have taken since the node reported its [`mempool`](Self::mempool),
-    /// which it does once a second.
+    /// The number of transactions that blocks have taken since the node last reported its
+    /// [`mempool`](Self::mempool), which it does once a second.
     pub left_mempool: u64,
-    /// It is down because it does not answer, so it may still run.
+    /// Whether the node counts as down only because it doesn't answer, so that it may still be
+    /// running.
     pub is_silent: bool,
-    /// It is watched, and does not tell what happened before: its numbers of blocks and reorgs are
-    /// too low.
+    /// Whether this is a watched node that hasn't sent its history, so that its counts of blocks
+    /// and reorgs are too low.
     pub lacks_history: bool,
-    /// Only watched nodes have one, and others that run after a sleep or a freeze.
+    /// The node's recent outages and troubles. Only watched nodes have a record, and other nodes
+    /// that run after a sleep or a freeze.
     #[serde(skip)]
     pub record: Option<TrackRecord>,
     pub dials: Dials,
-    /// Nodes of a cluster do not report it.
+    /// The node's address book, if it reports one. The nodes of a cluster don't.
     pub address_book: Option<Arc<AddressBook>>,
     /// Height of the last block that a protocol has made final.
     #[serde(default)]
     pub final_height: Option<u64>,
-    /// It has no name of its own, so [`name`](Self::name) is its port or its short id.
+    /// Whether the node has no name of its own, so that [`name`](Self::name) is its port or its
+    /// short id.
     pub is_unnamed: bool,
-    /// Further bans that [`bans`](Self::bans) has no room for.
+    /// The number of further bans that [`bans`](Self::bans) has no room for.
     pub unlisted_bans: u64,
-    /// How many payments it would put into its next block, as of its last report; `None` if it
-    /// doesn't tell.
+    /// The number of payments that the node would put into its next block, as of its last report.
+    /// `None` if it doesn't report that.
     pub next_block: Option<u64>,
-    /// A protocol has had it build a block.
+    /// Whether a custom protocol has had the node build a block.
     pub has_built_blocks: bool,
-    /// It is watched, and is down because it was asked to stop.
+    /// Whether this is a watched node that is down because it was asked to stop.
     pub has_stopped_cleanly: bool,
-    /// The events that its own dashboard lists, if it is one of several watched nodes.
+    /// The events that the node's own dashboard lists, if it is one of several watched nodes.
     #[serde(skip)]
     pub events: Option<Arc<[Arc<RecentEvent>]>>,
     /// The connections to peers that have broken in the last minutes, oldest first.
     #[serde(skip)]
     pub broken_links: Vec<BrokenLink>,
-    /// Since when nothing new is known about its chain, because its machine or that of its watcher
-    /// has been asleep or frozen.
+    /// Since when the information about the node's chain is stale, because its machine or its
+    /// watcher's has been asleep or frozen.
     #[serde(skip)]
     pub outdated_since: Option<Duration>,
 }
 
-/// Ordered from good to bad.
+/// The overall state of a node, ordered from good to bad.
 #[derive(
     Clone,
     Copy,
@@ -378,13 +386,13 @@ pub struct Node {
 )]
 #[strum(serialize_all = "kebab-case", const_into_str)]
 pub enum NodeState {
-    /// No event received yet.
+    /// The node hasn't reported any event yet.
     #[default]
     Starting,
     Ok,
-    /// Behind, and downloading blocks.
+    /// The node is behind, and is downloading blocks.
     Syncing,
-    /// Behind, and not downloading.
+    /// The node is behind, but isn't downloading blocks.
     Lagging,
     Down,
 }
@@ -404,7 +412,7 @@ pub struct Sync {
     pub was_complete: bool,
     /// When the synchronization began, or when it was completed.
     pub since: Duration,
-    /// Height to reach.
+    /// The height that the sync is trying to reach.
     pub target: u64,
     /// Height of the best known header.
     pub headers: u64,
@@ -412,7 +420,7 @@ pub struct Sync {
     pub downloaded: u64,
     /// Blocks validated since synchronization began.
     pub validated: u64,
-    /// 0 if the speed is unknown; see [`Sync::speed`].
+    /// The speed of the sync in blocks per second, or 0 if it is unknown. See [`Sync::speed`].
     pub blocks_per_second: f64,
     /// Estimated time until the target is reached, rounded to one or two digits.
     pub eta: Option<Duration>,
@@ -420,7 +428,8 @@ pub struct Sync {
     pub from: Option<String>,
     /// Downloaded part of the state in percent, while the node starts from a snapshot.
     pub state: Option<u8>,
-    /// Missing blocks from before the snapshot that the node started from.
+    /// The number of blocks still missing from before the state snapshot that the node started
+    /// from.
     pub history: u64,
     /// Height at which the synchronization began.
     pub start: u64,
@@ -429,18 +438,19 @@ pub struct Sync {
     pub ranges: Vec<BlockRange>,
     /// When the download last made progress, if that was too long ago.
     pub stalled_since: Option<Duration>,
-    /// Why it cannot follow most of its peers.
+    /// Why the node can't follow the chain of most of its peers.
     pub obstacle: Option<Obstacle>,
 }
 
 impl Sync {
-    /// Blocks per second; `None` until two batches have arrived, and while none arrive.
+    /// Returns the speed of the sync in blocks per second. It is `None` until two batches have
+    /// arrived, and while none arrive.
     pub fn speed(&self) -> Option<f64> {
         (self.blocks_per_second > 0.0).then_some(self.blocks_per_second)
     }
 }
 
-/// Blocks of successive heights in the same state.
+/// A range of consecutive block heights that are in the same download state.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct BlockRange {
@@ -451,10 +461,10 @@ pub struct BlockRange {
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum DownloadState {
-    /// Requested from a peer.
+    /// The blocks have been requested from a peer.
     #[default]
     Requested,
-    /// Downloaded, and waiting for validation.
+    /// The blocks have been downloaded, and are waiting for validation.
     Downloaded,
 }
 
@@ -462,17 +472,18 @@ pub enum DownloadState {
 #[serde(default)]
 pub struct Mining {
     pub tries_per_second: u64,
-    /// Expected number of tries for a block.
+    /// The expected number of hashes needed to mine a block.
     pub difficulty: u64,
 }
 
-/// An event of the scenario.
+/// An entry of the preset's timeline, as the dashboard lists it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TimelineLine {
     pub at: Duration,
     pub text: String,
     pub done: bool,
-    /// The number of further entries that it stands for, in an excerpt of a long timeline.
+    /// The number of further timeline entries that this line stands for, in an excerpt of a long
+    /// timeline.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub more: usize,
 }
@@ -481,12 +492,12 @@ fn is_zero(count: &usize) -> bool {
     *count == 0
 }
 
-/// An expectation of the scenario.
+/// An expectation of the preset, with its verdict and measured value so far.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ExpectationLine {
     pub text: String,
     pub verdict: Verdict,
-    /// The measured value so far.
+    /// The value that has been measured for the expectation so far, as text.
     pub measured: String,
 }
 
@@ -497,27 +508,28 @@ pub enum Verdict {
     Pending,
     Met,
     Missed,
-    /// It was not met, in a run that the user has changed. The preset promises nothing about such a
-    /// run.
+    /// The expectation wasn't met, but the user has changed the run. The preset promises nothing
+    /// about such a run.
     Ungraded,
 }
 
-/// Messages of one kind, of all nodes.
+/// The counters for one kind of message, summed over all nodes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MessageCount {
     pub kind: String,
-    /// Messages received since the start.
+    /// The number of messages received since the start.
     pub count: u64,
-    /// The same per second.
+    /// The number of messages received per second.
     pub rate: u64,
     /// Bytes received since the start.
     pub bytes: u64,
     /// Messages sent since the start, each receiver counted. Those that a full outbox dropped later
     /// are included.
     pub sent: u64,
-    /// What was received since the start and was not new.
+    /// The number of received items since the start that their receiver already had.
     pub duplicates: u64,
-    /// What was dropped since the start for other reasons, by reason.
+    /// The number of received items dropped since the start for reasons other than being
+    /// duplicates, by reason.
     pub dropped: BTreeMap<String, u64>,
 }
 
@@ -527,15 +539,17 @@ pub struct Recording {
     pub length: Duration,
     /// Notable moments to jump to, in order.
     pub marks: Vec<(Duration, String)>,
-    /// The file ends in the middle of a line.
+    /// Whether the recording's file ends in the middle of a line.
     pub truncated: bool,
-    /// The times of the notes of its story.
+    /// The times of the notes in the recording's story.
     pub notes: Vec<Duration>,
-    /// How many events are skipped, because only a newer version knows their kind.
+    /// The number of recorded events that are skipped, because only a newer version knows their
+    /// kind.
     pub unknown_events: u64,
 }
 
-/// Traffic a second. Like all rates of traffic, it is an average over about 5 seconds.
+/// Bytes and messages per second, in and out. Like all traffic rates, they are averaged over about
+/// 5 seconds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct TrafficSample {
@@ -549,14 +563,14 @@ pub struct TrafficSample {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Totals {
-    /// Each node that switches counts.
+    /// The number of reorgs, counting each node that switches branches.
     pub reorgs: u64,
-    /// Nodes that switch together count as one.
+    /// The number of reorgs, counting nodes that switch branches together as one.
     pub combined_reorgs: u64,
     pub bytes_in: u64,
     pub messages_in: u64,
-    /// Copies and announced payments that their receiver knew already. One message can contain
-    /// many.
+    /// The number of received copies and announced payments that their receiver already knew. One
+    /// message can contain many.
     pub duplicates: u64,
     /// Packets lost on links, which are sent again, and messages dropped from full outboxes, which
     /// are not.
@@ -566,27 +580,27 @@ pub struct Totals {
 /// An active fault.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FaultLine {
-    /// Shown to the user; unique within a run.
+    /// The fault's number, which is shown to the user and is unique within a run.
     pub number: u32,
     pub kind: FaultKind,
-    /// The nodes that it kills, pauses, cuts off from others, or has misbehave; empty for other
-    /// kinds.
+    /// The nodes that the fault kills, pauses, cuts off or makes misbehave. Empty for other kinds
+    /// of fault.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub nodes: Vec<u32>,
-    /// `loss 20% n5 -> n6`
+    /// A description of the fault, such as `loss 20% n5 -> n6`.
     pub text: String,
     /// The entry of a preset's timeline that injects this fault:
     /// `{ at = "5s", fault = { kill = "n2", for = "3s" } }`.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub preset: String,
     pub since: Duration,
-    /// When it ends by itself.
+    /// When the fault ends by itself, if it does.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub until: Option<Duration>,
 }
 
 impl FaultLine {
-    /// The time left at a moment of the run; `None` if the fault does not end by itself.
+    /// Returns the time left until the fault ends, or `None` if it doesn't end by itself.
     pub fn time_left(&self, now: Duration) -> Option<Duration> {
         self.until.map(|until| until.saturating_sub(now))
     }
@@ -599,18 +613,18 @@ pub enum FaultKind {
     Kill,
     Pause,
     Partition,
-    /// Cuts single links.
+    /// A fault that cuts individual links.
     Cut,
     Latency,
     Loss,
     Bandwidth,
-    /// Also kinds of later versions.
+    /// Any other kind of fault, including the kinds of later versions.
     #[default]
     #[serde(other)]
     Other,
 }
 
-/// Ordered from severe to verbose.
+/// The level of a log line, ordered from severe to verbose.
 #[derive(
     Clone,
     Copy,
@@ -638,16 +652,16 @@ pub enum LogLevel {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct LogLine {
-    /// Rises with each line of the run.
+    /// A sequence number that rises with each log line of the run.
     pub number: u64,
     pub at: Duration,
     pub level: LogLevel,
     /// Index of the node that the line is about.
     pub node: Option<u32>,
-    /// `sync`, `peers`, `mining`…
+    /// The subsystem that the log line is about, such as `sync`, `peers` or `mining`.
     pub target: String,
     pub text: String,
-    /// For a line of the node's previous run, how long before this run it was written.
+    /// How long before this run the log line was written, if it is from the node's previous run.
     /// [`at`](Self::at) is then zero.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub before_start: Option<Duration>,
@@ -656,7 +670,7 @@ pub struct LogLine {
 /// Resource usage of this process.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Load {
-    /// Percent of one core; `None` if unknown.
+    /// The CPU usage of this process in percent of one core, or `None` if it is unknown.
     pub cpu_percent: Option<f64>,
     /// How far the run is behind its clock. It grows when the machine is overloaded.
     pub lag: Duration,

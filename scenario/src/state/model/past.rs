@@ -1,34 +1,36 @@
-//! What has happened in a network, as the dashboard tells it.
+//! The event history of a network, as the dashboard lists it.
 
 use super::assessment::Assessment;
 use super::{RecentEvent, TrackRecord};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// The past of one network.
+/// The event history of one network: its notable events, grouped by cause, and the track records of
+/// its nodes.
 #[derive(Clone, Debug, Default, PartialEq)]
 #[non_exhaustive]
 pub struct Past {
-    /// As in [`Snapshot::network`](super::Snapshot::network).
+    /// The name of the network, as in [`Snapshot::network`](super::Snapshot::network).
     pub network: Option<String>,
-    /// One for each incident, newest first.
+    /// The network's notable events, with one group for each incident, newest first.
     pub events: Arc<[EventGroup]>,
-    /// The same as each of several watched nodes sees it, by the node's index.
+    /// The grouped events as each of several watched nodes sees them, by node index.
     pub events_of_nodes: BTreeMap<u32, Arc<[EventGroup]>>,
     /// The [record](super::Node::record) of each watched node, with the times at which its watcher
     /// has seen it in trouble.
     pub records: BTreeMap<u32, TrackRecord>,
-    /// Where that has left the network.
+    /// The diagnosis of the network's current state.
     #[doc(hidden)]
     pub assessment: Option<Arc<Assessment>>,
 }
 
-/// An event, and the events that it stands for.
+/// An entry in the list of events, with the individual events that it summarizes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct EventGroup {
     pub event: Arc<RecentEvent>,
-    /// Newest first. It is empty if there is no more to say.
+    /// The individual events that the group summarizes, newest first. Empty if there is no more to
+    /// say.
     pub parts: Vec<Arc<RecentEvent>>,
 }
 

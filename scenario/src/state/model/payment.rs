@@ -1,4 +1,4 @@
-//! Recent payments and their lives.
+//! Recent payments and how their status has changed.
 
 use super::{AccountId, PaymentStatus, Transfer, TxId};
 use crate::limits::MAX_SAMPLE_PAYMENT;
@@ -11,25 +11,26 @@ use std::time::Duration;
 pub struct Payment {
     pub id: TxId,
     pub transfer: Transfer,
-    /// When it was first seen.
+    /// When the payment was first seen.
     pub at: Duration,
-    /// Index of the node that it was submitted to, if that is observed.
+    /// The index of the node that the payment was submitted to, if that node is observed.
     pub sent_by: Option<u32>,
-    /// Whether a user made it through an observed node, which keeps it. Generated traffic is not
-    /// kept.
+    /// Whether a user made the payment through an observed node, which keeps it. Generated traffic
+    /// is not kept.
     pub is_kept: bool,
-    /// Whether it pays an observed node.
+    /// Whether the payment's receiver is an observed node.
     pub is_received: bool,
-    /// Observed nodes that have accepted it, and the time from the first to the last.
+    /// The number of observed nodes that have accepted the payment, and the time from the first to
+    /// the last.
     pub reached: (u32, Duration),
     pub status: PaymentStatus,
     /// The node that reported the status: the receiver if it is observed, because in a fork it has
     /// the most to lose.
     pub node: u32,
-    /// Every status so far, oldest first. Of a long life, the latest ones.
+    /// Every status that the payment has had, oldest first. If there are many, only the latest.
     pub steps: Vec<PaymentStep>,
-    /// Until when its reversal is a problem; `None` if it was not reversed, or is confirmed or
-    /// replaced since.
+    /// Until when the payment's reversal is shown as a problem. `None` if it was not reversed, or
+    /// has been confirmed or replaced since.
     pub warns_until: Option<Duration>,
 }
 
@@ -40,20 +41,20 @@ pub struct PaymentStep {
     pub status: PaymentStatus,
 }
 
-/// What the user of a node has to do with a payment, from the least to the most.
+/// How closely a payment concerns the user of a node, ordered from least to most.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Involvement {
     None,
-    /// It is from or to the node, but as small as an automatic one.
+    /// The payment is from or to the node, but is as small as an automatic one.
     Small,
     Received,
     Sent,
 }
 
 impl Payment {
-    /// `own` is the account of a single node. The nodes of a cluster pay each other all the time,
-    /// so it has none.
+    /// Returns how closely the payment concerns the user. `own` is the account of a single node; a
+    /// cluster has none, because its nodes pay each other all the time.
     #[doc(hidden)]
     pub fn involvement(&self, own: Option<AccountId>) -> Involvement {
         let is_payer = own == Some(self.transfer.from);
@@ -70,17 +71,18 @@ impl Payment {
         }
     }
 
-    /// The [key](super::Relay::key) of its relay.
+    /// Returns the [key](super::Relay::key) of the entry that traces the payment's propagation.
     pub fn key(&self) -> u64 {
         id_prefix(&self.id.0)
     }
 
-    /// When it got its status.
+    /// Returns when the payment got its current status.
     pub fn since(&self) -> Duration {
         self.steps.last().map_or(self.at, |step| step.at)
     }
 
-    /// Whether it must stay in sight: a user waits for it, or it was reversed recently.
+    /// Returns whether the payment must stay listed, because a user is waiting for it or it was
+    /// reversed recently.
     pub fn needs_attention(&self, now: Duration) -> bool {
         self.is_kept && self.status.is_open() || self.warns_until.is_some_and(|until| until > now)
     }

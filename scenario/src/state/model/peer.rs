@@ -14,42 +14,43 @@ pub struct Peer {
     pub connection: u64,
     /// Index of the peer, if it is an observed node.
     pub node: Option<u32>,
-    /// 64 hex digits.
+    /// The peer's id, as 64 hex digits.
     pub id: String,
-    /// `n3`, or the short id.
+    /// The peer's name, such as `n3`, or its short id.
     pub name: String,
     pub address: String,
     pub direction: Direction,
-    /// The handshake is completed.
+    /// Whether the handshake with the peer has completed.
     pub is_ready: bool,
     /// User agent, such as `rumormill/0.1.0`.
     pub agent: String,
     /// Protocol version in use.
     pub version: u32,
-    /// Balance of its account at this node's tip, in hundredths of a coin. Nodes of a cluster do
-    /// not report it.
+    /// The balance of the peer's account at this node's tip, in hundredths of a coin. Nodes of a
+    /// cluster do not report it.
     pub balance: Option<u64>,
-    /// The height of its tip, as the peer has last told or shown it. It is only for display.
+    /// The height of the peer's tip, as it last reported or revealed it. It is only for display.
     pub height: u64,
     /// Last round-trip time; `None` before the first pong, and while the peer is silent.
     pub rtt: Option<Duration>,
-    /// In microseconds, oldest first, at most 32.
+    /// The latest round-trip times to the peer in microseconds, oldest first, at most 32.
     pub rtt_history: Vec<u64>,
-    /// Bytes per second, in and out.
+    /// The connection's traffic in bytes per second, in and out.
     pub rate: (u64, u64),
     /// Bytes in and out since the connection was made.
     pub bytes: (u64, u64),
     /// Messages in and out since the connection was made.
     pub messages: (u64, u64),
-    /// -100 to 100.
+    /// The peer's reputation score, from -100 to 100.
     pub reputation: f64,
-    /// Newest first, at most 16.
+    /// The latest changes of the peer's reputation, newest first, at most 16.
     pub reputation_history: Vec<ReputationChange>,
     /// Blocks requested from the peer, and how many may be requested at a time.
     pub requested_blocks: (u32, u32),
     /// Blocks received from the peer since the connection was made.
     pub received_blocks: u64,
-    /// 0 if the speed is unknown; see [`Peer::speed`].
+    /// The download speed from the peer in blocks per second, or 0 if it is unknown. See
+    /// [`Peer::speed`].
     pub blocks_per_second: f64,
     /// The last request sent to the peer, such as `block 12010`.
     pub last_request: Option<String>,
@@ -64,51 +65,55 @@ pub struct Peer {
     pub receipt: Option<Duration>,
     /// The node's health score for the peer, in percent.
     pub health: Option<u8>,
-    /// Used percentage of the messages that the peer may send without a request.
+    /// How much of its rate limit for unrequested messages the peer has used, in percent.
     pub rate_used: u8,
     /// Whether hole punching made the connection.
     pub is_punched: bool,
-    /// Bytes per second in both directions together: a sample for each five seconds of the last
-    /// minute, oldest first.
+    /// The connection's traffic in bytes per second, both directions together: a sample for each
+    /// five seconds of the last minute, oldest first.
     pub rate_history: Vec<u64>,
     /// Penalties of about the last minute that [`reputation_history`](Self::reputation_history) has
     /// no room for, newest first.
     pub unlisted_penalties: Vec<Penalties>,
-    /// Its [`name`](Self::name) comes from the cluster or class. Otherwise it is the peer's own
-    /// claim, its address or its short id.
+    /// Whether the peer's [`name`](Self::name) comes from the cluster or class. Otherwise it is the
+    /// peer's own claim, its address or its short id.
     pub has_given_name: bool,
-    /// It doesn't report its tip, so its [`height`](Self::height) may be too low.
+    /// Whether the peer's [`height`](Self::height) may be too low, because it doesn't report its
+    /// tip.
     pub is_height_lower_bound: bool,
-    /// Since when it has reported a height that the node hasn't reached.
+    /// Since when the peer has reported a height that the node hasn't reached.
     pub ahead_since: Option<Duration>,
-    /// Since when it has sent nothing, if a pong is overdue.
+    /// Since when the peer has sent nothing, if a pong is overdue.
     pub silent_since: Option<Duration>,
-    /// How many seconds its clock is ahead, if the clocks differ enough for one side to refuse the
-    /// other's blocks.
+    /// How many seconds the peer's clock is ahead, if the clocks differ enough for one side to
+    /// refuse the other's blocks.
     pub clock_offset: Option<i64>,
-    /// Why the node cannot follow its chain.
+    /// Why the node can't follow the peer's chain.
     pub obstacle: Option<Obstacle>,
-    /// When anything last arrived from it, as of the node's last report; `None` if the node doesn't
-    /// tell.
+    /// When anything last arrived from the peer, as of the node's last report. `None` if the node
+    /// doesn't report that.
     pub heard_at: Option<Duration>,
-    /// Its messages by kind since the connection was made; `None` if the node doesn't count them.
+    /// The traffic on the connection by message kind, since it was made. `None` if the node doesn't
+    /// count that.
     pub kinds: Option<Arc<[KindTraffic]>>,
-    /// The requests that it has answered in time, and all that it has answered or missed; `None` if
-    /// the node doesn't count them.
+    /// The number of requests that the peer has answered in time, and the number that it has
+    /// answered or missed. `None` if the node doesn't count them.
     pub requests: Option<(u64, u64)>,
-    /// The terms that add up to its [`reputation`](Self::reputation), the penalties first.
+    /// The terms that add up to the peer's [`reputation`](Self::reputation), the penalties first.
     pub reputation_terms: Vec<ReputationTerm>,
-    /// Messages per second from it.
+    /// The number of messages per second that the peer sends.
     pub message_rate: u64,
-    /// When its reported height last rose by so many blocks that it must have downloaded them.
+    /// When the peer's reported height last rose by so many blocks that it must have downloaded
+    /// them.
     pub downloaded_at: Option<Duration>,
 }
 
 impl Peer {
-    /// How the user agent of a practice peer begins.
+    /// The prefix of a practice peer's user agent.
     pub(crate) const PRACTICE_PROGRAM: &str = "practice/";
 
-    /// Blocks per second from it; `None` until two batches have arrived, and while none arrive.
+    /// Returns the download speed from the peer in blocks per second. It is `None` until two
+    /// batches have arrived, and while none arrive.
     pub fn speed(&self) -> Option<f64> {
         (self.blocks_per_second > 0.0).then_some(self.blocks_per_second)
     }
@@ -130,15 +135,16 @@ fn ip_of(address: &str) -> Option<IpAddr> {
     Some(address.parse::<SocketAddr>().ok()?.ip())
 }
 
-/// Messages that wait for a peer.
+/// The queue of messages that are waiting to be sent to a peer.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Outbox {
     pub messages: u64,
     pub bytes: u64,
-    /// How long the oldest one has waited.
+    /// How long the oldest queued message has waited.
     pub age: Duration,
-    /// Messages dropped so far, because there was no room or they were too old.
+    /// The number of messages dropped from the queue so far, because there was no room or they were
+    /// too old.
     pub dropped: u64,
 }
 
@@ -159,7 +165,7 @@ pub struct Penalties {
     pub at: Duration,
     pub reason: String,
     pub count: u64,
-    /// The reputation that they have cost together.
+    /// The reputation points that the penalties have cost together.
     pub loss: f64,
 }
 
@@ -173,15 +179,15 @@ pub struct Ban {
     pub id: String,
     pub reason: String,
     pub until: Duration,
-    /// The user asked for it.
+    /// Whether the user asked for the ban.
     pub is_by_user: bool,
 }
 
-/// A peer that is not observed itself.
+/// A peer of an observed node that isn't observed itself.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ExternalPeer {
-    /// Short id.
+    /// The peer's name, or else its short id.
     pub name: String,
-    /// Last known height of its tip.
+    /// The last known height of the peer's tip.
     pub height: u64,
 }

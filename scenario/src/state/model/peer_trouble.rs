@@ -4,35 +4,37 @@ use super::{Node, Peer, ReputationCause, ReputationTerm, Snapshot};
 use crate::state::limits::{DOWNLOAD_BLOCKS, LAG_BLOCKS, PEER_LAG_GRACE, RATE_SECONDS};
 use std::time::Duration;
 
-/// Reputation from which on a peer has made more than a small mistake.
+/// The reputation at or below which a peer counts as penalized: it has made more than a small
+/// mistake.
 const POOR_REPUTATION: f64 = -4.0;
-/// A flood has at least this many messages per second, and this many times as many as a usual peer
-/// sends.
+/// The fewest messages per second from a peer that can count as a flood.
 const FLOOD_RATE: u64 = 200;
+/// How many times the median peer's message rate a peer must send to count as flooding.
 const FLOOD_FACTOR: u64 = 10;
-/// Rates are averages that lag by a second, so they show a download for this long after its end.
+/// How long a finished download still shows in the traffic rates, which are averages that lag by a
+/// second.
 const DOWNLOAD_ECHO: Duration = Duration::from_secs(RATE_SECONDS as u64 + 1);
-/// Other peers that it takes to tell what is usual.
+/// The fewest other peers that are needed to tell what a usual message rate is.
 const MIN_OTHERS: usize = 2;
 
 /// The worst thing that a node has observed about a peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PeerTrouble {
-    /// It has sent nothing for this long, and a pong is overdue.
+    /// The peer has sent nothing for the given time, and a pong is overdue.
     Silent(Duration),
-    /// Penalties have given it a poor reputation.
+    /// Penalties have given the peer a poor reputation.
     Penalized,
-    /// It sends far more messages than the others: this many per second. Those of custom protocols
-    /// cost no reputation.
+    /// The peer sends far more messages than the others: the given number per second. Messages of
+    /// custom protocols cost no reputation.
     Flooding(u64),
-    /// The node refuses its chain, or their clocks differ too much.
+    /// The node refuses the peer's chain, or their clocks differ too much.
     Incompatible,
-    /// It lacks this many of the node's blocks.
+    /// The peer lacks the given number of the node's blocks.
     Behind(u64),
 }
 
 impl Peer {
-    /// The reason for which it has lost the most reputation.
+    /// Returns the reason for which the peer has lost the most reputation.
     pub fn worst_penalty(&self) -> Option<&str> {
         match self.reputation_terms.first() {
             Some(ReputationTerm { cause: ReputationCause::Conduct { reason, .. }, points })
@@ -51,7 +53,7 @@ impl Peer {
 }
 
 impl Snapshot {
-    /// What is wrong with a peer of a node, if anything.
+    /// Returns the worst thing that is wrong with a node's peer, if anything is.
     pub fn peer_trouble(&self, node: &Node, peer: &Peer) -> Option<PeerTrouble> {
         if !peer.is_ready {
             None
@@ -77,7 +79,8 @@ impl Snapshot {
             .any(|at| self.clock.elapsed.saturating_sub(at) <= DOWNLOAD_ECHO)
     }
 
-    /// A peer is behind only if it lacks a block that it has had the time to fetch and to report.
+    /// Returns how many blocks a peer is behind the node, but only if it lacks a block that it has
+    /// had time to fetch and report.
     fn blocks_behind(&self, node: &Node, peer: &Peer) -> Option<u64> {
         let lag = node.height.saturating_sub(peer.height);
         if lag < LAG_BLOCKS || peer.is_height_lower_bound {

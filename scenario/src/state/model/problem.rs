@@ -8,17 +8,17 @@ use std::time::Duration;
 pub struct Problem {
     pub kind: ProblemKind,
     pub severity: Severity,
-    /// `n2 is down (its process has ended)`
+    /// A description of the problem, such as `n2 is down (its process has ended)`.
     pub text: String,
     /// The keys of the dashboard that help while the subject is selected: `Press r to restart it`.
     /// May be empty.
     pub keys: String,
-    /// What Enter opens.
+    /// The node or peer that the problem is about, which the dashboard opens on Enter.
     pub subject: Subject,
 }
 
 impl Problem {
-    /// The text and the keys, for the dashboard.
+    /// Returns the problem's description followed by the hint about keys, for the dashboard.
     pub fn text_with_keys(&self) -> String {
         if self.keys.is_empty() {
             self.text.clone()
@@ -28,7 +28,8 @@ impl Problem {
     }
 }
 
-/// Together with the subject, this identifies a problem from snapshot to snapshot.
+/// The kind of a problem. Together with its subject, this identifies the problem from snapshot to
+/// snapshot.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum ProblemKind {
     #[default]
@@ -41,11 +42,11 @@ pub enum ProblemKind {
     Lagging,
     NoPeers,
     Unstored,
-    /// The part that fails.
+    /// The named component of a node is failing.
     Failure(String),
-    /// The text of a warning.
+    /// A node has logged a warning with the given text.
     Warned(String),
-    /// The id of the banned peer.
+    /// The peer with the given id has been banned.
     Banned(String),
     LowReputation,
     FullOutbox,
@@ -53,9 +54,9 @@ pub enum ProblemKind {
     ChainStalled,
     Overload,
     SlowLinks,
-    /// Position of the expectation.
+    /// The expectation at the given position in the list was missed.
     ExpectationMissed(usize),
-    /// The id of the payment.
+    /// A reorg has reversed the payment with the given id.
     PaymentReversed(super::TxId),
     CannotFollow,
     /// The node cannot follow some of its peers, but most are fine.
@@ -69,7 +70,7 @@ pub enum ProblemKind {
     SyncPaused,
 }
 
-/// What a node reports when it has had no new block for much longer than the block time.
+/// A node's report that it has had no new block for much longer than the block time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Stall {
@@ -81,10 +82,10 @@ pub struct Stall {
     pub ahead: Option<Duration>,
 }
 
-/// Ordered from mild to severe.
+/// How serious a problem is, ordered from mild to severe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Severity {
-    /// Resolves by itself.
+    /// A mild problem that resolves by itself.
     Notice,
     Warning,
     Critical,
@@ -94,7 +95,7 @@ pub enum Severity {
 pub enum Subject {
     #[default]
     Cluster,
-    /// Index of a node.
+    /// The problem is about the node with the given index.
     Node(u32),
     Peer {
         /// Index of the node that has the connection.

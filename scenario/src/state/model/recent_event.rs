@@ -11,30 +11,32 @@ use std::time::Duration;
 /// is what several nodes do at the same moment.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RecentEvent {
-    /// When it last happened; for several nodes, to the first of them.
+    /// When the event last happened. For several nodes, it is the time of the first.
     pub at: Duration,
-    /// `None` if it belongs to the normal life of a network.
+    /// How serious the event is, or `None` if it is part of a network's normal life.
     pub severity: Option<Severity>,
-    /// The observed nodes that it is about; empty if it is about the whole run.
+    /// The observed nodes that the event is about. Empty if it is about the whole run.
     pub nodes: BTreeSet<u32>,
-    /// `carol joined`
+    /// A description of the event, such as `carol joined`.
     pub text: String,
-    /// The reorg that it stands for.
+    /// The details of the reorg, if the event is one.
     pub reorg: Option<Arc<Reorg>>,
-    /// The time of day of [`at`](Self::at), which is zero for what happened in earlier runs of a
-    /// node.
+    /// The time of day at which the event happened. It is known even where [`at`](Self::at) is
+    /// zero, as for events in earlier runs of a node.
     pub time: Time,
-    /// When the first of its repeats happened, by the same clock; equal to [`time`](Self::time) if
-    /// there are none.
+    /// The time of day of the event's first occurrence. It equals [`time`](Self::time) if the event
+    /// hasn't repeated.
     pub since: Time,
-    /// The node that has reported it, whose log has the details; of several, the first one.
+    /// The node that reported the event, and whose log has the details. If there are several, the
+    /// first one.
     pub reporter: Option<u32>,
 }
 
 impl RecentEvent {
-    /// Chooses the events for a list with few rows, from all with their times and whether they have
-    /// a severity, newest first. Those of the last [`TrackRecord::LENGTH`] that have one come
-    /// before the others. Returns their positions in order.
+    /// Chooses which events to show in a list of `rows` rows, and returns their positions in order.
+    ///
+    /// `events` has each event's time and whether it has a severity, newest first. Events of the
+    /// last [`TrackRecord::LENGTH`] that have a severity are preferred.
     #[deprecated(note = "lists show the newest events: take the first ones")]
     pub fn choose(
         events: impl Iterator<Item = (Time, bool)>,
@@ -52,22 +54,24 @@ impl RecentEvent {
     }
 }
 
-/// How a watched node has fared. That of any other node has only its latest sleep or freeze.
+/// The recent uptime history of a watched node: its restarts and periods of trouble. For any other
+/// node, it has only the latest sleep or freeze.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TrackRecord {
-    /// Nothing is known of the time before.
+    /// The start of the record. Nothing is known about the node before this time.
     pub since: Duration,
-    /// Starts after an earlier run, from [`TrackRecord::LENGTH`] before the dashboard began.
+    /// The number of times that the node has restarted, counted from [`TrackRecord::LENGTH`] before
+    /// the dashboard began.
     pub restarts: u64,
-    /// Those of the last [`TrackRecord::LENGTH`]. They can overlap.
+    /// The node's periods of trouble within the last [`TrackRecord::LENGTH`]. They can overlap.
     pub troubles: Vec<Trouble>,
-    /// The node had restarted more often than its journal holds, so [`restarts`](Self::restarts) is
-    /// a lower bound.
+    /// Whether the node has restarted more often than its journal holds, so that
+    /// [`restarts`](Self::restarts) is a lower bound.
     pub has_more_restarts: bool,
 }
 
 impl TrackRecord {
-    /// How far it goes back.
+    /// How far back a node's track record goes.
     pub const LENGTH: Duration = Duration::from_secs(30 * 60);
 }
 
@@ -75,11 +79,12 @@ impl TrackRecord {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Trouble {
     pub from: Duration,
-    /// The same as `from` for a single moment, such as a ban.
+    /// The end of the period of trouble. It equals `from` for a single moment, such as a ban.
     pub until: Duration,
-    /// Critical while it did not run, a notice while it downloaded blocks, and otherwise a warning.
+    /// How serious the trouble was: critical while the node didn't run, a notice while it
+    /// downloaded blocks, and otherwise a warning.
     pub severity: Severity,
-    /// It did not run because it was asked to stop.
+    /// Whether the node was down because it had been asked to stop.
     pub is_planned: bool,
 }
 

@@ -4,42 +4,46 @@ use serde::{Deserialize, Serialize};
 use std::time::Duration;
 use strum::{IntoStaticStr, VariantArray};
 
-/// A relayed message, or an event shown beside them.
+/// The trace of a gossiped block, transaction or message through the network, or an event that is
+/// listed beside those.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Relay {
-    /// When it was first seen, or when a double spender published it.
+    /// When the message was first seen, or when a double spender published it.
     pub at: Duration,
     pub kind: RelayKind,
-    /// Short id; empty if there is none.
+    /// The short id of the block, transaction or message. Empty if there is none.
     pub id: String,
-    /// Height of a block.
+    /// The height of the relayed block, or `None` for other kinds of entry.
     pub height: Option<u64>,
     /// Names of the nodes from the origin to the last receiver. [`Relay::GAP`] stands for those
     /// that are unknown.
     pub path: Vec<String>,
-    /// Time from the first arrival until half of the nodes that have it had it.
+    /// The median propagation time: from the first arrival until half of the nodes reached so far
+    /// had the message.
     pub p50: Duration,
-    /// The same for 95% of them.
+    /// The 95th percentile of the propagation time: from the first arrival until 95% of the nodes
+    /// reached so far had the message.
     pub p95: Duration,
     /// Time from the first to the last arrival so far.
     pub took: Duration,
-    /// Nodes that have it, and running nodes.
+    /// The number of nodes that have the message, and the number of running nodes.
     pub seen: (u32, u32),
-    /// Arrivals in order; only for blocks and transactions.
+    /// The first arrival at each node, in order. Only blocks and transactions have them.
     pub hops: Vec<Hop>,
-    /// Names of the peers that it was passed on to. Nodes of a cluster do not report them.
+    /// The names of the peers that the message was forwarded to. Nodes of a cluster do not report
+    /// them.
     pub sent_to: Vec<String>,
-    /// Copies that nodes did not relay, by reason.
+    /// The number of copies that nodes dropped instead of relaying, by reason.
     pub drops: Vec<(String, u64)>,
     /// Details such as `14 addresses` or `depth 2`.
     pub note: String,
-    /// Its times are not counted from its creation: it came from a node that is not observed, or
-    /// was not when it sent it.
+    /// Whether the message's times aren't counted from its creation, because it came from a node
+    /// that wasn't observed when it sent it.
     pub has_unknown_start: bool,
-    /// The copies that arrived after the first one.
+    /// The number of copies of the message that arrived after the first one.
     pub duplicates: u64,
-    /// Further peers that [`sent_to`](Self::sent_to) has no room for.
+    /// The number of further peers that [`sent_to`](Self::sent_to) has no room for.
     pub unlisted_receivers: u64,
     /// The [`id_prefix`](rumormill_node::util::id_prefix) of the block, transaction or message;
     /// `None` for other entries.
@@ -47,14 +51,14 @@ pub struct Relay {
 }
 
 impl Relay {
-    /// An unknown part of a path.
+    /// The placeholder for an unknown part of a message's path.
     pub const GAP: &str = "...";
 
-    /// Shorter times are errors of measurement: the clocks of several machines are too imprecise
-    /// for a fast network.
+    /// The shortest propagation time that is trusted. Shorter ones are measurement errors: the
+    /// clocks of several machines are too imprecise for a fast network.
     pub const SHORTEST_TIME: Duration = Duration::from_micros(100);
 
-    /// Whether it is known how long it took from its origin to the nodes.
+    /// Returns whether it is known how long the message took from its origin to the nodes.
     pub fn is_timed(&self) -> bool {
         !self.has_unknown_start && self.took >= Self::SHORTEST_TIME
     }
@@ -65,7 +69,8 @@ impl Relay {
 #[serde(default)]
 pub struct Hop {
     pub node: u32,
-    /// The node that sent it; `None` if it was made here or came from an external peer.
+    /// The node that sent the message, or `None` if the receiver created it or got it from an
+    /// external peer.
     pub from: Option<u32>,
     /// Time since the first arrival at any node.
     pub after: Duration,
@@ -94,7 +99,7 @@ pub enum RelayKind {
     /// A published message.
     #[strum(serialize = "MSG")]
     Message,
-    /// Peer addresses.
+    /// A message with the addresses of peers.
     Peers,
     Ban,
     Reorg,

@@ -3,7 +3,7 @@
 use rumormill_node::proto::Contribution;
 use serde::{Deserialize, Serialize};
 
-/// One term of the sum that a reputation is.
+/// One term of the sum that makes up a peer's reputation.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ReputationTerm {
     pub cause: ReputationCause,
@@ -14,17 +14,17 @@ pub struct ReputationTerm {
 pub enum ReputationCause {
     /// A penalty or a reward, and how often it was given.
     Conduct { reason: String, count: u64 },
-    /// Changes that weren't observed, such as those from before a watcher began.
+    /// Changes of reputation that weren't observed, such as those from before a watcher began.
     Unknown,
-    /// What went beyond the limit of 100 points in either direction.
+    /// The reputation that was cut off by the limit of 100 points in either direction.
     Cap,
-    /// What has faded with time.
+    /// The reputation that has decayed with time.
     Decay,
 }
 
 impl ReputationCause {
-    /// The most points that it earns in an hour, if there is such a limit. Its count then leaves
-    /// out what went beyond that.
+    /// Returns the most reputation points that this cause can earn in an hour, if it has a limit.
+    /// Its count then leaves out what went beyond the limit.
     pub fn hourly_limit(&self) -> Option<f64> {
         let Self::Conduct { reason, .. } = self else { return None };
         // Histories and RPC identify a cause by its name.

@@ -1,4 +1,4 @@
-//! A snapshot with the facts that it can't gain.
+//! Wraps a snapshot with further facts, because that released type can't gain fields.
 
 use super::{HostStatus, Past, Snapshot, SyncDetails};
 use rumormill_node::chain::BlockId;
@@ -12,17 +12,18 @@ use std::sync::Arc;
 #[non_exhaustive]
 pub struct RunSnapshot {
     pub snapshot: Arc<Snapshot>,
-    /// By the index of each running node, in all networks.
+    /// The details of each running node's sync, by node index, in all networks.
     pub sync_details: Arc<BTreeMap<u32, SyncDetails>>,
-    /// One for each network.
+    /// The event history of each network.
     pub pasts: Arc<[Past]>,
     #[doc(hidden)]
     pub host: Arc<HostStatus>,
-    /// Why each invalid block is invalid. Its place only says that it is on no main chain.
+    /// The reason why each invalid block is invalid, by its id. A block's place only says that it
+    /// is on no main chain.
     #[doc(hidden)]
     pub flaws: Arc<SmallMap<BlockId, String>>,
-    /// The name of each rumor's sender, by the [key](super::Relay::key) of its relay, whose note is
-    /// the text.
+    /// The name of each chat message's sender, by the [key](super::Relay::key) of its relay. The
+    /// relay's note is the text.
     #[doc(hidden)]
     pub rumor_senders: Arc<SmallMap<u64, String>>,
 }
@@ -35,7 +36,7 @@ impl Deref for RunSnapshot {
     }
 }
 
-/// Without the further facts.
+/// Wraps a snapshot, and leaves the further facts empty.
 impl From<Arc<Snapshot>> for RunSnapshot {
     fn from(snapshot: Arc<Snapshot>) -> Self {
         Self { snapshot, ..Self::default() }

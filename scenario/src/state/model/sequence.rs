@@ -10,33 +10,37 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// The values of one node, by name.
+/// The values that custom protocols have set on one node, by name.
 pub type NodeValues = BTreeMap<String, ProtocolValue>;
 
-/// What custom protocols have done lately. Nodes appear by their names, also in texts and data.
+/// A sequence diagram of what custom protocols have done lately. Nodes appear by their names, also
+/// in texts and data.
 #[derive(Clone, Debug, Default, PartialEq)]
 #[non_exhaustive]
 pub struct Sequence {
     /// The protocols that have sent or reported something.
     pub protocols: Vec<String>,
-    /// The names of their values, in the order in which they were first set.
+    /// The names of the values that the protocols have set, in the order in which they first
+    /// appeared.
     pub value_names: Vec<String>,
-    /// Oldest first.
+    /// The rows of the sequence diagram, oldest first.
     pub rows: Vec<Arc<SequenceRow>>,
-    /// The last rows that are reports, also those that traffic has displaced from `rows`.
+    /// The latest rows that are reports of protocols, including those that traffic has evicted from
+    /// `rows`.
     pub reports: Vec<Arc<SequenceRow>>,
-    /// The values of the running nodes before the first row.
+    /// The protocol values of the running nodes before the diagram's first row, by node name.
     pub earlier: Arc<BTreeMap<String, NodeValues>>,
-    /// The node and the peer, if it is made from their [`Conversation`](super::Conversation).
+    /// The names of the node and the peer, if the diagram shows their
+    /// [`Conversation`](super::Conversation).
     pub ends: Option<[String; 2]>,
-    /// Messages of that conversation that have no row.
+    /// The number of messages of a conversation that the user's filter hides.
     pub hidden: u64,
 }
 
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub struct SequenceRow {
-    /// Identifies it from snapshot to snapshot.
+    /// The number that identifies the row from snapshot to snapshot.
     pub number: u64,
     pub at: Duration,
     pub entry: SequenceEntry,
@@ -57,29 +61,30 @@ pub enum SequenceEntry {
     /// A fault that begins or ends.
     Fault(String),
     Failure(Arc<RunFailure>),
-    /// Messages are missing here.
+    /// A gap in the diagram where messages are missing, with its label.
     Gap(String),
 }
 
 #[derive(Clone, Debug, PartialEq)]
 pub enum Mark {
-    /// The values that one event has changed, or the first ones after a restart.
+    /// The protocol values that one event has changed on a node, or its first ones after a restart.
     Values {
         values: Vec<(String, ProtocolValue)>,
-        /// Those that the node had last, if it has restarted.
+        /// The values that the node had before it restarted, or `None` if it hasn't.
         before_restart: Option<NodeValues>,
     },
     Report(String),
-    /// The reason why the node has ended.
+    /// The node has stopped for the given reason.
     Down(String),
-    /// A part of a failure.
+    /// Something that the node did which is evidence for the run's failure.
     Evidence(String),
     /// The node has lost a peer that it had exchanged messages with, or has it again.
     Link {
         peer: String,
         is_up: bool,
     },
-    /// What captured messages have led to, or what has happened to the node's chain.
+    /// A note in a captured conversation about what its messages led to, or what happened to the
+    /// node's chain.
     Note {
         text: String,
         severity: Option<Severity>,
@@ -92,34 +97,35 @@ pub enum Mark {
 #[non_exhaustive]
 pub struct SequenceMessage {
     pub from: String,
-    /// `None` if it is published.
+    /// The name of the receiver, or `None` if the message is published to all nodes.
     pub to: Option<String>,
     pub kind: String,
-    /// Of long data, the start.
+    /// The message's payload, truncated if it is long.
     pub data: String,
-    /// What its sender was handling: `vote from n2`, `the timer heartbeat`.
+    /// The input that the sender was handling when it sent the message, such as `vote from n2` or
+    /// `the timer heartbeat`.
     pub cause: Option<String>,
-    /// `None` if nobody has seen that.
+    /// When the message was sent, or `None` if that wasn't observed.
     pub sent: Option<Duration>,
-    /// Who got it when.
+    /// The name of each node that received the message, with the time.
     pub arrivals: Vec<(String, Duration)>,
-    /// Why it is lost, if it is.
+    /// Why the message was lost, if it was.
     pub loss: Option<String>,
-    /// Whether its arrival would be seen.
+    /// Whether the message's arrival would be observed.
     pub is_followed: bool,
-    /// The captured frames that it stands for. Its `data` is then their summary.
+    /// The captured frames that this message stands for. If there are any, `data` is their summary.
     pub frames: Vec<Arc<ConversationLine>>,
     /// The equal messages to other nodes that left at the same moment. Together they are a
     /// broadcast.
     pub copies: Vec<Self>,
-    /// The receivers at which it arrives in a later row.
+    /// The receivers at which the message arrives in a later row of the diagram.
     pub late_receivers: Vec<String>,
     /// Whether a receiver has set a value, stored, claimed or reported something while it handled
     /// the message.
     pub has_effect: bool,
 }
 
-/// How far a message has got in the row in which it is drawn.
+/// The delivery status of a message, as of the row of the diagram in which it is drawn.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Delivery {
     Arrived,
@@ -128,8 +134,8 @@ pub enum Delivery {
 }
 
 impl Sequence {
-    /// The values of a node after the row at a position; `None` if it was down. Those before a gap
-    /// are unknown, so there are none.
+    /// Returns a node's protocol values after the row at `position`, or `None` if it was down.
+    /// Values before a gap are unknown, so the map is then empty.
     pub fn values_at(&self, node: &str, position: usize) -> Option<NodeValues> {
         if self.rows.iter().skip(position).any(|row| matches!(row.entry, SequenceEntry::Gap(_))) {
             return Some(NodeValues::new());
@@ -146,9 +152,11 @@ impl Sequence {
         values
     }
 
-    /// For each row, whether it only repeats a message, as a heartbeat does: the same has been sent
-    /// with the same fate, since then there was no fault and no mark on either node, and it has
-    /// neither changed its receiver nor drawn a new answer.
+    /// Returns, for each row, whether it only repeats an earlier message, as a heartbeat does.
+    ///
+    /// That is the case if the same message has been sent with the same outcome, there has been no
+    /// fault and no mark on either node since, and it has neither changed its receiver nor drawn a
+    /// new answer.
     pub fn repeats(&self) -> Vec<bool> {
         // A conversation has folded its own repeats.
         if self.ends.is_some() {
@@ -176,8 +184,8 @@ impl Sequence {
         repeats
     }
 
-    /// For each row, whether its message or its timer has been seen since the last fault and the
-    /// last marks on its nodes.
+    /// Returns, for each row, whether the same message or timer has already appeared since the last
+    /// fault and the last marks on its nodes.
     fn seen_before(&self) -> Vec<bool> {
         let mut seen = SmallMap::new();
         let mut timers = SmallMap::new();
@@ -241,7 +249,7 @@ impl SequenceEntry {
         }
     }
 
-    /// The nodes that take part in it, a sender first.
+    /// Returns the names of the nodes that take part in the entry, a sender first.
     pub fn nodes(&self) -> impl Iterator<Item = &String> {
         let own = if let Self::Mark { node, .. } = self { Some(node) } else { None };
         own.into_iter().chain(
@@ -251,7 +259,8 @@ impl SequenceEntry {
         )
     }
 
-    /// What the diagram writes: the main part, and the data of a message in short.
+    /// Returns the entry's label in the diagram: the main text, and a short form of a message's
+    /// data.
     pub fn label(&self) -> (String, String) {
         match self {
             Self::Message(message) if !message.frames.is_empty() => {
@@ -274,7 +283,7 @@ impl SequenceEntry {
 }
 
 impl Mark {
-    /// Changes the values of its node, which has none while it is down.
+    /// Applies the mark to a node's protocol values, which are `None` while it is down.
     pub(in crate::state) fn apply(&self, all: &mut Option<NodeValues>) {
         match self {
             Self::Values { values, before_restart } => {
@@ -290,7 +299,8 @@ impl Mark {
         }
     }
 
-    /// `candidate, term 2`. A role needs no name. A restart names only what it has changed.
+    /// Returns the mark's label, such as `candidate, term 2`. A role is shown without its name, and
+    /// a restart lists only the values that it changed.
     fn label(&self) -> String {
         match self {
             Self::Values { values, before_restart } => {
@@ -319,18 +329,19 @@ impl Mark {
 }
 
 impl SequenceMessage {
-    /// Its receiver, those of a broadcast, or those that a published one has reached.
+    /// Returns the names of the message's receivers: the addressee, all addressees of a broadcast,
+    /// or the nodes that a published message has reached.
     pub fn receivers(&self) -> impl Iterator<Item = &String> {
         self.parts().flat_map(Self::own_receivers)
     }
 
-    /// The same, each with what its row shows of the message.
+    /// Returns each receiver of the message, with the delivery status that its row shows.
     pub fn deliveries(&self) -> impl Iterator<Item = (&String, Delivery)> {
         self.parts()
             .flat_map(|part| part.own_receivers().map(move |node| (node, part.delivery_to(node))))
     }
 
-    /// Itself and its copies.
+    /// Iterates over this message and the copies of it that were sent to other nodes.
     pub(crate) fn parts(&self) -> impl Iterator<Item = &Self> {
         std::iter::once(self).chain(&self.copies)
     }
@@ -350,17 +361,17 @@ impl SequenceMessage {
         }
     }
 
-    /// Whether it is published or a broadcast.
+    /// Returns whether the message is published or broadcast.
     pub fn is_for_many(&self) -> bool {
         self.to.is_none() || !self.copies.is_empty()
     }
 
-    /// Whether it may still arrive for the first time.
+    /// Returns whether the message is in flight, so that it may still arrive for the first time.
     pub fn is_under_way(&self) -> bool {
         self.is_followed && self.arrivals.is_empty() && self.loss.is_none()
     }
 
-    /// `term=2 granted=true`, with short ids.
+    /// Formats the message's data compactly, with short ids: `term=2 granted=true`.
     fn brief_data(&self) -> String {
         let data = with_short_ids(&self.data);
         let fields = data.strip_prefix('{').map(|rest| rest.strip_suffix('}').unwrap_or(rest));
@@ -373,7 +384,8 @@ impl SequenceMessage {
         if data == "null" { String::new() } else { punctuated(fields.unwrap_or(&data), separator) }
     }
 
-    /// Its data with spaces, at which lines can break.
+    /// Returns the message's JSON data with spaces after colons and commas, so that it can be
+    /// wrapped.
     pub fn spaced_data(&self) -> String {
         punctuated(&self.data, |character, _| match character {
             ':' => Some(": "),
@@ -382,7 +394,7 @@ impl SequenceMessage {
         })
     }
 
-    /// `took 21 ms`
+    /// Describes the outcome of the message in a few words, such as `took 21 ms` or `lost`.
     pub fn fate(&self) -> String {
         if !self.copies.is_empty() {
             let all = self.parts().count();
@@ -409,7 +421,8 @@ impl SequenceMessage {
         }
     }
 
-    /// Lines about when and why it was sent, and what became of it. `time` formats a run time.
+    /// Returns lines that say when and why the message was sent, and what became of it. `time`
+    /// formats a run time.
     pub fn history(&self, time: &dyn Fn(Duration) -> String) -> Vec<String> {
         let cause = self
             .cause
@@ -428,7 +441,7 @@ impl SequenceMessage {
             .collect()
     }
 
-    /// What became of it, without its copies.
+    /// Describes when this one copy of the message arrived, or why it didn't.
     fn ending(&self, time: &dyn Fn(Duration) -> String) -> String {
         let arrivals = self.arrivals.iter().map(|(node, at)| {
             if self.to.is_some() { time(*at) } else { format!("{node} at {}", time(*at)) }
@@ -449,8 +462,8 @@ impl SequenceMessage {
     }
 }
 
-/// JSON, which may be cut, with other punctuation outside of its strings. `replacement` gets a
-/// character and the depth of its brackets.
+/// Replaces the punctuation outside the strings of some JSON, which may be truncated. `replacement`
+/// gets a character and its depth in brackets.
 fn punctuated(json: &str, replacement: impl Fn(char, usize) -> Option<&'static str>) -> String {
     let (mut text, mut depth, mut is_in_string, mut is_escaped) =
         (String::new(), 0_usize, false, false);

@@ -4,15 +4,16 @@ use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// What [`Sync`](super::Sync) doesn't say about a node's synchronization.
+/// Details of a node's synchronization beyond those in [`Sync`](super::Sync): who sends what, and
+/// how its lag has changed.
 #[derive(Clone, Debug, Default, PartialEq)]
 #[non_exhaustive]
 pub struct SyncDetails {
     /// The peers that have sent headers in the current catch-up.
     pub headers_from: Vec<String>,
-    /// How long it took until the node had all of them.
+    /// How long the node took to download all headers.
     pub headers_took: Option<Duration>,
-    /// Who has sent its blocks.
+    /// The peers that have sent the blocks of the download, by height.
     pub senders: Arc<Senders>,
     pub awaited: Option<AwaitedBlock>,
     /// The latest catch-up of more than a few blocks.
@@ -23,19 +24,20 @@ pub struct SyncDetails {
 }
 
 impl SyncDetails {
-    /// The highest lag between two times; `None` if they are before the first known one.
+    /// Returns the highest lag in blocks between two times, or `None` if they are before the first
+    /// sample.
     pub fn highest_lag(&self, from: Duration, until: Duration) -> Option<u64> {
         let first = self.lag.partition_point(|(at, _)| *at <= from).saturating_sub(1);
         self.lag[first..].iter().take_while(|(at, _)| *at <= until).map(|(_, lag)| *lag).max()
     }
 }
 
-/// The block that is validated next, which the node has requested.
+/// The requested block that a syncing node is waiting for, because it is the next to be validated.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct AwaitedBlock {
     pub height: u64,
-    /// The name of the peer.
+    /// The name of the peer that the block was requested from.
     pub from: String,
     pub requested_at: Duration,
 }
@@ -47,33 +49,34 @@ pub struct FinishedCatchUp {
     /// The height above which blocks were downloaded, and the node's height afterwards. The first
     /// is below the node's earlier height if the download has replaced some of its blocks.
     pub heights: (u64, u64),
-    /// The blocks that peers have sent.
+    /// The number of blocks that peers have sent.
     pub blocks: u64,
     pub took: Duration,
     pub ended_at: Duration,
     pub senders: Arc<Senders>,
 }
 
-/// Cells of [`Senders`]: about as many as a large screen has symbols for.
+/// The most cells that [`Senders`] has: about as many as a large screen has symbols for.
 const CELLS: u64 = 1_024;
-/// Peers that it tells apart. A cell has a byte.
+/// The most peers that [`Senders`] tells apart. A cell stores its peer in one byte.
 const NAMES: usize = u8::MAX as usize;
 
-/// Who has sent the blocks of a download. It takes the same room for any number of them: neighbors
-/// share a cell, which has the sender of one of them.
+/// Records which peer sent each block of a download, in bounded memory. In a long download,
+/// neighboring blocks share a cell, which has the sender of one of them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Senders {
     /// The height of the first block.
     first: u64,
-    /// Each cell has 2 to this power blocks.
+    /// The base-2 logarithm of the number of blocks in each cell.
     shift: u32,
-    /// Positions in `names`, counted from one. Zero until a block of the cell has arrived.
+    /// The sender of each group of blocks, as a position in `names` counted from one. Zero until a
+    /// block of the group has arrived.
     cells: Vec<u8>,
     names: Vec<String>,
 }
 
 impl Senders {
-    /// For the blocks above a height.
+    /// Creates an empty record of who sends the blocks above `height`.
     pub(crate) fn above(height: u64) -> Self {
         Self { first: height.saturating_add(1), ..Self::default() }
     }
@@ -100,15 +103,16 @@ impl Senders {
         }
     }
 
-    /// The name of a peer that has sent this block, or in a long download one next to it.
+    /// Returns the name of the peer that sent the block at `height`, or in a long download a block
+    /// next to it.
     pub fn of(&self, height: u64) -> Option<&str> {
         let cell = usize::try_from(self.cell(height.checked_sub(self.first)?)).ok()?;
         let position = usize::from(*self.cells.get(cell)?).checked_sub(1)?;
         self.names.get(position).map(String::as_str)
     }
 
-    /// Makes room for a block that replaces one of the node's own. The senders of a fork deeper
-    /// than the cells stay unknown.
+    /// Extends the recorded range down to `height`, for a block that replaces one of the node's
+    /// own. The senders of a fork deeper than the cells stay unknown.
     fn extend_down_to(&mut self, height: u64) {
         let gap = self.first.saturating_sub(height);
         if self.cells.is_empty() {

@@ -5,16 +5,16 @@ use rumormill_node::capture::{Entry, Query, Remote};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// The next part of a conversation.
+/// The next batch of captured messages between a node and one peer.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Captured {
     pub node: u32,
     /// The peer's id, or its address.
     pub peer: String,
-    /// Whether it is the first part, which replaces any earlier ones.
+    /// Whether this is the first batch of the conversation, which replaces any earlier ones.
     pub is_first: bool,
-    /// Whether a preset names the link. Only such parts may be recorded.
+    /// Whether a preset shows this link. Only then may the batch be recorded.
     pub is_on_stage: bool,
     pub entries: Vec<Entry>,
     /// Why the node's messages cannot be read.
@@ -22,16 +22,17 @@ pub struct Captured {
     pub error: Option<String>,
 }
 
-/// Turns the answers of a node into [`RunEvent::Captured`].
+/// Polls a node for the captured messages of one peer, and turns the new ones into
+/// [`RunEvent::Captured`].
 #[derive(Clone, Debug)]
 pub struct ConversationReader {
-    /// What was reported last, without its entries.
+    /// The batch of captured messages that was reported last, without its entries.
     last: Captured,
     after: u64,
 }
 
 impl ConversationReader {
-    /// How often to ask for the conversation that a user looks at: once for each snapshot.
+    /// How often to poll for the conversation that a user is looking at: once for each snapshot.
     pub const INTERVAL: Duration = Duration::from_millis(250);
     /// The error for a node that has no capture to read.
     pub const NOT_RUNNING: &str = "the node is not running, and its messages are gone with it";
@@ -54,19 +55,21 @@ impl ConversationReader {
         &self.last.peer
     }
 
-    /// What to ask next; `None` for a peer of which only a host name or a banned IP address is
-    /// known.
+    /// Returns the query for the next captured entries, or `None` for a peer of which only a host
+    /// name or a banned IP address is known.
     pub fn query(&self) -> Option<Query> {
         Some(Query { remote: Some(Remote::parse(&self.last.peer)?), after: self.after })
     }
 
-    /// Asks a capture that can be read at once. `read` returns `None` if the node is not running.
+    /// Reads new entries from a capture that answers synchronously, and returns them as an event if
+    /// there is news. `read` returns `None` if the node is not running.
     pub fn poll(&mut self, read: impl FnOnce(Query) -> Option<Vec<Entry>>) -> Option<RunEvent> {
         let entries = self.query().map_or(Some(Vec::new()), read);
         self.accept(entries.ok_or_else(|| Self::NOT_RUNNING.to_owned()))
     }
 
-    /// Takes the answer to [`query`](Self::query). Returns `None` if it has no news.
+    /// Turns the answer to [`query`](Self::query) into an event, or returns `None` if it has
+    /// nothing new.
     pub fn accept(&mut self, answer: Result<Vec<Entry>, String>) -> Option<RunEvent> {
         let error = answer.as_ref().err().cloned();
         let entries = answer.unwrap_or_default();

@@ -10,12 +10,12 @@ use std::collections::{HashMap, VecDeque};
 use std::mem::{Discriminant, discriminant};
 use std::net::IpAddr;
 
-/// Blocks that are kept for each node.
+/// The number of recent blocks whose events are kept for each node.
 const BLOCKS: usize = 50;
-/// Names of values that are kept, of all nodes together.
+/// The most names of protocol values that are kept, for all nodes together.
 const VALUE_NAMES: usize = 64;
 
-/// What an event is about.
+/// The part of a node's state that an event is about, such as one connection or one peer.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 enum Subject {
     Node,
@@ -26,7 +26,7 @@ enum Subject {
     Value(usize),
 }
 
-/// A line replaces the previous one with the same key.
+/// Identifies what a record describes. A record replaces the previous one with the same key.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 enum Key {
     Event(u32, Subject, Discriminant<Event>),
@@ -43,21 +43,23 @@ impl Key {
     }
 }
 
-/// A block, the number of its line, and the line.
+/// A block's id, with the sequence number of its record and the record itself.
 type BlockEntry = (BlockId, u64, Record);
 
-/// Keeps the latest events and controls of each kind.
+/// Keeps the latest record of each kind, so that a late subscriber can be sent the current state of
+/// the nodes.
 #[derive(Default)]
 pub struct CurrentEvents {
     lines: HashMap<Key, (u64, Record)>,
-    /// By node, and whether they are the transfers in the blocks.
+    /// The records of recent blocks, keyed by node index and by whether they list the blocks'
+    /// transfers.
     blocks: HashMap<(u32, bool), VecDeque<BlockEntry>>,
     /// The last status of recent payments: of those that need attention, and of the others, which
     /// are frequent.
     payments: [VecDeque<(u32, TxId, u64, Record)>; 2],
     /// The names of the values of protocols, in the order in which they appeared.
     value_names: Vec<String>,
-    /// Number of lines so far.
+    /// The number of records added so far.
     count: u64,
 }
 
@@ -178,7 +180,7 @@ impl CurrentEvents {
         }
     }
 
-    /// All lines in the order in which they were added.
+    /// Returns all kept records in the order in which they were added.
     pub fn lines(&self) -> Vec<&Record> {
         let blocks = self.blocks.values().flatten().map(|(_, number, line)| (*number, line));
         let payments = self.payments.iter().flatten().map(|(.., number, line)| (*number, line));

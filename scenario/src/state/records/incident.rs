@@ -7,7 +7,8 @@ use rumormill_node::util::sanitize;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// A beat that takes this long was not just delayed by a busy machine.
+/// The length of a one-second heartbeat at which the process counts as having slept or been frozen,
+/// and not just delayed by a busy machine.
 const LATE_BEAT: Duration = Duration::from_secs(5);
 
 /// An entry of a node's journal. Data directories and recordings contain it as JSON.
@@ -19,9 +20,11 @@ pub struct Incident {
 }
 
 impl Incident {
-    /// The sleep or freeze that has delayed a thread which wakes up every second. Its beat began
-    /// `at`, took as long as `waited`, and ended `now`. A computer that sleeps does not count the
-    /// time that threads wait.
+    /// Returns the sleep or freeze that delayed a heartbeat thread, which wakes up every second, or
+    /// `None` if it wasn't delayed.
+    ///
+    /// The beat began `at`, took as long as `waited`, and ended `now`. A computer that sleeps
+    /// doesn't count the time that threads wait.
     pub fn of_late_beat(at: Time, waited: Duration, now: Time) -> Option<Self> {
         let time = now.since(at);
         let what = if time.saturating_sub(waited) >= LATE_BEAT {
@@ -32,7 +35,7 @@ impl Incident {
         (time >= LATE_BEAT).then_some(Self { at, what })
     }
 
-    /// Its beginning and its end, if it is a sleep or a freeze.
+    /// Returns the start and the end of the incident, if it is a sleep or a freeze.
     pub(crate) fn absence(&self) -> Option<(Time, Time)> {
         match self.what {
             Happening::Slept { time } | Happening::Frozen { time } => {
@@ -42,7 +45,7 @@ impl Incident {
         }
     }
 
-    /// Changes its time from a clock that shows `theirs` to one that shows `ours`.
+    /// Converts the incident's time from a clock that shows `theirs` to one that shows `ours`.
     pub(crate) fn move_clock(&mut self, theirs: Time, ours: Time) {
         self.at = Time(ours.0.saturating_sub(theirs.0.saturating_sub(self.at.0)));
     }
@@ -55,27 +58,29 @@ pub struct NamedPeer {
     pub name: String,
 }
 
-/// What has happened to a node.
+/// The kind of an incident in a node's journal, with its details.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "what", rename_all = "kebab-case")]
 pub enum Happening {
     Started,
     Stopped,
-    /// Its run did not end cleanly. This is the last moment at which it was alive.
+    /// The node's run didn't end cleanly. The incident's time is the last moment at which it was
+    /// alive.
     Crashed,
-    /// Its process got no time to run.
+    /// The node's process got no CPU time for a while.
     Frozen {
         time: Duration,
     },
-    /// The clock went on without it, as in a computer that sleeps.
+    /// The clock went on while the node didn't run, as when its computer sleeps.
     Slept {
         time: Duration,
     },
-    /// Somebody else has found that it does not run.
+    /// A watcher or a runner has found that the node isn't running.
     Down {
         reason: String,
     },
-    /// It did not answer a watcher; `None` unless it has answered again.
+    /// The node didn't answer a watcher. `time` is how long that lasted, or `None` until it answers
+    /// again.
     Silent {
         time: Option<Duration>,
     },
@@ -86,7 +91,7 @@ pub enum Happening {
     Left {
         peer: NamedPeer,
         reason: String,
-        /// `None` in the journals of earlier versions.
+        /// Which side ended the connection. `None` in the journals of earlier versions.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         ended_by: Option<EndedBy>,
     },
@@ -107,7 +112,7 @@ pub enum Happening {
     Unbanned {
         peer: NamedPeer,
     },
-    /// A download has ended.
+    /// The node has finished downloading blocks to catch up.
     Downloaded {
         blocks: u64,
         time: Duration,
@@ -115,26 +120,26 @@ pub enum Happening {
     Reorg {
         depth: u64,
     },
-    /// A payment from or to it has lost its block for good.
+    /// A payment from or to the node has lost its block for good.
     Reversed {
         payment: TxId,
         text: String,
     },
-    /// It has reached a stage of a double spend.
+    /// The node has reached a new stage of its double-spend attack.
     Attacked {
         text: String,
     },
-    /// Its run ended with an error.
+    /// The node's run ended with an error.
     Failed {
         reason: String,
     },
-    /// Of a later version.
+    /// A kind of incident that only a later version knows.
     #[serde(other)]
     Unknown,
 }
 
 impl Happening {
-    /// The peer that it is about.
+    /// Returns the peer that the incident is about, if any.
     pub(crate) const fn peer(&self) -> Option<&NamedPeer> {
         match self {
             Self::Joined { peer }
@@ -158,7 +163,8 @@ impl Happening {
         }
     }
 
-    /// How a run has ended, if this is the end that its own journal gives: `crashed or was killed`
+    /// Describes how the node's run ended, such as `crashed or was killed`, if this incident is the
+    /// end according to its own journal.
     pub fn ending(&self) -> Option<String> {
         match self {
             Self::Stopped => Some("stopped".to_owned()),

@@ -25,12 +25,13 @@ use serde::{Deserialize, Serialize};
 use std::net::SocketAddr;
 use std::time::Duration;
 
-/// The target of [`RunEvent::fault`].
+/// The log target of the lines about faults, which [`RunEvent::fault`] creates.
 pub(super) const FAULTS: &str = "faults";
-/// The target of [`RunEvent::action`].
+/// The log target that sends a line from [`RunEvent::action`] to the dashboard's list of events.
 pub(super) const EVENTS: &str = "events";
 
-/// What is known of a run before its first event. The first line of a recording contains it.
+/// The description of a run that is known before its first event. The first line of a recording
+/// contains it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RunInfo {
     /// The title of the preset, or the name of the node.
@@ -41,10 +42,10 @@ pub struct RunInfo {
     /// The name of the preset.
     pub preset: Option<String>,
     pub seed: Option<u64>,
-    /// `simulation` or `sockets`.
+    /// The name of the engine that runs the nodes: `simulation` or `sockets`.
     #[serde(default)]
     pub engine: String,
-    /// Run times are relative to this.
+    /// The start of the run, to which all run times are relative.
     pub start: Time,
     /// Target speed in percent of real time.
     #[serde(rename = "speed", default = "real_time")]
@@ -66,16 +67,16 @@ pub struct RunInfo {
     /// The transport of a single node.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub transport: Option<String>,
-    /// The name of its chain, unless it has joined a cluster.
+    /// The name of a single node's chain, unless it has joined a cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub chain: Option<String>,
-    /// The name of its network, if it has one.
+    /// The name of a single node's network, if it has one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub network: Option<String>,
-    /// The preset has neither miners nor blocks.
+    /// Whether the preset has neither miners nor blocks.
     #[serde(default, skip_serializing_if = "is_default")]
     pub is_chainless: bool,
-    /// The stage at the start.
+    /// What a demo or lesson shows in place of the usual views at the start of the run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stage: Option<Stage>,
 }
@@ -89,7 +90,7 @@ fn real_time() -> u32 {
 }
 
 impl RunInfo {
-    /// The run of a preset with this many nodes.
+    /// Describes the run of a preset with the given number of nodes.
     pub fn new(preset: &Preset, nodes: u32, start: Time, speed: Speed) -> Self {
         let about = match preset.draws.drawn() {
             [] => preset.about.clone(),
@@ -120,9 +121,9 @@ impl RunInfo {
 pub struct LinkLine {
     pub from: u32,
     pub to: u32,
-    /// `from` to `to`.
+    /// The link's conditions in the direction from `from` to `to`.
     pub there: LinkConditions,
-    /// `to` to `from`.
+    /// The link's conditions in the direction from `to` to `from`.
     pub back: LinkConditions,
 }
 
@@ -166,7 +167,7 @@ pub enum RunEvent {
     Paused { node: u32, paused: bool },
     /// A log line that does not come from an event.
     Log { level: LogLevel, node: Option<u32>, target: String, text: String },
-    /// The story goes on.
+    /// The preset's story has reached its next scene.
     Scene(Scene),
     /// The result of a command.
     Notice { text: String },
@@ -176,17 +177,18 @@ pub enum RunEvent {
     End,
     /// A watched node does not answer, so nobody knows whether it runs.
     Silent { node: u32, reason: String },
-    /// What a node has to add to its journal: its earlier runs, or a time in which it did not run.
+    /// Entries to add to a node's journal: its earlier runs, or a time in which it didn't run.
     Incidents { node: u32, incidents: Vec<Incident> },
     /// A watcher has subscribed. The events of the node up to its next [`RunEvent::History`]
     /// happened before that.
     Attached { node: u32 },
-    /// What the dashboard of a node knows at this moment; null if the node does not tell. It has no
-    /// fixed format, and a program that cannot read it takes it as null.
+    /// The saved state of a node's own dashboard, for a watcher that attaches, or null if the node
+    /// doesn't send one. It has no fixed format, and a program that can't read it treats it as
+    /// null.
     History { node: u32, history: serde_json::Value },
     /// The run has failed, at this moment or a little earlier.
     Failure { failure: RunFailure },
-    /// The stage of the preset, with its current figures.
+    /// What a demo or lesson shows in place of the usual views, with its current figures.
     Stage { stage: Stage },
     /// A watched node belongs to this network. Nodes are compared only with those of the same one.
     Network { node: u32, name: String },
@@ -200,18 +202,20 @@ pub enum RunEvent {
 }
 
 impl RunEvent {
-    /// The log line about a fault that begins or ends, or about a lasting change of a cluster.
+    /// Creates the log line about a fault that begins or ends, or about a lasting change of a
+    /// cluster.
     pub(crate) fn fault(text: String) -> Self {
         Self::Log { level: LogLevel::Warn, node: None, target: FAULTS.to_owned(), text }
     }
 
-    /// The same in one short sentence, which goes to the dashboard's events instead of the log. It
-    /// comes before that line.
+    /// Creates the short sentence about a fault or change that goes to the dashboard's list of
+    /// events instead of the log. It is sent before the log line.
     pub(crate) fn action(node: Option<u32>, text: String) -> Self {
         Self::Log { level: LogLevel::Debug, node, target: EVENTS.to_owned(), text }
     }
 
-    /// Whether it describes a state rather than an event.
+    /// Returns whether the event describes a state, which replaces the previous one of its kind,
+    /// rather than a single occurrence.
     pub fn is_state(&self) -> bool {
         match self {
             Self::Faults { .. }
@@ -241,12 +245,13 @@ impl RunEvent {
         }
     }
 
-    /// Whether a recording may contain it.
+    /// Returns whether a recording may contain the event. Captured messages are only recorded if
+    /// the preset shows them.
     pub const fn is_recorded(&self) -> bool {
         !matches!(self, Self::Captured(Captured { is_on_stage: false, .. }))
     }
 
-    /// The node that it is about.
+    /// Returns the index of the node that the event is about, if any.
     pub fn node(&self) -> Option<u32> {
         match self {
             Self::Down { node, .. }
@@ -287,13 +292,14 @@ pub enum Record {
 }
 
 impl Record {
-    /// Makes its time earlier.
+    /// Moves the record's time earlier by the given duration.
     pub fn set_back(&mut self, by: Duration) {
         let (Self::Event(NodeEvent { at, .. }) | Self::Control { at, .. }) = self;
         *at = Time::default() + at.since(Time::default() + by);
     }
 
-    /// Whether it contains captured messages, which are only for the dashboard of the run itself.
+    /// Returns whether the record contains captured messages, which are only for the dashboard of
+    /// the run itself.
     pub const fn has_frames(&self) -> bool {
         matches!(self, Self::Control { control: RunEvent::Captured(_), .. })
     }

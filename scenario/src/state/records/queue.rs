@@ -9,6 +9,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Condvar, Mutex, PoisonError};
 use std::time::Duration;
 
+/// A bounded multi-producer queue that drops items instead of blocking.
+///
 /// Producers push under a short lock, and the consumer swaps its buffer with the content of the
 /// queue. When the queue is full, items are dropped and counted, those of low priority first.
 pub struct Queue<T> {
@@ -24,7 +26,7 @@ struct Content<T> {
     closed: bool,
 }
 
-/// What happens in a run, in order: the events of its nodes, and those of the run itself.
+/// The queue of a run's records, in order: the events of its nodes, and those of the run itself.
 pub type EventQueue = Queue<Record>;
 
 impl<T> Queue<T> {
@@ -67,8 +69,8 @@ impl<T> Queue<T> {
         (self.capacity / 4).max(1)
     }
 
-    /// Replaces the content of `buffer` by all items, and returns how many were dropped since the
-    /// last call.
+    /// Moves all queued items into `buffer`, replacing its content, and returns how many were
+    /// dropped since the last call.
     pub fn drain(&self, buffer: &mut Vec<T>) -> u64 {
         // Releases the memory of a burst step by step.
         let used = buffer.len();
@@ -84,12 +86,13 @@ impl<T> Queue<T> {
         dropped
     }
 
-    /// Blocks until there is an item or the queue is closed. Returns whether there is an item.
+    /// Blocks until there is an item, the queue is closed or the timeout expires. Returns whether
+    /// there is an item.
     pub fn wait(&self, timeout: Duration) -> bool {
         self.wait_for(1, timeout)
     }
 
-    /// Blocks until a quarter of the queue is filled or the queue is closed.
+    /// Blocks until a quarter of the queue is filled, the queue is closed or the timeout expires.
     pub fn wait_for_batch(&self, timeout: Duration) {
         self.wait_for(self.batch(), timeout);
     }
@@ -103,8 +106,8 @@ impl<T> Queue<T> {
         !state.items.is_empty()
     }
 
-    /// Blocks until at most this share of the queue is filled (one in `share`), the queue is
-    /// closed, or `cancelled` is set.
+    /// Blocks until at most `1 / share` of the queue is filled, the queue is closed, or `cancelled`
+    /// is set.
     pub fn wait_for_room(&self, share: usize, cancelled: &AtomicBool) {
         let mut state = lock(&self.state);
         while state.items.len() > self.capacity / share
@@ -119,7 +122,7 @@ impl<T> Queue<T> {
         }
     }
 
-    /// Rejects further items and wakes all threads that wait.
+    /// Closes the queue, so that it rejects further items, and wakes all waiting threads.
     pub fn close(&self) {
         lock(&self.state).closed = true;
         self.filled.notify_all();
@@ -136,12 +139,13 @@ impl EventQueue {
         Self::with_capacity(QUEUE_EVENTS)
     }
 
-    /// A sink for nodes.
+    /// Returns an event sink through which nodes push all their events into this queue.
     pub fn sink(self: &Arc<Self>) -> EventSink {
         self.sink_for(|_| true)
     }
 
-    /// A sink that ignores the events that are not needed.
+    /// Returns an event sink that pushes only the events for which `is_needed` holds into this
+    /// queue.
     pub fn sink_for(
         self: &Arc<Self>,
         is_needed: impl Fn(&Event) -> bool + Send + Sync + 'static,
@@ -159,7 +163,7 @@ impl EventQueue {
         self.try_push(Record::Event(event), low_priority);
     }
 
-    /// Adds a change that no event reports.
+    /// Queues an event of the run itself, which no node reports.
     pub fn control(&self, at: Time, control: RunEvent) {
         self.try_push(Record::Control { at, control }, false);
     }
@@ -177,7 +181,8 @@ pub fn tee(sinks: Vec<EventSink>) -> EventSink {
     })
 }
 
-/// Frequent events whose loss has little effect.
+/// Returns whether an event is frequent and its loss has little effect, so that a filling queue
+/// drops it first.
 fn is_low_priority(event: &Event) -> bool {
     matches!(
         event,

@@ -4,7 +4,8 @@ use rumormill_node::proto::{DialError, DisconnectReason, Misbehavior};
 use rumormill_node::wire::GoodbyeReason;
 use std::sync::LazyLock;
 
-/// Each with the words that follow "for".
+/// Each kind of misbehavior, with the words that describe it after "for", as in "banned for
+/// spamming".
 const OFFENSES: [(Misbehavior, &str); 14] = [
     (Misbehavior::NotFound, "false announcements"),
     (Misbehavior::LateAnswer, "answering late"),
@@ -43,24 +44,25 @@ static KNOWN: LazyLock<Vec<(String, Reason)>> = LazyLock::new(|| {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Reason {
-    /// A node or a peer has shut down in order.
+    /// A node or a peer has shut down cleanly.
     Stopped,
     /// Nobody has answered a dial, a ping or a watcher.
     NoAnswer,
-    /// The peer has broken a rule.
+    /// The peer has broken a rule, which the given words describe.
     Offense(&'static str),
-    /// The peer says that this node has.
+    /// The peer has disconnected because it says that this node has broken a rule.
     Rejected,
-    /// It has also banned this node.
+    /// The peer has banned this node.
     Banned,
-    /// Another node runs with this one's key.
+    /// Another node is running with the same key as this node.
     SameKey,
     Other,
 }
 
 impl Reason {
-    /// Why a node is down after an orderly end, and why a peer has left after one.
+    /// The stored reason why a node is down after a clean shutdown.
     pub(crate) const STOPPED: &str = "stopped";
+    /// The stored reason why a peer has left after a clean shutdown.
     pub(crate) const SHUT_DOWN: &str = "it shut down";
 
     pub(crate) fn of(stored: &str) -> Self {
@@ -74,7 +76,8 @@ impl Reason {
         }
     }
 
-    /// Ends a sentence about what a node did to its peer: ` for spamming`, or nothing.
+    /// Returns the end of a sentence about why a node dropped or banned its peer, such as
+    /// ` for spamming`, or nothing.
     pub(crate) fn clause(self) -> String {
         match self {
             Self::Offense(words) => format!(" for {words}"),

@@ -17,7 +17,8 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 impl RunState {
-    /// Handles a change that no event reports.
+    /// Applies an event of the run itself, such as a fault or a change of speed, which no node
+    /// reports.
     pub fn apply(&mut self, now: Time, control: &RunEvent) {
         let at = self.fold.run_time(now);
         match control {
@@ -176,8 +177,8 @@ impl RunState {
         self.log(now, LogLevel::Warn, Some(index), "node", &format!("down: {reason}"));
     }
 
-    /// The journal of a watched node tells what became of it and when, which replaces what its
-    /// watcher has guessed.
+    /// Marks a watched node as down, using the journal in its data directory. That says what became
+    /// of the node and when, and replaces the watcher's guess.
     fn set_offline(
         &mut self,
         at: RunTime,
@@ -210,7 +211,7 @@ impl RunState {
         }
     }
 
-    /// A watched node doesn't answer. Its silence began with its last report.
+    /// Marks a watched node as not answering. Its silence counts from its last report.
     fn set_silent(&mut self, now: Time, index: u32, reason: &str) {
         let at = self.fold.run_time(now);
         self.fold.advance(at);

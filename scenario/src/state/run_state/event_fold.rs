@@ -5,14 +5,15 @@ use crate::state::records::{CurrentEvents, EventQueue, Record, RunEvent, RunInfo
 use rumormill_node::proto::Time;
 use std::sync::Arc;
 
-/// The consumer of an [`EventQueue`]. The program calls it on a thread, and the browser page before
-/// each frame.
+/// Drains an [`EventQueue`] into a [`RunState`]. The program calls it on a thread, and the browser
+/// page before each frame.
 pub struct EventFold {
     pub state: RunState,
     queue: Arc<EventQueue>,
-    /// `None` if nobody can subscribe later.
+    /// The records that describe the current state, for late subscribers. `None` if nobody can
+    /// subscribe later.
     current: Option<CurrentEvents>,
-    /// Keeps its allocation between calls.
+    /// The buffer into which the queue is drained. It is a field so that its allocation is reused.
     buffer: Vec<Record>,
 }
 
@@ -21,14 +22,15 @@ impl EventFold {
         Self { state: RunState::new(run), queue, current: None, buffer: Vec::new() }
     }
 
-    /// Also keeps the records that [`current`](Self::current) returns.
+    /// Makes the fold keep the records that a late subscriber needs, which
+    /// [`current`](Self::current) returns.
     #[must_use]
     pub fn keeping_current(self) -> Self {
         Self { current: Some(CurrentEvents::default()), ..self }
     }
 
-    /// Folds all records that have arrived, and passes each on. If the queue has dropped some, a
-    /// [`RunEvent::Lost`] at `now` follows.
+    /// Applies all queued records to the state, and passes each to `pass_on`. If the queue has
+    /// dropped some, a [`RunEvent::Lost`] at `now` follows.
     pub fn catch_up(&mut self, now: Time, mut pass_on: impl FnMut(&Record)) {
         let count = self.queue.drain(&mut self.buffer);
         if count > 0 {

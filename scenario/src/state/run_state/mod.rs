@@ -1,4 +1,4 @@
-//! The public face of the layers below: records go in, and snapshots come out.
+//! [`RunState`], the public face of this module: records go in, and snapshots come out.
 
 mod controls;
 mod event_fold;
@@ -25,19 +25,20 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// The state of a run. A clone can be used to return to a moment.
+/// The state of a run, which is built from its records and yields snapshots. A clone is a
+/// checkpoint to which a replay can return.
 #[derive(Clone, Default)]
 pub struct RunState {
-    /// What each snapshot starts from: whatever the runner and the program say about the run. Its
-    /// totals, reorgs and traffic are copies, as of the last snapshot.
+    /// The template of each snapshot, with whatever the runner and the program say about the run.
+    /// Its totals, reorgs and traffic are copies, as of the last snapshot.
     pub base: Snapshot,
-    /// More verbose log lines are omitted.
+    /// The most verbose level of log lines that is kept.
     pub log_level: LogLevel,
     pub(super) fold: Fold,
     events: RecentEvents,
     history: History,
     own_conduct: OwnConduct,
-    /// Of the last snapshot.
+    /// The diagnosis of the last snapshot.
     assessment: Arc<Assessment>,
     echoes: Echoes,
     routine: Routine,
@@ -68,7 +69,7 @@ impl RunState {
         Self { base, log_level: LogLevel::Debug, fold, ..Self::default() }
     }
 
-    /// Handles an event or a control.
+    /// Updates the state with a record: an event of a node, or of the run itself.
     pub fn update(&mut self, line: &Record) {
         match line {
             Record::Event(event) => self.observe(event),
@@ -76,6 +77,8 @@ impl RunState {
         }
     }
 
+    /// Applies an update of the host's status, such as the answer to a command.
+    ///
     /// Call it after the records that came before the report, so that a snapshot with a receipt
     /// also lists its fault.
     #[doc(hidden)]
@@ -213,30 +216,32 @@ impl RunState {
         }
     }
 
-    /// What has happened to a node, the oldest first. The nodes of an experiment have no journal.
+    /// Returns the incidents in a node's journal, oldest first. The nodes of an experiment have no
+    /// journal.
     pub fn journal(&self, index: u32) -> &[Incident] {
         self.fold.journals().get(&index).map_or(&[], Journal::incidents)
     }
 
-    /// The content of a [`RunEvent::History`](crate::state::RunEvent::History); `None` unless this
-    /// is the run of a single node. It is text, because a tree of JSON values would take ten times
-    /// the memory.
+    /// Serializes the node's state for a [`RunEvent::History`](crate::state::RunEvent::History), or
+    /// returns `None` unless this is the run of a single node. It is text, because a tree of JSON
+    /// values would take ten times the memory.
     pub fn history(&mut self, now: Time) -> Option<Box<RawValue>> {
         self.fold.advance(self.fold.run_time(now));
         self.fold.save(now)
     }
 
-    /// What [`Snapshot::is_single`] says, without the cost of a snapshot.
+    /// Returns whether the run shows a single node, as [`Snapshot::is_single`] does, without the
+    /// cost of a snapshot.
     pub(crate) fn is_single(&self) -> bool {
         setting(self.host(), &self.fold).is_single
     }
 
-    /// The time since the run began up to which states are updated.
+    /// Returns the time since the run began up to which the time-dependent state has been updated.
     pub(crate) const fn updated_until(&self) -> Duration {
         self.fold.last_tick().output().saturating_sub(self.base.clock.began)
     }
 
-    /// The state of the run at a moment.
+    /// Takes a snapshot of the run at `now`.
     pub fn snapshot(&mut self, now: Time) -> Arc<Snapshot> {
         self.snapshot_without(0, now)
     }
@@ -280,7 +285,7 @@ impl RunState {
         Arc::new(snapshot)
     }
 
-    /// The same with the facts that only a dashboard needs.
+    /// Takes a snapshot of the run at `now`, with the further facts that only a dashboard needs.
     pub fn run_snapshot(&mut self, now: Time) -> RunSnapshot {
         let snapshot = self.snapshot_without(self.host.hidden_expectations, now);
 
@@ -303,13 +308,13 @@ impl RunState {
         }
     }
 
-    /// The past of the network that this state has itself.
+    /// Returns the event history of this state's own network.
     fn past(&mut self, snapshot: &Snapshot) -> Past {
         let past = self.events.past(setting(self.host(), &self.fold), snapshot, &self.history);
         Past { assessment: Some(self.assessment()), ..past }
     }
 
-    /// What the diagnosis has concluded from the last snapshot.
+    /// Returns the diagnosis of the last snapshot.
     #[doc(hidden)]
     pub fn assessment(&self) -> Arc<Assessment> {
         Arc::clone(&self.assessment)

@@ -20,7 +20,7 @@ use rumormill_node::proto::{ConnectionId, DialError, DisconnectReason, Event};
 use serde::{Deserialize, Serialize};
 use std::net::SocketAddr;
 
-/// Newest first.
+/// The peers that a node is dialing or that have left, newest first.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct AbsentPeers(Vec<Shared<AbsentPeer, model::AbsentPeer>>);
 
@@ -36,7 +36,8 @@ struct AbsentPeer {
     last_seen: Option<Box<LastSeen>>,
     was_lost: Option<bool>,
     ended_by: Option<EndedBy>,
-    /// Its other connection may yet take over.
+    /// Whether the connection was closed as a duplicate, and the peer's other connection may yet
+    /// take over.
     is_in_handover: Option<bool>,
 }
 
@@ -49,7 +50,8 @@ struct LastSeen {
 }
 
 impl AbsentPeers {
-    /// `connections` and `links` are those from before the event.
+    /// Updates the absent peers from an event. `connections` and `links` must be as they were
+    /// before the event.
     pub(crate) fn apply(
         &mut self,
         context: &Context<'_>,
@@ -128,8 +130,8 @@ impl AbsentPeers {
         self.0.iter().any(|known| known.id == Some(id) && known.is_in_handover())
     }
 
-    /// Gives up on a handover that has taken too long. Returns the departure, with the time at
-    /// which the connection ended.
+    /// Gives up on a peer whose duplicate connection was closed, and whose other one hasn't taken
+    /// over in time. Returns its departure, with the time at which the connection ended.
     pub(crate) fn fail_handover(&mut self, now: RunTime) -> Option<(RunTime, Happening)> {
         let peer = self
             .0
@@ -167,9 +169,11 @@ impl AbsentPeers {
         );
     }
 
-    /// Why a peer left, or why the last attempt failed, says more than that the node dials again.
-    /// Only a peer that has returned with other settings, or has banned the node, has a better
-    /// reason.
+    /// Records an attempt to dial a peer.
+    ///
+    /// Why the peer left, or why the last attempt failed, says more than that the node is dialing
+    /// again, so that reason stays. `is_better_reason` overrides it, for a peer that has returned
+    /// with other settings or has banned the node.
     fn note_attempt(&mut self, attempt: AbsentPeer, is_better_reason: bool) {
         let Some(known) = self.0.iter_mut().find(|known| known.address == attempt.address) else {
             return self.insert(attempt);

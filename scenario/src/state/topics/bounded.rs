@@ -5,7 +5,7 @@ use crate::state::limits::UNLISTED;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// Appends an item. If there are `max` items already, the first one is removed.
+/// Appends an item to a list, and evicts the oldest one if there are `max` already.
 pub(crate) fn push_bounded<T>(list: &mut Vec<T>, item: T, max: usize) {
     if list.len() >= max {
         list.remove(0);
@@ -21,7 +21,8 @@ pub(super) const fn increase(counter: &mut u64, by: u64) {
     *counter = counter.saturating_add(by);
 }
 
-/// The ids of rows that a full list has dropped, and that still count until they expire.
+/// The ids of the rows that a full list has evicted, each with the time until which it still counts
+/// toward the total.
 #[derive(Clone, Serialize, Deserialize)]
 pub(super) struct Unlisted<Id: Ord>(BTreeMap<Id, RunTime>);
 

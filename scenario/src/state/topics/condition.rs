@@ -1,4 +1,4 @@
-//! What a node says is wrong with it.
+//! The failures and warnings that a node reports about itself.
 
 use super::bounded::{increase, push_bounded};
 use super::context::Context;
@@ -11,9 +11,9 @@ use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Condition {
-    /// Each failing part, with its error.
+    /// The name of each failing component, with its error.
     failures: Vec<(String, String)>,
-    /// The latest ones, oldest first.
+    /// The node's latest warnings with their times, oldest first.
     warnings: Vec<(RunTime, String)>,
     warning_count: u64,
     unstored_blocks: u64,

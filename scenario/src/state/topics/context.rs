@@ -1,4 +1,4 @@
-//! What every topic is told along with an event.
+//! The context that every topic gets along with an event.
 
 use super::names::Names;
 use super::time::RunTime;
@@ -8,7 +8,7 @@ pub(crate) struct Context<'a> {
     pub at: RunTime,
     /// The index of the node that reports the event.
     pub node: u32,
-    /// Its id; zero until it has started.
+    /// The id of the node that reports the event, or zero until it has started.
     pub id: NodeId,
     pub names: &'a Names,
 }

@@ -1,4 +1,4 @@
-//! Who a node is, and whether it runs.
+//! A node's identity, and whether it is running.
 
 use super::context::Context;
 use super::output::Formatted;
@@ -16,19 +16,18 @@ pub(crate) struct Lifecycle {
     id: Option<Formatted<NodeId>>,
     address: Option<Formatted<SocketAddr>>,
     group: Option<String>,
-    /// The key of its attack in a preset.
+    /// The name of the attack that the preset gives the node, if it is an adversary.
     adversary: Option<String>,
     state: NodeState,
     state_since: RunTime,
     started_at: RunTime,
-    /// Why it is down.
+    /// Why the node is down.
     reason: Option<String>,
     is_silent: bool,
     is_paused: bool,
     is_removed: bool,
     lacks_history: bool,
-    /// What an otherwise honest node does at the moment. Only a single node has a history, and that
-    /// never misbehaves.
+    /// The current misbehavior of an otherwise honest node. It is not saved in the history.
     #[serde(skip)]
     misconduct: Option<String>,
 }
@@ -78,13 +77,14 @@ impl Lifecycle {
         self.misconduct = None;
     }
 
-    /// The node is down only as far as its watcher can tell.
+    /// Marks the node as down only because it hasn't answered its watcher since the given time.
     pub(crate) const fn set_silent(&mut self, since: RunTime) {
         self.is_silent = true;
         self.state_since = since;
     }
 
-    /// Adds what the data directory of a node that is down tells about it.
+    /// Records the id, the address and the stop time of a node that is down, as its data directory
+    /// gives them.
     pub(crate) fn set_offline(&mut self, since: RunTime, id: NodeId, address: SocketAddr) {
         self.id = Some(Formatted::new(id));
         self.address = Some(Formatted::new(address));
@@ -96,7 +96,7 @@ impl Lifecycle {
         self.is_paused = is_paused;
     }
 
-    /// Leaves the node out of snapshots.
+    /// Marks the node as removed, which leaves it out of snapshots.
     pub(crate) const fn remove(&mut self) {
         self.is_removed = true;
     }
@@ -105,7 +105,7 @@ impl Lifecycle {
         self.lacks_history = true;
     }
 
-    /// `None` until the node has started.
+    /// Returns the node's id, or `None` until it has started.
     pub(crate) fn id(&self) -> Option<NodeId> {
         self.id.as_ref().map(Formatted::get)
     }
@@ -142,7 +142,8 @@ impl Lifecycle {
         self.adversary.as_deref().or(self.misconduct.as_deref())
     }
 
-    /// `state` is the node's state at `now`, which may have changed since the last tick.
+    /// Fills in the identity and state of a snapshot's node. `state` is its state at `now`, which
+    /// may have changed since the last tick.
     pub(crate) fn fill(&self, node: &mut Node, now: RunTime, state: NodeState) {
         node.id = self.id.as_ref().map(Formatted::output).unwrap_or_default();
         node.address = self.address.as_ref().map(Formatted::output).unwrap_or_default();

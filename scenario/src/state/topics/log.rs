@@ -20,8 +20,8 @@ pub fn is_users_payment(event: &Event, generated: u64) -> bool {
     matches!(event, Event::Payment { is_kept, is_received, transfer, .. } if *is_kept || *is_received && transfer.amount > generated)
 }
 
-/// Whether a line of the level info is about a block or a payment, or counts them. Histories hold
-/// lines as text.
+/// Returns whether an info log line is about a block or a payment, or counts them. It goes by the
+/// text, because histories hold lines as text.
 fn is_routine(target: &str, text: &str) -> bool {
     match target {
         "chain" | "pool" | "payments" => true,
@@ -32,7 +32,8 @@ fn is_routine(target: &str, text: &str) -> bool {
 }
 
 impl LogLine {
-    /// Whether it only tells of a block or a payment, as a healthy node does every few seconds.
+    /// Returns whether the log line only reports a block or a payment, as a healthy node does every
+    /// few seconds.
     pub fn is_routine(&self) -> bool {
         self.level == LogLevel::Info && is_routine(&self.target, &self.text)
     }
@@ -49,16 +50,16 @@ pub(crate) struct LogEntry {
     pub before_start: Option<Duration>,
 }
 
-/// Which limit a line counts against.
+/// The category of a log line. Each has its own limit on the lines that are kept.
 #[derive(Clone, Copy, PartialEq, Eq, VariantArray)]
 enum Kind {
     Payment,
     Warning,
     Info,
-    /// A block or a payment.
+    /// A routine log line about a block or a payment.
     Routine,
     Debug,
-    /// One of the last lines of a node that has ended.
+    /// One of the last log lines of a node that has stopped.
     Last,
 }
 
@@ -75,10 +76,11 @@ impl Kind {
     }
 }
 
-/// Lines never change, so they are kept in the form that snapshots share.
+/// The recent log lines of a run. Lines never change, so they are kept in the form that snapshots
+/// share.
 #[derive(Clone, Default)]
 pub(crate) struct LogBuffer {
-    /// By [`Kind`], oldest first.
+    /// The log lines of each [`Kind`], oldest first.
     lines: [VecDeque<Arc<LogLine>>; Kind::VARIANTS.len()],
     /// The number of watched nodes, each of which adds to the room for routine lines.
     nodes: usize,
@@ -124,12 +126,14 @@ impl LogBuffer {
         lines.push_back(line);
     }
 
-    /// Keeps as much of each watched node as its own dashboard does.
+    /// Scales the limits to the number of watched nodes, to keep as many lines of each as its own
+    /// dashboard does.
     pub(crate) const fn make_room_for(&mut self, nodes: usize) {
         self.nodes = nodes;
     }
 
-    /// Protects the latest lines of a node that has ended from those of the others.
+    /// Sets aside the last log lines of a node that has stopped, so that the lines of other nodes
+    /// don't evict them.
     pub(crate) fn keep_last_lines(&mut self, node: u32) {
         let kinds = [Kind::Warning, Kind::Info, Kind::Routine];
         let mut numbers = Vec::new();
@@ -151,7 +155,7 @@ impl LogBuffer {
         }
     }
 
-    /// All lines, oldest first.
+    /// Returns all log lines with their categories, oldest first.
     fn entries(&self) -> Vec<(Kind, LogEntry)> {
         let by_kind = Kind::VARIANTS.iter().zip(&self.lines);
         let mut lines: Vec<_> =
@@ -176,7 +180,7 @@ impl LogBuffer {
         entries.collect()
     }
 
-    /// The newest lines whose texts fit into a history.
+    /// Returns the newest log lines that fit into the size limit of a watcher's history.
     pub(crate) fn save(&self) -> Vec<LogEntry> {
         let mut room = HISTORY_LOG_BYTES;
         let mut kept = Vec::new();
@@ -211,7 +215,7 @@ impl LogBuffer {
         self.replace(entries);
     }
 
-    /// Puts lines from the past in their place.
+    /// Sorts the log by time, which puts lines that arrived late in their place.
     pub(crate) fn sort(&mut self) {
         self.replace(self.entries());
     }

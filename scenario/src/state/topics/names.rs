@@ -1,4 +1,4 @@
-//! What nodes, peers and accounts are called.
+//! The names of nodes, peers and accounts.
 
 use crate::state::limits::{LEARNED_NAMES, NODES};
 use crate::state::model::{Peer, replace_ids};
@@ -11,7 +11,7 @@ use std::borrow::Cow;
 use std::collections::{HashMap, VecDeque};
 use std::net::SocketAddr;
 
-/// Longest name of a node, in characters: what a table's column holds.
+/// The maximum length of a node's name in characters, which is what a table's column holds.
 pub const MAX_NAME: usize = crate::limits::MAX_NODE_NAME;
 
 /// Whether the name of a node can contain a character. Its letters are Latin, because other scripts
@@ -21,23 +21,25 @@ pub fn is_in_name(character: char) -> bool {
     character.is_ascii_alphanumeric() || has_accent || matches!(character, '-' | '_' | '.')
 }
 
-/// What JSON and metrics call a node without a name: eight digits of its id, without leading zeros.
-/// People see its port or its [short id](NodeId::short).
+/// Returns the name that JSON and metrics use for a node without one: eight digits of its id,
+/// without leading zeros. People see its port or its [short id](NodeId::short).
 pub fn default_name(id: &NodeId) -> String {
     short_id(&id.to_string()).to_owned()
 }
 
-/// A name as people see it.
+/// Returns a node's name as people see it: its short id if the name is only the default one.
 pub(crate) fn shown_name(id: &NodeId, name: &str) -> String {
     own_name(id, name).unwrap_or_else(|| id.short())
 }
 
-/// Records give a node without a name its [`default_name`].
+/// Returns a node's name, or `None` if it is just the [`default_name`], which records give to a
+/// node without one.
 fn own_name(id: &NodeId, name: &str) -> Option<String> {
     (name != default_name(id)).then(|| name.to_owned())
 }
 
-/// The user agent of a node with a name: `rumormill/0.1.1 (alice)`. Older nodes show it as it is.
+/// Appends a node's name to its user agent: `rumormill/0.1.1 (alice)`. Older nodes show the result
+/// as it is.
 pub fn agent_with_name(agent: &str, name: &str) -> String {
     format!("{agent} ({name})")
 }
@@ -48,7 +50,7 @@ pub fn practice_agent(name: &str) -> String {
     agent_with_name(&format!("{}{}", Peer::PRACTICE_PROGRAM, env!("CARGO_PKG_VERSION")), name)
 }
 
-/// The program in a user agent, and the name if it has a valid one.
+/// Splits a user agent into the program and the node's name, if it has a valid one.
 pub(crate) fn split_agent(agent: &str) -> (&str, Option<&str>) {
     let parts = agent.strip_suffix(')').and_then(|rest| rest.rsplit_once(" ("));
     let valid = parts.filter(|(_, name)| {
@@ -57,12 +59,14 @@ pub(crate) fn split_agent(agent: &str) -> (&str, Option<&str>) {
     valid.map_or((agent, None), |(program, name)| (program, Some(name)))
 }
 
-/// `:8081` on this machine, and the whole address elsewhere.
+/// Returns a short name for an address: just the port, such as `:8081`, on loopback, and the whole
+/// address elsewhere.
 pub fn address_name(address: SocketAddr) -> String {
     if address.ip().is_loopback() { format!(":{}", address.port()) } else { address.to_string() }
 }
 
-/// What stands in for the name of a node.
+/// The substitute for the name of a node that has none: its id, its port, or the address that the
+/// user typed.
 #[derive(Clone, Copy, Debug)]
 enum CalledBy {
     Id(NodeId),
@@ -85,33 +89,34 @@ pub struct Names {
     nodes: Vec<String>,
     /// The observed nodes that have no name of their own, by index.
     unnamed: SmallMap<u32, CalledBy>,
-    /// Where the user has said that watched nodes are, by index. Each has that as its name until it
-    /// answers.
+    /// The remote host and port that the user typed for each watched node, by index. A node has
+    /// that as its name until it answers.
     typed: SmallMap<u32, (String, u16)>,
     // The random order of the maps has no effect on any result.
     ids: HashMap<NodeId, u32>,
-    /// Names of other nodes; `None` for those that have none.
+    /// The names that the run has given to nodes that aren't observed, or `None` for those without
+    /// one.
     peers: HashMap<NodeId, Option<String>>,
-    /// What peers are called after their handshakes, the oldest first.
+    /// The names of peers as learned from their handshakes, oldest first.
     learned: VecDeque<(NodeId, String)>,
-    /// Where the latest inbound connections came from, the oldest first.
+    /// The source addresses of the latest inbound connections, oldest first.
     sources: VecDeque<SocketAddr>,
-    /// Whether a block is named together with its stream.
+    /// Whether the chain has several streams, so that log lines name each block's stream.
     pub(crate) has_streams: bool,
 }
 
 impl Names {
-    /// Takes the names of the nodes, by index.
+    /// Creates a directory with the names of the observed nodes, in the order of their indices.
     pub fn new(nodes: &[String]) -> Self {
         Self { nodes: nodes.to_vec(), ..Self::default() }
     }
 
-    /// Takes the names in the description of a run.
+    /// Creates a directory with the names of the nodes in the description of a run.
     pub fn of_run(run: &RunInfo) -> Self {
         Self { has_streams: run.has_streams, ..Self::new(&run.nodes) }
     }
 
-    /// Sets the name of a node that is unknown so far, or has another name.
+    /// Sets or changes the name of the observed node with this index.
     pub fn set_name(&mut self, index: u32, name: &str) {
         while self.nodes.len() <= index as usize && self.nodes.len() < NODES {
             self.nodes.push(format!("n{}", self.nodes.len()));
@@ -125,7 +130,7 @@ impl Names {
         }
     }
 
-    /// Sets the names of nodes that are not observed, in place of the ones before.
+    /// Replaces the names of all nodes that are not observed.
     pub fn set_peers(&mut self, names: &[(NodeId, String)]) {
         self.peers = names.iter().map(|(id, name)| (*id, own_name(id, name))).collect();
     }
@@ -135,8 +140,8 @@ impl Names {
         self.ids.insert(id, index) != Some(index)
     }
 
-    /// Calls an observed node by the address that the user has typed, or else by its short id, if
-    /// it has its [`default_name`].
+    /// Names an observed node after the address that the user typed, or else its short id, if it
+    /// only has its [`default_name`].
     pub(crate) fn name_by_id(&mut self, index: u32, id: NodeId) {
         let (new_name, called_by) = match self.typed_address(index) {
             Some(address) => (address, CalledBy::TypedAddress),
@@ -152,7 +157,8 @@ impl Names {
         }
     }
 
-    /// It has a port only if several nodes share its host.
+    /// Returns the address that the user typed for a watched node. It includes the port only if
+    /// several nodes share the host.
     fn typed_address(&self, index: u32) -> Option<String> {
         let (host, port) = self.typed.get(&index)?;
         let is_shared =
@@ -160,9 +166,11 @@ impl Names {
         Some(if is_shared { format!("{host}:{port}") } else { host.clone() })
     }
 
-    /// Calls an observed node by its port, if its name is just its short id. Returns its id if so.
-    /// `is_alone`: no other nodes will be observed. Otherwise a port identifies only a node on
-    /// loopback.
+    /// Names an observed node after its port, if its name is just its short id, and then returns
+    /// its id.
+    ///
+    /// `is_alone` says that no other nodes will be observed. Otherwise a port only identifies a
+    /// node on loopback.
     pub(crate) fn name_by_port(
         &mut self,
         index: u32,
@@ -181,7 +189,7 @@ impl Names {
         Some(id)
     }
 
-    /// Takes what an event of a single node tells about its own name, or that of a peer.
+    /// Learns what an event of a single node reveals about its own name, or that of a peer.
     pub fn follow(&mut self, node: u32, event: &Event) {
         match event {
             Event::Started { id, .. } => {
@@ -201,8 +209,8 @@ impl Names {
         self.unnamed.contains_key(&index)
     }
 
-    /// A peer that doesn't say where it listens is reported with the address that it dialed from,
-    /// which [`Names::learn`] must recognize.
+    /// Remembers the source address of an inbound connection. A peer that doesn't say where it
+    /// listens is reported with that address, which [`Names::learn`] must recognize.
     pub(crate) fn note_connection(&mut self, address: SocketAddr, direction: Direction) {
         if direction == Direction::Outbound {
             return;
@@ -213,9 +221,11 @@ impl Names {
         self.sources.push_back(address);
     }
 
-    /// Calls a peer by the name in its user agent, or else by its address, which is only the port
-    /// on this machine. A name is a claim: if another node has it, the start of the id is added.
-    /// Returns whether the peer is neither observed nor in a class.
+    /// Names a peer after the name in its user agent, or else its address, which is only the port
+    /// on this machine.
+    ///
+    /// A name is just a claim: if another node has it, the start of the id is added. Returns
+    /// whether a name was learned, which is the case unless the peer is observed or in a class.
     pub fn learn(&mut self, id: NodeId, agent: &str, address: SocketAddr) -> bool {
         if self.ids.contains_key(&id) || self.peers.contains_key(&id) {
             return false;
@@ -233,8 +243,8 @@ impl Names {
         true
     }
 
-    /// The port that a peer dials from changes with each connection, so it must not change the
-    /// peer's name.
+    /// Chooses a name for a peer from its address. The source port of an inbound peer changes with
+    /// each connection, so it must not change the name.
     fn name_by_address(&self, id: NodeId, address: SocketAddr, earlier: Option<String>) -> String {
         let only_dials = self.sources.contains(&address);
         let host = address.ip().to_canonical().to_string();
@@ -263,8 +273,8 @@ impl Names {
         self.learned.iter().cloned().chain(given).collect()
     }
 
-    /// Calls a peer as a watched node does, unless it is observed itself or another one has that
-    /// name.
+    /// Takes over a watched node's name for one of its peers, unless that peer is observed itself.
+    /// If the name is taken, the start of the id is added.
     pub(crate) fn adopt(&mut self, id: NodeId, name: String) {
         if !self.ids.contains_key(&id) {
             self.learned.retain(|(known, _)| *known != id);
@@ -338,14 +348,14 @@ impl Names {
         NamedPeer { id, name: self.peer(&id) }
     }
 
-    /// A text with each word of 64 hexadecimal digits replaced by the name of that node, or else
-    /// shortened.
+    /// Replaces each word of 64 hex digits in a text with the name of that node, or else with a
+    /// short id.
     pub fn replace_ids(&self, text: &str) -> String {
         replace_ids(text, |id| Some(self.peer(id)))
     }
 
-    /// The same for the ids of known nodes alone. Other such words, like a hash that a program
-    /// prints, stay whole.
+    /// Replaces the ids of known nodes in a text with their names. Other words of 64 hex digits,
+    /// such as a hash that a program prints, stay whole.
     pub(crate) fn replace_known_ids(&self, text: &str) -> String {
         let is_known = |id: &NodeId| {
             self.index_of(id).is_some()

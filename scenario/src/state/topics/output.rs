@@ -5,7 +5,7 @@ use std::fmt::Display;
 use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
 
-/// A row whose public form is shared by all snapshots until the row is edited.
+/// A row with a cached public form, which all snapshots share until the row is edited.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(transparent, bound(serialize = "T: Serialize", deserialize = "T: Deserialize<'de>"))]
 pub(super) struct Shared<T, Output> {
@@ -37,7 +37,7 @@ impl<T, Output> Deref for Shared<T, Output> {
     }
 }
 
-/// An id or address that is formatted only once.
+/// An id or an address with its cached text, so that it is formatted only once.
 #[derive(Clone)]
 pub(super) struct Formatted<T> {
     value: T,

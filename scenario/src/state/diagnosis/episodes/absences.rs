@@ -9,13 +9,14 @@ use crate::state::topics::journal::Comeback;
 use rumormill_node::proto::Time;
 use std::time::Duration;
 
-/// After a longer absence, the end and the start are two events.
+/// The longest downtime that is listed as a single restart. After a longer one, the stop and the
+/// start are two events.
 const RESTART: Duration = Duration::from_secs(60);
 
 /// The time from the end of a node's run to the start of its next one. Either may be unknown.
 struct Outage {
     node: u32,
-    /// Several reports can tell of one end.
+    /// The reports that the node's run has ended. One end can be reported several times.
     ends: Vec<Report>,
     start: Option<Report>,
 }
@@ -37,7 +38,8 @@ impl Grouping {
         }
     }
 
-    /// Oldest first.
+    /// Takes the ungrouped reports of nodes stopping and starting, and pairs them into outages,
+    /// oldest first.
     fn take_outages(&mut self) -> Vec<Outage> {
         let mut outages: Vec<Outage> = Vec::new();
         for report in self.take(&mut |loose| ends_or_starts_run(loose.what())) {
@@ -107,8 +109,8 @@ impl Grouping {
         self.episodes.push(Episode { lead: Lead::Report(lead), parts });
     }
 
-    /// The first arrival on each link of a node after its start. A peer that isn't observed is
-    /// news, unless the node has had it before.
+    /// Takes the first reconnection on each link of a node after its start. A peer that isn't
+    /// observed counts only if the node has had it before.
     fn take_returns(&mut self, node: u32, started_at: Time, has_run: bool) -> Vec<Report> {
         let earlier = self.loose.iter().filter(|loose| has_run && loose.at() < started_at);
         let known: Vec<Link> = earlier.filter_map(Loose::link).collect();
@@ -169,8 +171,8 @@ impl Grouping {
         }
     }
 
-    /// If the report at a position is about a peer that has shut down, the position of its quick
-    /// return.
+    /// Returns the position of the report of a peer's quick return, if the report at `position`
+    /// says that the peer has shut down.
     fn find_return(&self, position: usize) -> Option<usize> {
         let left = &self.loose[position];
         if left.other.is_some() || left.what().reason().map(Reason::of) != Some(Reason::Stopped) {

@@ -1,18 +1,19 @@
-//! Groups what nodes report under what it has in common, so that one incident is one event.
+//! Groups related incidents into episodes, so that the list of events has one entry for each.
 //!
-//! A report belongs to the first of these that it fits:
+//! A reported incident belongs to the first of these episodes that it fits:
 //!
-//! | Episode | Its parts |
-//! |---|---|
-//! | Nodes drop or ban a peer for an offense | Its penalties, and the drops and returns of those links |
-//! | Its peers drop or ban a single node, or take it back | The drops and returns of those links |
-//! | The user or the preset acts | The nodes that end or start at once, and their links |
-//! | A node ends, starts, or both within a minute | The links that it loses meanwhile, and the first return of each |
-//! | The network splits | The bans and the drops between its sides |
-//! | The split ends | The links that return, and the bans that end |
-//! | The links of one node are bad | Their drops and returns, its penalties and its reorgs |
-//! | A node sleeps, is frozen or doesn't answer for a while | The links that it loses meanwhile, and their returns |
-//! | A peer that isn't observed shuts down and is back within a minute | Those two |
+//! 1. Nodes drop or ban a peer for an offense: its penalties, and the drops and returns of those
+//!    links.
+//! 2. Its peers drop or ban a single node, or take it back: the drops and returns of those links.
+//! 3. The user or the preset acts: the nodes that stop or start at once, and their links.
+//! 4. A node stops, starts, or both within a minute: the links that it loses meanwhile, and the
+//!    first return of each.
+//! 5. The network splits: the bans and the drops between its sides.
+//! 6. The split ends: the links that return, and the bans that end.
+//! 7. The links of one node are bad: their drops and returns, its penalties and its reorgs.
+//! 8. A node sleeps, is frozen or doesn't answer for a while: the links that it loses meanwhile,
+//!    and their returns.
+//! 9. A peer that isn't observed shuts down and is back within a minute: those two incidents.
 
 mod absences;
 mod periods;
@@ -31,42 +32,42 @@ use rumormill_node::proto::Time;
 use rumormill_node::shared_sort::SharedSort;
 use std::time::Duration;
 
-/// Peers dial again within this time, and then catch up.
+/// How long peers take to redial and catch up after a link can be used again.
 const REJOINING: Duration = Duration::from_secs(60);
 
-/// An incident of an observed node.
+/// An incident, with the observed node that reported it.
 #[derive(Clone)]
 pub(crate) struct Report {
     pub node: u32,
     pub incident: Incident,
-    /// On the end of a run or on a departure, it says that the node or the peer was back after that
-    /// time.
+    /// Whether and when the node or peer came back, if the incident is the end of a node's run or a
+    /// peer's departure.
     pub comeback: Comeback,
 }
 
-/// What the user or the preset has done to a cluster, or the end of that.
+/// The start or end of a fault or another change that the user or the preset made to a cluster.
 #[derive(Clone)]
 pub(crate) struct Action {
     pub at: Time,
-    /// The node whose links come or go as a result, if there is only one.
+    /// The node whose links come or go because of the action, if there is only one.
     pub node: Option<u32>,
     pub sentence: String,
 }
 
-/// What no single report says.
+/// The summary of a group of related incidents, which says what none of them says alone.
 pub(crate) enum Story {
     Action(Action),
     Sanction(Sanction),
-    /// These peers have taken a measure against a single node.
+    /// The listed peers have dropped or banned the only observed node.
     Expelled(Measure, Vec<NamedPeer>),
     Readmitted(Vec<NamedPeer>),
     Began(Cause),
-    /// A watcher has found it, and doesn't know since when it has lasted.
+    /// The cause of a problem was already there when a watcher found it, so its start is unknown.
     Found(Cause),
     Ended(Cause),
 }
 
-/// What stands for an episode in the list of events.
+/// The headline of a group of related incidents in the list of events: one of them, or a summary.
 pub(crate) enum Lead {
     Report(Report),
     Story(Time, Story),
@@ -74,7 +75,7 @@ pub(crate) enum Lead {
 
 pub(crate) struct Episode {
     pub lead: Lead,
-    /// Empty if the lead is all there is.
+    /// The incidents that are grouped under the headline. Empty if the headline is all there is.
     pub parts: Vec<Report>,
 }
 
@@ -87,11 +88,11 @@ impl Lead {
     }
 }
 
-/// A report that no episode has taken yet.
+/// A reported incident that hasn't been assigned to a group yet.
 #[derive(Clone)]
 struct Loose {
     report: Report,
-    /// The index of the peer that it is about, if the reports of that one are known too.
+    /// The index of the peer that the incident is about, if that peer's reports are known too.
     other: Option<u32>,
 }
 
@@ -112,7 +113,8 @@ impl Loose {
         self.other.is_some_and(|other| sides.are_apart(self.report.node, other))
     }
 
-    /// The same for both ends of a link between observed nodes.
+    /// Returns the link that the incident is about. Both ends of a link between observed nodes give
+    /// the same value.
     fn link(&self) -> Option<Link> {
         let node = self.report.node;
         Some(match self.other {
@@ -129,13 +131,13 @@ enum Link {
 }
 
 struct Grouping {
-    /// Oldest first.
+    /// The reported incidents that belong to no group yet, oldest first.
     loose: Vec<Loose>,
     episodes: Vec<Episode>,
 }
 
-/// Puts each report into one episode. Returns them oldest first. Without `history`, the reports are
-/// those of one node as it sees them.
+/// Groups related incidents into episodes, and returns those oldest first. Each report goes into
+/// one episode. Without `history`, the reports are those of one node, as it sees them.
 pub(crate) fn episodes(
     mut reports: Vec<Report>,
     actions: &[Action],

@@ -7,10 +7,10 @@ use crate::state::limits::{SAME_LOSS, SAME_MOMENT};
 use crate::state::records::Happening;
 use rumormill_node::proto::Time;
 
-/// What the nodes have reported about a period.
+/// The incidents that nodes reported during and after a problem, such as a network split.
 #[derive(Default)]
 struct Evidence {
-    /// When it began, if their reports show that.
+    /// When the problem began, if the nodes' reports show that.
     reported: Option<Time>,
     during: Vec<Report>,
     after: Vec<Report>,
@@ -46,7 +46,7 @@ impl Grouping {
         }
     }
 
-    /// Gives more parts to the last action before a time.
+    /// Adds reports to the episode of the last action at or before `time`.
     fn add_to_action(&mut self, time: Time, parts: Vec<Report>) {
         let action = self
             .episodes

@@ -21,7 +21,7 @@ pub(crate) struct Sanction {
     pub offense: Reason,
 }
 
-/// The measure in a report, if it is for an offense.
+/// Returns the drop or ban that a report describes, if the peer was punished for an offense.
 fn sanction(Report { node, incident, .. }: &Report) -> Option<Sanction> {
     let (measure, peer, reason) = match &incident.what {
         Happening::Left { peer, reason, .. } => (Measure::Drop, peer, reason),
@@ -32,7 +32,7 @@ fn sanction(Report { node, incident, .. }: &Report) -> Option<Sanction> {
     Some(Sanction { measure, judges: BTreeSet::from([*node]), culprit: peer.clone(), offense })
 }
 
-/// The measure that a peer says it has taken against the reporting node.
+/// Returns the drop or ban that a peer says it has imposed on the reporting node.
 fn suffered(what: &Happening) -> Option<Measure> {
     match Reason::of(what.reason()?) {
         Reason::Rejected => Some(Measure::Drop),
@@ -41,7 +41,7 @@ fn suffered(what: &Happening) -> Option<Measure> {
     }
 }
 
-/// Each of them once.
+/// Returns the distinct peers that the reports are about.
 fn peers_in<'a>(reports: impl Iterator<Item = &'a Report>) -> Vec<NamedPeer> {
     let mut peers: Vec<NamedPeer> = Vec::new();
     for peer in reports.filter_map(|report| report.incident.what.peer()) {
@@ -53,8 +53,8 @@ fn peers_in<'a>(reports: impl Iterator<Item = &'a Report>) -> Vec<NamedPeer> {
 }
 
 impl Grouping {
-    /// The other side of sanctions, as a single node sees it: its peers drop it and ban it, and
-    /// then it returns.
+    /// Groups the sanctions against the only observed node: its peers drop it and ban it, and then
+    /// it returns.
     pub(super) fn expulsions(&mut self) {
         while let Some((at, measure)) = self.end_of_expulsion() {
             let drops = self
@@ -76,7 +76,8 @@ impl Grouping {
         }
     }
 
-    /// The first ban, or the last of the drops that haven't led to one.
+    /// Returns when and how the node's earliest ungrouped expulsion ended: with the first ban, or
+    /// with the last of a series of drops that led to none.
     fn end_of_expulsion(&self) -> Option<(Time, Measure)> {
         let mut measures =
             self.loose.iter().filter_map(|loose| Some((loose.at(), suffered(loose.what())?)));
@@ -112,7 +113,8 @@ impl Grouping {
         }
     }
 
-    /// The culprit often reports a drop first, but only its judge knows the offense.
+    /// Rewrites each drop that the offender reported as if the punishing node had reported it. The
+    /// offender often reports first, but only the other side knows the offense.
     fn restate_rejections(&mut self) {
         for position in 0..self.loose.len() {
             let left = &self.loose[position];
@@ -136,8 +138,8 @@ impl Grouping {
         }
     }
 
-    /// Takes the sanctions that closely follow the first and are like it, with what happens on
-    /// their links meanwhile.
+    /// Groups the sanctions that repeat `first` in quick succession into one episode, with whatever
+    /// happens on their links meanwhile.
     fn series(&mut self, mut first: Sanction) {
         let mut times = Vec::new();
         let mut links = Vec::new();

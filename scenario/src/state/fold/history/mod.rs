@@ -28,11 +28,11 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use serde_json::value::RawValue;
 
-/// Adding or removing an `Option` keeps the version. Any other change to the saved fields needs a
-/// new one, and an upgrade from this one.
+/// The version of the saved history format. Adding or removing an `Option` keeps it. Any other
+/// change to the saved fields needs a new version, and an upgrade from this one.
 const VERSION: u64 = 2;
 
-/// The state of a single node.
+/// The saved state of a single node, which it sends to a watcher that attaches.
 ///
 /// It must not have a field named `view`. Watchers that only know version 1 look for the node's id
 /// there, and use no history without it.
@@ -40,7 +40,7 @@ const VERSION: u64 = 2;
 pub(crate) struct History {
     version: u64,
     taken_at: RunTime,
-    /// The same moment by the clock of the journal.
+    /// When the history was taken, by the clock that the journal uses.
     journal_clock: Time,
     node: NodeTopics,
     journal: Vec<Incident>,
@@ -73,8 +73,8 @@ impl History {
 }
 
 impl Fold {
-    /// `None` unless this is the run of a single node, and JSON's `null` if the history is too
-    /// large.
+    /// Serializes the node's history for a watcher. Returns `None` unless this is the run of a
+    /// single node, and JSON's `null` if the history is too large.
     pub(crate) fn save(&self, now: Time) -> Option<Box<RawValue>> {
         if self.kind != RunKind::Node {
             return None;
@@ -106,7 +106,7 @@ impl Fold {
         Some(json.unwrap_or_else(|| RawValue::NULL.to_owned()))
     }
 
-    /// The next events of a node are from before the subscription.
+    /// Marks the next events of a watched node as being from before the subscription.
     pub(crate) fn begin_attaching(&mut self, index: u32) {
         if self.node_mut(index).is_some() {
             self.attaching.insert(index, Novelty::Past);
@@ -186,7 +186,7 @@ impl Fold {
     }
 }
 
-/// A copy whose texts are safe for a terminal.
+/// Returns a copy of a JSON value whose strings are safe to print on a terminal.
 fn printable(value: &Value) -> Value {
     match value {
         Value::String(text) => sanitize(text).into(),

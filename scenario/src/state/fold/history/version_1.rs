@@ -6,8 +6,8 @@
 
 use serde_json::{Value, json};
 
-/// The fields whose durations are timestamps. Those in tuples are marked where the tuples are
-/// upgraded.
+/// The names of the version 1 fields whose durations are timestamps. Timestamps in tuples are
+/// marked where the tuples are upgraded.
 const TIMESTAMPS: [&str; 14] = [
     "alone_since",
     "at",
@@ -110,7 +110,7 @@ fn hundredths(points: &Value) -> Option<i32> {
     Some((points.as_f64()? * 100.0).round() as i32)
 }
 
-/// Version 1 has the reasons as they were shown.
+/// Upgrades a count of dropped messages. Version 1 stores the reason as display text.
 fn drop_count(old: &Value) -> Value {
     let reason = old[0].as_str().map(|text| match text {
         "rejected by the mempool" => "mempool",
@@ -202,13 +202,14 @@ fn relay(old: &Value, names: &Value) -> Value {
     json!({ "Trace": with(old, with(row, fields)) })
 }
 
-/// A peer whose name the node has forgotten gets the id zero.
+/// Looks up the id for a peer's name, and returns both. A peer whose name the node has forgotten
+/// gets the id zero.
 fn named_peer(name: &Value, names: &Value) -> Value {
     let known = names.as_array().and_then(|names| names.iter().find(|known| known[1] == *name));
     json!({ "id": known.map_or_else(|| "0".repeat(64).into(), |known| known[0].clone()), "name": name })
 }
 
-/// Version 1 lists the newest first.
+/// Upgrades the recent payments, numbering them from the oldest. Version 1 lists the newest first.
 fn payments(old: &Value) -> Value {
     let Some(payments) = old.as_array() else { return Value::Null };
     let numbered = payments.iter().rev().zip(1..);
@@ -252,7 +253,7 @@ fn map(list: &Value, upgrade: impl Fn(&Value) -> Value) -> Value {
     list.as_array().map_or(Value::Null, |items| items.iter().map(upgrade).collect())
 }
 
-/// A copy of an object in which some fields are added or replaced.
+/// Returns a copy of a JSON object in which `fields` are added or replaced.
 fn with(object: &Value, fields: Value) -> Value {
     let mut copy = object.clone();
     if let Value::Object(copy) = &mut copy

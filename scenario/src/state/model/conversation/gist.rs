@@ -7,30 +7,30 @@ use rumormill_node::chain::{BlockId, Transfer};
 use rumormill_node::util::sanitize;
 use rumormill_node::wire::{Field, MessageKind, Value, dissect};
 
-/// The length and the code, with which every frame begins.
+/// The number of fields with which every frame begins: the length and the message code.
 const HEADER_FIELDS: usize = 2;
-/// Fields that a summary quotes if it has no better subject.
+/// The number of fields that a frame's summary quotes if it has no better subject.
 const QUOTED_FIELDS: usize = 2;
-/// Fields that say nothing about what a message means.
+/// The names of the fields that say nothing about what a message means.
 const INCIDENTAL: [&str; 5] = ["answer", "key", "nonce", "receipt", "time"];
 
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Gist {
     pub(super) kind: Option<MessageKind>,
     pub(super) subject: Subject,
-    /// The length of a list that goes with a block, as in `40 transactions`, or that the message is
-    /// no answer.
+    /// An addition to the frame's summary: the length of a list that goes with a block, such as
+    /// `40 transactions`, or `unasked` for a message that answers no request.
     pub(super) detail: Option<String>,
-    /// Blocks whose heights it reveals.
+    /// The blocks whose heights the frame reveals, with those heights.
     pub(super) heights: Vec<(BlockId, u64)>,
 }
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Subject {
-    /// The first and the last height.
+    /// The frame is about a range of blocks, given by the first and the last height.
     Blocks(u64, u64),
     Block(BlockId),
-    /// Whatever follows a block.
+    /// The frame is about the blocks that follow the given one.
     After(BlockId),
     Payment(Transfer),
     Other(String),
@@ -62,7 +62,7 @@ impl Gist {
     }
 }
 
-/// The fields of the message itself, without their parts.
+/// Returns the top-level fields of a message, without the incidental ones.
 fn outer(fields: &[Field]) -> impl Iterator<Item = &Field> {
     fields.iter().filter(|field| field.depth == 0 && !INCIDENTAL.contains(&&*field.name))
 }
@@ -107,7 +107,7 @@ fn subject(fields: &[Field]) -> Option<Subject> {
     None
 }
 
-/// `2 addresses`, if the field is a list.
+/// Describes the length of a list field, such as `2 addresses`. Returns `None` for other fields.
 fn count(field: &Field) -> Option<String> {
     let Value::List(count) = field.value else { return None };
     let many = &*field.name;

@@ -21,7 +21,8 @@ use rumormill_node::wire::MessageKind;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// What a node and a peer have said to each other, on all their connections that the node keeps.
+/// The captured messages between a node and one peer, on all their connections that the node still
+/// has captures of.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Conversation {
@@ -29,15 +30,16 @@ pub struct Conversation {
     pub node: u32,
     /// The peer's id, or its address.
     pub peer: String,
-    /// Oldest first.
+    /// The captured frames and notes, oldest first.
     pub lines: Vec<Arc<ConversationLine>>,
-    /// Why there are no newer lines.
+    /// The error that keeps newer lines of the conversation from being read, if any.
     pub error: Option<String>,
-    /// Whether a preset names the link, so that it stays when the user looks at another.
+    /// Whether a preset shows this link, so that its conversation is kept when the user looks at
+    /// another.
     pub is_on_stage: bool,
 }
 
-/// A frame or a note.
+/// One entry of a captured conversation: a message frame, or a note about the connection.
 #[derive(Debug, PartialEq, Eq)]
 pub struct ConversationLine {
     pub at: Duration,
@@ -64,18 +66,18 @@ impl ConversationLine {
         matches!(self.note(), Some(Note::Opened { .. } | Note::Joined))
     }
 
-    /// The kind of its message.
+    /// Returns the name of the line's message kind, or `unknown`.
     pub fn kind(&self) -> &'static str {
         self.gist.kind.map_or("unknown", MessageKind::name)
     }
 
-    /// Its kind in statistics and filters, where a variant counts as its main kind: `pong` for
-    /// `tip-pong`.
+    /// Returns the message kind under which statistics and filters count the line. A variant counts
+    /// as its main kind: `pong` for `tip-pong`.
     pub fn counted_as(&self) -> &'static str {
         self.gist.kind.map_or("unknown", |kind| kind.counted_as().name())
     }
 
-    /// What such a message is for.
+    /// Returns a sentence that explains what the line's kind of message is for.
     pub fn purpose(&self) -> &'static str {
         self.gist
             .kind
@@ -84,7 +86,8 @@ impl ConversationLine {
 }
 
 impl Conversation {
-    /// Appends the entries that it doesn't have yet. `run_time` converts their times.
+    /// Appends the captured entries that the conversation doesn't have yet. `run_time` converts
+    /// their times.
     pub fn extend(&mut self, entries: &[Entry], run_time: impl Fn(Time) -> Duration) {
         for entry in entries {
             if self.lines.last().is_some_and(|last| entry.number <= last.entry.number) {
@@ -123,8 +126,9 @@ impl Conversation {
         });
     }
 
-    /// Each line with the number of frames on its connection that are missing right before it. That
-    /// is `None` for a note, and if no earlier line of the connection is here.
+    /// Iterates over the lines, each with the number of frames on its connection that are missing
+    /// right before it. The number is `None` for a note, and if no earlier line of the connection
+    /// is here.
     pub fn with_gaps(&self) -> impl Iterator<Item = (&Arc<ConversationLine>, Option<u64>)> {
         let mut expected: SmallMap<ConnectionId, u64> = SmallMap::new();
         self.lines.iter().map(move |line| {

@@ -11,20 +11,22 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// A longer pause ends a run.
+/// The pause after which similar lines are no longer folded into one row.
 const RUN_PAUSE: Duration = Duration::from_secs(1);
-/// Later rows that a line may pass to join its run.
+/// The number of latest rows that are searched for a run of similar lines that a new line can join.
 const INTERLEAVED_RUNS: usize = 6;
-/// Sets the number of a gap apart from that of the frame after it.
+/// The bit that distinguishes the row number of a gap from that of the frame after it.
 const GAP: u64 = 1 << 63;
 
-/// What the user wants to see of a conversation.
+/// The user's choice of which messages of a conversation are hidden, and which folded rows are
+/// expanded.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ConversationFilter {
-    /// A kind also hides its variants: `pong` hides `tip-pong`.
+    /// The names of the message kinds to hide. A kind also hides its variants: `pong` hides
+    /// `tip-pong`.
     pub hidden_kinds: BTreeSet<String>,
     pub unfolds_all: bool,
-    /// The numbers of the rows whose runs are unfolded.
+    /// The numbers of the folded rows that the user has expanded.
     pub unfolded: BTreeSet<u64>,
 }
 
@@ -38,7 +40,7 @@ impl ConversationFilter {
 }
 
 enum Draft<'a> {
-    /// One or more lines that are alike.
+    /// A run of one or more similar lines, which are folded into one row.
     Run {
         lines: Vec<&'a Arc<ConversationLine>>,
         is_barrier: bool,
@@ -49,8 +51,8 @@ enum Draft<'a> {
     },
 }
 
-/// In a download, these take turns. A line only moves up past rows of a later stage, so it never
-/// appears before its cause.
+/// The step of a download that a line belongs to. When lines are folded, one only moves up past
+/// rows of a later step, so it never appears before its cause.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Stage {
     Request,
@@ -71,7 +73,8 @@ impl Stage {
 }
 
 impl Conversation {
-    /// The diagram. `ends` are the names of the node and of the peer.
+    /// Arranges the conversation as a sequence diagram. `ends` are the names of the node and of the
+    /// peer.
     pub fn sequence(
         &self,
         glossary: &Glossary<'_>,
@@ -149,7 +152,8 @@ fn can_repeat(line: &ConversationLine) -> bool {
     matches!(line.note(), None | Some(Note::Valid { .. } | Note::Dropped { .. }))
 }
 
-/// Only frames are counted, so the gap may have ended a few notes before `next`.
+/// Inserts a row for `messages` frames that weren't kept. Only frames are counted, so the gap may
+/// have ended a few notes before `next`.
 fn add_gap<'a>(drafts: &mut Vec<Draft<'a>>, next: &'a ConversationLine, messages: u64) {
     let mut before = next;
     let mut position = drafts.len();
@@ -231,7 +235,7 @@ fn row(
     SequenceRow { number: first.entry.number, at: first.at, entry }
 }
 
-/// What all frames of a run have in common.
+/// Returns the summary of a folded row: what all its frames have in common.
 fn summary(glossary: &Glossary<'_>, lines: &[&Arc<ConversationLine>]) -> String {
     let first = glossary.summary(lines[0]);
     if lines[1..].iter().all(|line| glossary.summary(line) == first) {
@@ -240,8 +244,8 @@ fn summary(glossary: &Glossary<'_>, lines: &[&Arc<ConversationLine>]) -> String 
     heights(glossary, lines).unwrap_or_default()
 }
 
-/// `blocks 1 to 19`, if all lines are about blocks. Other peers may have delivered some of those in
-/// between.
+/// Describes the range of heights that the lines cover, such as `blocks 1 to 19`, if all are about
+/// blocks. Other peers may have delivered some of the blocks in between.
 fn heights(glossary: &Glossary<'_>, lines: &[&Arc<ConversationLine>]) -> Option<String> {
     let mut ranges: Vec<(u64, u64)> =
         lines.iter().map(|line| glossary.heights(line)).collect::<Option<_>>()?;

@@ -1,4 +1,4 @@
-//! Words the frames and notes of a conversation.
+//! Formats the frames and notes of a conversation as text.
 
 use super::gist::Subject;
 use super::{Conversation, ConversationLine};
@@ -13,9 +13,9 @@ use rumormill_node::wire::{Capabilities, Field, Value, dissect};
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-/// Fields that are amounts of coins.
+/// The names of the message fields that hold amounts of coins.
 const AMOUNTS: [&str; 3] = ["amount", "balance", "fee"];
-/// What each bit of a handshake's capabilities stands for.
+/// A label for each capability bit of a handshake.
 const CAPABILITIES: [(Capabilities, &str); 19] = [
     (Capabilities::RELAY, "payments"),
     (Capabilities::DHT, "node lookups"),
@@ -38,19 +38,20 @@ const CAPABILITIES: [(Capabilities, &str); 19] = [
     (Capabilities::QUEUED_BLOCKS, "queued blocks"),
 ];
 
-/// One field of a frame, in words.
+/// One field of a captured frame, formatted for display.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct FieldLine {
     pub name: String,
-    /// The number of structs and lists that contain it.
+    /// The nesting depth of the field: the number of structs and lists that contain it.
     pub depth: usize,
     pub value: String,
-    /// Its own bytes in the frame. A struct has none, because its parts follow.
+    /// The range of the frame's bytes that the field occupies. It is empty for a struct, whose
+    /// members follow as fields of their own.
     pub bytes: Range<usize>,
 }
 
-/// What the ids in a conversation stand for.
+/// Formats captured messages, resolving their ids to block heights and node names.
 pub struct Glossary<'a> {
     snapshot: &'a Snapshot,
     heights: SmallMap<BlockId, u64>,
@@ -71,7 +72,7 @@ impl<'a> Glossary<'a> {
         Self { snapshot, heights, contested }
     }
 
-    /// A few words about a frame, or the sentence of a note.
+    /// Summarizes a frame in a few words, or returns the sentence of a note.
     pub fn summary(&self, line: &ConversationLine) -> String {
         if let Some(note) = line.note() {
             return describe(note).0;
@@ -91,7 +92,7 @@ impl<'a> Glossary<'a> {
         }
     }
 
-    /// The fields of a frame, as far as its bytes were kept.
+    /// Decodes and formats the fields of a frame, as far as its bytes were captured.
     pub fn fields(&self, line: &ConversationLine) -> Vec<FieldLine> {
         let Some(frame) = line.frame() else { return Vec::new() };
         let word = |field: Field| FieldLine {
@@ -177,7 +178,8 @@ impl<'a> Glossary<'a> {
     }
 }
 
-/// The features that a field lists, if it is the capabilities of a handshake.
+/// Lists the features that a handshake's capabilities field announces. Returns `None` for other
+/// fields.
 fn capabilities(field: &Field, frame: &[u8]) -> Option<String> {
     if field.name != "capabilities" {
         return None;
@@ -193,7 +195,7 @@ fn capabilities(field: &Field, frame: &[u8]) -> Option<String> {
     Some(if words.is_empty() { "none".to_owned() } else { words.join(", ") })
 }
 
-/// `block 7`, or `blocks 1 to 19`
+/// Formats a range of heights as `block 7` or `blocks 1 to 19`.
 pub(super) fn blocks(first: u64, last: u64) -> String {
     if first == last {
         format!("block {}", exact(first))
@@ -202,7 +204,7 @@ pub(super) fn blocks(first: u64, last: u64) -> String {
     }
 }
 
-/// The sentence of a note, whose subject is the node, and how bad it is.
+/// Describes a captured note from the node's point of view, and returns its severity too.
 pub(super) fn describe(note: &Note) -> (String, Option<Severity>) {
     use Severity::{Critical, Notice, Warning};
     let (text, severity) = match note {

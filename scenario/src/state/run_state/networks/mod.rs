@@ -13,21 +13,23 @@ use rumormill_node::util::sanitize;
 
 #[derive(Clone, Default)]
 pub(super) struct Networks {
-    /// The name of the network that this state has itself.
+    /// The name of the network that this state tracks itself.
     own: Option<String>,
     others: Vec<RunState>,
-    /// The position in `others` for each node that is there.
+    /// Maps the index of each node of another network to that network's position in `others`.
     homes: SmallMap<u32, usize>,
 }
 
 impl RunState {
-    /// The state that a node belongs to, unless it is this one.
+    /// Returns the state of the network that a node belongs to, or `None` if it belongs to this
+    /// one.
     pub(super) fn other_network(&mut self, node: u32) -> Option<&mut Self> {
         let Networks { others, homes, .. } = &mut self.networks;
         others.get_mut(*homes.get(&node)?)
     }
 
-    /// Moves a node to a network. It leaves its past behind, which belongs to another chain.
+    /// Moves a watched node to the named network. Its history stays behind, because it belongs to
+    /// another chain.
     pub(super) fn set_network(&mut self, now: Time, node: u32, name: &str) {
         if self.base.kind != RunKind::Watch {
             return;
@@ -56,8 +58,8 @@ impl RunState {
         }
     }
 
-    /// The position of a network among the others, where it is added if necessary; `None` for this
-    /// state's own.
+    /// Returns the position of a network among the other networks, adding it if necessary. Returns
+    /// `None` for this state's own network, and if there are too many.
     fn find_network(&mut self, name: String) -> Option<usize> {
         let Networks { own, others, .. } = &mut self.networks;
         if *own.get_or_insert_with(|| name.clone()) == name {
@@ -83,7 +85,7 @@ impl RunState {
         Some(others.len() - 1)
     }
 
-    /// Adds the name of this network, and the snapshots of the others.
+    /// Adds this network's name, and the snapshots of the other networks, to a snapshot.
     pub(super) fn fill_networks(&mut self, snapshot: &mut Snapshot, now: Time) {
         snapshot.network.clone_from(&self.networks.own);
         for other in &mut self.networks.others {
@@ -93,7 +95,7 @@ impl RunState {
         }
     }
 
-    /// Why each invalid block is invalid, in all networks.
+    /// Returns the reason why each invalid block is invalid, in all networks.
     pub(super) fn flaws(&self) -> SmallMap<BlockId, String> {
         let mut flaws = SmallMap::new();
         for network in std::iter::once(self).chain(&self.networks.others) {
@@ -110,7 +112,7 @@ impl RunState {
         senders
     }
 
-    /// The past of each network in a snapshot of this state.
+    /// Returns the event history of each network in a snapshot of this state.
     pub(super) fn pasts(&mut self, snapshot: &Snapshot) -> Vec<Past> {
         let mut pasts = vec![self.past(snapshot)];
         for (other, network) in self.networks.others.iter_mut().zip(&snapshot.other_networks) {

@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// What every node reports about a block. [`BlockLine`] describes the fields.
+/// The facts about a block that every node reports. [`BlockLine`] describes the fields.
 #[derive(Clone, Serialize, Deserialize)]
 pub(super) struct Block {
     pub id: BlockId,
@@ -30,7 +30,7 @@ pub(super) struct Block {
 }
 
 impl Block {
-    /// The block that a node has just mined or received.
+    /// Extracts the block from an event that says that a node has mined or received one.
     pub(super) fn new(context: &Context<'_>, event: &Event) -> Option<Self> {
         let (Event::BlockMined {
             id, parent, height, transactions, size, difficulty, stream, ..
@@ -119,14 +119,15 @@ pub(crate) struct TreeBlock {
     pub(super) transfers: Option<Arc<[Transfer]>>,
     pub(super) header: Option<HeaderDetails>,
     pub(super) refused: Option<Arc<RefusedCopy>>,
-    /// The rule that it breaks, if a node has found one.
+    /// The rule that the block breaks, if a node has found it invalid.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) flaw: Option<String>,
-    /// The branch that it was on at the last tick, which keeps the numbers of branches stable.
+    /// The number of the branch that the block was on at the last tick, which keeps branch numbers
+    /// stable.
     #[serde(skip)]
     pub(super) branch: Option<u8>,
-    /// Its ancestors that were part of a fork when the tree dropped them, lowest first. A new
-    /// stretch begins where branches split.
+    /// The totals of the block's ancestors that were part of a fork when the tree pruned them,
+    /// lowest first. A new stretch begins where branches split.
     #[serde(skip)]
     pub(super) dropped: Vec<Stretch>,
 }
@@ -149,7 +150,7 @@ impl TreeBlock {
         self.block.height
     }
 
-    /// Keeps its transfers only if they fit into what is left of `room`.
+    /// Keeps the block's transfers only if they fit into the budget `room`, which they then reduce.
     pub(super) fn limit_transfers(&mut self, room: &mut usize) {
         let Some(transfers) = &self.transfers else { return };
         if transfers.len() <= *room {
@@ -159,7 +160,7 @@ impl TreeBlock {
         }
     }
 
-    /// Without its place among the other blocks.
+    /// Converts the block for a snapshot, without its parent and its place in the tree.
     pub(super) fn output(&self) -> ChainBlock {
         let BlockLine {
             height,
@@ -198,21 +199,21 @@ impl TreeBlock {
     }
 }
 
-/// The totals of consecutive blocks.
+/// The total count, work and transactions of a run of consecutive blocks.
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Stretch {
     pub first: BlockId,
-    /// The height of `first`.
+    /// The height of the first block of the run.
     pub height: u64,
     at: RunTime,
     count: u64,
-    /// `None` if that of any block is unknown.
+    /// The total work of the blocks, or `None` if that of any block is unknown.
     work: Option<u64>,
     transactions: u64,
 }
 
 impl Stretch {
-    /// An empty stretch that will begin with this block.
+    /// Creates an empty run of blocks that will begin with `first`.
     pub(super) const fn before(first: &Block) -> Self {
         Self {
             first: first.id,
@@ -241,7 +242,7 @@ impl Stretch {
         self
     }
 
-    /// `None` if they contain no block.
+    /// Adds up the totals of several runs of blocks, or returns `None` if they contain no block.
     pub(super) fn sum<'a>(stretches: impl Iterator<Item = &'a Self>) -> Option<Self> {
         stretches.copied().reduce(Self::join).filter(|sum| sum.count > 0)
     }

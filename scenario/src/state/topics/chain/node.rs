@@ -16,19 +16,19 @@ use std::collections::BTreeSet;
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct NodeChain {
-    /// `None` until the node has reported its start, like its `tip`.
+    /// The height of the node's tip, or `None` until the node has reported its start.
     height: Option<u64>,
     tip: Option<Formatted<BlockId>>,
     tip_since: RunTime,
     stall: Option<Stall>,
     final_height: Option<u64>,
-    /// The height of the last block that a protocol has had it build.
+    /// The height of the last block that a custom protocol has had the node build.
     last_built: Option<u64>,
     mining: Option<Mining>,
     blocks_mined: u64,
     blocks_received: u64,
     reorgs: ReorgCount,
-    /// The latest blocks on any branch, highest first.
+    /// The node's latest blocks on any branch, highest first.
     blocks: Vec<OwnBlock>,
 }
 
@@ -37,7 +37,7 @@ pub(crate) struct NodeChain {
 struct OwnBlock {
     block: Block,
     from: Option<String>,
-    /// The number of peers that have added it to their main chain.
+    /// The number of peers that have added the block to their main chain.
     accepted: u32,
 }
 
@@ -118,7 +118,7 @@ impl NodeChain {
         }
     }
 
-    /// The known blocks from the tip down.
+    /// Iterates over the known blocks of the node's main chain, from the tip down.
     fn main_chain(&self) -> impl Iterator<Item = &OwnBlock> {
         let mut next = self.tip();
         let chain = self.blocks.iter().filter(move |own| {

@@ -15,11 +15,11 @@ use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
 use std::sync::Arc;
 
-/// The reorgs of one node or several.
+/// The number of reorgs of one or more nodes, and the depth of the deepest.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct ReorgCount {
     pub count: u64,
-    /// The most blocks that one of them dropped.
+    /// The most blocks that a single reorg dropped.
     pub deepest: u64,
 }
 
@@ -34,15 +34,15 @@ impl ReorgCount {
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Reorgs {
-    /// Each node that switches counts.
+    /// The count of reorgs in which each node that switches branches counts separately.
     total: ReorgCount,
-    /// Nodes that switch together count as one.
+    /// The number of reorgs, counting nodes that switch branches together as one.
     combined: u64,
-    /// The latest ones, newest first.
+    /// The latest reorgs, newest first.
     recent: Vec<Shared<Reorg, model::Reorg>>,
 }
 
-/// [`model::Reorg`] describes the fields.
+/// The saved form of a reorg of one or more nodes. [`model::Reorg`] describes the fields.
 #[derive(Clone, Serialize, Deserialize)]
 struct Reorg {
     first_at: RunTime,
@@ -55,7 +55,8 @@ struct Reorg {
     loss: Option<Loss>,
 }
 
-/// What a reorg has cost a single node. [`Event::RewardsLost`] describes the fields.
+/// The mining rewards that a reorg has cost a single node. [`Event::RewardsLost`] describes the
+/// fields.
 #[derive(Clone, Copy, Serialize, Deserialize)]
 pub(crate) struct Loss {
     pub blocks: u64,
@@ -67,11 +68,11 @@ pub(crate) struct Loss {
 #[derive(Clone, Serialize, Deserialize)]
 struct Branch {
     number: Option<u8>,
-    /// Its lowest known block, or else its tip.
+    /// The id of the branch's lowest known block, or else of its tip.
     id: BlockId,
-    /// Its blocks below `blocks`.
+    /// The totals of the branch's pruned blocks, below those in `blocks`.
     earlier: Option<Stretch>,
-    /// Lowest first.
+    /// The known blocks of the branch, lowest first.
     blocks: Vec<TreeBlock>,
 }
 
@@ -109,8 +110,8 @@ impl Reorgs {
         }
     }
 
-    /// A node's switch belongs to the last reorg between the same branches, unless that was long
-    /// ago or in the other direction.
+    /// Records a node's switch of branches. It is merged into the last reorg between the same
+    /// branches, unless that was long ago or in the other direction.
     fn add(&mut self, switch: Reorg) {
         let last = self
             .recent
@@ -147,8 +148,8 @@ impl Reorgs {
         }
     }
 
-    /// A copy for a history. The newest reorgs keep the transfers of their blocks, as long as there
-    /// is `room`.
+    /// Returns a copy of the reorgs for a watcher's history. The newest keep the transfers of their
+    /// blocks, as long as the budget `room` lasts.
     pub(crate) fn save(&self, room: &mut usize) -> Self {
         let mut saved = self.clone();
         for Reorg { old, new, .. } in saved.recent.iter_mut().map(Shared::edit) {
@@ -183,12 +184,12 @@ impl Reorgs {
         totals.combined_reorgs = self.combined;
     }
 
-    /// Oldest first.
+    /// Iterates over the recent reorgs, oldest first, each with the rewards that it cost.
     pub(crate) fn with_losses(&self) -> impl Iterator<Item = (Arc<model::Reorg>, Option<Loss>)> {
         self.recent.iter().rev().map(|reorg| (reorg.share(Reorg::output), reorg.loss))
     }
 
-    /// Newest first.
+    /// Returns the recent reorgs for a snapshot, newest first.
     pub(crate) fn output(&self) -> Vec<Arc<model::Reorg>> {
         self.recent.iter().map(|reorg| reorg.share(Reorg::output)).collect()
     }
@@ -224,7 +225,8 @@ impl Reorg {
 }
 
 impl Branch {
-    /// The part of a chain above the height `fork`, as the tree has it now.
+    /// Copies the blocks above the height `fork` on the chain that ends at `tip`, as the tree has
+    /// them now.
     fn new(tree: &BlockTree, tip: &BlockId, fork: u64) -> Self {
         let mut blocks: Vec<TreeBlock> =
             tree.ancestry(tip).take_while(|block| block.height() > fork).cloned().collect();

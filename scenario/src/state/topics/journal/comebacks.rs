@@ -6,13 +6,14 @@ use crate::state::records::{Happening, Incident};
 use rumormill_node::chain::NodeId;
 use std::time::Duration;
 
-/// What came before the start of a node, or before the arrival of a peer.
+/// Whether the start of a node, or the arrival of a peer, is a return after an absence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Comeback {
-    /// No absence that is known.
+    /// No earlier absence of the node or peer is known.
     None,
     After(Duration),
-    /// Another node ran in its place, for example because its data has been deleted since.
+    /// A node with another id ran in this node's place before, for example because its data has
+    /// been deleted since.
     NewIdentity,
 }
 
@@ -39,7 +40,7 @@ impl Journal {
     }
 }
 
-/// The first report of the last run's end.
+/// Returns the first incident that reports the end of the node's last run.
 fn end_of_last_run(incidents: &[Incident]) -> Option<&Incident> {
     match incidents.iter().rposition(|known| known.what == Happening::Started) {
         Some(start) => incidents[start..].iter().find(|known| ends_run(&known.what)),

@@ -30,17 +30,18 @@ use crate::state::records::{Happening, Incident};
 use rumormill_node::proto::Time;
 use std::time::Duration;
 
-/// The failing part of a node that keeps crashing. Only its journal shows that.
+/// The component name under which a crash loop is listed among a node's failures. Only the node's
+/// journal shows such a loop.
 pub(crate) const CRASHES: &str = "process";
-/// A crash loop has this many runs in a row that didn't stop in order. It is over once a run has
-/// lasted this long.
+/// The number of consecutive runs without a clean stop that make a crash loop.
 const LOOP_CRASHES: usize = 3;
+/// How long a node must keep running for its crash loop to be over.
 const STABLE_RUN: Duration = Duration::from_secs(60);
 
-/// What an incident is about.
+/// The category of an incident. Each has its own limit in a journal.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Class {
-    /// The start, the end or an interruption of a run.
+    /// The start, the end or an interruption of the node's process.
     Run,
     Connection,
     Other,
@@ -76,15 +77,16 @@ impl Class {
 
 #[derive(Clone, Default)]
 pub(crate) struct Journal {
-    /// The latest ones, oldest first. Only these are saved.
+    /// The latest incidents, oldest first. No other field of a journal is saved.
     incidents: Vec<Incident>,
-    /// The number of restarts, once `incidents` may no longer have them all; until then 0.
+    /// The number of restarts, once the list of incidents may no longer have them all, and 0 until
+    /// then.
     counted_restarts: u64,
     /// The start of the node's own journal, if that was full when the watcher got it. Earlier
     /// restarts are unknown.
     cut_at: Option<Time>,
-    /// When the watcher saw it start with another id. The node cannot know that, so its own journal
-    /// must not replace these.
+    /// The times at which the watcher saw the node start with another id. The node can't know that,
+    /// so its own journal must not replace these.
     new_identities: Vec<Time>,
 }
 
@@ -100,7 +102,8 @@ impl Journal {
         self.add(incident);
     }
 
-    /// Adds an incident of any time, as far as the rules allow.
+    /// Inserts an incident in order of time, unless it is unknown or redundant, and evicts an old
+    /// one if the journal is full.
     pub(crate) fn add(&mut self, incident: Incident) {
         if incident.what == Happening::Unknown || self.repeats_penalty(&incident) {
             return;
@@ -120,7 +123,8 @@ impl Journal {
         }
     }
 
-    /// Whether the peer has a penalty shortly before this one, or at any time after it.
+    /// Returns whether an incident is a penalty for a peer that has another one shortly before it,
+    /// or at any time after it.
     fn repeats_penalty(&self, incident: &Incident) -> bool {
         let Happening::Penalized { peer, .. } = &incident.what else { return false };
         self.incidents.iter().any(|known| {
@@ -148,8 +152,8 @@ impl Journal {
         }
     }
 
-    /// Among some positions, those of the first start and failure that only repeat the failure
-    /// before them. The latest incident is never one of them.
+    /// Finds the first round of a restart loop among `positions`: a start, and a failure that
+    /// repeats the one before it. The latest incident is never part of it.
     fn repeated_failure(&self, positions: &[usize]) -> Option<[usize; 2]> {
         let what = |position: usize| &self.incidents[position].what;
         for window in positions.windows(4) {
@@ -181,7 +185,7 @@ impl Journal {
         (crashes >= LOOP_CRASHES).then_some(crashes)
     }
 
-    /// Whether the last thing that the node did was to shut down in order.
+    /// Returns whether the last thing that the node did was to shut down cleanly.
     pub(crate) fn ends_cleanly(&self) -> bool {
         about_runs(&self.incidents).next_back().is_some_and(|last| last.what == Happening::Stopped)
     }

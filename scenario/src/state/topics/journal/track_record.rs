@@ -18,7 +18,8 @@ use rumormill_node::proto::Time;
 use std::time::Duration;
 
 impl Journal {
-    /// `began` is when the watcher began. The times are counted from the Unix epoch.
+    /// Summarizes the journal as a track record of restarts and troubles. `began` is when the
+    /// watcher began, and both times are counted from the Unix epoch.
     pub(crate) fn record(&self, began: Duration, now: Duration) -> TrackRecord {
         let troubles = self.incidents.iter().filter_map(|incident| self.trouble(incident, now));
         TrackRecord {
@@ -78,7 +79,7 @@ impl Journal {
         self.counted_restarts.max(listed)
     }
 
-    /// Updates the counter with an incident that is not in the list yet.
+    /// Updates the restart counter with an incident that is not in the journal yet.
     pub(super) fn count_restart(&mut self, incident: &Incident, began: Duration) {
         if about_runs(&self.incidents).count() <= JOURNAL_RUNS / 2 {
             return;
@@ -89,7 +90,7 @@ impl Journal {
         self.counted_restarts = self.restarts(began) + u64::from(is_restart);
     }
 
-    /// Updates the counter with the node's own journal, before that replaces the list.
+    /// Updates the restart counter from the node's own journal, before that replaces the watcher's.
     pub(super) fn count_missed_restarts(&mut self, own: &[Incident]) {
         // A restart loop gives up two incidents at a time, so a full journal may lack one.
         let is_full = about_runs(own).count() + 1 >= JOURNAL_RUNS;
@@ -100,8 +101,8 @@ impl Journal {
         }
     }
 
-    /// The starts in a node's own journal that happened while its watcher was away. The watcher has
-    /// already seen the current one.
+    /// Counts the starts in a node's own journal that happened while its watcher was away. The
+    /// watcher has already seen the current one.
     fn missed_starts(&self, own: &[Incident]) -> u64 {
         let Some(previous) = starts(&self.incidents).nth_back(1) else { return 0 };
         let since_then =
@@ -110,7 +111,8 @@ impl Journal {
     }
 }
 
-/// Whether a restart at this time counts for a watcher that began at another.
+/// Returns whether a restart at `at` is recent enough to count for a watcher that started at
+/// `began`.
 fn is_counted(at: Time, began: Duration) -> bool {
     at + TrackRecord::LENGTH >= Time(0) + began
 }

@@ -1,13 +1,12 @@
 //! Reconciles what a watcher has seen with what the node knows.
 //!
 //! A watcher can only guess why a node doesn't answer. So when it gets the node's own journal, that
-//! replaces its incidents, except:
+//! replaces its incidents, except for:
 //!
-//! | What the watcher has seen | Why it stays |
-//! |---|---|
-//! | Anything from before that journal begins | The node has forgotten it, or has no data directory |
-//! | A silence for which the node knows no cause | The cause was the network |
-//! | That a start had a new identity | The node cannot know that another one ran in its place |
+//! - Anything from before that journal begins. The node has forgotten it, or has no data directory.
+//! - A silence for which the node knows no cause. The cause was the network.
+//! - The fact that a start had a new identity. The node can't know that another one ran in its
+//!   place.
 //!
 //! Their clocks differ, so times within [`CLOCK_TOLERANCE`] are the same.
 
@@ -35,15 +34,16 @@ impl Journal {
         }
     }
 
-    /// Whether it has an incident already, which a node tells again to a watcher that returns.
+    /// Returns whether the journal already has an incident. A node repeats its incidents to a
+    /// watcher that reconnects.
     pub(crate) fn contains(&self, incident: &Incident) -> bool {
         self.incidents.iter().any(|known| {
             known.what == incident.what && distance(known.at, incident.at) < CLOCK_TOLERANCE
         })
     }
 
-    /// The node answers its watcher again. Unless it has started in between, it was running all the
-    /// time.
+    /// Records that the node answers its watcher again. Unless it has restarted in between, its
+    /// outage was only a silence.
     pub(crate) fn note_answer(&mut self, now: Time) {
         if let Some(last) = last_about_runs(&mut self.incidents)
             && matches!(last.what, Happening::Down { .. } | Happening::Silent { time: None })
@@ -52,12 +52,14 @@ impl Journal {
         }
     }
 
-    /// The start that is observed next is that of another node in the same place.
+    /// Records that the start observed at `at` is that of a node with another id, in the same
+    /// place.
     pub(crate) fn note_new_identity(&mut self, at: Time) {
         push_bounded(&mut self.new_identities, at, JOURNAL_RUNS);
     }
 
-    /// A new identity belongs to the start that is closest to the time at which the watcher saw it.
+    /// Returns whether the node had a new id at the start at time `start`. A new identity belongs
+    /// to the start that is closest to when the watcher saw it.
     pub(super) fn has_new_identity(&self, start: Time) -> bool {
         self.new_identities.iter().any(|seen| {
             distance(start, *seen) < CLOCK_TOLERANCE && self.closest_start(*seen) == Some(start)

@@ -6,8 +6,9 @@ use crate::state::topics::time::RunTime;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
-/// What was counted in each of the last seconds, the current one last. All rates of traffic are
-/// computed from it, so that the rate of a node is the sum of those of its peers.
+/// A sliding window with a count for each of the last seconds, the current one last. All traffic
+/// rates are computed from such windows, so that the rate of a node is the sum of those of its
+/// peers.
 #[derive(Clone, Copy, Default, Serialize, Deserialize)]
 pub(super) struct RecentCounts([u32; RATE_SECONDS]);
 
@@ -22,7 +23,8 @@ impl RecentCounts {
         *current = current.saturating_add(u32::try_from(count).unwrap_or(u32::MAX));
     }
 
-    /// The average of the last `seconds`, at most [`RATE_SECONDS`].
+    /// Returns the average count per second, for a window that has been filled for `seconds`, at
+    /// most [`RATE_SECONDS`].
     pub(super) fn rate(self, seconds: u32) -> f64 {
         let sum: f64 = self.0.into_iter().map(f64::from).sum();
         sum / f64::from(seconds.clamp(1, RATE_SECONDS as u32))
@@ -44,16 +46,18 @@ impl Packets {
     }
 }
 
-/// The packets on one direction of a connection within [`LOSS_WINDOW`].
+/// The packets sent and lost in one direction of a connection within the last [`LOSS_WINDOW`].
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(super) struct Losses {
-    /// Each has the packets since the previous one.
+    /// The samples in the window, oldest first. Each has its time, and the packets since the
+    /// previous one.
     samples: VecDeque<(RunTime, Packets)>,
     counters: Packets,
 }
 
 impl Losses {
-    /// Takes the counters since the connection was made. Returns how many more packets were lost.
+    /// Adds a sample from the connection's cumulative packet counters. Returns how many packets
+    /// were lost since the last one.
     pub(super) fn update(&mut self, at: RunTime, counters: Packets) -> u64 {
         let last = std::mem::replace(&mut self.counters, counters);
         let new = Packets {
@@ -75,7 +79,7 @@ impl Losses {
         }
     }
 
-    /// `None` if no packets were sent within the window.
+    /// Returns the packets sent and lost within the window, or `None` if none were sent.
     pub(super) fn recent(&self) -> Option<Packets> {
         let sum =
             self.samples.iter().fold(Packets::default(), |sum, (_, packets)| sum.plus(*packets));

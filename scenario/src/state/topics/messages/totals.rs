@@ -38,8 +38,8 @@ impl TrafficTotals {
         totals.drops = self.drops;
     }
 
-    /// A row for each kind of message. `rates` has the messages per second of each kind at each
-    /// node.
+    /// Returns the counters of each kind of message for a snapshot. `rates` has the messages per
+    /// second of each kind at each node.
     pub(crate) fn message_counts<'a>(
         &self,
         rates: impl Iterator<Item = (&'a str, f64)>,

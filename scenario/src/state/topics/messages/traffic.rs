@@ -25,32 +25,36 @@ use std::time::Duration;
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Traffic {
     links: SmallMap<ConnectionId, LinkTraffic>,
-    /// One a second, oldest first. They outlast a restart.
+    /// The node's traffic rates, one sample a second, oldest first. They are kept across a restart.
     samples: Vec<TrafficSample>,
     peer_bandwidth: Option<u64>,
-    /// Received duplicates since the node started.
+    /// The number of duplicates received since the node started.
     duplicates: u64,
-    /// Received messages by kind since the node started.
+    /// The messages received since the node started, by kind, each with the sliding window for its
+    /// rate.
     received: Vec<(KindCount, RecentCounts)>,
     /// The end of the last second whose traffic is known; `None` before the node started.
     measured_until: Option<RunTime>,
     last_report: Option<RunTime>,
-    /// Measured seconds since the node started or the rates began anew, at most [`RATE_SECONDS`].
+    /// The number of seconds measured since the node started or the rates were reset, at most
+    /// [`RATE_SECONDS`].
     seconds: u32,
     /// Seconds since the last sample of [`Peer::rate_history`] began.
     sampled_seconds: usize,
-    /// Bytes sent and received on connections that have ended. `None` until one has, and in the
-    /// histories of earlier releases.
+    /// The bytes sent on connections that have ended. `None` until one has, and in the histories of
+    /// earlier releases.
     sent_on_closed: Option<u64>,
+    /// The bytes received on connections that have ended. `None` until one has, and in the
+    /// histories of earlier releases.
     received_on_closed: Option<u64>,
 }
 
 /// The traffic of one connection.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct LinkTraffic {
-    /// Since the connection was made.
+    /// The connection's total bytes and messages since it was made.
     total: TrafficSample,
-    /// In the order of the fields of [`TrafficSample`].
+    /// The sliding windows of bytes in, bytes out, messages in and messages out.
     recent: [RecentCounts; 4],
     rate: TrafficSample,
     rate_history: Vec<u64>,
@@ -64,7 +68,7 @@ pub(crate) struct LinkTraffic {
 }
 
 impl Traffic {
-    /// Also adds what is new to `totals`.
+    /// Updates a node's traffic from an event, and adds the increase to the run's `totals`.
     pub(crate) fn apply(
         &mut self,
         context: &Context<'_>,
@@ -132,7 +136,7 @@ impl Traffic {
         }
     }
 
-    /// Since the node started.
+    /// Returns the bytes that the node has sent since it started.
     pub(crate) fn bytes_sent(&self) -> u64 {
         self.links
             .values()
@@ -140,7 +144,7 @@ impl Traffic {
             .fold(self.sent_on_closed.unwrap_or(0), u64::saturating_add)
     }
 
-    /// Since the node started.
+    /// Returns the bytes that the node has received since it started.
     pub(crate) fn bytes_received(&self) -> u64 {
         self.links
             .values()
@@ -256,8 +260,8 @@ impl Traffic {
         self.received.clear();
     }
 
-    /// Takes back the second that has just been counted, because nobody knows when its traffic has
-    /// flowed.
+    /// Resets the traffic rates and discards the second that has just been counted, because it
+    /// isn't known when its traffic flowed.
     fn begin_rates_anew(&mut self) {
         // Before a first reading, the seconds without traffic were never measured either.
         let is_first = self.last_report.is_none();
@@ -273,7 +277,7 @@ impl Traffic {
         self.seconds = 0;
     }
 
-    /// The rate of all connections together.
+    /// Returns the traffic rate of all the node's connections together.
     pub(crate) fn rate(&self) -> TrafficSample {
         sum_traffic(self.links.values().map(|link| link.rate))
     }
@@ -295,7 +299,7 @@ impl Traffic {
         self.links.get(&connection)
     }
 
-    /// `node` already has its peers.
+    /// Fills in the traffic of a snapshot's node and of its peers, which must already be listed.
     pub(crate) fn fill(&self, node: &mut Node) {
         node.peer_bandwidth = self.peer_bandwidth;
         node.lacks_rates = self.last_report.is_none() || self.seconds == 0;
@@ -314,7 +318,7 @@ impl Traffic {
 }
 
 impl LinkTraffic {
-    /// A copy with the final counters of a connection that has ended.
+    /// Returns a copy of a connection's traffic, updated with its final counters.
     pub(crate) fn closed(&self, at: RunTime, counters: &PeerTraffic) -> Self {
         let mut link = self.clone();
         link.count(at, counters, &mut TrafficTotals::default());
@@ -351,7 +355,7 @@ impl LinkTraffic {
         increase(&mut totals.messages_in, new.messages_in);
     }
 
-    /// In both directions together.
+    /// Returns the connection's bytes per second, in both directions together.
     pub(crate) const fn bytes_per_second(&self) -> u64 {
         self.rate.bytes_in.saturating_add(self.rate.bytes_out)
     }

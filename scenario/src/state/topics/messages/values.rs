@@ -12,7 +12,8 @@ use serde::{Deserialize, Serialize};
 pub(crate) struct Values(NodeValues);
 
 impl Values {
-    /// Also shows each new value in the sequence diagram.
+    /// Updates a node's protocol values from an event, and shows each new value in the sequence
+    /// diagram.
     pub(crate) fn apply(
         &mut self,
         context: &Context<'_>,
@@ -47,7 +48,7 @@ impl Values {
         self.0.len() < PROTOCOL_VALUES || self.0.contains_key(name)
     }
 
-    /// Returns the last values.
+    /// Clears the protocol values of a node that has stopped, and returns them.
     pub(crate) fn stop(&mut self) -> NodeValues {
         std::mem::take(&mut self.0)
     }

@@ -7,22 +7,23 @@ use rumormill_node::proto::Event;
 use rumormill_node::util::RecentIds;
 use serde::{Deserialize, Serialize};
 
-/// What one node reports about its account, its main chain and its mempool.
+/// The balance and the payment counts that one node reports, for its main chain and its mempool.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct NodePayments {
-    /// `None` until the node has reported its start.
+    /// The balance of the node's account, or `None` until it has reported its start.
     balance: Option<u64>,
-    /// The payments on its main chain.
+    /// The number of payments on the node's main chain.
     confirmed: u64,
     mempool: u64,
     mempool_bytes: u64,
-    /// The payments that blocks have taken since the node reported its mempool.
+    /// The number of payments that blocks have taken since the node reported its mempool.
     left_mempool: u64,
     next_block: Option<u64>,
-    /// The size of its mempool, if payments have come or gone since the node reported it.
+    /// The estimated size of the node's mempool, if payments have come or gone since the node
+    /// reported it.
     #[serde(skip)]
     changed_mempool: Option<u64>,
-    /// The block up to which `confirmed` counts.
+    /// The tip up to which the confirmed payments are counted.
     #[serde(skip)]
     tip: Option<BlockId>,
 }
@@ -77,7 +78,7 @@ impl NodePayments {
         self.changed_mempool.unwrap_or(self.mempool.saturating_sub(self.left_mempool))
     }
 
-    /// The payments that it has, on its main chain or in its mempool.
+    /// Returns the number of payments that the node has, on its main chain or in its mempool.
     fn known(&self) -> u64 {
         self.confirmed.saturating_add(self.pending())
     }
@@ -105,14 +106,14 @@ impl NodePayments {
 #[derive(Clone, Default)]
 pub(crate) struct PaymentCount {
     submitted: u64,
-    /// The latest ones, because a payment that is submitted again counts once.
+    /// The ids of the latest submitted payments, so that one that is submitted again counts once.
     submitted_ids: RecentIds,
-    /// The payments that running nodes have, in blocks or not.
+    /// The number of payments that running nodes have, in blocks or not.
     known: u64,
 }
 
 impl PaymentCount {
-    /// Applies an event to the run, and to the node that it is from.
+    /// Updates the payment counts of the run, and of the node that the event is from.
     pub(crate) fn apply(&mut self, event: &Event, node: &mut NodePayments) {
         match event {
             Event::TransactionAccepted { id, from: None } if self.submitted_ids.insert(&id.0) => {
@@ -139,7 +140,7 @@ impl PaymentCount {
         }
     }
 
-    /// Payments may be gone, as when a node is down.
+    /// Restarts the count of known payments, because some may be gone, as when a node is down.
     pub(crate) const fn recount(&mut self) {
         self.known = 0;
     }
@@ -148,8 +149,8 @@ impl PaymentCount {
         self.submitted
     }
 
-    /// The payments that wait for a block: those that running nodes have, less those on the chain
-    /// that has the most.
+    /// Returns the number of payments that wait for a block: those that running nodes have, less
+    /// those on the chain that has the most.
     pub(crate) fn waiting<'a>(&self, running: impl Iterator<Item = &'a NodePayments>) -> u64 {
         let mut known = self.known;
         let mut confirmed = 0;

@@ -1,4 +1,4 @@
-//! Payments: how many there are, and the life of each recent one.
+//! Payments: how many there are, and the status history of each recent one.
 
 mod counts;
 mod recent;

@@ -1,4 +1,4 @@
-//! Combines the reports of all nodes into one life for each recent payment.
+//! Combines the reports of all nodes into one status history for each recent payment.
 
 use crate::limits::MAX_SAMPLE_PAYMENT;
 use crate::state::limits::{LATEST_PAYMENTS, PAYMENT_STEPS, PAYMENTS};
@@ -18,7 +18,7 @@ use std::cmp::Reverse;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// The number of all payments that were already old when they were first reported.
+/// The sequence number given to all payments that were already old when they were first reported.
 const EARLIER: u64 = 0;
 
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -26,16 +26,16 @@ pub(crate) struct RecentPayments {
     listed: SmallMap<TxId, Shared<Payment, model::Payment>>,
     last_number: u64,
     unlisted_reversals: Unlisted<TxId>,
-    /// The last selection that a miner has reported. Only clusters ask for it, and they have no
-    /// history.
+    /// The payments that a miner last selected for its next block. Only clusters ask for them, and
+    /// they have no history.
     #[serde(skip)]
     next_block: Option<Arc<[TxId]>>,
 }
 
-/// [`model::Payment`] describes the fields.
+/// The saved form of a recent payment. [`model::Payment`] describes the fields.
 #[derive(Clone, Serialize, Deserialize)]
 struct Payment {
-    /// Its place in the order of first reports, or [`EARLIER`].
+    /// The payment's sequence number, in the order of first reports, or [`EARLIER`].
     number: u64,
     id: TxId,
     transfer: Transfer,
@@ -57,7 +57,8 @@ struct Step {
 }
 
 impl RecentPayments {
-    /// `is_running` tells whether another node can still report.
+    /// Updates the recent payments from an event of `node`. `is_running` says whether another node
+    /// can still report.
     pub(crate) fn apply(
         &mut self,
         now: RunTime,
@@ -152,7 +153,7 @@ impl RecentPayments {
         payment.edit()
     }
 
-    /// Drops the least important payments if the list is full. `own` is the account of a single
+    /// Evicts the least important payments if the list is full. `own` is the account of a single
     /// node.
     pub(crate) fn shrink(&mut self, now: RunTime, own: Option<AccountId>) {
         // Many at once, because choosing them takes a pass over all.
@@ -171,7 +172,7 @@ impl RecentPayments {
         self.unlisted_reversals.expire(now);
         let mut spared = if own.is_some() { LATEST_PAYMENTS } else { 0 };
         for payment in &ranked[..PAYMENTS] {
-            // Relayed messages still shows it.
+            // The feed of relayed messages still shows it.
             if spared > 0 && self.last_number.saturating_sub(payment.number) < LATEST_PAYMENTS {
                 spared -= 1;
                 continue;
@@ -201,8 +202,8 @@ impl RecentPayments {
         self.unlisted_reversals.count(now)
     }
 
-    /// The [income](is_income) that is in a block, with the time at which it was seen to get there,
-    /// oldest first.
+    /// Returns the confirmed payments that count as [income](is_income), each with the time at
+    /// which it was seen to enter a block, oldest first.
     pub(crate) fn income(&self) -> Vec<(RunTime, Transfer)> {
         let mut income = Vec::new();
         for payment in
@@ -220,7 +221,7 @@ impl RecentPayments {
         income
     }
 
-    /// Newest first.
+    /// Returns the recent payments for a snapshot, newest first.
     pub(crate) fn output(&self) -> Vec<Arc<model::Payment>> {
         let mut payments: Vec<_> = self.listed.values().collect();
         payments.shared_sort_by_key(|payment| Reverse(payment.order()));
@@ -228,20 +229,21 @@ impl RecentPayments {
     }
 }
 
-/// Whether a payment brings a node more than an automatic one would.
+/// Returns whether a payment is to the node, and is larger than an automatic one can be.
 pub(crate) const fn is_income(is_received: bool, transfer: &Transfer) -> bool {
     is_received && transfer.amount > MAX_SAMPLE_PAYMENT
 }
 
 impl Payment {
-    /// Sorts the oldest first. Only the chain tells the order of earlier payments.
+    /// Returns the key that sorts payments oldest first. Only the chain gives the order of payments
+    /// from before the node's start.
     const fn order(&self) -> (u64, u64, u64) {
         let height =
             if let PaymentStatus::Confirmed { height, .. } = self.status { height } else { 0 };
         (self.number, height, self.transfer.nonce)
     }
 
-    /// `age` is how long ago it got the status.
+    /// Records a change of the payment's status, which happened `age` before `now`.
     fn set_status(&mut self, status: PaymentStatus, now: RunTime, age: Duration) {
         if self.steps.last().is_some_and(|last| last.status == status) {
             return;

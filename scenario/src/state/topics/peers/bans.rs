@@ -12,7 +12,7 @@ use std::net::IpAddr;
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Bans {
-    /// Those that last the longest, oldest first.
+    /// The active bans, oldest first. If there are too many, the ones that last the longest.
     listed: Vec<Ban>,
     unlisted: Unlisted<Target>,
 }

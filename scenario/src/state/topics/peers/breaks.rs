@@ -11,7 +11,7 @@ use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{DisconnectReason, Event};
 use serde::{Deserialize, Serialize};
 
-/// Oldest first.
+/// A node's recently broken connections, oldest first.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Breaks(Vec<Break>);
 
@@ -22,7 +22,8 @@ struct Break {
 }
 
 impl Breaks {
-    /// `connections` are those from before the event.
+    /// Records a broken connection, if the event reports one. `connections` must be as they were
+    /// before the event.
     pub(crate) fn apply(
         &mut self,
         context: &Context<'_>,
@@ -56,9 +57,8 @@ impl Breaks {
     }
 }
 
-/// Whether the link is to blame for the end of a connection. That doesn't depend on `ended_by`: a
-/// node that closes after a timeout, or without a goodbye that arrives, only reacts to a link that
-/// has failed.
+/// Returns whether a connection ended because its link failed. That doesn't depend on `ended_by`: a
+/// node that closes after a timeout, or whose goodbye doesn't arrive, only reacts to the failure.
 const fn is_break(reason: &DisconnectReason) -> bool {
     use DisconnectReason::{
         Aborted, ClosedByPeer, ConnectionReset, Encryption, FrameTimeout, Network, PingTimeout,

@@ -21,8 +21,8 @@ use std::time::Duration;
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Connections {
-    /// By connection rather than by peer, so that a late event of an old connection can't affect a
-    /// newer one.
+    /// The open connections. They are keyed by connection rather than by peer, so that a late event
+    /// of an old connection can't affect a newer one.
     open: SmallMap<ConnectionId, Connection>,
     /// The reputations of disconnected peers, oldest first. The node remembers them too.
     remembered: Vec<(NodeId, Reputation)>,
@@ -46,7 +46,8 @@ pub(crate) struct Connection {
     reputation: Reputation,
 }
 
-/// What the node has learned since the connection was made. [`Peer`] describes the fields.
+/// What a node has learned about a peer since their connection was made. [`Peer`] describes the
+/// fields.
 ///
 /// Make a new field an `Option`, so that the histories of earlier releases stay readable.
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -57,15 +58,16 @@ struct PeerFacts {
     version: u32,
     balance: Option<u64>,
     height: u64,
-    /// `None` if the node is too old to emit [`Event::PeerTip`]. The height is then inferred from
-    /// other events.
+    /// Whether the peer's height may be too low. `None` if the node is too old to emit
+    /// [`Event::PeerTip`], in which case the height is inferred from other events.
     is_height_lower_bound: Option<bool>,
-    /// For such a node, the height of the highest block that the peer has mined. It isn't counted
-    /// if another peer sent it first.
+    /// The height of the highest block that the peer has mined, for inferring its height. The
+    /// height that the node reports omits such a block if another peer sent it first.
     mined: u64,
     /// A height that the peer has reported and the node hasn't reached, and since when.
     lead: Option<(u64, RunTime)>,
-    /// Not saved, because it matters for only a few seconds.
+    /// When the peer's height last jumped, which shows a download. It isn't saved, because it
+    /// matters for only a few seconds.
     #[serde(skip)]
     downloaded_at: Option<RunTime>,
     silent_since: Option<RunTime>,
@@ -117,7 +119,7 @@ impl PeerFacts {
         self.is_height_lower_bound.is_none()
     }
 
-    /// Why the node refuses the peer's chain, if that has more work than its own.
+    /// Returns why the node refuses the peer's chain, if that chain has more work than its own.
     fn better_chain(&self) -> Option<Obstacle> {
         self.obstacle.filter(|obstacle| {
             !matches!(obstacle, Obstacle::FinalBlock { has_more_work: false, .. })
@@ -280,7 +282,8 @@ impl Connections {
         self.open.get_mut(&connection).map(|open| &mut open.facts)
     }
 
-    /// A block or a payment can turn out to be invalid after its sender has left.
+    /// Applies a change to a peer's reputation, even if it has disconnected: a block or a payment
+    /// can turn out to be invalid after its sender has left.
     fn change_reputation(&mut self, connection: ConnectionId, peer: NodeId, change: Change) {
         let open = self.open.get_mut(&connection).map(|open| &mut open.reputation);
         let remembered = self
@@ -303,7 +306,8 @@ impl Connections {
         }
     }
 
-    /// Nothing is wrong with the peers that aren't listed.
+    /// Updates the silence, clock offset and refused chain of every peer. Nothing is wrong with the
+    /// peers that aren't listed.
     fn set_conditions(&mut self, at: RunTime, conditions: &[PeerCondition]) {
         for (connection, Connection { facts, .. }) in &mut self.open {
             let condition = conditions.iter().find(|condition| condition.connection == *connection);
@@ -325,7 +329,8 @@ impl Connections {
         self.open.values().any(|open| open.is_ready() && open.address() == address)
     }
 
-    /// `height` is that of the node's own tip.
+    /// Updates since when each peer has claimed to be ahead. `height` is that of the node's own
+    /// tip.
     pub(crate) fn tick(&mut self, now: RunTime, height: u64) {
         for Connection { facts, .. } in self.open.values_mut() {
             facts.lead.take_if(|(reported, _)| facts.height.min(*reported) <= height);
@@ -335,8 +340,8 @@ impl Connections {
         }
     }
 
-    /// Why the node cannot follow its peers: one has proved a better chain that it refuses, and
-    /// more than half are on that side.
+    /// Returns why the node can't follow its peers, if one has proved a better chain that it
+    /// refuses, and more than half are on that side.
     pub(crate) fn obstacle(&self) -> Option<Obstacle> {
         let obstacle = self.open.values().find_map(|open| open.facts.better_chain())?;
         let is_clock = matches!(obstacle, Obstacle::Clock { .. });
@@ -351,7 +356,8 @@ impl Connections {
         (2 * opposed > peers().count()).then_some(obstacle)
     }
 
-    /// A known peer keeps its reputation on a new connection.
+    /// Returns the reputation with which a peer starts a new connection. A known peer keeps its
+    /// earlier one.
     fn recall_reputation(&mut self, peer: NodeId) -> Reputation {
         match self.remembered.iter().position(|(id, _)| *id == peer) {
             Some(position) => self.remembered.remove(position).1,

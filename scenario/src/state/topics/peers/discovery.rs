@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 pub(crate) struct Discovery {
     known_addresses: u32,
     tried_addresses: u32,
-    /// Counters by name.
+    /// The node's peer discovery counters, by name.
     connectivity: Vec<(String, u64)>,
     reachability: Reachability,
     dials: Dials,
@@ -29,7 +29,8 @@ struct AddressBook {
 }
 
 impl Discovery {
-    /// `connections` are those from before the event.
+    /// Updates the state of peer discovery from an event. `connections` must be as they were before
+    /// the event.
     pub(crate) fn apply(
         &mut self,
         context: &Context<'_>,

@@ -4,7 +4,8 @@ use crate::state::topics::bounded::increase;
 use rumormill_node::proto::DropReason;
 use serde::{Deserialize, Serialize};
 
-/// A count for each reason, in the order in which the reasons first occurred.
+/// The number of received items that were dropped for each reason, in the order in which the
+/// reasons first occurred.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Drops(Vec<(DropReason, u64)>);
 

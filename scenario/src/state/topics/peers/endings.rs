@@ -51,7 +51,7 @@ pub(crate) const fn is_other_chain(reason: &DisconnectReason) -> bool {
     )
 }
 
-/// Why a connection ended, with few words for the most common reason.
+/// Describes why a connection ended, with a shorter text for the most common reason, a shutdown.
 pub(crate) fn why_left(reason: &DisconnectReason) -> String {
     if *reason == DisconnectReason::Goodbye(GoodbyeReason::ShuttingDown) {
         Reason::SHUT_DOWN.to_owned()

@@ -11,16 +11,17 @@ use std::time::Duration;
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(super) struct Reputation {
-    /// The latest ones, newest first.
+    /// The latest changes of the reputation, newest first.
     changes: Vec<Change>,
     /// Recent penalties that `changes` has no room for, oldest first.
     unlisted: Vec<Penalties>,
-    /// The value in the node's last reading, unless it has changed since.
+    /// The time and value of the reputation in the node's last periodic report, unless it has
+    /// changed since.
     reading: Option<(RunTime, i32)>,
     sums: Option<Sums>,
 }
 
-/// The numbers are in hundredths.
+/// A change of a peer's reputation, with its reason. The numbers are in hundredths of a point.
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Change {
     pub at: RunTime,
@@ -35,7 +36,7 @@ struct Penalties {
     at: RunTime,
     reason: String,
     count: u64,
-    /// In hundredths.
+    /// The reputation that the penalties have cost together, in hundredths of a point.
     loss: u64,
 }
 
@@ -63,7 +64,7 @@ impl Reputation {
         self.reading = Some((at, value));
     }
 
-    /// The last value that the node has reported, and when.
+    /// Returns the last reputation value that the node has reported, and when it did.
     fn last_known(&self) -> Option<(RunTime, i32)> {
         self.reading.or(self.last_change().map(|last| (last.at, last.value)))
     }

@@ -11,9 +11,10 @@ use rumormill_node::shared_sort::SharedSort;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// No reputation is further from zero.
+/// The maximum magnitude of a reputation, in hundredths of a point.
 const CAP: i64 = 10_000;
-/// The node rounds each time that it applies the decay.
+/// The tolerance for rounding errors in a reputation, in hundredths of a point. The node rounds
+/// each time that it applies the decay.
 const ROUNDING: i64 = 2;
 
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -31,7 +32,8 @@ struct ReasonSum {
 }
 
 impl Sums {
-    /// The reputation was `before`, and changes when the time `passed` has gone by.
+    /// Adds a penalty or a reward to the sums, with the decay in the time that has `passed` since
+    /// the reputation was `before`.
     pub(super) fn add_change(&mut self, before: i32, passed: Duration, change: &Change) {
         let delta = i64::from(change.delta);
         let value = i64::from(change.value);
@@ -51,7 +53,8 @@ impl Sums {
         }
     }
 
-    /// The reputation went from `before` to `after` without a reported change.
+    /// Accounts for the decay of a reputation that went from `before` to `after` without a reported
+    /// change.
     pub(super) fn add_decay(&mut self, before: i32, passed: Duration, after: i32) {
         // The decay is linear within each half-life, so it is up to twice as fast as if it had
         // begun with `before`.
@@ -66,7 +69,8 @@ impl Sums {
         self.decayed = self.decayed.saturating_add(decay);
     }
 
-    /// The terms of a reputation that was `reported` last, and has decayed to `current` since.
+    /// Breaks a reputation down into the terms that add up to it. It was last `reported`, and has
+    /// decayed to `current` since.
     pub(super) fn terms(&self, reported: i32, current: i32) -> Vec<ReputationTerm> {
         let mut terms: Vec<ReputationTerm> = self.reasons.iter().map(ReasonSum::term).collect();
         terms.shared_sort_by(|a, b| a.points.total_cmp(&b.points));

@@ -13,20 +13,22 @@ use std::time::Duration;
 
 #[derive(Clone, Serialize, Deserialize)]
 pub(super) struct CatchUp {
-    /// The blocks that peers have sent.
+    /// The number of blocks that peers have sent in the catch-up.
     received: u64,
-    /// The blocks that the node has mined meanwhile, which bring it no closer to its peers' chain.
+    /// The number of blocks that the node has mined during the catch-up, which bring it no closer
+    /// to its peers' chain.
     mined: u64,
-    /// How long it ran before its last interruption.
+    /// How long the catch-up ran before its last interruption.
     earlier: Duration,
-    /// When it began or went on, or when anything last arrived for it.
+    /// When the catch-up began or resumed, or when anything last arrived for it.
     last_progress: RunTime,
-    /// The histories of earlier releases have none.
+    /// The peers that have taken part in the catch-up. The histories of earlier releases lack this
+    /// field.
     #[serde(default)]
     sources: Sources,
 }
 
-/// Who was asked for what, and who has sent it.
+/// The peers that were asked for headers and blocks in a catch-up, and those that sent them.
 #[derive(Clone, Default, Serialize, Deserialize)]
 struct Sources {
     headers_from: Vec<String>,
@@ -71,8 +73,8 @@ impl CatchUp {
         self.advance(at);
     }
 
-    /// The height above which blocks have arrived. It's below the `start` of a node whose own
-    /// branch has lost.
+    /// Returns the height above which blocks have been downloaded. It is below `start` if the
+    /// node's own branch has lost.
     pub(super) fn base(&self, start: u64) -> u64 {
         self.sources.lowest.map_or(start, |lowest| start.min(lowest.saturating_sub(1)))
     }

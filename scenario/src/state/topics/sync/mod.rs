@@ -24,7 +24,7 @@ use rumormill_node::small_map::SmallMap;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// [`model::Sync`] describes most of the fields.
+/// The state of one node's chain synchronization. [`model::Sync`] describes most of the fields.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct SyncState {
     phase: SyncPhase,
@@ -38,25 +38,26 @@ pub(crate) struct SyncState {
     state: Option<u8>,
     history: u64,
     start: u64,
-    /// The synchronization that began at `start`, unless it is finished.
+    /// The catch-up that began at the height `start`, unless it has finished.
     catch_up: Option<CatchUp>,
-    /// The height of the best header when the last peer left, if the node lacked its block.
+    /// The height of the best header when the node lost its last peer, if it lacked that block.
     missed: Option<u64>,
     ranges: Vec<BlockRange>,
     progress: Progress,
     downloads: SmallMap<ConnectionId, Download>,
     /// Since when the node has been at least [`LAG_BLOCKS`] behind.
     behind_since: Option<RunTime>,
-    /// The histories of earlier releases have none.
+    /// The last long catch-up and the recent lag. The histories of earlier releases lack this
+    /// field.
     #[serde(default)]
     past: Past,
 }
 
-/// The blocks from one connection.
+/// The state of the block download from one connection.
 #[derive(Clone, Default, Serialize, Deserialize)]
 struct Download {
     requested: u32,
-    /// How many may be requested at a time.
+    /// The download window: how many blocks may be requested at a time.
     window: u32,
     received: u64,
     progress: Option<Progress>,
@@ -198,8 +199,8 @@ impl SyncState {
         }
     }
 
-    /// The node is about to be in sync. A few blocks are part of following the chain, and don't
-    /// replace the last catch-up.
+    /// Records the catch-up that is about to end as the last finished one. A download of only a few
+    /// blocks is part of following the chain, and isn't recorded.
     fn finish(&mut self, at: RunTime, height: u64) {
         if let Some((blocks, took)) =
             self.download(at).filter(|(blocks, _)| *blocks > HISTORY_BLOCKS)
@@ -216,8 +217,8 @@ impl SyncState {
         }
     }
 
-    /// The node reports its best header. If that is far above the last one, it is from the peer
-    /// that was asked.
+    /// Notes which peer sent the headers and when the last ones arrived, as the node reports its
+    /// best header. If that is far above the previous one, it is from the peer that was asked.
     fn follow_headers(&mut self, at: RunTime, headers: u64, target: u64) {
         let Some((_, time)) = self.download(at) else { return };
         let Some(catch_up) = &mut self.catch_up else { return };
@@ -257,7 +258,8 @@ impl SyncState {
         }
     }
 
-    /// `behind` is the number of blocks that the node lacks of its own branch.
+    /// Updates since when the node has been lagging. `behind` is the number of blocks that it lacks
+    /// of its own branch.
     pub(crate) fn tick(&mut self, now: RunTime, behind: u64) {
         if behind < LAG_BLOCKS {
             self.behind_since = None;
@@ -266,12 +268,13 @@ impl SyncState {
         }
     }
 
-    /// The node's tip is at `height`, and should be at `goal`.
+    /// Adds a sample to the history of the node's lag. Its tip is at `height`, and should be at
+    /// `goal`.
     pub(crate) fn sample_lag(&mut self, now: RunTime, height: u64, goal: u64) {
         self.past.sample_lag(now, goal.max(self.target).saturating_sub(height));
     }
 
-    /// `node` is complete.
+    /// Returns the details of a node's sync for the dashboard. `node` must be completely filled in.
     pub(crate) fn details(&self, node: &Node) -> SyncDetails {
         let mut details =
             self.catch_up.as_ref().map(|catch_up| catch_up.details(node)).unwrap_or_default();
@@ -304,15 +307,15 @@ impl SyncState {
         self.target
     }
 
-    /// The blocks that peers have sent in the current synchronization, and how long it has run;
-    /// `None` without one.
+    /// Returns the number of blocks that peers have sent in the current catch-up, and how long it
+    /// has run. Returns `None` if there is no catch-up.
     pub(crate) fn download(&self, now: RunTime) -> Option<(u64, Duration)> {
         let catch_up = self.catch_up.as_ref()?;
         let current = if is_step(self.phase) { now.since(self.since) } else { Duration::ZERO };
         Some((catch_up.received(), catch_up.earlier().saturating_add(current)))
     }
 
-    /// Measures the speed of the download anew.
+    /// Discards the measured download speed, so that it is measured afresh.
     pub(crate) fn forget_speed(&mut self) {
         self.progress.forget_rate();
         for download in self.downloads.values_mut() {
@@ -329,8 +332,8 @@ impl SyncState {
         (is_proven && now.since(since) >= STALLED).then_some(since)
     }
 
-    /// Blocks per second. The tip stands still while another branch is downloaded, so the arriving
-    /// blocks count then.
+    /// Returns the speed of the sync in blocks per second. The tip stands still while another
+    /// branch is downloaded, so the arriving blocks count then.
     fn speed(&self, now: RunTime) -> Option<f64> {
         if self.validated > 0 {
             return self.progress.rate(now);
@@ -340,8 +343,8 @@ impl SyncState {
         rates.reduce(|sum, rate| sum + rate)
     }
 
-    /// `node` already has its state, its height, its failures and its peers. A node whose height is
-    /// unknown has no `lag`.
+    /// Fills in the sync state of a snapshot's node, which must already have its state, height,
+    /// failures and peers. `lag` is `None` if its height is unknown.
     pub(crate) fn fill(
         &self,
         node: &mut Node,

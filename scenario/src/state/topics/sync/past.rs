@@ -10,12 +10,12 @@ use std::time::Duration;
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(super) struct Past {
     pub last: Option<Finished>,
-    /// Each change of the lag. The first one may be older than [`LAG_HISTORY`], because it lasts
-    /// until the second.
+    /// Each change of the node's lag in blocks, with its time. The first one may be older than
+    /// [`LAG_HISTORY`], because it lasts until the second.
     lag: Vec<(RunTime, u64)>,
 }
 
-/// [`FinishedCatchUp`] describes the fields.
+/// The saved form of a finished catch-up. [`FinishedCatchUp`] describes the fields.
 #[derive(Clone, Serialize, Deserialize)]
 pub(super) struct Finished {
     pub heights: (u64, u64),
@@ -26,7 +26,7 @@ pub(super) struct Finished {
 }
 
 impl Past {
-    /// Notes the lag, if it has changed and the last change is a second old.
+    /// Records the node's lag, if it has changed and the last change is at least a second old.
     pub(super) fn sample_lag(&mut self, now: RunTime, missing: u64) {
         let lag = if missing < LAG_BLOCKS { 0 } else { missing };
         if self

@@ -1,13 +1,12 @@
 //! Finds the branches that the nodes are on, and numbers them.
 //!
 //! A *head* is a tip from which no other tip descends. A node that is merely behind has no head of
-//! its own.
+//! its own. A block's place depends on how many heads descend from it:
 //!
-//! | Heads that descend from a block | Its place |
-//! |---|---|
-//! | All | Shared |
-//! | Some | On their branch. If they are several, on the one with the smallest number |
-//! | None | Stale, unless it is above the highest tip or below all known chains, where it may still be shared |
+//! - All: it is shared.
+//! - Some: it is on their branch. If they are several, on the one with the smallest number.
+//! - None: it is stale, unless it is above the highest tip or below all known chains, where it may
+//!   still be shared.
 //!
 //! The dashboard names and colors a branch by its number, so numbers are stable:
 //!
@@ -23,28 +22,29 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::iter::successors;
 
-/// The highest tip that descends from a node's own.
+/// The end of the branch that a node follows: the highest tip that descends from the node's own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct BranchEnd {
     pub height: u64,
-    /// Other nodes follow that branch too.
+    /// Whether other nodes follow the same branch.
     pub is_shared: bool,
 }
 
 struct Heads {
-    /// The highest first.
+    /// The positions of the heads, the tips from which no other tip descends, highest first.
     positions: Vec<usize>,
-    /// For each block, how many of them descend from it or are that block.
+    /// For each block, the number of chain heads that descend from it or are that block.
     above: Vec<usize>,
-    /// Below this height their chains are unknown, since a parent is missing.
+    /// The height below which the ancestors of the chain heads are unknown, because a parent is
+    /// missing.
     known_from: u64,
 }
 
-/// A head with those of its ancestors that some other head lacks.
+/// One branch of a fork: a chain head, with those of its ancestors that some other head lacks.
 struct HeadBranch {
     head: usize,
     positions: Vec<usize>,
-    /// The position of its highest block that had a number at the last tick.
+    /// The position of the branch's highest block that had a branch number at the last tick.
     numbered: Option<usize>,
 }
 
@@ -54,7 +54,8 @@ fn chain(tip: usize, parents: &[Option<usize>]) -> impl Iterator<Item = usize> {
 }
 
 impl BlockTree {
-    /// The place of each block. `parents` has the position of each block's parent.
+    /// Returns whether each block is shared, on a branch or stale. `parents` has the position of
+    /// each block's parent.
     pub(super) fn places(&self, parents: &[Option<usize>]) -> Vec<BlockPlace> {
         let heads = self.heads(parents);
         let known = heads.known_from..=self.top;
@@ -98,7 +99,8 @@ impl BlockTree {
         heads
     }
 
-    /// Whether a tip is known to be an ancestor of none of the higher heads.
+    /// Returns whether a tip heads a branch of its own: it is known to be an ancestor of none of
+    /// the higher heads.
     fn is_further_head(&self, tip: usize, higher: &Heads) -> bool {
         if higher.positions.is_empty() {
             return true;
@@ -110,8 +112,8 @@ impl BlockTree {
         higher.above[tip] == 0 && (is_beside_their_chains || was_left_behind_on_a_branch)
     }
 
-    /// The branch of each head, in the order in which they claim their numbers. There are none
-    /// without a fork.
+    /// Returns the branch of each chain head, in the order in which they claim their numbers. There
+    /// are none without a fork.
     fn branches(&self, heads: &Heads, parents: &[Option<usize>]) -> Vec<HeadBranch> {
         let count = heads.positions.len();
         if count < 2 {
@@ -131,7 +133,7 @@ impl BlockTree {
         branches
     }
 
-    /// The number of each of these branches.
+    /// Assigns a number to each branch, keeping the one from the last tick where possible.
     fn numbers(&self, branches: &[HeadBranch]) -> Vec<u8> {
         let mut taken = SmallSet::<u8>::default();
         let mut kept = Vec::with_capacity(branches.len());
@@ -146,8 +148,8 @@ impl BlockTree {
         kept.into_iter().map(|number| number.or_else(|| free.next()).unwrap_or(u8::MAX)).collect()
     }
 
-    /// Where the branch of each running node ends. Nodes whose tip is secret or not here are
-    /// omitted.
+    /// Returns where the branch of each running node ends. Nodes whose tip is secret or not in the
+    /// tree are omitted.
     pub(crate) fn branch_ends(&self) -> BTreeMap<u32, BranchEnd> {
         let tips: Vec<(u32, usize)> =
             self.tip_positions().filter(|(_, tip)| !self.blocks[*tip].is_secret).collect();
@@ -169,7 +171,8 @@ impl BlockTree {
         ends
     }
 
-    /// For each block, the highest of some tips that descends from it, or else its own position.
+    /// Returns, for each block, the position of the highest of `tips` that descends from it, or
+    /// else its own position.
     fn highest_descendants(&self, tips: SmallSet<usize>) -> Vec<usize> {
         let parents = self.parents();
         let mut highest: Vec<usize> = (0..self.blocks.len()).collect();

@@ -39,9 +39,9 @@ pub(crate) struct BlockTree {
     blocks: Vec<TreeBlock>,
     /// Height and id of the tip of each running node.
     tips: BTreeMap<u32, (u64, BlockId)>,
-    /// The highest tip so far.
+    /// The height of the highest tip so far.
     top: u64,
-    /// Blocks or tips have changed since the last tick.
+    /// Whether blocks or tips have changed since the last tick.
     has_changed: bool,
 }
 
@@ -120,7 +120,7 @@ impl BlockTree {
         }
     }
 
-    /// An honest node has a block, so neither it nor its ancestors are secret.
+    /// Marks a block and its ancestors as no longer secret, because an honest node has it.
     fn reveal(&mut self, position: usize) {
         let mut next = Some(position);
         while let Some(position) = next
@@ -144,7 +144,7 @@ impl BlockTree {
         }
     }
 
-    /// A node no longer runs.
+    /// Forgets the tip of a node that has stopped.
     pub(crate) fn remove_tip(&mut self, node: u32) {
         self.has_changed |= self.tips.remove(&node).is_some();
     }
@@ -155,8 +155,8 @@ impl BlockTree {
         }
     }
 
-    /// Stores the branches, so that they keep their numbers whenever snapshots are taken. Returns
-    /// whether anything has changed.
+    /// Stores each block's branch number, so that the numbers don't depend on when snapshots are
+    /// taken. Returns whether the tree has changed since the last tick.
     pub(crate) fn tick(&mut self) -> bool {
         let has_changed = std::mem::take(&mut self.has_changed);
         if has_changed {
@@ -169,7 +169,8 @@ impl BlockTree {
         has_changed
     }
 
-    /// The blocks for a history. The highest ones keep their transfers, as long as there is `room`.
+    /// Returns a copy of the blocks for a watcher's history. The highest keep their transfers, as
+    /// long as the budget `room` lasts.
     pub(crate) fn save(&self, room: &mut usize) -> Vec<TreeBlock> {
         let mut blocks = self.blocks.clone();
         for block in blocks.iter_mut().rev() {
@@ -186,14 +187,15 @@ impl BlockTree {
         self.blocks.shared_sort_by_key(|known| (known.height(), known.block.at));
     }
 
-    /// A block and its known ancestors, highest first.
+    /// Iterates over a block and its known ancestors, highest first.
     pub(super) fn ancestry(&self, tip: &BlockId) -> impl Iterator<Item = &TreeBlock> {
         let position = self.blocks.iter().rposition(|known| known.block.id == *tip);
         successors(position, |position| self.parent(*position))
             .map(|position| &self.blocks[position])
     }
 
-    /// Whether a number belongs to another branch than the one that begins with `first`.
+    /// Returns whether a branch number now belongs to a different branch than the one that begins
+    /// with `first`.
     pub(super) fn has_reused(&self, number: u8, first: BlockId) -> bool {
         let mut holders =
             self.blocks.iter().filter(|known| known.branch == Some(number)).peekable();
@@ -204,7 +206,8 @@ impl BlockTree {
             })
     }
 
-    /// The blocks up to the highest tip. Higher ones are waiting for validation.
+    /// Returns the blocks for a snapshot, up to the highest tip. Higher ones are still waiting for
+    /// validation.
     pub(crate) fn output(&self) -> Vec<ChainBlock> {
         let parents = self.parents();
         let places = self.places(&parents);
@@ -225,7 +228,7 @@ impl BlockTree {
         lines
     }
 
-    /// Adds the blocks that break a rule, and their descendants.
+    /// Adds each invalid block and its descendants to `flaws`, with the reason why it is invalid.
     pub(crate) fn list_flaws(&self, flaws: &mut SmallMap<BlockId, String>) {
         for known in &self.blocks {
             if let Some(flaw) = &known.flaw {

@@ -1,10 +1,10 @@
-//! Which blocks the tree keeps.
+//! Prunes the block tree.
 //!
-//! | When | What is dropped |
-//! |---|---|
-//! | The highest tip rises | Blocks that are [`TREE_HEIGHTS`] or more below it |
-//! | There are more than [`TREE_BLOCKS`] | Stale blocks, and then the lowest ones, down to half of that limit |
-//! | In `watch`, a node starts or stops, and no running one follows the highest chain | Every chain that none follows |
+//! - When the highest tip rises, the blocks that are [`TREE_HEIGHTS`] or more below it are dropped.
+//! - When there are more than [`TREE_BLOCKS`], stale blocks are dropped, and then the lowest ones,
+//!   down to half of that limit.
+//! - In `watch`, when a node starts or stops and no running one follows the highest chain, every
+//!   chain that none follows is dropped.
 //!
 //! A fork can be older than the lowest block, so dropping the lowest ones has two exceptions:
 //!
@@ -49,8 +49,8 @@ impl BlockTree {
         self.blocks.splice(..count, kept);
     }
 
-    /// While the nodes of one side are down, no block is on a branch. The fork is back when they
-    /// are, so a rival counts too.
+    /// Returns whether a block is part of a fork: it is on a branch, or has a rival at its height.
+    /// Rivals count because no block is on a branch while the nodes of one side are down.
     fn is_in_fork(&self, position: usize) -> bool {
         self.blocks[position].branch.is_some() || self.has_rival(position)
     }
@@ -70,7 +70,8 @@ impl BlockTree {
         neighbors.map(TreeBlock::height).any(|height| height == self.blocks[position].height())
     }
 
-    /// Leaves the totals of a block and its dropped ancestors with its children.
+    /// Hands the totals of a block and its pruned ancestors to its children, before the block is
+    /// pruned.
     fn pass_totals_on(&mut self, position: usize) {
         let [parent, higher @ ..] = &mut self.blocks[position..] else { return };
         let mut last = parent.dropped.pop().unwrap_or_else(|| Stretch::before(&parent.block));

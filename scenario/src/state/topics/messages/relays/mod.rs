@@ -1,5 +1,5 @@
-//! The feed of relayed messages: a trace of each block, transaction and published message, and
-//! notes about other events in between.
+//! Traces gossip: the feed has the path of each block, transaction and published message, and notes
+//! about other events in between.
 
 mod trace;
 
@@ -23,8 +23,8 @@ use trace::{Arrival, Item, Source, Trace};
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Relays {
-    /// Oldest first. Each list has its own limit, so that frequent entries don't displace rare
-    /// ones; see [`list_of`].
+    /// The entries of the feed, oldest first, in a list for each group of kinds. Each list has its
+    /// own limit, so that frequent entries don't evict rare ones; see [`list_of`].
     lists: [Vec<Entry>; 4],
     #[serde(skip)]
     seen: RecentIds,
@@ -42,7 +42,7 @@ impl Entry {
     }
 }
 
-/// An entry that is not traced, such as a ban.
+/// An entry in the feed of relayed messages that has no path to trace, such as a ban.
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Note {
     pub at: RunTime,
@@ -52,7 +52,8 @@ pub(crate) struct Note {
     pub text: String,
 }
 
-/// The position in [`Relays::lists`] and [`RELAYS`].
+/// Returns which of the [`Relays::lists`] holds a kind of entry, which is also the position of its
+/// limit in [`RELAYS`].
 const fn list_of(kind: RelayKind) -> usize {
     match kind {
         RelayKind::Block | RelayKind::Ban | RelayKind::Reorg | RelayKind::Attack => 0,
@@ -63,7 +64,8 @@ const fn list_of(kind: RelayKind) -> usize {
 }
 
 impl Relays {
-    /// `running` is the number of running nodes.
+    /// Updates the traces of relayed messages from an event. `running` is the number of running
+    /// nodes.
     pub(crate) fn apply(
         &mut self,
         context: &Context<'_>,
@@ -133,8 +135,8 @@ impl Relays {
         }
     }
 
-    /// A node publishes the last blocks that it has mined. The time for which it kept them secret
-    /// says nothing about the network.
+    /// Restarts the timing of the last `length` blocks that a node has mined, when it publishes
+    /// them. The time for which it kept them secret says nothing about the network.
     fn publish_branch(&mut self, context: &Context<'_>, length: u64) {
         let entries = self.lists[list_of(RelayKind::Block)].iter_mut().rev();
         let own = entries.filter_map(|entry| match entry {
@@ -167,8 +169,8 @@ impl Relays {
         push_bounded(entries, Entry::Trace(Box::new(Trace::new(item, arrival))), RELAYS[list]);
     }
 
-    /// A lost peer no longer counts as a receiver of the rumors that a node has written since it
-    /// last heard from that peer.
+    /// Removes a lost peer from the receivers of the chat messages that `author` has written since
+    /// it last heard from that peer.
     fn take_back_rumors(&mut self, author: NodeId, peer: NodeId, heard_at: RunTime) {
         for entry in &mut self.lists[list_of(RelayKind::Message)] {
             if let Entry::Trace(trace) = entry
@@ -179,7 +181,8 @@ impl Relays {
         }
     }
 
-    /// Drops the rumor that exceeds the limit for some senders.
+    /// Evicts the oldest chat message of the senders that match `is_sender`, if they have more than
+    /// `limit`.
     fn limit_rumors(&mut self, limit: usize, is_sender: &dyn Fn(NodeId) -> bool) {
         let entries = &mut self.lists[list_of(RelayKind::Message)];
         let mut theirs = entries
@@ -191,7 +194,7 @@ impl Relays {
         }
     }
 
-    /// Adds the name of each rumor's sender, by the key of its relay.
+    /// Adds the name of each chat message's sender to `senders`, by the key of its relay.
     pub(crate) fn list_rumor_senders(&self, names: &Names, senders: &mut SmallMap<u64, String>) {
         for entry in &self.lists[list_of(RelayKind::Message)] {
             if let Entry::Trace(trace) = entry
@@ -207,8 +210,8 @@ impl Relays {
         push_bounded(&mut self.lists[list], Entry::Note(Shared::new(note)), RELAYS[list]);
     }
 
-    /// All entries, list by list. `with_miners`: the path of a block begins with its miner, even if
-    /// that is not observed.
+    /// Returns all entries of the feed for a snapshot, list by list. If `with_miners` is set, the
+    /// path of a block begins with its miner, even if that isn't observed.
     pub(crate) fn output(&mut self, names: &Names, with_miners: bool) -> Vec<Arc<Relay>> {
         let rows = self.lists.iter_mut().flatten().map(|entry| match entry {
             Entry::Trace(trace) => trace.output(names, with_miners),

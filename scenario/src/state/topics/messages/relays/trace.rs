@@ -41,16 +41,17 @@ impl Item<'_> {
     }
 }
 
-/// Where a node got an item from.
+/// Where a node got a block, transaction or message from.
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Source {
-    /// The node created it, or the connection is no longer known.
+    /// The node created the item itself, or the connection on which it arrived is no longer known.
     Local,
-    /// The node sent it to another one. Its own event is lost, or arrives later, as in a class.
+    /// The node is only known to have the item because it sent it to another one. Its own event is
+    /// lost, or arrives later, as in a class.
     Unreported,
-    /// Index of an observed node.
+    /// The item came from the observed node with the given index.
     Node(u32),
-    /// A peer that is not observed.
+    /// The item came from a peer that is not observed.
     ExternalPeer(NodeId),
 }
 
@@ -60,7 +61,7 @@ impl Source {
     }
 }
 
-/// The arrival of an item at a node.
+/// The arrival of a block, transaction or message at a node.
 #[derive(Clone, Copy)]
 pub(super) struct Arrival {
     pub at: RunTime,
@@ -72,14 +73,14 @@ pub(super) struct Arrival {
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(super) struct Trace {
-    /// The [`id_prefix`] of the item.
+    /// The [`id_prefix`] of the traced block, transaction or message.
     pub key: u64,
     kind: RelayKind,
     short_id: String,
     height: Option<u64>,
     miner: Option<NodeId>,
     note: String,
-    /// Whom a rumor claims to come from. Its text is the note.
+    /// The claimed sender, if the item is a chat message. Its text is then in `note`.
     pub rumor_origin: Option<NodeId>,
     /// The time of the first arrival, or when a double spender published the block.
     at: RunTime,
@@ -88,20 +89,21 @@ pub(super) struct Trace {
     /// The time of each arrival since the first one, sorted.
     times: Vec<Duration>,
     took: Duration,
-    /// The first arrivals, in order.
+    /// The item's first arrivals at nodes, in order, up to a limit.
     hops: Vec<Hop>,
     /// The node where the item arrived last.
     last: u32,
     /// The number of running nodes at the last arrival.
     running: u32,
-    /// All running nodes have the item. The times of nodes that join or restart later say nothing
-    /// about its spread.
+    /// Whether all running nodes have the item. The times of nodes that join or restart later say
+    /// nothing about its propagation.
     is_complete: bool,
-    /// The first peers that it was passed on to.
+    /// The first peers that the item was forwarded to, up to a limit.
     sent_to: Vec<NamedPeer>,
     unlisted_receivers: BTreeSet<NodeId>,
     drops: Drops,
-    /// The row in the last snapshot. The next one shares it if nothing has changed, to save memory.
+    /// The trace's row in the last snapshot. The next snapshot shares it if nothing has changed, to
+    /// save memory.
     #[serde(skip)]
     listed: Arc<Relay>,
 }
@@ -138,8 +140,8 @@ impl Trace {
         self.miner == Some(node)
     }
 
-    /// Counts the times from now on, unless the item has left its first node. The events of several
-    /// processes do not come in order.
+    /// Measures the propagation times from `at`, unless the item has already left its first node.
+    /// The events of several processes do not come in order.
     pub(super) fn begin_again(&mut self, at: RunTime) {
         if self.arrivals.len() == 1 {
             self.at = at;
@@ -160,7 +162,7 @@ impl Trace {
         Some(if is_forged { "someone".to_owned() } else { names.peer(&origin) })
     }
 
-    /// Only the first arrival at each node counts.
+    /// Records the item's arrival at a node. Only the first arrival at each node counts.
     pub(super) fn add_arrival(&mut self, Arrival { at, node, source, running }: Arrival) {
         if self.arrivals.get(&node).is_some_and(|known| *known != Source::Unreported) {
             return;
@@ -204,8 +206,8 @@ impl Trace {
         *assumed = hop;
     }
 
-    /// Counts the times from an arrival before the first one. The events of several processes do
-    /// not come in order.
+    /// Moves the start of the trace back to `at`, if that is earlier, and adjusts all times. The
+    /// events of several processes do not come in order.
     fn begin_by(&mut self, at: RunTime) {
         let earlier = self.at.since(at);
         if earlier.is_zero() {

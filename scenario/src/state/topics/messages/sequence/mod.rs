@@ -22,46 +22,48 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// A sender and a receiver; `None` for published messages.
+/// The names of a message's sender and receiver. The receiver is `None` for published messages.
 type Route = (String, Option<String>);
 
-/// The number of the row that stands for the forgotten ones. Rows of failures count down from the
-/// top.
+/// The number of the diagram's row that stands for all evicted rows. Rows of failures count down
+/// from `u64::MAX`.
 const GAP_NUMBER: u64 = u64::MAX / 2;
 
-/// Where a message is kept.
+/// The location of a message in the sequence diagram: its row, and its position in that row.
 #[derive(Clone, Copy)]
 struct Place {
     row: u64,
-    /// Its position in a broadcast.
+    /// The message's position among the copies of a broadcast, or 0 for the first or only one.
     part: usize,
 }
 
-/// What a node has done lately.
+/// When a node last received a message and last changed, which links causes to effects in the
+/// diagram.
 #[derive(Clone, Default)]
 struct Activity {
-    /// When it last got a message, and the rows that show that one.
+    /// When the node last received a message.
     received_at: Duration,
+    /// The places in the diagram that show the message which the node received last.
     received: Vec<Place>,
-    /// The number of the first row after its last change. A message of an earlier row that arrives
-    /// now has missed that.
+    /// The number of the first row after the node's last change. A message of an earlier row that
+    /// arrives now was sent before that change.
     changed_before: u64,
 }
 
-/// A message that may still arrive.
+/// A message in flight, whose arrival is still expected.
 #[derive(Clone)]
 struct Expected {
     place: Place,
-    /// What its sender calls it.
+    /// The number that the sender has given the message.
     number: u64,
     copies: usize,
 }
 
 #[derive(Clone, Default)]
 struct Traffic {
-    /// Oldest first.
+    /// The messages in flight on a route, oldest first.
     expected: VecDeque<Expected>,
-    /// The highest row of a message that has arrived.
+    /// The highest row number of a message that has arrived on the route.
     last_arrived: u64,
 }
 
@@ -69,17 +71,17 @@ struct Traffic {
 pub(crate) struct SequenceFold {
     protocols: Vec<String>,
     value_names: Vec<String>,
-    /// Their numbers have no gaps.
+    /// The rows of the sequence diagram, oldest first. Their numbers are consecutive.
     rows: VecDeque<Arc<SequenceRow>>,
     next_number: u64,
-    /// Of the texts and data in `rows`.
+    /// The total size of the texts and data in the diagram's rows, in bytes.
     bytes: usize,
     reports: VecDeque<Arc<SequenceRow>>,
     earlier: Arc<BTreeMap<String, NodeValues>>,
     earlier_faults: VecDeque<Arc<SequenceRow>>,
     activities: BTreeMap<String, Activity>,
     routes: BTreeMap<Route, Traffic>,
-    /// The last values of the nodes that are down.
+    /// The last protocol values of the nodes that are down, by node name.
     stopped: BTreeMap<String, NodeValues>,
     /// The pairs of nodes between which a message has arrived, and whether they are still
     /// connected.
@@ -145,7 +147,8 @@ impl SequenceFold {
         }
     }
 
-    /// A protocol has set a value. Those of one event share a row.
+    /// Records that a protocol has set a value on a node. The values that one event sets share a
+    /// row.
     pub(crate) fn set_value(&mut self, at: Duration, node: &str, name: &str, value: ProtocolValue) {
         learn(&mut self.value_names, name);
         self.note_change(at, node);
@@ -169,8 +172,8 @@ impl SequenceFold {
         self.mark(at, node, Mark::Note { text, severity });
     }
 
-    /// A node has changed, which is the effect of the message that it has just received, if there
-    /// is one.
+    /// Records that a node's state has changed, and marks the message that it has just received, if
+    /// any, as the cause.
     fn note_change(&mut self, at: Duration, node: &str) {
         let activity = self.activities.entry(node.to_owned()).or_default();
         activity.changed_before = self.next_number;
@@ -197,8 +200,9 @@ impl SequenceFold {
         self.mark(at, node.to_owned(), Mark::Down(sanitize(reason)));
     }
 
-    /// Without these rows, nodes that cannot send to each other would look as if they had nothing
-    /// to say.
+    /// Adds a row when the connection between two nodes that have exchanged messages ends or
+    /// returns. Without these rows, nodes that can't reach each other would look as if they had
+    /// nothing to say.
     fn change_link(&mut self, at: Duration, node: String, peer: String, is_up: bool) {
         if self
             .links
@@ -280,7 +284,8 @@ impl SequenceFold {
         Place { row: self.next_number - 1, part: 0 }
     }
 
-    /// The driver of a node has decided about the message that it has just sent.
+    /// Records how many copies of the message that a node has just sent will arrive: none if its
+    /// link has lost it, and two if it has duplicated it.
     fn set_copies(&mut self, node: &str, number: u64, copies: usize, loss: Option<String>) {
         let own = self
             .routes
@@ -373,7 +378,7 @@ impl SequenceFold {
         activity.received = places;
     }
 
-    /// The messages that are under way on a route are lost.
+    /// Marks the messages that are in flight on a route as lost.
     fn lose(&mut self, route: &Route, reason: &str) {
         for expected in self.routes.get(route).into_iter().flat_map(|traffic| &traffic.expected) {
             if let Some(message) =
@@ -384,7 +389,7 @@ impl SequenceFold {
         }
     }
 
-    /// The last row, if it is a mark of this node and moment.
+    /// Returns the last row's mark, if it is for this node and this moment.
     fn last_mark(&mut self, at: Duration, node: &str) -> Option<&mut Mark> {
         match &mut Arc::make_mut(self.rows.back_mut().filter(|row| row.at == at)?).entry {
             SequenceEntry::Mark { node: own, mark } if own == node => Some(mark),
@@ -443,12 +448,13 @@ impl SequenceFold {
         }
     }
 
-    /// Whether no protocol has done anything.
+    /// Returns whether no custom protocol has done anything yet.
     fn is_unused(&self) -> bool {
         self.protocols.is_empty() && self.value_names.is_empty()
     }
 
-    /// The faults from before the first row, and a row that says so.
+    /// Returns the rows that stand for the evicted part of the diagram: its faults, and a row that
+    /// says that the rest is missing.
     fn forgotten_part(&self) -> Vec<Arc<SequenceRow>> {
         let Some(first) = self.rows.front().filter(|first| first.number > 0) else {
             return Vec::new();
@@ -459,8 +465,8 @@ impl SequenceFold {
         self.earlier_faults.iter().cloned().chain([gap]).collect()
     }
 
-    /// The diagram, with the failures of the run at their times; `None` if no protocol has done
-    /// anything.
+    /// Returns the sequence diagram, with the run's failures inserted at their times, or `None` if
+    /// no protocol has done anything.
     pub(crate) fn snapshot(&self, failures: &[Arc<RunFailure>], names: &Names) -> Option<Sequence> {
         if self.is_unused() && !failures.iter().any(|failure| failure.is_of_protocol()) {
             return None;
@@ -516,7 +522,8 @@ fn learn(names: &mut Vec<String>, name: &str) {
     }
 }
 
-/// The bytes of the parts of a row that can be long. They only change when a broadcast grows.
+/// Returns the size in bytes of the parts of a row that can be long. It only changes when a
+/// broadcast grows.
 fn size(row: &SequenceRow) -> usize {
     match &row.entry {
         SequenceEntry::Mark { mark: Mark::Report(text) | Mark::Timer(text), .. } => text.len(),
@@ -528,7 +535,8 @@ fn message_size(message: &SequenceMessage) -> usize {
     message.kind.len() + message.data.len()
 }
 
-/// Whether a message says the same as those of a row, at the same moment, to another node.
+/// Returns whether a message belongs to the broadcast in a row: it has the same sender, time and
+/// content, and another receiver.
 fn is_broadcast(row: &SequenceRow, message: &SequenceMessage) -> bool {
     let SequenceEntry::Message(first) = &row.entry else { return false };
     let is_same = (&first.from, first.sent, &first.kind, &first.data)
@@ -539,7 +547,8 @@ fn is_broadcast(row: &SequenceRow, message: &SequenceMessage) -> bool {
         && first.parts().all(|part| part.to != message.to)
 }
 
-/// The message of the row that shows its arrival at one node.
+/// Returns a copy of a message with only its arrivals at `node`, for the row that shows a late or
+/// repeated arrival.
 fn arrival_at(message: &SequenceMessage, node: &str) -> SequenceMessage {
     SequenceMessage {
         from: message.from.clone(),
