@@ -19,12 +19,12 @@ impl RunTime {
         Self { run_time }
     }
 
-    /// The form that it has in a snapshot.
+    /// Returns the time since the start of the run, as a snapshot holds it.
     pub(crate) const fn output(self) -> Duration {
         self.run_time
     }
 
-    /// Zero if `earlier` is in fact later.
+    /// Returns the time since `earlier`, or zero if that is in fact later.
     pub(crate) const fn since(self, earlier: Self) -> Duration {
         self.run_time.saturating_sub(earlier.run_time)
     }

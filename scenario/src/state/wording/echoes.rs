@@ -1,5 +1,5 @@
-//! Both ends of a link report that it came up or went down. If both are observed, only the first
-//! report is news.
+//! Deduplicates link events. Both ends of a link report that it came up or went down, and if both
+//! are observed, only the first report is news.
 
 use crate::state::records::Happening;
 use crate::state::topics::names::Names;
@@ -13,13 +13,14 @@ enum Change {
 
 #[derive(Clone, Default)]
 pub(crate) struct Echoes {
-    /// By node and peer: what the peer has reported about their link, and the node hasn't yet.
+    /// The link changes that one end has reported and the other hasn't yet, keyed by the indices of
+    /// the node that has yet to report and of its peer.
     expected: BTreeMap<(u32, u32), Change>,
 }
 
 impl Echoes {
-    /// Whether a node only confirms what its peer has reported. Call it for each incident, in their
-    /// order.
+    /// Returns whether a node's incident only confirms a link change that its peer has already
+    /// reported. Call it for each incident, in order.
     pub(crate) fn is_echo(&mut self, names: &Names, node: u32, what: &Happening) -> bool {
         let (peer, change) = match what {
             Happening::Joined { peer } => (peer, Change::Up),

@@ -10,12 +10,13 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-/// After this time without a warning, a repeat is worth one.
+/// The time since the last warning after which a repeated dial failure is logged again.
 const REMINDER: Duration = Duration::from_secs(600);
-/// Failing addresses that are remembered. Peers can name any number of them, so further ones count
-/// as repeats.
+/// The most failing addresses that are remembered. Peers can name any number of them, so further
+/// ones count as repeats.
 const MAX_ADDRESSES: usize = 4_096;
-/// An address that hasn't been dialed for this long makes room for another one.
+/// The time since its last failed dial after which an address can be evicted to make room for
+/// another.
 const MEMORY: Duration = Duration::from_secs(3_600);
 
 #[derive(Clone, Debug, PartialEq)]
@@ -30,18 +31,18 @@ struct Failure {
     at: Time,
 }
 
-/// What a log has left out since its last warning about a node's dials.
+/// Counts the failed dials that a log has suppressed since its last warning about a node's dials.
 #[derive(Clone, Copy, Debug, Default)]
 struct Omitted {
     since: Time,
     count: u64,
-    /// The count that the last warning has ended.
+    /// The number of suppressed failures that the last warning reports.
     reported: u64,
 }
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct FailedDials {
-    /// The last failure, by node and address.
+    /// The last failed dial, by node index and address.
     failures: BTreeMap<(u32, SocketAddr), Failure>,
     repeats: BTreeMap<u32, Omitted>,
     /// The dialed address of each connection that is waiting for its handshake, by node and
@@ -52,7 +53,8 @@ pub(super) struct FailedDials {
 }
 
 impl FailedDials {
-    /// Whether an event repeats what the log has said. Call it for each event, in their order.
+    /// Returns whether an event is part of a failed dial that repeats what the log has already
+    /// said. Call it for each event, in order.
     pub(super) fn is_repeat(&mut self, at: Time, node: u32, event: &Event) -> bool {
         self.has_just_failed = false;
         match event {
@@ -91,7 +93,8 @@ impl FailedDials {
         false
     }
 
-    /// What to append to the line of the latest event.
+    /// Returns a suffix for the latest event's log line that counts the failed dials suppressed
+    /// before it, if any.
     pub(super) fn summary(&self, node: u32, event: &Event) -> Option<String> {
         if !self.has_just_failed
             || !matches!(event, Event::DialFailed { .. } | Event::Disconnected { .. })
@@ -107,7 +110,7 @@ impl FailedDials {
         ))
     }
 
-    /// Returns whether the failure is left out.
+    /// Records a failed dial, and returns whether its log line is suppressed.
     fn fail(&mut self, at: Time, node: u32, address: SocketAddr, reason: Reason) -> bool {
         self.has_just_failed = true;
         let is_news = self.remember(node, address, Failure { reason, at });
@@ -118,7 +121,8 @@ impl FailedDials {
         self.failures.len() >= MAX_ADDRESSES
     }
 
-    /// Returns whether the failure is news.
+    /// Stores the last failure of an address, and returns whether it is new or has another reason
+    /// than before.
     fn remember(&mut self, node: u32, address: SocketAddr, failure: Failure) -> bool {
         if let Some(known) = self.failures.get_mut(&(node, address)) {
             let is_news = known.reason != failure.reason;
@@ -136,7 +140,8 @@ impl FailedDials {
         has_room
     }
 
-    /// Returns whether the failure is left out.
+    /// Counts a failed dial, and returns whether its log line is suppressed. New failures and
+    /// periodic reminders are logged.
     fn count(&mut self, at: Time, node: u32, is_news: bool) -> bool {
         let repeats = self.repeats.entry(node).or_default();
         if is_news || at.since(repeats.since) >= REMINDER {

@@ -13,8 +13,8 @@ use rumormill_node::proto::Event;
 use rumormill_node::shared_sort::SharedSort;
 use std::sync::Arc;
 
-/// The row for an incident. The fold already has its effect, and adds the details that a journal
-/// doesn't keep.
+/// Returns the feed's row for an incident, if it has one. The fold must already have applied it,
+/// and supplies the details that a journal doesn't keep.
 pub(crate) fn incident_note(fold: &Fold, index: u32, incident: &Incident) -> Option<Note> {
     let node = fold.nodes.get(&index)?;
     let own = &*fold.names.node(index);
@@ -57,7 +57,8 @@ pub(crate) fn incident_note(fold: &Fold, index: u32, incident: &Incident) -> Opt
     })
 }
 
-/// The row for addresses that a peer has sent, which are too frequent to be an incident.
+/// Returns the feed's row for addresses that a peer has sent, which are too frequent to be an
+/// incident.
 pub(crate) fn addresses_note(fold: &Fold, at: RunTime, index: u32, event: &Event) -> Option<Note> {
     let Event::AddressesReceived { connection, count, .. } = event else { return None };
     let sender = fold.nodes.get(&index)?.connections.get(*connection)?.name();
@@ -78,7 +79,7 @@ fn note(at: RunTime, kind: RelayKind, path: &[&str], text: &str) -> Note {
     }
 }
 
-/// The last change of a reputation, if it is a penalty.
+/// Describes the last change of a peer's reputation as a suffix, if it was a penalty.
 fn last_penalty(open: &Connection) -> Option<String> {
     let change = open.last_reputation_change().filter(|change| change.delta < 0)?;
     Some(format!(
@@ -88,7 +89,7 @@ fn last_penalty(open: &Connection) -> Option<String> {
     ))
 }
 
-/// The whole feed, newest first.
+/// Adds a row for each reorg to the feed of relayed messages, and sorts it newest first.
 pub(crate) fn with_reorgs(
     mut rows: Vec<Arc<Relay>>,
     reorgs: &[Arc<Reorg>],

@@ -4,18 +4,21 @@ use rumormill_node::proto::{Direction, DisconnectReason, Event};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 
-/// Unanswered addresses that are remembered for each node.
+/// The most unanswered addresses that are remembered for each node.
 const MAX_ADDRESSES: usize = 256;
 
-/// A node reports its dials, except those of feelers.
+/// Recognizes feeler connections, which only test an address. They are the outbound connections
+/// whose dial the node hasn't reported.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Feelers {
-    /// By node, the addresses that haven't answered since it reported a dial.
+    /// The addresses that each node has reported dialing and that haven't answered yet, by node
+    /// index.
     dialed: BTreeMap<u32, BTreeSet<SocketAddr>>,
 }
 
 impl Feelers {
-    /// Call it for each event, in their order.
+    /// Returns whether an event is the start or the end of a feeler connection. Call it for each
+    /// event, in order.
     pub(super) fn is_of_feeler(&mut self, node: u32, event: &Event) -> bool {
         match event {
             Event::Connecting { address } => {

@@ -1,4 +1,4 @@
-//! Limits the lines that a peer can cause at will, and counts the others.
+//! Rate-limits the log lines that a peer can cause at will, and counts the suppressed ones.
 
 use crate::limits::MAX_SAMPLE_PAYMENT;
 use crate::values::format::plural;
@@ -10,7 +10,7 @@ use std::time::Duration;
 
 const SECOND: Duration = Duration::from_secs(1);
 
-/// The kinds of lines that are limited. A flood of one kind doesn't hide the others.
+/// A kind of log line with its own rate limit, so that a flood of one kind doesn't hide the others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Kind {
     Rumor,
@@ -61,7 +61,7 @@ impl Kind {
 #[derive(Clone, Debug, Default)]
 struct Flood {
     lines: TokenBucket,
-    /// Lines that were left out since the last one.
+    /// The number of log lines suppressed since the last one that was printed.
     omitted: u64,
     /// The number of omitted lines that the latest event's line reports.
     reported: u64,
@@ -73,8 +73,8 @@ pub(super) struct Floods {
 }
 
 impl Floods {
-    /// Whether an event exceeds the rate of its kind. Call it for the events that would have a
-    /// line, in their order.
+    /// Returns whether an event exceeds the rate limit for its kind of log line. Call it for the
+    /// events that would have a line, in order.
     pub(super) fn is_excess(&mut self, at: Time, node: u32, event: &Event) -> bool {
         let Some(kind) = Kind::of(event) else { return false };
         let flood = self.by_node.entry((node, kind)).or_default();
@@ -88,7 +88,8 @@ impl Floods {
         true
     }
 
-    /// What to append to the line of the latest event.
+    /// Returns a suffix for the latest event's log line that counts the similar lines suppressed
+    /// before it, if any.
     pub(super) fn summary(&self, node: u32, event: &Event) -> Option<String> {
         let flood = self.by_node.get(&(node, Kind::of(event)?))?;
         (flood.reported > 0).then(|| {

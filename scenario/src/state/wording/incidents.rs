@@ -11,8 +11,8 @@ use crate::state::topics::time::RunTime;
 use crate::values::format::coins;
 use rumormill_node::proto::{BanReason, DisconnectReason, Event, host_name};
 
-/// What an event of a node means; `None` unless it is an incident. The fold must not have its
-/// effect yet, or a connection that it closes would be gone.
+/// Returns the incident that a node's event amounts to, if it is worth remembering. Call it before
+/// the fold applies the event, or a connection that it closes would be gone.
 pub(crate) fn happening(
     setting: Setting<'_>,
     at: RunTime,

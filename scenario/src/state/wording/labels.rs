@@ -15,9 +15,9 @@ use rumormill_node::util::sanitize;
 use serde_json::Value;
 use std::time::Duration;
 
-/// Level and topic of an event's log line; `None` for events that are only drawn. `sync_target` is
-/// the height up to which the node synchronizes, or 0: blocks far below it get a lower level than
-/// new ones.
+/// Returns the level and the target of an event's log line, or `None` for events that only the
+/// dashboard shows. `sync_target` is the height up to which the node synchronizes, or 0: blocks far
+/// below it get a lower level than new ones.
 #[allow(unreachable_patterns, reason = "for events that are not listed yet")]
 pub fn level(event: &Event, sync_target: u64) -> Option<(LogLevel, &'static str)> {
     use LogLevel::{Debug, Info, Trace, Warn};
@@ -96,7 +96,7 @@ pub fn level(event: &Event, sync_target: u64) -> Option<(LogLevel, &'static str)
     })
 }
 
-/// The level of an event of a node that is not synchronizing.
+/// Returns the log level of an event, assuming that its node isn't synchronizing.
 pub(super) fn usual_level(event: &Event) -> Option<LogLevel> {
     level(event, 0).map(|(level, _)| level)
 }
@@ -116,8 +116,8 @@ fn payment_level(status: &PaymentStatus, is_kept: bool, is_received: bool) -> Lo
     }
 }
 
-/// The line for the Logs view, if it differs from [`describe`]. That view counts equal lines, so
-/// these leave out what changes each time.
+/// Returns an event's line for the Logs view, if it differs from [`describe`]. That view counts
+/// equal lines, so these leave out what changes each time.
 pub(crate) fn describe_repeatable(event: &Event, names: &Names) -> Option<String> {
     let line = match event {
         Event::NewPeer { peer, address, agent, .. } => {
@@ -405,7 +405,7 @@ fn describe_delivery(peer: &str, confirmed_after: Option<Duration>) -> String {
     }
 }
 
-/// `secret` and `public` are the lengths of the two branches.
+/// Describes a stage of a double spend. `secret` and `public` are the lengths of the two branches.
 fn describe_double_spend(
     stage: DoubleSpendStage,
     victim: &str,
@@ -428,7 +428,7 @@ fn describe_double_spend(
     }
 }
 
-/// `source` is the peer that sends the headers.
+/// Describes the phase and progress of a sync. `source` is the peer that sends the headers.
 fn describe_sync(
     phase: SyncPhase,
     height: u64,
@@ -474,7 +474,7 @@ fn describe_step(step: &MessageStep, names: &Names) -> Option<String> {
     })
 }
 
-/// The name of an event with its values: `mining: height 13, difficulty 9`.
+/// Formats an event generically, as its name and fields: `mining: height 13, difficulty 9`.
 fn values(event: &Event) -> String {
     let Ok(Value::Object(fields)) = serde_json::to_value(event) else { return String::new() };
     let values = fields.iter().filter(|(name, _)| *name != "event").map(|(name, value)| {
@@ -497,7 +497,7 @@ pub(super) fn hundredths(value: i32) -> String {
     }
 }
 
-/// `840 ms`, `1.6 s`, `42 s`, `10 min`, `24 h`
+/// Formats a duration in a single unit: `840 ms`, `1.6 s`, `42 s`, `10 min`, `24 h`.
 pub(super) fn duration(time: Duration) -> String {
     let seconds = time.as_secs();
     match seconds {

@@ -6,10 +6,12 @@
 //!
 //! An event can become a sentence in two ways:
 //!
-//! | Sentence | Steps |
-//! |---|---|
-//! | A log line, for most events | `labels` gives its level and its words, and `repeats` and `routine` lower the level of those that would crowd a log. `event_lines` prints these for a run without a dashboard |
-//! | An entry in the list of events, for the few that matter later | `incidents` picks it out, and `echoes` drops what the other end of a link has already reported. `recent_events` groups incidents into rows and words them, and `feed` adds some among the relayed messages |
+//! - **A log line**, for most events. `labels` gives its level and its words, and `repeats` and
+//!   `routine` lower the level of those that would crowd a log. `event_lines` prints these for a
+//!   run without a dashboard.
+//! - **An entry in the list of events**, for the few that matter later. `incidents` picks it out,
+//!   and `echoes` drops what the other end of a link has already reported. `recent_events` groups
+//!   incidents into rows and words them, and `feed` adds some among the relayed messages.
 
 mod echoes;
 mod event_lines;
@@ -34,18 +36,19 @@ pub use sync_line::progress_bar;
 
 use crate::state::fold::Fold;
 
-/// The run that is described.
+/// The context in which events are put into words: the state of the run, and its kind.
 #[derive(Clone, Copy)]
 pub(crate) struct Setting<'a> {
     pub fold: &'a Fold,
-    /// Sentences about a single node leave out its name.
+    /// Whether the sentences are about a single node, and so leave out its name.
     pub is_single: bool,
-    /// Its nodes come from a preset.
+    /// Whether the run is a cluster, whose nodes come from a preset.
     pub is_cluster: bool,
 }
 
 impl Setting<'_> {
-    /// For the page of one of several nodes.
+    /// Returns a copy that words events as if there were a single node, for the page of one of
+    /// several nodes.
     const fn alone(self) -> Self {
         Self { is_single: true, ..self }
     }

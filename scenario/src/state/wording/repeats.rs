@@ -17,14 +17,16 @@ pub(super) struct Repeats {
 }
 
 impl Repeats {
-    /// Call it for each event, in their order.
+    /// Returns whether an event's log line is demoted to the debug level, as a repeated dial
+    /// failure, a feeler or part of a flood. Call it for each event, in order.
     pub(super) fn is_repeat(&mut self, at: Time, node: u32, event: &Event) -> bool {
         self.feelers.is_of_feeler(node, event)
             || self.dials.is_repeat(at, node, event)
             || self.floods.is_excess(at, node, event)
     }
 
-    /// What to append to the line of the latest event, if it stands for others that were left out.
+    /// Returns a suffix for the latest event's log line that counts the lines suppressed before it,
+    /// if any.
     pub(super) fn summary(&self, node: u32, event: &Event) -> Option<String> {
         self.dials.summary(node, event).or_else(|| self.floods.summary(node, event))
     }

@@ -6,11 +6,11 @@ use rumormill_node::chain::TxId;
 use rumormill_node::proto::{Event, Time};
 use std::collections::VecDeque;
 
-/// Payments of users that are remembered until their submission, which the node reports just after
-/// their status.
+/// The most payments of users that are remembered until their submission, which the node reports
+/// just after their status.
 const MAX_PAYMENTS: usize = 64;
 
-/// What a log has said lately.
+/// A log filter that demotes repetitive lines and generated payments to the debug level.
 #[derive(Clone, Debug, Default)]
 pub struct Routine {
     repeats: Repeats,
@@ -18,8 +18,8 @@ pub struct Routine {
 }
 
 impl Routine {
-    /// The level of an event's line: `usual`, or debug if the event is routine. Call it for each
-    /// event, in their order.
+    /// Returns the level of an event's log line: `usual`, or debug if the event is routine. Call it
+    /// for each event, in order.
     pub fn level(&mut self, at: Time, node: u32, event: &Event, usual: LogLevel) -> LogLevel {
         match event {
             Event::Payment { id, is_kept: true, .. } => {
@@ -34,7 +34,8 @@ impl Routine {
         if self.repeats.is_repeat(at, node, event) { LogLevel::Debug } else { usual }
     }
 
-    /// What to append to the line of the latest event, if it stands for others that were left out.
+    /// Returns a suffix for the latest event's log line that counts the lines suppressed before it,
+    /// if any.
     pub fn summary(&self, node: u32, event: &Event) -> Option<String> {
         self.repeats.summary(node, event)
     }

@@ -6,10 +6,10 @@ use crate::values::format_duration;
 use rumormill_node::proto::SyncPhase;
 use std::time::Duration;
 
-/// Lowest and highest width of the bar, in columns.
+/// The minimum and maximum width of the sync progress bar, in columns.
 const BAR: (usize, usize) = (8, 40);
 
-/// How far a node's synchronization is.
+/// The progress of a node's synchronization, to be printed as text or as a bar.
 pub(super) struct SyncLine<'a> {
     pub phase: SyncPhase,
     pub height: u64,
@@ -51,7 +51,7 @@ impl SyncLine<'_> {
         text
     }
 
-    /// A bar for a terminal with this many columns.
+    /// Formats the sync progress as a line with a bar, for a terminal with this many columns.
     pub(super) fn bar(&self, node: &str, now: RunTime, columns: usize) -> String {
         let what = match self.phase {
             SyncPhase::Headers => "headers",
@@ -71,7 +71,8 @@ impl SyncLine<'_> {
     }
 }
 
-/// A bar of this width between brackets, filled for the part `done` of `all`.
+/// Formats a text progress bar with `width` cells between brackets, filled in the proportion of
+/// `done` to `all`.
 pub fn progress_bar(width: usize, done: u64, all: u64) -> String {
     let filled = (done.min(all) * width as u64 / all.max(1)) as usize;
     format!("[{}{}]", "#".repeat(filled), "-".repeat(width - filled))

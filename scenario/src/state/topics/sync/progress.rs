@@ -20,27 +20,29 @@ use std::time::Duration;
 /// The smoothed rate of blocks during a synchronization.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Progress {
-    /// The time of the first reading.
+    /// The time of the first reading of the block count.
     began: RunTime,
     last: (RunTime, u64),
-    /// The count at the last update, which may have come too soon to be a reading.
+    /// The block count at the last update, which may have come too soon to be a reading.
     latest: Option<u64>,
-    /// Blocks per second; `None` before the second reading.
+    /// The smoothed speed in blocks per second, or `None` before the second reading.
     rate: Option<f64>,
-    /// How long the last reading was waited for; `None` before the first.
+    /// The interval between the last two readings of the block count, or `None` before the first.
     pause: Option<Duration>,
-    /// `None` before the second reading, and in the histories of earlier releases.
+    /// The long-term speed, from which the time left is estimated. `None` before the second
+    /// reading, and in the histories of earlier releases.
     pace: Option<Pace>,
 }
 
-/// Blocks per second in the long run.
+/// The long-term average speed of a download, in blocks per second.
 #[derive(Clone, Copy, Serialize, Deserialize)]
 struct Pace {
     average: f64,
-    /// The average when it last changed clearly.
+    /// The average speed at its last significant change, from which the time left is estimated.
     held: f64,
-    /// Since when it has been steady. Once the average covers its full time, only a leap resets it,
-    /// or the time left would flicker. `None` in the histories of earlier releases.
+    /// Since when the average speed has been steady. Once the average covers its full time, only a
+    /// leap resets this, or the time left would flicker. `None` in the histories of earlier
+    /// releases.
     steady_since: Option<RunTime>,
 }
 
@@ -95,15 +97,15 @@ impl Progress {
         );
     }
 
-    /// The next reading counts as the first.
+    /// Discards the measured speed, so that the next reading counts as the first.
     pub(super) const fn forget_rate(&mut self) {
         self.rate = None;
         self.pause = None;
         self.pace = None;
     }
 
-    /// Blocks per second, unless the next block is so late that the rate says nothing about the
-    /// rest.
+    /// Returns the download speed in blocks per second, unless the next block is so late that the
+    /// rate says nothing about the rest.
     pub(crate) fn rate(&self, now: RunTime) -> Option<f64> {
         let rate = self.rate?;
         let idle = now.since(self.last.0);

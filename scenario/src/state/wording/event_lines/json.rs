@@ -1,4 +1,5 @@
-//! The JSON line of an event or a control. The module above describes the format.
+//! Formats the events of nodes and of the run as JSON lines. The parent module describes the
+//! format.
 
 use super::json_time;
 use crate::preset::Scene;
@@ -43,7 +44,7 @@ pub(super) fn json_line(event: &NodeEvent, names: &Names) -> Option<String> {
     Some(line.to_string())
 }
 
-/// Converts a duration as serialized by serde.
+/// Converts a duration, as serde serializes it, to milliseconds. Returns `None` for other values.
 fn to_milliseconds(value: &Value) -> Option<Value> {
     let (seconds, nanos) = (value.get("secs")?.as_u64()?, value.get("nanos")?.as_u64()?);
     let micros = seconds.saturating_mul(1_000_000).saturating_add(nanos / 1_000);
@@ -54,7 +55,8 @@ fn to_milliseconds(value: &Value) -> Option<Value> {
     })
 }
 
-/// The JSON line of a control without a line feed; `None` if it is not printed.
+/// Formats an event of the run as a JSON line without a line feed, or returns `None` if it isn't
+/// printed.
 pub(super) fn json_control(at: Time, control: &RunEvent, names: &Names) -> Option<String> {
     let at = json_time(at);
     let line = match control {

@@ -17,14 +17,16 @@
 //! | connecting, dial-failed | except for repeats, which are counted | yes |
 //! | connected | if outbound | yes |
 //! | disconnected | except for inbound queries | yes |
-//! | block-mined, block-received, reorg, block-invalid, transaction-rejected, statistics, warning | yes | yes |
+//! | block-mined, block-received, reorg, block-invalid | yes | yes |
+//! | transaction-rejected, statistics, warning | yes | yes |
 //! | banned, unbanned, address-banned, address-unbanned | yes | yes |
 //! | health, connectivity | no | yes |
 //! | reputation | if it fell | yes |
 //! | transaction-accepted | if submitted to this node | yes |
 //! | sync | when the phase changes, and every 2 s; as a bar on a terminal | every 2 s |
 //! | tip-changed, addresses-received, published, dropped | no | yes |
-//! | round-trip, peer-height, peer-tip, peer-messages, request-sent, mining, next-block, transfers, downloads, traffic-stats, outbox, loss, protocol-message | no | no |
+//! | round-trip, peer-height, peer-tip, peer-messages, request-sent, mining | no | no |
+//! | next-block, transfers, downloads, traffic-stats, outbox, loss, protocol-message | no | no |
 //!
 //! Text lines leave out and count a flood of rumors, connections or payments, as the log file does.
 //! Blocks received during synchronization are not printed, only its progress. Faults are text
@@ -57,11 +59,11 @@ use syncs::{Syncs, elapsed};
 pub enum Format {
     #[default]
     Plain,
-    /// One JSON object a line.
+    /// Events are printed as one JSON object per line.
     Json,
 }
 
-/// How text lines begin.
+/// The format of the timestamp with which each printed text line begins.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "clap", derive(clap::ValueEnum))]
 #[non_exhaustive]
@@ -75,8 +77,8 @@ pub enum LineTime {
     Elapsed,
 }
 
-/// The text line of an event without its time and without a line feed; `None` if the event is not
-/// printed up to this level.
+/// Formats an event as a text line, without its time and line feed. Returns `None` if its level is
+/// more verbose than `highest`.
 fn plain_line(
     event: &NodeEvent,
     names: &Names,
@@ -102,7 +104,8 @@ fn plain_line(
     Some([&name, " ", prefix, &text].concat())
 }
 
-/// Whether plain lines up to this level depend on an event.
+/// Returns whether the text output up to the level `highest` needs an event, either to print it or
+/// to learn names and progress from it.
 pub fn affects_lines(event: &Event, highest: LogLevel) -> bool {
     use Event::{
         BlockReceived, Connected, Connecting, Disconnected, Listening, NewPeer, Started, Sync,
@@ -124,7 +127,7 @@ fn json_time(at: Time) -> String {
     humantime::format_rfc3339_millis(system_time(at)).to_string()
 }
 
-/// Limited to the year 9999, the last one in RFC 3339.
+/// Converts a time for formatting, limited to the year 9999, the last one in RFC 3339.
 fn system_time(at: Time) -> SystemTime {
     const LAST_SECOND: u64 = 253_402_300_799;
     let since = Duration::from_micros(at.0).min(Duration::from_secs(LAST_SECOND));
@@ -138,22 +141,22 @@ pub struct Lines<W> {
     /// Whether the output is a closed pipe.
     pub is_closed: bool,
     format: Format,
-    /// The highest level of the events that are printed as text.
+    /// The most verbose level of the events that are printed as text.
     level: LogLevel,
-    /// The form of times in text, and the start of the run.
+    /// The format of the timestamps in text lines, and the start of the run.
     time: (LineTime, Time),
     names: Names,
-    /// The peers of open connections.
+    /// The id of the peer on each open connection, by node index and connection.
     peers: BTreeMap<(u32, ConnectionId), NodeId>,
     syncs: Syncs,
     repeats: Repeats,
     /// Columns of the terminal, if the progress of a synchronization is drawn as a bar.
     bar_columns: Option<usize>,
-    /// The node whose bar is in the last line.
+    /// The node whose progress bar is currently drawn in the last line.
     bar: Option<u32>,
-    /// The dropped lines that the output doesn't mention yet.
+    /// The dropped lines that the output hasn't reported yet.
     gap: Gap,
-    /// The dropped lines before that gap.
+    /// The number of dropped lines that the output has already reported.
     dropped: u64,
 }
 
@@ -192,7 +195,7 @@ impl<W: Write> Lines<W> {
         Self { level, ..self }
     }
 
-    /// Begins text lines with this form of their time, in a run that has started at `start`.
+    /// Sets the format of the timestamps in text lines, for a run that started at `start`.
     pub fn with_time(self, time: LineTime, start: Time) -> Self {
         Self { time: (time, start), ..self }
     }
@@ -246,7 +249,7 @@ impl<W: Write> Lines<W> {
         }
     }
 
-    /// The bar that is drawn in place of an event's line.
+    /// Returns the sync progress bar that is drawn in place of an event's line, if any.
     fn bar_of(&self, event: &NodeEvent) -> Option<String> {
         let columns = self.bar_columns?;
         if !self.prints(LogLevel::Info) {
@@ -281,8 +284,8 @@ impl<W: Write> Lines<W> {
         }
     }
 
-    /// Takes new names of nodes, and returns the line for a note, a fault, a failure, or a node
-    /// that is down.
+    /// Learns new node names from an event of the run, and returns its line if it is a note, a
+    /// fault, a failure, or a node that is down.
     fn control_line(&mut self, at: Time, control: &RunEvent) -> Option<String> {
         match control {
             RunEvent::Named { node, name } => self.names.set_name(*node, name),
@@ -296,7 +299,8 @@ impl<W: Write> Lines<W> {
         }
     }
 
-    /// The text line of a control without a line feed; `None` if it is not printed.
+    /// Formats an event of the run as a text line without a line feed, or returns `None` if it
+    /// isn't printed.
     fn control_text(&self, at: Time, control: &RunEvent) -> Option<String> {
         let (level, sentence) = match control {
             RunEvent::Down { node, reason } => {
@@ -319,7 +323,7 @@ impl<W: Write> Lines<W> {
         self.prints(level).then(|| format!("{} {sentence}", self.plain_time(at)))
     }
 
-    /// Takes what later lines need from an event or a control that is not printed.
+    /// Learns the names and progress that later lines need from a record, without printing it.
     pub fn skip(&mut self, line: &Record) {
         match line {
             Record::Event(event) => self.learn(event),
@@ -330,7 +334,7 @@ impl<W: Write> Lines<W> {
         }
     }
 
-    /// Prints an event or a control.
+    /// Prints a record: an event of a node, or of the run itself.
     pub fn line(&mut self, line: &Record) -> std::io::Result<()> {
         match line {
             Record::Event(event) => self.write(event),
@@ -340,7 +344,7 @@ impl<W: Write> Lines<W> {
         }
     }
 
-    /// Prints all that is in a queue, with times that are earlier by `lead`. Where lines were
+    /// Prints all records in a queue, with their times moved earlier by `lead`. Where lines were
     /// dropped, a line shows their number (JSON: `"event":"events-lost"` with `count`), whatever
     /// the level.
     pub fn drain(&mut self, queue: &EventQueue, lead: Duration) -> std::io::Result<()> {
@@ -352,7 +356,8 @@ impl<W: Write> Lines<W> {
         self.flush()
     }
 
-    /// Drops and counts the lines of all that is in a queue, for a reader that has fallen behind.
+    /// Empties a queue without printing, and counts the dropped lines, for a reader that has fallen
+    /// behind.
     pub fn discard(&mut self, queue: &EventQueue, lead: Duration) {
         for record in self.take(queue, lead) {
             let line = match &record {
@@ -366,7 +371,8 @@ impl<W: Write> Lines<W> {
         }
     }
 
-    /// How many lines were dropped in all. An event that didn't fit into its queue counts as one.
+    /// Returns the total number of dropped lines. An event that didn't fit into its queue counts as
+    /// one.
     pub fn dropped(&self) -> u64 {
         self.dropped + self.gap.lines
     }
@@ -429,7 +435,7 @@ impl<W: Write> Lines<W> {
         if self.is_closed { Ok(()) } else { result }
     }
 
-    /// Takes the names and the progress that an event reports.
+    /// Learns the names, connections and sync progress that an event reports.
     fn learn(&mut self, event: &NodeEvent) {
         self.syncs.update(event);
 

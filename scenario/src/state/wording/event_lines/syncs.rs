@@ -11,7 +11,7 @@ use crate::state::wording::sync_line::SyncLine;
 use rumormill_node::proto::{Event, NodeEvent, SyncPhase, Time};
 use std::collections::BTreeMap;
 
-/// The last report of each node.
+/// The last sync progress report of each node, by node index.
 #[derive(Default)]
 pub(super) struct Syncs(BTreeMap<u32, SyncReport>);
 
@@ -25,7 +25,8 @@ struct SyncReport {
 }
 
 impl SyncReport {
-    /// Whether the report after this one is printed.
+    /// Returns whether the next sync progress report should be printed, because the phase has
+    /// changed or the interval has passed.
     fn is_next_due(&self, phase: SyncPhase, at: Time) -> bool {
         let is_same_phase =
             self.phase == phase || is_downloading(self.phase) && is_downloading(phase);
@@ -69,7 +70,8 @@ impl Syncs {
         self.0.insert(node, report);
     }
 
-    /// Whether the event of the last update is left out.
+    /// Returns whether an event is omitted to keep a sync from flooding the output. It must be the
+    /// event last passed to `update`.
     pub(super) fn hides(&self, event: &NodeEvent) -> bool {
         let Some(report) = self.0.get(&event.node) else { return false };
         match event.event {
@@ -81,7 +83,8 @@ impl Syncs {
         }
     }
 
-    /// The progress that the event of the last update reports.
+    /// Returns the progress of a long sync that an event reports. It must be the event last passed
+    /// to `update`.
     pub(super) fn line(&self, event: &NodeEvent) -> Option<SyncLine<'_>> {
         let Event::Sync { phase, height, headers, target, state, .. } = event.event else {
             return None;
@@ -112,7 +115,7 @@ const fn is_downloading(phase: SyncPhase) -> bool {
     matches!(phase, SyncPhase::Blocks | SyncPhase::Validating)
 }
 
-/// The time of an event for measurements.
+/// Converts an event's time to the form that speed measurements use.
 pub(super) fn elapsed(at: Time) -> RunTime {
     RunTime::new(at.since(Time(0)))
 }

@@ -145,7 +145,7 @@ fn peers(links: &[Ends]) -> String {
     enumerate(&distinct(links.iter().map(|link| link.peer.clone()).collect()), "peers")
 }
 
-/// The ends of a row's only link, in the same order whichever has reported.
+/// Names the two ends of a row's only link, in the same order whichever of them has reported.
 fn pair(row: &Row, Ends { reporter, peer }: &Ends) -> String {
     match row.items.first_key_value() {
         Some((Subject::Link(lower, _), item)) if *lower != item.report.node => {
@@ -155,7 +155,7 @@ fn pair(row: &Row, Ends { reporter, peer }: &Ends) -> String {
     }
 }
 
-/// The node that is an end of all links.
+/// Returns the name of the node that all the links have in common, if there is one.
 fn hub(links: &[Ends]) -> Option<&String> {
     let first = links.first()?;
     [&first.reporter, &first.peer].into_iter().find(|name| links.iter().all(|link| link.has(name)))

@@ -36,16 +36,17 @@ use std::sync::Arc;
 
 #[derive(Clone, Default)]
 pub(crate) struct RecentEvents {
-    /// The latest reports of an experiment, which has no journals to read them from.
+    /// The latest incidents of an experiment, which has no journals to read them from.
     recent: VecDeque<Report>,
-    /// Its earlier ones, which are only folded.
+    /// The rows of an experiment's older incidents, whose repeats are merged, but which are no
+    /// longer grouped by cause.
     settled: Rows,
     actions: Vec<Action>,
-    /// The time of the latest one that came with a sentence of its own.
+    /// The time of the latest fault or change that came with a short sentence of its own.
     announced_at: Option<Time>,
-    /// The log lines of those actions, which scripts get instead.
+    /// The log lines about faults and changes, which scripts get instead of the short sentences.
     faults: Vec<Arc<RecentEvent>>,
-    /// Rises whenever one of those has changed.
+    /// A counter that rises whenever an incident, an action or a fault is added.
     revision: u64,
 
     for_scripts: Lists,
@@ -75,7 +76,8 @@ impl RecentEvents {
         Some(self.actions.last()?.at)
     }
 
-    /// The log line of a fault follows its action. Earlier versions have recorded only that line.
+    /// Lists the log line of a fault. It normally follows the fault's short sentence; in recordings
+    /// of earlier versions, which have none, it stands in for that.
     pub(crate) fn add_fault(&mut self, setting: Setting<'_>, at: Time, line: &str) {
         if self.announced_at.is_none_or(|announced| at.since(announced) >= RESTART_GAP) {
             push_bounded(
@@ -157,7 +159,8 @@ impl RecentEvents {
         Past { network: snapshot.network.clone(), records, ..self.past.clone() }
     }
 
-    /// Those of all nodes or of one, oldest first and without echoes.
+    /// Returns the incidents of all nodes, or of the node `only`, oldest first. A link change that
+    /// both ends have reported appears once.
     fn reports(&self, setting: Setting<'_>, only: Option<u32>) -> Vec<Report> {
         let mut reports = Vec::new();
         for (&node, journal) in setting
@@ -199,7 +202,7 @@ impl RecentEvents {
     }
 }
 
-/// The nodes that have a list of their own.
+/// Returns the indices of the watched nodes that have their own list of events.
 fn watched(setting: Setting<'_>) -> impl Iterator<Item = u32> {
     let nodes = if setting.is_single { Default::default() } else { setting.fold.journals().keys() };
     nodes.copied()
@@ -217,21 +220,23 @@ fn details(setting: Setting<'_>, mut reports: Vec<Report>) -> Vec<Arc<RecentEven
     newest_first(in_full(setting, Rows::default(), reports))
 }
 
-/// Of two events with the same time, the later one in the list is newer.
+/// Sorts events newest first. Of two with the same time, the later one in the list counts as newer.
 fn newest_first(mut events: Vec<Arc<RecentEvent>>) -> Vec<Arc<RecentEvent>> {
     events.shared_sort_by_key(|event| event.time);
     events.reverse();
     events
 }
 
-/// A story that has happened once or several times.
+/// A summary event that has happened once or several times, with its count and the incidents behind
+/// it.
 struct Told {
     event: RecentEvent,
     count: u64,
     parts: Vec<Report>,
 }
 
-/// Adds episodes and finished events to some rows, and returns all their events, newest first.
+/// Builds the dashboard's list of events, newest first, from existing rows, episodes of related
+/// incidents, and events that are already worded.
 fn grouped(
     setting: Setting<'_>,
     mut rows: Rows,

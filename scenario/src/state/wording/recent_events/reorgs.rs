@@ -10,8 +10,8 @@ use crate::state::wording::Setting;
 use crate::values::format::plural;
 use std::sync::Arc;
 
-/// `reorgs` are given newest first, and the events are returned oldest first. `only` leaves out the
-/// reorgs of other nodes.
+/// Returns the events for the reorgs that no journal has, oldest first. `reorgs` are given newest
+/// first, and `only` leaves out those of other nodes.
 pub(super) fn events(
     setting: Setting<'_>,
     reorgs: &[Arc<Reorg>],

@@ -21,19 +21,19 @@ use std::collections::BTreeMap;
 use std::mem::{Discriminant, discriminant};
 use std::time::Duration;
 
-/// What incidents must have in common to be listed as one: all that a sentence about several of
-/// them says.
+/// The key by which incidents are merged into one row: all that a sentence about several of them
+/// says.
 #[derive(Clone, PartialEq, Eq)]
 pub(super) enum Kind {
     Start,
     Restart,
     NewIdentity,
-    /// A node or a peer has ended in this way, and is back.
+    /// A node or a peer went away in the given manner, and is back.
     Outage(Discriminant<Happening>),
     Down,
     Frozen,
     Slept,
-    /// One that has ended.
+    /// A node didn't answer its watcher for a while, and answers again.
     Silence,
     Download,
     Penalty(NodeId),
@@ -43,7 +43,7 @@ pub(super) enum Kind {
     },
     Unban(NodeId),
     Reversal(TxId),
-    /// Only equal incidents are alike.
+    /// Any other incident, which is only merged with equal ones.
     Exactly(Happening),
 
     Arrival {
@@ -86,31 +86,32 @@ impl Kind {
         matches!(self, Self::Arrival { .. } | Self::Departure(_) | Self::Recovery(_))
     }
 
-    /// The position in [`Rows::lists`] and [`RECENT_EVENTS`].
+    /// Returns which of the [`Rows::lists`] holds this kind of row, which is also the position of
+    /// its limit in [`RECENT_EVENTS`].
     const fn list(&self) -> usize {
         if self.is_about_link() { 0 } else { 1 }
     }
 
-    /// A journal has only some of a peer's penalties, and a payment is reversed once, so a count of
-    /// their reports would mislead.
+    /// Returns whether repeats of this kind of incident are counted. A journal has only some of a
+    /// peer's penalties, and a payment is reversed once, so counts of those would mislead.
     const fn is_counted(&self) -> bool {
         !matches!(self, Self::Penalty(_) | Self::Reversal(_))
     }
 }
 
-/// Whether a report of an end also tells of the return.
+/// Returns whether a report of a node's stop or a peer's departure also says that it has come back.
 fn is_outage(Report { incident, comeback, .. }: &Report) -> bool {
     let is_end = ends_run(&incident.what) || matches!(incident.what, Happening::Left { .. });
     is_end && *comeback != Comeback::None
 }
 
-/// Whom an item is about.
+/// The node or link that an entry in the list of events is about.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Subject {
     Node(u32),
-    /// Between two observed nodes, the lower index first.
+    /// A link between two observed nodes, the lower index first.
     Link(u32, u32),
-    /// Between an observed node and another one.
+    /// A link between an observed node and a peer that isn't observed.
     Connection(u32, NodeId),
 }
 
@@ -126,22 +127,22 @@ impl Subject {
     }
 }
 
-/// What has happened to one node or link, once or several times.
+/// An incident that has happened to one node or link, once or several times.
 #[derive(Clone)]
 pub(super) struct Item {
-    /// The latest report. For a [`Kind::Recovery`], it is that of the last drop.
+    /// The latest report of the incident. For a [`Kind::Recovery`], it is that of the last drop.
     pub report: Report,
     pub count: u64,
     pub first: Time,
     pub last: Time,
-    /// The reports that it stands for, if it leads episodes.
+    /// The related incidents that this one stands for, if it is the headline of episodes.
     pub parts: Vec<Report>,
 }
 
 #[derive(Clone)]
 pub(super) struct Row {
     pub kind: Kind,
-    /// The time of the item that it began with.
+    /// The time of the row's first item.
     began: Time,
     pub items: BTreeMap<Subject, Item>,
 }
@@ -154,7 +155,8 @@ impl Row {
         self.kind == *kind && are_in_step && distance(self.began, item.last) < self.moment(item)
     }
 
-    /// How long it takes until all nodes have done what the row says.
+    /// Returns the time within which an item counts as simultaneous with the row: how long all
+    /// nodes take to do what the row says.
     fn moment(&self, item: &Item) -> Duration {
         let peer = |item: &Item| item.report.incident.what.peer().map(|peer| peer.id);
         match self.kind {
@@ -197,7 +199,8 @@ impl Rows {
         }
     }
 
-    /// List by list, with the links last: they come and go as a result of the other events.
+    /// Returns all rows, with those about links last, because links come and go as a result of the
+    /// other events.
     pub(super) fn into_rows(self) -> impl Iterator<Item = Row> {
         self.lists.into_iter().rev().flat_map(|list| list.0)
     }
@@ -218,8 +221,8 @@ impl List {
         self.place(kind, subject, item);
     }
 
-    /// The first drop of a link and its return are two items, which tell the reason and the time
-    /// away.
+    /// Adds a peer's arrival. After repeated drops it is merged with them, but the first drop of a
+    /// link and its return stay two items, which give the reason and the time away.
     fn add_arrival(&mut self, kind: Kind, subject: Subject, item: Item) {
         let Some(position) = self.find(subject, item.last, &|_| true) else {
             return self.place(kind, subject, item);
@@ -255,8 +258,8 @@ impl List {
         self.place(kind, subject, item);
     }
 
-    /// A node that starts right after its end was restarted, and the fault that did so has its own
-    /// row.
+    /// Removes a node's "down" entry if it starts again right away. It was then restarted, and the
+    /// fault that did so has its own row.
     fn forget_short_outage(&mut self, subject: Subject, now: Time) {
         let Some(position) = self.find(subject, now, &|known| *known == Kind::Down) else { return };
         if self.0[position]
@@ -292,8 +295,8 @@ impl List {
         Some(item)
     }
 
-    /// An item never moves before an earlier one about the same subject, which would tell its story
-    /// in the wrong order.
+    /// Puts an item into a matching row, or else a new one. It never moves before an earlier item
+    /// about the same subject, which would put them in the wrong order.
     fn place(&mut self, kind: Kind, subject: Subject, item: Item) {
         let mut later_rows =
             self.0.iter_mut().rev().take_while(|row| !row.items.contains_key(&subject));

@@ -18,9 +18,9 @@ use std::time::Duration;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Length {
-    /// Who did what.
+    /// A short sentence that only says who did what.
     Short,
-    /// With the reason in the node's own words.
+    /// A full sentence that includes the reason as the node gave it.
     Full,
 }
 
@@ -96,7 +96,8 @@ pub(super) fn story(setting: Setting<'_>, time: Time, story: &Story) -> RecentEv
     RecentEvent { severity: Some(severity), nodes, reporter, ..notice(setting, time, &text) }
 }
 
-/// `None` for an incident of a later version.
+/// Puts a row of incidents into words, or returns `None` for an incident that only a later version
+/// knows.
 pub(super) fn event(setting: Setting<'_>, row: &Row, length: Length) -> Option<Arc<RecentEvent>> {
     let fold = setting.fold;
     let lead = row.items.values().min_by_key(|item| item.last)?;
@@ -128,8 +129,8 @@ pub(super) fn event(setting: Setting<'_>, row: &Row, length: Length) -> Option<A
     }))
 }
 
-/// `20 times in 4m 10s`. Journals and lists are bounded, so a count is only true together with its
-/// period.
+/// Describes repeats, such as `20 times in 4m 10s`, or returns `None` for a single occurrence.
+/// Journals and lists are bounded, so a count is only true together with its period.
 pub(super) fn repeats(count: u64, first: Time, last: Time) -> Option<String> {
     (count > 1).then(|| format!("{count} times in {}", format::duration(last.since(first))))
 }
@@ -214,7 +215,8 @@ fn sentence(
     })
 }
 
-/// `bob restarted, and was back in 2 s`. `nodes` are the names of those that have reported it.
+/// Describes an outage that has ended, such as `bob restarted, and was back in 2 s`. `nodes` are
+/// the names of the nodes that reported it.
 fn outage(setting: Setting<'_>, row: &Row, lead: &Item, nodes: &[String]) -> String {
     let mut peers: Vec<String> = row
         .items
@@ -249,7 +251,7 @@ fn outage(setting: Setting<'_>, row: &Row, lead: &Item, nodes: &[String]) -> Str
     }
 }
 
-/// What one node did once.
+/// Describes one incident of one node with its details, such as `was frozen for 3 s`.
 fn with_details(report: &Report) -> Option<String> {
     Some(match (&report.incident.what, report.comeback) {
         (Happening::Started, Comeback::After(away)) => {
@@ -280,7 +282,8 @@ enum Number {
     Plural,
 }
 
-/// What is true of every incident of the same [`Kind`].
+/// Describes an incident in words that are true of every incident of the same [`Kind`], such as
+/// `was frozen`.
 fn in_general(report: &Report, number: Number) -> Option<String> {
     let choose = |singular, plural| match number {
         Number::Singular => singular,
@@ -325,7 +328,8 @@ fn all_called(setting: Setting<'_>, peers: &[NamedPeer]) -> String {
     enumerate(&names, "peers")
 }
 
-/// An observed node has its present name, and any other peer the one that it had at the time.
+/// Returns the name to show for a peer: the current one of an observed node, or else the one that
+/// it had at the time.
 pub(super) fn called(setting: Setting<'_>, peer: &NamedPeer) -> String {
     let names = &setting.fold.names;
     names

@@ -13,7 +13,8 @@ use crate::values::format::coins;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Returns those events, and removes the reorgs that they stand for from both lists.
+/// Returns the events about a single node's lost rewards and income. The reorgs that they stand for
+/// are removed from `reports` and `reorgs`.
 pub(super) fn events(
     setting: Setting<'_>,
     reports: &mut Vec<Report>,
@@ -38,10 +39,10 @@ pub(super) fn events(
     events
 }
 
-/// Reorgs in a row that have each cost rewards, as when a node keeps mining while a better chain
-/// arrives.
+/// A series of reorgs that have each cost mining rewards, as when a node keeps mining while a
+/// better chain arrives.
 struct Setback {
-    /// Oldest first.
+    /// The reorgs of the series, oldest first.
     steps: Vec<Arc<Reorg>>,
     total: Loss,
 }
@@ -102,8 +103,8 @@ impl Setback {
     }
 }
 
-/// A journal has only the depth and the time of a reorg, and a watcher has moved that time to its
-/// own clock.
+/// Removes the journal's report of a reorg from `reports`. It is matched by depth and nearest time,
+/// because a journal has no more, and a watcher has moved the time to its own clock.
 fn remove_report(setting: Setting<'_>, reports: &mut Vec<Report>, reorg: &Reorg) {
     let time = setting.fold.start() + reorg.at.0;
     let mut nearest = None;
@@ -130,7 +131,8 @@ struct Income {
     last: Duration,
 }
 
-/// In the order of their last payments.
+/// Groups the payments to a single node by payer and time, in the order of each group's last
+/// payment.
 fn incomes(setting: Setting<'_>) -> Vec<Income> {
     let mut incomes: Vec<Income> = Vec::new();
     for (at, transfer) in setting.fold.payments.income() {
