@@ -6,7 +6,7 @@ use std::time::Duration;
 
 /// How long after a process ends its peers have received its last messages and lost their
 /// connections to it.
-const LAST_WORDS: Duration = Duration::from_secs(2);
+const DISCONNECT_DELAY: Duration = Duration::from_secs(2);
 
 /// Whether the watcher has lost a node that its peers still reach.
 pub(super) fn is_unreachable(snapshot: &Snapshot, node: &Node) -> bool {
@@ -15,7 +15,7 @@ pub(super) fn is_unreachable(snapshot: &Snapshot, node: &Node) -> bool {
         return false;
     }
 
-    let noticed = node.state_since.saturating_add(LAST_WORDS);
+    let noticed = node.state_since.saturating_add(DISCONNECT_DELAY);
     let mut answering =
         connections_to(snapshot, node).filter(|peer| peer.is_ready && peer.silent_since.is_none());
     if node.is_silent {

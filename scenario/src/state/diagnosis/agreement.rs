@@ -1,6 +1,6 @@
 //! Whether the nodes can reach each other, and whether they agree on the chain.
 
-use super::finding::{Dissent, Finding};
+use super::finding::{Finding, MinorityFork};
 use super::{Survey, WARM_UP, has_no_peers, is_settled};
 use crate::state::model::{Host, HostKind, Link, LinkEnd, Node, NodeState, Snapshot};
 use rumormill_node::chain::BlockId;
@@ -80,7 +80,7 @@ pub(super) fn names(nodes: &[&Node]) -> String {
 
 pub(super) fn split_or_fork<'a>(survey: &Survey<'a>) -> Option<Finding<'a>> {
     let snapshot = survey.snapshot;
-    let Some(sides) = &survey.sides else { return dissent(snapshot).map(Finding::Fork) };
+    let Some(sides) = &survey.sides else { return minority_fork(snapshot).map(Finding::Fork) };
 
     // A single node without peers has a finding of its own.
     let parts =
@@ -102,7 +102,7 @@ fn is_comparable(node: &Node) -> bool {
         && !node.hides_blocks()
 }
 
-fn dissent(snapshot: &Snapshot) -> Option<Dissent<'_>> {
+fn minority_fork(snapshot: &Snapshot) -> Option<MinorityFork<'_>> {
     let nodes = snapshot.nodes.iter().filter(|node| is_comparable(node));
     // The highest block that all of them have.
     let height = nodes.clone().map(|node| node.height).min()?;
@@ -129,5 +129,5 @@ fn dissent(snapshot: &Snapshot) -> Option<Dissent<'_>> {
         // A node lists no blocks from before its start.
         None => snapshot.fork().is_some_and(|fork| fork.since < before),
     };
-    Some(Dissent { nodes, height, is_deep })
+    Some(MinorityFork { nodes, height, is_deep })
 }

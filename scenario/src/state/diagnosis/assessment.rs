@@ -41,9 +41,9 @@ pub(crate) fn examine(snapshot: &Snapshot, since_action: Option<Duration>) -> Di
     }
     assessment.problems.shared_sort_by_key(|group| Reverse(group.problem.severity));
 
-    let topics = status::topics(&survey, &assessment, &groups, &problems);
-    assessment.status = status::of_run(&survey, &assessment, &topics);
-    assessment.health = status::for_scripts(&survey, &assessment, &topics, &problems);
+    let issues = status::issues(&survey, &assessment, &groups, &problems);
+    assessment.status = status::of_run(&survey, &assessment, &issues);
+    assessment.health = status::for_scripts(&survey, &assessment, &issues, &problems);
 
     let causes = groups.iter().filter_map(|group| Cause::of(&survey, &group.cause)).collect();
     Diagnosis { assessment, problems, causes }

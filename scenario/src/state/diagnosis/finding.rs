@@ -22,7 +22,7 @@ pub(super) enum Finding<'a> {
     Silent(Vec<&'a Node>),
     Paused(&'a Node),
     SameKey(&'a Node, &'a Node),
-    Failing(&'a Node, FailingPart<'a>),
+    Failing(&'a Node, FailingComponent<'a>),
     /// A node has blocks that it couldn't store. Older releases report this instead of a failing
     /// component.
     Unstored(&'a Node),
@@ -43,7 +43,7 @@ pub(super) enum Finding<'a> {
     SlowLinks(Duration),
     Overload,
 
-    Fork(Dissent<'a>),
+    Fork(MinorityFork<'a>),
     Syncing(&'a Node),
     SyncPaused(&'a Node),
     /// A node's sync has made no progress since the given time.
@@ -51,7 +51,7 @@ pub(super) enum Finding<'a> {
     Stuck(&'a Node, Obstacle),
     Lagging(&'a Node),
     /// The chain hasn't grown since the given time, for the given cause.
-    NoBlocks(Duration, Standstill),
+    NoBlocks(Duration, StallCause),
 
     Banned(Vec<(&'a Node, &'a Ban)>),
     Penalized(&'a Node, &'a Peer, Loss<'a>),
@@ -72,12 +72,12 @@ pub(super) enum Finding<'a> {
 }
 
 #[derive(Clone, Copy)]
-pub(super) struct FailingPart<'a> {
+pub(super) struct FailingComponent<'a> {
     pub name: &'a str,
     pub error: &'a str,
 }
 
-impl FailingPart<'_> {
+impl FailingComponent<'_> {
     pub(super) fn saves_data(self) -> bool {
         matches!(self.name, Failure::STORE | Failure::ADDRESS_BOOK)
     }
@@ -104,7 +104,7 @@ pub(super) enum Isolation<'a> {
 
 /// A fork: the nodes whose block at a height differs from the majority's.
 #[derive(Clone)]
-pub(super) struct Dissent<'a> {
+pub(super) struct MinorityFork<'a> {
     pub nodes: Vec<&'a Node>,
     pub height: u64,
     /// Whether the previous block differs too, so that the fork is more than a race between two
@@ -114,7 +114,7 @@ pub(super) struct Dissent<'a> {
 
 /// Why the chain doesn't grow.
 #[derive(Clone, Copy)]
-pub(super) enum Standstill {
+pub(super) enum StallCause {
     /// No node mines, and all peers are observed.
     NoMiner,
     /// The timestamps of the latest blocks are ahead of the clock by the given time.
@@ -185,7 +185,7 @@ impl<'a> Finding<'a> {
     pub(super) fn severity(&self, snapshot: &Snapshot) -> Severity {
         use Finding::*;
         match self {
-            Down(_) | Fork(Dissent { is_deep: true, .. }) => Severity::Critical,
+            Down(_) | Fork(MinorityFork { is_deep: true, .. }) => Severity::Critical,
             Syncing(_) | Warned(..) | OddClock(..) => Severity::Notice,
             // The node itself is healthy.
             PeerSilent(..) | Flooding(..) | RefusedChain(..) | ClockDiffers(..)
@@ -220,7 +220,7 @@ impl<'a> Finding<'a> {
             Self::SyncStalled(..) => ProblemKind::SyncStalled,
             Self::Stuck(..) => ProblemKind::CannotFollow,
             Self::Lagging(_) => ProblemKind::Lagging,
-            Self::NoBlocks(_, Standstill::NoMiner) => ProblemKind::NoMiner,
+            Self::NoBlocks(_, StallCause::NoMiner) => ProblemKind::NoMiner,
             Self::NoBlocks(..) => ProblemKind::ChainStalled,
             Self::Banned(bans) => ProblemKind::Banned(bans[0].1.id.clone()),
             Self::Penalized(..) => ProblemKind::LowReputation,
@@ -268,7 +268,7 @@ impl<'a> Finding<'a> {
             Self::Paused(_) | Self::SyncPaused(_) => true,
             Self::Split(_, Some(Barrier::Fault))
             | Self::NoPeers(_, Isolation::Barrier(Barrier::Fault)) => true,
-            Self::NoBlocks(_, Standstill::NoMiner) => {
+            Self::NoBlocks(_, StallCause::NoMiner) => {
                 is_cluster && !snapshot.is_driven_by_protocol()
             }
             Self::Banned(bans) if are_users(bans) => true,

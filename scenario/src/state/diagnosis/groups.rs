@@ -20,7 +20,7 @@ use rumormill_node::shared_sort::SharedSort;
 use std::cmp::Reverse;
 
 /// The components that a full disk stops, besides the store and the address book.
-const WRITING_PARTS: [&str; 2] = ["log", "recording"];
+const WRITING_COMPONENTS: [&str; 2] = ["log", "recording"];
 
 pub(super) struct Group<'a> {
     pub cause: Finding<'a>,
@@ -29,17 +29,17 @@ pub(super) struct Group<'a> {
 
 impl Group<'_> {
     pub(super) fn problem(&self, snapshot: &Snapshot) -> ProblemGroup {
-        let words = self.cause.words(snapshot);
+        let explanation = self.cause.explain(snapshot);
         let parts: Vec<_> = self.symptoms.iter().map(|symptom| symptom.problem(snapshot)).collect();
         let mut problem = self.cause.problem(snapshot);
         problem.severity =
             parts.iter().map(|part| part.severity).fold(problem.severity, Severity::max);
         ProblemGroup {
-            headline: words.sentence,
-            advice: words.advice,
+            headline: explanation.sentence,
+            advice: explanation.advice,
             problem,
             parts,
-            remedy: words.remedy,
+            remedy: explanation.remedy,
         }
     }
 }
@@ -47,7 +47,7 @@ impl Group<'_> {
 struct Grouping<'a> {
     snapshot: &'a Snapshot,
     /// The findings that haven't been assigned to a cause yet.
-    loose: Vec<Finding<'a>>,
+    ungrouped: Vec<Finding<'a>>,
     groups: Vec<Group<'a>>,
 }
 
@@ -56,7 +56,7 @@ struct Grouping<'a> {
 pub(super) fn group<'a>(survey: &'a Survey<'a>, mut findings: Vec<Finding<'a>>) -> Vec<Group<'a>> {
     let snapshot = survey.snapshot;
     findings.retain(|finding| finding.is_wrong_now(snapshot));
-    let mut grouping = Grouping { snapshot, loose: findings, groups: Vec::new() };
+    let mut grouping = Grouping { snapshot, ungrouped: findings, groups: Vec::new() };
 
     grouping.same_keys();
     grouping.silent_nodes();
@@ -66,7 +66,9 @@ pub(super) fn group<'a>(survey: &'a Survey<'a>, mut findings: Vec<Finding<'a>>) 
     grouping.lead_with(|finding| matches!(finding, Finding::Failing(_, part) if part.saves_data()));
     grouping.split(survey);
     grouping.odd_clocks();
-    if grouping.loose.iter().filter(|finding| matches!(finding, Finding::BadLink(_))).count() > 1 {
+    if grouping.ungrouped.iter().filter(|finding| matches!(finding, Finding::BadLink(_))).count()
+        > 1
+    {
         grouping.add(Finding::BadLinks(survey.links.hub, survey.links.count()));
     }
     grouping.lead_with(|_| true);
@@ -75,7 +77,7 @@ pub(super) fn group<'a>(survey: &'a Survey<'a>, mut findings: Vec<Finding<'a>>) 
 
 impl<'a> Grouping<'a> {
     fn take(&mut self, is_symptom: &dyn Fn(&Finding<'a>) -> bool) -> Vec<Finding<'a>> {
-        self.loose.extract_if(.., |finding| is_symptom(finding)).collect()
+        self.ungrouped.extract_if(.., |finding| is_symptom(finding)).collect()
     }
 
     fn add(&mut self, cause: Finding<'a>) {
@@ -85,8 +87,8 @@ impl<'a> Grouping<'a> {
     }
 
     fn lead_with(&mut self, is_cause: fn(&Finding<'_>) -> bool) {
-        while let Some(position) = self.loose.iter().position(is_cause) {
-            let cause = self.loose.remove(position);
+        while let Some(position) = self.ungrouped.iter().position(is_cause) {
+            let cause = self.ungrouped.remove(position);
             self.add(cause);
         }
     }
@@ -122,7 +124,7 @@ impl<'a> Grouping<'a> {
         let snapshot = self.snapshot;
         let Some(sides) = &survey.sides else { return };
 
-        self.loose.retain(|finding| !matches!(finding, Finding::Split(..)));
+        self.ungrouped.retain(|finding| !matches!(finding, Finding::Split(..)));
         let symptoms =
             self.take(&|finding| match (finding.parties().0, finding.other_node(snapshot)) {
                 (Some(node), Some(other)) => sides.are_apart(node.index, other.index),
@@ -150,7 +152,7 @@ impl<'a> Grouping<'a> {
 
         for (node, others) in suspects {
             if self
-                .loose
+                .ungrouped
                 .iter()
                 .any(|finding| is_about_clock(finding) && involves(self.snapshot, finding, node))
             {
@@ -176,10 +178,11 @@ fn explains(snapshot: &Snapshot, cause: &Finding<'_>, finding: &Finding<'_>) -> 
         }
         (Down(node) | Paused(node), _) => follows_from_absence(snapshot, node, finding),
         (Failing(node, first), Failing(other, part)) if first.saves_data() => {
-            node.index == other.index && (part.saves_data() || WRITING_PARTS.contains(&part.name))
+            node.index == other.index
+                && (part.saves_data() || WRITING_COMPONENTS.contains(&part.name))
         }
-        (OddClock(node, _) | BadLinks(Some(node), _), Fork(dissent)) => {
-            dissent.nodes.iter().all(|it| it.index == node.index)
+        (OddClock(node, _) | BadLinks(Some(node), _), Fork(fork)) => {
+            fork.nodes.iter().all(|it| it.index == node.index)
         }
         (OddClock(_, peers), Stuck(other, Obstacle::Clock { .. }))
             if peers.iter().any(|it| it.node == Some(other.index)) =>

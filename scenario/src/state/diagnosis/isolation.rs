@@ -65,7 +65,7 @@ fn why_alone<'a>(snapshot: &'a Snapshot, node: &'a Node) -> Isolation<'a> {
     {
         return Isolation::Barrier(Barrier::Ban(node, ban));
     }
-    if has_twin(node) {
+    if has_duplicate_key(node) {
         return Isolation::SameKey;
     }
     if node.is_first && node.peers.is_empty() && node.known_addresses == 0 {
@@ -81,7 +81,7 @@ fn why_alone<'a>(snapshot: &'a Snapshot, node: &'a Node) -> Isolation<'a> {
 
 /// Returns whether a node has warned that another node has its key, and lost its last peer before
 /// that warning grew old. The warning is seldom repeated.
-fn has_twin(node: &Node) -> bool {
+fn has_duplicate_key(node: &Node) -> bool {
     node.warnings.iter().any(|(at, text)| {
         Reason::of(text) == Reason::SameKey && at.saturating_add(RECENT) >= node.alone_since
     })
@@ -89,7 +89,7 @@ fn has_twin(node: &Node) -> bool {
 
 /// Returns whether a warning about a duplicate key is obsolete, because all of the node's peers
 /// have connected since.
-pub(super) fn is_rid_of_twin(node: &Node, at: Duration, warning: &str) -> bool {
+pub(super) fn is_duplicate_key_resolved(node: &Node, at: Duration, warning: &str) -> bool {
     let mut peers = node.peers.iter().filter(|peer| peer.is_ready);
     Reason::of(warning) == Reason::SameKey
         && !is_alone(node)

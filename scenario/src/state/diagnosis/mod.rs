@@ -38,7 +38,7 @@ mod history;
 mod isolation;
 mod link_states;
 mod links;
-mod own_conduct;
+mod own_sanctions;
 pub(super) mod payment_status;
 pub(super) mod payment_warnings;
 mod peers;
@@ -59,7 +59,7 @@ pub use block_time::block_time;
 pub(super) use history::{Cause, History};
 pub use isolation::has_no_peers;
 pub use link_states::{LinkState, LinkStates, slow_latency};
-pub(super) use own_conduct::OwnConduct;
+pub(super) use own_sanctions::OwnSanctions;
 pub use readiness::{CONFIGURATION, CatchUp, OPEN_FILES, RPC_PORT, disabling_failure, unready};
 pub use sentences::explain_obstacle;
 pub use status::health;
@@ -113,7 +113,7 @@ impl<'a> Survey<'a> {
         reversals(snapshot, &mut findings);
         peers::bans(snapshot, &mut findings);
         peers::complaints(snapshot, &mut findings);
-        findings.extend(progress::standstill(self));
+        findings.extend(progress::stalled_chain(self));
         findings.extend(
             missed_expectations(snapshot).map(|(position, line)| Finding::Missed(position, line)),
         );

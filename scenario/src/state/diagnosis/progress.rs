@@ -1,7 +1,7 @@
 //! A run that can't keep up, and a chain that stands still.
 
 use super::Survey;
-use super::finding::{Finding, Standstill};
+use super::finding::{Finding, StallCause};
 use super::readiness::clock_failure;
 use crate::state::model::{Node, NodeState, Snapshot};
 use std::time::Duration;
@@ -49,7 +49,9 @@ impl Snapshot {
     }
 }
 
-pub(super) fn standstill<'a>(Survey { snapshot, sides, .. }: &Survey<'a>) -> Option<Finding<'a>> {
+pub(super) fn stalled_chain<'a>(
+    Survey { snapshot, sides, .. }: &Survey<'a>,
+) -> Option<Finding<'a>> {
     let running: Vec<&Node> = snapshot.nodes.iter().filter(|node| node.is_running()).collect();
     let since = running.iter().map(|node| node.tip_since).max()?;
     let tries = running
@@ -64,7 +66,7 @@ pub(super) fn standstill<'a>(Survey { snapshot, sides, .. }: &Survey<'a>) -> Opt
             !snapshot.is_chainless && since.saturating_add(NO_BLOCK) <= snapshot.clock.elapsed;
         let has_paused_miner = running.iter().any(|node| hash_rate(node) > 0);
         return (is_overdue && !has_paused_miner)
-            .then_some(Finding::NoBlocks(since, Standstill::NoMiner));
+            .then_some(Finding::NoBlocks(since, StallCause::NoMiner));
     }
 
     let has_other_finding =
@@ -78,11 +80,11 @@ pub(super) fn standstill<'a>(Survey { snapshot, sides, .. }: &Survey<'a>) -> Opt
     let stall = running[0].stall?;
     let needed = stall.hashes.and_then(|hashes| hashes.checked_div(tries)).map(Duration::from_secs);
     let why = match (stall.ahead, needed) {
-        (Some(ahead), _) => Standstill::Clock(ahead),
+        (Some(ahead), _) => StallCause::Clock(ahead),
         (_, Some(needed)) if needed > stall.block_time.saturating_mul(2) => {
-            Standstill::Difficulty(needed)
+            StallCause::Difficulty(needed)
         }
-        _ => Standstill::Unknown,
+        _ => StallCause::Unknown,
     };
     Some(Finding::NoBlocks(since, why))
 }

@@ -1,7 +1,7 @@
 //! What nodes report about their own condition, and whether they are ready.
 
-use super::finding::{FailingPart, Finding};
-use super::isolation::is_rid_of_twin;
+use super::finding::{FailingComponent, Finding};
+use super::isolation::is_duplicate_key_resolved;
 use super::{behind, explain_obstacle};
 use crate::state::model::{Node, NodeState, Snapshot, SyncStatus};
 use rumormill_node::proto::Failure;
@@ -155,7 +155,7 @@ pub(super) fn failures<'a>(snapshot: &'a Snapshot, findings: &mut Vec<Finding<'a
             findings.push(Finding::Unstored(node));
         }
         for (name, error) in node.failures.iter().filter(|(part, _)| part != Failure::CLOCK) {
-            findings.push(Finding::Failing(node, FailingPart { name, error }));
+            findings.push(Finding::Failing(node, FailingComponent { name, error }));
         }
     }
 }
@@ -168,7 +168,7 @@ pub(super) fn warnings<'a>(snapshot: &'a Snapshot, findings: &mut Vec<Finding<'a
         for (at, text) in node
             .warnings
             .iter()
-            .filter(|(at, text)| is_recent(*at) && !is_rid_of_twin(node, *at, text))
+            .filter(|(at, text)| is_recent(*at) && !is_duplicate_key_resolved(node, *at, text))
         {
             warnings.get_or_default(text).push((node, *at));
         }

@@ -1,7 +1,7 @@
 //! Puts each finding into words. A sentence names a cause only if it was observed, and otherwise
 //! the symptom.
 
-use super::finding::{Barrier, Dissent, Finding, Isolation, Standstill};
+use super::finding::{Barrier, Finding, Isolation, MinorityFork, StallCause};
 use super::payment_status::describe_payment;
 use super::{LinkTrouble, behind, time_since};
 use crate::state::limits::BREAKS_WINDOW;
@@ -17,7 +17,7 @@ use std::time::Duration;
 const OWN_KEY: &str = "Stop one, or start it with an empty --data-dir";
 
 #[derive(Default)]
-pub(super) struct Words {
+pub(super) struct Explanation {
     /// The sentence that states the problem. It fits in 80 columns, unless it quotes a long error
     /// or name.
     pub sentence: String,
@@ -27,11 +27,11 @@ pub(super) struct Words {
     pub remedy: Option<Remedy>,
 }
 
-fn say(sentence: String) -> Words {
-    Words { sentence, ..Words::default() }
+fn say(sentence: String) -> Explanation {
+    Explanation { sentence, ..Explanation::default() }
 }
 
-impl Words {
+impl Explanation {
     fn detail(self, detail: &str) -> Self {
         Self { detail: detail.to_owned(), ..self }
     }
@@ -58,19 +58,21 @@ impl Words {
 
 impl Finding<'_> {
     pub(super) fn problem(&self, snapshot: &Snapshot) -> Problem {
-        let words = self.words(snapshot);
-        let keys =
-            words.remedy.map(|remedy| remedy.with_key(remedy.default_key())).unwrap_or_default();
+        let explanation = self.explain(snapshot);
+        let keys = explanation
+            .remedy
+            .map(|remedy| remedy.with_key(remedy.default_key()))
+            .unwrap_or_default();
         Problem {
             kind: self.kind(),
             severity: self.severity(snapshot),
-            text: words.text(),
+            text: explanation.text(),
             keys,
             subject: self.subject(),
         }
     }
 
-    pub(super) fn words(&self, snapshot: &Snapshot) -> Words {
+    pub(super) fn explain(&self, snapshot: &Snapshot) -> Explanation {
         let (node, peer) = self.parties();
         let name = node.map_or("", |node| &node.name);
         let peer = peer.map_or("", |peer| &peer.name);
@@ -87,11 +89,12 @@ impl Finding<'_> {
                     snapshot,
                     nodes.iter().map(|node| node.state_since).max().unwrap_or_default(),
                 );
-                let words = say(format!("{} answered for {time}", who(nodes, "hasn't", "haven't")));
+                let explanation =
+                    say(format!("{} answered for {time}", who(nodes, "hasn't", "haven't")));
                 if Reason::of(reason(nodes[0])) == Reason::NoAnswer {
-                    words
+                    explanation
                 } else {
-                    words.detail(reason(nodes[0]))
+                    explanation.detail(reason(nodes[0]))
                 }
             }
             Self::Paused(_) => say(format!("{name} is paused")),
@@ -141,24 +144,24 @@ impl Finding<'_> {
                 format::millis(median)
             )),
             Self::Overload => {
-                let words = say(format!(
+                let explanation = say(format!(
                     "This machine is overloaded, so the run is {} late",
                     format::millis(snapshot.load.lag)
                 ));
                 if snapshot.controls.speed {
-                    words.remedy(Remedy::SlowDown)
+                    explanation.remedy(Remedy::SlowDown)
                 } else {
-                    words.advice("Run fewer nodes")
+                    explanation.advice("Run fewer nodes")
                 }
             }
 
-            Self::Fork(Dissent { ref nodes, height, is_deep }) => {
-                let words = say(format!(
+            Self::Fork(MinorityFork { ref nodes, height, is_deep }) => {
+                let explanation = say(format!(
                     "{} with the others on block {}",
                     who(nodes, "disagrees", "disagree"),
                     exact(height)
                 ));
-                if is_deep { words } else { words.advice("The next block will decide") }
+                if is_deep { explanation } else { explanation.advice("The next block will decide") }
             }
             Self::Syncing(node) => {
                 say(format!("{name} is syncing, with {} to go", blocks(node.missing_blocks())))
@@ -239,9 +242,9 @@ impl Finding<'_> {
     }
 }
 
-fn down(snapshot: &Snapshot, node: &Node) -> Words {
+fn down(snapshot: &Snapshot, node: &Node) -> Explanation {
     let name = &node.name;
-    let words = match snapshot.lost_miners()[..] {
+    let explanation = match snapshot.lost_miners()[..] {
         [only] if only.index == node.index => {
             say(format!("{name}, the only miner, is down, so the chain has halted"))
         }
@@ -252,10 +255,10 @@ fn down(snapshot: &Snapshot, node: &Node) -> Words {
         RunKind::Watch if !snapshot.is_single() => Remedy::ShowLastLines,
         _ => Remedy::ShowLog,
     };
-    words.detail(reason(node)).remedy(remedy)
+    explanation.detail(reason(node)).remedy(remedy)
 }
 
-fn cut_off(snapshot: &Snapshot, nodes: &[&Node], barrier: Option<Barrier<'_>>) -> Words {
+fn cut_off(snapshot: &Snapshot, nodes: &[&Node], barrier: Option<Barrier<'_>>) -> Explanation {
     let who = who(nodes, "is", "are");
     match barrier {
         Some(Barrier::Fault) => say(format!("{who} cut off by a fault")),
@@ -266,7 +269,7 @@ fn cut_off(snapshot: &Snapshot, nodes: &[&Node], barrier: Option<Barrier<'_>>) -
     }
 }
 
-fn no_peers(snapshot: &Snapshot, node: &Node, why: Isolation<'_>) -> Words {
+fn no_peers(snapshot: &Snapshot, node: &Node, why: Isolation<'_>) -> Explanation {
     let alone = format!("{} has no peers", node.name);
     match why {
         Isolation::Barrier(Barrier::Fault) => say(format!("{alone}, because a fault cuts it off")),
@@ -308,7 +311,7 @@ fn no_peers(snapshot: &Snapshot, node: &Node, why: Isolation<'_>) -> Words {
 
 /// Describes a node whose clock differs from its peers'. With only one peer, nobody can tell which
 /// clock is wrong.
-fn odd_clock(name: &str, peers: &[&Peer]) -> Words {
+fn odd_clock(name: &str, peers: &[&Peer]) -> Explanation {
     let lead = lead(peers[0].clock_offset.unwrap_or(0).saturating_neg());
     match peers {
         [only] => say(format!("{name}'s clock is {lead} {}'s", only.name))
@@ -318,7 +321,7 @@ fn odd_clock(name: &str, peers: &[&Peer]) -> Words {
     }
 }
 
-fn stuck(snapshot: &Snapshot, node: &Node, obstacle: Obstacle) -> Words {
+fn stuck(snapshot: &Snapshot, node: &Node, obstacle: Obstacle) -> Explanation {
     let name = &node.name;
     match obstacle {
         Obstacle::Clock { ahead, .. } => say(format!(
@@ -344,10 +347,10 @@ pub fn explain_obstacle(snapshot: &Snapshot, node: &Node) -> Option<String> {
     Some(stuck(snapshot, node, node.sync.obstacle?).text())
 }
 
-fn no_blocks(snapshot: &Snapshot, time: &str, why: Standstill) -> Words {
+fn no_blocks(snapshot: &Snapshot, time: &str, why: StallCause) -> Explanation {
     let symptom = format!("There has been no new block for {time}");
     match why {
-        Standstill::Clock(ahead) => say(symptom).advice(&format!(
+        StallCause::Clock(ahead) => say(symptom).advice(&format!(
             "The chain is {} ahead of the clock, so check this machine's time",
             format::duration(ahead)
         )),
@@ -355,10 +358,10 @@ fn no_blocks(snapshot: &Snapshot, time: &str, why: Standstill) -> Words {
             say(format!("The protocol has built no new block for {time}"))
                 .advice("Check its log, and whether enough of its nodes run")
         }
-        Standstill::NoMiner => {
+        StallCause::NoMiner => {
             say(format!("{symptom}, as no node is mining")).advice("Start a node that mines")
         }
-        Standstill::Difficulty(needed) => say(symptom)
+        StallCause::Difficulty(needed) => say(symptom)
             .detail(&format!(
                 "the miners need {} for one at this difficulty",
                 format::duration(needed)
@@ -367,7 +370,7 @@ fn no_blocks(snapshot: &Snapshot, time: &str, why: Standstill) -> Words {
                 "Start more miners, or lower the difficulty by calling mining_mine every few \
                  seconds",
             ),
-        Standstill::Unknown => say(symptom).advice("Is any node mining?"),
+        StallCause::Unknown => say(symptom).advice("Is any node mining?"),
     }
 }
 

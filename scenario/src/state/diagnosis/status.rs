@@ -1,5 +1,5 @@
 //! Sums up a run: in one sentence for the header, and in a few words for `status` and RPC. Both
-//! name the same topics.
+//! name the same issues.
 
 use super::agreement::names;
 use super::finding::Finding;
@@ -17,7 +17,7 @@ const RECENT: Duration = Duration::from_secs(1);
 /// small screen.
 const MAX_STATUS: usize = 44;
 /// The number of issues that the status in the header has room to name.
-const NAMED_TOPICS: usize = 2;
+const NAMED_ISSUES: usize = 2;
 
 impl Status {
     const fn new(severity: Option<Severity>, text: String) -> Self {
@@ -27,7 +27,7 @@ impl Status {
 
 /// An issue of the whole network that is worth mentioning in its status.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Topic {
+pub(super) enum Issue {
     /// The given number of honest nodes are in the given condition.
     Nodes(Condition, u64),
     SameKey,
@@ -37,7 +37,7 @@ pub(super) enum Topic {
     Missed(u64),
 }
 
-impl Topic {
+impl Issue {
     fn severity(self) -> Option<Severity> {
         match self {
             Self::Nodes(condition, _) => condition.severity(),
@@ -111,14 +111,14 @@ fn honest_in<'a>(
 }
 
 /// Returns the issues that the network's status should mention, worst first.
-pub(super) fn topics(
+pub(super) fn issues(
     survey: &Survey<'_>,
     assessment: &Assessment,
     groups: &[Group<'_>],
     problems: &[Problem],
-) -> Vec<Topic> {
+) -> Vec<Issue> {
     let snapshot = survey.snapshot;
-    let mut topics = Vec::new();
+    let mut issues = Vec::new();
     for (condition, _) in assessment.counts() {
         // The links are named themselves, and the others are as planned.
         let is_news = !matches!(
@@ -127,7 +127,7 @@ pub(super) fn topics(
         );
         let count = honest_in(snapshot, assessment, condition).count() as u64;
         if is_news && count > 0 && condition.severity().is_some() {
-            topics.push(Topic::Nodes(condition, count));
+            issues.push(Issue::Nodes(condition, count));
         }
     }
 
@@ -136,46 +136,46 @@ pub(super) fn topics(
         .find(|problem| problem.kind == ProblemKind::TipsDisagree)
         .map(|problem| problem.severity);
     if fork == Some(Severity::Critical) || snapshot.fork().is_some() {
-        topics.push(Topic::Fork(fork.unwrap_or(Severity::Warning)));
+        issues.push(Issue::Fork(fork.unwrap_or(Severity::Warning)));
     }
     if groups.iter().any(|group| matches!(group.cause, Finding::SameKey(..))) {
-        topics.push(Topic::SameKey);
+        issues.push(Issue::SameKey);
     }
     if survey.sides.is_some() {
-        topics.push(Topic::Split);
+        issues.push(Issue::Split);
     }
     if survey.links.count() > 0 {
-        topics.push(Topic::Links);
+        issues.push(Issue::Links);
     }
     if let missed @ 1.. = missed_expectations(snapshot).count() {
-        topics.push(Topic::Missed(missed as u64));
+        issues.push(Issue::Missed(missed as u64));
     }
 
-    topics.shared_sort_by_key(|topic| (Reverse(topic.severity()), topic.rank()));
-    topics
+    issues.shared_sort_by_key(|issue| (Reverse(issue.severity()), issue.rank()));
+    issues
 }
 
-pub(super) fn of_run(survey: &Survey<'_>, assessment: &Assessment, topics: &[Topic]) -> Status {
+pub(super) fn of_run(survey: &Survey<'_>, assessment: &Assessment, issues: &[Issue]) -> Status {
     let snapshot = survey.snapshot;
     if let Some(failure) = snapshot.failures.iter().rfind(|failure| is_current(snapshot, failure)) {
         return Status::new(Some(Severity::Critical), shortened(&failure.title));
     }
 
-    let mut status = match (&snapshot.nodes[..], topics.first()) {
+    let mut status = match (&snapshot.nodes[..], issues.first()) {
         ([node], _) => assessment.status_of(snapshot, node),
-        (_, None) => without_topics(snapshot, assessment),
+        (_, None) => without_issues(snapshot, assessment),
         (_, Some(worst)) => {
             // "n2 is cut off" says all about such a split.
-            let is_split_told = topics.contains(&Topic::Nodes(
+            let is_split_implied = issues.contains(&Issue::Nodes(
                 Condition::CutOff,
                 survey.parts.len().saturating_sub(1) as u64,
             ));
-            let named = topics
+            let named = issues
                 .iter()
-                .filter(|topic| **topic != Topic::Split || !is_split_told)
-                .take(NAMED_TOPICS);
+                .filter(|issue| **issue != Issue::Split || !is_split_implied)
+                .take(NAMED_ISSUES);
             let sentences: Vec<String> =
-                named.map(|topic| topic.sentence(survey, assessment)).collect();
+                named.map(|issue| issue.sentence(survey, assessment)).collect();
             Status::new(worst.severity(), sentences.join(", "))
         }
     };
@@ -204,7 +204,7 @@ fn shortened(text: &str) -> String {
 }
 
 /// Returns the status of a network without issues, such as `all 8 nodes agree on block 120`.
-fn without_topics(snapshot: &Snapshot, assessment: &Assessment) -> Status {
+fn without_issues(snapshot: &Snapshot, assessment: &Assessment) -> Status {
     let honest: Vec<&Node> =
         snapshot.nodes.iter().filter(|node| node.adversary.is_none()).collect();
     let running: Vec<&Node> = honest.iter().copied().filter(|node| node.is_running()).collect();
@@ -248,7 +248,7 @@ pub fn health(snapshot: &Snapshot) -> (Option<Severity>, String) {
 pub(super) fn for_scripts(
     survey: &Survey<'_>,
     assessment: &Assessment,
-    topics: &[Topic],
+    issues: &[Issue],
     problems: &[Problem],
 ) -> (Option<Severity>, String) {
     let snapshot = survey.snapshot;
@@ -267,16 +267,16 @@ pub(super) fn for_scripts(
     let down = down.filter(|node| !node.has_stopped_cleanly).count();
     let word = if down > 0 && down * 2 >= snapshot.nodes.len() {
         "BROKEN"
-    } else if topics.contains(&Topic::Split) {
+    } else if issues.contains(&Issue::Split) {
         "SPLIT"
-    } else if topics.iter().any(|topic| matches!(topic, Topic::Fork(_))) {
+    } else if issues.iter().any(|issue| matches!(issue, Issue::Fork(_))) {
         "FORK"
     } else {
         "DEGRADED"
     };
 
-    let troubles = topics.iter().filter(|topic| topic.severity() >= Some(Severity::Warning));
-    let details: Vec<String> = troubles.map(|topic| topic.brief(survey)).collect();
+    let troubles = issues.iter().filter(|issue| issue.severity() >= Some(Severity::Warning));
+    let details: Vec<String> = troubles.map(|issue| issue.brief(survey)).collect();
     let details = match (&details[..], snapshot.failures.last()) {
         ([], Some(failure)) if problems.is_empty() => shortened(&failure.title),
         ([], _) => plural(problems.len() as u64, "problem", "problems"),

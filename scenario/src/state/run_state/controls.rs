@@ -1,6 +1,6 @@
 //! Handles the records that come from the runner or the watcher, rather than from a node.
 
-use super::{RunState, opened, setting};
+use super::{RunState, opened, wording_context};
 use crate::preset::{Moment, Stage};
 use crate::state::fold::History;
 use crate::state::limits::{CONVERSATIONS, FAILURES, MOMENTS};
@@ -94,7 +94,7 @@ impl RunState {
             }
             RunEvent::Log { level, node, target, text } => {
                 if target == FAULTS {
-                    self.events.add_fault(setting(self.host(), &self.fold), now, text);
+                    self.events.add_fault(wording_context(self.host(), &self.fold), now, text);
                     self.fold.sequence.add_fault(at.output(), text);
                 }
                 self.log(now, *level, *node, target, text);

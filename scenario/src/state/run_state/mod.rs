@@ -8,7 +8,7 @@ pub use event_fold::EventFold;
 
 use crate::limits::{MAX_PAYMENT, MAX_SAMPLE_PAYMENT};
 use crate::preset::Stage;
-use crate::state::diagnosis::{Assessment, History, OwnConduct, examine};
+use crate::state::diagnosis::{Assessment, History, OwnSanctions, examine};
 use crate::state::fold::{Fold, Novelty};
 use crate::state::model::{
     Clock, Host, HostKind, HostReport, HostStatus, LogLevel, Past, RunKind, RunSnapshot, Snapshot,
@@ -17,7 +17,7 @@ use crate::state::records::{Incident, Record, RunInfo};
 use crate::state::topics::journal::Journal;
 use crate::state::topics::log::{LogEntry, is_users_payment};
 use crate::state::topics::time::RunTime;
-use crate::state::wording::{self, Echoes, RecentEvents, Routine, Setting, feed, incidents};
+use crate::state::wording::{self, Echoes, RecentEvents, Routine, WordingContext, feed, incidents};
 use networks::Networks;
 use rumormill_node::proto::{Event, NodeEvent, Time};
 use serde_json::value::RawValue;
@@ -37,7 +37,7 @@ pub struct RunState {
     pub(super) fold: Fold,
     events: RecentEvents,
     history: History,
-    own_conduct: OwnConduct,
+    own_sanctions: OwnSanctions,
     /// The diagnosis of the last snapshot.
     assessment: Arc<Assessment>,
     echoes: Echoes,
@@ -125,10 +125,11 @@ impl RunState {
         self.fail_handovers(at, index);
         // An event is described before it is applied, while the connection that it closes still has
         // a name.
-        let happening = incidents::happening(setting(self.host(), &self.fold), at, index, event);
+        let happening =
+            incidents::happening(wording_context(self.host(), &self.fold), at, index, event);
         self.fold.apply_event(at, index, event);
         if self.base.is_own_node() {
-            self.own_conduct.observe(time, event, &self.fold.names);
+            self.own_sanctions.observe(time, event, &self.fold.names);
         }
 
         if let Some(what) = happening {
@@ -169,7 +170,7 @@ impl RunState {
             })
         });
         text.extend(self.routine.summary(index, event));
-        let generated = if setting(self.host(), &self.fold).is_cluster {
+        let generated = if wording_context(self.host(), &self.fold).is_cluster {
             MAX_PAYMENT
         } else {
             MAX_SAMPLE_PAYMENT
@@ -212,7 +213,7 @@ impl RunState {
         if self.fold.has_journals() {
             self.fold.add_to_journal(index, incident);
         } else if is_news {
-            self.events.add_incident(setting(self.host(), &self.fold), index, incident);
+            self.events.add_incident(wording_context(self.host(), &self.fold), index, incident);
         }
     }
 
@@ -233,7 +234,7 @@ impl RunState {
     /// Returns whether the run shows a single node, as [`Snapshot::is_single`] does, without the
     /// cost of a snapshot.
     pub(crate) fn is_single(&self) -> bool {
-        setting(self.host(), &self.fold).is_single
+        wording_context(self.host(), &self.fold).is_single
     }
 
     /// Returns the time since the run began up to which the time-dependent state has been updated.
@@ -271,11 +272,11 @@ impl RunState {
         let with_miners = !self.is_single();
         let relays = self.fold.relays.output(&self.fold.names, with_miners);
         snapshot.relays = feed::with_reorgs(relays, &snapshot.reorgs, &self.fold.names);
-        self.events.fill(setting(self.host(), &self.fold), &mut snapshot);
+        self.events.fill(wording_context(self.host(), &self.fold), &mut snapshot);
 
         let mut diagnosis = examine(&snapshot, self.events.last_action().map(|at| now.since(at)));
         if snapshot.is_own_node() {
-            self.own_conduct.amend(&mut diagnosis.assessment, &snapshot);
+            self.own_sanctions.amend(&mut diagnosis.assessment, &snapshot);
         }
         self.history.observe(&snapshot, &diagnosis.assessment, diagnosis.causes, now);
         self.assessment = Arc::new(diagnosis.assessment);
@@ -310,7 +311,8 @@ impl RunState {
 
     /// Returns the event history of this state's own network.
     fn past(&mut self, snapshot: &Snapshot) -> Past {
-        let past = self.events.past(setting(self.host(), &self.fold), snapshot, &self.history);
+        let past =
+            self.events.past(wording_context(self.host(), &self.fold), snapshot, &self.history);
         Past { assessment: Some(self.assessment()), ..past }
     }
 
@@ -332,8 +334,8 @@ impl RunState {
     }
 }
 
-fn setting(host: Host, fold: &Fold) -> Setting<'_> {
-    Setting {
+fn wording_context(host: Host, fold: &Fold) -> WordingContext<'_> {
+    WordingContext {
         fold,
         is_single: host.is_single(fold.nodes.len()),
         is_cluster: host.kind == HostKind::Cluster,

@@ -1,6 +1,6 @@
 //! The rows of the feed that aren't relayed messages: incidents, addresses and reorgs.
 
-use super::labels::{duration, hundredths};
+use super::log_messages::{duration, hundredths};
 use crate::state::fold::Fold;
 use crate::state::model::{Relay, RelayKind, Reorg};
 use crate::state::records::{Happening, Incident};

@@ -1,8 +1,8 @@
 //! Picks out the events that an operator wants to know about later, and gives their reasons in
 //! words.
 
-use super::Setting;
-use super::labels::describe;
+use super::WordingContext;
+use super::log_messages::describe;
 use crate::state::limits::{HISTORY_BLOCKS, SAME_MOMENT};
 use crate::state::model::{PaymentStatus, SyncPhase};
 use crate::state::records::Happening;
@@ -14,12 +14,12 @@ use rumormill_node::proto::{BanReason, DisconnectReason, Event, host_name};
 /// Returns the incident that a node's event amounts to, if it is worth remembering. Call it before
 /// the fold applies the event, or a connection that it closes would be gone.
 pub(crate) fn happening(
-    setting: Setting<'_>,
+    context: WordingContext<'_>,
     at: RunTime,
     index: u32,
     event: &Event,
 ) -> Option<Happening> {
-    let Setting { fold, is_cluster, .. } = setting;
+    let WordingContext { fold, is_cluster, .. } = context;
     let node = fold.nodes.get(&index)?;
     let names = &fold.names;
     // Each node has its journal, but a cluster lists its reorgs with all nodes that take part.

@@ -6,9 +6,9 @@
 //!
 //! An event can become a sentence in two ways:
 //!
-//! - **A log line**, for most events. `labels` gives its level and its words, and `repeats` and
-//!   `routine` lower the level of those that would crowd a log. `event_lines` prints these for a
-//!   run without a dashboard.
+//! - **A log line**, for most events. `log_messages` gives its level and its words, and `repeats`
+//!   and `routine` lower the level of those that would crowd a log. `event_lines` prints these for
+//!   a run without a dashboard.
 //! - **An entry in the list of events**, for the few that matter later. `incidents` picks it out,
 //!   and `echoes` drops what the other end of a link has already reported. `recent_events` groups
 //!   incidents into rows and words them, and `feed` adds some among the relayed messages.
@@ -20,7 +20,7 @@ pub(super) mod feed;
 mod feelers;
 mod floods;
 pub(super) mod incidents;
-mod labels;
+mod log_messages;
 mod recent_events;
 mod repeats;
 mod routine;
@@ -28,8 +28,8 @@ mod sync_line;
 
 pub(super) use echoes::Echoes;
 pub use event_lines::{Format, LineTime, Lines, affects_lines};
-pub(super) use labels::describe_repeatable;
-pub use labels::{describe, level};
+pub(super) use log_messages::describe_repeatable;
+pub use log_messages::{describe, level};
 pub(super) use recent_events::RecentEvents;
 pub use routine::Routine;
 pub use sync_line::progress_bar;
@@ -38,7 +38,7 @@ use crate::state::fold::Fold;
 
 /// The context in which events are put into words: the state of the run, and its kind.
 #[derive(Clone, Copy)]
-pub(crate) struct Setting<'a> {
+pub(crate) struct WordingContext<'a> {
     pub fold: &'a Fold,
     /// Whether the sentences are about a single node, and so leave out its name.
     pub is_single: bool,
@@ -46,7 +46,7 @@ pub(crate) struct Setting<'a> {
     pub is_cluster: bool,
 }
 
-impl Setting<'_> {
+impl WordingContext<'_> {
     /// Returns a copy that words events as if there were a single node, for the page of one of
     /// several nodes.
     const fn alone(self) -> Self {

@@ -1,7 +1,7 @@
 //! Groups what happens while a node or a peer is away: after its end, or during a freeze.
 
 use super::{
-    Episode, Grouping, Lead, Link, Loose, REJOINING, Report, ends_or_starts_run, is_within,
+    Candidate, Episode, Grouping, Headline, Link, REJOINING, Report, ends_or_starts_run, is_within,
 };
 use crate::state::limits::{SAME_LOSS, SAME_MOMENT};
 use crate::state::records::{Happening, Reason};
@@ -42,7 +42,7 @@ impl Grouping {
     /// oldest first.
     fn take_outages(&mut self) -> Vec<Outage> {
         let mut outages: Vec<Outage> = Vec::new();
-        for report in self.take(&mut |loose| ends_or_starts_run(loose.what())) {
+        for report in self.take(&mut |candidate| ends_or_starts_run(candidate.what())) {
             let node = report.node;
             let lasting = outages
                 .iter()
@@ -73,59 +73,65 @@ impl Grouping {
 
         // What the node says itself counts for more than what its watcher has found.
         let own = ends.iter().find(|end| !matches!(end.incident.what, Happening::Down { .. }));
-        let (Some(mut lead), Some(ended_at)) = (own.or(ends.first()).cloned(), ended_at) else {
-            self.episodes
-                .extend(start.map(|start| Episode { lead: Lead::Report(start), parts: returns }));
+        let (Some(mut headline), Some(ended_at)) = (own.or(ends.first()).cloned(), ended_at) else {
+            self.episodes.extend(
+                start.map(|start| Episode { headline: Headline::Report(start), parts: returns }),
+            );
             return;
         };
 
         let away = started_at.map(|at| at.since(ended_at));
         let mut parts = ends;
-        parts.extend(self.take(&mut |loose| {
-            let is_meanwhile = ended_at <= loose.at() + SAME_MOMENT
-                && started_at.is_none_or(|at| loose.at() <= at + SAME_MOMENT);
+        parts.extend(self.take(&mut |candidate| {
+            let is_meanwhile = ended_at <= candidate.at() + SAME_MOMENT
+                && started_at.is_none_or(|at| candidate.at() <= at + SAME_MOMENT);
             // A watcher can't tell a dead node from a silent one at first.
-            let is_effect =
-                matches!(loose.what(), Happening::Left { .. } | Happening::Silent { time: None });
-            is_effect && loose.involves(node) && is_meanwhile
+            let is_effect = matches!(
+                candidate.what(),
+                Happening::Left { .. } | Happening::Silent { time: None }
+            );
+            is_effect && candidate.involves(node) && is_meanwhile
         }));
 
         match (start, away) {
             (Some(start), Some(away))
                 if away <= RESTART && start.comeback != Comeback::NewIdentity =>
             {
-                lead.comeback = Comeback::After(away);
+                headline.comeback = Comeback::After(away);
                 parts.extend(returns);
             }
             (Some(start), _) => {
-                self.episodes.push(Episode { lead: Lead::Report(start), parts: returns })
+                self.episodes.push(Episode { headline: Headline::Report(start), parts: returns })
             }
             (None, _) if unreachable.contains(&node) => {
-                lead.incident.what = Happening::Silent { time: None };
+                headline.incident.what = Happening::Silent { time: None };
                 parts.clear();
             }
             (None, _) => {}
         }
-        self.episodes.push(Episode { lead: Lead::Report(lead), parts });
+        self.episodes.push(Episode { headline: Headline::Report(headline), parts });
     }
 
     /// Takes the first reconnection on each link of a node after its start. A peer that isn't
     /// observed counts only if the node has had it before.
     fn take_returns(&mut self, node: u32, started_at: Time, has_run: bool) -> Vec<Report> {
-        let earlier = self.loose.iter().filter(|loose| has_run && loose.at() < started_at);
-        let known: Vec<Link> = earlier.filter_map(Loose::link).collect();
+        let earlier =
+            self.ungrouped.iter().filter(|candidate| has_run && candidate.at() < started_at);
+        let known: Vec<Link> = earlier.filter_map(Candidate::link).collect();
 
         let mut returned = Vec::new();
-        self.take(&mut |loose| {
+        self.take(&mut |candidate| {
             // The clocks of two machines differ, but a node reports no peer before its own start.
-            let is_after = loose.report.node != node || loose.at() >= started_at;
+            let is_after = candidate.report.node != node || candidate.at() >= started_at;
             let is_arrival =
-                matches!(loose.what(), Happening::Joined { .. }) && loose.involves(node);
-            let Some(link) = loose.link().filter(|_| is_arrival && is_after) else { return false };
+                matches!(candidate.what(), Happening::Joined { .. }) && candidate.involves(node);
+            let Some(link) = candidate.link().filter(|_| is_arrival && is_after) else {
+                return false;
+            };
 
-            let is_expected = loose.other.is_some() || known.contains(&link);
+            let is_expected = candidate.other.is_some() || known.contains(&link);
             let is_return = is_expected
-                && is_within(loose.at(), started_at, REJOINING)
+                && is_within(candidate.at(), started_at, REJOINING)
                 && !returned.contains(&link);
             if is_return {
                 returned.push(link);
@@ -135,53 +141,58 @@ impl Grouping {
     }
 
     pub(super) fn freezes(&mut self) {
-        for lead in self.take(&mut |loose| time_away(loose.what()).is_some()) {
-            let length = time_away(&lead.incident.what).unwrap_or_default();
-            let mut parts = self.take(&mut |loose| {
-                let aftermath = match loose.what() {
+        for headline in self.take(&mut |candidate| time_away(candidate.what()).is_some()) {
+            let length = time_away(&headline.incident.what).unwrap_or_default();
+            let mut parts = self.take(&mut |candidate| {
+                let aftermath = match candidate.what() {
                     Happening::Left { .. } => SAME_MOMENT,
-                    Happening::Joined { .. } if loose.report.comeback != Comeback::None => {
+                    Happening::Joined { .. } if candidate.report.comeback != Comeback::None => {
                         SAME_LOSS
                     }
                     _ => return false,
                 };
-                loose.involves(lead.node)
-                    && is_within(loose.at(), lead.incident.at, length.saturating_add(aftermath))
+                candidate.involves(headline.node)
+                    && is_within(
+                        candidate.at(),
+                        headline.incident.at,
+                        length.saturating_add(aftermath),
+                    )
             });
-            parts.push(lead.clone());
-            self.episodes.push(Episode { lead: Lead::Report(lead), parts });
+            parts.push(headline.clone());
+            self.episodes.push(Episode { headline: Headline::Report(headline), parts });
         }
     }
 
     pub(super) fn restarts_of_peers(&mut self) {
         let mut position = 0;
-        while position < self.loose.len() {
+        while position < self.ungrouped.len() {
             let Some(back) = self.find_return(position) else {
                 position += 1;
                 continue;
             };
 
-            let joined = self.loose.remove(back).report;
-            let left = self.loose.remove(position).report;
-            let lead = Report {
+            let joined = self.ungrouped.remove(back).report;
+            let left = self.ungrouped.remove(position).report;
+            let headline = Report {
                 comeback: Comeback::After(joined.incident.at.since(left.incident.at)),
                 ..left.clone()
             };
-            self.episodes.push(Episode { lead: Lead::Report(lead), parts: vec![left, joined] });
+            self.episodes
+                .push(Episode { headline: Headline::Report(headline), parts: vec![left, joined] });
         }
     }
 
     /// Returns the position of the report of a peer's quick return, if the report at `position`
     /// says that the peer has shut down.
     fn find_return(&self, position: usize) -> Option<usize> {
-        let left = &self.loose[position];
+        let left = &self.ungrouped[position];
         if left.other.is_some() || left.what().reason().map(Reason::of) != Some(Reason::Stopped) {
             return None;
         }
 
-        let next = (position + 1..self.loose.len())
-            .find(|later| self.loose[*later].link() == left.link())?;
-        let is_back = matches!(self.loose[next].what(), Happening::Joined { .. });
-        (is_back && self.loose[next].at().since(left.at()) <= RESTART).then_some(next)
+        let next = (position + 1..self.ungrouped.len())
+            .find(|later| self.ungrouped[*later].link() == left.link())?;
+        let is_back = matches!(self.ungrouped[next].what(), Happening::Joined { .. });
+        (is_back && self.ungrouped[next].at().since(left.at()) <= RESTART).then_some(next)
     }
 }

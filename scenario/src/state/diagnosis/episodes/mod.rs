@@ -19,7 +19,7 @@ mod absences;
 mod periods;
 mod sanctions;
 
-pub(crate) use sanctions::{Measure, Sanction};
+pub(crate) use sanctions::{Sanction, SanctionKind};
 
 use super::history::{Cause, History};
 use super::split::Sides;
@@ -55,11 +55,11 @@ pub(crate) struct Action {
 }
 
 /// The summary of a group of related incidents, which says what none of them says alone.
-pub(crate) enum Story {
+pub(crate) enum Summary {
     Action(Action),
     Sanction(Sanction),
     /// The listed peers have dropped or banned the only observed node.
-    Expelled(Measure, Vec<NamedPeer>),
+    Expelled(SanctionKind, Vec<NamedPeer>),
     Readmitted(Vec<NamedPeer>),
     Began(Cause),
     /// The cause of a problem was already there when a watcher found it, so its start is unknown.
@@ -68,35 +68,35 @@ pub(crate) enum Story {
 }
 
 /// The headline of a group of related incidents in the list of events: one of them, or a summary.
-pub(crate) enum Lead {
+pub(crate) enum Headline {
     Report(Report),
-    Story(Time, Story),
+    Summary(Time, Summary),
 }
 
 pub(crate) struct Episode {
-    pub lead: Lead,
+    pub headline: Headline,
     /// The incidents that are grouped under the headline. Empty if the headline is all there is.
     pub parts: Vec<Report>,
 }
 
-impl Lead {
+impl Headline {
     const fn time(&self) -> Time {
         match self {
             Self::Report(report) => report.incident.at,
-            Self::Story(at, _) => *at,
+            Self::Summary(at, _) => *at,
         }
     }
 }
 
 /// A reported incident that hasn't been assigned to a group yet.
 #[derive(Clone)]
-struct Loose {
+struct Candidate {
     report: Report,
     /// The index of the peer that the incident is about, if that peer's reports are known too.
     other: Option<u32>,
 }
 
-impl Loose {
+impl Candidate {
     const fn at(&self) -> Time {
         self.report.incident.at
     }
@@ -132,7 +132,7 @@ enum Link {
 
 struct Grouping {
     /// The reported incidents that belong to no group yet, oldest first.
-    loose: Vec<Loose>,
+    ungrouped: Vec<Candidate>,
     episodes: Vec<Episode>,
 }
 
@@ -145,13 +145,13 @@ pub(crate) fn episodes(
     history: Option<&History>,
 ) -> Vec<Episode> {
     reports.shared_sort_by_key(|report| report.incident.at);
-    let mut loose = Vec::with_capacity(reports.len());
+    let mut ungrouped = Vec::with_capacity(reports.len());
     for report in reports {
         let peer = report.incident.what.peer().filter(|_| history.is_some());
         let other = peer.and_then(|peer| names.index_of(&peer.id));
-        loose.push(Loose { report, other });
+        ungrouped.push(Candidate { report, other });
     }
-    let mut grouping = Grouping { loose, episodes: Vec::new() };
+    let mut grouping = Grouping { ungrouped, episodes: Vec::new() };
 
     grouping.sanctions();
     if names.count() == 1 {
@@ -171,13 +171,11 @@ pub(crate) fn episodes(
     grouping.restarts_of_peers();
 
     let mut episodes = grouping.episodes;
-    episodes.extend(
-        grouping
-            .loose
-            .into_iter()
-            .map(|loose| Episode { lead: Lead::Report(loose.report), parts: Vec::new() }),
-    );
-    episodes.shared_sort_by_key(|episode| episode.lead.time());
+    episodes.extend(grouping.ungrouped.into_iter().map(|candidate| Episode {
+        headline: Headline::Report(candidate.report),
+        parts: Vec::new(),
+    }));
+    episodes.shared_sort_by_key(|episode| episode.headline.time());
     episodes
 }
 
@@ -190,41 +188,46 @@ fn is_within(time: Time, from: Time, length: Duration) -> bool {
 }
 
 impl Grouping {
-    fn take(&mut self, is_part: &mut dyn FnMut(&Loose) -> bool) -> Vec<Report> {
-        self.loose.extract_if(.., |loose| is_part(loose)).map(|loose| loose.report).collect()
+    fn take(&mut self, is_part: &mut dyn FnMut(&Candidate) -> bool) -> Vec<Report> {
+        self.ungrouped
+            .extract_if(.., |candidate| is_part(candidate))
+            .map(|candidate| candidate.report)
+            .collect()
     }
 
-    fn tell(&mut self, at: Time, story: Story, parts: Vec<Report>) {
-        self.episodes.push(Episode { lead: Lead::Story(at, story), parts });
+    fn add_summary(&mut self, at: Time, summary: Summary, parts: Vec<Report>) {
+        self.episodes.push(Episode { headline: Headline::Summary(at, summary), parts });
     }
 
     fn action(&mut self, action: &Action) {
-        let mut parts = self.take(&mut |loose| {
+        let mut parts = self.take(&mut |candidate| {
             let is_at_once = match action.node {
-                Some(node) => loose.report.node == node && loose.at() < action.at + SAME_MOMENT,
-                None => loose.at() < action.at + RESTART_GAP,
+                Some(node) => {
+                    candidate.report.node == node && candidate.at() < action.at + SAME_MOMENT
+                }
+                None => candidate.at() < action.at + RESTART_GAP,
             };
-            is_at_once && action.at <= loose.at() && ends_or_starts_run(loose.what())
+            is_at_once && action.at <= candidate.at() && ends_or_starts_run(candidate.what())
         });
 
         let nodes: Vec<u32> = parts.iter().map(|part| part.node).chain(action.node).collect();
-        parts.extend(self.take(&mut |loose| {
-            let is_effect = match loose.what() {
+        parts.extend(self.take(&mut |candidate| {
+            let is_effect = match candidate.what() {
                 Happening::Joined { .. } | Happening::Unbanned { .. } => {
-                    (action.at..action.at + REJOINING).contains(&loose.at())
+                    (action.at..action.at + REJOINING).contains(&candidate.at())
                 }
                 // The peers of a paused node give up on it one by one.
                 Happening::Left { reason, .. } if Reason::of(reason) == Reason::NoAnswer => {
-                    (action.at..action.at + REJOINING).contains(&loose.at())
+                    (action.at..action.at + REJOINING).contains(&candidate.at())
                 }
                 Happening::Left { .. } => {
-                    (action.at..action.at + SAME_MOMENT).contains(&loose.at())
+                    (action.at..action.at + SAME_MOMENT).contains(&candidate.at())
                 }
-                Happening::Downloaded { .. } => is_within(loose.at(), action.at, SAME_LOSS),
+                Happening::Downloaded { .. } => is_within(candidate.at(), action.at, SAME_LOSS),
                 _ => false,
             };
-            is_effect && nodes.iter().any(|node| loose.involves(*node))
+            is_effect && nodes.iter().any(|node| candidate.involves(*node))
         }));
-        self.tell(action.at, Story::Action(action.clone()), parts);
+        self.add_summary(action.at, Summary::Action(action.clone()), parts);
     }
 }

@@ -1,6 +1,6 @@
 //! Tells when the cause of a problem began and ended, with the reports that belong to each.
 
-use super::{Grouping, Lead, Loose, REJOINING, Report, Story};
+use super::{Candidate, Grouping, Headline, REJOINING, Report, Summary};
 use crate::state::diagnosis::history::{Cause, Period, RELAPSE};
 use crate::state::diagnosis::split::Sides;
 use crate::state::limits::{SAME_LOSS, SAME_MOMENT};
@@ -37,21 +37,24 @@ impl Grouping {
 
         match reported {
             None if period.was_underway => {
-                self.tell(period.began, Story::Found(cause.clone()), during)
+                self.add_summary(period.began, Summary::Found(cause.clone()), during)
             }
-            _ => self.tell(reported.unwrap_or(period.began), Story::Began(cause.clone()), during),
+            _ => self.add_summary(
+                reported.unwrap_or(period.began),
+                Summary::Began(cause.clone()),
+                during,
+            ),
         }
         if let Some(ended) = period.ended {
-            self.tell(ended, Story::Ended(cause), after);
+            self.add_summary(ended, Summary::Ended(cause), after);
         }
     }
 
     /// Adds reports to the episode of the last action at or before `time`.
     fn add_to_action(&mut self, time: Time, parts: Vec<Report>) {
-        let action = self
-            .episodes
-            .iter_mut()
-            .rfind(|it| matches!(it.lead, Lead::Story(at, Story::Action(_)) if at <= time));
+        let action = self.episodes.iter_mut().rfind(
+            |it| matches!(it.headline, Headline::Summary(at, Summary::Action(_)) if at <= time),
+        );
         if let Some(action) = action {
             action.parts.extend(parts);
         }
@@ -60,25 +63,27 @@ impl Grouping {
     fn split(&mut self, period: &Period, sides: &Sides) -> Evidence {
         // The links go one by one, and the last one makes the split. That may be long before a
         // watcher finds it.
-        let last =
-            self.loose.iter().rfind(|loose| loose.crosses(sides) && loose.at() <= period.began);
-        let reported = last.filter(|loose| ends_link(loose.what())).map(Loose::at);
+        let last = self
+            .ungrouped
+            .iter()
+            .rfind(|candidate| candidate.crosses(sides) && candidate.at() <= period.began);
+        let reported = last.filter(|candidate| ends_link(candidate.what())).map(Candidate::at);
         let began = reported.unwrap_or(period.began);
 
-        let after = self.take(&mut |loose| {
+        let after = self.take(&mut |candidate| {
             let is_return =
-                matches!(loose.what(), Happening::Joined { .. } | Happening::Unbanned { .. });
-            let is_in_time = period
-                .ended
-                .is_some_and(|ended| began <= loose.at() && loose.at() <= ended + REJOINING);
-            is_return && is_in_time && loose.crosses(sides)
+                matches!(candidate.what(), Happening::Joined { .. } | Happening::Unbanned { .. });
+            let is_in_time = period.ended.is_some_and(|ended| {
+                began <= candidate.at() && candidate.at() <= ended + REJOINING
+            });
+            is_return && is_in_time && candidate.crosses(sides)
         });
-        let during = self.take(&mut |loose| {
-            let has_begun =
-                began <= loose.at() || ends_link(loose.what()) && began <= loose.at() + REJOINING;
-            loose.crosses(sides)
+        let during = self.take(&mut |candidate| {
+            let has_begun = began <= candidate.at()
+                || ends_link(candidate.what()) && began <= candidate.at() + REJOINING;
+            candidate.crosses(sides)
                 && has_begun
-                && period.ended.is_none_or(|ended| loose.at() <= ended + SAME_MOMENT)
+                && period.ended.is_none_or(|ended| candidate.at() <= ended + SAME_MOMENT)
         });
         Evidence { reported, during, after }
     }
@@ -86,21 +91,23 @@ impl Grouping {
     fn bad_links(&mut self, period: &Period, node: u32) -> Evidence {
         // The drops can begin long before there are enough of them, or before a watcher does.
         let mut began = period.began;
-        for loose in self.loose.iter().rev().filter(|loose| loose.involves(node)) {
-            if matches!(loose.what(), Happening::Left { .. }) && began <= loose.at() + RELAPSE {
-                began = began.min(loose.at());
+        for candidate in self.ungrouped.iter().rev().filter(|candidate| candidate.involves(node)) {
+            if matches!(candidate.what(), Happening::Left { .. })
+                && began <= candidate.at() + RELAPSE
+            {
+                began = began.min(candidate.at());
             }
         }
 
-        let during = self.take(&mut |loose| {
+        let during = self.take(&mut |candidate| {
             use Happening::{Joined, Left, Penalized, Reorg, Silent};
             let is_effect = matches!(
-                loose.what(),
+                candidate.what(),
                 Left { .. } | Joined { .. } | Penalized { .. } | Reorg { .. } | Silent { .. }
             );
-            let is_meanwhile = began <= loose.at() + SAME_MOMENT
-                && period.ended.is_none_or(|ended| loose.at() <= ended + SAME_LOSS);
-            is_effect && loose.involves(node) && is_meanwhile
+            let is_meanwhile = began <= candidate.at() + SAME_MOMENT
+                && period.ended.is_none_or(|ended| candidate.at() <= ended + SAME_LOSS);
+            is_effect && candidate.involves(node) && is_meanwhile
         });
         Evidence { reported: (began < period.began).then_some(began), during, after: Vec::new() }
     }

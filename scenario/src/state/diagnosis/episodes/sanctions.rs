@@ -1,7 +1,7 @@
 //! Groups what nodes do about a peer that breaks the rules. It is dropped, returns and is dropped
 //! again, until it is banned.
 
-use super::{Grouping, Loose, Report, Story, is_within};
+use super::{Candidate, Grouping, Report, Summary, is_within};
 use crate::state::limits::{SAME_MISBEHAVIOR, SAME_MOMENT};
 use crate::state::model::EndedBy;
 use crate::state::records::{Happening, NamedPeer, Reason};
@@ -9,34 +9,34 @@ use rumormill_node::proto::Time;
 use std::collections::BTreeSet;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Measure {
+pub(crate) enum SanctionKind {
     Drop,
     Ban,
 }
 
 pub(crate) struct Sanction {
-    pub measure: Measure,
-    pub judges: BTreeSet<u32>,
-    pub culprit: NamedPeer,
+    pub kind: SanctionKind,
+    pub imposed_by: BTreeSet<u32>,
+    pub offender: NamedPeer,
     pub offense: Reason,
 }
 
 /// Returns the drop or ban that a report describes, if the peer was punished for an offense.
 fn sanction(Report { node, incident, .. }: &Report) -> Option<Sanction> {
-    let (measure, peer, reason) = match &incident.what {
-        Happening::Left { peer, reason, .. } => (Measure::Drop, peer, reason),
-        Happening::Banned { peer, reason, is_by_user: false } => (Measure::Ban, peer, reason),
+    let (kind, peer, reason) = match &incident.what {
+        Happening::Left { peer, reason, .. } => (SanctionKind::Drop, peer, reason),
+        Happening::Banned { peer, reason, is_by_user: false } => (SanctionKind::Ban, peer, reason),
         _ => return None,
     };
     let offense @ Reason::Offense(_) = Reason::of(reason) else { return None };
-    Some(Sanction { measure, judges: BTreeSet::from([*node]), culprit: peer.clone(), offense })
+    Some(Sanction { kind, imposed_by: BTreeSet::from([*node]), offender: peer.clone(), offense })
 }
 
 /// Returns the drop or ban that a peer says it has imposed on the reporting node.
-fn suffered(what: &Happening) -> Option<Measure> {
+fn suffered(what: &Happening) -> Option<SanctionKind> {
     match Reason::of(what.reason()?) {
-        Reason::Rejected => Some(Measure::Drop),
-        Reason::Banned => Some(Measure::Ban),
+        Reason::Rejected => Some(SanctionKind::Drop),
+        Reason::Banned => Some(SanctionKind::Ban),
         _ => None,
     }
 }
@@ -56,34 +56,34 @@ impl Grouping {
     /// Groups the sanctions against the only observed node: its peers drop it and ban it, and then
     /// it returns.
     pub(super) fn expulsions(&mut self) {
-        while let Some((at, measure)) = self.end_of_expulsion() {
-            let drops = self
-                .loose
-                .iter()
-                .filter(|loose| loose.at() <= at + SAME_MOMENT && suffered(loose.what()).is_some());
-            let drops: Vec<_> = drops.map(|loose| (loose.link(), loose.at())).collect();
-            let parts = self.take(&mut |loose| {
-                let mut on_link = drops.iter().filter(|(link, _)| *link == loose.link());
-                on_link.clone().any(|(_, at)| *at <= loose.at())
-                    && on_link.any(|(_, at)| loose.at() <= *at)
+        while let Some((at, kind)) = self.end_of_expulsion() {
+            let drops = self.ungrouped.iter().filter(|candidate| {
+                candidate.at() <= at + SAME_MOMENT && suffered(candidate.what()).is_some()
+            });
+            let drops: Vec<_> = drops.map(|candidate| (candidate.link(), candidate.at())).collect();
+            let parts = self.take(&mut |candidate| {
+                let mut on_link = drops.iter().filter(|(link, _)| *link == candidate.link());
+                on_link.clone().any(|(_, at)| *at <= candidate.at())
+                    && on_link.any(|(_, at)| candidate.at() <= *at)
             });
 
-            let judges = peers_in(
-                parts.iter().filter(|part| suffered(&part.incident.what) == Some(measure)),
-            );
+            let imposed_by =
+                peers_in(parts.iter().filter(|part| suffered(&part.incident.what) == Some(kind)));
             self.readmission(at, peers_in(parts.iter()));
-            self.tell(at, Story::Expelled(measure, judges), parts);
+            self.add_summary(at, Summary::Expelled(kind, imposed_by), parts);
         }
     }
 
     /// Returns when and how the node's earliest ungrouped expulsion ended: with the first ban, or
     /// with the last of a series of drops that led to none.
-    fn end_of_expulsion(&self) -> Option<(Time, Measure)> {
-        let mut measures =
-            self.loose.iter().filter_map(|loose| Some((loose.at(), suffered(loose.what())?)));
-        let mut last = measures.next()?;
-        for next in measures {
-            if last.1 == Measure::Ban || !is_within(next.0, last.0, SAME_MISBEHAVIOR) {
+    fn end_of_expulsion(&self) -> Option<(Time, SanctionKind)> {
+        let mut sanctions = self
+            .ungrouped
+            .iter()
+            .filter_map(|candidate| Some((candidate.at(), suffered(candidate.what())?)));
+        let mut last = sanctions.next()?;
+        for next in sanctions {
+            if last.1 == SanctionKind::Ban || !is_within(next.0, last.0, SAME_MISBEHAVIOR) {
                 break;
             }
             last = next;
@@ -92,23 +92,29 @@ impl Grouping {
     }
 
     fn readmission(&mut self, expelled_at: Time, mut missing: Vec<NamedPeer>) {
-        let returns = self.take(&mut |loose| {
-            let Happening::Joined { peer } = loose.what() else { return false };
+        let returns = self.take(&mut |candidate| {
+            let Happening::Joined { peer } = candidate.what() else { return false };
             let is_return =
-                loose.at() >= expelled_at && missing.iter().any(|known| known.id == peer.id);
+                candidate.at() >= expelled_at && missing.iter().any(|known| known.id == peer.id);
             if is_return {
                 missing.retain(|known| known.id != peer.id);
             }
             is_return
         });
         if let Some(last) = returns.last() {
-            self.tell(last.incident.at, Story::Readmitted(peers_in(returns.iter())), returns);
+            self.add_summary(
+                last.incident.at,
+                Summary::Readmitted(peers_in(returns.iter())),
+                returns,
+            );
         }
     }
 
     pub(super) fn sanctions(&mut self) {
         self.restate_rejections();
-        while let Some(first) = self.loose.iter().find_map(|loose| sanction(&loose.report)) {
+        while let Some(first) =
+            self.ungrouped.iter().find_map(|candidate| sanction(&candidate.report))
+        {
             self.series(first);
         }
     }
@@ -116,15 +122,15 @@ impl Grouping {
     /// Rewrites each drop that the offender reported as if the punishing node had reported it. The
     /// offender often reports first, but only the other side knows the offense.
     fn restate_rejections(&mut self) {
-        for position in 0..self.loose.len() {
-            let left = &self.loose[position];
+        for position in 0..self.ungrouped.len() {
+            let left = &self.ungrouped[position];
             if suffered(left.what()).is_none() {
                 continue;
             }
 
-            let mut of_judge =
-                self.loose[..position].iter().filter(|it| Some(it.report.node) == left.other);
-            let penalty = of_judge.rfind(|it| {
+            let mut of_punisher =
+                self.ungrouped[..position].iter().filter(|it| Some(it.report.node) == left.other);
+            let penalty = of_punisher.rfind(|it| {
                 it.link() == left.link() && matches!(it.what(), Happening::Penalized { .. })
             });
             if let Some(mut restated) = penalty.cloned()
@@ -133,7 +139,7 @@ impl Grouping {
                 restated.report.incident.what =
                     Happening::Left { peer, reason, ended_by: Some(EndedBy::Node) };
                 restated.report.incident.at = left.at();
-                self.loose[position] = restated;
+                self.ungrouped[position] = restated;
             }
         }
     }
@@ -143,37 +149,40 @@ impl Grouping {
     fn series(&mut self, mut first: Sanction) {
         let mut times = Vec::new();
         let mut links = Vec::new();
-        for loose in &self.loose {
+        for candidate in &self.ungrouped {
             let is_close =
-                times.last().is_none_or(|last| is_within(loose.at(), *last, SAME_MISBEHAVIOR));
-            if is_close && sanction(&loose.report).is_some_and(|next| next.repeats(&first)) {
-                first.judges.insert(loose.report.node);
-                times.push(loose.at());
-                links.push(loose.link());
+                times.last().is_none_or(|last| is_within(candidate.at(), *last, SAME_MISBEHAVIOR));
+            if is_close && sanction(&candidate.report).is_some_and(|next| next.repeats(&first)) {
+                first.imposed_by.insert(candidate.report.node);
+                times.push(candidate.at());
+                links.push(candidate.link());
             }
         }
 
         let began = times[0];
         let last = times[times.len() - 1];
-        let parts = self.take(&mut |loose: &Loose| {
-            let is_meanwhile = match loose.what() {
-                _ if sanction(&loose.report).is_some_and(|other| !other.repeats(&first)) => false,
+        let parts = self.take(&mut |candidate: &Candidate| {
+            let is_meanwhile = match candidate.what() {
+                _ if sanction(&candidate.report).is_some_and(|other| !other.repeats(&first)) => {
+                    false
+                }
                 Happening::Banned { is_by_user: true, .. } => false,
                 Happening::Penalized { .. } => {
-                    began <= loose.at() + SAME_MISBEHAVIOR && loose.at() <= last + SAME_MISBEHAVIOR
+                    began <= candidate.at() + SAME_MISBEHAVIOR
+                        && candidate.at() <= last + SAME_MISBEHAVIOR
                 }
-                _ => began <= loose.at() && loose.at() <= last + SAME_MOMENT,
+                _ => began <= candidate.at() && candidate.at() <= last + SAME_MOMENT,
             };
-            is_meanwhile && links.contains(&loose.link())
+            is_meanwhile && links.contains(&candidate.link())
         });
-        self.tell(began, Story::Sanction(first), parts);
+        self.add_summary(began, Summary::Sanction(first), parts);
     }
 }
 
 impl Sanction {
     fn repeats(&self, first: &Self) -> bool {
-        self.measure == first.measure
-            && self.culprit.id == first.culprit.id
+        self.kind == first.kind
+            && self.offender.id == first.offender.id
             && self.offense == first.offense
     }
 }

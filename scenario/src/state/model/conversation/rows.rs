@@ -54,14 +54,14 @@ enum Draft<'a> {
 /// The step of a download that a line belongs to. When lines are folded, one only moves up past
 /// rows of a later step, so it never appears before its cause.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-enum Stage {
+enum DownloadStep {
     Request,
     Delivery,
     Verdict,
     Acknowledgment,
 }
 
-impl Stage {
+impl DownloadStep {
     fn of(line: &ConversationLine) -> Self {
         match line.gist.kind {
             _ if line.note().is_some() => Self::Verdict,
@@ -178,7 +178,7 @@ fn find_run<'a, 'b>(
         if is_alike(last, line) {
             return (line.at.saturating_sub(last.at) < RUN_PAUSE).then_some(lines);
         }
-        if Stage::of(last) <= Stage::of(line) {
+        if DownloadStep::of(last) <= DownloadStep::of(line) {
             return None;
         }
     }

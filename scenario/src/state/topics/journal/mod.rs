@@ -9,9 +9,9 @@
 //! 3. A peer has at most one penalty within [`SAME_MISBEHAVIOR`].
 //! 4. A node that fails still shuts down in order, but only the failure is kept. Other reports of
 //!    one end are all kept.
-//! 5. Each [`Class`] has its own limit, so that restless peers displace neither a crash nor a ban.
-//!    A full class drops its oldest incident, unless it has a restart loop: that gives up a round,
-//!    so that it doesn't push out what led to it.
+//! 5. Each [`Category`] has its own limit, so that restless peers displace neither a crash nor a
+//!    ban. A full category drops its oldest incident, unless it has a restart loop: that gives up a
+//!    round, so that it doesn't push out what led to it.
 //!
 //! | File | Job |
 //! |---|---|
@@ -40,14 +40,14 @@ const STABLE_RUN: Duration = Duration::from_secs(60);
 
 /// The category of an incident. Each has its own limit in a journal.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Class {
+enum Category {
     /// The start, the end or an interruption of the node's process.
     Run,
     Connection,
     Other,
 }
 
-impl Class {
+impl Category {
     const fn of(incident: &Incident) -> Self {
         use Happening::{
             Crashed, Down, Failed, Frozen, Joined, Left, Penalized, Silent, Slept, Started, Stopped,
@@ -116,9 +116,9 @@ impl Journal {
             (Some(Happening::Failed { .. }), Happening::Stopped) => {}
             (Some(end @ Happening::Stopped), Happening::Failed { .. }) => *end = incident.what,
             _ => {
-                let class = Class::of(&incident);
+                let category = Category::of(&incident);
                 self.incidents.insert(position, incident);
-                self.enforce_limit(class);
+                self.enforce_limit(category);
             }
         }
     }
@@ -133,11 +133,11 @@ impl Journal {
         })
     }
 
-    fn enforce_limit(&mut self, class: Class) {
+    fn enforce_limit(&mut self, category: Category) {
         let all = 0..self.incidents.len();
         let positions: Vec<usize> =
-            all.filter(|position| Class::of(&self.incidents[*position]) == class).collect();
-        if positions.len() <= class.limit() {
+            all.filter(|position| Category::of(&self.incidents[*position]) == category).collect();
+        if positions.len() <= category.limit() {
             return;
         }
 
@@ -198,11 +198,11 @@ impl Journal {
 }
 
 fn about_runs(incidents: &[Incident]) -> impl DoubleEndedIterator<Item = &Incident> {
-    incidents.iter().filter(|incident| Class::of(incident) == Class::Run)
+    incidents.iter().filter(|incident| Category::of(incident) == Category::Run)
 }
 
 fn last_about_runs(incidents: &mut [Incident]) -> Option<&mut Incident> {
-    incidents.iter_mut().rfind(|incident| Class::of(incident) == Class::Run)
+    incidents.iter_mut().rfind(|incident| Category::of(incident) == Category::Run)
 }
 
 fn starts(incidents: &[Incident]) -> impl DoubleEndedIterator<Item = Time> {

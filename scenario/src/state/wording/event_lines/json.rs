@@ -6,7 +6,7 @@ use crate::preset::Scene;
 use crate::state::model::FailureKind;
 use crate::state::records::RunEvent;
 use crate::state::topics::names::Names;
-use crate::state::wording::labels::usual_level;
+use crate::state::wording::log_messages::usual_level;
 use rumormill_node::proto::{Event, NodeEvent, Time};
 use serde_json::{Value, json};
 

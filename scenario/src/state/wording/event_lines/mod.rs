@@ -39,7 +39,7 @@
 mod json;
 mod syncs;
 
-use super::labels::{describe, usual_level};
+use super::log_messages::{describe, usual_level};
 use super::repeats::Repeats;
 use crate::preset::Scene;
 use crate::state::model::{FailureKind, LogLevel};

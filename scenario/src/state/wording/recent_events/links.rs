@@ -8,11 +8,11 @@
 //! | Neither, or it is unknown | `lost bob` | `alice lost bob` |
 
 use super::rows::{Kind, Row, Subject};
-use super::sentences::{Length, called, common_reason};
+use super::sentences::{Length, common_reason, display_name};
 use crate::state::model::EndedBy;
 use crate::state::records::Reason;
 use crate::state::topics::journal::Comeback;
-use crate::state::wording::Setting;
+use crate::state::wording::WordingContext;
 use crate::values::format::{self, enumerate};
 use rumormill_node::shared_sort::SharedSort;
 use std::time::Duration;
@@ -30,39 +30,39 @@ impl Ends {
 }
 
 pub(super) fn sentence(
-    setting: Setting<'_>,
+    context: WordingContext<'_>,
     row: &Row,
     repeats: Option<&str>,
     length: Length,
 ) -> String {
     let mut links = Vec::new();
     for item in row.items.values() {
-        let reporter = setting.fold.names.node(item.report.node).into_owned();
+        let reporter = context.fold.names.node(item.report.node).into_owned();
         links.extend(
             item.report
                 .incident
                 .what
                 .peer()
-                .map(|peer| Ends { reporter, peer: called(setting, peer) }),
+                .map(|peer| Ends { reporter, peer: display_name(context, peer) }),
         );
     }
 
     let (Kind::Departure(ended_by) | Kind::Recovery(ended_by)) = row.kind else {
         return match repeats {
-            Some(repeats) => format!("{} ({repeats})", arrival(setting, row, &links)),
-            None => arrival(setting, row, &links),
+            Some(repeats) => format!("{} ({repeats})", arrival(context, row, &links)),
+            None => arrival(context, row, &links),
         };
     };
 
-    let mut last = departure(setting, &links, ended_by.unwrap_or(EndedBy::Network));
+    let mut last = departure(context, &links, ended_by.unwrap_or(EndedBy::Network));
     if let Some(reason) = common_reason(row) {
         last = match (length, Reason::of(reason)) {
             (Length::Full, _) => format!("{last}: {reason}"),
             (_, Reason::Stopped) => format!("{} shut down", peers(&links)),
-            (_, Reason::Rejected) if setting.is_single => {
+            (_, Reason::Rejected) if context.is_single => {
                 format!("{} dropped this node", peers(&links))
             }
-            (_, Reason::Banned) if setting.is_single => {
+            (_, Reason::Banned) if context.is_single => {
                 format!("{} banned this node", peers(&links))
             }
             (_, reason) => last + &reason.clause(),
@@ -71,12 +71,12 @@ pub(super) fn sentence(
     let Some(repeats) = repeats else { return last };
 
     let who = match links.len() {
-        _ if setting.is_single => peers(&links),
+        _ if context.is_single => peers(&links),
         1 => pair(row, &links[0]),
         count => format!("{count} links"),
     };
     let state = match row.kind {
-        Kind::Recovery(_) if setting.is_single && links.len() == 1 => " and is back",
+        Kind::Recovery(_) if context.is_single && links.len() == 1 => " and is back",
         Kind::Recovery(_) => " and are back",
         _ => "",
     };
@@ -86,13 +86,13 @@ pub(super) fn sentence(
     }
 }
 
-fn arrival(setting: Setting<'_>, row: &Row, links: &[Ends]) -> String {
+fn arrival(context: WordingContext<'_>, row: &Row, links: &[Ends]) -> String {
     let comeback = match row.items.values().next() {
         Some(item) if item.count == 1 && links.len() == 1 => item.report.comeback,
         _ => Comeback::None,
     };
 
-    if setting.is_single {
+    if context.is_single {
         let predicate = match comeback {
             _ if row.kind == (Kind::Arrival { is_return: false }) => "joined".to_owned(),
             Comeback::After(away) if away >= Duration::from_secs(1) => {
@@ -112,9 +112,9 @@ fn arrival(setting: Setting<'_>, row: &Row, links: &[Ends]) -> String {
     }
 }
 
-fn departure(setting: Setting<'_>, links: &[Ends], ended_by: EndedBy) -> String {
+fn departure(context: WordingContext<'_>, links: &[Ends], ended_by: EndedBy) -> String {
     let verb = ended_by.verb();
-    if setting.is_single {
+    if context.is_single {
         let peers = peers(links);
         return if ended_by == EndedBy::Peer {
             format!("{peers} {verb}")

@@ -3,8 +3,8 @@
 //! | File | Job |
 //! |---|---|
 //! | `rows` | Decides which incidents share a row |
-//! | `sentences` | Puts a row or a story into words |
-//! | `links` | The same for rows about connections |
+//! | `sentences` | Puts a row or a summary into words |
+//! | `links` | Puts the rows about connections into words |
 //! | `reorgs` | Adds the reorgs that no journal has |
 //! | `coins` | Adds a single node's lost rewards and income, for the dashboard |
 //!
@@ -18,9 +18,9 @@ mod reorgs;
 mod rows;
 mod sentences;
 
-use super::{Echoes, Setting};
+use super::{Echoes, WordingContext};
 use crate::state::diagnosis::History;
-use crate::state::diagnosis::episodes::{Action, Episode, Lead, Report, episodes};
+use crate::state::diagnosis::episodes::{Action, Episode, Headline, Report, episodes};
 use crate::state::limits::{ACTIONS, GROUPED_REPORTS, REPEAT_GAP, RESTART_GAP};
 use crate::state::model::{EventGroup, Past, RecentEvent, Snapshot};
 use crate::state::records::Incident;
@@ -78,7 +78,7 @@ impl RecentEvents {
 
     /// Lists the log line of a fault. It normally follows the fault's short sentence; in recordings
     /// of earlier versions, which have none, it stands in for that.
-    pub(crate) fn add_fault(&mut self, setting: Setting<'_>, at: Time, line: &str) {
+    pub(crate) fn add_fault(&mut self, context: WordingContext<'_>, at: Time, line: &str) {
         if self.announced_at.is_none_or(|announced| at.since(announced) >= RESTART_GAP) {
             push_bounded(
                 &mut self.actions,
@@ -86,16 +86,21 @@ impl RecentEvents {
                 ACTIONS,
             );
         }
-        push_bounded(&mut self.faults, Arc::new(sentences::notice(setting, at, line)), ACTIONS);
+        push_bounded(&mut self.faults, Arc::new(sentences::notice(context, at, line)), ACTIONS);
         self.revision += 1;
     }
 
     /// Lists an incident of a node that has no journal.
-    pub(crate) fn add_incident(&mut self, setting: Setting<'_>, node: u32, incident: Incident) {
+    pub(crate) fn add_incident(
+        &mut self,
+        context: WordingContext<'_>,
+        node: u32,
+        incident: Incident,
+    ) {
         if self.recent.len() >= GROUPED_REPORTS
             && let Some(oldest) = self.recent.pop_front()
         {
-            self.settled.add(setting, oldest, Vec::new());
+            self.settled.add(context, oldest, Vec::new());
         }
         self.recent.push_back(Report { node, incident, comeback: Comeback::None });
         self.revision += 1;
@@ -103,16 +108,16 @@ impl RecentEvents {
 
     /// Fills in the events of the run, and those of each watched node. The snapshot already has its
     /// nodes and reorgs.
-    pub(crate) fn fill(&mut self, setting: Setting<'_>, snapshot: &mut Snapshot) {
+    pub(crate) fn fill(&mut self, context: WordingContext<'_>, snapshot: &mut Snapshot) {
         // A history can bring any number of reorgs.
         let revision =
-            Some((self.revision + setting.fold.revision()).wrapping_add(snapshot.totals.reorgs));
+            Some((self.revision + context.fold.revision()).wrapping_add(snapshot.totals.reorgs));
         if self.for_scripts.revision != revision {
-            let of_nodes = watched(setting)
-                .map(|node| (node, self.flat(setting.alone(), snapshot, Some(node)).into()))
+            let of_nodes = watched(context)
+                .map(|node| (node, self.flat(context.alone(), snapshot, Some(node)).into()))
                 .collect();
             self.for_scripts =
-                Lists { revision, of_run: self.flat(setting, snapshot, None), of_nodes };
+                Lists { revision, of_run: self.flat(context, snapshot, None), of_nodes };
         }
 
         snapshot.events.clone_from(&self.for_scripts.of_run);
@@ -124,7 +129,7 @@ impl RecentEvents {
     /// The events as the dashboard lists them, for the snapshot that was filled last.
     pub(crate) fn past(
         &mut self,
-        setting: Setting<'_>,
+        context: WordingContext<'_>,
         snapshot: &Snapshot,
         history: &History,
     ) -> Past {
@@ -132,22 +137,22 @@ impl RecentEvents {
             self.for_scripts.revision.map(|revision| revision.wrapping_add(history.revision()));
         if self.past_revision != revision {
             self.past_revision = revision;
-            let mut reports = self.reports(setting, None);
+            let mut reports = self.reports(context, None);
             let mut other_reorgs = snapshot.reorgs.clone();
-            let mut finished = coins::events(setting, &mut reports, &mut other_reorgs);
-            finished.extend(reorgs::events(setting, &other_reorgs, None));
+            let mut finished = coins::events(context, &mut reports, &mut other_reorgs);
+            finished.extend(reorgs::events(context, &other_reorgs, None));
 
-            let all = episodes(reports, &self.actions, &setting.fold.names, Some(history));
-            self.past.events = grouped(setting, self.settled.clone(), all, finished);
+            let all = episodes(reports, &self.actions, &context.fold.names, Some(history));
+            self.past.events = grouped(context, self.settled.clone(), all, finished);
 
             self.past.events_of_nodes.clear();
-            for node in watched(setting) {
+            for node in watched(context) {
                 let own =
-                    episodes(self.reports(setting, Some(node)), &[], &setting.fold.names, None);
-                let reorgs = reorgs::events(setting.alone(), &snapshot.reorgs, Some(node));
+                    episodes(self.reports(context, Some(node)), &[], &context.fold.names, None);
+                let reorgs = reorgs::events(context.alone(), &snapshot.reorgs, Some(node));
                 self.past
                     .events_of_nodes
-                    .insert(node, grouped(setting.alone(), Rows::default(), own, reorgs));
+                    .insert(node, grouped(context.alone(), Rows::default(), own, reorgs));
             }
         }
 
@@ -161,9 +166,9 @@ impl RecentEvents {
 
     /// Returns the incidents of all nodes, or of the node `only`, oldest first. A link change that
     /// both ends have reported appears once.
-    fn reports(&self, setting: Setting<'_>, only: Option<u32>) -> Vec<Report> {
+    fn reports(&self, context: WordingContext<'_>, only: Option<u32>) -> Vec<Report> {
         let mut reports = Vec::new();
-        for (&node, journal) in setting
+        for (&node, journal) in context
             .fold
             .journals()
             .iter()
@@ -177,7 +182,7 @@ impl RecentEvents {
 
         let mut echoes = Echoes::default();
         reports.retain(|report| {
-            !echoes.is_echo(&setting.fold.names, report.node, &report.incident.what)
+            !echoes.is_echo(&context.fold.names, report.node, &report.incident.what)
         });
         reports.extend(self.recent.iter().cloned());
         reports
@@ -185,13 +190,13 @@ impl RecentEvents {
 
     fn flat(
         &self,
-        setting: Setting<'_>,
+        context: WordingContext<'_>,
         snapshot: &Snapshot,
         only: Option<u32>,
     ) -> Vec<Arc<RecentEvent>> {
         let mut events = if only.is_none() { self.faults.clone() } else { Vec::new() };
-        events.extend(in_full(setting, self.settled.clone(), self.reports(setting, only)));
-        events.extend(reorgs::events(setting, &snapshot.reorgs, only));
+        events.extend(in_full(context, self.settled.clone(), self.reports(context, only)));
+        events.extend(reorgs::events(context, &snapshot.reorgs, only));
 
         let mut events = newest_first(events);
         // Recordings of earlier versions have a node that fails among the faults too.
@@ -203,21 +208,25 @@ impl RecentEvents {
 }
 
 /// Returns the indices of the watched nodes that have their own list of events.
-fn watched(setting: Setting<'_>) -> impl Iterator<Item = u32> {
-    let nodes = if setting.is_single { Default::default() } else { setting.fold.journals().keys() };
+fn watched(context: WordingContext<'_>) -> impl Iterator<Item = u32> {
+    let nodes = if context.is_single { Default::default() } else { context.fold.journals().keys() };
     nodes.copied()
 }
 
-fn in_full(setting: Setting<'_>, mut rows: Rows, reports: Vec<Report>) -> Vec<Arc<RecentEvent>> {
+fn in_full(
+    context: WordingContext<'_>,
+    mut rows: Rows,
+    reports: Vec<Report>,
+) -> Vec<Arc<RecentEvent>> {
     for report in reports {
-        rows.add(setting, report, Vec::new());
+        rows.add(context, report, Vec::new());
     }
-    rows.into_rows().filter_map(|row| sentences::event(setting, &row, Length::Full)).collect()
+    rows.into_rows().filter_map(|row| sentences::event(context, &row, Length::Full)).collect()
 }
 
-fn details(setting: Setting<'_>, mut reports: Vec<Report>) -> Vec<Arc<RecentEvent>> {
+fn details(context: WordingContext<'_>, mut reports: Vec<Report>) -> Vec<Arc<RecentEvent>> {
     reports.shared_sort_by_key(|report| report.incident.at);
-    newest_first(in_full(setting, Rows::default(), reports))
+    newest_first(in_full(context, Rows::default(), reports))
 }
 
 /// Sorts events newest first. Of two with the same time, the later one in the list counts as newer.
@@ -229,7 +238,7 @@ fn newest_first(mut events: Vec<Arc<RecentEvent>>) -> Vec<Arc<RecentEvent>> {
 
 /// A summary event that has happened once or several times, with its count and the incidents behind
 /// it.
-struct Told {
+struct RepeatedEvent {
     event: RecentEvent,
     count: u64,
     parts: Vec<Report>,
@@ -238,34 +247,34 @@ struct Told {
 /// Builds the dashboard's list of events, newest first, from existing rows, episodes of related
 /// incidents, and events that are already worded.
 fn grouped(
-    setting: Setting<'_>,
+    context: WordingContext<'_>,
     mut rows: Rows,
     episodes: Vec<Episode>,
     finished: Vec<Arc<RecentEvent>>,
 ) -> Arc<[EventGroup]> {
-    let mut stories = Vec::new();
-    for Episode { lead, parts } in episodes {
-        match lead {
-            Lead::Report(report) => rows.add(setting, report, parts),
-            Lead::Story(at, story) => {
-                add_story(&mut stories, sentences::story(setting, at, &story), parts)
+    let mut summaries = Vec::new();
+    for Episode { headline, parts } in episodes {
+        match headline {
+            Headline::Report(report) => rows.add(context, report, parts),
+            Headline::Summary(at, summary) => {
+                add_summary(&mut summaries, sentences::summary(context, at, &summary), parts)
             }
         }
     }
 
     let mut groups = Vec::new();
-    for Told { mut event, count, parts } in stories {
+    for RepeatedEvent { mut event, count, parts } in summaries {
         event.text.extend(
             sentences::repeats(count, event.since, event.time)
                 .map(|repeats| format!(" ({repeats})")),
         );
-        groups.push(EventGroup::new(Arc::new(event), details(setting, parts)));
+        groups.push(EventGroup::new(Arc::new(event), details(context, parts)));
     }
     for row in rows.into_rows() {
-        let Some(event) = sentences::event(setting, &row, Length::Short) else { continue };
-        let full = sentences::event(setting, &row, Length::Full).filter(|full| *full != event);
-        let parts = details(setting, row.items.into_values().flat_map(|item| item.parts).collect());
-        // A lead is among its own parts.
+        let Some(event) = sentences::event(context, &row, Length::Short) else { continue };
+        let full = sentences::event(context, &row, Length::Full).filter(|full| *full != event);
+        let parts = details(context, row.items.into_values().flat_map(|item| item.parts).collect());
+        // A headline is among its own parts.
         groups.push(EventGroup::new(
             event,
             if parts.len() > 1 { parts } else { Vec::from_iter(full) },
@@ -278,18 +287,18 @@ fn grouped(
     groups.into()
 }
 
-fn add_story(stories: &mut Vec<Told>, event: RecentEvent, parts: Vec<Report>) {
-    let repeated = stories.iter().rposition(|it| {
+fn add_summary(summaries: &mut Vec<RepeatedEvent>, event: RecentEvent, parts: Vec<Report>) {
+    let repeated = summaries.iter().rposition(|it| {
         it.event.text == event.text && event.time.since(it.event.time) < REPEAT_GAP
     });
-    let mut told = Told { event, count: 1, parts };
+    let mut latest = RepeatedEvent { event, count: 1, parts };
     if let Some(position) = repeated {
-        let earlier = stories.remove(position);
-        told.event.since = earlier.event.since;
-        told.count += earlier.count;
-        told.parts.extend(earlier.parts);
+        let earlier = summaries.remove(position);
+        latest.event.since = earlier.event.since;
+        latest.count += earlier.count;
+        latest.parts.extend(earlier.parts);
     }
-    stories.push(told);
+    summaries.push(latest);
 }
 
 #[cfg(test)]

@@ -6,14 +6,14 @@
 use super::sentences::repeats;
 use crate::state::limits::REPEAT_GAP;
 use crate::state::model::{RecentEvent, Reorg, Severity};
-use crate::state::wording::Setting;
+use crate::state::wording::WordingContext;
 use crate::values::format::plural;
 use std::sync::Arc;
 
 /// Returns the events for the reorgs that no journal has, oldest first. `reorgs` are given newest
 /// first, and `only` leaves out those of other nodes.
 pub(super) fn events(
-    setting: Setting<'_>,
+    context: WordingContext<'_>,
     reorgs: &[Arc<Reorg>],
     only: Option<u32>,
 ) -> Vec<Arc<RecentEvent>> {
@@ -25,20 +25,20 @@ pub(super) fn events(
     for series in
         shallow.chunk_by(|earlier, later| later.at.0.saturating_sub(earlier.at.0) < REPEAT_GAP)
     {
-        events.extend(event(setting, series, only));
+        events.extend(event(context, series, only));
     }
-    if !setting.fold.has_journals() {
-        events.extend(deep.chunks(1).filter_map(|reorg| event(setting, reorg, only)));
+    if !context.fold.has_journals() {
+        events.extend(deep.chunks(1).filter_map(|reorg| event(context, reorg, only)));
     }
     events
 }
 
 fn event(
-    setting: Setting<'_>,
+    context: WordingContext<'_>,
     series: &[&Arc<Reorg>],
     only: Option<u32>,
 ) -> Option<Arc<RecentEvent>> {
-    let Setting { fold, is_single, .. } = setting;
+    let WordingContext { fold, is_single, .. } = context;
     let last = *series.last()?;
     let since = fold.start() + series.first()?.at.0;
     let time = fold.start() + last.at.0;

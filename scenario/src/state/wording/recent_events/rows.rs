@@ -14,7 +14,7 @@ use crate::state::model::{EndedBy, TxId};
 use crate::state::records::Happening;
 use crate::state::topics::bounded::push_bounded;
 use crate::state::topics::journal::{Comeback, ends_run};
-use crate::state::wording::Setting;
+use crate::state::wording::WordingContext;
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::Time;
 use std::collections::BTreeMap;
@@ -55,7 +55,7 @@ pub(super) enum Kind {
 }
 
 impl Kind {
-    fn of(setting: Setting<'_>, report: &Report) -> Self {
+    fn of(context: WordingContext<'_>, report: &Report) -> Self {
         match &report.incident.what {
             Happening::Started => match report.comeback {
                 Comeback::None => Self::Start,
@@ -75,7 +75,7 @@ impl Kind {
             Happening::Unbanned { peer } => Self::Unban(peer.id),
             Happening::Reversed { payment, .. } => Self::Reversal(*payment),
             Happening::Joined { .. } => {
-                Self::Arrival { is_return: setting.is_single && report.comeback != Comeback::None }
+                Self::Arrival { is_return: context.is_single && report.comeback != Comeback::None }
             }
             Happening::Left { ended_by, .. } => Self::Departure(*ended_by),
             other => Self::Exactly(other.clone()),
@@ -116,11 +116,11 @@ pub(super) enum Subject {
 }
 
 impl Subject {
-    fn of(setting: Setting<'_>, Report { node, incident, .. }: &Report) -> Self {
+    fn of(context: WordingContext<'_>, Report { node, incident, .. }: &Report) -> Self {
         let (Happening::Joined { peer } | Happening::Left { peer, .. }) = &incident.what else {
             return Self::Node(*node);
         };
-        match setting.fold.names.index_of(&peer.id) {
+        match context.fold.names.index_of(&peer.id) {
             Some(other) => Self::Link(other.min(*node), other.max(*node)),
             None => Self::Connection(*node, peer.id),
         }
@@ -181,9 +181,9 @@ pub(super) struct Rows {
 }
 
 impl Rows {
-    pub(super) fn add(&mut self, setting: Setting<'_>, report: Report, parts: Vec<Report>) {
-        let kind = Kind::of(setting, &report);
-        let subject = Subject::of(setting, &report);
+    pub(super) fn add(&mut self, context: WordingContext<'_>, report: Report, parts: Vec<Report>) {
+        let kind = Kind::of(context, &report);
+        let subject = Subject::of(context, &report);
         let time = report.incident.at;
         let item = Item { report, count: 1, first: time, last: time, parts };
 

@@ -1,14 +1,14 @@
-//! Puts a row or a story into words. The sentences of a single node leave out its name.
+//! Puts a row or a summary into words. The sentences of a single node leave out its name.
 
 use super::links;
 use super::rows::{Item, Kind, Row};
 use crate::state::diagnosis::Cause;
-use crate::state::diagnosis::episodes::{Measure, Report, Sanction, Story};
+use crate::state::diagnosis::episodes::{Report, Sanction, SanctionKind, Summary};
 use crate::state::limits::{CLOCK_TOLERANCE, RESTART_GAP};
 use crate::state::model::{RecentEvent, Reorg, Severity};
 use crate::state::records::{Happening, NamedPeer, Reason};
 use crate::state::topics::journal::Comeback;
-use crate::state::wording::Setting;
+use crate::state::wording::WordingContext;
 use crate::values::format::{self, enumerate, plural};
 use rumormill_node::proto::Time;
 use rumormill_node::util::sanitize;
@@ -24,8 +24,8 @@ pub(super) enum Length {
     Full,
 }
 
-pub(super) fn notice(setting: Setting<'_>, time: Time, text: &str) -> RecentEvent {
-    let at = setting.fold.run_time(time).output();
+pub(super) fn notice(context: WordingContext<'_>, time: Time, text: &str) -> RecentEvent {
+    let at = context.fold.run_time(time).output();
     RecentEvent {
         at,
         time,
@@ -36,77 +36,83 @@ pub(super) fn notice(setting: Setting<'_>, time: Time, text: &str) -> RecentEven
     }
 }
 
-pub(super) fn story(setting: Setting<'_>, time: Time, story: &Story) -> RecentEvent {
-    let (mut nodes, severity): (BTreeSet<u32>, _) = match story {
-        Story::Action(action) => (action.node.into_iter().collect(), Severity::Notice),
-        Story::Sanction(Sanction { judges, measure: Measure::Drop, .. }) => {
-            (judges.clone(), Severity::Warning)
+pub(super) fn summary(context: WordingContext<'_>, time: Time, summary: &Summary) -> RecentEvent {
+    let (mut nodes, severity): (BTreeSet<u32>, _) = match summary {
+        Summary::Action(action) => (action.node.into_iter().collect(), Severity::Notice),
+        Summary::Sanction(Sanction { imposed_by, kind: SanctionKind::Drop, .. }) => {
+            (imposed_by.clone(), Severity::Warning)
         }
-        Story::Sanction(Sanction { judges, measure: Measure::Ban, .. }) => {
-            (judges.clone(), Severity::Critical)
+        Summary::Sanction(Sanction { imposed_by, kind: SanctionKind::Ban, .. }) => {
+            (imposed_by.clone(), Severity::Critical)
         }
-        Story::Expelled(Measure::Drop, _) => (BTreeSet::new(), Severity::Warning),
-        Story::Expelled(Measure::Ban, _) => (BTreeSet::new(), Severity::Critical),
-        Story::Readmitted(_) => (BTreeSet::new(), Severity::Notice),
-        Story::Began(cause) | Story::Found(cause) => {
+        Summary::Expelled(SanctionKind::Drop, _) => (BTreeSet::new(), Severity::Warning),
+        Summary::Expelled(SanctionKind::Ban, _) => (BTreeSet::new(), Severity::Critical),
+        Summary::Readmitted(_) => (BTreeSet::new(), Severity::Notice),
+        Summary::Began(cause) | Summary::Found(cause) => {
             (cause.nodes().into_iter().collect(), Severity::Warning)
         }
-        Story::Ended(cause) => (cause.nodes().into_iter().collect(), Severity::Notice),
+        Summary::Ended(cause) => (cause.nodes().into_iter().collect(), Severity::Notice),
     };
     let names: Vec<String> =
-        nodes.iter().map(|node| setting.fold.names.node(*node).into_owned()).collect();
+        nodes.iter().map(|node| context.fold.names.node(*node).into_owned()).collect();
     let who = enumerate(&names, "nodes");
     let [is, was] = if names.len() == 1 { ["is", "was"] } else { ["are", "were"] };
     let reporter = nodes.first().copied();
 
-    let text = match story {
-        Story::Action(action) => {
-            return RecentEvent { nodes, ..notice(setting, time, &action.sentence) };
+    let text = match summary {
+        Summary::Action(action) => {
+            return RecentEvent { nodes, ..notice(context, time, &action.sentence) };
         }
-        Story::Sanction(Sanction { measure, culprit, offense, .. }) => {
-            nodes.extend(setting.fold.names.index_of(&culprit.id));
-            let verb = if *measure == Measure::Ban { "banned" } else { "dropped" };
-            format!("{who} {verb} {}{}", called(setting, culprit), offense.clause())
+        Summary::Sanction(Sanction { kind, offender, offense, .. }) => {
+            nodes.extend(context.fold.names.index_of(&offender.id));
+            let verb = if *kind == SanctionKind::Ban { "banned" } else { "dropped" };
+            format!("{who} {verb} {}{}", display_name(context, offender), offense.clause())
         }
-        Story::Expelled(Measure::Drop, peers) => {
-            format!("{} dropped you for your reputation", all_called(setting, peers))
+        Summary::Expelled(SanctionKind::Drop, peers) => {
+            format!("{} dropped you for your reputation", display_names(context, peers))
         }
-        Story::Expelled(Measure::Ban, peers) => {
-            format!("{} banned you", all_called(setting, peers))
+        Summary::Expelled(SanctionKind::Ban, peers) => {
+            format!("{} banned you", display_names(context, peers))
         }
-        Story::Readmitted(peers) => format!("You are back with {}", all_called(setting, peers)),
-        Story::Began(Cause::Split(_) | Cause::Partition(_)) => {
+        Summary::Readmitted(peers) => {
+            format!("You are back with {}", display_names(context, peers))
+        }
+        Summary::Began(Cause::Split(_) | Cause::Partition(_)) => {
             format!("{who} {was} cut off from the others")
         }
-        Story::Found(Cause::Split(_) | Cause::Partition(_)) => {
+        Summary::Found(Cause::Split(_) | Cause::Partition(_)) => {
             format!("{who} {was} cut off before you began watching")
         }
-        Story::Ended(Cause::Split(_) | Cause::Partition(_)) => format!("{who} {is} back"),
-        Story::Began(Cause::BadLinks(_)) => format!("{who}'s links began to fail"),
-        Story::Found(Cause::BadLinks(_)) => format!("{who}'s links were already failing"),
-        Story::Ended(Cause::BadLinks(_)) => format!("{who}'s links recovered"),
-        Story::Began(Cause::Disk(_)) => format!("{who} failed to save its data to disk"),
-        Story::Found(Cause::Disk(_)) => format!("{who} was already failing to save its data"),
-        Story::Ended(Cause::Disk(_)) => format!("{who} can save its data again"),
-        Story::Began(Cause::Clock(_)) | Story::Found(Cause::Clock(_)) => {
+        Summary::Ended(Cause::Split(_) | Cause::Partition(_)) => format!("{who} {is} back"),
+        Summary::Began(Cause::BadLinks(_)) => format!("{who}'s links began to fail"),
+        Summary::Found(Cause::BadLinks(_)) => format!("{who}'s links were already failing"),
+        Summary::Ended(Cause::BadLinks(_)) => format!("{who}'s links recovered"),
+        Summary::Began(Cause::Disk(_)) => format!("{who} failed to save its data to disk"),
+        Summary::Found(Cause::Disk(_)) => format!("{who} was already failing to save its data"),
+        Summary::Ended(Cause::Disk(_)) => format!("{who} can save its data again"),
+        Summary::Began(Cause::Clock(_)) | Summary::Found(Cause::Clock(_)) => {
             format!("{who} noticed that its clock differs from the others")
         }
-        Story::Ended(Cause::Clock(_)) => format!("{who}'s clock agrees with the others again"),
+        Summary::Ended(Cause::Clock(_)) => format!("{who}'s clock agrees with the others again"),
     };
-    RecentEvent { severity: Some(severity), nodes, reporter, ..notice(setting, time, &text) }
+    RecentEvent { severity: Some(severity), nodes, reporter, ..notice(context, time, &text) }
 }
 
 /// Puts a row of incidents into words, or returns `None` for an incident that only a later version
 /// knows.
-pub(super) fn event(setting: Setting<'_>, row: &Row, length: Length) -> Option<Arc<RecentEvent>> {
-    let fold = setting.fold;
+pub(super) fn event(
+    context: WordingContext<'_>,
+    row: &Row,
+    length: Length,
+) -> Option<Arc<RecentEvent>> {
+    let fold = context.fold;
     let lead = row.items.values().min_by_key(|item| item.last)?;
     let since = row.items.values().map(|item| item.first).min()?;
     let repeats = repeats(lead.count, since, lead.last);
     let text = if row.kind.is_about_link() {
-        links::sentence(setting, row, repeats.as_deref(), length)
+        links::sentence(context, row, repeats.as_deref(), length)
     } else {
-        sentence(setting, row, lead, repeats.as_deref(), length)?
+        sentence(context, row, lead, repeats.as_deref(), length)?
     };
 
     let mut nodes = BTreeSet::new();
@@ -124,7 +130,7 @@ pub(super) fn event(setting: Setting<'_>, row: &Row, length: Length) -> Option<A
         nodes,
         // A journal is a file, which can contain anything.
         text: sanitize(&text),
-        reorg: find_reorg(setting, &lead.report, at),
+        reorg: find_reorg(context, &lead.report, at),
         reporter: Some(lead.report.node),
     }))
 }
@@ -158,7 +164,7 @@ const fn severity(report: &Report) -> Option<Severity> {
 
 /// The sentence of a row that isn't about links: who did what, how often, and why.
 fn sentence(
-    setting: Setting<'_>,
+    context: WordingContext<'_>,
     row: &Row,
     lead: &Item,
     repeats: Option<&str>,
@@ -167,24 +173,32 @@ fn sentence(
     let names: Vec<String> = row
         .items
         .values()
-        .map(|item| setting.fold.names.node(item.report.node).into_owned())
+        .map(|item| context.fold.names.node(item.report.node).into_owned())
         .collect();
     let who = enumerate(&names, "nodes");
-    let by = if setting.is_single { String::new() } else { format!(" by {who}") };
+    let by = if context.is_single { String::new() } else { format!(" by {who}") };
     let what = &lead.report.incident.what;
 
     let statement = match what {
-        _ if matches!(row.kind, Kind::Outage(_)) => outage(setting, row, lead, &names),
+        _ if matches!(row.kind, Kind::Outage(_)) => outage(context, row, lead, &names),
         Happening::Penalized { peer, reason } if length == Length::Short => {
-            format!("{} lost reputation{}", called(setting, peer), Reason::of(reason).clause())
+            format!(
+                "{} lost reputation{}",
+                display_name(context, peer),
+                Reason::of(reason).clause()
+            )
         }
         Happening::Banned { peer, is_by_user: true, .. } if length == Length::Short => {
-            format!("You had {who} ban {}", called(setting, peer))
+            format!("You had {who} ban {}", display_name(context, peer))
         }
-        Happening::Penalized { peer, .. } => format!("{} loses reputation", called(setting, peer)),
-        Happening::Banned { peer, .. } => format!("{} was banned{by}", called(setting, peer)),
+        Happening::Penalized { peer, .. } => {
+            format!("{} loses reputation", display_name(context, peer))
+        }
+        Happening::Banned { peer, .. } => format!("{} was banned{by}", display_name(context, peer)),
         Happening::AddressBanned { address, .. } => format!("{address} was banned{by}"),
-        Happening::Unbanned { peer } => format!("the ban of {}{by} ended", called(setting, peer)),
+        Happening::Unbanned { peer } => {
+            format!("the ban of {}{by} ended", display_name(context, peer))
+        }
         Happening::Reversed { text, .. } => format!("{text} was reversed"),
         Happening::Attacked { text } => format!("{who} {text}"),
         _ => {
@@ -194,7 +208,7 @@ fn sentence(
                 _ => in_general(&lead.report, Number::Plural),
             }?;
             // This isn't the node's own word, but that of its watcher.
-            let is_named = !setting.is_single || row.kind == Kind::Down;
+            let is_named = !context.is_single || row.kind == Kind::Down;
             if is_named { format!("{who} {predicate}") } else { predicate }
         }
     };
@@ -217,12 +231,12 @@ fn sentence(
 
 /// Describes an outage that has ended, such as `bob restarted, and was back in 2 s`. `nodes` are
 /// the names of the nodes that reported it.
-fn outage(setting: Setting<'_>, row: &Row, lead: &Item, nodes: &[String]) -> String {
+fn outage(context: WordingContext<'_>, row: &Row, lead: &Item, nodes: &[String]) -> String {
     let mut peers: Vec<String> = row
         .items
         .values()
         .filter_map(|item| item.report.incident.what.peer())
-        .map(|peer| called(setting, peer))
+        .map(|peer| display_name(context, peer))
         .collect();
     peers.sort_unstable();
     peers.dedup();
@@ -244,7 +258,7 @@ fn outage(setting: Setting<'_>, row: &Row, lead: &Item, nodes: &[String]) -> Str
         (None, _) => "restarted".to_owned(),
     };
 
-    match (peers.is_empty(), setting.is_single) {
+    match (peers.is_empty(), context.is_single) {
         (true, true) => predicate,
         (true, false) => format!("{} {predicate}", enumerate(names, "nodes")),
         (false, _) => format!("{} {predicate}", enumerate(names, "peers")),
@@ -323,24 +337,24 @@ pub(super) fn common_reason(row: &Row) -> Option<&str> {
         .then_some(first)
 }
 
-fn all_called(setting: Setting<'_>, peers: &[NamedPeer]) -> String {
-    let names: Vec<String> = peers.iter().map(|peer| called(setting, peer)).collect();
+fn display_names(context: WordingContext<'_>, peers: &[NamedPeer]) -> String {
+    let names: Vec<String> = peers.iter().map(|peer| display_name(context, peer)).collect();
     enumerate(&names, "peers")
 }
 
 /// Returns the name to show for a peer: the current one of an observed node, or else the one that
 /// it had at the time.
-pub(super) fn called(setting: Setting<'_>, peer: &NamedPeer) -> String {
-    let names = &setting.fold.names;
+pub(super) fn display_name(context: WordingContext<'_>, peer: &NamedPeer) -> String {
+    let names = &context.fold.names;
     names
         .index_of(&peer.id)
         .map_or_else(|| peer.name.clone(), |index| names.node(index).into_owned())
 }
 
 /// The reorg that a node has reported at a time, if its blocks are still known.
-fn find_reorg(setting: Setting<'_>, report: &Report, at: Duration) -> Option<Arc<Reorg>> {
+fn find_reorg(context: WordingContext<'_>, report: &Report, at: Duration) -> Option<Arc<Reorg>> {
     let Happening::Reorg { depth } = report.incident.what else { return None };
-    setting.fold.reorgs.output().into_iter().find(|reorg| {
+    context.fold.reorgs.output().into_iter().find(|reorg| {
         let (first, last) = reorg.at;
         let is_then = at.clamp(first, last.max(first)).abs_diff(at) < CLOCK_TOLERANCE;
         reorg.nodes.contains(&report.node) && reorg.deepest >= depth && is_then

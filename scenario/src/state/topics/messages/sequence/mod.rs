@@ -60,7 +60,7 @@ struct Expected {
 }
 
 #[derive(Clone, Default)]
-struct Traffic {
+struct RouteState {
     /// The messages in flight on a route, oldest first.
     expected: VecDeque<Expected>,
     /// The highest row number of a message that has arrived on the route.
@@ -80,7 +80,7 @@ pub(crate) struct SequenceFold {
     earlier: Arc<BTreeMap<String, NodeValues>>,
     earlier_faults: VecDeque<Arc<SequenceRow>>,
     activities: BTreeMap<String, Activity>,
-    routes: BTreeMap<Route, Traffic>,
+    routes: BTreeMap<Route, RouteState>,
     /// The last protocol values of the nodes that are down, by node name.
     stopped: BTreeMap<String, NodeValues>,
     /// The pairs of nodes between which a message has arrived, and whether they are still
@@ -292,7 +292,7 @@ impl SequenceFold {
             .range_mut((node.to_owned(), None)..)
             .take_while(|((from, _), _)| from == node);
         let Some(expected) = own
-            .filter_map(|(_, traffic)| traffic.expected.back_mut())
+            .filter_map(|(_, route_state)| route_state.expected.back_mut())
             .find(|it| it.number == number)
         else {
             return;
@@ -317,8 +317,8 @@ impl SequenceFold {
             self.links.entry(link(&node, &message.from)).or_insert(true);
         }
         let rows = &mut self.rows;
-        let traffic = self.routes.get_mut(&(message.from.clone(), message.to.clone()));
-        let found = traffic.and_then(|traffic| {
+        let route_state = self.routes.get_mut(&(message.from.clone(), message.to.clone()));
+        let found = route_state.and_then(|route_state| {
             let rank = |(position, expected): (usize, &Expected)| {
                 let row = rows.get(position_of(rows, expected.place.row)?)?;
                 let sent = row.entry.message()?.parts().nth(expected.place.part)?;
@@ -333,15 +333,15 @@ impl SequenceFold {
                 // connection end.
                 is_same.then(|| (sent.loss.as_ref().map(|_| usize::MAX - position), position))
             };
-            Some((traffic.expected.iter().enumerate().filter_map(rank).min()?.1, traffic))
+            Some((route_state.expected.iter().enumerate().filter_map(rank).min()?.1, route_state))
         });
-        let Some((position, traffic)) = found else {
+        let Some((position, route_state)) = found else {
             message.arrivals.push((node.clone(), at));
             self.push(at, SequenceEntry::Message(message));
             return self.note_received(at, node, vec![self.last_place()]);
         };
 
-        let Expected { place, copies, .. } = traffic.expected[position];
+        let Expected { place, copies, .. } = route_state.expected[position];
         let Some(sent) = message_mut(rows, place) else { return };
         sent.arrivals.push((node.clone(), at));
         sent.loss = None;
@@ -352,11 +352,11 @@ impl SequenceFold {
             self.activities.get(&node).is_some_and(|activity| place.row < activity.changed_before);
         let is_again = publication.is_none() && sent.arrivals.len() > 1;
         if publication.is_none() {
-            is_late |= place.row < traffic.last_arrived
+            is_late |= place.row < route_state.last_arrived
                 || sent.sent.is_some_and(|sent| at.saturating_sub(sent) >= LATE_MESSAGE);
-            traffic.last_arrived = traffic.last_arrived.max(place.row);
+            route_state.last_arrived = route_state.last_arrived.max(place.row);
             if sent.arrivals.len() == copies {
-                traffic.expected.remove(position);
+                route_state.expected.remove(position);
             }
         }
         if is_late && !is_again {
@@ -380,7 +380,9 @@ impl SequenceFold {
 
     /// Marks the messages that are in flight on a route as lost.
     fn lose(&mut self, route: &Route, reason: &str) {
-        for expected in self.routes.get(route).into_iter().flat_map(|traffic| &traffic.expected) {
+        for expected in
+            self.routes.get(route).into_iter().flat_map(|route_state| &route_state.expected)
+        {
             if let Some(message) =
                 message_mut(&mut self.rows, expected.place).filter(|message| message.is_under_way())
             {
@@ -431,9 +433,9 @@ impl SequenceFold {
             SequenceEntry::Message(message) => {
                 for SequenceMessage { from, to, .. } in message.parts() {
                     let route = (from.clone(), to.clone());
-                    let Some(traffic) = self.routes.get_mut(&route) else { continue };
-                    traffic.expected.pop_front_if(|expected| expected.place.row == row.number);
-                    if traffic.expected.is_empty() {
+                    let Some(route_state) = self.routes.get_mut(&route) else { continue };
+                    route_state.expected.pop_front_if(|expected| expected.place.row == row.number);
+                    if route_state.expected.is_empty() {
                         self.routes.remove(&route);
                     }
                 }

@@ -8,7 +8,7 @@ use crate::state::limits::{CLOCK_TOLERANCE, INCOME_GAP, INCOME_ROWS, REORG_GAP};
 use crate::state::model::{AccountId, RecentEvent, Reorg, Severity};
 use crate::state::records::Happening;
 use crate::state::topics::chain::Loss;
-use crate::state::wording::Setting;
+use crate::state::wording::WordingContext;
 use crate::values::format::coins;
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,48 +16,48 @@ use std::time::Duration;
 /// Returns the events about a single node's lost rewards and income. The reorgs that they stand for
 /// are removed from `reports` and `reorgs`.
 pub(super) fn events(
-    setting: Setting<'_>,
+    context: WordingContext<'_>,
     reports: &mut Vec<Report>,
     reorgs: &mut Vec<Arc<Reorg>>,
 ) -> Vec<Arc<RecentEvent>> {
-    if !setting.is_single || !setting.fold.has_journals() {
+    if !context.is_single || !context.fold.has_journals() {
         return Vec::new();
     }
 
     let mut events = Vec::new();
-    for setback in setbacks(setting) {
-        for step in &setback.steps {
-            remove_report(setting, reports, step);
+    for series in loss_series(context) {
+        for step in &series.steps {
+            remove_report(context, reports, step);
             reorgs.retain(|reorg| reorg != step);
         }
-        events.extend(setback.event(setting).map(Arc::new));
+        events.extend(series.event(context).map(Arc::new));
     }
 
-    for income in incomes(setting).iter().rev().take(INCOME_ROWS) {
-        events.push(Arc::new(income.event(setting)));
+    for income in incomes(context).iter().rev().take(INCOME_ROWS) {
+        events.push(Arc::new(income.event(context)));
     }
     events
 }
 
 /// A series of reorgs that have each cost mining rewards, as when a node keeps mining while a
 /// better chain arrives.
-struct Setback {
+struct LossSeries {
     /// The reorgs of the series, oldest first.
     steps: Vec<Arc<Reorg>>,
     total: Loss,
 }
 
-fn setbacks(setting: Setting<'_>) -> Vec<Setback> {
+fn loss_series(context: WordingContext<'_>) -> Vec<LossSeries> {
     let mut finished = Vec::new();
-    let mut current: Option<Setback> = None;
-    for (reorg, loss) in setting.fold.reorgs.with_losses() {
+    let mut current: Option<LossSeries> = None;
+    for (reorg, loss) in context.fold.reorgs.with_losses() {
         match (&mut current, loss) {
-            (Some(setback), Some(loss)) if setback.continues_with(&reorg, loss) => {
-                setback.add(reorg, loss)
+            (Some(series), Some(loss)) if series.continues_with(&reorg, loss) => {
+                series.add(reorg, loss)
             }
             _ => {
                 finished.extend(current);
-                current = loss.map(|total| Setback { steps: vec![reorg], total });
+                current = loss.map(|total| LossSeries { steps: vec![reorg], total });
             }
         }
     }
@@ -65,7 +65,7 @@ fn setbacks(setting: Setting<'_>) -> Vec<Setback> {
     finished
 }
 
-impl Setback {
+impl LossSeries {
     fn continues_with(&self, reorg: &Reorg, loss: Loss) -> bool {
         let is_soon =
             self.steps.last().is_some_and(|last| reorg.at.0.saturating_sub(last.at.0) < REORG_GAP);
@@ -81,7 +81,7 @@ impl Setback {
         self.total.is_lower_bound |= loss.is_lower_bound;
     }
 
-    fn event(&self, setting: Setting<'_>) -> Option<RecentEvent> {
+    fn event(&self, context: WordingContext<'_>) -> Option<RecentEvent> {
         let Loss { blocks, amount, is_lower_bound, has_more_work } = self.total;
         let at_least = if is_lower_bound { "at least " } else { "" };
         let winner = if has_more_work {
@@ -96,7 +96,7 @@ impl Setback {
         );
 
         let mut event =
-            own_event(setting, self.steps.first()?.at.0, self.steps.last()?.at.0, &text);
+            own_event(context, self.steps.first()?.at.0, self.steps.last()?.at.0, &text);
         event.severity = Some(Severity::Warning);
         event.reorg = self.steps.iter().max_by_key(|step| step.deepest).cloned();
         Some(event)
@@ -105,8 +105,8 @@ impl Setback {
 
 /// Removes the journal's report of a reorg from `reports`. It is matched by depth and nearest time,
 /// because a journal has no more, and a watcher has moved the time to its own clock.
-fn remove_report(setting: Setting<'_>, reports: &mut Vec<Report>, reorg: &Reorg) {
-    let time = setting.fold.start() + reorg.at.0;
+fn remove_report(context: WordingContext<'_>, reports: &mut Vec<Report>, reorg: &Reorg) {
+    let time = context.fold.start() + reorg.at.0;
     let mut nearest = None;
     let mut shortest = CLOCK_TOLERANCE;
     for (position, Report { incident, .. }) in reports.iter().enumerate() {
@@ -133,9 +133,9 @@ struct Income {
 
 /// Groups the payments to a single node by payer and time, in the order of each group's last
 /// payment.
-fn incomes(setting: Setting<'_>) -> Vec<Income> {
+fn incomes(context: WordingContext<'_>) -> Vec<Income> {
     let mut incomes: Vec<Income> = Vec::new();
-    for (at, transfer) in setting.fold.payments.income() {
+    for (at, transfer) in context.fold.payments.income() {
         let at = at.output();
         let mut income =
             Income { payer: transfer.from, amount: transfer.amount, count: 1, first: at, last: at };
@@ -155,12 +155,12 @@ fn incomes(setting: Setting<'_>) -> Vec<Income> {
 }
 
 impl Income {
-    fn event(&self, setting: Setting<'_>) -> RecentEvent {
-        let payer = setting.fold.names.account(&self.payer);
+    fn event(&self, context: WordingContext<'_>) -> RecentEvent {
+        let payer = context.fold.names.account(&self.payer);
         let parts =
             if self.count > 1 { format!(" in {} payments", self.count) } else { String::new() };
         own_event(
-            setting,
+            context,
             self.first,
             self.last,
             &format!("{payer} paid you {}{parts}", coins(self.amount)),
@@ -168,14 +168,19 @@ impl Income {
     }
 }
 
-fn own_event(setting: Setting<'_>, first: Duration, last: Duration, text: &str) -> RecentEvent {
-    let start = setting.fold.start();
-    let reporter = setting.fold.nodes.keys().next().copied();
+fn own_event(
+    context: WordingContext<'_>,
+    first: Duration,
+    last: Duration,
+    text: &str,
+) -> RecentEvent {
+    let start = context.fold.start();
+    let reporter = context.fold.nodes.keys().next().copied();
     RecentEvent {
         since: start + first,
         severity: None,
         reporter,
-        ..notice(setting, start + last, text)
+        ..notice(context, start + last, text)
     }
 }
 

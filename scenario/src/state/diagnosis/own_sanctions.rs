@@ -17,14 +17,14 @@ const AFTERMATH: Duration = Duration::from_secs(5);
 
 /// The drops and bans that peers have imposed on the user's node for its latest misbehavior.
 #[derive(Clone, Default)]
-pub(crate) struct OwnConduct {
+pub(crate) struct OwnSanctions {
     sanctions: Sanctions,
     /// The time until which drops and bans are attributed to the misbehavior. A later one has
     /// another cause.
     counts_until: Time,
 }
 
-impl OwnConduct {
+impl OwnSanctions {
     pub(crate) fn observe(&mut self, at: Time, event: &Event, names: &Names) {
         match event {
             Event::Misbehaving { behavior: Some(_) } => {
