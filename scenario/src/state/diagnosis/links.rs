@@ -103,10 +103,11 @@ impl<'a> BadLinks<'a> {
                 .node
                 .map_or((node.index, FarEnd::Peer(peer)), |other| between(node.index, other));
             // One end can miss a connection that the other has had for a moment.
-            if matches!(self.links.get(&ends), Some(BadLink { trouble: LinkTrouble::Dropping(known), .. }) if *known >= times)
-            {
+            let known = self.links.get(&ends).map(|link| link.trouble);
+            if matches!(known, Some(LinkTrouble::Dropping(known_times)) if known_times >= times) {
                 continue;
             }
+
             let trouble = LinkTrouble::Dropping(times);
             let link = BadLink {
                 node,

@@ -22,7 +22,9 @@ impl Curve {
     }
 
     pub(in crate::state) fn add(&mut self, at: Duration, value: u64) {
-        if matches!(self.points[..], [.., (before, _), (last, _)] if last.saturating_sub(before) < self.interval)
+        // The last point is only kept for good once it is far enough from the one before.
+        if let [.., (before, _), (last, _)] = self.points[..]
+            && last.saturating_sub(before) < self.interval
         {
             self.points.pop();
         }

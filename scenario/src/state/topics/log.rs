@@ -17,7 +17,8 @@ use strum::VariantArray;
 /// Whether an event is about a payment that a user has submitted to the node, or about one to the
 /// node that is too large to be generated traffic, which pays at most `generated`.
 pub fn is_users_payment(event: &Event, generated: u64) -> bool {
-    matches!(event, Event::Payment { is_kept, is_received, transfer, .. } if *is_kept || *is_received && transfer.amount > generated)
+    let Event::Payment { is_kept, is_received, transfer, .. } = event else { return false };
+    *is_kept || *is_received && transfer.amount > generated
 }
 
 /// Returns whether an info log line is about a block or a payment, or counts them. It goes by the

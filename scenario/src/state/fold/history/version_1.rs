@@ -28,6 +28,7 @@ const TIMESTAMPS: [&str; 14] = [
 pub(super) fn upgrade(mut old: Value) -> Value {
     mark_timestamps(&mut old);
     let totals = &old["totals"];
+    let relay_list = |list: &Value| map(list, |entry| relay(entry, &old["names"]));
     json!({
         "version": 2,
         "taken_at": timestamp(&old["now"][0]),
@@ -42,7 +43,7 @@ pub(super) fn upgrade(mut old: Value) -> Value {
             "combined": totals["combined_reorgs"],
             "recent": map(&old["reorgs"], reorg),
         },
-        "relays": { "lists": map(&old["relays"]["lists"], |list| map(list, |entry| relay(entry, &old["names"]))) },
+        "relays": { "lists": map(&old["relays"]["lists"], relay_list) },
         "payments": payments(&old["payments"]),
         "log": map(&old["log"], |entry| with(&entry[0], json!({ "is_users_payment": entry[1] }))),
         "traffic_totals": with(totals, json!({ "kinds": old["messages"] })),
@@ -53,17 +54,20 @@ fn node(view: &Value) -> Value {
     let node = &view["node"];
     let connections = &view["connections"];
     let address = if node["address"] == "" { &Value::Null } else { &node["address"] };
+    let remembered = map(&connections["remembered"], |peer| json!([peer[0], reputation(&peer[1])]));
+    let blocks = map(&view["blocks"]["blocks"], |own| block(&own[2], &own[0], &own[1]));
+
     json!({
         "lifecycle": with(node, json!({ "address": address, "is_removed": false })),
         "condition": with(node, json!({ "warnings": map(&node["warnings"], timed_pair) })),
         "connections": with(node, json!({
             "open": by_connection(connections, connection),
-            "remembered": map(&connections["remembered"], |peer| json!([peer[0], reputation(&peer[1])])),
+            "remembered": remembered,
         })),
         "absent_peers": node["absent_peers"],
         "discovery": node,
         "bans": { "listed": node["bans"], "unlisted": {} },
-        "chain": with(node, json!({ "blocks": map(&view["blocks"]["blocks"], |own| block(&own[2], &own[0], &own[1])) })),
+        "chain": with(node, json!({ "blocks": blocks })),
         "sync": with(&node["sync"], json!({
             "progress": progress(&view["progress"]),
             "downloads": by_connection(connections, download),
@@ -206,7 +210,8 @@ fn relay(old: &Value, names: &Value) -> Value {
 /// gets the id zero.
 fn named_peer(name: &Value, names: &Value) -> Value {
     let known = names.as_array().and_then(|names| names.iter().find(|known| known[1] == *name));
-    json!({ "id": known.map_or_else(|| "0".repeat(64).into(), |known| known[0].clone()), "name": name })
+    let id: Value = known.map_or_else(|| "0".repeat(64).into(), |known| known[0].clone());
+    json!({ "id": id, "name": name })
 }
 
 /// Upgrades the recent payments, numbering them from the oldest. Version 1 lists the newest first.

@@ -128,8 +128,8 @@ impl Journal {
     fn repeats_penalty(&self, incident: &Incident) -> bool {
         let Happening::Penalized { peer, .. } = &incident.what else { return false };
         self.incidents.iter().any(|known| {
-            let is_same_peer = matches!(&known.what, Happening::Penalized { peer: other, .. } if other.id == peer.id);
-            is_same_peer && incident.at.since(known.at) < SAME_MISBEHAVIOR
+            let Happening::Penalized { peer: other, .. } = &known.what else { return false };
+            other.id == peer.id && incident.at.since(known.at) < SAME_MISBEHAVIOR
         })
     }
 

@@ -12,28 +12,24 @@ use serde_json::{Value, json};
 
 /// The JSON line of an event without a line feed; `None` if the event is not printed.
 pub(super) fn json_line(event: &NodeEvent, names: &Names) -> Option<String> {
-    // Events that are only drawn have no level.
-    usual_level(&event.event)?;
-    use Event::{Mining, PeerHeight, ProtocolMessage, RequestSent, RoundTrip};
-    if let RoundTrip { .. }
-    | PeerHeight { .. }
-    | RequestSent { .. }
-    | Mining { .. }
-    | ProtocolMessage(_) = event.event
-    {
+    if !is_printed(&event.event) {
         return None;
     }
+
     let Ok(Value::Object(mut fields)) = serde_json::to_value(&event.event) else { return None };
-    let (at, node) = (json_time(event.at), names.node(event.node));
+    let at = json_time(event.at);
+    let node = names.node(event.node);
     let mut line = json!({ "at": at, "node": node, "event": fields.remove("event")? });
-    let reason = event.event.reason().map(|reason| Value::from(reason.to_string()));
+
     if names.has_streams
         && matches!(event.event, Event::BlockMined { .. } | Event::BlockReceived { .. })
     {
-        // Events leave out the first one.
+        // Events omit the stream if it is the first one.
         fields.entry("stream").or_insert(0.into());
     }
     fields.sort_keys();
+
+    let reason = event.event.reason().map(|reason| Value::from(reason.to_string()));
     for (name, value) in fields {
         match (&reason, to_milliseconds(&value)) {
             (Some(reason), _) if name == "reason" => line[name] = reason.clone(),
@@ -42,6 +38,19 @@ pub(super) fn json_line(event: &NodeEvent, names: &Names) -> Option<String> {
         }
     }
     Some(line.to_string())
+}
+
+/// Returns whether an event has a JSON line.
+fn is_printed(event: &Event) -> bool {
+    match event {
+        Event::RoundTrip { .. }
+        | Event::PeerHeight { .. }
+        | Event::RequestSent { .. }
+        | Event::Mining { .. }
+        | Event::ProtocolMessage(_) => false,
+        // Events that only the dashboard shows have no level.
+        _ => usual_level(event).is_some(),
+    }
 }
 
 /// Converts a duration, as serde serializes it, to milliseconds. Returns `None` for other values.
@@ -65,7 +74,8 @@ pub(super) fn json_control(at: Time, control: &RunEvent, names: &Names) -> Optio
         }
         // Scripts know this as a node that is down.
         RunEvent::Silent { node, reason } => {
-            json!({ "at": at, "node": names.node(*node), "event": "down", "reason": reason, "silent": true })
+            let node = names.node(*node);
+            json!({ "at": at, "node": node, "event": "down", "reason": reason, "silent": true })
         }
         // An error has the line of its event.
         RunEvent::Failure { failure } if !matches!(failure.kind, FailureKind::Error(_)) => {

@@ -224,7 +224,10 @@ impl<W: Write> Lines<W> {
         }
         let line = match self.format {
             Format::Plain => format!("{title}: {about}"),
-            Format::Json => json!({ "at": json_time(*start), "event": "preset", "title": title, "about": about }).to_string(),
+            Format::Json => {
+                let at = json_time(*start);
+                json!({ "at": at, "event": "preset", "title": title, "about": about }).to_string()
+            }
         };
         self.print(&line)
     }

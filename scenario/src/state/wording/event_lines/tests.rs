@@ -305,10 +305,11 @@ fn json_fields_have_stable_names() {
     let retry_in = Duration::from_micros(1_630_500);
     let failed =
         line(Event::DialFailed { address, reason: DialError::Failed("a \"b\"".into()), retry_in });
-    assert!(
-        failed.ends_with(r#""event":"dial-failed","address":"127.0.0.1:8080","reason":"a \"b\"","retry_in_ms":1630.5}"#),
-        "{failed}"
+    let ending = concat!(
+        r#""event":"dial-failed","address":"127.0.0.1:8080","#,
+        r#""reason":"a \"b\"","retry_in_ms":1630.5}"#,
     );
+    assert!(failed.ends_with(ending), "{failed}");
     let banned = line(Event::Banned {
         peer: id(3),
         reason: BanReason::UserRequest,
