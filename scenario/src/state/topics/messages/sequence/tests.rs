@@ -3,7 +3,7 @@ use crate::state::RunEvent;
 use crate::state::model::Delivery;
 use crate::testing::run::{Run, id};
 use rumormill_node::chain::BlockId;
-use rumormill_node::proto::MessageLoss;
+use rumormill_node::proto::{MessageContent, MessageLoss, MessageStep};
 
 fn sequence(run: &mut Run) -> Sequence {
     run.snapshot(100_000).sequence.clone().unwrap()
