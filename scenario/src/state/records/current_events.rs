@@ -66,90 +66,98 @@ pub struct CurrentEvents {
 impl CurrentEvents {
     pub fn add(&mut self, line: &Record) {
         self.count += 1;
-        let key = match line {
-            Record::Event(event) => {
-                let node = event.node;
-                let subject = match &event.event {
-                    Event::Started { .. } => {
-                        self.lines.retain(|key, _| key.node() != Some(node));
-                        self.blocks.retain(|(of, _), _| *of != node);
-                        Subject::Node
-                    }
-                    Event::Disconnected { connection, .. } => {
-                        return self.remove(node, Subject::Connection(*connection));
-                    }
-                    Event::Unbanned { peer } => return self.remove(node, Subject::Peer(*peer)),
-                    Event::AddressUnbanned { address } => {
-                        return self.remove(node, Subject::Address(*address));
-                    }
-                    Event::BlockMined { id, .. } | Event::BlockReceived { id, .. } => {
-                        return self.add_block((node, false), *id, line);
-                    }
-                    Event::Transfers { id, .. } => return self.add_block((node, true), *id, line),
-                    Event::Payment { id, status, is_kept, .. } => {
-                        let is_rare = *is_kept && status.is_open()
-                            || matches!(status, PaymentStatus::Reversed { .. });
-                        return self.add_payment(node, *id, is_rare, line);
-                    }
-                    Event::Connected { connection, .. }
-                    | Event::Punched { connection, .. }
-                    | Event::NewPeer { connection, .. }
-                    | Event::RoundTrip { connection, .. }
-                    | Event::PeerHeight { connection, .. }
-                    | Event::PeerTip { connection, .. }
-                    | Event::PeerMessages { connection, .. }
-                    | Event::Reputation { connection, .. }
-                    | Event::Outbox { connection, .. }
-                    | Event::Loss { connection, .. } => Subject::Connection(*connection),
-                    Event::Value { name, .. } => {
-                        if self.value_names.len() < VALUE_NAMES && !self.value_names.contains(name)
-                        {
-                            self.value_names.push(name.clone());
-                        }
-                        let Some(position) =
-                            self.value_names.iter().position(|known| known == name)
-                        else {
-                            return;
-                        };
-                        Subject::Value(position)
-                    }
-                    Event::Banned { peer, .. } | Event::Pardoned { peer } => Subject::Peer(*peer),
-                    Event::AddressBanned { address, .. } => Subject::Address(*address),
-                    Event::StoredBlocks { .. }
-                    | Event::Listening { .. }
-                    | Event::Reachability { .. }
-                    | Event::Health { .. }
-                    | Event::Connectivity { .. }
-                    | Event::TipChanged { .. }
-                    | Event::Finalized { .. }
-                    | Event::Balances { .. }
-                    | Event::Mining { .. }
-                    | Event::MiningChanged { .. }
-                    | Event::Misbehaving { .. }
-                    | Event::ChainStalled { .. }
-                    | Event::Sync { .. }
-                    | Event::Downloads { .. }
-                    | Event::TrafficStats { .. }
-                    | Event::Statistics { .. }
-                    | Event::AddressBook { .. }
-                    | Event::NextBlock { .. }
-                    | Event::Stopped => Subject::Node,
-                    _ => return,
-                };
-                Key::Event(node, subject, discriminant(&event.event))
+        match line {
+            Record::Event(event) => self.add_event(event.node, &event.event, line),
+            Record::Control { control, .. } if is_kept(control) => {
+                self.replace(Key::RunEvent(control.node(), discriminant(control)), line);
             }
-            Record::Control { control, .. } => match control {
-                RunEvent::Log { .. }
-                | RunEvent::Notice { .. }
-                | RunEvent::Lost { .. }
-                | RunEvent::End => return,
-                RunEvent::Incidents { .. }
-                | RunEvent::Attached { .. }
-                | RunEvent::History { .. } => return,
-                RunEvent::Captured(_) => return,
-                _ => Key::RunEvent(control.node(), discriminant(control)),
-            },
-        };
+            Record::Control { .. } => {}
+        }
+    }
+
+    fn add_event(&mut self, node: u32, event: &Event, line: &Record) {
+        match event {
+            Event::Started { .. } => {
+                self.lines.retain(|key, _| key.node() != Some(node));
+                self.blocks.retain(|(of, _), _| *of != node);
+            }
+            Event::Disconnected { connection, .. } => {
+                self.remove(node, Subject::Connection(*connection));
+            }
+            Event::Unbanned { peer } => self.remove(node, Subject::Peer(*peer)),
+            Event::AddressUnbanned { address } => self.remove(node, Subject::Address(*address)),
+            Event::BlockMined { id, .. } | Event::BlockReceived { id, .. } => {
+                self.add_block((node, false), *id, line);
+            }
+            Event::Transfers { id, .. } => self.add_block((node, true), *id, line),
+            Event::Payment { id, status, is_kept, .. } => {
+                let is_reversed = matches!(status, PaymentStatus::Reversed { .. });
+                let is_rare = is_reversed || *is_kept && status.is_open();
+                self.add_payment(node, *id, is_rare, line);
+            }
+            _ => {}
+        }
+
+        if let Some(subject) = self.subject_of(event) {
+            self.replace(Key::Event(node, subject, discriminant(event)), line);
+        }
+    }
+
+    /// Returns the part of a node's state that an event describes, if only the latest event of its
+    /// kind about that part is kept.
+    fn subject_of(&mut self, event: &Event) -> Option<Subject> {
+        match event {
+            Event::Connected { connection, .. }
+            | Event::Punched { connection, .. }
+            | Event::NewPeer { connection, .. }
+            | Event::RoundTrip { connection, .. }
+            | Event::PeerHeight { connection, .. }
+            | Event::PeerTip { connection, .. }
+            | Event::PeerMessages { connection, .. }
+            | Event::Reputation { connection, .. }
+            | Event::Outbox { connection, .. }
+            | Event::Loss { connection, .. } => Some(Subject::Connection(*connection)),
+            Event::Value { name, .. } => self.intern_value_name(name).map(Subject::Value),
+            Event::Banned { peer, .. } | Event::Pardoned { peer } => Some(Subject::Peer(*peer)),
+            Event::AddressBanned { address, .. } => Some(Subject::Address(*address)),
+            Event::Started { .. }
+            | Event::StoredBlocks { .. }
+            | Event::Listening { .. }
+            | Event::Reachability { .. }
+            | Event::Health { .. }
+            | Event::Connectivity { .. }
+            | Event::TipChanged { .. }
+            | Event::Finalized { .. }
+            | Event::Balances { .. }
+            | Event::Mining { .. }
+            | Event::MiningChanged { .. }
+            | Event::Misbehaving { .. }
+            | Event::ChainStalled { .. }
+            | Event::Sync { .. }
+            | Event::Downloads { .. }
+            | Event::TrafficStats { .. }
+            | Event::Statistics { .. }
+            | Event::AddressBook { .. }
+            | Event::NextBlock { .. }
+            | Event::Stopped => Some(Subject::Node),
+            _ => None,
+        }
+    }
+
+    /// Returns the position of a protocol value's name, adding the name if there is room.
+    fn intern_value_name(&mut self, name: &str) -> Option<usize> {
+        if let Some(position) = self.value_names.iter().position(|known| known == name) {
+            return Some(position);
+        }
+        if self.value_names.len() >= VALUE_NAMES {
+            return None;
+        }
+
+        self.value_names.push(name.to_owned());
+        Some(self.value_names.len() - 1)
+    }
+
+    fn replace(&mut self, key: Key, line: &Record) {
         self.lines.insert(key, (self.count, line.clone()));
     }
 
@@ -170,9 +178,10 @@ impl CurrentEvents {
     }
 
     fn add_payment(&mut self, node: u32, id: TxId, is_rare: bool, line: &Record) {
-        self.payments
-            .iter_mut()
-            .for_each(|payments| payments.retain(|(of, known, ..)| (*of, *known) != (node, id)));
+        for payments in &mut self.payments {
+            payments.retain(|(of, known, ..)| (*of, *known) != (node, id));
+        }
+
         let payments = &mut self.payments[usize::from(!is_rare)];
         payments.push_back((node, id, self.count, line.clone()));
         if payments.len() > PAYMENTS {
@@ -194,6 +203,21 @@ impl CurrentEvents {
         lines.shared_sort_by_key(|(number, _)| *number);
         lines.into_iter().map(|(_, line)| line).collect()
     }
+}
+
+/// Returns whether a late subscriber gets the latest event of the run of this kind.
+const fn is_kept(control: &RunEvent) -> bool {
+    !matches!(
+        control,
+        RunEvent::Log { .. }
+            | RunEvent::Notice { .. }
+            | RunEvent::Lost { .. }
+            | RunEvent::End
+            | RunEvent::Incidents { .. }
+            | RunEvent::Attached { .. }
+            | RunEvent::History { .. }
+            | RunEvent::Captured(_)
+    )
 }
 
 #[cfg(test)]
