@@ -17,44 +17,70 @@ const MAX_NAMES: usize = 6;
 /// Groups the running nodes into partitions, whose members can reach each other. A single node is a
 /// partition only if a fault cuts its links.
 pub(crate) fn partitions(snapshot: &Snapshot) -> Vec<Vec<&Node>> {
-    fn find(parents: &mut [usize], mut node: usize) -> usize {
-        while parents[node] != node {
-            parents[node] = parents[parents[node]];
-            node = parents[node];
-        }
-        node
-    }
-    let mut parents: Vec<usize> = (0..snapshot.nodes.len()).collect();
     // In a class, the dashboard gets the blocks of all members, but does not pass them on between
     // those that a fault separates.
     let is_class_with_cuts = Host::deduced_from(snapshot).kind == HostKind::Class
         && snapshot.links.iter().any(|link| link.cut);
-    let connects = |link: &&Link| !(link.cut || is_class_with_cuts && link.from == 0);
-    for link in snapshot.links.iter().filter(connects) {
-        let LinkEnd::Node(to) = link.to else { continue };
-        if let (Some(from), Some(to)) = (snapshot.position(link.from), snapshot.position(to))
-            && snapshot.nodes[from].is_running()
-            && snapshot.nodes[to].is_running()
-            && !snapshot.has_ban_between(link.from, snapshot.nodes[to].index)
-        {
-            let (a, b) = (find(&mut parents, from), find(&mut parents, to));
-            parents[a.max(b)] = a.min(b);
+
+    let mut sets = DisjointSets::new(snapshot.nodes.len());
+    for link in &snapshot.links {
+        let is_cut = link.cut || is_class_with_cuts && link.from == 0;
+        if !is_cut && let Some((from, to)) = usable_ends(snapshot, link) {
+            sets.union(from, to);
         }
     }
-    let mut partitions: SmallMap<usize, Vec<&Node>> = SmallMap::new();
-    for (position, node) in snapshot.nodes.iter().enumerate().filter(|(_, node)| node.is_running())
-    {
-        partitions.get_or_default(find(&mut parents, position)).push(node);
+
+    let mut components: SmallMap<usize, Vec<&Node>> = SmallMap::new();
+    for (position, node) in snapshot.nodes.iter().enumerate() {
+        if node.is_running() {
+            components.get_or_default(sets.find(position)).push(node);
+        }
     }
-    let partitions = partitions
-        .into_values()
-        .filter(|nodes| nodes.len() > 1 || snapshot.has_cut_link(nodes[0].index));
-    // At the start, only faults separate nodes: the others still connect.
-    let is_partition = |nodes: &Vec<&Node>| {
-        snapshot.clock.elapsed >= WARM_UP
-            || nodes.iter().any(|node| snapshot.has_cut_link(node.index))
-    };
-    partitions.filter(is_partition).collect()
+    components.into_values().filter(|nodes| is_partition(snapshot, nodes)).collect()
+}
+
+/// Returns the positions of a link's ends, if both are running nodes with no ban between them.
+fn usable_ends(snapshot: &Snapshot, link: &Link) -> Option<(usize, usize)> {
+    let LinkEnd::Node(to) = link.to else { return None };
+    let from_position = snapshot.position(link.from)?;
+    let to_position = snapshot.position(to)?;
+
+    let is_usable = snapshot.nodes[from_position].is_running()
+        && snapshot.nodes[to_position].is_running()
+        && !snapshot.has_ban_between(link.from, to);
+    is_usable.then_some((from_position, to_position))
+}
+
+/// Returns whether a connected component of the network counts as a partition.
+fn is_partition(snapshot: &Snapshot, nodes: &[&Node]) -> bool {
+    // At the start, only faults separate nodes: the others are still connecting.
+    let is_established = nodes.len() > 1 && snapshot.clock.elapsed >= WARM_UP;
+    is_established || nodes.iter().any(|node| snapshot.has_cut_link(node.index))
+}
+
+/// A union-find structure over the positions of nodes. The root of a set is its lowest member.
+struct DisjointSets {
+    parents: Vec<usize>,
+}
+
+impl DisjointSets {
+    fn new(count: usize) -> Self {
+        Self { parents: (0..count).collect() }
+    }
+
+    fn find(&mut self, mut member: usize) -> usize {
+        while self.parents[member] != member {
+            self.parents[member] = self.parents[self.parents[member]];
+            member = self.parents[member];
+        }
+        member
+    }
+
+    fn union(&mut self, one: usize, other: usize) {
+        let one = self.find(one);
+        let other = self.find(other);
+        self.parents[one.max(other)] = one.min(other);
+    }
 }
 
 /// Formats the names of nodes as `n0, n1, n7` or `n3..n6`. Only numbered names have an order, so no

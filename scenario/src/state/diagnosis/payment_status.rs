@@ -11,8 +11,9 @@ pub fn describe_payment(
     status: &PaymentStatus,
     name: &dyn Fn(&AccountId) -> String,
 ) -> String {
-    let (id, from, status) =
-        (id.short(), name(&transfer.from), describe_status(transfer, status, name));
+    let id = id.short();
+    let from = name(&transfer.from);
+    let status = describe_status(transfer, status, name);
     if transfer.is_cancellation() {
         return format!("cancellation {id} by {from} {status}");
     }

@@ -25,11 +25,9 @@ pub(super) fn slowness(snapshot: &Snapshot) -> Option<Finding<'_>> {
         let Some(rtt) = link.rtt else { continue };
         // A delay that the preset or a fault sets doesn't count.
         let (there, back) = link.configured.unwrap_or_default();
-        if [there.latency, there.jitter, back.latency, back.jitter]
-            .into_iter()
-            .fold(rtt, Duration::saturating_sub)
-            < SLOW_RTT
-        {
+        let delays = [there.latency, there.jitter, back.latency, back.jitter];
+        let unexplained = delays.into_iter().fold(rtt, Duration::saturating_sub);
+        if unexplained < SLOW_RTT {
             return None;
         }
         rtts.push(rtt);

@@ -54,33 +54,40 @@ impl Fold {
         let ends = if self.can_compare_nodes() { self.tree.branch_ends() } else { BTreeMap::new() };
 
         let mut nodes = Vec::with_capacity(self.nodes.len());
-        for (&index, topics) in
-            self.nodes.iter().filter(|(_, topics)| !topics.lifecycle.is_removed())
-        {
-            let name = self.names.node(index).into_owned();
-            let mut node =
-                Node { index, name, is_unnamed: self.names.is_unnamed(index), ..Node::default() };
-            topics.fill(&mut node, now, goal(ends.get(&index), best));
-            topics.breaks.fill(&mut node, now, &self.names);
-            node.broken_links.retain(|broken| !self.is_due_to_pause(index, broken));
-            node.outdated_since = self.outdated_since(topics, &node, now).map(RunTime::output);
-            if self.kind != RunKind::Watch {
-                node.record = if node.is_running() { self.record_of_absence() } else { None };
-            } else if let Some(journal) = self.journals.get(&index) {
-                node.record = Some(journal.record(self.began.output(), now.output()));
-                node.has_stopped_cleanly =
-                    topics.lifecycle.is_down() && !node.is_silent && journal.ends_cleanly();
+        for (&index, topics) in &self.nodes {
+            if !topics.lifecycle.is_removed() {
+                nodes.push(self.output_node(index, topics, now, goal(ends.get(&index), best)));
             }
-            if let Some(crashes) = self
-                .journals
-                .get(&index)
-                .and_then(|journal| journal.crash_loop(self.start + now.output()))
-            {
-                node.failures.push((CRASHES.to_owned(), format!("{crashes} times in a row")));
-            }
-            nodes.push(node);
         }
         nodes
+    }
+
+    /// Builds one node of a snapshot. Its lag is measured against the height `goal`.
+    fn output_node(&self, index: u32, topics: &NodeTopics, now: RunTime, goal: u64) -> Node {
+        let name = self.names.node(index).into_owned();
+        let is_unnamed = self.names.is_unnamed(index);
+        let mut node = Node { index, name, is_unnamed, ..Node::default() };
+
+        topics.fill(&mut node, now, goal);
+        topics.breaks.fill(&mut node, now, &self.names);
+        node.broken_links.retain(|broken| !self.is_due_to_pause(index, broken));
+        node.outdated_since = self.outdated_since(topics, &node, now).map(RunTime::output);
+
+        let journal = self.journals.get(&index);
+        if self.kind != RunKind::Watch {
+            node.record = if node.is_running() { self.record_of_absence() } else { None };
+        } else if let Some(journal) = journal {
+            node.record = Some(journal.record(self.began.output(), now.output()));
+            node.has_stopped_cleanly =
+                topics.lifecycle.is_down() && !node.is_silent && journal.ends_cleanly();
+        }
+
+        if let Some(journal) = journal
+            && let Some(crashes) = journal.crash_loop(self.start + now.output())
+        {
+            node.failures.push((CRASHES.to_owned(), format!("{crashes} times in a row")));
+        }
+        node
     }
 
     /// Returns whether a link broke because a fault paused one of its ends. A node that resumes

@@ -304,18 +304,7 @@ impl Mark {
     fn label(&self) -> String {
         match self {
             Self::Values { values, before_restart } => {
-                let changed = values.iter().filter(|(name, value)| {
-                    before_restart.as_ref().is_none_or(|old| old.get(name) != Some(value))
-                });
-                let texts = changed.map(|(name, value)| {
-                    if name == "role" { value.to_string() } else { format!("{name} {value}") }
-                });
-                before_restart
-                    .iter()
-                    .map(|_| "restarted".to_owned())
-                    .chain(texts)
-                    .collect::<Vec<_>>()
-                    .join(", ")
+                describe_values(values, before_restart.as_ref())
             }
             Self::Report(text)
             | Self::Down(text)
@@ -326,6 +315,26 @@ impl Mark {
             Self::Link { peer, is_up: false } => format!("disconnected from {peer}"),
         }
     }
+}
+
+/// Lists the protocol values that a node has set. After a restart, it only lists those that differ
+/// from `before_restart`.
+fn describe_values(
+    values: &[(String, ProtocolValue)],
+    before_restart: Option<&NodeValues>,
+) -> String {
+    let mut texts = Vec::new();
+    if before_restart.is_some() {
+        texts.push("restarted".to_owned());
+    }
+
+    for (name, value) in values {
+        if before_restart.is_some_and(|old| old.get(name) == Some(value)) {
+            continue;
+        }
+        texts.push(if name == "role" { value.to_string() } else { format!("{name} {value}") });
+    }
+    texts.join(", ")
 }
 
 impl SequenceMessage {
@@ -424,21 +433,24 @@ impl SequenceMessage {
     /// Returns lines that say when and why the message was sent, and what became of it. `time`
     /// formats a run time.
     pub fn history(&self, time: &dyn Fn(Duration) -> String) -> Vec<String> {
-        let cause = self
-            .cause
-            .as_ref()
-            .map(|cause| format!(", while {} handled {cause}", self.from))
-            .unwrap_or_default();
-        let verb = if self.to.is_some() { "sent" } else { "published" };
-        let ends = self.parts().map(|part| match &part.to {
-            Some(to) if self.is_for_many() => format!("{to}: {}", part.ending(time)),
-            _ => part.ending(time),
-        });
-        self.sent
-            .map(|sent| format!("{verb} at {}{cause}", time(sent)))
-            .into_iter()
-            .chain(ends)
-            .collect()
+        let mut lines = Vec::new();
+        if let Some(sent) = self.sent {
+            let verb = if self.to.is_some() { "sent" } else { "published" };
+            let cause = match &self.cause {
+                Some(cause) => format!(", while {} handled {cause}", self.from),
+                None => String::new(),
+            };
+            lines.push(format!("{verb} at {}{cause}", time(sent)));
+        }
+
+        for part in self.parts() {
+            let ending = part.ending(time);
+            lines.push(match &part.to {
+                Some(to) if self.is_for_many() => format!("{to}: {ending}"),
+                _ => ending,
+            });
+        }
+        lines
     }
 
     /// Describes when this one copy of the message arrived, or why it didn't.
@@ -465,8 +477,11 @@ impl SequenceMessage {
 /// Replaces the punctuation outside the strings of some JSON, which may be truncated. `replacement`
 /// gets a character and its depth in brackets.
 fn punctuated(json: &str, replacement: impl Fn(char, usize) -> Option<&'static str>) -> String {
-    let (mut text, mut depth, mut is_in_string, mut is_escaped) =
-        (String::new(), 0_usize, false, false);
+    let mut text = String::new();
+    let mut depth = 0_usize;
+    let mut is_in_string = false;
+    let mut is_escaped = false;
+
     for character in json.chars() {
         let is_text = is_escaped || is_in_string && character != '"';
         is_escaped = is_text && !is_escaped && character == '\\';
@@ -477,9 +492,10 @@ fn punctuated(json: &str, replacement: impl Fn(char, usize) -> Option<&'static s
             ']' | '}' => depth = depth.saturating_sub(1),
             _ => {}
         }
-        match replacement(character, depth).filter(|_| !is_text) {
-            Some(other) => text.push_str(other),
-            None => text.push(character),
+
+        match replacement(character, depth) {
+            Some(other) if !is_text => text.push_str(other),
+            _ => text.push(character),
         }
     }
     text

@@ -178,11 +178,12 @@ impl Names {
         is_alone: bool,
     ) -> Option<NodeId> {
         let port = format!(":{}", address.port());
-        if !((is_alone && self.nodes.len() == 1)
-            || (address.ip().is_loopback() && !self.nodes.contains(&port)))
-        {
+        let is_only_node = is_alone && self.nodes.len() == 1;
+        let is_unique_local_port = address.ip().is_loopback() && !self.nodes.contains(&port);
+        if !is_only_node && !is_unique_local_port {
             return None;
         }
+
         let CalledBy::Id(id) = *self.unnamed.get(&index)? else { return None };
         *self.nodes.get_mut(index as usize)? = port;
         self.unnamed.insert(index, CalledBy::Port);
@@ -324,16 +325,16 @@ impl Names {
 
     /// The name of a node if it is known, or else the short id.
     pub fn peer(&self, id: &NodeId) -> String {
-        let learned =
-            || self.learned.iter().rev().find(|(known, _)| known == id).map(|(_, name)| name);
-        let other = || {
-            self.peers
-                .get(id)
-                .map_or_else(learned, Option::as_ref)
-                .cloned()
-                .unwrap_or_else(|| id.short())
+        if let Some(index) = self.index_of(id) {
+            return self.node(index).into_owned();
+        }
+
+        // What the run says about a node, even that it has no name, overrides the node's own claim.
+        let name = match self.peers.get(id) {
+            Some(given) => given.as_ref(),
+            None => self.learned.iter().rfind(|(known, _)| known == id).map(|(_, name)| name),
         };
-        self.index_of(id).map_or_else(other, |index| self.node(index).into_owned())
+        name.cloned().unwrap_or_else(|| id.short())
     }
 
     /// Whether the run has given a node its name, rather than the node claiming one or having none.

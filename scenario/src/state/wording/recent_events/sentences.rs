@@ -36,23 +36,33 @@ pub(super) fn notice(context: WordingContext<'_>, time: Time, text: &str) -> Rec
     }
 }
 
+/// Returns the observed nodes that are the subject of a summary's sentence.
+fn subject_of(summary: &Summary) -> BTreeSet<u32> {
+    match summary {
+        Summary::Action(action) => action.node.into_iter().collect(),
+        Summary::Sanction(sanction) => sanction.imposed_by.clone(),
+        Summary::Expelled(..) | Summary::Readmitted(_) => BTreeSet::new(),
+        Summary::Began(cause) | Summary::Found(cause) | Summary::Ended(cause) => {
+            cause.nodes().into_iter().collect()
+        }
+    }
+}
+
+const fn severity_of(summary: &Summary) -> Severity {
+    match summary {
+        Summary::Sanction(Sanction { kind, .. }) | Summary::Expelled(kind, _) => match kind {
+            SanctionKind::Drop => Severity::Warning,
+            SanctionKind::Ban => Severity::Critical,
+        },
+        Summary::Began(_) | Summary::Found(_) => Severity::Warning,
+        Summary::Action(_) | Summary::Readmitted(_) | Summary::Ended(_) => Severity::Notice,
+    }
+}
+
+/// Puts the summary of a group of related incidents into words.
 pub(super) fn summary(context: WordingContext<'_>, time: Time, summary: &Summary) -> RecentEvent {
-    let (mut nodes, severity): (BTreeSet<u32>, _) = match summary {
-        Summary::Action(action) => (action.node.into_iter().collect(), Severity::Notice),
-        Summary::Sanction(Sanction { imposed_by, kind: SanctionKind::Drop, .. }) => {
-            (imposed_by.clone(), Severity::Warning)
-        }
-        Summary::Sanction(Sanction { imposed_by, kind: SanctionKind::Ban, .. }) => {
-            (imposed_by.clone(), Severity::Critical)
-        }
-        Summary::Expelled(SanctionKind::Drop, _) => (BTreeSet::new(), Severity::Warning),
-        Summary::Expelled(SanctionKind::Ban, _) => (BTreeSet::new(), Severity::Critical),
-        Summary::Readmitted(_) => (BTreeSet::new(), Severity::Notice),
-        Summary::Began(cause) | Summary::Found(cause) => {
-            (cause.nodes().into_iter().collect(), Severity::Warning)
-        }
-        Summary::Ended(cause) => (cause.nodes().into_iter().collect(), Severity::Notice),
-    };
+    let mut nodes = subject_of(summary);
+    let severity = severity_of(summary);
     let names: Vec<String> =
         nodes.iter().map(|node| context.fold.names.node(*node).into_owned()).collect();
     let who = enumerate(&names, "nodes");
