@@ -4,7 +4,7 @@ use super::complaints::Complaints;
 use super::condition::{is_eclipsed, own_condition};
 use super::{
     Assessment, Cause, Condition, LinkTrouble, ProblemGroup, Status, Survey, WARM_UP,
-    describe_sync, groups, status,
+    describe_sync, groups, health, status,
 };
 use crate::state::model::{Link, LinkEnd, Node, Problem, Snapshot};
 use rumormill_node::shared_sort::SharedSort;
@@ -43,7 +43,7 @@ pub(crate) fn examine(snapshot: &Snapshot, since_action: Option<Duration>) -> Di
 
     let issues = status::issues(&survey, &assessment, &groups, &problems);
     assessment.status = status::of_run(&survey, &assessment, &issues);
-    assessment.health = status::for_scripts(&survey, &assessment, &issues, &problems);
+    assessment.health = health::for_scripts(&survey, &assessment, &issues, &problems);
 
     let causes = groups.iter().filter_map(|group| Cause::of(&survey, &group.cause)).collect();
     Diagnosis { assessment, problems, causes }

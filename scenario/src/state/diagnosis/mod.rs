@@ -6,7 +6,7 @@
 //!    [`Problem`]s of the snapshot.
 //! 2. `groups` keeps those that are wrong now, and puts the ones of one incident under their cause.
 //!    The dashboard gets each group that the user hasn't asked for, as a [`ProblemGroup`].
-//! 3. Each node gets its worst [`Condition`], and `status` sums up the run.
+//! 3. Each node gets its worst [`Condition`], and `status` and `health` sum up the run.
 //! 4. `sentences` puts the findings into words, which nothing reads again.
 //!
 //! A `History` remembers when the causes began and ended, and `episodes` groups the events under
@@ -34,6 +34,7 @@ pub(super) mod episodes;
 mod finding;
 mod fork;
 mod groups;
+mod health;
 mod history;
 mod isolation;
 mod link_states;
@@ -56,13 +57,13 @@ pub use crate::state::model::condition::Condition;
 pub(crate) use agreement::partitions;
 pub(super) use assessment::examine;
 pub use block_time::block_time;
+pub use health::health;
 pub(super) use history::{Cause, History};
 pub use isolation::has_no_peers;
 pub use link_states::{LinkState, LinkStates, slow_latency};
 pub(super) use own_sanctions::OwnSanctions;
 pub use readiness::{CONFIGURATION, CatchUp, OPEN_FILES, RPC_PORT, disabling_failure, unready};
 pub use sentences::explain_obstacle;
-pub use status::health;
 pub use sync::describe_sync;
 
 /// How long a change takes to settle. A more recent one may not have reached all nodes yet.

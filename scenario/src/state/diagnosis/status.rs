@@ -1,11 +1,10 @@
-//! Sums up a run: in one sentence for the header, and in a few words for `status` and RPC. Both
-//! name the same issues.
+//! Sums up a run in one sentence for the header. `health` names the same issues for scripts.
 
 use super::agreement::names;
 use super::finding::Finding;
 use super::groups::Group;
-use super::{Assessment, Condition, Status, Survey, examine, missed_expectations};
-use crate::state::model::{Node, NodeState, Problem, ProblemKind, RunFailure, Severity, Snapshot};
+use super::{Assessment, Condition, Status, Survey, missed_expectations};
+use crate::state::model::{Node, Problem, ProblemKind, RunFailure, Severity, Snapshot};
 use crate::values::format::{exact, plural};
 use rumormill_node::shared_sort::SharedSort;
 use std::cmp::Reverse;
@@ -38,7 +37,7 @@ pub(super) enum Issue {
 }
 
 impl Issue {
-    fn severity(self) -> Option<Severity> {
+    pub(super) fn severity(self) -> Option<Severity> {
         match self {
             Self::Nodes(condition, _) => condition.severity(),
             Self::Fork(severity) => Some(severity),
@@ -60,7 +59,7 @@ impl Issue {
     }
 
     /// Describes the issue in a few words for the health summary, such as `1 down`.
-    fn brief(self, Survey { snapshot, parts, links, .. }: &Survey<'_>) -> String {
+    pub(super) fn brief(self, Survey { snapshot, parts, links, .. }: &Survey<'_>) -> String {
         match self {
             Self::Nodes(Condition::Alone, _) if snapshot.nodes.len() == 1 => "no peers".to_owned(),
             Self::Nodes(condition, count) => condition.counted(count),
@@ -197,7 +196,7 @@ fn is_current(snapshot: &Snapshot, failure: &RunFailure) -> bool {
     failure.is_of_protocol() || snapshot.clock.elapsed <= failure.at.saturating_add(RECENT)
 }
 
-fn shortened(text: &str) -> String {
+pub(super) fn shortened(text: &str) -> String {
     text.char_indices()
         .nth(MAX_STATUS)
         .map_or_else(|| text.to_owned(), |(end, _)| format!("{}...", &text[..end]))
@@ -235,87 +234,6 @@ fn without_issues(snapshot: &Snapshot, assessment: &Assessment) -> Status {
         height => format!("{all} {of_honest}nodes agree on block {}", exact(height)),
     };
     Status::new(None, text)
-}
-
-/// The health of the network in a few words, such as `DEGRADED 1 down, 2 behind`. Nodes that start
-/// or synchronize are healthy.
-pub fn health(snapshot: &Snapshot) -> (Option<Severity>, String) {
-    examine(snapshot, None).assessment.health
-}
-
-/// Returns the health summary for scripts, with its severity. Unlike the dashboard's status, it
-/// also counts the `problems` that only scripts get.
-pub(super) fn for_scripts(
-    survey: &Survey<'_>,
-    assessment: &Assessment,
-    issues: &[Issue],
-    problems: &[Problem],
-) -> (Option<Severity>, String) {
-    let snapshot = survey.snapshot;
-    let severity = assessment
-        .status()
-        .severity
-        .max(problems.first().map(|worst| worst.severity.min(Severity::Warning)));
-    if severity < Some(Severity::Warning) {
-        return good_health(snapshot, assessment);
-    }
-
-    let down = snapshot
-        .nodes
-        .iter()
-        .filter(|node| node.state == NodeState::Down && node.adversary.is_none());
-    let down = down.filter(|node| !node.has_stopped_cleanly).count();
-    let word = if down > 0 && down * 2 >= snapshot.nodes.len() {
-        "BROKEN"
-    } else if issues.contains(&Issue::Split) {
-        "SPLIT"
-    } else if issues.iter().any(|issue| matches!(issue, Issue::Fork(_))) {
-        "FORK"
-    } else {
-        "DEGRADED"
-    };
-
-    let troubles = issues.iter().filter(|issue| issue.severity() >= Some(Severity::Warning));
-    let details: Vec<String> = troubles.map(|issue| issue.brief(survey)).collect();
-    let details = match (&details[..], snapshot.failures.last()) {
-        ([], Some(failure)) if problems.is_empty() => shortened(&failure.title),
-        ([], _) => plural(problems.len() as u64, "problem", "problems"),
-        _ => details.join(", "),
-    };
-    (severity, format!("{word} {details}"))
-}
-
-fn good_health(snapshot: &Snapshot, assessment: &Assessment) -> (Option<Severity>, String) {
-    let count = |condition| {
-        snapshot.nodes.iter().filter(|node| assessment.condition(node) == condition).count()
-    };
-    let connecting = count(Condition::Connecting);
-    let starting = count(Condition::Starting);
-    let to_start = count(Condition::ToStart);
-    let all = snapshot.nodes.len();
-
-    if connecting > 0 {
-        return (Some(Severity::Notice), format!("CONNECTING to {connecting} of {all}"));
-    }
-    // A few nodes may be meant to join later.
-    if starting > 0 || to_start > 0 && to_start * 2 >= all {
-        let text = if all == 1 {
-            "STARTING".to_owned()
-        } else {
-            format!("STARTING {} of {all} nodes", starting + to_start)
-        };
-        return (Some(Severity::Notice), text);
-    }
-    let syncing = snapshot
-        .nodes
-        .iter()
-        .filter(|node| node.state == NodeState::Syncing && node.adversary.is_none())
-        .count();
-    match (to_start, syncing) {
-        (0, 0) => (None, "HEALTHY".to_owned()),
-        (0, _) => (None, format!("HEALTHY {}", Condition::Syncing.counted(syncing as u64))),
-        _ => (None, format!("HEALTHY {}", Condition::ToStart.counted(to_start as u64))),
-    }
 }
 
 #[cfg(test)]

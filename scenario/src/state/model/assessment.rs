@@ -16,7 +16,7 @@ pub struct Assessment {
     pub(crate) problems: Vec<ProblemGroup>,
     pub(crate) status: Status,
     /// The network's health summary and its severity, as
-    /// [`health`](crate::state::diagnosis::health) returns them.
+    /// [`health`](crate::state::diagnosis::health()) returns them.
     #[doc(hidden)]
     pub health: (Option<Severity>, String),
     /// The drops and bans that peers have imposed on the user's own node for its latest
