@@ -1,10 +1,10 @@
 //! Handles the records that come from the runner or the watcher, rather than from a node.
 
 use super::{RunState, opened, wording_context};
-use crate::preset::{Moment, Stage};
+use crate::preset::{Moment, Scene, Stage};
 use crate::state::fold::History;
 use crate::state::limits::{CONVERSATIONS, FAILURES, MOMENTS};
-use crate::state::model::{Conversation, LogLevel, RunKind};
+use crate::state::model::{Conversation, LogLevel, RunFailure, RunKind};
 use crate::state::records::{Captured, EVENTS, FAULTS, Happening, Incident, RunEvent};
 use crate::state::topics::bounded::push_bounded;
 use crate::state::topics::names::shown_name;
@@ -33,15 +33,7 @@ impl RunState {
             RunEvent::Ranking { places } => self.base.ranking = Some(places.clone()),
             RunEvent::Headline { text } => self.base.headline.clone_from(text),
             RunEvent::Notice { text } => self.base.notice = Some((at.output(), text.clone())),
-            RunEvent::Scene(scene) => {
-                self.base.slide = self.base.slide.saturating_add(scene.note.is_some().into());
-                self.base.unlisted_scenes += usize::from(self.base.story.len() >= MOMENTS);
-                push_bounded(
-                    &mut self.base.story,
-                    Moment { at: at.output(), scene: scene.clone() },
-                    MOMENTS,
-                );
-            }
+            RunEvent::Scene(scene) => self.add_scene(at, scene),
             RunEvent::Stage { stage } => self.set_stage(at, stage),
             RunEvent::SamplePayments { is_on } => self.base.sends_sample_payments = *is_on,
             RunEvent::Captured(captured) => self.add_captured(captured),
@@ -70,23 +62,11 @@ impl RunState {
                 self.fold.remove(at, *node);
             }
 
-            RunEvent::Incidents { node, incidents } => {
-                for (from, until) in incidents.iter().filter_map(Incident::absence) {
-                    self.fold.note_absence(*node, from, until);
-                }
-                let Some(journal) = self.fold.journal_mut(*node) else { return };
-                for incident in incidents {
-                    journal.add(incident.clone());
-                }
-            }
+            RunEvent::Incidents { node, incidents } => self.extend_journal(*node, incidents),
             RunEvent::Attached { node } => self.fold.begin_attaching(*node),
             RunEvent::History { node, history } => {
-                self.fold.finish_attaching(
-                    now,
-                    *node,
-                    History::read(history, at, self.log_level),
-                    self.is_single(),
-                );
+                let history = History::read(history, at, self.log_level);
+                self.fold.finish_attaching(now, *node, history, self.is_single());
             }
 
             RunEvent::Log { node, target, text, .. } if target == EVENTS => {
@@ -99,23 +79,48 @@ impl RunState {
                 }
                 self.log(now, *level, *node, target, text);
             }
-            RunEvent::Lost { count } => {
-                let text = format!(
-                    "{} arrived too fast to be processed, and are missing",
-                    plural(*count, "event", "events")
-                );
-                self.log(now, LogLevel::Warn, None, "telemetry", &text);
-                self.fold.note_loss(at, &text);
-            }
-            RunEvent::Failure { failure } => {
-                if failure.is_of_protocol() || self.host.hidden_expectations == 0 {
-                    self.log(now, LogLevel::Error, None, "verdict", &failure.text);
-                }
-                if self.base.failures.len() < FAILURES {
-                    self.base.failures.push(Arc::new(failure.clone()));
-                }
-            }
+            RunEvent::Lost { count } => self.warn_of_lost_events(now, *count),
+            RunEvent::Failure { failure } => self.add_failure(now, failure),
             RunEvent::End => {}
+        }
+    }
+
+    fn add_scene(&mut self, at: RunTime, scene: &Scene) {
+        if scene.note.is_some() {
+            self.base.slide = self.base.slide.saturating_add(1);
+        }
+        if self.base.story.len() >= MOMENTS {
+            self.base.unlisted_scenes += 1;
+        }
+
+        let moment = Moment { at: at.output(), scene: scene.clone() };
+        push_bounded(&mut self.base.story, moment, MOMENTS);
+    }
+
+    fn extend_journal(&mut self, index: u32, incidents: &[Incident]) {
+        for (from, until) in incidents.iter().filter_map(Incident::absence) {
+            self.fold.note_absence(index, from, until);
+        }
+
+        let Some(journal) = self.fold.journal_mut(index) else { return };
+        for incident in incidents {
+            journal.add(incident.clone());
+        }
+    }
+
+    fn warn_of_lost_events(&mut self, now: Time, count: u64) {
+        let events = plural(count, "event", "events");
+        let text = format!("{events} arrived too fast to be processed, and are missing");
+        self.log(now, LogLevel::Warn, None, "telemetry", &text);
+        self.fold.note_loss(self.fold.run_time(now), &text);
+    }
+
+    fn add_failure(&mut self, now: Time, failure: &RunFailure) {
+        if failure.is_of_protocol() || self.host.hidden_expectations == 0 {
+            self.log(now, LogLevel::Error, None, "verdict", &failure.text);
+        }
+        if self.base.failures.len() < FAILURES {
+            self.base.failures.push(Arc::new(failure.clone()));
         }
     }
 

@@ -79,19 +79,16 @@ impl SyncState {
             }
             Event::TipChanged { height, .. } => self.follow_tip(*height),
             Event::Sync { phase, height, headers, target, downloaded, from, state, history } => {
-                self.was_complete = *phase == SyncPhase::Synced
-                    || is_searching(*phase) && (self.was_complete || condition.is_first());
-                if *phase == SyncPhase::Synced {
-                    self.finish(at, *height);
-                }
-                self.enter(at, *phase, *height);
+                self.follow_phase(at, *phase, *height, condition.is_first());
                 self.follow_headers(at, *headers, *target);
+
                 // A block that the node validates has counted when it arrived, unless the node has
                 // mined it.
                 let has_new_headers = *headers > self.headers && *phase != SyncPhase::Validating;
                 if has_new_headers || *state > self.state {
                     self.advance(at);
                 }
+
                 self.missed = (*phase == SyncPhase::Idle && headers > height).then_some(*headers);
                 self.target = *target;
                 self.headers = *headers;
@@ -152,9 +149,29 @@ impl SyncState {
         }
     }
 
-    fn enter(&mut self, at: RunTime, phase: SyncPhase, height: u64) {
+    /// Records the phase and the height that the node has reported. `is_first` says that it is the
+    /// first node of its network, and so has the whole chain.
+    fn follow_phase(&mut self, at: RunTime, phase: SyncPhase, height: u64, is_first: bool) {
+        let is_synced = phase == SyncPhase::Synced;
+        self.was_complete = is_synced || is_searching(phase) && (self.was_complete || is_first);
+        if is_synced {
+            self.finish(at, height);
+        }
+
         let previous = std::mem::replace(&mut self.phase, phase);
-        match (is_step(previous), is_step(phase)) {
+        self.update_catch_up(at, previous, height);
+        self.count_validated(at, height);
+        if is_synced {
+            self.catch_up = None;
+        }
+        self.update_speed(at, previous);
+    }
+
+    /// Begins, interrupts or resumes the catch-up, as the node goes from the phase `previous` to
+    /// its current one.
+    fn update_catch_up(&mut self, at: RunTime, previous: SyncPhase, height: u64) {
+        let phase = self.phase;
+        match (is_catching_up(previous), is_catching_up(phase)) {
             (false, true) if self.catch_up.is_none() => {
                 self.catch_up = Some(CatchUp::new(at, height));
                 self.start = height;
@@ -170,25 +187,31 @@ impl SyncState {
             _ => {}
         }
         // The steps of a synchronization are timed as one.
-        if phase != previous && !(is_step(phase) && is_step(previous)) {
+        if phase != previous && !(is_catching_up(phase) && is_catching_up(previous)) {
             self.since = at;
         }
+    }
 
+    /// Counts the blocks that the node has validated since its catch-up began, without its own.
+    fn count_validated(&mut self, at: RunTime, height: u64) {
         if self.catch_up.is_none() {
             self.start = height;
         }
+
         let mined = self.catch_up.as_ref().map_or(0, CatchUp::mined);
         let validated = height.saturating_sub(self.start).saturating_sub(mined);
-        if validated > std::mem::replace(&mut self.validated, validated) {
+        if validated > self.validated {
             self.advance(at);
         }
-        if phase == SyncPhase::Synced {
-            self.catch_up = None;
-        }
+        self.validated = validated;
+    }
 
-        match (is_downloading(previous), is_downloading(phase)) {
-            (false, true) => self.progress = Progress::new(at, validated),
-            (true, true) => self.progress.update(at, validated),
+    /// Starts, continues or ends the measurement of the download speed, as the node goes from the
+    /// phase `previous` to its current one.
+    fn update_speed(&mut self, at: RunTime, previous: SyncPhase) {
+        match (is_downloading(previous), is_downloading(self.phase)) {
+            (false, true) => self.progress = Progress::new(at, self.validated),
+            (true, true) => self.progress.update(at, self.validated),
             (true, false) => {
                 self.clear_requests();
                 for download in self.downloads.values_mut() {
@@ -202,19 +225,15 @@ impl SyncState {
     /// Records the catch-up that is about to end as the last finished one. A download of only a few
     /// blocks is part of following the chain, and isn't recorded.
     fn finish(&mut self, at: RunTime, height: u64) {
-        if let Some((blocks, took)) =
-            self.download(at).filter(|(blocks, _)| *blocks > HISTORY_BLOCKS)
-            && let Some(catch_up) = &self.catch_up
-        {
-            let senders = catch_up.senders();
-            self.past.last = Some(Finished {
-                heights: (catch_up.base(self.start), height),
-                blocks,
-                took,
-                ended_at: at,
-                senders,
-            });
+        let Some((blocks, took)) = self.download(at) else { return };
+        let Some(catch_up) = &self.catch_up else { return };
+        if blocks <= HISTORY_BLOCKS {
+            return;
         }
+
+        let heights = (catch_up.base(self.start), height);
+        let senders = catch_up.senders();
+        self.past.last = Some(Finished { heights, blocks, took, ended_at: at, senders });
     }
 
     /// Notes which peer sent the headers and when the last ones arrived, as the node reports its
@@ -222,7 +241,9 @@ impl SyncState {
     fn follow_headers(&mut self, at: RunTime, headers: u64, target: u64) {
         let Some((_, time)) = self.download(at) else { return };
         let Some(catch_up) = &mut self.catch_up else { return };
-        if let Some(from) = self.from.as_deref().filter(|_| is_history(self.headers, headers)) {
+        if let Some(from) = &self.from
+            && is_history(self.headers, headers)
+        {
             catch_up.note_headers(from);
         }
         if headers > self.start && !is_history(headers, target) && !is_searching(self.phase) {
@@ -311,7 +332,8 @@ impl SyncState {
     /// has run. Returns `None` if there is no catch-up.
     pub(crate) fn download(&self, now: RunTime) -> Option<(u64, Duration)> {
         let catch_up = self.catch_up.as_ref()?;
-        let current = if is_step(self.phase) { now.since(self.since) } else { Duration::ZERO };
+        let current =
+            if is_catching_up(self.phase) { now.since(self.since) } else { Duration::ZERO };
         Some((catch_up.received(), catch_up.earlier().saturating_add(current)))
     }
 
@@ -327,7 +349,7 @@ impl SyncState {
     /// ago.
     fn stalled_since(&self, now: RunTime, node: &Node) -> Option<RunTime> {
         let is_behind = self.target > node.height || node.state == NodeState::Syncing;
-        let is_proven = is_step(self.phase) && (!is_searching(self.phase) || is_behind);
+        let is_proven = is_catching_up(self.phase) && (!is_searching(self.phase) || is_behind);
         let since = self.catch_up.as_ref()?.last_progress();
         (is_proven && now.since(since) >= STALLED).then_some(since)
     }
@@ -416,6 +438,6 @@ const fn is_downloading(phase: SyncPhase) -> bool {
     matches!(phase, SyncPhase::Blocks | SyncPhase::Validating)
 }
 
-const fn is_step(phase: SyncPhase) -> bool {
+const fn is_catching_up(phase: SyncPhase) -> bool {
     !matches!(phase, SyncPhase::Idle | SyncPhase::Synced | SyncPhase::Paused)
 }
