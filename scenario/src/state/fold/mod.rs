@@ -62,7 +62,7 @@ pub(crate) struct Fold {
     start: Time,
     /// When the dashboard or the recording began.
     began: RunTime,
-    /// The number of [`TICK`]s so far.
+    /// The number of periodic updates so far, one for each [`TICK`] since the start of the run.
     ticks: u64,
     /// The number of running nodes.
     running: u32,

@@ -46,7 +46,7 @@ impl BlockLine {
     }
 }
 
-/// A block on any branch.
+/// A recent block on any branch of the block tree, with what the observed nodes know about it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ChainBlock {
@@ -150,7 +150,7 @@ pub enum BlockPlace {
 pub struct Reorg {
     /// When the first node switched branches, and when the last one so far did.
     pub at: (Duration, Duration),
-    /// Height of the last common block.
+    /// The height of the last block that the old and the new branch have in common.
     pub fork: u64,
     /// The indices of the nodes that switched branches, in the order in which they did.
     pub nodes: Vec<u32>,

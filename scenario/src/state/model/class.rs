@@ -21,7 +21,7 @@ pub enum ClassTopology {
 }
 
 impl ClassTopology {
-    /// The names of all topologies.
+    /// The names of all the topologies in which a class can be linked.
     pub const NAMES: &[&str] = Self::VARIANTS;
 }
 

@@ -129,7 +129,7 @@ pub enum FaultRequest {
         /// if it uses its own.
         share: Option<u32>,
     },
-    /// Add a node with links to others.
+    /// Add a new node to the run, linked to the selected nodes.
     Add {
         /// The index of the new node, or `None` for the next free one.
         node: Option<u32>,

@@ -47,7 +47,7 @@ pub enum FailureKind {
 #[non_exhaustive]
 pub struct FailureMark {
     pub at: Duration,
-    /// Index of the node.
+    /// The index of the node that did what this evidence of a failure describes.
     pub node: u32,
     pub text: String,
 }

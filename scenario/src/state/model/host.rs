@@ -48,7 +48,7 @@ pub enum HostKind {
 pub enum Capability {
     /// The ability to make a node pay, publish messages and manage its peers.
     NodeRequests,
-    /// Stop and resume mining.
+    /// The ability to stop and resume a node's mining.
     Mining,
     /// Mine blocks on request, which needs proof of work.
     InstantBlocks,
@@ -62,14 +62,14 @@ pub enum Capability {
     AddNodes,
     /// Run peers for a single node inside its process.
     PracticePeers,
-    /// Take a single node offline.
+    /// The ability to take a single node offline.
     OwnFaults,
     Misbehavior,
-    /// Start and stop the automatic payments.
+    /// The ability to start and stop the automatic payments.
     Traffic,
     /// Choose how the members of a class are linked.
     Topology,
-    /// Hide a watched node that is down.
+    /// The ability to hide a watched node that is down.
     Dismiss,
     Pause,
     Step,

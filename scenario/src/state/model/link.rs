@@ -27,7 +27,7 @@ pub struct Link {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum LinkEnd {
-    /// Index of a node.
+    /// The link ends at the observed node with the given index.
     Node(u32),
     /// A peer that isn't observed, by its position in the snapshot's `external_peers`.
     ExternalPeer(u32),

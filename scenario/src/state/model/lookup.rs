@@ -20,7 +20,7 @@ use std::time::Duration;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Fork {
     pub branches: usize,
-    /// Height of the last common block.
+    /// The height of the last block that the branches of the fork have in common.
     pub since: u64,
 }
 

@@ -299,7 +299,8 @@ pub struct MessageCount {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Recording {
     pub length: Duration,
-    /// Notable moments to jump to, in order.
+    /// The notable moments of a recording that the user can jump to, each with its time and label,
+    /// in order.
     pub marks: Vec<(Duration, String)>,
     /// Whether the recording's file ends in the middle of a line.
     pub truncated: bool,

@@ -89,7 +89,7 @@ pub struct Node {
     pub lacks_rates: bool,
     /// The last blocks of the node's main chain, newest first, at most 32.
     pub blocks: Vec<BlockLine>,
-    /// Size of the address book.
+    /// The number of addresses in the node's address book.
     pub known_addresses: u32,
     /// The number of known addresses that the node has connected to at least once.
     pub tried_addresses: u32,

@@ -24,7 +24,7 @@ pub struct Peer {
     pub is_ready: bool,
     /// User agent, such as `rumormill/0.1.0`.
     pub agent: String,
-    /// Protocol version in use.
+    /// The version of the wire protocol that the connection uses.
     pub version: u32,
     /// The balance of the peer's account at this node's tip, in hundredths of a coin. Nodes of a
     /// cluster do not report it.

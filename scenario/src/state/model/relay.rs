@@ -96,7 +96,7 @@ pub enum RelayKind {
     Block,
     #[strum(serialize = "TX")]
     Transaction,
-    /// A published message.
+    /// A message that a node has published on a gossip topic.
     #[strum(serialize = "MSG")]
     Message,
     /// A message with the addresses of peers.

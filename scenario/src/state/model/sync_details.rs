@@ -65,7 +65,7 @@ const NAMES: usize = u8::MAX as usize;
 /// neighboring blocks share a cell, which has the sender of one of them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Senders {
-    /// The height of the first block.
+    /// The height of the first block whose sender is recorded.
     first: u64,
     /// The base-2 logarithm of the number of blocks in each cell.
     shift: u32,

@@ -56,7 +56,7 @@ pub struct RunInfo {
     /// Nodes that are in a group or misbehave.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub roles: Vec<NodeRole>,
-    /// Where to draw the nodes.
+    /// The layout in which the dashboard draws the nodes.
     #[serde(default, skip_serializing_if = "Layout::is_empty")]
     pub layout: Layout,
     #[serde(default, skip_serializing_if = "is_default")]
@@ -64,7 +64,7 @@ pub struct RunInfo {
     /// Whether the chain has several streams of blocks.
     #[serde(default, skip_serializing_if = "is_default")]
     pub has_streams: bool,
-    /// The transport of a single node.
+    /// The name of the transport that a single node uses.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub transport: Option<String>,
     /// The name of a single node's chain, unless it has joined a cluster.
@@ -304,7 +304,7 @@ impl Record {
         matches!(self, Self::Control { control: RunEvent::Captured(_), .. })
     }
 
-    /// The name of the event or control.
+    /// Returns the name of the record's kind of event, such as `block-mined`.
     pub fn name(&self) -> &'static str {
         match self {
             Self::Event(event) => event.event.name(),

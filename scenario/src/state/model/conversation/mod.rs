@@ -26,7 +26,7 @@ use std::time::Duration;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Conversation {
-    /// Index of the node.
+    /// The index of the node that captured the conversation.
     pub node: u32,
     /// The peer's id, or its address.
     pub peer: String,

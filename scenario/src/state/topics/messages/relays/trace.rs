@@ -67,7 +67,7 @@ pub(super) struct Arrival {
     pub at: RunTime,
     pub node: u32,
     pub source: Source,
-    /// The number of running nodes.
+    /// The number of nodes that were running when the message arrived.
     pub running: u32,
 }
 
@@ -91,7 +91,7 @@ pub(super) struct Trace {
     took: Duration,
     /// The item's first arrivals at nodes, in order, up to a limit.
     hops: Vec<Hop>,
-    /// The node where the item arrived last.
+    /// The index of the node that the traced message reached last.
     last: u32,
     /// The number of running nodes at the last arrival.
     running: u32,
