@@ -19,6 +19,7 @@ use serde_json::{Value, json};
 use std::ffi::OsString;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf, absolute};
+use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 const FILE_NAME: &str = "node.toml";
@@ -54,8 +55,45 @@ impl Setting {
     /// Sets the value, unless a source that overrides this one has set it.
     fn set(&mut self, value: Value, source: Source, span: Option<Span>) {
         if self.source <= source {
-            (self.value, self.source, self.span) = (value, source, span);
+            self.value = value;
+            self.source = source;
+            self.span = span;
         }
+    }
+
+    /// Parses an entry of the configuration file at `path` and sets the value from it, or adds the
+    /// mistake to `errors`.
+    fn set_from_file(&mut self, entry: FileEntry<'_>, path: &Path, errors: &Report) {
+        let FileEntry { name, key_span, value, .. } = entry;
+        if let Some(shared) = self.key.shared {
+            if let Some(value) = shared.read(errors, &value) {
+                self.set(value, Source::File, Some(key_span));
+            }
+            return;
+        }
+
+        // Parsing consumes the value, so keep what an error needs.
+        let value_span = value.span();
+        let texts = argument_texts(value.get_ref());
+        let mut value = match parse::<_, toml::de::Error>(self.key.name(), value) {
+            Ok(value) => value,
+            Err(error) => {
+                let span = error.span().unwrap_or(value_span);
+                let problem = format!("`{name}`: {}", mistakes::advice(&self.key.argument, &texts));
+                errors.add(Diagnostic::new(span, problem).note(self.key.help().0));
+                return;
+            }
+        };
+
+        if paths::is_text_with_path(&self.key.argument)
+            && let Some(written) = value.as_str()
+        {
+            // Only the data directory is relative to the file.
+            let base = if name == "data_dir" { path.parent() } else { None };
+            let expanded = paths::expand_in(base.unwrap_or(Path::new("")), Path::new(written));
+            value = expanded.to_string_lossy().into();
+        }
+        self.set(value, Source::File, Some(key_span));
     }
 }
 
@@ -287,87 +325,80 @@ impl Layers {
         self.entry("ephemeral").is_some_and(|entry| entry.value == Value::Bool(true))
     }
 
-    /// Returns false if the file does not exist.
+    /// Merges the configuration file at `path` into the settings and records its mistakes. Returns
+    /// false if the file does not exist.
     fn read_file(&mut self, path: &Path) -> Result<bool, String> {
         let Some(text) = read_file(path)? else { return Ok(false) };
         let (document, syntax_errors) = DeTable::parse_recoverable(&text);
         let mut document = document.into_inner();
         rename_keys(&mut document);
-        let mut values = Vec::new();
-        for (name, value) in document {
-            let table = SHARED_TABLES.into_iter().find(|table| *table == name.get_ref());
-            match (table, value.get_ref().is_table()) {
-                // `fan_out` in the table `relay` sets `relay_fan_out`.
-                (Some(table), true) => {
-                    let DeValue::Table(keys) = value.into_inner() else { continue };
-                    let named = keys.into_iter().map(|(key, value)| {
-                        (key.span(), SharedKey::name_of(table, key.get_ref()), value)
-                    });
-                    values.extend(named.map(|(key, name, value)| (key, name, value, Some(table))));
-                }
-                _ => values.push((name.span(), name.get_ref().to_string(), value, None)),
-            }
-        }
-        for (key, name, value, table) in values {
-            let Some(entry) = self.entries.iter_mut().find(|entry| entry.key.name() == name) else {
-                let written = &text[key.clone()];
-                let problem = format!("unknown key `{written}`");
-                let shared = self.entries.iter().filter_map(|entry| entry.key.shared);
-                self.file_errors.add(match table {
-                    Some(table) => Diagnostic::unknown(
-                        key,
-                        problem,
-                        written,
-                        shared.filter(|key| key.table == table).map(|key| key.key),
-                    ),
-                    None if value.get_ref().is_table()
-                        && nearest(written, SHARED_TABLES).is_none() =>
-                    {
-                        let tables = format!("the only tables are {}", SHARED_TABLES.join(", "));
-                        Diagnostic::new(key, problem)
-                            .label("put a node's keys at the top of the file, outside any table")
-                            .note(tables)
-                    }
-                    None => {
-                        let names = self.entries.iter().map(|entry| entry.key.name());
-                        Diagnostic::unknown(key, problem, written, names.chain(SHARED_TABLES))
-                    }
-                });
-                continue;
-            };
-            if let Some(shared) = entry.key.shared {
-                if let Some(value) = shared.read(&self.file_errors, &value) {
-                    entry.set(value, Source::File, Some(key));
-                }
-                continue;
-            }
-            let span = value.span();
-            let texts = argument_texts(value.get_ref());
-            match parse::<_, toml::de::Error>(entry.key.name(), value) {
-                Ok(mut value) => {
-                    if paths::is_text_with_path(&entry.key.argument)
-                        && let Some(written) = value.as_str()
-                    {
-                        let base = if name == "data_dir" { path.parent() } else { None };
-                        value = paths::expand_in(base.unwrap_or(Path::new("")), Path::new(written))
-                            .to_string_lossy()
-                            .into();
-                    }
-                    entry.set(value, Source::File, Some(key));
-                }
-                Err(error) => {
-                    let span = error.span().unwrap_or(span);
-                    let problem =
-                        format!("`{name}`: {}", mistakes::advice(&entry.key.argument, &texts));
-                    self.file_errors.add(Diagnostic::new(span, problem).note(entry.key.help().0));
-                }
+
+        for entry in flatten(document) {
+            match self.entries.iter_mut().find(|setting| setting.key.name() == entry.name) {
+                Some(setting) => setting.set_from_file(entry, path, &self.file_errors),
+                None => self.file_errors.add(self.unknown_key(&entry, &text)),
             }
         }
         self.file_errors.add_syntax(&text, &syntax_errors);
+
         let path = sanitize(&path.display().to_string());
         self.file = Some(File { path, text });
         Ok(true)
     }
+
+    /// Builds the error for a key in the file's `text` that names no setting, with a suggestion.
+    fn unknown_key(&self, entry: &FileEntry<'_>, text: &str) -> Diagnostic {
+        let span = entry.key_span.clone();
+        let written = &text[span.clone()];
+        let problem = format!("unknown key `{written}`");
+
+        if let Some(table) = entry.table {
+            let shared = self.entries.iter().filter_map(|setting| setting.key.shared);
+            let known = shared.filter(|key| key.table == table).map(|key| key.key);
+            return Diagnostic::unknown(span, problem, written, known);
+        }
+        if entry.value.get_ref().is_table() && nearest(written, SHARED_TABLES).is_none() {
+            return Diagnostic::new(span, problem)
+                .label("put a node's keys at the top of the file, outside any table")
+                .note(format!("the only tables are {}", SHARED_TABLES.join(", ")));
+        }
+        let names = self.entries.iter().map(|setting| setting.key.name());
+        Diagnostic::unknown(span, problem, written, names.chain(SHARED_TABLES))
+    }
+}
+
+/// A key in a configuration file, with its value.
+struct FileEntry<'i> {
+    /// The name of the setting that the key stands for, such as `relay_fan_out` for `fan_out` in
+    /// the table `[relay]`.
+    name: String,
+    key_span: Span,
+    value: Spanned<DeValue<'i>>,
+    /// The table that holds the key, or `None` for a key at the top of the file.
+    table: Option<&'static str>,
+}
+
+/// Lists the keys of a configuration file, replacing each of the `SHARED_TABLES` with its keys.
+fn flatten(document: DeTable<'_>) -> Vec<FileEntry<'_>> {
+    let mut entries = Vec::new();
+    for (key, value) in document {
+        let table = SHARED_TABLES.into_iter().find(|table| *table == key.get_ref());
+        match table {
+            Some(table) if value.get_ref().is_table() => {
+                let DeValue::Table(keys) = value.into_inner() else { continue };
+                for (key, value) in keys {
+                    let name = SharedKey::name_of(table, key.get_ref());
+                    let key_span = key.span();
+                    entries.push(FileEntry { name, key_span, value, table: Some(table) });
+                }
+            }
+            _ => {
+                let name = key.get_ref().to_string();
+                entries.push(FileEntry { name, key_span: key.span(), value, table: None });
+            }
+        }
+    }
+    entries
 }
 
 /// The items of a value, as they would be written on the command line.

@@ -52,21 +52,30 @@ impl<'a> Checker<'a> {
         let known = keys(variants);
         let mut entries = Vec::new();
         for (written, value) in table {
-            let (key_span, found) = (written.span(), written.get_ref().as_ref());
-            let key = known.iter().copied().find(|key| *key == found).or_else(|| {
-                let what = format!("unknown key `{found}` in {path}");
-                let mut unknown =
-                    Diagnostic::unknown(key_span.clone(), what, found, known.iter().copied());
-                let meant = nearest(found, known.iter().copied());
-                if meant.is_none()
-                    && let Some(advice) = right_place(found, path, variants)
-                {
-                    unknown = unknown.label(advice);
-                }
-                self.report.add(unknown);
-                meant.filter(|meant| !table.contains_key(*meant))
-            });
-            entries.extend(key.map(|key| KeyValue { key, key_span, value }));
+            let key_span = written.span();
+            let found = written.get_ref().as_ref();
+            if let Some(key) = known.iter().copied().find(|key| *key == found) {
+                entries.push(KeyValue { key, key_span, value });
+                continue;
+            }
+
+            let problem = format!("unknown key `{found}` in {path}");
+            let mut unknown =
+                Diagnostic::unknown(key_span.clone(), problem, found, known.iter().copied());
+            let meant = nearest(found, known.iter().copied());
+            if meant.is_none()
+                && let Some(advice) = right_place(found, path, variants)
+            {
+                unknown = unknown.label(advice);
+            }
+            self.report.add(unknown);
+
+            // Go on as if the key were spelled correctly, to find the mistakes in its value too.
+            if let Some(key) = meant
+                && !table.contains_key(key)
+            {
+                entries.push(KeyValue { key, key_span, value });
+            }
         }
         entries.shared_sort_by_key(|entry| entry.key_span.start);
         entries
@@ -197,82 +206,69 @@ impl<'a> Checker<'a> {
         nearest(found, names)
     }
 
-    /// Checks a value and converts it; `None` after a report.
+    /// Checks the value of `key` against its schema and converts it to JSON, or reports the mistake
+    /// and returns `None`. `table_path` names the table that holds the key.
     pub(super) fn value(
         &self,
         schema: &'static Value,
         key: &str,
-        path: &str,
+        table_path: &str,
         value: &SpannedValue<'_>,
     ) -> Option<Value> {
         if let Some(names) = names(schema) {
             return self.name(names, key, value).map(|name| json!(name));
         }
-        let found = value.get_ref();
-        let in_range = |magnitude: f64| {
-            schema["minimum"].as_f64().is_none_or(|minimum| magnitude >= minimum)
-                && schema["maximum"].as_f64().is_none_or(|maximum| magnitude <= maximum)
-        };
-        let path = if path.starts_with('[') {
-            format!("{}.{key}", path.trim_matches(['[', ']']))
-        } else {
-            key.to_owned()
-        };
-        let converted = match (Unit::of(schema), found) {
+
+        let path = key_path(table_path, key);
+        let converted = match (Unit::of(schema), value.get_ref()) {
+            // These three report their own mistakes.
             (Some(Unit::Nodes), DeValue::String(_) | DeValue::Array(_)) => {
-                let nodes = self.names.resolve(self.report, value, schema["x-empty"] == true);
-                self.unresolved.set(self.unresolved.get() || nodes.is_none());
-                return nodes.map(|nodes| json!(nodes));
+                return self.nodes(schema, value);
             }
-            (Some(Unit::Node), DeValue::String(_)) => {
-                let node = self.names.resolve_one(self.report, value);
-                self.unresolved.set(self.unresolved.get() || node.is_none());
-                return node.map(|node| json!(node));
-            }
-            (Some(unit), found) => unit
-                .parse(found)
-                .filter(|(_, magnitude)| in_range(*magnitude))
-                .map(|(plain, _)| plain),
+            (Some(Unit::Node), DeValue::String(_)) => return self.node(value),
             (None, DeValue::Table(_)) if is_free_table(schema) => {
                 return self.free_value(key, value);
             }
-            (None, DeValue::Table(table))
-                if schema["type"] == "object" || schema.get("oneOf").is_some() =>
-            {
-                Some(Value::Object(self.table(schema, &format!("[{path}]"), &value.span(), table)))
+
+            (Some(unit), found) => {
+                let parsed = unit.parse(found);
+                parsed.filter(|(_, magnitude)| in_range(schema, *magnitude)).map(|(plain, _)| plain)
             }
-            (None, DeValue::Array(list)) if schema["type"] == "array" => {
-                let length = |bound: &str| schema[bound].as_u64().map(|length| length as usize);
-                let fits = length("minItems").is_none_or(|least| list.len() >= least)
-                    && length("maxItems").is_none_or(|most| list.len() <= most);
-                fits.then(|| {
-                    list.iter()
-                        .filter_map(|item| self.item(&schema["items"], key, &path, item))
-                        .collect()
-                })
+            (None, DeValue::Table(table)) if is_table(schema) => {
+                let header = format!("[{path}]");
+                Some(Value::Object(self.table(schema, &header, &value.span(), table)))
             }
-            (None, DeValue::String(text)) if schema["type"] == "string" => Some(json!(text)),
-            (None, DeValue::Boolean(flag)) if schema["type"] == "boolean" => Some(json!(flag)),
-            (None, DeValue::Integer(_)) if schema["type"] == "integer" => {
-                whole(found).filter(|number| in_range(*number as f64)).map(|number| json!(number))
+            (None, DeValue::Array(list)) if allows_array(schema, list.len()) => {
+                let item_schema = &schema["items"];
+                let items = list.iter().filter_map(|item| self.item(item_schema, key, &path, item));
+                Some(items.collect())
             }
-            (None, found) if schema["type"] == "number" => {
-                number(found).filter(|number| in_range(*number)).map(|number| json!(number))
-            }
-            _ => None,
+            (None, found) => scalar(schema, found),
         };
+
         if converted.is_none() {
-            let what = match found {
-                DeValue::Array(list) if schema["type"] == "array" => {
-                    format!("`{key}` has {}", plural(list.len() as u64, "entry", "entries"))
-                }
-                _ => format!("`{key}` is {}", describe(found)),
-            };
-            let diagnostic =
-                Diagnostic::new(value.span(), what).label(format!("wanted: {}", wanted(schema)));
-            self.report.add(diagnostic.note(advice(schema, &path, found).unwrap_or_default()));
+            self.report.add(wrong_value(schema, key, &path, value));
         }
         converted
+    }
+
+    /// Resolves a selection of nodes, such as `"n0..n5"`, to an array of their indices.
+    fn nodes(&self, schema: &Value, value: &SpannedValue<'_>) -> Option<Value> {
+        let may_be_empty = schema["x-empty"] == true;
+        let Some(nodes) = self.names.resolve(self.report, value, may_be_empty) else {
+            self.unresolved.set(true);
+            return None;
+        };
+        Some(json!(nodes))
+    }
+
+    /// Resolves the name of a single node to its index.
+    fn node(&self, value: &SpannedValue<'_>) -> Option<Value> {
+        let Some(node) = self.names.resolve_one(self.report, value) else {
+            self.unresolved.set(true);
+            return None;
+        };
+        Some(json!(node))
     }
 
     /// Converts a value that has no schema, if JSON can hold it.
@@ -317,15 +313,74 @@ impl<'a> Checker<'a> {
         item: &SpannedValue<'_>,
     ) -> Option<Value> {
         match item.get_ref() {
-            DeValue::Table(table)
-                if schema.get("type") == Some(&json!("object"))
-                    || schema.get("oneOf").is_some() =>
-            {
+            DeValue::Table(table) if is_table(schema) => {
                 Some(Value::Object(self.table(schema, &format!("[[{path}]]"), &item.span(), table)))
             }
             _ => self.value(schema, key, "", item),
         }
     }
+}
+
+/// Returns the dotted path of `key` in a table with a header such as `[links]`, or the bare key if
+/// the table has no header.
+fn key_path(table_path: &str, key: &str) -> String {
+    if table_path.starts_with('[') {
+        format!("{}.{key}", table_path.trim_matches(['[', ']']))
+    } else {
+        key.to_owned()
+    }
+}
+
+/// Returns whether `schema` describes a table, or a choice between several kinds of table.
+fn is_table(schema: &Value) -> bool {
+    schema["type"] == "object" || schema.get("oneOf").is_some()
+}
+
+/// Returns whether `schema` allows an array with `length` items.
+fn allows_array(schema: &Value, length: usize) -> bool {
+    let bound = |name: &str| schema[name].as_u64().map(|bound| bound as usize);
+    schema["type"] == "array"
+        && bound("minItems").is_none_or(|least| length >= least)
+        && bound("maxItems").is_none_or(|most| length <= most)
+}
+
+/// Returns whether `magnitude` is within the minimum and maximum of `schema`, if it has any.
+fn in_range(schema: &Value, magnitude: f64) -> bool {
+    schema["minimum"].as_f64().is_none_or(|minimum| magnitude >= minimum)
+        && schema["maximum"].as_f64().is_none_or(|maximum| magnitude <= maximum)
+}
+
+/// Converts a string, a boolean or a number without a unit to JSON, or returns `None` if `schema`
+/// wants another type or range.
+fn scalar(schema: &Value, found: &DeValue<'_>) -> Option<Value> {
+    match (schema["type"].as_str()?, found) {
+        ("string", DeValue::String(text)) => Some(json!(text)),
+        ("boolean", DeValue::Boolean(flag)) => Some(json!(flag)),
+        ("integer", DeValue::Integer(_)) => {
+            let integer = whole(found)?;
+            in_range(schema, integer as f64).then(|| json!(integer))
+        }
+        ("number", _) => {
+            let number = number(found)?;
+            in_range(schema, number).then(|| json!(number))
+        }
+        _ => None,
+    }
+}
+
+/// Builds the error for a value that `schema` doesn't allow, which says what is wanted instead.
+fn wrong_value(schema: &Value, key: &str, path: &str, value: &SpannedValue<'_>) -> Diagnostic {
+    let found = value.get_ref();
+    let problem = match found {
+        // The type is right, so the length must be wrong.
+        DeValue::Array(list) if schema["type"] == "array" => {
+            format!("`{key}` has {}", plural(list.len() as u64, "entry", "entries"))
+        }
+        _ => format!("`{key}` is {}", describe(found)),
+    };
+    Diagnostic::new(value.span(), problem)
+        .label(format!("wanted: {}", wanted(schema)))
+        .note(advice(schema, path, found).unwrap_or_default())
 }
 
 /// Where a key belongs that its table doesn't have: in a table inside that one, or at the top of
@@ -402,26 +457,21 @@ fn misplaced(
             own.map_or_else(String::new, |own| format!("`{}`", own.key))
         }
     };
-    let diagnostic = Diagnostic::new(
-        entry.key_span.clone(),
-        format!("`{}` cannot be used with {beside}", entry.key),
-    );
-    let diagnostic = match variants.iter().any(|other| other.required().next() == Some(entry.key)) {
-        true if variant.tag().is_none() => {
-            diagnostic.label("use a separate entry; several can have the same time")
-        }
-        _ => diagnostic,
-    };
-    let diagnostic = match owners[..] {
-        [owner] if let Some((tag, name)) = owner.tag() => {
-            diagnostic.label(format!("remove it, or set {tag} = {name:?} too"))
-        }
-        _ => diagnostic,
-    };
-    diagnostic.note(format!(
-        "allowed: {}",
-        if allowed.is_empty() { "no other key".to_owned() } else { allowed.join(", ") }
-    ))
+
+    let problem = format!("`{}` cannot be used with {beside}", entry.key);
+    let mut diagnostic = Diagnostic::new(entry.key_span.clone(), problem);
+    let selects_a_variant = variants.iter().any(|other| other.required().next() == Some(entry.key));
+    if selects_a_variant && variant.tag().is_none() {
+        diagnostic = diagnostic.label("use a separate entry; several can have the same time");
+    }
+    if let [owner] = owners[..]
+        && let Some((tag, name)) = owner.tag()
+    {
+        diagnostic = diagnostic.label(format!("remove it, or set {tag} = {name:?} too"));
+    }
+
+    let allowed = if allowed.is_empty() { "no other key".to_owned() } else { allowed.join(", ") };
+    diagnostic.note(format!("allowed: {allowed}"))
 }
 
 /// What a schema allows, in words.
