@@ -17,17 +17,19 @@ pub(crate) use unit::{Unit, Value, micros};
 use crate::values::format;
 use std::time::Duration;
 
-/// What the catalogue says about a measure, apart from its name and its formula.
+/// The catalogue's description of a measure: its unit, and how it is worded and collected.
 pub(crate) struct Entry {
     pub unit: Unit,
-    /// What it counts, in the singular. A note adds it to the number, so that the sentence is right
-    /// for one as for several.
+    /// The singular noun for what the measure counts, such as "block". A note appends it to the
+    /// number, so that the sentence is right for one as well as for several.
     pub noun: &'static str,
-    /// What the stage calls it. `{selected}` stands for the name of the selected node.
+    /// The measure's label on the stage. `{selected}` stands for the name of the selected node.
     pub label: &'static str,
-    /// It is usually a round time, which a note spells out.
+    /// Whether the measure is usually a round duration, which a note spells out, as in "10
+    /// minutes".
     is_spoken: bool,
-    /// It depends on the counters of the nodes, which are read only if somebody needs them.
+    /// Whether the measure depends on the nodes' counters, which are read only if something needs
+    /// them.
     pub needs_readings: bool,
 }
 
@@ -38,7 +40,7 @@ impl Entry {
 
 macro_rules! define_measures {
     ($($(#[$doc:meta])* $name:ident: $unit:ident $({ $($option:ident: $value:expr),* })? = $formula:expr;)*) => {
-        /// The name of an entry.
+        /// Identifies a measure: one of the named metrics that describe a run.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::EnumString, strum::IntoStaticStr, strum::VariantNames)]
         #[strum(serialize_all = "snake_case")]
         pub(crate) enum Measure {
@@ -76,7 +78,7 @@ impl Measure {
         )
     }
 
-    /// One of its values, as a part of a sentence.
+    /// Formats a value of this measure for use in a sentence, such as `3 blocks`.
     pub(crate) fn describe(self, value: Value) -> String {
         let Entry { unit, noun, is_spoken, .. } = self.entry();
         match value {
@@ -90,7 +92,7 @@ impl Measure {
     }
 }
 
-/// `90 seconds`, `10 minutes`, `200 ms`
+/// Spells out a duration, as in `90 seconds`, `10 minutes` or `200 ms`.
 fn spoken_time(time: Duration) -> String {
     let seconds = time.as_secs();
     if time.subsec_micros() > 0 {

@@ -8,7 +8,7 @@ pub(crate) enum Unit {
     Count,
     /// One count divided by another.
     Ratio,
-    /// A part of a whole.
+    /// A fraction of a whole, shown as a percentage.
     Share,
     Time,
     Bytes,
@@ -18,17 +18,17 @@ pub(crate) enum Unit {
     Node,
 }
 
-/// The result of a formula. Each unit has the variant of its name.
+/// The value of a measure. There is one variant for each [`Unit`], with the same name.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) enum Value {
     Count(u64),
     Ratio(f64),
-    /// From 0 to 1.
+    /// A fraction from 0 to 1.
     Share(f64),
     Time(Duration),
     Bytes(f64),
     ByteRate(u64),
-    /// Its index.
+    /// The index of a node.
     Node(u32),
 }
 
@@ -37,7 +37,8 @@ pub(crate) fn micros(time: Duration) -> u64 {
 }
 
 impl Value {
-    /// The nearest integer, as on a stage: shares in parts per million, and times in microseconds.
+    /// Rounds the value to an integer, as the stage uses it: shares in parts per million, and times
+    /// in microseconds.
     pub(crate) fn whole(self) -> u64 {
         match self {
             Self::Count(number) | Self::ByteRate(number) => number,
@@ -48,7 +49,8 @@ impl Value {
         }
     }
 
-    /// With its fraction, as in a report: shares from 0 to 1, and times in microseconds.
+    /// Returns the value as a float, as reports use it: shares from 0 to 1, and times in
+    /// microseconds.
     pub(crate) fn real(self) -> f64 {
         match self {
             Self::Ratio(number) | Self::Bytes(number) | Self::Share(number) => number,
@@ -58,7 +60,7 @@ impl Value {
 }
 
 impl Unit {
-    /// Formats a [whole](Value::whole) value.
+    /// Formats an integer from [`Value::whole`] in this unit.
     pub(crate) fn format(self, value: u64) -> String {
         match self {
             Self::Count | Self::Ratio | Self::Node => format::exact(value),
@@ -71,7 +73,7 @@ impl Unit {
         }
     }
 
-    /// The function that formats a [real](Value::real) value, or the mean of several.
+    /// Returns the function that formats a float from [`Value::real`], or the mean of several.
     pub(crate) const fn real_format(self) -> fn(f64) -> String {
         match self {
             Self::Count | Self::Node => format_mean_count,
@@ -85,7 +87,7 @@ impl Unit {
 }
 
 fn format_mean_count(count: f64) -> String {
-    // The mean of a rare event.
+    // The mean count of a rare event would otherwise round to 0 or 1.
     if count < 1.0 && count.fract() != 0.0 {
         format!("{count:.1}")
     } else {

@@ -4,17 +4,18 @@ use crate::values::format;
 use std::fmt;
 use std::time::Duration;
 
-/// A claim of the story hasn't held, or what it waited for hasn't happened.
+/// The point at which a run left the script of its story: a claim didn't hold, or something that
+/// the story waited for didn't happen.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Departure {
     pub(crate) at: Duration,
-    /// About the script: `it needs "down = 2", but down is 0 nodes`.
+    /// Why the run left the script, such as `it needs "down = 2", but down is 0 nodes`.
     pub(crate) reason: String,
-    /// The note that wasn't told, as the preset has it.
+    /// The note that wasn't shown as a result, as it is written in the preset.
     pub(crate) note: Option<String>,
 }
 
-/// For the author, who has to find the entry.
+/// Describes the departure for the preset's author, who has to find the timeline entry.
 impl fmt::Display for Departure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         const QUOTED_WORDS: usize = 6;

@@ -19,7 +19,7 @@ pub(super) struct FinalBlock {
 pub(super) struct FinalBlocks {
     /// The first final block at each height.
     by_height: BTreeMap<u64, FinalBlock>,
-    /// The highest block that two different nodes have made final.
+    /// The height of the highest block that two different nodes have made final.
     compared_height: Option<u64>,
 }
 

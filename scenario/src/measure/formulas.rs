@@ -6,20 +6,20 @@ use crate::catalogue::{Measure, Value, entries};
 use crate::preset::Plan;
 use std::time::Duration;
 
-/// What a measure is taken of.
+/// The input of a measure's formula: the facts of a run, and the nodes to measure.
 #[derive(Clone, Copy)]
 pub(crate) struct Scope<'a> {
     pub(super) facts: &'a RunFacts,
     /// Whether each node is measured; `None` unless an expectation chooses them.
     pub(super) members: Option<&'a [bool]>,
-    /// That of the members, or else of all nodes.
+    /// The traffic of the measured nodes, or of all nodes if no expectation chooses any.
     pub(super) traffic: Traffic,
     /// The node that a story has selected, or the one at which an expectation looks.
     pub selected: u32,
     pub(super) story: Option<StoryFacts<'a>>,
 }
 
-/// What only a story knows of its run.
+/// The facts about a run that are available only to the notes and claims of a story.
 #[derive(Clone, Copy)]
 pub(crate) struct StoryFacts<'a> {
     pub elapsed: Duration,
@@ -34,7 +34,7 @@ pub(crate) struct PlanSettings {
     block_size: u32,
     streams: usize,
     regions: usize,
-    /// The highest of any link.
+    /// The highest latency of any link.
     latency: Duration,
 }
 
@@ -51,7 +51,7 @@ impl PlanSettings {
 }
 
 impl<'a> Scope<'a> {
-    /// The whole run.
+    /// Creates a scope that measures the whole run.
     pub(crate) const fn new(facts: &'a RunFacts) -> Self {
         Self { facts, members: None, traffic: facts.traffic, selected: 0, story: None }
     }
@@ -64,12 +64,12 @@ impl<'a> Scope<'a> {
         Self { selected: node, ..self }
     }
 
-    /// The value of a measure as an [integer](Value::whole).
+    /// Evaluates a measure and rounds it to an [integer](Value::whole).
     pub(crate) fn whole(&self, measure: Measure) -> Option<u64> {
         self.value(measure).map(Value::whole)
     }
 
-    /// The value of a measure [with its fraction](Value::real).
+    /// Evaluates a measure as a [float](Value::real).
     pub(crate) fn real(&self, measure: Measure) -> Option<f64> {
         self.value(measure).map(Value::real)
     }
@@ -93,7 +93,7 @@ pub(super) fn ratio(sum: u64, count: u64) -> Option<f64> {
 macro_rules! define_formulas {
     ($($(#[$doc:meta])* $name:ident: $unit:ident $({ $($options:tt)* })? = $formula:expr;)*) => {
         impl Scope<'_> {
-            /// The value of a measure; `None` while there is nothing to measure.
+            /// Evaluates a measure, or returns `None` while there is nothing to measure.
             pub(crate) fn value(&self, measure: Measure) -> Option<Value> {
                 match measure {
                     $(Measure::$name => {

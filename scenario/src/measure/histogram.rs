@@ -7,19 +7,20 @@ use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_map::SmallMap;
 use std::time::Duration;
 
-/// Buckets per octave.
+/// The number of histogram buckets for each doubling of the value.
 const BUCKETS: u64 = 1_024;
 
 #[derive(Clone, Copy, Default)]
 struct Bucket {
     count: u64,
-    /// The sum of all values, each minus the bucket's lower end.
+    /// The sum of the bucket's values, each minus the bucket's lower bound, in microseconds.
     offsets: u64,
 }
 
+/// A log-linear histogram of durations, which uses bounded memory.
 #[derive(Clone, Default)]
 pub struct Histogram {
-    /// By their lower ends in microseconds.
+    /// The buckets that hold any values, keyed by their lower bounds in microseconds.
     buckets: SmallMap<u64, Bucket>,
     pub count: u64,
     max: Duration,
@@ -47,12 +48,12 @@ impl Histogram {
         Duration::try_from_secs_f64(self.sum.as_secs_f64() / self.count as f64).ok()
     }
 
-    /// The lower median, or the mean of the values in its bucket.
+    /// Returns the lower median, approximated by the mean of the values in its bucket.
     pub fn median(&self) -> Option<Duration> {
         self.percentile(50)
     }
 
-    /// The median of its values together with some others.
+    /// Returns the median of the histogram's values together with the values in `others`.
     pub(super) fn median_with(&self, mut others: Vec<Duration>) -> Option<Duration> {
         others.shared_sort();
         let total = self.count + others.len() as u64;
@@ -72,8 +73,8 @@ impl Histogram {
         lower_median(total, std::iter::from_fn(merged))
     }
 
-    /// The lowest value that is not below `percent` of all values, or the mean of the values in its
-    /// bucket.
+    /// Returns the given percentile by the nearest-rank method, approximated by the mean of the
+    /// values in its bucket.
     pub fn percentile(&self, percent: u64) -> Option<Duration> {
         let buckets = self.buckets.iter().map(|(lower, bucket)| ((lower, bucket), bucket.count));
         let (lower, bucket) = percentile(self.count, percent, buckets)?;
@@ -81,7 +82,8 @@ impl Histogram {
     }
 }
 
-/// The lower median of `total` values, each given with the number of its occurrences and in order.
+/// Returns the lower median of `total` values. `counts` lists them in ascending order, each with
+/// its number of occurrences.
 pub(super) fn lower_median<T>(total: u64, counts: impl IntoIterator<Item = (T, u64)>) -> Option<T> {
     percentile(total, 50, counts)
 }

@@ -15,18 +15,19 @@ use std::time::Duration;
 #[derive(Clone, Default)]
 pub(crate) struct Network {
     pub(super) nodes: Vec<NodeFacts>,
-    /// The group of each node: nodes of different groups cannot reach each other.
+    /// The partition that each node is in. Nodes of different groups cannot reach each other.
     pub(super) groups: Vec<u32>,
     /// For each node, whether the preset lists it as an adversary.
     adversaries: Vec<bool>,
     /// The nodes that have been told to misbehave during the run, each with whether it still does.
-    /// Only [the facts on screen](super::RunFacts::on_screen) have any.
+    /// Empty except in [the facts on screen](super::RunFacts::on_screen).
     attackers: SmallMap<u32, bool>,
-    /// See [`Plan::starved`].
+    /// The honest nodes that the preset cuts off from the chain on purpose, and that needn't agree
+    /// with the rest. See [`Plan::starved`].
     starved: BTreeSet<u32>,
     pub(super) indices: HashMap<NodeId, u32>,
     pub(crate) names: NameTable,
-    /// Honest nodes that run.
+    /// The number of running honest nodes.
     pub(super) running: u32,
     /// When an honest node first banned an adversary.
     pub(super) first_ban: Option<Duration>,
@@ -44,7 +45,7 @@ impl Network {
         }
     }
 
-    /// An honest node was added to the run.
+    /// Adds an honest node to the run, with the next index.
     pub(super) fn add_node(&mut self) {
         self.nodes.push(NodeFacts::default());
         self.groups.push(0);
@@ -72,14 +73,14 @@ impl Network {
         self.count_running();
     }
 
-    /// An honest node has banned a peer.
+    /// Records that an honest node has banned `peer`, to find the first ban of an adversary.
     pub(super) fn on_ban(&mut self, peer: &NodeId, at: Duration) {
         if self.index(peer).is_some_and(|node| !self.is_honest(node)) {
             self.first_ban.get_or_insert(at);
         }
     }
 
-    /// Notes the penalties and bans that a node gives to the run's other nodes.
+    /// Records the penalties and bans that the node `judge` gives to the run's other nodes.
     pub(super) fn on_sanction(&mut self, judge: u32, event: &Event) {
         let (Event::Reputation { peer, .. }
         | Event::Banned { peer, .. }
@@ -103,12 +104,12 @@ impl Network {
         }
     }
 
-    /// The index of the node with this id.
+    /// Returns the index of the node with this id.
     pub(super) fn index(&self, id: &NodeId) -> Option<u32> {
         self.indices.get(id).copied()
     }
 
-    /// The node at the other end of a connection.
+    /// Returns the index of the node at the other end of one of `node`'s connections.
     pub(super) fn peer_of(&self, node: u32, connection: ConnectionId) -> Option<u32> {
         self.index(&self.nodes.get(node as usize)?.peer(connection)?)
     }
@@ -121,7 +122,8 @@ impl Network {
         self.nodes.iter().filter(|node| node.is_running)
     }
 
-    /// For each node, whether it is honest and running.
+    /// Returns, for each node, whether it is honest and running, and so should receive a published
+    /// message.
     pub(super) fn audience(&self) -> Vec<bool> {
         (0..)
             .zip(&self.nodes)
@@ -134,13 +136,14 @@ impl Network {
         self.is_honest(node) && !self.starved.contains(&node)
     }
 
-    /// The tip of such a node, while it runs.
+    /// Returns a node's tip if it counts toward the main chain: the node must be running, honest
+    /// and not starved by the preset.
     pub(super) fn followed_tip(&self, index: u32) -> Option<BlockKey> {
         let node = self.running_node(index)?;
         self.is_follower(index).then_some((node.height, node.tip))
     }
 
-    /// The tips of the honest nodes, except those that the preset starves.
+    /// Returns the tips of the honest nodes, except those that the preset starves.
     pub(super) fn tips(&self) -> TipStatus {
         let active = (0..).zip(&self.nodes).filter(|(index, node)| {
             (node.is_running || node.is_expected) && self.is_follower(*index)
@@ -150,14 +153,15 @@ impl Network {
         )
     }
 
-    /// Index, height and tip of each running node, and whether it considers itself synchronized.
+    /// Iterates over the running nodes, with each one's index, height and tip, and whether it
+    /// considers itself synchronized.
     pub(crate) fn running_tips(&self) -> impl Iterator<Item = (u32, u64, BlockId, bool)> {
         let running = (0..).zip(&self.nodes).filter(|(_, node)| node.is_running);
         running.map(|(index, node)| (index, node.height, node.tip, node.phase == SyncPhase::Synced))
     }
 
-    /// The height that all honest nodes can reach: that of the highest one, or 0 if some nodes
-    /// cannot reach each other.
+    /// Returns the height that all honest nodes can reach: that of the highest one, or 0 while the
+    /// network is partitioned.
     pub(super) fn common_height(&self) -> u64 {
         if self.groups.iter().any(|group| Some(group) != self.groups.first()) {
             return 0;
@@ -169,7 +173,7 @@ impl Network {
             .unwrap_or(0)
     }
 
-    /// The part of the hash power of the running nodes that adversaries have.
+    /// Returns the adversaries' share of the hash power of the running nodes.
     pub(crate) fn adversary_power(&self) -> Option<f64> {
         let running = || (0..).zip(&self.nodes).filter(|(_, node)| node.is_running);
         let all: u64 = running().map(|(_, node)| node.tries).sum();
@@ -180,7 +184,8 @@ impl Network {
         (all > 0).then(|| theirs as f64 / all as f64)
     }
 
-    /// For each running honest node, whether each of its peers is an adversary.
+    /// Yields a list for each running honest node, which says for each of its peers whether that is
+    /// an adversary.
     pub(crate) fn adversary_peers(&self) -> impl Iterator<Item = Vec<bool>> {
         let is_adversary = |connection: &OpenConnection| {
             self.index(&connection.peer).is_some_and(|peer| !self.is_honest(peer))
@@ -190,7 +195,8 @@ impl Network {
             .map(move |(_, node)| node.ready_peers().map(is_adversary).collect())
     }
 
-    /// The nodes that do not run, and whether they should: they are still starting, or have failed.
+    /// Iterates over the nodes that aren't running, each with whether it should be, because it is
+    /// still starting or has failed.
     pub(crate) fn absent_nodes(&self) -> impl Iterator<Item = (u32, bool)> {
         (0..)
             .zip(&self.nodes)
@@ -198,17 +204,17 @@ impl Network {
             .map(|(index, node)| (index, node.is_expected))
     }
 
-    /// Adversaries that are down don't count.
+    /// Iterates over the indices of the adversaries that are running.
     pub(super) fn running_adversaries(&self) -> impl Iterator<Item = u32> {
         self.running_tips().map(|(node, ..)| node).filter(|node| !self.is_honest(*node))
     }
 
-    /// The nodes that have run, and no longer do.
+    /// Returns the number of nodes that have run but are down now.
     pub(crate) fn down_count(&self) -> usize {
         self.nodes.iter().filter(|node| node.has_started && !node.is_running).count()
     }
 
-    /// The number of groups of running nodes that cannot reach each other.
+    /// Returns the number of partitions: groups of running nodes that cannot reach each other.
     pub(crate) fn side_count(&self) -> usize {
         self.running_tips()
             .map(|(node, ..)| self.groups.get(node as usize))
@@ -238,7 +244,7 @@ impl Network {
         self.adversaries.contains(&true) || !self.attackers.is_empty()
     }
 
-    /// The number of a node's peers that are no adversaries.
+    /// Returns how many of a node's peers aren't adversaries.
     pub(super) fn honest_peers(&self, node: &NodeFacts) -> u64 {
         let peers: SmallSet<_> = node.ready_peers().map(|connection| connection.peer).collect();
         peers.iter().filter(|peer| self.index(peer).is_none_or(|peer| self.is_honest(peer))).count()

@@ -13,20 +13,20 @@ use std::collections::BTreeMap;
 pub(super) struct OpenConnection {
     pub(super) peer: NodeId,
     pub(super) is_outbound: bool,
-    /// The handshake completed.
+    /// Whether the connection's handshake has completed.
     is_ready: bool,
-    /// The latest counters.
+    /// The connection's traffic counters at the latest reading.
     traffic: PeerTraffic,
 }
 
 impl OpenConnection {
-    /// The peer's reputation at the latest reading, in hundredths.
+    /// Returns the peer's reputation at the latest reading, in hundredths of a point.
     pub(super) const fn reputation(&self) -> Option<i32> {
         self.traffic.reputation
     }
 }
 
-/// What a node has received and sent during the whole run, across restarts.
+/// The bytes that a node has received and sent during the whole run, across restarts.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct ByteTotals {
     pub(super) received: u64,
@@ -37,27 +37,29 @@ pub(super) struct ByteTotals {
 pub(super) struct NodeFacts {
     pub(super) has_started: bool,
     pub(super) is_running: bool,
-    /// The node should run, but has not started yet or has failed.
+    /// Whether the node should be running, but has not started yet or has failed.
     pub(super) is_expected: bool,
     pub(super) tip: BlockId,
     pub(super) height: u64,
     pub(super) phase: SyncPhase,
-    /// The height of its best header, as of its last report.
+    /// The height of the node's best header, as of its last report.
     pub(super) headers: u64,
     pub(super) received_blocks: u64,
-    /// Hashes per second.
+    /// The node's mining rate in hashes per second.
     pub(super) tries: u64,
     pub(super) payments: NodePayments,
-    /// Among the messages of protocols, since its start.
+    /// The number of duplicate messages of custom protocols that the node has received since it
+    /// started.
     pub(super) protocol_duplicates: u64,
     pub(super) bytes: ByteTotals,
-    /// The reputation that its latest penalty left each of the run's nodes with, in hundredths.
+    /// For each of the run's nodes that this node has penalized, its reputation after the latest
+    /// penalty, in hundredths of a point.
     pub(super) penalized: SmallMap<u32, i32>,
-    /// The run's nodes that it has banned.
+    /// The indices of the run's nodes that this node has banned.
     pub(super) banned: SmallSet<u32>,
     connections: SmallMap<ConnectionId, OpenConnection>,
     duplicates: u64,
-    /// The latest counts, in the order of the node's reports.
+    /// The node's latest message counts by kind, in the order in which it reports them.
     messages: Vec<(Cow<'static, str>, KindTotals)>,
 }
 
@@ -147,12 +149,13 @@ impl NodeFacts {
         self.connections.values().filter(|connection| connection.is_ready)
     }
 
-    /// The number of different peers.
+    /// Returns the number of distinct peers that have completed the handshake.
     pub(super) fn peer_count(&self) -> u64 {
         self.ready_peers().map(|connection| connection.peer).collect::<SmallSet<_>>().len() as u64
     }
 
-    /// Adds the messages since the last statistics. The counters of a restarted node start at zero.
+    /// Adds the messages since the node's previous report to `totals`. The counters of a restarted
+    /// node start at zero.
     fn count_messages(
         &mut self,
         counts: &[KindCount],

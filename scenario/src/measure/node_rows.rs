@@ -15,26 +15,28 @@ pub struct NodeRow {
     pub name: String,
     pub height: Option<u64>,
     pub peers: Option<u64>,
-    /// The mean of what its peers think of it, in points.
+    /// The mean reputation that the node's peers give it, in points.
     pub reputation: Option<f64>,
     pub bytes_received: Option<u64>,
     pub bytes_sent: Option<u64>,
-    /// What is unusual about it, such as `not running`. Usually empty.
+    /// A remark on what is unusual about the node, such as `not running`. Usually empty.
     pub remark: String,
     pub is_adversary: bool,
 }
 
-/// What the running nodes think of one node. Reputations are in hundredths.
+/// The reputations and bans that the running nodes have given one node. Reputations are in
+/// hundredths of a point.
 #[derive(Clone, Default)]
 struct Opinions {
-    /// From its peers, and from those that have banned it.
+    /// The reputations that the node has with its peers, and with the nodes that have banned it.
     current: Vec<i32>,
     after_penalties: Vec<i32>,
     bans: u64,
 }
 
 impl Opinions {
-    /// A node that everybody has dropped is shown with the reputation that led to that.
+    /// Returns the node's mean reputation in points. A node that everybody has dropped gets the
+    /// reputation that led to that.
     fn reputation(&self) -> Option<f64> {
         let values = if self.current.is_empty() { &self.after_penalties } else { &self.current };
         if values.is_empty() {
@@ -47,7 +49,7 @@ impl Opinions {
 }
 
 impl RunFacts {
-    /// A row for each node, by index.
+    /// Returns a row for each node, in order of index, for the table at the end of a run.
     #[doc(hidden)]
     pub fn node_rows(&self) -> Vec<NodeRow> {
         let network = &self.on_screen().network;
@@ -70,7 +72,7 @@ impl RunFacts {
     }
 }
 
-/// By the index of the node that they are about.
+/// Collects the reputations and bans that each node has received, in order of its index.
 fn opinions(network: &Network) -> Vec<Opinions> {
     let mut all = vec![Opinions::default(); network.nodes.len()];
     for judge in network.running_nodes() {

@@ -5,10 +5,11 @@ use crate::state::model::{ExpectationLine, Verdict};
 use rumormill_node::chain::Hash256;
 use std::time::Duration;
 
-/// How a run ended, or how it stands.
+/// The result of a run, or its interim state: the verdicts of its expectations, and the nodes'
+/// tips.
 #[derive(Clone, Debug)]
 pub struct Outcome {
-    /// Time of the run until the verdict, or until its end if there was none.
+    /// The run's time until the verdict, or until its end if there was no verdict.
     pub elapsed: Duration,
     /// Whether the expectations were evaluated.
     pub has_verdict: bool,
@@ -19,12 +20,12 @@ pub struct Outcome {
     /// The height at which the nodes have to agree. Without miners that is genesis, otherwise the
     /// first block.
     pub min_height: u64,
-    /// The hash of the history, in a simulation.
+    /// The hash of the run's whole history of events. Only a simulation has one.
     pub trace_hash: Option<Hash256>,
 }
 
 impl Outcome {
-    /// The number of expectations with this verdict.
+    /// Returns the number of expectations with this verdict.
     pub fn count(&self, verdict: Verdict) -> usize {
         self.lines.iter().filter(|line| line.verdict == verdict).count()
     }
@@ -41,8 +42,8 @@ impl Outcome {
         self.has_verdict && (self.count(Verdict::Missed) > 0 || (is_open && !self.nodes_agree()))
     }
 
-    /// The verdict of the whole run: that of the expectations that it could decide. If there are
-    /// none, the nodes' agreement decides.
+    /// Returns the verdict of the whole run, from the expectations that it could decide. If there
+    /// are none, it depends on whether the nodes agree.
     pub fn verdict(&self) -> Verdict {
         if self.has_failed() || self.count(Verdict::Missed) > 0 {
             Verdict::Missed

@@ -6,7 +6,7 @@ use rumormill_node::proto::{Event, Time};
 use std::collections::VecDeque;
 use std::time::Duration;
 
-/// More would not fit into a panel.
+/// The number of recent payments that are tracked. More would not fit into a panel.
 const KEPT: usize = 6;
 
 #[derive(Clone)]
@@ -15,12 +15,13 @@ pub(crate) struct OwnPayment {
     pub fee: u64,
     id: TxId,
     submitted: Time,
-    /// When any node first saw it in a block.
+    /// When any node first saw the payment in a block.
     confirmed: Option<Time>,
 }
 
 impl OwnPayment {
-    /// The time until it got into a block, or else until `now`.
+    /// Returns how long the payment waited for a block, or has waited until `now` if it is
+    /// unconfirmed.
     pub(crate) fn wait(&self, now: Time) -> Duration {
         self.confirmed.unwrap_or(now).since(self.submitted)
     }
@@ -30,7 +31,7 @@ impl OwnPayment {
     }
 }
 
-/// The latest ones, oldest first.
+/// The latest payments that the timeline or the user made, oldest first.
 #[derive(Clone, Default)]
 pub(crate) struct OwnPayments(VecDeque<OwnPayment>);
 

@@ -7,18 +7,20 @@ use rumormill_node::proto::{DoubleSpendStage, Event, Time};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-/// The parts into which the range of fees is divided.
+/// The number of bands into which the range of fees is divided.
 const BANDS: u64 = 4;
 
-/// Attempts to spend coins twice.
+/// Counts double-spend attempts and how many of them succeeded.
 #[derive(Clone, Default)]
 pub struct DoubleSpends {
-    /// Attempts that have ended: the attacker has published its branch, or given up.
+    /// The number of double-spend attempts that have ended: the attacker has published its branch,
+    /// or given up.
     pub attempts: u64,
-    /// Those whose victim saw the payment confirmed, and then lost it. A published branch can still
-    /// lose its race.
+    /// The number of double-spend attempts whose victim saw the payment confirmed, and then lost
+    /// it. A published branch can still lose its race.
     pub successes: u64,
-    /// The payments of published branches that are not reversed yet.
+    /// The payments that a published double-spend branch targets, and that haven't been reversed
+    /// yet.
     published: BTreeSet<TxId>,
 }
 
@@ -42,29 +44,30 @@ impl DoubleSpends {
         }
     }
 
-    /// The share of the attempts that succeeded.
+    /// Returns the share of the double-spend attempts that succeeded.
     pub fn rate(&self) -> Option<f64> {
         (self.attempts > 0).then(|| self.successes as f64 / self.attempts as f64)
     }
 }
 
-/// The payments with fees in a range.
+/// The waiting times of the payments whose fees are in one range.
 #[derive(Clone, Default)]
 pub struct FeeBand {
-    /// The lowest and the highest fee.
+    /// The lowest and the highest fee of the band, both inclusive.
     pub fees: (u64, u64),
-    /// The times from the submission to the first confirmation, as the payer sees it.
+    /// The times from a payment's submission to its first confirmation, as the payer sees it.
     pub waits: Histogram,
-    /// Payments that are not confirmed yet, and so are not in `waits`.
+    /// The number of payments that are not confirmed yet, and so are not in `waits`.
     pub waiting: u64,
 }
 
-/// Waiting times by fee.
+/// How long payments wait for a block, grouped into bands by their fees.
 #[derive(Clone, Default)]
 pub struct FeeWaits {
-    /// From the lowest fees to the highest; empty if the preset sets no fees.
+    /// The fee bands, from the lowest fees to the highest. Empty if the preset sets no fees.
     pub bands: Vec<FeeBand>,
-    /// When each waiting payment was submitted, to which node, and its band.
+    /// The pending payments, each with when it was submitted, to which node, and the index of its
+    /// fee band.
     waiting: BTreeMap<TxId, (Time, u32, usize)>,
     pub(super) now: Time,
 }
@@ -78,7 +81,7 @@ impl FeeWaits {
         Self { bands: bands.collect(), ..Self::default() }
     }
 
-    /// Forgets the payments so far.
+    /// Ends the warm-up by discarding the payments and waiting times so far.
     pub(super) fn end_warm_up(&mut self) {
         self.waiting.clear();
         self.bands
@@ -113,16 +116,17 @@ impl FeeWaits {
         }
     }
 
-    /// Nobody will report what becomes of a payer's payments, unless it has stored them.
+    /// Stops tracking the pending payments of a node that went down. Nobody will report what
+    /// becomes of them, unless the node has stored them.
     pub(super) fn on_node_down(&mut self, node: u32) {
         for (_, (.., band)) in self.waiting.extract_if(.., |_, (_, payer, _)| *payer == node) {
             self.bands[band].waiting -= 1;
         }
     }
 
-    /// The median time that the payments of a band have waited. Those that still wait count with
-    /// their time so far: without them, the lowest fees would seem fast while none of them gets
-    /// into a block.
+    /// Returns the median wait of the payments in a fee band. Pending payments count with their
+    /// time so far: without them, the lowest fees would seem fast while none of them gets into a
+    /// block.
     pub(crate) fn median(&self, band: usize) -> Option<Duration> {
         let waiting = self.waiting.values().filter(|(.., own)| *own == band);
         self.bands
@@ -131,13 +135,13 @@ impl FeeWaits {
             .median_with(waiting.map(|(since, ..)| self.now.since(*since)).collect())
     }
 
-    /// The median time that the payments with the highest fees have waited, also those that still
-    /// do.
+    /// Returns the median wait of the payments with the highest fees, including those still
+    /// pending.
     pub fn of_high_fees(&self) -> Option<Duration> {
         self.median(self.bands.len().checked_sub(1)?)
     }
 
-    /// The same for the lowest fees.
+    /// Returns the median wait of the payments with the lowest fees, including those still pending.
     pub fn of_low_fees(&self) -> Option<Duration> {
         self.median(0)
     }

@@ -5,17 +5,18 @@ use rumormill_node::chain::limits::{POOL_ACCOUNT_CHAIN, POOL_TRANSACTIONS};
 use rumormill_node::proto::SubmitError;
 use std::collections::BTreeMap;
 
-/// The transfers of a preset's traffic.
+/// Counts the transfers that a preset's generated traffic asks for, and those that weren't
+/// submitted.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PlannedTransfers {
-    /// All that were due so far.
+    /// The number of transfers that were due so far.
     pub count: u64,
-    /// Those that were not submitted, by reason.
+    /// The number of due transfers that were not submitted, by reason.
     pub missing: BTreeMap<String, u64>,
 }
 
 impl PlannedTransfers {
-    /// A transfer is due at a node.
+    /// Counts a transfer that is due, as missing if its paying node isn't running.
     pub(super) fn on_due(&mut self, is_running: bool) {
         self.count += 1;
         if !is_running {

@@ -8,93 +8,97 @@ use rumormill_node::util::id_prefix;
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::time::Duration;
 
-/// Items traced at once; the oldest is dropped for a new one. A thousand transactions per second
-/// reach it after 16 s, longer than they take in a network that still works.
+/// The most blocks or transactions that are traced at once; the oldest is dropped for a new one. A
+/// thousand transactions per second reach the limit after 16 s, longer than they take in a network
+/// that still works.
 const MAX_TRACES: usize = 16_384;
 
-/// The shares of the running nodes to which times are measured, in percent.
+/// The percentages of the running nodes at which an item's propagation time is recorded.
 const PERCENTAGES: [u64; 3] = [50, 95, 100];
 
-/// Latest items among which a block may still get a competitor.
+/// The number of most recent blocks that may still get a competitor at their height.
 const UNDECIDED: usize = 16;
 
-/// Marks a node that does not have the item yet.
+/// The hop count that marks a node which hasn't received the item yet.
 const NOT_REACHED: u8 = u8::MAX;
 
 #[derive(Clone, Default)]
 struct Trace {
     created: Time,
-    /// Whether its times count.
+    /// Whether the item's propagation times count toward the statistics.
     is_timed: bool,
-    /// Hops to each node. Empty once all nodes have the item.
+    /// The number of hops in which the item reached each node. Empty once all nodes have it.
     hops: Vec<u8>,
     reached: u32,
     /// For each node, whether it was running when a message was published, and still lacks it. Only
     /// these add to the coverage.
     awaited: Vec<bool>,
     max_hops: u8,
-    /// How many of [`PERCENTAGES`] it has reached.
+    /// How many of the milestones in [`PERCENTAGES`] the item has reached.
     stages: usize,
-    /// Arrivals of a block that may still get a competitor: times and regions.
+    /// The arrival times and regions of a block that may still get a competitor, held back until it
+    /// is clear whether they count.
     undecided: Option<Vec<(Duration, usize)>>,
 }
 
 impl Trace {
-    /// A node has the message. Returns whether that adds to its coverage.
+    /// Records that a node has the published message. Returns whether that adds to its coverage.
     fn cover(&mut self, node: u32) -> bool {
         self.awaited.get_mut(node as usize).is_some_and(std::mem::take)
     }
 }
 
-/// Propagation of all blocks, or of all transactions, through a network.
+/// Statistics on how fast all blocks, or all transactions, propagate through a network.
 #[derive(Clone, Default)]
 pub struct Propagation {
     nodes: usize,
     // Never iterated, so the order of a hash map does not matter. Keys are the first eight bytes of
     // hashes.
     traces: HashMap<u64, Trace>,
-    /// Keys of the traces, oldest first.
+    /// The keys of the traces, oldest first, for eviction.
     order: VecDeque<u64>,
-    /// The latest block at each height.
+    /// The trace key of the latest block at each height.
     heights: BTreeMap<u64, u64>,
-    /// Times to 50, 95 and 100 % of the running nodes. Competing blocks and those of adversaries
-    /// are not timed.
+    /// The times that items took to reach 50%, 95% and 100% of the running nodes. Competing blocks
+    /// and those of adversaries are not timed.
     pub times: [Histogram; 3],
     /// How many items took each number of hops to their most distant node.
     hops: SmallMap<u8, u64>,
     pub created: u64,
     pub reached_95_percent: u64,
-    /// Times from creation to the arrival at each other honest node: at all nodes, and then in each
-    /// region. The same blocks count as in `times`.
+    /// The times from an item's creation to its arrival at each other honest node: first for all
+    /// nodes, and then for each region. The same blocks count as in `times`.
     pub arrivals: Vec<Histogram>,
     /// The region of each node as its position in `arrivals`; 0 for none.
     regions: Vec<usize>,
-    /// The sum of the audiences of all published messages, and how many of those nodes they have
-    /// reached.
+    /// The number of nodes that should have received a published message, summed over all messages.
     audience: u64,
+    /// The number of nodes that did receive a published message, summed over all messages.
     covered: u64,
 }
 
 impl Propagation {
-    /// `regions` contains the region of each node, counted from 1; 0 for none.
+    /// Creates empty statistics. `regions` has the region of each node, counted from 1, or 0 for
+    /// none.
     pub(super) fn new(regions: Vec<usize>) -> Self {
         let arrivals = vec![Histogram::default(); regions.iter().max().unwrap_or(&0) + 1];
         Self { nodes: regions.len(), arrivals, regions, ..Self::default() }
     }
 
-    /// A node without a region was added. It counts for the items from now on.
+    /// Adds a node without a region. It counts for the items that are created from now on.
     pub(super) fn add_node(&mut self) {
         self.nodes += 1;
         self.regions.push(0);
     }
 
-    /// Forgets what was measured. Items created before do not count.
+    /// Ends the warm-up by discarding what was measured. Items that were created before do not
+    /// count.
     pub(super) fn end_warm_up(&mut self) {
         let heights = std::mem::take(&mut self.heights);
         *self = Self { heights, ..Self::new(std::mem::take(&mut self.regions)) };
     }
 
-    /// A node mined a block.
+    /// Starts tracing a block that a node has mined.
     ///
     /// Blocks that compete at one height are not timed, unless the first one has reached almost all
     /// nodes before: a node fetches the body of a second block only when its branch wins. Nor are
@@ -138,7 +142,8 @@ impl Propagation {
         }
     }
 
-    /// No other block will compete with this one.
+    /// Adds a block's held-back arrivals to the statistics, once no other block will compete with
+    /// it.
     fn count_arrivals(&mut self, key: u64) {
         let undecided = self.traces.get_mut(&key).and_then(|trace| trace.undecided.take());
         undecided
@@ -154,7 +159,7 @@ impl Propagation {
         }
     }
 
-    /// A node created an item. Returns false if it is traced already.
+    /// Starts tracing an item that a node has created. Returns false if it is traced already.
     pub(super) fn on_created(&mut self, id: &[u8; 32], at: Time, node: u32) -> bool {
         let key = id_prefix(id);
         if self.traces.contains_key(&key) {
@@ -176,8 +181,8 @@ impl Propagation {
         true
     }
 
-    /// A node published a message, or started a rumor. `audience` says of each node whether it is
-    /// honest and running.
+    /// Starts tracing a message that a node has published, or a rumor that it has started.
+    /// `audience` says of each node whether it is honest and running.
     pub(super) fn on_published(&mut self, id: &[u8; 32], at: Time, node: u32, audience: Vec<bool>) {
         let running = audience.iter().filter(|is_running| **is_running).count() as u32;
         if !self.on_created(id, at, node) {
@@ -190,13 +195,13 @@ impl Propagation {
         }
     }
 
-    /// The share of the running nodes that a published message has reached, on average.
+    /// Returns the share of the running nodes that a published message has reached, on average.
     pub(crate) fn coverage(&self) -> Option<f64> {
         (self.audience > 0).then(|| self.covered as f64 / self.audience as f64)
     }
 
-    /// A node received an item while `running` honest nodes were running. Returns the time since
-    /// its creation if this was the last of them, and the times of the item count.
+    /// Records that a node received an item while `running` honest nodes were running. Returns the
+    /// time since the item's creation if this was the last of those nodes and the item is timed.
     pub(super) fn on_received(
         &mut self,
         id: &[u8; 32],
@@ -250,7 +255,7 @@ impl Propagation {
         took
     }
 
-    /// The median time to 50 or 95 percent of the nodes.
+    /// Returns the median time that an item takes to reach 50 or 95 percent of the nodes.
     pub(crate) fn median(&self, percentile: u8) -> Option<Duration> {
         self.times[usize::from(percentile > 50)].median()
     }
@@ -261,12 +266,12 @@ impl Propagation {
         all.median()
     }
 
-    /// The number of items whose times count.
+    /// Returns the number of items whose propagation was timed.
     pub(super) fn timed(&self) -> u64 {
         self.times[0].count
     }
 
-    /// The median number of hops to the most distant node.
+    /// Returns the median number of hops that an item takes to its most distant node.
     pub fn median_hops(&self) -> Option<u8> {
         lower_median(self.times[2].count, self.hops.iter().map(|(hops, count)| (*hops, *count)))
     }

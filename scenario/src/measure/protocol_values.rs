@@ -5,16 +5,18 @@ use rumormill_node::small_set::SmallSet;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// By name, and then by node. `None`: the node has set the value before it stopped.
+/// The values that custom protocols have set, by name and then by node. A value is `None` if its
+/// node has stopped since setting it.
 #[derive(Clone, Debug, Default)]
 pub struct ProtocolValues(BTreeMap<String, BTreeMap<u32, Option<ProtocolValue>>>);
 
-/// One value on all nodes. Without numbers among them, it has only the counts.
+/// Summary statistics of one protocol value across all nodes. If none of the values is a number, it
+/// has only the counts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ValueTotals {
-    /// Nodes that have set it.
+    /// The number of nodes that have set the value.
     pub nodes: usize,
-    /// The number of different values.
+    /// The number of distinct values among the nodes.
     pub distinct: usize,
     pub min: Option<f64>,
     pub mean: Option<f64>,
@@ -42,7 +44,7 @@ impl ProtocolValues {
         self.0.entry(name.to_owned()).or_default().insert(node, Some(value.clone()));
     }
 
-    /// A node that stops loses its state.
+    /// Clears the values of a node that has stopped, since it loses its state.
     pub(super) fn forget(&mut self, node: u32) {
         self.0
             .values_mut()
@@ -54,12 +56,14 @@ impl ProtocolValues {
         self.0.get(name)?.get(&node)?.as_ref()
     }
 
-    /// The nodes that have set a value at any time; `None` if there are none.
+    /// Returns a predicate that tells whether a node has ever set the value `name`, or `None` if no
+    /// node has.
     pub(super) fn setters(&self, name: &str) -> Option<impl Fn(u32) -> bool> {
         self.0.get(name).map(|values| |node| values.contains_key(&node))
     }
 
-    /// Each name with the values of all nodes, and one of these.
+    /// Iterates over the values' names, each with its statistics across all nodes and one node's
+    /// value as an example.
     pub fn totals(&self) -> impl Iterator<Item = (&str, ValueTotals, Option<&ProtocolValue>)> {
         self.0.iter().map(|(name, values)| {
             (&**name, ValueTotals::of(values.values().flatten()), values.values().flatten().next())

@@ -16,15 +16,16 @@ use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Characters of a value that a violation shows, which fit into a mark of the diagram, and how many
-/// of them precede the difference.
+/// The number of characters of a value that a violation shows, which fit into a mark of the
+/// diagram.
 const SHOWN: usize = 48;
+/// The number of characters that a violation shows before the first one in which two values differ.
 const BEFORE_DIFFERENCE: usize = 16;
 
-/// What a node has said that a key is.
+/// The value that a node has declared for a key on which all nodes must agree.
 #[derive(Clone)]
 struct Claim {
-    /// The start of it, if there was no room for all.
+    /// The declared value, or only its start if there was no room for all of it.
     value: String,
     hash: [u8; 32],
     node: u32,
@@ -45,27 +46,29 @@ impl Claim {
     }
 }
 
-/// The name of a protocol, and a key of it.
+/// A key on which nodes must agree: the name of the protocol, and the key within it.
 type Key = Arc<(String, String)>;
 
+/// Checks that nodes agree on the keys of custom protocols and on their final blocks, and records
+/// the first error of a protocol.
 #[derive(Clone, Default)]
 pub struct ProtocolVerdicts {
     names: NameTable,
     /// The first claim of each key.
     claims: HashMap<Key, Claim>,
-    /// The keys of `claims`, the oldest first.
+    /// The keys of `claims`, oldest first, for eviction.
     order: VecDeque<Key>,
-    /// Of the values in `claims`.
+    /// The total size of the values in `claims`, in bytes.
     bytes: usize,
     forgotten: u64,
-    /// Keys that at least two nodes have claimed.
+    /// The number of keys that at least two nodes have claimed.
     compared: u64,
     /// Whether any key was claimed twice, even if by the same node.
     has_second_claim: bool,
     violation: Option<RunFailure>,
     final_blocks: FinalBlocks,
     conflict: Option<RunFailure>,
-    /// With the name of the protocol.
+    /// The first error of a custom protocol, with the protocol's name.
     error: Option<(String, RunFailure)>,
 }
 
@@ -74,7 +77,7 @@ impl ProtocolVerdicts {
         Self { names, ..Self::default() }
     }
 
-    /// Processes an event of a node. `indices` has the nodes by their ids.
+    /// Processes an event of a node. `indices` maps node ids to indices.
     pub(super) fn on_event(
         &mut self,
         event: &Event,
@@ -118,7 +121,8 @@ impl ProtocolVerdicts {
         }
     }
 
-    /// An honest node has made a block final.
+    /// Records that an honest node has made a block final, and checks it for a conflict with
+    /// earlier final blocks.
     pub(super) fn on_final(&mut self, block: FinalBlock, history: &BlockHistory) {
         if self.conflict.is_some() {
             return;
@@ -174,29 +178,31 @@ impl ProtocolVerdicts {
         self.claims.insert(key, claim);
     }
 
-    /// A printable text with names in place of the ids of nodes.
+    /// Returns `text` with node ids replaced by names, and with unprintable characters replaced.
     fn with_names(&self, text: &str, indices: &HashMap<NodeId, u32>) -> String {
         sanitize(&replace_ids(text, |id| {
             indices.get(id).map(|node| self.names.of(*node).to_string())
         }))
     }
 
-    /// The first failure of a protocol itself, after which the run cannot go on.
+    /// Returns the first error of a custom protocol itself, after which the run cannot go on.
     pub fn error(&self) -> Option<&RunFailure> {
         self.error.as_ref().map(|(_, failure)| failure)
     }
 
-    /// The first violated agreement, the first conflict of final blocks, and then that failure.
+    /// Returns the first violated agreement, the first conflict of final blocks, and the first
+    /// error of a protocol, as far as they have occurred.
     pub fn failures(&self) -> impl Iterator<Item = &RunFailure> {
         self.violation.iter().chain(&self.conflict).chain(self.error())
     }
 
-    /// Whether a claim or a final block was held against another one.
+    /// Returns whether any claim or final block has been compared with another one.
     pub(crate) fn has_compared(&self) -> bool {
         self.has_second_claim || self.final_blocks.compared_height().is_some()
     }
 
-    /// `27 keys, 25 compared between nodes`; `None` if no protocol has claimed any.
+    /// Summarizes the keys that were checked for agreement, as in
+    /// `27 keys, 25 compared between nodes`. Returns `None` if no protocol has claimed any.
     pub(crate) fn compared_keys(&self) -> Option<String> {
         if self.claims.is_empty() {
             return None;
@@ -210,7 +216,8 @@ impl ProtocolVerdicts {
         })
     }
 
-    /// `final blocks compared up to height 12`; `None` if no honest node has any.
+    /// Summarizes the check of final blocks, as in `final blocks compared up to height 12`. Returns
+    /// `None` if no honest node has any.
     pub(crate) fn compared_blocks(&self) -> Option<String> {
         match self.final_blocks.compared_height() {
             Some(height) => Some(format!("final blocks compared up to height {height}")),
@@ -219,8 +226,9 @@ impl ProtocolVerdicts {
         }
     }
 
-    /// A line each for the keys and the final blocks, if there are any, and one for a failure. Each
-    /// has the time of its failure. `is_complete`: the run has reached its end.
+    /// Returns a verdict line each for the agreed keys and the final blocks, if there are any, and
+    /// one for a protocol's error. Each comes with the time of its failure. `is_complete` says
+    /// whether the run has reached its end.
     pub(super) fn lines(
         &self,
         is_complete: bool,
@@ -283,7 +291,7 @@ fn around_difference(values: &[String; 2]) -> [String; 2] {
     })
 }
 
-/// The words of a text without its numbers and ids.
+/// Returns the words of a text without its numbers and ids.
 fn words_of(text: &str) -> String {
     let words = text.split(|character: char| !character.is_alphanumeric());
     words

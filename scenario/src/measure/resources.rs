@@ -10,7 +10,8 @@ use std::process::Command;
 use std::time::Duration;
 use web_time::Instant;
 
-/// Minimum time for a measurement, so that the figure does not jump with each block.
+/// The shortest interval over which CPU usage is measured, so that the figure does not jump with
+/// each block.
 const MIN_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Measures the CPU usage between two readings.
@@ -46,16 +47,17 @@ impl LoadMeter {
 /// Measures the speed of a run compared to real time.
 #[derive(Clone, Debug, Default)]
 pub struct SpeedMeter {
-    /// Real time, and the time of the run that passed in it.
+    /// The recent intervals, each as real time and the run's time that passed in it.
     intervals: VecDeque<(Duration, Duration)>,
-    /// The speed that was asked for in them; `None` in a pause.
+    /// The speed that was requested during the recorded intervals, or `None` while the run is
+    /// paused.
     target: Option<u32>,
 }
 
 impl SpeedMeter {
-    /// Like [`add`](Self::add), for a run whose target speed can change, or is `None` while it is
-    /// paused. The time before a change does not count, because it says nothing about whether the
-    /// run keeps up now.
+    /// Adds an interval and returns the recent speed like [`add`](Self::add), for a run whose
+    /// target speed can change, or is `None` while it is paused. The time before a change does not
+    /// count, because it says nothing about whether the run keeps up now.
     pub fn add_at(&mut self, target: Option<u32>, real: Duration, run: Duration) -> Option<u32> {
         if std::mem::replace(&mut self.target, target) != target || target.is_none() {
             self.intervals.clear();
@@ -83,7 +85,7 @@ impl SpeedMeter {
     }
 }
 
-/// CPU time of all threads.
+/// Returns the CPU time that all threads of this process have used.
 fn cpu_time() -> Option<Duration> {
     #[cfg(unix)]
     return rustix::time::clock_gettime(rustix::time::ClockId::ProcessCPUTime).try_into().ok();
@@ -91,7 +93,7 @@ fn cpu_time() -> Option<Duration> {
     None
 }
 
-/// Resident memory of a process in bytes. `process` is its id, or `self`.
+/// Returns the resident memory of a process in bytes. `process` is its id, or `self`.
 pub fn resident_memory(process: impl fmt::Display) -> Option<u64> {
     let process = process.to_string();
     if has_proc() {
@@ -104,8 +106,8 @@ pub fn resident_memory(process: impl fmt::Display) -> Option<u64> {
     memory_from_ps(&[id])
 }
 
-/// Resident memory of all these processes together, in bytes. Those that have ended count for
-/// nothing.
+/// Returns the total resident memory of these processes, in bytes. Processes that have ended count
+/// as zero.
 #[cfg(feature = "tcp")]
 pub(crate) fn total_resident_memory(processes: &[u32]) -> u64 {
     if has_proc() || cfg!(not(unix)) || processes.is_empty() {
@@ -118,7 +120,8 @@ fn has_proc() -> bool {
     Path::new("/proc/self").exists()
 }
 
-/// The way on macOS and the BSDs. Starting `ps` is slow, so it runs once for all processes.
+/// Asks `ps` for the total resident memory of the processes in bytes, as needed on macOS and the
+/// BSDs. Starting `ps` is slow, so it runs once for all of them.
 fn memory_from_ps(processes: &[u32]) -> Option<u64> {
     let ids: Vec<_> = processes.iter().map(u32::to_string).collect();
     let output = Command::new("ps").args(["-o", "rss=", "-p", &ids.join(",")]).output().ok()?;

@@ -27,20 +27,21 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// What is known of a run and its nodes, collected from events.
+/// Everything that is known about a run and its nodes, collected from events.
 #[derive(Clone, Default)]
 pub struct RunFacts {
     pub blocks: Propagation,
     pub transactions: Propagation,
     pub planned_transfers: PlannedTransfers,
-    /// The messages that were to be published, and those whose node was down.
+    /// The number of messages that the preset's traffic was to publish, and how many of them
+    /// weren't because their node was down.
     pub planned_messages: (u64, u64),
     pub published: Propagation,
-    /// Blocks that the deepest reorg of an honest node replaced.
+    /// The number of blocks that the deepest reorg of an honest node replaced.
     pub reorg_depth: u64,
-    /// Highest resident memory in bytes; 0 if unknown.
+    /// The peak resident memory in bytes, or 0 if it is unknown.
     pub memory: u64,
-    /// Of all nodes.
+    /// The total traffic of all nodes since the warm-up.
     pub traffic: Traffic,
     /// Sent and received messages of all nodes, by kind.
     pub messages: BTreeMap<Cow<'static, str>, KindTotals>,
@@ -51,17 +52,18 @@ pub struct RunFacts {
     pub fee_waits: FeeWaits,
     pub values: ProtocolValues,
     pub verdicts: ProtocolVerdicts,
-    /// Only in a run with routers.
+    /// Statistics on NAT traversal. Only a run with routers has them.
     pub traversal: Option<Traversal>,
     /// The scenes that the run has reached, with the values of their notes. Known at its end.
     pub story: Vec<Moment>,
     /// Why the story has left its script, if it has. Known at the end of the run.
     pub departure: Option<Departure>,
-    /// Known at the end of the run.
+    /// The faults that began during the run. Known at its end.
     pub faults: Vec<PastFault>,
     /// Why the run has failed, in the order in which that was noticed. Known at its end.
     pub failures: Vec<RunFailure>,
-    /// Known at the end of a run whose plan keeps it.
+    /// The protocols' last steps, for the sequence diagram. Known at the end of a run whose plan
+    /// keeps them.
     pub sequence: Option<Sequence>,
 
     pub(crate) start: Time,
@@ -70,28 +72,28 @@ pub struct RunFacts {
     pub(super) transfers: Transfers,
     pub(super) events: EventCounts,
     pub(crate) own_payments: OwnPayments,
-    /// Repeated copies of published messages and rumors.
+    /// The number of duplicate copies of published messages and rumors that nodes have received.
     pub(crate) protocol_duplicates: u64,
     warm_up_traffic: Traffic,
-    /// The copy for [`Self::on_screen`]. It is made when a node first misbehaves, so most runs
-    /// don't pay for it.
+    /// A copy of these facts that counts misbehaving nodes as adversaries, for [`Self::on_screen`].
+    /// It is made when a node first misbehaves, so most runs don't pay for it.
     screen_copy: Option<Box<Self>>,
 }
 
 impl RunFacts {
-    /// The facts that the stage and the closing summary show, in which a node that was told to
-    /// misbehave is an adversary for as long as it does. Expectations, triggers and reports count
-    /// only the adversaries of the preset, so that they mean the same in every run.
+    /// Returns the facts that the stage and the closing summary show, in which a node that was told
+    /// to misbehave is an adversary for as long as it does. Expectations, triggers and reports
+    /// count only the adversaries of the preset, so that they mean the same in every run.
     pub(crate) fn on_screen(&self) -> &Self {
         self.screen_copy.as_deref().unwrap_or(self)
     }
 
-    /// The index of the node with this id.
+    /// Returns the index of the node with this id.
     pub fn index(&self, id: &NodeId) -> Option<u32> {
         self.network.index(id)
     }
 
-    /// A value of a protocol as text. The id of a node becomes its name.
+    /// Formats a custom protocol's value as text. The id of a node becomes its name.
     pub fn format_value(&self, value: &ProtocolValue) -> String {
         let text = value.to_string();
         text.parse()
@@ -105,7 +107,8 @@ impl RunFacts {
         self.events.by_kind()
     }
 
-    /// By the indices of the measuring node and its peer.
+    /// Returns the measured round-trip times, keyed by the indices of the measuring node and its
+    /// peer.
     pub fn round_trips(&self) -> BTreeMap<(u32, u32), RoundTrips> {
         let measured = self.events.tallies.round_trips().into_iter();
         measured
@@ -113,21 +116,23 @@ impl RunFacts {
             .collect()
     }
 
-    /// The number of submitted transfers, and how many of them are on the main chain.
+    /// Returns the number of submitted transfers, and how many of them are on the main chain.
     pub fn transfers(&self) -> (u64, u64) {
         self.transfers
             .since_start(&self.network, self.chains.main().tip())
             .submitted_and_confirmed()
     }
 
-    /// The same since the warm-up.
+    /// Returns the number of transfers submitted since the warm-up, and how many of them are on the
+    /// main chain.
     pub fn measured_transfers(&self) -> (u64, u64) {
         self.transfers
             .since_warm_up(&self.network, self.chains.main().tip())
             .submitted_and_confirmed()
     }
 
-    /// The transfers that were submitted early enough to be on the main chain, since the warm-up.
+    /// Returns the number of transfers since the warm-up that were submitted early enough to be on
+    /// the main chain.
     pub fn due_transfers(&self) -> u64 {
         self.transfers.due()
     }
@@ -136,13 +141,13 @@ impl RunFacts {
         self.transfers.waiting(&self.network)
     }
 
-    /// Blocks added to the main chain since the warm-up.
+    /// Returns the number of blocks that were added to the main chain since the warm-up.
     pub fn chain_growth(&self) -> u64 {
         self.chains.growth(&self.block_history)
     }
 
-    /// The part of the longest mined chain that adversaries mined, even while it is secret; `None`
-    /// if there are none.
+    /// Returns the share of the longest mined chain that adversaries mined, even while that chain
+    /// is secret, or `None` if there are no adversaries.
     pub fn adversary_share(&self) -> Option<f64> {
         self.adversary_share_of(self.chains.longest_mined())
     }
@@ -159,7 +164,8 @@ impl RunFacts {
         self.network.tips()
     }
 
-    /// Index, height and tip of each running node, and whether it considers itself synchronized.
+    /// Iterates over the running nodes, with each one's index, height and tip, and whether it
+    /// considers itself synchronized.
     pub(crate) fn running_tips(&self) -> impl Iterator<Item = (u32, u64, BlockId, bool)> {
         self.network.running_tips()
     }
@@ -184,23 +190,23 @@ impl RunFacts {
         self.network.nodes.iter().map(|node| node.height)
     }
 
-    /// All nodes of the run, including those that were added to it.
+    /// Returns the number of nodes in the run, including those that were added later.
     pub(crate) const fn node_count(&self) -> usize {
         self.network.nodes.len()
     }
 
-    /// What the charts of a report show.
+    /// Returns the data for the charts of a report.
     pub fn charts(&self) -> Charts {
         self.series.charts(&self.network.honest_nodes().map(|(node, _)| node).collect())
     }
 
-    /// The spread of the block whose time to all nodes is closest to the median; `None` if no block
-    /// has reached all of them.
+    /// Returns how the block whose time to reach all nodes is closest to the median has spread, or
+    /// `None` if no block has reached all of them.
     pub fn median_spread(&self) -> Option<Spread> {
         self.series.typical_spread(self.blocks.time_to_all()?, self.start)
     }
 
-    /// The messages about blocks that all nodes have sent.
+    /// Returns the number of messages about blocks that all nodes have sent.
     pub(super) fn block_messages(&self) -> u64 {
         let kinds = BLOCK_KINDS.iter().filter_map(|kind| self.messages.get(kind.name()));
         kinds.map(|totals| totals.sent).fold(0, u64::saturating_add)
@@ -237,7 +243,7 @@ impl RunFacts {
         }
     }
 
-    /// An honest node was added to the run.
+    /// Adds an honest node to the run, with the next index.
     pub(super) fn add_node(&mut self) {
         self.network.add_node();
         for items in [&mut self.blocks, &mut self.transactions, &mut self.published] {
@@ -245,7 +251,7 @@ impl RunFacts {
         }
     }
 
-    /// Makes a change to these facts, and to those [on screen](Self::on_screen).
+    /// Applies `change` to these facts, and to their copy [for the screen](Self::on_screen).
     pub(super) fn update(&mut self, change: impl Fn(&mut Self)) {
         change(self);
         if let Some(copy) = &mut self.screen_copy {
@@ -310,7 +316,7 @@ impl RunFacts {
         traffic
     }
 
-    /// What nodes report about themselves, their peers, their payments and their protocols.
+    /// Records what an event says about a node itself, its peers, its payments or its protocols.
     fn track_nodes(&mut self, &NodeEvent { at, node, ref event }: &NodeEvent) {
         if let Some(traversal) = &mut self.traversal {
             traversal.on_event(node, event);
@@ -339,7 +345,8 @@ impl RunFacts {
         }
     }
 
-    /// `old_tip` is the tip that the node followed before this event.
+    /// Updates the block index and the main chain from an event. `old_tip` is the tip that the node
+    /// followed before it.
     fn track_chain(
         &mut self,
         &NodeEvent { at, node, ref event }: &NodeEvent,
@@ -443,8 +450,8 @@ impl RunFacts {
         }
     }
 
-    /// Forgets everything that the start of a run distorts. The state of the nodes, the block tree
-    /// and the charts stay.
+    /// Ends the warm-up by discarding every statistic that the start of a run distorts. The state
+    /// of the nodes, the block tree and the charts stay.
     pub(super) fn end_warm_up(&mut self) {
         self.block_history.end_warm_up();
         self.chains.end_warm_up();
@@ -470,7 +477,7 @@ impl RunFacts {
         self.events.end_warm_up();
     }
 
-    /// Adds the current state to the charts. The counters of the nodes were read before.
+    /// Adds the current state to the charts. The caller must have read the nodes' counters first.
     pub(super) fn sample(&mut self, at: Duration) {
         let sample = self.current(at);
         self.series.add(sample);
@@ -495,12 +502,13 @@ impl RunFacts {
 /// A fault that has begun, whether it has ended or not.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PastFault {
-    /// Its number, as the user knows it; `None` if it had no duration, such as a restart.
+    /// The fault's number, as the user knows it, or `None` if it had no duration, such as a
+    /// restart.
     pub number: Option<u32>,
     pub text: String,
     pub at: Duration,
-    /// `None`: it lasts.
+    /// When the fault ended, or `None` if it is still in force.
     pub end: Option<Duration>,
-    /// The user injected it.
+    /// Whether the user injected the fault, rather than the preset.
     pub is_manual: bool,
 }

@@ -8,37 +8,41 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
-/// Samples of a run. A chart is not wider than that.
+/// The most samples that are kept of a run. No chart is wider than that.
 const SAMPLES: usize = 600;
-/// Blocks, and transactions, whose arrivals are kept.
+/// The number of recent blocks, and of recent transactions, whose arrivals are kept.
 const TRACES: usize = 64;
-/// Blocks, and transactions, whose propagation is drawn.
+/// The number of blocks, and of transactions, whose propagation is drawn as a diagram.
 const DIAGRAMS: usize = 16;
-/// Nodes in a diagram: more lines are not readable.
+/// The most nodes in a propagation diagram, since more lines are not readable.
 const DIAGRAM_NODES: u32 = 100;
-/// Nodes in the spread of a block. In larger networks, it shows the first ones.
+/// The most nodes that the spread of a block lists. In larger networks, it shows those that got the
+/// block first.
 const SPREAD_NODES: usize = 1_000;
-/// Points of the propagation curve, in percent of the nodes.
+/// The distance between the points of the propagation curve, in percent of the nodes.
 const CURVE_STEP: usize = 5;
 
-/// What the charts of a report show. The first five lists have an item for each moment.
+/// The data for the charts of a report. The first five lists are time series, with an item for each
+/// sample.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Charts {
+    /// The time of each sample, in milliseconds since the start of the run.
     pub at_ms: Vec<u64>,
-    /// The highest block of the honest nodes.
+    /// The greatest height of an honest node at each sample.
     pub height: Vec<u64>,
-    /// The number of their different tips.
+    /// The number of distinct tips among the honest nodes at each sample.
     pub tips: Vec<u64>,
-    /// Traffic since the start.
+    /// The bytes that all nodes had sent since the start, at each sample.
     pub bytes: Vec<u64>,
+    /// The messages that all nodes had sent since the start, at each sample.
     pub messages: Vec<u64>,
     /// Pairs of a percentage of the nodes, and the median time in microseconds in which a block
     /// reached it.
     pub propagation: Vec<(usize, u64)>,
-    /// The paths of the last blocks.
+    /// The paths that the last blocks took through the network.
     pub blocks: Vec<Diagram>,
-    /// The paths of the last transactions.
+    /// The paths that the last transactions took through the network.
     pub transactions: Vec<Diagram>,
 }
 
@@ -46,9 +50,9 @@ pub struct Charts {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Diagram {
     pub id: String,
-    /// `None`: it is a transaction.
+    /// The height of the block, or `None` for a transaction.
     pub height: Option<u64>,
-    /// In the order of the nodes.
+    /// The item's arrival at each node, in order of node index.
     pub arrivals: Vec<Arrival>,
 }
 
@@ -57,15 +61,15 @@ pub struct Diagram {
 pub struct Spread {
     pub id: String,
     pub height: Option<u64>,
-    /// When it was mined.
+    /// When the block was mined, in milliseconds since the start of the run.
     pub at_ms: u64,
-    /// Its time to all nodes.
+    /// How long the block took to reach all nodes, in microseconds.
     pub took_us: u64,
-    /// The median of that time for all blocks.
+    /// The median time that blocks took to reach all nodes, in microseconds.
     pub median_us: u64,
-    /// The number of nodes that it reached.
+    /// The number of nodes that the block reached.
     pub nodes: usize,
-    /// The first ones, in order of time.
+    /// The block's earliest arrivals at nodes, in order of time.
     pub arrivals: Vec<Arrival>,
 }
 
@@ -74,7 +78,7 @@ pub struct Spread {
 pub(super) struct ChartPoint {
     pub(super) at: Duration,
     pub(super) height: u64,
-    /// Different tips of the honest nodes.
+    /// The number of distinct tips among the honest nodes.
     pub(super) tips: usize,
     pub(super) bytes: u64,
     pub(super) messages: u64,
@@ -84,12 +88,12 @@ pub(super) struct ChartPoint {
 #[derive(Clone)]
 struct Trace {
     id: [u8; 32],
-    /// `None`: it is a transaction.
+    /// The height of the block, or `None` for a transaction.
     height: Option<u64>,
     created: Time,
-    /// When each node got it, and from which one.
+    /// For each node, how long after its creation the item arrived, and from which node.
     arrivals: BTreeMap<u32, (Duration, Option<u32>)>,
-    /// How long it took to all nodes that ran, if that counts.
+    /// How long the block took to reach all running nodes, if it has and is timed.
     took: Option<Duration>,
 }
 
@@ -103,7 +107,7 @@ pub struct Series {
 }
 
 impl Series {
-    /// Adds a sample. In a long run, most are skipped.
+    /// Adds a sample to the time series. In a long run, most are skipped.
     pub(super) fn add(&mut self, sample: ChartPoint) {
         let (skip, skipped) = &mut self.skip;
         if !self.samples.is_empty() && *skipped < *skip {
@@ -122,13 +126,14 @@ impl Series {
         }
     }
 
-    /// Forgets how blocks and transactions spread.
+    /// Ends the warm-up by discarding the traces of how blocks and transactions spread.
     pub(super) fn end_warm_up(&mut self) {
         self.blocks.clear();
         self.transactions.clear();
     }
 
-    /// A node mined a block, or submitted a transaction, which has no height.
+    /// Starts tracing a block that a node has mined, or a transaction that it has submitted, which
+    /// has no height.
     pub(super) fn on_created(&mut self, id: [u8; 32], height: Option<u64>, at: Time, node: u32) {
         let traces = if height.is_some() { &mut self.blocks } else { &mut self.transactions };
         if traces.iter().any(|trace| trace.id == id) {
@@ -157,15 +162,15 @@ impl Series {
         }
     }
 
-    /// A block has reached all nodes that run.
+    /// Records how long a block took to reach all running nodes.
     pub(super) fn on_complete(&mut self, id: &[u8; 32], took: Duration) {
         if let Some(trace) = self.blocks.iter_mut().rev().find(|trace| trace.id == *id) {
             trace.took = Some(took);
         }
     }
 
-    /// The spread of the block whose time to all nodes is closest to `median`, in a run that began
-    /// at `start`. Nodes that got it later, when they had started again, are not part of it.
+    /// Returns how the block whose time to all nodes is closest to `median` has spread, in a run
+    /// that began at `start`. Nodes that got it later, after a restart, are left out.
     pub(super) fn typical_spread(&self, median: Duration, start: Time) -> Option<Spread> {
         let complete = self.blocks.iter().filter_map(|trace| Some((trace.took?, trace)));
         let (took, trace) = complete.min_by_key(|(took, _)| took.abs_diff(median))?;
@@ -186,8 +191,8 @@ impl Series {
         })
     }
 
-    /// Samples, the propagation curve among the honest nodes, and the paths of the last blocks and
-    /// transactions.
+    /// Returns the data for a report's charts: the samples, the propagation curve among the honest
+    /// nodes, and the paths of the last blocks and transactions.
     pub(super) fn charts(&self, honest: &BTreeSet<u32>) -> Charts {
         let column =
             |value: fn(&ChartPoint) -> u64| self.samples.iter().map(value).collect::<Vec<_>>();
@@ -212,9 +217,9 @@ impl Series {
         }
     }
 
-    /// For each share of the nodes in percent, the median time in which a block reached it. Blocks
-    /// that compete at one height do not count: a node fetches the second one only when its branch
-    /// wins.
+    /// Returns the propagation curve: for each percentage of the nodes, the median time in
+    /// microseconds that a block took to reach it. Blocks that compete at one height do not count:
+    /// a node fetches the second one only when its branch wins.
     fn propagation(&self, honest: &BTreeSet<u32>) -> Vec<(usize, u64)> {
         let sorted = |block: &Trace| {
             let arrivals = block.arrivals.iter().filter(|(node, _)| honest.contains(node));

@@ -1,14 +1,15 @@
-//! The mean of several runs, how precise it is, and whether two of them differ by chance.
+//! Statistics over several runs: the mean, its confidence interval, and t-tests for whether two
+//! means differ significantly.
 
-/// Student's t for a confidence of 95 % and 1 to 30 degrees of freedom.
+/// The critical values of Student's t for 95% confidence, for 1 to 30 degrees of freedom.
 const STUDENT_T: [f64; 30] = [
     12.706, 4.303, 3.182, 2.776, 2.571, 2.447, 2.365, 2.306, 2.262, 2.228, 2.201, 2.179, 2.160,
     2.145, 2.131, 2.120, 2.110, 2.101, 2.093, 2.086, 2.080, 2.074, 2.069, 2.064, 2.060, 2.056,
     2.052, 2.048, 2.045, 2.042,
 ];
 
-/// Student's t for a confidence of 95 %. Fractions of a degree of freedom are rounded down, which
-/// is the stricter value.
+/// Returns the critical value of Student's t for 95% confidence. Fractional degrees of freedom are
+/// rounded down, which gives the stricter value.
 pub(crate) fn student_t(freedom: f64) -> f64 {
     let whole = (freedom as usize).max(1);
     STUDENT_T.get(whole - 1).copied().unwrap_or_else(|| {
@@ -18,17 +19,18 @@ pub(crate) fn student_t(freedom: f64) -> f64 {
     })
 }
 
-/// Values of one figure, without the values themselves.
+/// The running count, mean and variance of a series of values, which doesn't store the values
+/// themselves.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Sample {
     pub count: u32,
     pub mean: f64,
-    /// Sum of the squared differences to the mean.
+    /// The sum of the squared deviations from the mean.
     squares: f64,
 }
 
 impl Sample {
-    /// Adds a value. This is Welford's method, which does not lose digits.
+    /// Adds a value to the mean and variance, using Welford's numerically stable method.
     pub fn add(&mut self, value: f64) {
         self.count += 1;
         let difference = value - self.mean;
@@ -36,18 +38,19 @@ impl Sample {
         self.squares += difference * (value - self.mean);
     }
 
-    /// One less than the number of values. `None` with less than two, which do not vary.
+    /// Returns the degrees of freedom, which is one less than the number of values, or `None` with
+    /// fewer than two values.
     fn freedom(&self) -> Option<f64> {
         self.count.checked_sub(1).filter(|freedom| *freedom > 0).map(f64::from)
     }
 
-    /// `None` with less than two values.
+    /// Returns the sample standard deviation, or `None` with fewer than two values.
     pub fn standard_deviation(&self) -> Option<f64> {
         Some((self.squares / self.freedom()?).sqrt())
     }
 
-    /// Half the length of the 95 % confidence interval of the mean. `None` with less than two
-    /// values.
+    /// Returns the half-width of the 95% confidence interval of the mean, or `None` with fewer than
+    /// two values.
     pub fn confidence(&self) -> Option<f64> {
         Some(student_t(self.freedom()?) * self.standard_deviation()? / f64::from(self.count).sqrt())
     }
@@ -61,14 +64,15 @@ impl FromIterator<f64> for Sample {
     }
 }
 
-/// The paired t-test at a level of 5 %: whether chance explains the differences within pairs of
-/// values, such as those of runs with the same seed. `None` with less than two pairs.
+/// Runs a paired t-test at the 5% significance level, and returns whether chance can explain the
+/// differences within the pairs, such as runs with the same seed. Returns `None` with fewer than
+/// two pairs.
 pub fn may_be_chance_in_pairs(pairs: &[(f64, f64)]) -> Option<bool> {
     chance_in_pairs(pairs).map(|chance| chance >= 0.05)
 }
 
-/// The p-value of the paired t-test: how often chance gives differences that are at least as large,
-/// from 0 to 1. `None` with less than two pairs.
+/// Returns the p-value of the paired t-test: the probability that chance gives differences at least
+/// as large. Returns `None` with fewer than two pairs.
 pub fn chance_in_pairs(pairs: &[(f64, f64)]) -> Option<f64> {
     let (scale, rounding) =
         scale_and_rounding(pairs.iter().flat_map(|(first, second)| [*first, *second]));
@@ -81,8 +85,8 @@ pub fn chance_in_pairs(pairs: &[(f64, f64)]) -> Option<f64> {
     Some(if t.is_nan() { 1.0 } else { student_tails(t, differences.count - 1) })
 }
 
-/// The probability that Student's distribution is further from zero than `t` (Abramowitz and
-/// Stegun, 26.7.3 and 26.7.4).
+/// Returns the two-tailed probability that Student's distribution is further from zero than `t`
+/// (Abramowitz and Stegun, 26.7.3 and 26.7.4).
 fn student_tails(t: f64, freedom: u32) -> f64 {
     let angle = (t / f64::from(freedom).sqrt()).atan();
     let (sine, cosine) = angle.sin_cos();
@@ -100,8 +104,8 @@ fn student_tails(t: f64, freedom: u32) -> f64 {
     (1.0 - within).max(0.0)
 }
 
-/// What to divide values by, so that their squares are finite, and the variance that each then has
-/// from being a whole number.
+/// Returns the divisor that keeps the squares of the values finite, and the rounding variance of a
+/// scaled value, which is zero unless all values are integers.
 fn scale_and_rounding(mut values: impl Iterator<Item = f64> + Clone) -> (f64, f64) {
     let largest = values.clone().fold(0.0, |largest: f64, value| largest.max(value.abs()));
     let scale = if largest > 0.0 { largest } else { 1.0 };
@@ -113,8 +117,9 @@ fn scale_and_rounding(mut values: impl Iterator<Item = f64> + Clone) -> (f64, f6
     )
 }
 
-/// Welch's t-test at a level of 5 %: whether chance explains the difference between the means of
-/// two samples. `None` if one of them has less than two values, and so no variation.
+/// Runs Welch's t-test at the 5% significance level, and returns whether chance can explain the
+/// difference between the means of two samples. Returns `None` if either has fewer than two values,
+/// and so no variance.
 pub fn may_be_chance(first: &[f64], second: &[f64]) -> Option<bool> {
     let (scale, rounding) = scale_and_rounding(first.iter().chain(second).copied());
     let [first, second] =

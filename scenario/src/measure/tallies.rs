@@ -19,7 +19,7 @@ pub struct RoundTrips {
 }
 
 impl RoundTrips {
-    /// Zero if there are none.
+    /// Returns the mean round-trip time, or zero if none was measured.
     pub fn mean(&self) -> Duration {
         u32::try_from(self.count)
             .ok()
@@ -42,11 +42,11 @@ const KINDS: [&str; 5] = ["round-trip", "dropped", "peer-height", "peer-tip", "r
 
 #[derive(Default)]
 struct Tally {
-    /// The number of events of each of [`KINDS`].
+    /// The number of events of each kind, in the order of [`KINDS`].
     counts: [u64; KINDS.len()],
-    /// Peers and round-trip times of open connections.
+    /// The peer and the round-trip times of each open connection.
     connections: SmallMap<ConnectionId, (NodeId, RoundTrips)>,
-    /// Those of ended connections.
+    /// The round-trip times of the connections that have ended, by peer.
     earlier: SmallMap<NodeId, RoundTrips>,
 }
 
@@ -58,7 +58,8 @@ impl Tally {
     }
 }
 
-/// A tally for each node.
+/// Counters for frequent events and round-trip times, one set for each node, which the nodes' own
+/// threads update.
 #[derive(Default)]
 pub struct Tallies(Vec<Mutex<Tally>>);
 
@@ -67,16 +68,16 @@ impl Tallies {
         Self((0..nodes).map(|_| Mutex::default()).collect())
     }
 
-    /// Whether events of this kind are only counted.
+    /// Returns whether events of this kind are only counted, and not processed further.
     pub(crate) fn includes(kind: &str) -> bool {
         KINDS.contains(&kind)
     }
 
-    /// Counts an event if nothing else is done with events of its kind. Returns whether it did.
-    /// Others can be passed more than once.
+    /// Counts an event if it is of a kind that is only counted, and returns whether it was. Passing
+    /// any other event more than once is harmless.
     pub(crate) fn count(&self, event: &NodeEvent) -> bool {
         let Some(tally) = self.0.get(event.node as usize) else { return false };
-        // Its position in `KINDS`.
+        // The position of the event's kind in `KINDS`.
         let kind = match &event.event {
             // The loss of reputation has a log line.
             Event::Reputation { delta: ..0, .. } => return false,
@@ -96,7 +97,7 @@ impl Tallies {
                 return false;
             }
             Event::Started { .. } => {
-                // Its connections ended without an event if it was killed.
+                // If the node was killed, its connections ended without an event.
                 let mut tally = lock(tally);
                 let ended: Vec<_> = tally.connections.keys().copied().collect();
                 ended.into_iter().for_each(|connection| tally.end(connection));
@@ -116,12 +117,12 @@ impl Tallies {
         true
     }
 
-    /// Forgets the numbers of events, but not the round-trip times.
+    /// Ends the warm-up by resetting the event counts. The round-trip times stay.
     fn end_warm_up(&self) {
         self.0.iter().for_each(|tally| lock(tally).counts = Default::default());
     }
 
-    /// Adds the number of events of each kind.
+    /// Adds the nodes' event counts to `all`, by kind.
     fn add_counts(&self, all: &mut BTreeMap<&'static str, u64>) {
         for tally in &self.0 {
             let counts = lock(tally).counts;
@@ -146,7 +147,7 @@ impl Tallies {
     }
 }
 
-/// The number of events of each kind, wherever they were counted.
+/// The number of events of each kind, whether the nodes' threads or the checker counted them.
 #[derive(Clone, Default)]
 pub(super) struct EventCounts {
     pub(super) tallies: Arc<Tallies>,
@@ -158,7 +159,8 @@ impl EventCounts {
         Self { tallies: Arc::new(Tallies::new(nodes)), others: BTreeMap::new() }
     }
 
-    /// Counts an event. Returns whether nothing else is done with events of its kind.
+    /// Counts an event. Returns whether it is of a kind that is only counted, and needs no further
+    /// processing.
     pub(super) fn count(&mut self, event: &NodeEvent) -> bool {
         let is_tallied = self.tallies.count(event);
         if !is_tallied && !event.event.is_reading() {

@@ -5,17 +5,19 @@ use rumormill_node::chain::BlockId;
 use rumormill_node::shared_sort::SharedSort;
 use std::fmt;
 
+/// Which chain tips a set of nodes is on, and so whether they agree.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TipStatus {
-    /// Tip, height and nodes of each group, the largest group first.
+    /// The nodes grouped by their chain tip, as the tip's id, its height and the nodes on it, with
+    /// the largest group first.
     pub groups: Vec<(BlockId, u64, Vec<u32>)>,
     /// Nodes that should run but have not reported a tip.
     pub missing: Vec<u32>,
 }
 
 impl TipStatus {
-    /// From the tip and height of each node, or `None` for a node that should run but has not
-    /// reported them.
+    /// Groups nodes by their tips. Each node comes with its tip and height, or with `None` if it
+    /// should be running but has not reported them.
     pub(super) fn new(nodes: impl Iterator<Item = (u32, Option<(BlockId, u64)>)>) -> Self {
         let mut groups: Vec<(BlockId, u64, Vec<u32>)> = Vec::new();
         let mut missing = Vec::new();
@@ -33,12 +35,14 @@ impl TipStatus {
         Self { groups, missing }
     }
 
-    /// The tip that all nodes have, with its height and the nodes.
+    /// Returns the tip that all nodes share, with its height and the nodes, or `None` if they
+    /// disagree or one is missing.
     pub fn agreed(&self) -> Option<&(BlockId, u64, Vec<u32>)> {
         self.groups.first().filter(|_| self.groups.len() == 1 && self.missing.is_empty())
     }
 
-    /// A short description for any number of nodes.
+    /// Summarizes the nodes' tips in a few words, however many nodes there are, such as
+    /// `one tip, block 12`.
     pub fn summary(&self) -> String {
         match (self.agreed(), self.groups.iter().map(|(_, height, _)| height).max()) {
             (Some((_, 0, _)), _) => "no block".to_owned(),
@@ -53,8 +57,8 @@ impl TipStatus {
         self.agreed().is_some_and(|(_, height, _)| *height >= min_height)
     }
 
-    /// Who is on which block, as a sentence. `names` has the nodes' names by index, like
-    /// [`Plan::names`](crate::preset::Plan::names).
+    /// Describes in a sentence which nodes are on which block. `names` has the nodes' names by
+    /// index, like [`Plan::names`](crate::preset::Plan::names).
     pub fn describe(&self, names: &[String]) -> String {
         self.named(&NameTable::new(names))
     }

@@ -2,7 +2,8 @@
 
 use rumormill_node::wire::MessageKind;
 
-/// The messages of protocols, and those with which nodes confirm and relay them.
+/// The kinds of messages that carry custom protocols, and those with which nodes confirm and relay
+/// them.
 const PROTOCOL_KINDS: [MessageKind; 6] = [
     MessageKind::Custom,
     MessageKind::Receipt,
@@ -29,8 +30,8 @@ pub(super) const BLOCK_KINDS: [MessageKind; 13] = [
     MessageKind::BlockAccepted,
 ];
 
-/// Traffic sent by one or more nodes, and what they received: a message without new content is a
-/// duplicate, otherwise a delivery.
+/// The messages and bytes that one or more nodes have sent, and the number of deliveries and
+/// duplicates that they have received. A duplicate is a message without new content.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Traffic {
     pub messages: u64,
@@ -49,17 +50,17 @@ impl Traffic {
     }
 }
 
-/// Messages of one kind.
+/// The totals of the sent and received messages of one kind.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct KindTotals {
     pub sent: u64,
     pub received: u64,
-    /// Of the received ones.
+    /// The total size of the received messages, in bytes.
     pub bytes: u64,
 }
 
-/// Nodes count a protocol's messages under its name and their kind, with a space between them. No
-/// other kind has one.
+/// Returns whether a message kind belongs to a custom protocol. Nodes count those under the
+/// protocol's name and the kind, with a space between them, and no other kind has a space.
 pub(crate) fn is_custom(kind: &str) -> bool {
     kind.contains(' ')
 }

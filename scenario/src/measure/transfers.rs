@@ -9,22 +9,23 @@ use rumormill_node::proto::{Event, NodeEvent, Time};
 use std::collections::VecDeque;
 use std::time::Duration;
 
-/// Transfers submitted before the last blocks and seconds of a run can be expected on the main
-/// chain.
+/// The number of blocks that must follow a transfer's submission before it can be expected on the
+/// main chain.
 const LAST_BLOCKS: usize = 5;
+/// The time that must follow a transfer's submission before it can be expected on the main chain.
 const LAST_TIME: Duration = Duration::from_secs(10);
 
 #[derive(Clone, Copy, Default)]
 pub(super) struct TransferTotals {
     submitted: u64,
-    /// On the main chain, whoever has submitted them.
+    /// The number of transfers on the main chain, whoever has submitted them.
     confirmed: u64,
 }
 
 impl TransferTotals {
-    /// The submitted transfers, and how many of them are confirmed. Nodes report only the number of
-    /// transactions on their chain, which may include those of guests, of adversaries and of
-    /// earlier times.
+    /// Returns the number of submitted transfers, and how many of them are confirmed. The latter is
+    /// capped, because nodes report only the number of transactions on their chain, which may
+    /// include those of guests, of adversaries and of earlier times.
     pub(super) fn submitted_and_confirmed(self) -> (u64, u64) {
         (self.submitted, self.confirmed.min(self.submitted))
     }
@@ -43,12 +44,13 @@ pub(super) struct Transfers {
     count: PaymentCount,
     of_warm_up: TransferTotals,
     milestones: VecDeque<Milestone>,
-    /// Transfers of the preset's traffic that their nodes have yet to accept or reject.
+    /// The number of transfers of the preset's traffic that their nodes have yet to accept or
+    /// reject.
     unanswered: u64,
 }
 
 impl Transfers {
-    /// A transfer of the preset's traffic is due at a node.
+    /// Counts a transfer of the preset's traffic that is due at a node, which may not be running.
     pub(super) fn on_due(&mut self, is_running: bool, planned: &mut PlannedTransfers) {
         planned.on_due(is_running);
         self.unanswered += u64::from(is_running);
@@ -122,7 +124,8 @@ impl Transfers {
         self.count.waiting(network.running_nodes().map(|node| &node.payments))
     }
 
-    /// Those since the warm-up that were submitted early enough to be on the main chain.
+    /// Returns the number of transfers since the warm-up that were submitted early enough to be on
+    /// the main chain.
     pub(super) fn due(&self) -> u64 {
         let Some((oldest, last)) = self.milestones.front().zip(self.milestones.back()) else {
             return 0;

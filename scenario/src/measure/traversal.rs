@@ -4,19 +4,21 @@ use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{ConnectionId, Direction, Event, Reachability};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// NAT traversal in a run with routers. Attempts and links are counted at their initiators.
+/// Statistics on NAT traversal in a run with routers. Attempts and links are counted at their
+/// initiators.
 #[derive(Clone, Debug, Default)]
 pub struct Traversal {
-    /// What each node that has started knew last.
+    /// The reachability that each started node has last reported for itself.
     reachability: BTreeMap<u32, Reachability>,
     pub attempts: u64,
     pub successes: u64,
-    /// The open connections that hole punching made, with their nodes.
+    /// The open connections that hole punching made, each with the node that initiated it.
     links: BTreeSet<(u32, ConnectionId)>,
     pub(crate) first_punch: Option<Punch>,
 }
 
-/// Who took part in a hole punch.
+/// The nodes that took part in a hole punch: the initiator, its target, and the node that
+/// introduced them.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Punch {
     pub initiator: u32,
@@ -48,12 +50,13 @@ impl Traversal {
         self.reachability.entry(node).and_modify(|known| *known = Reachability::Unknown);
     }
 
-    /// Forgets what `measure_from` leaves out.
+    /// Ends the warm-up by resetting the counts of hole-punching attempts and successes.
     pub(super) fn end_warm_up(&mut self) {
         (self.attempts, self.successes) = (0, 0);
     }
 
-    /// The share of the nodes that run, and that a peer has dialed.
+    /// Returns the share of the started nodes that are running and that a peer has dialed
+    /// successfully.
     pub fn reachable_share(&self) -> Option<f64> {
         let reachable = self
             .reachability
@@ -63,7 +66,7 @@ impl Traversal {
             .then(|| reachable.count() as f64 / self.reachability.len() as f64)
     }
 
-    /// The share of the attempts that succeeded.
+    /// Returns the share of the hole-punching attempts that succeeded.
     pub fn success_rate(&self) -> Option<f64> {
         (self.attempts > 0).then(|| self.successes as f64 / self.attempts as f64)
     }

@@ -13,10 +13,11 @@ use std::collections::BTreeMap;
 use std::iter::successors;
 use std::time::Duration;
 
-/// Blocks that are kept. If there are more, those far from a fork are dropped first.
+/// The most blocks that the index keeps. If there are more, those far from a fork are evicted
+/// first.
 pub(super) const BLOCKS: usize = 8_192;
-/// Heights below the highest block that are always kept, since a branch may still begin there. No
-/// reorg is deeper.
+/// The number of heights below the highest block that are always kept, since a branch may still
+/// begin there. No reorg is deeper.
 const RECENT: u64 = 1_024;
 
 /// Height and id of a block.
@@ -26,21 +27,21 @@ pub(crate) type BlockKey = (u64, BlockId);
 pub struct Block {
     pub parent: BlockId,
     pub miner: u32,
-    /// When it was mined.
+    /// When the block was mined, as time since the start of the run.
     pub at: Duration,
-    /// In order of time, if they are kept.
+    /// The block's arrivals at other nodes, in order of time. Empty unless the run keeps arrivals.
     pub arrivals: Vec<Arrival>,
 }
 
-/// A block or transaction reached a node. Reports have many, and write each as
-/// `[node, delay, from]`.
+/// The arrival of a block or transaction at a node. Reports have many, so they write each compactly
+/// as `[node, delay, from]`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "ShortArrival", into = "ShortArrival")]
 pub struct Arrival {
     pub node: u32,
-    /// The node that sent it.
+    /// The node that sent the block or transaction.
     pub from: Option<u32>,
-    /// Microseconds since it was created.
+    /// The time from the creation of the block or transaction to its arrival, in microseconds.
     pub delay: u64,
 }
 
@@ -61,9 +62,9 @@ impl From<Arrival> for ShortArrival {
 #[derive(Clone)]
 pub(super) struct Entry {
     pub block: Block,
-    /// Its nearest ancestor in the index.
+    /// The block's nearest ancestor that is still in the index.
     pub previous: Option<BlockKey>,
-    /// For the block itself, and for those that were dropped between `previous` and it.
+    /// The miners' credits for this block, and for the evicted blocks between `previous` and it.
     pub credits: Credits,
 }
 
@@ -74,15 +75,17 @@ pub struct BlockHistory {
     pub(super) blocks: BTreeMap<BlockKey, Entry>,
     /// The first block that was mined at the greatest height.
     pub(super) longest_tip: BlockKey,
-    /// Rises whenever existing entries get other ancestors.
+    /// A counter that rises whenever existing entries get different ancestors, which invalidates
+    /// the totals of chains.
     pub(super) revision: u64,
     /// The greatest height with which a node has joined the run.
     pub(crate) preloaded_height: u64,
     /// The lowest height at which a block was mined.
     pub(super) first: Option<u64>,
-    /// Branches below this height are no longer known.
+    /// The lowest height at which all branches are still known. Blocks near forks have been evicted
+    /// below it.
     pub(super) known: u64,
-    /// Reports have the whole tree.
+    /// Whether every block is kept, so that reports can show the whole tree.
     pub(super) is_whole: bool,
     keeps_arrivals: bool,
 }
@@ -148,7 +151,8 @@ impl BlockHistory {
         self.blocks.len() > BLOCKS && !self.is_whole && !self.keeps_arrivals
     }
 
-    /// Makes room. The nodes' `tips` stay, since each may yet become that of the main chain.
+    /// Evicts blocks to make room. The nodes' `tips` stay, since each may yet become the tip of the
+    /// main chain.
     pub(crate) fn shrink(&mut self, tips: &SmallSet<BlockKey>) {
         let mut wanted = self.recent_or_near_forks();
         let excess = wanted.len().saturating_sub(BLOCKS / 2);
@@ -180,14 +184,15 @@ impl BlockHistory {
         .collect()
     }
 
-    /// The blocks before and after a branch show where it is.
+    /// Returns whether this height or an adjacent one has competing blocks. The blocks before and
+    /// after a branch show where it is.
     fn is_near_fork(&self, height: u64) -> bool {
         (height.saturating_sub(1)..=height.saturating_add(1))
             .any(|near| self.at(near).nth(1).is_some())
     }
 
-    /// The tip of the main chain, given the number of running honest nodes on each tip. Of equally
-    /// high ones, that with the most nodes wins, and then the oldest.
+    /// Returns the tip of the main chain, given the number of running honest nodes on each tip.
+    /// Among the highest tips, the one with the most nodes wins, and then the oldest.
     pub(super) fn main_tip(&self, followers: &SmallMap<BlockKey, usize>) -> BlockKey {
         let top = followers.iter().next_back().map(|((height, _), _)| *height);
         let highest = followers.iter().rev().take_while(|((height, _), _)| Some(*height) == top);
@@ -196,8 +201,8 @@ impl BlockHistory {
         best.map_or(self.longest_tip, |(tip, _)| *tip)
     }
 
-    /// This block if the index has it. Otherwise it is presumed to descend from the highest block
-    /// below it.
+    /// Returns `key` if the index has that block, and otherwise the highest indexed block below it,
+    /// which is presumed to be its ancestor.
     pub(super) fn nearest(&self, key: BlockKey) -> Option<BlockKey> {
         if self.blocks.contains_key(&key) {
             return Some(key);
@@ -208,7 +213,7 @@ impl BlockHistory {
         (below.0 > self.preloaded_height).then_some(*below)
     }
 
-    /// A block and those before it, as far as they are kept.
+    /// Iterates from `tip` back through its ancestors, as far as the index has them.
     pub(super) fn chain(&self, tip: BlockKey) -> impl Iterator<Item = BlockKey> {
         successors(self.nearest(tip), |key| self.blocks.get(key)?.previous)
     }
@@ -250,7 +255,8 @@ impl BlockHistory {
         Some(first.0)
     }
 
-    /// Who mined the first block after the height `fork` in the chain that ends with `tip`.
+    /// Returns the miner of the first block above the height `fork` in the chain that ends with
+    /// `tip`.
     pub(crate) fn first_miner_above(&self, fork: u64, tip: BlockId) -> Option<u32> {
         let first_height = fork.checked_add(1)?;
         let (tip, _) = self

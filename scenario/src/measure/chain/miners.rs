@@ -7,15 +7,16 @@ use std::collections::BTreeMap;
 #[derive(Clone, Copy, Default)]
 struct Credit {
     blocks: u64,
-    /// Wide enough for any sum of rewards, so that each can be taken back exactly.
+    /// The sum of a miner's rewards. It is wide enough never to saturate, so each reward can be
+    /// subtracted again exactly.
     revenue: u128,
 }
 
-/// What each miner has contributed to a stretch of a chain.
+/// The blocks and revenue that each miner has contributed to a stretch of a chain.
 #[derive(Clone, Default)]
 pub(super) struct Credits {
     length: u64,
-    /// Without the blocks of the warm-up.
+    /// Each miner's blocks and revenue, excluding the blocks of the warm-up.
     by_miner: SmallMap<u32, Credit>,
 }
 
@@ -35,7 +36,7 @@ impl Credits {
         }
     }
 
-    /// Takes back credits that were added before.
+    /// Subtracts miners' credits that were added before.
     pub(super) fn subtract(&mut self, other: &Self) {
         self.length -= other.length;
         for (miner, credit) in other.by_miner.iter() {
@@ -49,7 +50,7 @@ impl Credits {
         self.by_miner.clear();
     }
 
-    /// All its blocks, including those of the warm-up.
+    /// Returns the number of blocks in this stretch of the chain, including those of the warm-up.
     pub(super) const fn length(&self) -> u64 {
         self.length
     }
@@ -64,12 +65,12 @@ impl Credits {
     }
 }
 
-/// The blocks of one miner.
+/// How many blocks one miner has found, and what it has earned.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct MinedBlocks {
     pub all: u64,
     pub on_main_chain: u64,
-    /// Rewards and fees of those on the main chain, in the smallest unit.
+    /// The rewards and fees of the miner's blocks on the main chain, in the smallest unit.
     pub revenue: u64,
 }
 
@@ -92,22 +93,22 @@ impl Miners {
         }
     }
 
-    /// The number of blocks of the main chain.
+    /// Returns the number of main-chain blocks that were mined since the warm-up.
     pub fn chain_length(&self) -> u64 {
         self.counts.values().map(|count| count.on_main_chain).sum()
     }
 
-    /// The number of mined blocks that are not on it.
+    /// Returns the number of mined blocks that are not on the main chain.
     pub(crate) fn stale_blocks(&self) -> u64 {
         self.counts.values().map(|count| count.all.saturating_sub(count.on_main_chain)).sum()
     }
 
-    /// The part of all mined blocks that is not on the main chain.
+    /// Returns the share of all mined blocks that are not on the main chain.
     pub fn stale_rate(&self) -> Option<f64> {
         ratio(self.stale_blocks(), self.counts.values().map(|count| count.all).sum())
     }
 
-    /// The part of the main chain that these nodes mined.
+    /// Returns the share of the main chain that was mined by the nodes that `includes` accepts.
     pub fn share(&self, includes: impl Fn(u32) -> bool) -> Option<f64> {
         let length = self.chain_length();
         let counts = self.counts.iter().filter(|(node, _)| includes(**node));

@@ -24,11 +24,12 @@ pub use tree::{Branch, TreeRow};
 use miners::Credits;
 use rumormill_node::small_map::SmallMap;
 
-/// A path through the index, and who has mined it.
+/// A chain of blocks in the [`BlockHistory`], with running totals of what each miner contributed.
 #[derive(Clone, Default)]
 pub(super) struct Chain {
     tip: BlockKey,
-    /// Its highest block in the index. That is the tip, unless the tip was mined outside the run.
+    /// The chain's highest block in the index. That is the tip, unless the tip was mined outside
+    /// the run.
     last_indexed: Option<BlockKey>,
     credits: Credits,
 }
@@ -38,12 +39,13 @@ impl Chain {
         self.tip
     }
 
-    /// The part of it that these nodes have mined since the warm-up.
+    /// Returns the share of the chain's blocks since the warm-up whose miner `includes` accepts.
     pub(super) fn share(&self, includes: &dyn Fn(u32) -> bool) -> Option<f64> {
         self.credits.share(includes)
     }
 
-    /// Its blocks that were preloaded, or mined by a guest.
+    /// Returns how many of the chain's blocks were preloaded, or mined by a guest from outside the
+    /// run.
     const fn foreign_blocks(&self) -> u64 {
         self.tip.0.saturating_sub(self.credits.length())
     }
@@ -69,18 +71,18 @@ impl Chain {
     }
 }
 
-/// Follows the main chain and the longest mined one.
+/// Tracks the main chain and the longest mined chain of a run.
 #[derive(Clone, Default)]
 pub(super) struct Chains {
     main: Chain,
     longest_mined: Chain,
-    /// The revision of the index in which the two were counted.
+    /// The revision of the block index from which both chains' totals were computed.
     revision: u64,
     /// The number of running honest nodes on each tip.
     followers: SmallMap<BlockKey, usize>,
-    /// The foreign blocks of the main chain at the end of the warm-up.
+    /// The number of preloaded and guest-mined blocks in the main chain at the end of the warm-up.
     earlier_foreign_blocks: u64,
-    /// That of the last block in the first stream.
+    /// The difficulty of the last block in the first stream.
     pub(super) difficulty: Option<u64>,
 }
 
@@ -93,14 +95,15 @@ impl Chains {
         &self.longest_mined
     }
 
-    /// The blocks of the main chain that are newer than the warm-up, whoever has mined them.
+    /// Returns how many blocks the main chain has gained since the warm-up, whoever mined them.
     pub(super) fn growth(&self, history: &BlockHistory) -> u64 {
         let earlier = self.earlier_foreign_blocks.max(history.preloaded_height);
         let of_guests = self.main.foreign_blocks().saturating_sub(earlier);
         self.main.credits.credited_blocks().saturating_add(of_guests)
     }
 
-    /// An honest node has changed its tip. It has none while it is down.
+    /// Records that an honest node has moved from one tip to another. A node that is down has no
+    /// tip.
     pub(super) fn move_follower(&mut self, from: Option<BlockKey>, to: Option<BlockKey>) {
         if let Some(tip) = from
             && let Some(count) = self.followers.get_mut(&tip)
@@ -115,7 +118,7 @@ impl Chains {
         }
     }
 
-    /// Catches up with the index and the followers, and credits the miners with their blocks of the
+    /// Moves both chains to their current tips, and credits the miners with their blocks of the
     /// main chain.
     pub(super) fn update(&mut self, history: &BlockHistory, miners: &mut Miners) {
         let is_outdated = self.revision != history.revision;

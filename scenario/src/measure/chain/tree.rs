@@ -10,11 +10,11 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use strum::IntoStaticStr;
 
-/// A report shows all blocks of a run with no more than this.
+/// The most blocks that a run can have for its report to show all of them.
 const SHORT: usize = 30;
-/// Blocks in the report of a longer run, around its longest branches.
+/// The number of blocks that the report of a long run shows, around its longest branches.
 const SHOWN: usize = 60;
-/// Heights shown at each end of a branch.
+/// The number of heights that a report shows at each end of a branch.
 const ENDS: u64 = 10;
 
 /// The kind of branch that a block is on.
@@ -24,7 +24,7 @@ const ENDS: u64 = 10;
 pub enum Branch {
     /// The longest chain that a running honest node has accepted.
     Main,
-    /// Another branch that ends in the tip of a node.
+    /// A branch other than the main chain that ends in the tip of some node.
     Open,
     /// A branch that all nodes have left.
     Lost,
@@ -42,8 +42,8 @@ pub enum TreeRow {
 }
 
 impl BlockHistory {
-    /// All blocks with their heights, ids, and places in the tree: `main`, `open` for another
-    /// branch with a tip, or `lost`.
+    /// Iterates over all blocks with their heights, ids, and places in the tree: `main`, `open` for
+    /// another branch with a tip, or `lost`.
     pub fn blocks(
         &self,
         tips: &TipStatus,
@@ -54,7 +54,8 @@ impl BlockHistory {
         })
     }
 
-    /// Blocks on the main chain, and on other branches that end in a tip.
+    /// Returns the kind of branch for each block that is on the main chain, or on another branch
+    /// that ends in a node's tip.
     fn places(&self, tips: &TipStatus) -> SmallMap<BlockKey, Branch> {
         let followers =
             tips.groups.iter().map(|(id, height, nodes)| ((*height, *id), nodes.len())).collect();
@@ -68,7 +69,8 @@ impl BlockHistory {
         places
     }
 
-    /// The heights of a report.
+    /// Chooses the heights whose blocks a report shows: all in a short run, and otherwise those
+    /// around the longest branches.
     fn heights(&self, places: &SmallMap<BlockKey, Branch>) -> BTreeSet<u64> {
         if self.blocks.len() <= SHORT || self.is_whole {
             return self.blocks.keys().map(|(height, _)| *height).collect();
@@ -111,9 +113,9 @@ impl BlockHistory {
         heights
     }
 
-    /// The block tree, from the lowest block to the highest. In a long run, it has only the blocks
-    /// around the longest branches, and says in their place which heights are left out, and how
-    /// many blocks beside the main chain.
+    /// Returns the rows of the block tree, from the lowest block to the highest. A long run has
+    /// only the blocks around the longest branches. Gaps stand for the heights that are left out,
+    /// and count the stale blocks there.
     pub fn tree(&self, tips: &TipStatus) -> Vec<TreeRow> {
         let Some(mut next) = self.first else { return Vec::new() };
         let places = self.places(tips);

@@ -20,7 +20,7 @@ use std::time::Duration;
 
 enum Status {
     Open,
-    /// The run has ended without deciding it, and `measured` says why.
+    /// The run has ended without deciding the expectation, and `measured` says why.
     Excused {
         measured: String,
     },
@@ -32,13 +32,14 @@ enum Status {
     },
 }
 
+/// The evaluation of one expectation: its condition, when that must hold, and the verdict so far.
 pub(super) struct Check {
     pub(super) expectation: Expectation,
-    /// Whether each node belongs to the expectation.
+    /// For each node by index, whether the expectation applies to it.
     members: Vec<bool>,
     probe: Probe,
     window: Window,
-    /// How long the probe may fail before that counts.
+    /// The grace period: how long the probe may fail before the expectation counts as missed.
     tolerance: Duration,
     streak: Streak,
     status: Status,
@@ -68,7 +69,7 @@ impl Check {
         check
     }
 
-    /// An honest node was added to the run.
+    /// Records that an honest node was added to the run.
     pub(super) fn add_node(&mut self) {
         self.members.push(self.expectation.nodes.contains(self.members.len() as u32));
     }
@@ -102,7 +103,8 @@ impl Check {
         }
     }
 
-    /// The probe's result may have changed.
+    /// Evaluates the probe again after its result may have changed, and gives the verdict if that
+    /// settles it.
     pub(super) fn update(&mut self, now: Duration, facts: &RunFacts) {
         if self.is_decided() {
             return;
@@ -121,7 +123,8 @@ impl Check {
         }
     }
 
-    /// Time passes from `now` to `then` without events.
+    /// Advances from `now` to `then` without events, and gives any verdict that falls due in
+    /// between.
     pub(super) fn advance(&mut self, now: Duration, then: Duration, facts: &RunFacts) {
         if self.is_decided() {
             return;
@@ -147,7 +150,7 @@ impl Check {
         }
     }
 
-    /// Gives the verdict if its deadline has come.
+    /// Gives the expectation its verdict if its deadline has come.
     pub(super) fn close_deadline(&mut self, now: Duration, facts: &RunFacts) {
         if !self.is_decided() && matches!(self.window, Window::By(deadline) if deadline <= now) {
             self.observe(now, facts);
@@ -156,7 +159,8 @@ impl Check {
         }
     }
 
-    /// The run ends. `planned` is the duration of its preset.
+    /// Gives the expectation its verdict at the end of the run. `planned` is the duration of the
+    /// preset.
     pub(super) fn finish(&mut self, now: Duration, planned: Option<Duration>, facts: &RunFacts) {
         if self.is_decided() || !self.window.is_reached(now) {
             return;
@@ -172,7 +176,8 @@ impl Check {
         }
     }
 
-    /// The status of an unmet expectation, if the length of the run may be to blame.
+    /// Returns the undecided status for an unmet expectation if the length of the run may be to
+    /// blame, or `None` if it is really missed.
     fn excuse(&self, now: Duration, planned: Duration, facts: &RunFacts) -> Option<Status> {
         let subject = self.subject(facts);
         let is_shortened = now < planned;
@@ -220,7 +225,7 @@ impl Check {
         Subject { facts, members: &self.members }
     }
 
-    /// Whether it is met if this is its last moment.
+    /// Returns whether the expectation would be met if `now` were its last moment.
     fn is_met(&self, now: Duration, facts: &RunFacts) -> bool {
         self.streak.covers(now, self.tolerance) && !self.probe.lacks_value(self.subject(facts))
     }
@@ -237,14 +242,14 @@ impl Check {
         if let Status::Decided { at, .. } = self.status { Some(at) } else { None }
     }
 
-    /// Whether a run that ends now is long enough to decide it.
+    /// Returns whether a run that ends at `now` is long enough to decide the expectation.
     pub(super) fn can_decide(&self, now: Duration) -> bool {
         self.is_decided() || self.window.is_reached(now)
     }
 
-    /// Whether the end of the run should wait a little for it.
+    /// Returns whether the end of the run should wait a little for this expectation to hold.
     pub(super) fn is_settling(&self, facts: &RunFacts) -> bool {
-        // Those without bounds are about nodes that converge.
+        // Expectations without bounds are about nodes that converge.
         let converges = self.expectation.what.unit().is_none();
         self.window == Window::AtEnd && converges && !self.probe.holds(self.subject(facts))
     }

@@ -22,7 +22,7 @@ pub struct ExpectationChecker {
     checks: Vec<Check>,
     /// The duration of the preset. A run may be shorter or longer.
     duration: Option<Duration>,
-    /// When the warm-up ends, until then.
+    /// When the warm-up ends, or `None` once it has ended.
     measure_from: Option<Duration>,
     /// Everything before this time has been evaluated.
     now: Duration,
@@ -30,7 +30,7 @@ pub struct ExpectationChecker {
 }
 
 impl ExpectationChecker {
-    /// For a run that starts at `start`.
+    /// Creates a checker for the expectations of `plan`, in a run that starts at `start`.
     pub fn new(plan: &Plan, start: Time) -> Self {
         let facts = RunFacts::new(plan, start);
         let checks = plan
@@ -42,13 +42,13 @@ impl ExpectationChecker {
         Self { facts, checks, duration, measure_from, now: Duration::ZERO, finished: false }
     }
 
-    /// When the warm-up ends. Until then, read the counters of the nodes at this time, and call
-    /// [`close_deadlines`](Self::close_deadlines).
+    /// Returns when the warm-up ends, or `None` once it has ended. At that time, the caller must
+    /// read the counters of the nodes and call [`close_deadlines`](Self::close_deadlines).
     pub fn measure_from(&self) -> Option<Duration> {
         self.measure_from
     }
 
-    /// Forgets what was measured so far.
+    /// Ends the warm-up by discarding what was measured so far.
     fn end_warm_up(&mut self) {
         self.measure_from = None;
         self.facts.update(RunFacts::end_warm_up);
@@ -73,14 +73,15 @@ impl ExpectationChecker {
         self.update(&What::SameTip);
     }
 
-    /// Evaluates the expectations about something that has changed without an event.
+    /// Evaluates the expectations about `what` again, after it has changed without an event.
     fn update(&mut self, what: &What) {
         for check in self.checks.iter_mut().filter(|check| check.expectation.what == *what) {
             check.update(self.now, &self.facts);
         }
     }
 
-    /// A node should run: until it reports its tip, the nodes do not agree.
+    /// Records that a node should be running. Until it reports its tip, the nodes don't count as
+    /// agreeing.
     pub fn expect_node(&mut self, node: u32) {
         self.facts.update(|facts| {
             if let Some(node) = facts.network.nodes.get_mut(node as usize) {
@@ -89,7 +90,7 @@ impl ExpectationChecker {
         });
     }
 
-    /// An honest node was added to the run, with the next index.
+    /// Records that an honest node was added to the run, with the next index.
     pub fn add_node(&mut self) {
         self.facts.update(RunFacts::add_node);
         for check in &mut self.checks {
@@ -111,12 +112,12 @@ impl ExpectationChecker {
         (self.facts.failures, self.facts.sequence) = (failures, sequence);
     }
 
-    /// A transfer of the preset's traffic is due.
+    /// Records that a transfer of the preset's traffic is due, and whether its sender is running.
     pub fn on_transfer_due(&mut self, is_running: bool) {
         self.facts.update(|facts| facts.transfers.on_due(is_running, &mut facts.planned_transfers));
     }
 
-    /// A message of the preset's traffic is due.
+    /// Records that a message of the preset's traffic is due, and whether its sender is running.
     pub fn on_message_due(&mut self, is_running: bool) {
         self.facts.update(|facts| {
             let (planned, missing) = &mut facts.planned_messages;
@@ -125,7 +126,7 @@ impl ExpectationChecker {
         });
     }
 
-    /// A node ended without reporting it in an event.
+    /// Records that a node has gone down without reporting it in an event.
     pub fn on_node_down(&mut self, at: Duration, node: u32) {
         self.advance(at);
         self.facts.update(|facts| facts.set_down(node));
@@ -154,7 +155,7 @@ impl ExpectationChecker {
         self.update(&What::Memory);
     }
 
-    /// Time has passed without further events.
+    /// Advances the checker's clock to `now`, and evaluates the deadlines that pass on the way.
     pub fn advance(&mut self, now: Duration) {
         if now <= self.now || self.finished {
             return;
@@ -167,7 +168,7 @@ impl ExpectationChecker {
         self.facts.update(|facts| facts.fee_waits.now = facts.start + now);
     }
 
-    /// All events up to and including `now` have been processed: evaluates deadlines at `now`,
+    /// Evaluates the deadlines at `now`. Call it after all events up to and including `now`, and
     /// before the timeline acts at the same time.
     pub fn close_deadlines(&mut self, now: Duration) {
         self.advance(now);
@@ -179,7 +180,8 @@ impl ExpectationChecker {
         }
     }
 
-    /// Whether a run that ends now is long enough for each expectation. False if there are none.
+    /// Returns whether a run that ends at `now` is long enough to decide every expectation, or
+    /// false if there are no expectations.
     pub fn can_decide_all(&self, now: Duration) -> bool {
         !self.checks.is_empty() && self.checks.iter().all(|check| check.can_decide(now))
     }
@@ -193,8 +195,8 @@ impl ExpectationChecker {
         }
     }
 
-    /// Whether the expectations for the end of the run hold now, as far as a little more time could
-    /// still help.
+    /// Returns whether the run can end now: false while an expectation for its end fails, but might
+    /// hold if the nodes had a little more time to converge.
     pub fn is_settled(&self) -> bool {
         !self.checks.iter().any(|check| check.is_settling(&self.facts))
     }
@@ -208,7 +210,7 @@ impl ExpectationChecker {
         self.checks.iter().map(Check::decided_at)
     }
 
-    /// The failures of protocols, and then the missed expectations.
+    /// Returns the run's failures: those of custom protocols, and then the missed expectations.
     pub(crate) fn failures(&self) -> impl Iterator<Item = RunFailure> {
         let missed = self.checks.iter().filter_map(|check| check.failure(&self.facts));
         self.facts.verdicts.failures().cloned().chain(missed)
@@ -219,16 +221,17 @@ impl ExpectationChecker {
             + self.checks.iter().filter(|check| check.is_missed()).count()
     }
 
-    /// The lines that custom protocols add to those of the expectations, each with the time at
-    /// which it was missed.
+    /// Returns the verdict lines that custom protocols add to those of the expectations, each with
+    /// the time at which it was missed.
     pub(crate) fn protocol_lines(
         &self,
     ) -> impl Iterator<Item = (ExpectationLine, Option<Duration>)> {
         self.facts.verdicts.lines(self.finished, !self.checks.is_empty())
     }
 
-    /// Counts frequent events on the threads of the nodes: [`on_event`](Self::on_event) does not
-    /// need those that it counted. `None` if an expectation is about them.
+    /// Returns the counters with which the nodes' threads count frequent events, so that
+    /// [`on_event`](Self::on_event) doesn't need those events. Returns `None` if an expectation is
+    /// about them.
     pub fn tallies(&self) -> Option<Arc<Tallies>> {
         let is_expected = self.checks.iter().any(|check| match &check.expectation.what {
             What::Events { kind } => Tallies::includes(kind),

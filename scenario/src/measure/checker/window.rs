@@ -5,11 +5,11 @@ use std::time::Duration;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Window {
-    /// When the run ends.
+    /// The expectation must hold when the run ends.
     AtEnd,
-    /// At this deadline.
+    /// The expectation must hold by this deadline.
     By(Duration),
-    /// At every moment from this time on.
+    /// The expectation must hold at every moment from this time on.
     From(Duration),
 }
 
@@ -22,7 +22,8 @@ impl Window {
         }
     }
 
-    /// Whether a run that ends now has reached it.
+    /// Returns whether a run that ends at `now` has reached the deadline or the start of the
+    /// window.
     pub(super) fn is_reached(self, now: Duration) -> bool {
         match self {
             Self::AtEnd => true,
@@ -31,10 +32,10 @@ impl Window {
     }
 }
 
-/// The latest period in which a probe has held.
+/// The latest period in which an expectation's condition has held.
 #[derive(Clone, Copy)]
 pub(super) enum Streak {
-    /// There is none that counts.
+    /// The condition hasn't held in any period that counts.
     None,
     Since(Duration),
     Until(Duration),
@@ -55,7 +56,8 @@ impl Streak {
         }
     }
 
-    /// When a streak that has ended stops counting.
+    /// Returns when the grace period after an ended streak runs out, or `None` if no streak has
+    /// ended.
     pub(super) const fn expiry(self, tolerance: Duration) -> Option<Duration> {
         match self {
             Self::Until(end) => Some(end.saturating_add(tolerance)),
@@ -63,7 +65,7 @@ impl Streak {
         }
     }
 
-    /// Whether it lasts, or has ended within the tolerance.
+    /// Returns whether the condition still holds, or stopped holding less than `tolerance` ago.
     pub(super) fn covers(self, now: Duration, tolerance: Duration) -> bool {
         matches!(self, Self::Since(_)) || self.expiry(tolerance).is_some_and(|expiry| now < expiry)
     }

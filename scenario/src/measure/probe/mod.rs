@@ -1,4 +1,4 @@
-//! What an expectation looks at.
+//! Probes: the conditions that expectations check.
 //!
 //! A probe follows the events that concern it, and says whether its condition holds right now. When
 //! it has to hold is up to the checker.
@@ -26,7 +26,7 @@ use values::NamedValue;
 #[derive(Clone, Copy)]
 pub(super) struct Subject<'a> {
     pub facts: &'a RunFacts,
-    /// Whether each node is one of them.
+    /// For each node by index, whether the expectation is about it.
     pub members: &'a [bool],
 }
 
@@ -61,6 +61,7 @@ impl Bounds {
     }
 }
 
+/// The condition that an expectation checks, with the state needed to evaluate it at any time.
 pub(super) enum Probe {
     SameTip(SameTip),
     Synced(Synced),
@@ -107,19 +108,20 @@ impl Probe {
         is_affected || has_node_changed
     }
 
-    /// Looks at a node again. Returns whether the result may have changed.
+    /// Updates the probe after a node's state has changed. Returns whether the result may have
+    /// changed.
     pub(super) fn on_node_changed(&mut self, node: u32, subject: Subject<'_>) -> bool {
         match self {
             Self::SameTip(tips) => tips.on_node_changed(node, subject),
             Self::Synced(synced) => synced.on_node_changed(node, subject),
-            // It may have taken the main chain with it.
+            // A node that went down may have taken the main chain with it.
             Self::TransfersMined(_) => subject.facts.network.running_node(node).is_none(),
             Self::Value(_) => true,
             Self::Quantity(quantity) => quantity.on_node_changed(node, subject),
         }
     }
 
-    /// Time passes from `now` to `then` without events.
+    /// Advances the probe from `now` to `then`, a period without events.
     pub(super) fn advance(&mut self, now: Duration, then: Duration, facts: &RunFacts) {
         if let Self::TransfersMined(required) = self {
             required.advance(now, then, facts);
@@ -153,23 +155,23 @@ impl Probe {
         }
     }
 
-    /// Whether it is about a value of a protocol that a running node has never set, or that no node
-    /// has.
+    /// Returns whether the probe checks a custom protocol's value that some running node has never
+    /// set, or that no node has.
     pub(super) fn lacks_value(&self, subject: Subject<'_>) -> bool {
         matches!(self, Self::Value(value) if value.is_lacking(subject))
     }
 
-    /// Whether it needs nodes to agree that cannot reach each other.
+    /// Returns whether the probe needs agreement between nodes that cannot reach each other.
     pub(super) fn is_partitioned(&self, facts: &RunFacts) -> bool {
         matches!(self, Self::SameTip(tips) if tips.partitions(facts) > 1)
     }
 
-    /// Whether it holds for good once it does.
+    /// Returns whether the probe's condition holds for good once it has held.
     pub(super) fn is_irreversible(&self) -> bool {
         matches!(self, Self::Quantity(quantity) if quantity.is_irreversible())
     }
 
-    /// What it sees now, as text.
+    /// Describes what the probe currently measures, for the expectation's verdict line.
     pub(super) fn describe(&self, subject: Subject<'_>) -> String {
         match self {
             Self::SameTip(tips) => tips.describe(subject.facts),

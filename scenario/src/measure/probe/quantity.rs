@@ -10,22 +10,23 @@ use rumormill_node::chain::NodeId;
 use rumormill_node::link::MILLION;
 use rumormill_node::proto::{Event, NodeEvent};
 
-/// Where the number comes from.
+/// The source of the number that an expectation compares with its bounds.
 enum Source {
-    /// A measure that the facts of the run are enough for.
+    /// A measure that is computed from the facts of the run alone.
     Run(Measure),
     /// A share of the blocks, which changes with the main chain.
     BlockShare(Measure),
-    /// A measure of the members' traffic.
+    /// A measure of the traffic of the expectation's nodes, with their running total.
     Traffic(Measure, Traffic),
-    /// A measure of each running member.
+    /// A measure that is taken of each of the expectation's running nodes.
     EachNode(Measure, SortedValues<u32, u64>),
-    /// In hundredths, by observer and member.
+    /// The reputations of the expectation's nodes in hundredths of a point, by observer and
+    /// observed node.
     Reputations(SortedValues<(u32, NodeId), i64>),
     DeepestReorg(u64),
-    /// The bans of members.
+    /// The number of times that honest nodes have banned one of the expectation's nodes.
     Banned(u64),
-    /// The members' events of one kind.
+    /// The number of events of one kind that the expectation's nodes have emitted.
     Events {
         kind: String,
         count: u64,
@@ -55,8 +56,8 @@ impl Source {
         matches!(self, Self::Banned(_) | Self::Events { .. } | Self::Run(Measure::Successes))
     }
 
-    /// The lowest and the highest value, in the unit of the bounds. They are equal where there is
-    /// only one.
+    /// Returns the lowest and the highest measured value, in the unit of the bounds. They are equal
+    /// if there is only one value.
     fn range(&self, subject: Subject<'_>) -> Option<(f64, f64)> {
         let scope = Scope { members: Some(subject.members), ..Scope::new(subject.facts) };
         let value = match self {
@@ -145,7 +146,7 @@ impl Quantity {
             Source::EachNode(measure, values) if subject.includes(node) => {
                 values.set(node, Scope::new(subject.facts).with_selected(node).whole(*measure))
             }
-            // It may have taken the main chain with it.
+            // A node that went down may have taken the main chain with it.
             Source::BlockShare(_) => subject.facts.network.running_node(node).is_none(),
             _ => false,
         }
@@ -174,18 +175,20 @@ impl Quantity {
         only_rises && self.bounds.at_most.is_none()
     }
 
-    /// Whether it limits a number of events, which grows with the duration of the run.
+    /// Returns whether the expectation puts an upper limit on a number of events, which grows with
+    /// the duration of the run.
     pub(in crate::measure) fn limits_count(&self) -> bool {
         self.source.counts_events() && self.bounds.at_most.is_some_and(|most| most > 0.0)
     }
 
-    /// Whether it is a share of the blocks, which varies by chance if there are few.
+    /// Returns whether the measured number is a share of the blocks, which varies by chance if
+    /// there are few.
     pub(in crate::measure) const fn is_share_of_blocks(&self) -> bool {
         matches!(self.source, Source::BlockShare(_))
     }
 
-    /// Whether more time could bring it within its bounds: a count is too low, or nothing was
-    /// measured yet.
+    /// Returns whether more time could bring the number within its bounds: a count is too low, or
+    /// nothing was measured yet.
     pub(in crate::measure) fn may_still_hold(&self, subject: Subject<'_>) -> bool {
         let Some((_, highest)) = self.source.range(subject) else { return true };
         self.what.unit() == Some(Unit::Count)
@@ -232,7 +235,8 @@ const fn affects(event: &Event, measure: Measure) -> bool {
     }
 }
 
-/// Bans and reputations of members count only if they come from honest nodes.
+/// Returns whether `node` is honest and `peer` is one of the expectation's nodes. Only such bans
+/// and reputations count.
 fn judges_member(node: u32, peer: &NodeId, subject: Subject<'_>) -> bool {
     subject.facts.network.is_honest(node)
         && subject.facts.index(peer).is_some_and(|peer| subject.includes(peer))

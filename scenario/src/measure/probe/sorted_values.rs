@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Values by their keys, and in order, so that finding the lowest and the highest takes no time in
+/// A map that also keeps its values sorted, so that finding the lowest and the highest is fast in
 /// large networks.
 #[derive(Default)]
 pub(super) struct SortedValues<K, V> {

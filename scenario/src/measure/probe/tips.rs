@@ -8,13 +8,15 @@ use rumormill_node::chain::BlockId;
 use rumormill_node::proto::SyncPhase;
 use rumormill_node::small_set::SmallSet;
 
-/// Blocks that may be on their way to a node that is synchronized.
+/// The number of blocks by which a node may lag and still count as synchronized, because they may
+/// be on their way.
 const NEWEST_BLOCKS: u64 = 3;
 
 pub(in crate::measure) struct SameTip {
-    /// Tip and height of each running member.
+    /// The tip and height of each running node that the expectation is about.
     tips: SortedValues<u32, (BlockId, u64)>,
-    /// All nodes start with the same tip, so where they mine, agreement takes a block.
+    /// The number of blocks by which the chain must grow before a common tip counts. All nodes
+    /// start with the same tip, so if they mine, agreement takes a block.
     min_growth: u64,
 }
 
@@ -36,7 +38,7 @@ impl SameTip {
         is_same && self.partitions(facts) == 1
     }
 
-    /// In how many groups that cannot reach each other the nodes with a tip are.
+    /// Returns the number of network partitions over which the nodes with a tip are spread.
     pub(super) fn partitions(&self, facts: &RunFacts) -> usize {
         self.tips
             .values
@@ -66,7 +68,8 @@ impl SameTip {
 
 #[derive(Default)]
 pub(in crate::measure) struct Synced {
-    /// The height of each running member; `None` if it doesn't consider itself synchronized.
+    /// The height of each running node that the expectation is about, or `None` if the node doesn't
+    /// consider itself synchronized.
     heights: SortedValues<u32, Option<u64>>,
 }
 
@@ -101,8 +104,8 @@ impl Synced {
     }
 }
 
-/// Whether a node has the blocks of the others, except for the newest ones. What a node says may be
-/// out of date: it does not know what its peers cannot tell it.
+/// Returns whether a node at `height` has all but the newest blocks up to `best`. The node's own
+/// sync status may be out of date: it does not know what its peers cannot tell it.
 pub(crate) fn has_caught_up(height: u64, best: u64) -> bool {
     height.saturating_add(NEWEST_BLOCKS) >= best
 }

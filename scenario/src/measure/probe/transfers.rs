@@ -4,11 +4,12 @@ use crate::measure::RunFacts;
 use crate::preset::Plan;
 use std::time::Duration;
 
-/// Which transfers have to be mined.
+/// The transfers that must be on the main chain for an expectation to hold.
 pub(in crate::measure) enum RequiredTransfers {
-    /// All that were submitted so far.
+    /// All transfers that were submitted so far.
     All,
-    /// Those submitted before this time of the run. Later ones may still wait for a block.
+    /// The transfers that were submitted before this time of the run. Later ones may still wait for
+    /// a block.
     SubmittedBefore(Duration),
     Count(u64),
 }
@@ -23,7 +24,8 @@ impl RequiredTransfers {
         }
     }
 
-    /// Time passes from `now` to `then` without events.
+    /// Advances from `now` to `then` without events, and fixes the required number of transfers if
+    /// the cutoff time passes.
     pub(super) fn advance(&mut self, now: Duration, then: Duration, facts: &RunFacts) {
         if let Self::SubmittedBefore(at) = *self
             && now <= at

@@ -13,8 +13,9 @@ enum Requirement {
 pub(in crate::measure) struct NamedValue {
     pub(super) name: String,
     requirement: Requirement,
-    /// A node that has just started has no value yet, which is no violation where every moment
-    /// counts. [`Self::is_lacking`] finds one that never gets it.
+    /// Whether nodes without the value are ignored. A node that has just started has no value yet,
+    /// which is no violation when every moment counts. [`Self::is_lacking`] finds a node that never
+    /// gets it.
     allows_unset: bool,
 }
 
@@ -27,7 +28,8 @@ impl NamedValue {
         Self { name: name.to_owned(), requirement, allows_unset: expectation.from.is_some() }
     }
 
-    /// The value on each running member; `None` where it is not set.
+    /// Iterates over the protocol's value on each of the expectation's running nodes, with `None`
+    /// where it is not set.
     fn values<'a>(
         &'a self,
         subject: Subject<'a>,
