@@ -6,7 +6,7 @@ macro_rules! built_in {
         pub const BUILT_IN: &[(&str, &str)] =
             &[$(($name, include_str!(concat!(env!("CARGO_MANIFEST_DIR"), env!("PRESETS"), "/", $name, ".toml")))),*];
 
-        /// What each of [`BUILT_IN`] shows, in a sentence.
+        /// A one-sentence summary of each built-in preset, in the order of [`BUILT_IN`].
         pub const SUMMARIES: &[&str] = &[$($summary),*];
     };
 }
@@ -45,5 +45,5 @@ built_in! {
     "chaos": "Picks nodes and faults at random, to find bugs in your protocol.",
 }
 
-/// The first ones of [`BUILT_IN`], which tell a story on a stage.
+/// The demos: the first presets of [`BUILT_IN`], which tell a story on a stage.
 pub const DEMOS: &[(&str, &str)] = BUILT_IN.split_at(13).0;

@@ -18,7 +18,7 @@ const GOSSIP: &[&str] = &[
 const MINING: &[&str] = &["proof-of-work", "stale-blocks", "space-time", "optimal-mining"];
 const TROUBLE: &[&str] = &["churn", "invalid-blocks", "withheld-bodies", "sybil", "chaos"];
 
-/// Something that the user can start.
+/// A built-in preset or a lesson that the user can start.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Choice {
     /// A built-in preset, by its name.
@@ -33,7 +33,8 @@ pub struct Group {
     pub choices: Vec<Choice>,
 }
 
-/// Every choice is in exactly one of them.
+/// Returns the groups in which presets and lessons are offered. Each of those is in exactly one
+/// group.
 pub fn groups() -> Vec<Group> {
     let demos = DEMOS.iter().map(|(name, _)| Choice::Preset(name));
     let lessons = lessons::numbered().map(|(number, _)| Choice::Lesson(number));
@@ -54,12 +55,13 @@ impl Group {
 }
 
 impl Choice {
-    /// `None` if no built-in preset has this name.
+    /// Looks up a built-in preset by its name.
     pub fn of_preset(name: &str) -> Option<Self> {
         BUILT_IN.iter().find(|(known, _)| *known == name).map(|(known, _)| Self::Preset(known))
     }
 
-    /// `ring-8`, `lesson 3`
+    /// Returns the name by which the user knows the preset or lesson, such as `ring-8` or
+    /// `lesson 3`.
     pub fn name(self) -> String {
         match self {
             Self::Preset(name) => name.to_owned(),
@@ -67,7 +69,8 @@ impl Choice {
         }
     }
 
-    /// `Ring of eight`. `None` if this program has no such preset or lesson.
+    /// Returns the title of the preset or lesson, such as `Ring of eight`, or `None` if this
+    /// program doesn't have it.
     #[doc(hidden)]
     pub fn title(self) -> Option<&'static str> {
         match self {
@@ -81,7 +84,7 @@ impl Choice {
         }
     }
 
-    /// The command that starts it.
+    /// Returns the shell command that starts the preset or lesson.
     pub fn command(self) -> String {
         match self {
             Self::Preset(name) => format!("{} cluster {name}", shell::program()),
@@ -89,7 +92,8 @@ impl Choice {
         }
     }
 
-    /// What it is about, in one line. `None` if this program has no such preset or lesson.
+    /// Returns a one-line summary of the preset or lesson, or `None` if this program doesn't have
+    /// it.
     pub fn summary(self) -> Option<&'static str> {
         match self {
             Self::Preset(name) => {

@@ -3,13 +3,13 @@
 
 use super::{Figure, Preset, PresetError, Sequel, preset_change};
 
-/// A page of the documentation.
+/// A lesson's page in the documentation, from which its texts and commands are parsed.
 #[derive(Clone, Copy)]
 pub struct Page {
     text: &'static str,
-    /// The speed on the dashboard, at which one can follow the blocks.
+    /// The lesson's playback speed on the dashboard, slow enough to follow the blocks.
     speed: &'static str,
-    /// What the answer is about.
+    /// The figures that the lesson's answer is about.
     figures: &'static [Figure],
 }
 
@@ -23,12 +23,12 @@ macro_rules! pages {
     };
 }
 
-/// Lesson 0, which explains what the others take for granted.
+/// Lesson 0, which explains what the other lessons take for granted.
 const INTRODUCTION: &[Page] = &pages! {
     "0-block" "16x" [Blocks],
 };
 
-/// All lessons with their numbers, from 0.
+/// Iterates over all lessons with their numbers, starting with 0.
 pub fn numbered() -> impl Iterator<Item = (usize, &'static Page)> {
     INTRODUCTION.iter().chain(ALL).enumerate()
 }
@@ -53,7 +53,7 @@ pub const ALL: &[Page] = &pages! {
 #[deprecated(note = "use `ALL`")]
 pub const PAGES: [Page; 10] = *ALL.first_chunk().unwrap();
 
-/// The parts of a page.
+/// A lesson, parsed from its page in the documentation.
 #[derive(Debug)]
 pub struct Lesson {
     pub number: usize,
@@ -61,20 +61,22 @@ pub struct Lesson {
     pub speed: &'static str,
     pub introduction: &'static str,
     pub question: &'static str,
-    /// Where the dashboard shows the answer.
+    /// A hint on where the dashboard shows the answer to the lesson's question.
     pub hint: &'static str,
-    /// Without the name of the program.
+    /// The lesson's shell commands, without the name of the program.
     pub commands: Vec<&'static str>,
     pub figures: &'static [Figure],
     pub answer: &'static str,
-    /// What to try next.
+    /// The lesson's closing text, which suggests what to try next.
     pub next: &'static str,
-    /// What the run on the dashboard has in place of the preset's notes and expectations, which do
-    /// not fit the changed settings: TOML in a comment at the end of the page.
+    /// TOML that replaces the preset's notes and expectations when the lesson runs on the
+    /// dashboard, since those do not fit the changed settings. It comes from a comment at the end
+    /// of the page.
     pub changes: Option<&'static str>,
-    /// The table that `commands` print.
+    /// The table of results that the lesson's `commands` print.
     pub numbers: &'static str,
-    /// What the first of the two runs on the dashboard changes beyond that.
+    /// Additional TOML changes that apply only to the first of the lesson's two runs on the
+    /// dashboard.
     pub first_changes: Option<&'static str>,
     /// The note of the last slide, with figures of the two runs such as `{before.stale}` and
     /// `{after.stale}`.
@@ -87,17 +89,18 @@ pub struct Lesson {
 pub struct LessonRuns {
     pub before: Preset,
     pub after: Preset,
-    /// The settings in which they differ.
+    /// The settings in which the lesson's two runs differ.
     pub change: String,
-    /// `None` if the user tries other settings, which the lesson doesn't explain.
+    /// The note for the lesson's last slide, or `None` if the user tries other settings, which the
+    /// lesson doesn't explain.
     pub conclusion: Option<String>,
-    /// What the student expects, for the slide with the answer. Empty until they have said so.
+    /// The student's prediction, for the slide with the answer. Empty until they have entered one.
     pub prediction: String,
     pub sequel: Option<Sequel>,
 }
 
 impl Lesson {
-    /// `None` if there is no lesson with this number.
+    /// Returns the lesson with this number, if there is one.
     pub fn find(number: usize) -> Option<Self> {
         Self::parse(numbered().nth(number)?.1)
     }
@@ -120,7 +123,7 @@ impl Lesson {
         let (_, numbers) = table.rsplit_once("```text")?;
         let mut comments = next.split("<!-- ");
         let next = comments.next()?;
-        // The first line of each says what it is for.
+        // The first line of each HTML comment says what it is for.
         let mut comments =
             comments.filter_map(|comment| Some(comment.split_once('\n')?.1.split_once("-->")?.0));
         let changes = comments.next();
@@ -145,9 +148,9 @@ impl Lesson {
         })
     }
 
-    /// The cells of [`Self::numbers`], which at least two spaces separate. The first cell of a row
-    /// keeps its indentation. The others are the values before and after, and then the change and a
-    /// remark, if there are any.
+    /// Splits the results table in [`Self::numbers`] into rows of cells, which at least two spaces
+    /// separate. The first cell of a row keeps its indentation. The others are the values before
+    /// and after, and then the change and a remark, if there are any.
     pub fn table(&self) -> Vec<Vec<&'static str>> {
         let row = |(number, line): (usize, &'static str)| {
             let indentation = line.len() - line.trim_start().len();
@@ -164,7 +167,7 @@ impl Lesson {
         self.numbers.trim_matches(['\r', '\n']).lines().enumerate().map(row).collect()
     }
 
-    /// The first `KEY=VALUE` that [`Self::next`] suggests.
+    /// Returns the first `KEY=VALUE` setting that the lesson suggests trying in [`Self::next`].
     pub fn setting_to_try(&self) -> Option<&'static str> {
         self.next
             .split('`')
@@ -173,8 +176,8 @@ impl Lesson {
             .find(|code| code.contains('=') && !code.contains(' '))
     }
 
-    /// The settings in which the second run differs from the first, if it also has those that are
-    /// `tried`.
+    /// Returns the settings in which the lesson's second run differs from the first, including
+    /// those that the user has `tried`.
     pub fn differences<'a>(&self, tried: &'a [String]) -> Vec<&'a str> {
         let settings = |command: Option<&'static str>| {
             let options = command.into_iter().flat_map(|command| command.split("--set ").skip(1));
@@ -189,11 +192,11 @@ impl Lesson {
         own.chain(tried.iter().map(String::as_str)).collect()
     }
 
-    /// Both runs for the dashboard. The second one also gets the settings that are `tried`, each as
-    /// `KEY=VALUE`.
+    /// Builds the presets of the lesson's two runs on the dashboard. The second one also gets the
+    /// settings in `tried`, each as `KEY=VALUE`.
     ///
     /// # Errors
-    /// What is wrong with these settings.
+    /// If one of these settings is invalid.
     pub fn runs(&self, tried: &[String]) -> Result<LessonRuns, PresetError> {
         let change = self.differences(tried).join(" and ");
         let mut second = Vec::new();
@@ -223,7 +226,8 @@ impl Lesson {
         self.commands.iter().copied().filter(|command| command.starts_with("cluster "))
     }
 
-    /// The arguments of `rumormill` that show the run with the changed setting on the dashboard.
+    /// Returns the arguments of `rumormill` that show the lesson's second run, with the changed
+    /// setting, on the dashboard.
     pub fn watched(&self) -> Vec<String> {
         self.arguments(self.run_commands().next_back())
     }
@@ -253,13 +257,13 @@ impl Lesson {
     }
 }
 
-/// The words of one of [`Lesson::commands`], without their quotes. No word of a lesson contains a
-/// space.
+/// Splits one of [`Lesson::commands`] into its words, without their quotes. No word of a lesson
+/// contains a space.
 pub fn words(command: &str) -> impl Iterator<Item = &str> {
     command.split(' ').map(|word| word.trim_matches('\''))
 }
 
-/// The preset that these arguments of `rumormill` run, with `more` changes.
+/// Loads the preset that these arguments of `rumormill` would run, with `more` changes applied.
 fn preset(arguments: &[String], more: &[String]) -> Result<Preset, PresetError> {
     let values = |option: &'static str| {
         arguments.windows(2).filter(move |pair| pair[0] == option).map(|pair| &pair[1])
@@ -270,7 +274,8 @@ fn preset(arguments: &[String], more: &[String]) -> Result<Preset, PresetError> 
     Preset::find_with(arguments.get(1).map_or("", String::as_str), &changes)
 }
 
-/// A part of a page without its links and emphasis, and with line feeds only.
+/// Converts a part of a lesson's Markdown to plain text, without links, emphasis and carriage
+/// returns.
 pub fn plain(text: &str) -> String {
     let mut parts = text.split("](");
     let first = parts.next().unwrap_or_default().to_owned();

@@ -1,13 +1,11 @@
 //! Presets: TOML files that describe a cluster, what happens to it and what is expected of it.
 //!
-//! | Folder | Job |
-//! |---|---|
-//! | `model` | What a preset describes, as serde types |
-//! | `format` | The JSON schema that is derived from them, and the writer |
-//! | `check` | Turns a TOML document into a [`Preset`], or reports all its mistakes with their lines |
-//! | `read` | Makes that document from a file and `--set`, in three stages: merge, draw and fit |
+//! - `model` has what a preset describes, as serde types.
+//! - `format` has the JSON schema that is derived from them, and the writer.
+//! - `check` turns a TOML document into a [`Preset`], or reports all its mistakes with their lines.
+//! - `read` makes that document from a file and `--set`, in three stages: merge, draw and fit.
 //!
-//! Each uses only those above it. A [`Plan`] is what a run needs of a [`Preset`].
+//! Each folder uses only those above it. A [`Plan`] is what a run needs of a [`Preset`].
 
 mod built_in;
 mod check;
@@ -37,7 +35,8 @@ use toml::de::DeTable;
 /// The preset that runs by default.
 pub const DEFAULT: &str = "ring-8";
 
-/// A line of TOML from `KEY=VALUE`, for [`Preset::find_with`]. Quotes around a text can be omitted.
+/// Converts a `KEY=VALUE` argument to a line of TOML, for [`Preset::find_with`]. Quotes around a
+/// string can be omitted.
 ///
 /// # Errors
 /// If there is no `=`, or the key has an index in brackets.
@@ -62,16 +61,18 @@ pub fn preset_change(text: &str) -> Result<String, String> {
     })
 }
 
-/// A shorter text is a part of too many names to suggest them.
+/// The shortest text for which the presets whose names contain it are suggested. A shorter one is
+/// part of too many names.
 const MIN_PART: usize = 3;
 
 impl Preset {
-    /// A built-in preset by its name, or a preset file by its path.
+    /// Loads a built-in preset by its name, or a preset file by its path.
     pub fn find(name: &str) -> Result<Self, PresetError> {
         Self::find_with(name, &[])
     }
 
-    /// The same with other values: `changes` are lines of TOML, such as `relay.fan_out = 3`.
+    /// Loads a built-in preset or a preset file, and overrides some of its values. `changes` are
+    /// lines of TOML, such as `relay.fan_out = 3`.
     pub fn find_with(name: &str, changes: &[String]) -> Result<Self, PresetError> {
         let text = Self::text(name)?;
         let stem =
@@ -79,7 +80,7 @@ impl Preset {
         read::read(&stem, &Sources::new(name, &text, changes))
     }
 
-    /// The text of a built-in preset or of a preset file.
+    /// Returns the TOML text of a built-in preset or of a preset file.
     pub fn text(name: &str) -> Result<String, PresetError> {
         if let Some((_, text)) = BUILT_IN.iter().find(|(built_in, _)| *built_in == name) {
             return Ok((*text).to_owned());
@@ -118,7 +119,7 @@ impl Preset {
         )))
     }
 
-    /// Whether it has expectations, none of which the user has written or changed.
+    /// Returns whether the preset has expectations, none of which the user has written or changed.
     pub(crate) fn has_built_in_expectations(&self) -> bool {
         let is_built_in = BUILT_IN.iter().any(|(name, _)| *name == self.name);
         let mut changes = self.changes.iter().filter_map(|change| DeTable::parse(change).ok());
@@ -134,12 +135,13 @@ impl Preset {
             .is_ok_and(|built_in| built_in.expectations == self.expectations)
     }
 
-    /// Parses a preset. Errors call it `name` as well.
+    /// Parses a preset from TOML text. `name` becomes its name, and appears in errors.
     pub fn parse(name: &str, text: &str) -> Result<Self, PresetError> {
         Self::parse_with(name, text, &[])
     }
 
-    /// The same with other values.
+    /// Parses a preset from TOML text, and overrides some of its values. `changes` are lines of
+    /// TOML, such as `relay.fan_out = 3`.
     pub fn parse_with(name: &str, text: &str, changes: &[String]) -> Result<Self, PresetError> {
         read::read(name, &Sources::new(name, text, changes))
     }
@@ -147,10 +149,10 @@ impl Preset {
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PresetError {
-    /// Neither a built-in name nor a file that can be read.
+    /// The name is neither that of a built-in preset nor the path of a readable file.
     #[error("{0}")]
     NotFound(String),
-    /// The file or the changes have mistakes.
+    /// The preset file or the `--set` changes have mistakes.
     #[error("{} has {}:\n\n{report}", subject(name), count(*mistakes))]
     Wrong {
         /// The name or path of the preset, or `--set` if only the changes are to blame.
@@ -162,7 +164,7 @@ pub enum PresetError {
 }
 
 impl PresetError {
-    /// Whether only the changes are to blame, and not the preset.
+    /// Returns whether only the `--set` changes are to blame for the error, and not the preset.
     pub fn blames_changes(&self) -> bool {
         matches!(self, Self::Wrong { name, .. } if name == ARGUMENTS)
     }

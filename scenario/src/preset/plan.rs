@@ -9,75 +9,79 @@ use rumormill_node::link::LinkConditions;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+/// Everything that a run needs from its preset, resolved for each node and link.
 #[derive(Clone, Debug, Default)]
 pub struct Plan {
-    /// Number of nodes, running or not.
+    /// The number of nodes, whether they are running or not.
     pub count: u32,
     /// Nodes that do not run from the start. A [`Join`](super::Fault::Join) starts them.
     pub late: BTreeSet<u32>,
     pub adversaries: BTreeSet<u32>,
-    /// Conditions of each direction of each possible link without faults, by sender and receiver.
+    /// The fault-free conditions of each direction of each possible link, keyed by sender and
+    /// receiver.
     pub links: BTreeMap<(u32, u32), LinkConditions>,
-    /// The same for pairs of nodes without a link, which can be connected manually.
+    /// The fault-free conditions between pairs of nodes that have no link but can be connected
+    /// manually, keyed by sender and receiver.
     pub others: BTreeMap<(u32, u32), LinkConditions>,
     /// Whether any node connects to peers beyond the links of the topology.
     pub seeks_peers: bool,
     pub timeline: Vec<TimelineEntry>,
     pub random_faults: Vec<RandomFault>,
-    /// Sorted by time.
+    /// The story's scenes at fixed times, sorted by time.
     pub story: Vec<Moment>,
     pub triggers: Vec<Trigger>,
     pub headline: Option<String>,
     /// The name of each node.
     pub names: Vec<String>,
     pub expectations: Vec<Expectation>,
-    /// Length of the run; `None` until it is stopped.
+    /// The duration of the run, or `None` if it runs until it is stopped.
     pub duration: Option<Duration>,
-    /// When the measures begin, if not at the start.
+    /// When the warm-up ends and measuring begins, if not at the start.
     pub measure_from: Option<Duration>,
-    /// Seed of the traffic and of random faults.
+    /// The seed for the generated traffic and the random faults.
     pub seed: u64,
     pub traffic: TrafficRate,
     pub mines: bool,
-    /// Hashes per second of each node, which can be changed if they are a proof of work.
+    /// Each node's hash rate in hashes per second. It can be changed during the run if the chain
+    /// uses proof of work.
     pub hash_rates: Vec<u64>,
     pub has_proof_of_work: bool,
-    /// Conditions of the links of nodes that are added.
+    /// The conditions of the links to nodes that are added during the run.
     pub added_links: LinkConditions,
-    /// Zero if no node mines.
+    /// The target time between blocks, or zero if no node mines.
     pub block_time: Duration,
     /// The honest node that can mine the first block at once, if the chain permits that.
     pub first_miner: Option<u32>,
-    /// Names of the regions.
+    /// The names of the topology's regions.
     pub regions: Vec<String>,
     /// The region of each node, counted from 1; 0 for none.
     pub region_of: Vec<usize>,
-    /// Keep all blocks for a report with the whole block tree. Usually it has only those around
-    /// forks.
+    /// Whether to keep all blocks, for a report with the whole block tree. Usually a report has
+    /// only those around forks.
     pub keeps_tree: bool,
-    /// Keep when each node got each block, for
+    /// Whether to keep the time at which each node got each block, for
     /// [`Report::write_arrivals`](crate::report::Report::write_arrivals).
     pub keeps_arrivals: bool,
     /// Whether any node is behind a router.
     pub has_routers: bool,
-    /// Keep the sequence diagram of custom protocols, for the report of a failed run.
+    /// Whether to keep the sequence diagram of custom protocols, for the report of a failed run.
     pub keeps_sequence: bool,
-    /// The stage at the start, if the preset has one at any time.
+    /// The initial state of the stage, or `None` if the preset never shows one.
     pub stage: Option<super::Stage>,
     /// Honest nodes that the preset cuts off from the chain on purpose. They need not agree with
     /// the others at the end.
     pub starved: BTreeSet<u32>,
-    /// The payments that fit into a block of the first stream.
+    /// The number of payments that fit into a block of the first stream.
     pub block_size: u32,
     /// The number of streams of blocks.
     pub streams: usize,
 }
 
-/// Shortest default duration of a run.
+/// The shortest time that a run without a `duration` lasts after its warm-up.
 const DEFAULT_DURATION: Duration = Duration::from_secs(60);
 
-/// The nodes that an adversary starves by name, and those that are linked only to adversaries which
-/// relay nothing.
+/// Returns the honest nodes that are cut off from the chain: those that an eclipse attacker starves
+/// by name, and those that are linked only to adversaries which relay nothing.
 fn starved_nodes(preset: &Preset) -> BTreeSet<u32> {
     let mut starved = BTreeSet::new();
     if preset.adversaries.is_empty() {
@@ -173,7 +177,7 @@ impl Plan {
         }
     }
 
-    /// Conditions of what `from` sends to `to` without faults.
+    /// Returns the conditions of the link from `from` to `to` while no fault is active.
     pub fn link(&self, from: u32, to: u32) -> LinkConditions {
         self.links
             .get(&(from, to))
@@ -187,13 +191,14 @@ impl Plan {
         self.expectations.iter().any(|expectation| expectation.what.counts_traffic())
     }
 
-    /// How long nodes may have different tips: blocks take time to spread, and of two found at once
-    /// the next one decides.
+    /// Returns the grace period for which nodes may have different tips: blocks take time to
+    /// spread, and if two are found at once, only the next one breaks the tie.
     pub fn settling_time(&self) -> Duration {
         AGREEMENT_GRACE.max(self.block_time.saturating_mul(SETTLING_BLOCKS))
     }
 
-    /// The duration of the run, by default long enough for all faults and expectations.
+    /// Returns the run's duration, or if it has none, one that is long enough for all faults and
+    /// expectations.
     pub fn default_duration(&self) -> Duration {
         let deadlines = self.expectations.iter().filter_map(Expectation::time);
         let faults = self.timeline.iter().map(|entry| entry.end().unwrap_or(entry.at));

@@ -4,7 +4,8 @@
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
-/// Keys of presets and of `node.toml`, each with the tables that it is in.
+/// The renamed keys of presets and `node.toml`: the tables that each is in, its old name, and its
+/// current name.
 const KEYS: &[(&[&str], &str, &str)] = &[
     (&["adversary"], "behaviour", "behavior"),
     (&["nodes", "group"], "timing", "profile"),
@@ -12,7 +13,7 @@ const KEYS: &[(&[&str], &str, &str)] = &[
     (&["timing"], "longest_request", "longest_timeout"),
 ];
 
-/// Values in presets.
+/// The renamed values in presets, as pairs of the old and the current name.
 const VALUES: &[(&str, &str)] = &[
     ("withholding", "selfish-mining"),
     ("asked", "request-sent"),
@@ -20,8 +21,8 @@ const VALUES: &[(&str, &str)] = &[
     ("transaction-refused", "transaction-rejected"),
 ];
 
-/// Modules in log filters. They are replaced in this order, so a name can go through several
-/// releases.
+/// The renamed modules in log filters, as pairs of the old and the new path. They are replaced in
+/// this order, so a name can go through several releases.
 const MODULES: &[(&str, &str)] = &[
     ("rumormill::net", "rumormill_node::net"),
     ("rumormill::node", "rumormill_node::proto"),
@@ -33,7 +34,7 @@ const MODULES: &[(&str, &str)] = &[
     ("rumormill::session::shutdown", "rumormill::shutdown"),
 ];
 
-/// The current name of a key in a table.
+/// Returns the current name of a key in a table, which may have been renamed.
 #[cfg(test)]
 pub fn current_key<'k>(table: &str, key: &'k str) -> &'k str {
     let renamed =
@@ -41,17 +42,17 @@ pub fn current_key<'k>(table: &str, key: &'k str) -> &'k str {
     renamed.map_or(key, |(.., current)| current)
 }
 
-/// Gives the keys in a document their current names.
+/// Replaces the keys in a document that earlier releases used with their current names.
 pub fn rename_keys(document: &mut DeTable<'_>) {
     for (name, value) in document.iter_mut() {
         rename_in(name.get_ref(), value.get_mut());
     }
 }
 
-/// The same in the value of a key.
+/// Replaces outdated keys with their current names, recursively, in the value of the key `name`.
 fn rename_in(name: &str, value: &mut DeValue<'_>) {
     match value {
-        // Its keys are the user's own.
+        // The keys of `params` are the user's own.
         _ if name == "params" => {}
         DeValue::Table(table) => {
             let renamed = KEYS.iter().filter(|(tables, _, current)| {
@@ -73,12 +74,12 @@ fn rename_in(name: &str, value: &mut DeValue<'_>) {
     }
 }
 
-/// The current name of a value in a preset.
+/// Returns the current name of a value in a preset, which may have been renamed.
 pub fn current_value(name: &str) -> &str {
     VALUES.iter().find(|(earlier, _)| *earlier == name).map_or(name, |(_, current)| current)
 }
 
-/// A log filter with the current names of modules.
+/// Replaces the module paths of earlier releases in a log filter with the current ones.
 pub fn rename_modules(filter: &str) -> String {
     MODULES
         .iter()

@@ -6,17 +6,18 @@ use super::lessons;
 use crate::values::shell;
 use serde::{Deserialize, Serialize};
 
-/// What the end of a story offers next. The first lesson follows the last demo.
+/// The demo or lesson that is offered next when a story ends. The first lesson follows the last
+/// demo.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Sequel {
-    /// By the name of its preset.
+    /// A demo, by the name of its preset.
     Demo(String),
     Lesson(usize),
 }
 
 impl Sequel {
-    /// `None` if no demo has this name.
+    /// Returns the demo or lesson that follows the demo `name`, or `None` if no demo has this name.
     pub fn of_demo(name: &str) -> Option<Self> {
         let position = DEMOS.iter().position(|(demo, _)| *demo == name)?;
         Some(match DEMOS.get(position + 1) {
@@ -25,13 +26,13 @@ impl Sequel {
         })
     }
 
-    /// `None` for the last lesson.
+    /// Returns the lesson that follows lesson `number`, or `None` after the last one.
     pub fn of_lesson(number: usize) -> Option<Self> {
         let (next, _) = lessons::numbered().nth(number.checked_add(1)?)?;
         Some(Self::Lesson(next))
     }
 
-    /// The command that plays it.
+    /// Returns the shell command that plays this demo or lesson.
     pub fn command(&self) -> String {
         match self {
             Self::Demo(name) => format!("{} cluster {name}", shell::program()),
@@ -39,13 +40,13 @@ impl Sequel {
         }
     }
 
-    /// What it is about. `None` if a recording of another version names one that this program
-    /// lacks.
+    /// Returns a one-line summary of the demo or lesson, or `None` if this program lacks it, as
+    /// with a recording of another version.
     pub fn summary(&self) -> Option<&'static str> {
         self.choice()?.summary()
     }
 
-    /// Its entry in the picker.
+    /// Returns the entry for this demo or lesson in the preset picker.
     pub fn choice(&self) -> Option<Choice> {
         match self {
             Self::Demo(name) => Choice::of_preset(name),

@@ -19,21 +19,24 @@ use toml::de::{DeTable, DeValue};
 
 const FAULT_EXAMPLE: &str = r#"fault = { kill = "n1", for = "20s" }"#;
 
-/// A value of the document, and where it is written.
+/// A TOML value with its position in the document.
 pub(crate) type SpannedValue<'i> = Spanned<DeValue<'i>>;
 
 /// A key of a table, with its value.
 pub(super) struct KeyValue<'d, 'i> {
-    /// The key that was meant.
+    /// The key as the schema spells it, even if the document misspells it.
     pub key: &'static str,
     pub key_span: Span,
     pub value: &'d SpannedValue<'i>,
 }
 
+/// Checks TOML values against the preset schema and converts them to JSON, collecting the mistakes
+/// in a report.
 pub(super) struct Checker<'a> {
     pub report: &'a Report,
     pub names: &'a NodeNames,
-    /// Whether a selection could not be resolved because of a mistake in another table.
+    /// Whether a selection of nodes could not be resolved, which may be due to a mistake in another
+    /// table.
     pub unresolved: Cell<bool>,
 }
 
@@ -42,7 +45,8 @@ impl<'a> Checker<'a> {
         Self { report, names, unresolved: Cell::new(false) }
     }
 
-    /// The keys of a table, in the order in which they are written. Reports unknown keys.
+    /// Returns the keys of a table with their values, in the order in which they are written.
+    /// Reports unknown keys.
     pub(super) fn entries<'d, 'i>(
         &self,
         variants: &[Variant<'static>],
@@ -105,7 +109,8 @@ impl<'a> Checker<'a> {
         }
     }
 
-    /// Checks a table and converts what is right in it.
+    /// Checks a table against its schema, reports its mistakes, and converts its valid entries to
+    /// JSON.
     pub(super) fn table(
         &self,
         schema: &'static Value,
@@ -149,8 +154,8 @@ impl<'a> Checker<'a> {
         converted
     }
 
-    /// The variant that a table is meant to be: the one with its tag, or else the one that has most
-    /// of its keys.
+    /// Chooses the schema variant that a table is meant to be: the one with its tag, or else the
+    /// one that has most of its keys.
     fn variant(
         &self,
         variants: &[Variant<'static>],
@@ -179,7 +184,8 @@ impl<'a> Checker<'a> {
         })
     }
 
-    /// One of several names, or the nearest one after a report.
+    /// Checks that a value is one of `names`, and returns it. Otherwise reports the mistake, and
+    /// returns the most similar name, if there is one.
     fn name<'s>(
         &self,
         names: Vec<&'s str>,
@@ -383,8 +389,8 @@ fn wrong_value(schema: &Value, key: &str, path: &str, value: &SpannedValue<'_>) 
         .note(advice(schema, path, found).unwrap_or_default())
 }
 
-/// Where a key belongs that its table doesn't have: in a table inside that one, or at the top of
-/// the file.
+/// Returns a hint on where an unknown key belongs: in a table nested in the current one, or at the
+/// top of the file.
 fn right_place(key: &str, path: &str, variants: &[Variant<'static>]) -> Option<String> {
     if key == "duration" && path.contains("timeline") {
         return Some(format!("`for` says how long a fault lasts, as in {FAULT_EXAMPLE}"));
@@ -407,7 +413,8 @@ fn right_place(key: &str, path: &str, variants: &[Variant<'static>]) -> Option<S
     is_top_level.then(|| "a top-level key must come before the first [table]".to_owned())
 }
 
-/// How to correct a value that its schema doesn't allow, if the mistake is a common one.
+/// Returns a hint on how to correct a value that its schema doesn't allow, if the mistake is a
+/// common one.
 fn advice(schema: &Value, path: &str, found: &DeValue<'_>) -> Option<String> {
     if found.is_table() && wanted(schema).ends_with("tables") {
         return Some(format!("in a file, start each entry with [[{path}]], in double brackets"));
@@ -435,7 +442,7 @@ fn advice(schema: &Value, path: &str, found: &DeValue<'_>) -> Option<String> {
     Some(advice.to_owned())
 }
 
-/// A key that belongs to another variant.
+/// Builds the error for a key that belongs to a different variant of its table.
 fn misplaced(
     variants: &[Variant<'_>],
     variant: Variant<'_>,
@@ -474,7 +481,7 @@ fn misplaced(
     diagnostic.note(format!("allowed: {allowed}"))
 }
 
-/// What a schema allows, in words.
+/// Describes in words which values a schema allows, such as `an integer, 1 to 8`.
 pub(crate) fn wanted(schema: &Value) -> String {
     if let Some(names) = names(schema) {
         return format!("one of {}", names.join(", "));

@@ -39,8 +39,8 @@ use serde_json::Value;
 use std::time::Duration;
 use toml::de::DeTable;
 
-/// Returns the preset without its name, unless mistakes leave too little of it. A network file is
-/// found relative to `file_name`.
+/// Checks a TOML document and converts it to a preset without a name, adding mistakes to `report`.
+/// Returns `None` if they leave too little of it. A network file is found relative to `file_name`.
 pub(super) fn check(document: &DeTable<'_>, file_name: &str, report: &Report) -> Option<Preset> {
     let mut reader = Reader::new(report, document);
     let preset = reader.read_preset(file_name)?;
@@ -49,16 +49,17 @@ pub(super) fn check(document: &DeTable<'_>, file_name: &str, report: &Report) ->
     Some(preset)
 }
 
-/// The document, and what the checks of one table need to know of others.
+/// Reads a preset's document table by table, and keeps what the checks of one table need to know
+/// about the others.
 struct Reader<'d, 'i> {
     report: &'d Report,
     schema: Variant<'static>,
     entries: Vec<KeyValue<'d, 'i>>,
     names: NodeNames,
     engine: EngineKind,
-    /// Length of the run, if it is given and valid.
+    /// The duration of the run, if the preset gives a valid one.
     duration: Option<Duration>,
-    /// The network in the file of the topology.
+    /// The network from the file that `[topology]` names, if any.
     network: Option<NetworkFile>,
 }
 
@@ -147,7 +148,7 @@ impl<'d, 'i> Reader<'d, 'i> {
         })
     }
 
-    /// Also defines the names `honest` and `adversaries`.
+    /// Reads the `[[adversary]]` tables, and defines the names `honest` and `adversaries`.
     fn read_adversaries(&mut self) -> Vec<Adversaries> {
         let written: Vec<(Adversaries, _)> = self.read_list("adversary");
         self.check_adversaries(&written);
@@ -195,7 +196,7 @@ impl<'d, 'i> Reader<'d, 'i> {
         stage
     }
 
-    /// The tables that `node.toml` has too.
+    /// Reads the tuning tables, such as `[relay]`, which `node.toml` has too.
     fn read_tuning(&self) -> Tuning {
         let tuning = Tuning {
             relay: self.read("relay").unwrap_or_default(),
@@ -208,24 +209,26 @@ impl<'d, 'i> Reader<'d, 'i> {
         tuning
     }
 
-    /// The number of nodes. It is 0 if a mistake leaves it unknown, so that no rule finds a node to
-    /// complain about.
+    /// Returns the number of nodes, or 0 if a mistake leaves it unknown, so that no rule finds a
+    /// node to complain about.
     fn count(&self) -> u32 {
         self.names.count.unwrap_or_default()
     }
 
-    /// Where a value at the top of the document is written.
+    /// Returns the unconverted TOML value of a top-level key, with its position in the file.
     fn node(&self, key: &str) -> Option<&'d SpannedValue<'i>> {
         self.entries.iter().find(|entry| entry.key == key).map(|entry| entry.value)
     }
 
-    /// Reads a value at the top of the document; `None` if it is missing or has mistakes.
+    /// Checks and converts the value of a top-level key. Returns `None` if it is missing or has
+    /// mistakes.
     fn read<T: DeserializeOwned>(&self, key: &'static str) -> Option<T> {
         let node = self.node(key)?;
         self.convert(node, |checker| checker.value(self.schema.property(key)?, key, "", node))
     }
 
-    /// Reads the tables of a list that have no mistakes.
+    /// Reads a top-level array of tables, skipping those with mistakes. Each result comes with its
+    /// TOML table.
     fn read_list<T: DeserializeOwned>(&self, key: &'static str) -> Vec<(T, &'d SpannedValue<'i>)> {
         let Some(node) = self.node(key) else { return Vec::new() };
         let Some(tables) = node.get_ref().as_array() else {
@@ -239,7 +242,8 @@ impl<'d, 'i> Reader<'d, 'i> {
         tables.iter().filter_map(read).collect()
     }
 
-    /// The same for tables that can also name the nodes which the timeline adds.
+    /// Reads a top-level array of tables like `read_list`, but lets them also name the nodes that
+    /// the timeline adds.
     fn read_list_with_added_nodes<T: DeserializeOwned>(
         &mut self,
         key: &'static str,
@@ -254,7 +258,7 @@ impl<'d, 'i> Reader<'d, 'i> {
         list
     }
 
-    /// All entries of the timeline, including those with mistakes.
+    /// Iterates over the TOML tables of all timeline entries, including those with mistakes.
     fn timeline_tables(&self) -> impl Iterator<Item = &'d SpannedValue<'i>> {
         self.node("timeline")
             .and_then(|list| list.get_ref().as_array())
@@ -283,7 +287,8 @@ fn without_tables<T>(written: Vec<(T, &SpannedValue<'_>)>) -> Vec<T> {
     written.into_iter().map(|(value, _)| value).collect()
 }
 
-/// The items of a list in a table.
+/// Iterates over the items of the array under `key` in a table. Yields nothing if either is
+/// missing.
 pub(super) fn items<'d, 'i>(
     table: Option<&'d SpannedValue<'i>>,
     key: &str,
@@ -294,12 +299,12 @@ pub(super) fn items<'d, 'i>(
         .flat_map(|list| list.iter())
 }
 
-/// Where the value of a key is written; the whole table if it is not.
+/// Returns the span of the value of `key` in a table, or of the whole table if the key is missing.
 fn value_span(table: &SpannedValue<'_>, key: &str) -> Span {
     table.get_ref().get(key).map_or_else(|| table.span(), |value| value.span())
 }
 
-/// Where a key is written; the whole table if it is not.
+/// Returns the span of `key` in a table, or of the whole table if the key is missing.
 fn key_span(table: &SpannedValue<'_>, key: &str) -> Span {
     let entry = table.get_ref().as_table().and_then(|table| table.get_key_value(key));
     entry.map_or_else(|| table.span(), |(key, _)| key.span())

@@ -8,29 +8,31 @@ use crate::values::toml_errors::{Diagnostic, MAX_CANDIDATES, Report, Span, descr
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
 
-/// What the names of nodes mean in a preset.
+/// Resolves the names by which a preset selects nodes, such as `n2`, groups and regions.
 #[derive(Debug, Default)]
 pub(super) struct NodeNames {
-    /// Number of nodes; `None` if it cannot be determined.
+    /// The number of nodes, or `None` if it cannot be determined.
     pub count: Option<u32>,
     /// Whether all names are known. Otherwise the table that defines a name may have a mistake, and
     /// unknown names are not reported.
     pub complete: bool,
-    /// The file that names the nodes, if there is one.
+    /// The network file that gives the nodes their names, if there is one.
     pub network: Option<NetworkFile>,
-    /// In the order of their definitions, in which errors list them.
+    /// The defined names with the nodes that they select, in order of definition, which is how
+    /// errors list them.
     named: Vec<(String, Selection)>,
-    /// Where each name is in `named`.
+    /// The position of each name in `named`.
     positions: BTreeMap<String, usize>,
 }
 
 impl NodeNames {
-    /// The names in a run of this many nodes, without groups and regions.
+    /// Creates the node names for a run of `count` nodes, without groups and regions.
     pub(super) fn of_run(count: u32) -> Self {
         Self { count: Some(count), complete: true, ..Self::default() }
     }
 
-    /// Defines a name. Returns false if it is invalid, taken, or the name of a node.
+    /// Defines a name for a selection of nodes. Returns false if the name is invalid, taken, or
+    /// that of a node.
     pub(super) fn add(&mut self, name: &str, nodes: Selection) -> bool {
         let valid = !name.is_empty()
             && name.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_'));
@@ -43,15 +45,15 @@ impl NodeNames {
         free
     }
 
-    /// Defines `honest` and `adversaries`.
+    /// Defines the names `adversaries` for these nodes, and `honest` for all others.
     pub(super) fn add_roles(&mut self, adversaries: Selection) {
         let honest = Selection::All.without(&adversaries, self.count.unwrap_or_default());
         self.add("adversaries", adversaries);
         self.add("honest", honest);
     }
 
-    /// The nodes that a string or an array of strings selects; `None` after a report, or if they
-    /// cannot be determined.
+    /// Resolves a string or an array of strings to the nodes that it selects. Returns `None` after
+    /// reporting a mistake, or if the nodes cannot be determined.
     pub(super) fn resolve(
         &self,
         report: &Report,
@@ -90,7 +92,8 @@ impl NodeNames {
         Some(selection)
     }
 
-    /// The index of the one node that a text selects.
+    /// Resolves a string to the index of a single node, and reports a mistake if it selects none or
+    /// several.
     pub(super) fn resolve_one(&self, report: &Report, value: &SpannedValue<'_>) -> Option<u32> {
         let selection = self.resolve(report, value, true)?;
         if selection.single().is_none() {
@@ -100,8 +103,8 @@ impl NodeNames {
         selection.single()
     }
 
-    /// The nodes of one `name` in `text`. All its names share `clamped`, which is the text without
-    /// the nodes that don't exist.
+    /// Resolves `name`, one of the comma-separated names in `text`, to its nodes. `clamped` caches
+    /// the text without the nodes that don't exist, for all its names.
     fn ranges(
         &self,
         report: &Report,
@@ -142,7 +145,7 @@ impl NodeNames {
         Some(selection)
     }
 
-    /// The names that an error lists or suggests.
+    /// Returns the defined names that an error lists or suggests.
     fn candidates(&self) -> impl Iterator<Item = &str> {
         self.named.iter().take(MAX_CANDIDATES).map(|(name, _)| name.as_str())
     }
@@ -164,7 +167,8 @@ impl NodeNames {
     }
 }
 
-/// A text that selects only nodes by their numbers, reduced to the first `count` nodes.
+/// Rewrites a selection of nodes by their numbers so that it covers only the first `count` nodes.
+/// Returns `None` if it has other names.
 fn clamp(text: &SpannedValue<'_>, count: u32) -> Option<String> {
     let selection: Selection = text.get_ref().as_str()?.parse().ok()?;
     Some(Selection::union(&[&selection], count).to_string())

@@ -8,11 +8,11 @@ use crate::topology::{NetworkFile, Topology, components};
 use crate::values::format;
 use crate::values::toml_errors::Diagnostic;
 
-/// Pairs of similar names that get a warning each. More would hide the other warnings.
+/// The most pairs of similar names that get a warning each. More would hide the other warnings.
 const SIMILAR_PAIRS: usize = 5;
 
-/// Warnings about values that only some nodes or links have. The others fall back to a default,
-/// which is easy to miss.
+/// Returns warnings about values that only some nodes or links of a network file have. The rest
+/// fall back to a default, which is easy to miss.
 fn missing_values(topology: &Topology, file: &NetworkFile) -> Vec<(String, &'static str)> {
     let Network { nodes, links, .. } = file.network();
     let name = |node: u32| &nodes[node as usize].name;
@@ -65,7 +65,7 @@ fn missing_values(topology: &Topology, file: &NetworkFile) -> Vec<(String, &'sta
 }
 
 impl Reader<'_, '_> {
-    /// Warns of what a file contains without an effect, and of what it lacks.
+    /// Warns about values in a network file that have no effect, and about what the file lacks.
     pub(super) fn check_network_file(
         &self,
         topology: &Topology,

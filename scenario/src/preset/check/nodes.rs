@@ -12,7 +12,8 @@ use rumormill_node::link::MILLION;
 use serde_json::Value;
 use std::cmp::Ordering;
 
-/// Tries per second with which a share of the hash power is right to 5%.
+/// The hash rate that the weakest miner needs for rounding to keep its share of the hash power
+/// within 5%.
 const TRIES_OF_WEAKEST: f64 = 10.0;
 
 impl Reader<'_, '_> {
@@ -45,7 +46,7 @@ impl Reader<'_, '_> {
             }
             total = network.count();
         } else if self.node("topology").is_some_and(|table| table.get_ref().get("file").is_some()) {
-            // It has a mistake.
+            // The network file couldn't be read, which has been reported.
             self.names.complete = false;
             return;
         }
@@ -83,7 +84,8 @@ impl Reader<'_, '_> {
         self.names.count = Some(total).filter(|total| (1..=maximum).contains(total));
     }
 
-    /// Defines the names that groups give to their nodes, which are the last ones of `total`.
+    /// Defines the names that groups give to their individual nodes. The groups' nodes are the last
+    /// ones of `total`.
     fn name_nodes(&mut self, groups: &[Value], nodes: &SpannedValue<'_>, total: u32) {
         let count = |group: &Value| group["count"].as_u64().unwrap_or_default() as u32;
         let mut first = total.saturating_sub(groups.iter().map(count).fold(0, u32::saturating_add));
@@ -111,7 +113,8 @@ impl Reader<'_, '_> {
         }
     }
 
-    /// The nodes including those of groups, and the timeline entries with which groups join.
+    /// Reads `[nodes]`. Returns the nodes including those of groups, and the timeline entries with
+    /// which groups join.
     pub(super) fn read_nodes(&self) -> Option<(Nodes, Vec<TimelineEntry>)> {
         let mut nodes: Nodes = self.read("nodes")?;
         if let Some(network) = &self.network {
@@ -185,7 +188,7 @@ impl Reader<'_, '_> {
         }
     }
 
-    /// Warns if a node gets another share of the hash power than the preset says.
+    /// Warns if rounding gives a node a different share of the hash power than the preset says.
     pub(super) fn check_hash_rates(&self, preset: &Preset) {
         let Some((node, rate)) = preset.weakest_miner() else { return };
         let rounded = preset.hash_rate(node).unwrap_or_default() as f64;

@@ -21,8 +21,8 @@ pub(super) fn is_whole(sum: u64, count: usize) -> bool {
 }
 
 impl Reader<'_, '_> {
-    /// Reports a mistake. With syntax errors in the file it is not shown, since it may follow from
-    /// them.
+    /// Reports a mistake at `span`. It is hidden if the file has syntax errors, since it may follow
+    /// from them.
     pub(super) fn mistake(&self, span: Span, what: impl Into<String>, label: impl Into<String>) {
         self.report.add(Diagnostic::new(span, what).label(label).follows());
     }
@@ -131,7 +131,8 @@ impl Reader<'_, '_> {
         }
     }
 
-    /// Checks that something can be measured.
+    /// Reports a `measure_from` that is so late that the run, or one of its expectations, would
+    /// measure nothing.
     pub(super) fn check_measure_from(
         &self,
         from: Option<Duration>,

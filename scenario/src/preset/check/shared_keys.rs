@@ -12,10 +12,10 @@ use serde_json::{Map, Value};
 use toml::Spanned;
 use toml::de::DeValue;
 
-/// The tables with these keys.
+/// The tables that both presets and `node.toml` have.
 pub const SHARED_TABLES: [&str; 5] = ["relay", "sync", "reputation", "discovery", "timing"];
 
-/// A key of one of these tables.
+/// A setting that presets and `node.toml` share, such as `fan_out` in the table `relay`.
 #[derive(Clone, Copy, Debug)]
 pub struct SharedKey {
     pub table: &'static str,
@@ -35,18 +35,18 @@ impl SharedKey {
         })
     }
 
-    /// The name without a table.
+    /// Returns the setting's flat name, which needs no table, such as `relay_fan_out`.
     pub fn name(&self) -> String {
         Self::name_of(self.table, self.key)
     }
 
-    /// `relay_fan_out` for `fan_out` in the table `relay`. The mode of the synchronization is just
-    /// `sync`.
+    /// Returns the flat name of a key in a table, such as `relay_fan_out` for `fan_out` in `relay`.
+    /// The `mode` of the table `sync` is just `sync`.
     pub fn name_of(table: &str, key: &str) -> String {
         if key == "mode" { table.to_owned() } else { format!("{table}_{key}") }
     }
 
-    /// What the key means, and its default in words.
+    /// Returns the key's help text, and its default in words.
     pub fn help(&self) -> (String, String) {
         let text = self.schema["description"].as_str().unwrap_or_default().replace('\n', " ");
         let default = self.schema[DEFAULT_IN_WORDS]
@@ -61,12 +61,13 @@ impl SharedKey {
         Some(default.as_str().map_or_else(|| default.to_string(), str::to_owned))
     }
 
-    /// The names that the value can have, if it is one of several.
+    /// Returns the names from which the key's value is chosen, or `None` if it isn't an
+    /// enumeration.
     pub fn choices(&self) -> Option<Vec<&'static str>> {
         names(self.schema)
     }
 
-    /// Stands for the value in a usage text.
+    /// Returns the placeholder for the key's value in a usage text, such as `TIME`.
     pub fn placeholder(&self) -> &'static str {
         match Unit::of(self.schema) {
             Some(Unit::Duration) => "TIME",
@@ -76,15 +77,17 @@ impl SharedKey {
         }
     }
 
-    /// Checks and converts a value of a file; `None` after a report.
+    /// Checks the key's value from a TOML file and converts it to JSON, or adds the mistake to
+    /// `report` and returns `None`.
     pub fn read(&self, report: &Report, value: &SpannedValue<'_>) -> Option<Value> {
         Checker::new(report, &NodeNames::default()).value(self.schema, self.key, self.table, value)
     }
 
-    /// The same for a variable or an argument, which has no quotes around a text.
+    /// Checks and converts the key's value from an environment variable or an argument, where a
+    /// string has no quotes.
     ///
     /// # Errors
-    /// What is wanted.
+    /// If the value is invalid. The message says what is wanted.
     pub fn parse(&self, text: &str) -> Result<Value, String> {
         let number = DeValue::parse(text).ok().filter(|value| value.get_ref().as_str().is_none());
         let value =
@@ -93,12 +96,12 @@ impl SharedKey {
         self.read(&report, &value).ok_or_else(|| report.labels())
     }
 
-    /// The default, unless it depends on the profile.
+    /// Returns the key's default value, or `None` if that depends on the profile.
     pub fn default(&self) -> Option<Value> {
         self.parse(&self.written_default()?).ok()
     }
 
-    /// A value as files have it.
+    /// Formats a value of this key as it is written in a TOML file.
     pub fn to_toml(&self, value: &Value) -> String {
         Unit::of(self.schema)
             .map_or_else(|| value.to_string(), |unit| format!("{:?}", unit.text(value)))
@@ -106,7 +109,7 @@ impl SharedKey {
 }
 
 impl Tuning {
-    /// The tables with these values.
+    /// Builds the tuning tables from keys and their values.
     ///
     /// # Errors
     /// If a value was not made by [`SharedKey`].

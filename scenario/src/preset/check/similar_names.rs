@@ -3,13 +3,14 @@
 
 use std::collections::{HashMap, HashSet};
 
-/// Letters of a word from which one wrong letter is a typing error. Shorter words, such as the
-/// codes of airports, often differ in one.
+/// The shortest word in which one wrong letter counts as a typo. Shorter words, such as airport
+/// codes, often differ in one letter.
 const MIN_WORD: usize = 5;
-/// Characters of a name that are compared for typing errors. The memory grows with their square.
+/// The most letters of a name that are checked for typos. The memory needed grows with the square
+/// of this number.
 const MAX_COMPARED: usize = 32;
 
-/// Latin letters with accents, after the letter without.
+/// For each Latin base letter, a string of that letter followed by its accented forms.
 const ACCENTED: [&str; 15] = [
     "aàáâãäåāăą",
     "cçćč",
@@ -28,11 +29,11 @@ const ACCENTED: [&str; 15] = [
     "zźżž",
 ];
 
-/// Two names, and what they have in common or differ in.
+/// Two similar names, and a phrase that says how they differ.
 pub(super) type Pair<'n> = ([&'n str; 2], &'static str);
 
-/// The pairs of similar names, in the order of their later one. The time is linear in the number of
-/// names.
+/// Finds the pairs of similar names, ordered by the later name of each. Takes linear time in the
+/// number of names.
 pub(super) fn similar_names<'n>(names: impl Iterator<Item = &'n str>) -> Vec<Pair<'n>> {
     let mut names: Vec<_> = names.collect();
     let mut seen = HashSet::new();
@@ -91,8 +92,8 @@ fn difference(first: &str, other: &str) -> &'static str {
     }
 }
 
-/// The words and numbers of a name, in lower case and without accents and leading zeros. A number
-/// ends with a point, so that `1-11` and `11-1` stay different.
+/// Splits a name into its words and numbers, in lower case and without accents and leading zeros. A
+/// number ends with a point, so that `1-11` and `11-1` stay different.
 fn words(name: &str) -> Vec<String> {
     // pandas writes 7.0 in a column of numbers that has an empty cell.
     let name =
@@ -116,7 +117,7 @@ fn words(name: &str) -> Vec<String> {
     characters.chunk_by(is_one_word).filter(|word| word[0].is_alphanumeric()).map(word).collect()
 }
 
-/// The ASCII character for its fullwidth form, which East Asian keyboards type.
+/// Converts a fullwidth character, as East Asian keyboards type it, to its ASCII form.
 fn narrow(c: char) -> char {
     if ('\u{ff01}'..='\u{ff5e}').contains(&c) {
         char::from_u32(u32::from(c) - 0xfee0).unwrap_or(c)
@@ -125,7 +126,8 @@ fn narrow(c: char) -> char {
     }
 }
 
-/// The name without each letter of its long words, and whether that letter is the last of its word.
+/// Yields each variant of a name that lacks one letter of a long word, and whether that letter is
+/// the last of its word.
 fn deletions(words: &[String]) -> impl Iterator<Item = (String, bool)> {
     let (key, mut start, mut positions) = (words.concat(), 0, Vec::new());
     for word in words {

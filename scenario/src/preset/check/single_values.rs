@@ -12,11 +12,11 @@ use serde::Deserialize;
 use serde_json::Value;
 use toml::de::{DeTable, DeValue};
 
-/// Reads a fault as the timeline of a preset has it: `kill = "n3", for = "20s"`, or in words:
-/// `kill=n3 for=20s`.
+/// Parses a fault in the syntax of a preset's timeline, such as `kill = "n3", for = "20s"`, or in
+/// the short form `kill=n3 for=20s`.
 ///
 /// # Errors
-/// What is wrong with it.
+/// If the fault is invalid. The message says what is wrong with it.
 pub fn read_fault(text: &str, nodes: u32) -> Result<TimedFault, String> {
     let line = format!("fault = {{ {text} }}");
     let line = if DeTable::parse(&line).is_ok() {
@@ -61,10 +61,10 @@ pub fn read_fault(text: &str, nodes: u32) -> Result<TimedFault, String> {
     }
 }
 
-/// Reads a parameter of protocols from `NAME=VALUE`, as `--set params.NAME=VALUE` would.
+/// Parses a parameter for custom protocols from `NAME=VALUE`, as `--set params.NAME=VALUE` would.
 ///
 /// # Errors
-/// What is wrong with it.
+/// If the parameter is invalid. The message says what is wrong with it.
 pub fn read_param(text: &str) -> Result<serde_json::Map<String, Value>, String> {
     let line =
         preset_change(&format!("params.{text}")).map_err(|_| "write NAME=VALUE, as in batch=2")?;
@@ -79,8 +79,8 @@ pub fn read_param(text: &str) -> Result<serde_json::Map<String, Value>, String> 
     }
 }
 
-/// Whether a value has the type and the range that some variant allows at this place. A table needs
-/// only some of its keys, as in a change.
+/// Returns whether a value has a type and range that the schema allows at `place`. A table needs
+/// only some of its keys, as in a `--set` change.
 pub(crate) fn suits(place: &Place, value: &SpannedValue<'_>) -> bool {
     if let DeValue::Table(table) = value.get_ref() {
         return place.exists()

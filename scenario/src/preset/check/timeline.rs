@@ -18,7 +18,7 @@ use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_set::SmallSet;
 use std::collections::BTreeMap;
 
-/// The timeline as a preset has it.
+/// A preset's checked timeline, split by the kind of entry.
 pub(super) struct Timeline {
     pub faults: Vec<TimelineEntry>,
     pub random_faults: Vec<RandomFault>,
@@ -26,7 +26,8 @@ pub(super) struct Timeline {
     pub triggers: Vec<Trigger>,
 }
 
-/// The same in the order of the file, and with the tables at which mistakes are reported.
+/// A timeline's entries in the order of the file, with the TOML tables at which their mistakes are
+/// reported.
 #[derive(Default)]
 struct WrittenTimeline<'d, 'i> {
     faults: Vec<(TimelineEntry, &'d SpannedValue<'i>)>,
@@ -36,8 +37,8 @@ struct WrittenTimeline<'d, 'i> {
 }
 
 impl<'d, 'i> Reader<'d, 'i> {
-    /// `joins` are the entries with which groups join. `edges` are the links of the topology, if
-    /// they are known.
+    /// Reads and checks the timeline. `joins` are the entries with which groups join, and `edges`
+    /// are the links of the topology, if they are known.
     pub(super) fn read_timeline(
         &mut self,
         nodes: Option<&Nodes>,
@@ -70,7 +71,8 @@ impl<'d, 'i> Reader<'d, 'i> {
         Some(headline)
     }
 
-    /// Separates the faults, the random ones, and the scenes of the story.
+    /// Sorts timeline entries into timed faults, random faults, scenes of the story and triggers,
+    /// and checks their scenes.
     fn split_timeline(
         &self,
         items: Vec<(TimelineItem, &'d SpannedValue<'i>)>,
@@ -121,7 +123,7 @@ impl<'d, 'i> Reader<'d, 'i> {
         parts
     }
 
-    /// Checks the faults of all kinds of entries.
+    /// Checks the faults of all timeline entries: timed, random and triggered.
     fn check_faults(
         &self,
         written: &WrittenTimeline<'_, '_>,
@@ -149,7 +151,7 @@ impl<'d, 'i> Reader<'d, 'i> {
         }
     }
 
-    /// Checks the entries with `when` or a name, and how they wait for each other.
+    /// Checks the timeline entries that have `when` or a name, and how they wait for each other.
     fn check_triggers(&self, triggers: &[(Trigger, &SpannedValue<'_>)]) {
         let mut first_named: BTreeMap<&str, usize> = BTreeMap::new();
         for (position, (trigger, _)) in triggers.iter().enumerate() {
@@ -279,7 +281,7 @@ impl<'d, 'i> Reader<'d, 'i> {
         }
     }
 
-    /// Checks the `if` or the `what_if` of an entry that waits for `when`.
+    /// Checks the claims in the `if` or the `what_if` of a timeline entry that waits for `when`.
     fn check_claims(&self, key: &str, claims: &[String], when: When, entry: &SpannedValue<'_>) {
         for (text, written) in claims.iter().zip(items(Some(entry), key)) {
             let claim = match text.parse::<Claim>() {
@@ -468,7 +470,8 @@ impl<'d, 'i> Reader<'d, 'i> {
     }
 }
 
-/// Which entries wait for themselves, if each waits for the one at the position in `awaited`.
+/// Returns, for each entry, whether it is part of a dependency cycle. `awaited` has the position of
+/// the entry that each one waits for.
 ///
 /// A walk from each entry ends at the first one that any walk has visited. If that was the same
 /// walk, it has gone around a cycle.

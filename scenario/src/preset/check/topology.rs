@@ -15,7 +15,7 @@ use crate::values::{LinkChange, Overlap, Selection, exact};
 use rumormill_node::small_set::SmallSet;
 
 impl Reader<'_, '_> {
-    /// Reads the file of the topology. The number of nodes follows from it.
+    /// Reads the network file that `[topology]` names, if any. The number of nodes follows from it.
     pub(super) fn read_network_file(&mut self, file_name: &str) {
         let Some(file) = self.node("topology").and_then(|table| table.get_ref().get("file")) else {
             return;
@@ -28,7 +28,7 @@ impl Reader<'_, '_> {
         self.names.network.clone_from(&self.network);
     }
 
-    /// Also defines the names of regions.
+    /// Reads the `[topology]` table, and defines the names of regions.
     pub(super) fn read_topology(&mut self) -> Option<TopologyTable> {
         let mut written: Option<TopologyTable> = self.read("topology");
         if let Some(written) = &mut written {
@@ -61,7 +61,7 @@ impl Reader<'_, '_> {
         self.names.complete &= topology.is_some();
         if let Some(network) = &self.network {
             for Region { name, nodes } in network.regions() {
-                // Some names, such as those with spaces, do not select.
+                // Some names, such as those with spaces, can't be used to select nodes.
                 let _ = self.names.add(name, nodes.clone());
             }
         }
@@ -83,7 +83,7 @@ impl Reader<'_, '_> {
         }
     }
 
-    /// Returns the links, if they can be determined.
+    /// Checks the topology and generates its links, or returns `None` if they cannot be determined.
     pub(super) fn check_topology(
         &self,
         written: &TopologyTable,
@@ -130,7 +130,7 @@ impl Reader<'_, '_> {
         Some(edges)
     }
 
-    /// The rules for each kind of topology.
+    /// Checks the rules that are specific to the kind of topology.
     fn check_kind(&self, topology: &Topology, seek_peers: bool, table: &SpannedValue<'_>) {
         match topology {
             Topology::Mesh { degree: Some(degree) }
@@ -186,7 +186,7 @@ impl Reader<'_, '_> {
         self.report.add(Diagnostic::new(key_span(table, "edges"), what).label(label).warning());
     }
 
-    /// Each node is in exactly one region.
+    /// Checks that each node is in exactly one region.
     fn check_region_nodes(&self, regions: &[Region], table: &SpannedValue<'_>) {
         let count = self.count();
         let selections: Vec<_> = regions.iter().map(|region| &region.nodes).collect();
@@ -207,8 +207,8 @@ impl Reader<'_, '_> {
         }
     }
 
-    /// Known regions have latencies. Others need one to each region, and within the region if it
-    /// has several nodes.
+    /// Checks that no latency between regions is missing. Built-in regions have them. Any other
+    /// needs one to each region, and one within itself if it has several nodes.
     fn check_region_latencies(
         &self,
         regions: &[Region],
@@ -273,7 +273,8 @@ impl Reader<'_, '_> {
         );
     }
 
-    /// `edges` are the links of the topology, if they are known.
+    /// Reads and checks the `[links]` table. `edges` are the links of the topology, if they are
+    /// known.
     pub(super) fn read_links(&self, edges: Option<&[(u32, u32)]>, seek_peers: bool) -> Links {
         let Some((links, table)) = self.read::<Links>("links").zip(self.node("links")) else {
             return Links::default();

@@ -3,7 +3,8 @@
 use super::schema::{Variant, is_free_table, keys, schema};
 use serde_json::Value;
 
-/// The schemas that a path leads to. There can be several, because a table can have variants.
+/// A position in the preset schema: the subschemas that a path of keys leads to. There can be
+/// several, because a table can have variants.
 pub(crate) struct Place(Vec<&'static Value>);
 
 impl Place {
@@ -11,8 +12,8 @@ impl Place {
         Self(vec![schema()])
     }
 
-    /// Where the next part of a path leads. In an array, that is the number of an entry, or a key
-    /// of all entries.
+    /// Follows the next part of a path into the schema. In an array, the part is the number of an
+    /// entry, or a key of all entries.
     pub(crate) fn step(&self, part: &str) -> Self {
         let mut next = Vec::new();
         for &schema in &self.0 {
@@ -41,7 +42,7 @@ impl Place {
         &self.0
     }
 
-    /// The keys with which the path can continue.
+    /// Returns the keys with which a path can continue from this position in the schema.
     pub(crate) fn keys(&self) -> Vec<&'static str> {
         let all: Vec<_> = self.0.iter().copied().flat_map(variants).collect();
         keys(&all)
@@ -52,7 +53,7 @@ fn is_array(schema: &Value) -> bool {
     schema["type"] == "array"
 }
 
-/// The variants of a table, or of the tables in an array.
+/// Returns the schema variants of a table, or of the tables in an array.
 fn variants(schema: &Value) -> Vec<Variant<'_>> {
     Variant::all(if is_array(schema) { &schema["items"] } else { schema })
 }

@@ -10,8 +10,8 @@ use serde_json::{Map, Value, json};
 use std::time::Duration;
 
 impl Preset {
-    /// The preset as a TOML file. Parsing it gives the same preset, except for its name. Drawn
-    /// values become fixed ones.
+    /// Serializes the preset as a TOML file. Parsing that gives the same preset, except for its
+    /// name. Randomly drawn values become fixed ones.
     pub fn to_toml(&self) -> String {
         let mut preset = self.clone();
         preset.nodes.count -= preset.nodes.groups.iter().map(|group| group.count).sum::<u32>();
@@ -33,7 +33,7 @@ impl Preset {
 }
 
 impl Tuning {
-    /// The tables as they are written in a file.
+    /// Serializes the tuning tables as they are written in a TOML file.
     pub fn to_toml(&self) -> String {
         let mut text = String::new();
         json!(self)
@@ -45,7 +45,7 @@ impl Tuning {
 }
 
 impl TimelineEntry {
-    /// The entry as it is written in the list `timeline` of a preset file:
+    /// Serializes the entry as an inline table for the `timeline` of a preset file, such as
     /// `{ at = "5s", fault = { kill = "n2", for = "3s" } }`.
     pub fn to_toml(&self) -> String {
         let entry = serde_json::to_value(self).unwrap_or_default();
@@ -85,7 +85,7 @@ fn write_table(text: &mut String, path: &str, schema: &Value, table: &Map<String
     }
 }
 
-/// The schema of a key, in the variant that the table is.
+/// Returns the schema of `key`, from the variant of `schema` that matches `table`.
 fn property<'s>(schema: &'s Value, table: &Map<String, Value>, key: &str) -> &'s Value {
     let variants = Variant::all(schema);
     if let [only] = variants.as_slice() {
@@ -107,7 +107,8 @@ fn property<'s>(schema: &'s Value, table: &Map<String, Value>, key: &str) -> &'s
     variants.min_by_key(unknown).and_then(|variant| variant.property(key)).unwrap_or(&Value::Null)
 }
 
-/// A value as TOML; `None` if it can be omitted.
+/// Formats a value as inline TOML, or returns `None` if it can be omitted because it is empty or
+/// the default.
 fn inline(schema: &Value, value: &Value) -> Option<String> {
     let quoted = |text: String| toml::Value::String(text).to_string();
     let written = match (Unit::of(schema), value) {

@@ -94,10 +94,10 @@ pub enum AttackKind {
 }
 
 impl AttackKind {
-    /// What a [`NodeRole`] calls an adversary that spends coins twice.
+    /// The name by which a [`NodeRole`] identifies a double-spending adversary.
     pub(crate) const DOUBLE_SPEND: &str = "double-spend";
 
-    /// Whether an adversary with this name keeps blocks secret.
+    /// Returns whether an adversary with the behavior `name` keeps blocks secret.
     pub(crate) fn hides_blocks(name: &str) -> bool {
         name == Self::DOUBLE_SPEND || name == "selfish-mining"
     }
@@ -112,14 +112,14 @@ pub struct Adversaries {
     pub attack: AttackKind,
 }
 
-/// What the preset says about a node.
+/// The role that a preset gives a node: its group or region, and its misbehavior.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeRole {
     pub node: u32,
-    /// Its group or region.
+    /// The name of the node's group or region.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub group: Option<String>,
-    /// How it misbehaves, such as `spam`.
+    /// The node's misbehavior, such as `spam`, if it is an adversary.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub adversary: Option<String>,
 }

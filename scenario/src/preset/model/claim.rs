@@ -6,8 +6,8 @@ use crate::values::{parse_bandwidth, parse_duration, parse_share, parse_size};
 use std::cmp::Ordering::{self, Equal, Greater, Less};
 use std::str::FromStr;
 
-/// Each with the results of a comparison that satisfy it. One that begins with another comes before
-/// it.
+/// The comparison operators of claims, each with the orderings that satisfy it. An operator such as
+/// `<=` comes before its prefix `<`, so that it is matched first.
 const OPERATORS: [(&str, &[Ordering]); 6] = [
     ("!=", &[Less, Greater]),
     ("<=", &[Less, Equal]),
@@ -20,6 +20,7 @@ const OPERATORS: [(&str, &[Ordering]); 6] = [
 /// A claim that no run satisfies.
 pub(crate) const NEVER: &str = "0 = 1";
 
+/// A comparison that must hold for a note to appear, such as `stale > 0`.
 #[derive(Debug)]
 pub(crate) struct Claim {
     operands: [Operand; 2],
@@ -32,10 +33,10 @@ enum Operand {
     Number(f64, Unit),
 }
 
-/// What a variable stands for at one moment.
+/// The value of a variable in a claim, at one moment of the run.
 #[derive(Debug, PartialEq, PartialOrd)]
 pub(crate) enum Term {
-    /// Shares are in parts per million, and times in microseconds.
+    /// A numeric value. Shares are in parts per million, and times in microseconds.
     Number(f64),
     Text(String),
 }
@@ -48,7 +49,8 @@ impl Claim {
         })
     }
 
-    /// Nothing can be claimed about a value that isn't known.
+    /// Evaluates the claim, using `value` to look up its variables. It is false if one of them is
+    /// unknown.
     pub(crate) fn holds(&self, value: impl Fn(Variable) -> Option<Term>) -> bool {
         let [left, right] = self.operands.map(|operand| match operand {
             Operand::Variable(variable) => value(variable),
@@ -92,8 +94,8 @@ impl FromStr for Claim {
 }
 
 impl Operand {
-    /// Beside a ratio, a bare number is one too. Otherwise it is a count, or a share if it has a
-    /// fraction.
+    /// Parses one side of a claim. A bare number is a ratio if it is compared with one. Otherwise
+    /// it is a count, or a share if it has a fraction.
     fn parse(text: &str, is_beside_ratio: bool) -> Result<Self, String> {
         if let Some(variable) = Variable::named(text) {
             Ok(Self::Variable(variable))
@@ -127,7 +129,7 @@ impl Operand {
     }
 }
 
-/// `None` for a text.
+/// Returns the unit of a variable, or `None` if its value is a text.
 fn unit_of(variable: Variable) -> Option<Unit> {
     match variable {
         Variable::Measure(measure) => Some(measure.unit()).filter(|unit| *unit != Unit::Node),

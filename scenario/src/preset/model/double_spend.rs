@@ -40,13 +40,14 @@ fn confirmations() -> u32 {
     1
 }
 
+/// Returns the default number of blocks that a double spender may fall behind before it gives up.
 /// With 40% of the hash power, one attacker in 5,000 would still catch up from there.
 fn give_up() -> u32 {
     20
 }
 
 impl DoubleSpend {
-    /// An attempt with the default values.
+    /// Creates a double-spend attempt against `victim`, with the default settings.
     pub fn against(victim: u32) -> Self {
         Self {
             victim,
@@ -57,7 +58,7 @@ impl DoubleSpend {
         }
     }
 
-    /// The same as a node takes it, with the id of the victim.
+    /// Converts the attempt to the form that the attacking node takes, given the victim's node id.
     pub(crate) fn for_node(self, victim: NodeId) -> proto::DoubleSpend {
         let Self { amount, confirmations, wait, give_up, .. } = self;
         proto::DoubleSpend {

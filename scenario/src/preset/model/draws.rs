@@ -4,12 +4,13 @@ use std::sync::Arc;
 
 pub(crate) const DRAW_TABLE: &str = "draw";
 
-/// What the seed of a preset has drawn, and from which lists.
+/// The random values that a preset's seed has picked from the lists in `[draw]`, and those lists.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Draws {
     pub(crate) drawn: Vec<String>,
     pub(crate) lists: Vec<String>,
-    /// Another seed has to read the file again. `None` if there are no lists.
+    /// The preset's source file, which has to be read again for another seed, or `None` if it has
+    /// no lists to draw from.
     pub(crate) file: Option<Arc<PresetFile>>,
 }
 
@@ -20,12 +21,13 @@ pub(crate) struct PresetFile {
 }
 
 impl Draws {
-    /// The drawn values as lines of TOML, such as `nodes.count = 5`.
+    /// Returns the randomly drawn values as lines of TOML, such as `nodes.count = 5`.
     pub fn drawn(&self) -> &[String] {
         &self.drawn
     }
 
-    /// The table with the lists that no change has pinned; empty if there are none.
+    /// Returns the `[draw]` table as TOML, with the lists that no change has pinned to one value,
+    /// or an empty string if there are none.
     pub fn to_toml(&self) -> String {
         if self.lists.is_empty() {
             String::new()

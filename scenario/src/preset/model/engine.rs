@@ -30,7 +30,7 @@ pub enum EngineKind {
 }
 
 impl EngineKind {
-    /// The highest number of nodes, and the reason for it.
+    /// Returns the most nodes that this engine can run, and the reason for the limit.
     pub(crate) fn max_nodes(self) -> (u32, &'static str) {
         match self {
             Self::Simulation => (MAX_SIMULATED_NODES, "all nodes share the memory of one process"),

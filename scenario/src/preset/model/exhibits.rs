@@ -13,25 +13,27 @@ use std::time::Duration;
 pub struct HolePunch {
     /// The node that asked for an introduction, and the one that it was introduced to.
     pub sides: [PunchSide; 2],
-    /// Their common peer.
+    /// The node that introduced the two sides of the hole punch: their common peer.
     pub via: u32,
-    /// When the first node asked.
+    /// When the initiator of the hole punch asked for the introduction.
     pub requested: Duration,
-    /// When it sent its handshake over the new connection, and when it got the answer.
+    /// When the initiator sent its handshake over the new connection, and when it got the answer.
     pub handshake: [Duration; 2],
     /// When `via` tried to dial the first node, if it has reported that it didn't get through.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub blocked_dial: Option<Duration>,
 }
 
+/// The part that one of the two nodes played in a hole punch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct PunchSide {
     pub node: u32,
-    /// When its introduction arrived.
+    /// When the introduction arrived at this side of the hole punch.
     pub introduced: Duration,
-    /// Where and when that told it to dial.
+    /// The address that the introduction told this node to dial.
     pub target: SocketAddr,
+    /// When the introduction told this node to dial.
     pub dialed: Duration,
 }
 
@@ -52,7 +54,7 @@ pub struct CopiedBlock {
 }
 
 impl CopiedBlock {
-    /// `None` if the block has another kind of seal.
+    /// Copies a block for a recording, or returns `None` if it isn't sealed with proof of work.
     pub(crate) fn new(block: &Block) -> Option<Self> {
         let Header {
             version,
@@ -114,8 +116,8 @@ impl CopiedBlock {
     }
 }
 
-/// What the panel `hash` shows for a text: its plain SHA-256, which anyone can check with another
-/// program.
+/// Returns the plain SHA-256 of a text, which the panel `hash` shows, and which anyone can check
+/// with another program.
 pub fn hash_of_text(text: &str) -> Hash256 {
     Hash256(Sha256::digest(text).into())
 }
@@ -127,9 +129,9 @@ pub struct Comparison {
     /// The settings in which the second run differs from the first.
     pub change: String,
     /// Each figure with its value before and after the change, where it was measured. The first is
-    /// the one that the answer is about.
+    /// the one that the lesson's answer is about.
     pub figures: Vec<(StageFigure, [Option<u64>; 2])>,
-    /// What the student has expected, in their own words.
+    /// The student's prediction of the result, in their own words.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub prediction: String,
 }

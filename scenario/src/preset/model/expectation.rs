@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::time::Duration;
 
-/// What an expectation measures.
+/// The condition or metric that an expectation checks.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "what", rename_all = "kebab-case")]
 pub enum What {
@@ -55,7 +55,8 @@ pub enum What {
     /// Median wait for a block in the top quarter of the fee range. Pending payments count with
     /// their wait so far.
     HighFeeWait,
-    /// The same for the lowest quarter.
+    /// Median wait for a block in the lowest quarter of the fee range. Pending payments count with
+    /// their wait so far.
     LowFeeWait,
     /// Redundant messages for each message with new content.
     DuplicatesPerDelivery,
@@ -84,8 +85,8 @@ pub enum What {
 }
 
 impl What {
-    /// Its entry in the catalogue; `None` for a condition, and for what an expectation tallies
-    /// about nodes or names of its own choice.
+    /// Returns the catalogue's measure for this expectation, or `None` if it is a yes-or-no
+    /// condition, or tracks its own choice of nodes, events or values.
     pub(crate) const fn measure(&self) -> Option<Measure> {
         Some(match self {
             Self::Height => Measure::SelectedHeight,
@@ -116,12 +117,13 @@ impl What {
         })
     }
 
-    /// Whether its measure is taken of each node in turn.
+    /// Returns whether the expectation measures each node separately.
     pub(crate) const fn is_per_node(&self) -> bool {
         matches!(self, Self::Height | Self::Connected | Self::HonestOutbound)
     }
 
-    /// The unit of the bounds; `None` where an expectation either holds or does not.
+    /// Returns the unit of the expectation's bounds, or `None` if it is a yes-or-no condition
+    /// without bounds.
     pub fn unit(&self) -> Option<Unit> {
         match self {
             Self::Bans | Self::BansOf | Self::Events { .. } => Some(Unit::Count),
@@ -138,12 +140,14 @@ impl What {
         }
     }
 
-    /// The name of the value of a custom protocol that it is about.
+    /// Returns the name of the custom protocol's value that the expectation checks, if it checks
+    /// one.
     pub fn value_name(&self) -> Option<&str> {
         if let Self::SameValue { name } | Self::Value { name } = self { Some(name) } else { None }
     }
 
-    /// Whether it leaves out what happened before `measure_from` of the preset.
+    /// Returns whether the measurement leaves out the warm-up, which is the time before the
+    /// preset's `measure_from`.
     pub fn has_warm_up(&self) -> bool {
         let is_counted = matches!(
             self,
@@ -154,7 +158,7 @@ impl What {
             || (self.counts_traffic() && !matches!(self, Self::Events { .. }))
     }
 
-    /// Whether it depends on the counters of the nodes.
+    /// Returns whether the measurement depends on the nodes' traffic counters.
     pub fn counts_traffic(&self) -> bool {
         match self {
             Self::Events { kind } => Event::READINGS.contains(&kind.as_str()),
@@ -162,7 +166,7 @@ impl What {
         }
     }
 
-    /// The percentage of the nodes that a propagation time refers to.
+    /// Returns the percentage of the nodes that a propagation time refers to: 50 or 95.
     pub fn percentile(&self) -> u8 {
         if matches!(self, Self::BlockPropagationP50 | Self::TransactionPropagationP50) {
             50
@@ -171,7 +175,8 @@ impl What {
         }
     }
 
-    /// Whether it is measured over the whole network, so that no nodes can be selected.
+    /// Returns whether the measurement covers the whole network, so that no nodes can be selected
+    /// for it.
     pub fn is_global(&self) -> bool {
         self.unit() == Some(Unit::Seconds)
             || matches!(
@@ -204,7 +209,8 @@ pub struct Expectation {
     pub from: Option<Duration>,
 }
 
-/// Gives the bounds of each variant the unit of what it measures.
+/// Adjusts the schema of expectations, so that each variant's bounds have the unit of what it
+/// measures.
 fn set_bound_units(schema: &mut schemars::Schema) {
     let Some(properties) =
         schema.get_mut("properties").and_then(|properties| properties.as_object_mut())
@@ -228,7 +234,7 @@ fn set_bound_units(schema: &mut schemars::Schema) {
     }
 }
 
-/// `all nodes have the same tip by 2m`.
+/// Describes the expectation in words, such as `all nodes have the same tip by 2m`.
 impl fmt::Display for Expectation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.write(f, &NameTable::default())
@@ -236,7 +242,7 @@ impl fmt::Display for Expectation {
 }
 
 impl Expectation {
-    /// The expectation as a sentence that calls the nodes by their names.
+    /// Describes the expectation in a sentence that calls the nodes by their names.
     pub(crate) fn named(&self, names: &NameTable) -> String {
         let mut text = String::new();
         // Writing to a string cannot fail.
@@ -303,7 +309,7 @@ impl Expectation {
         }
     }
 
-    /// When it is evaluated for the first time; `None`: at the end of the run.
+    /// Returns when the expectation is first evaluated, or `None` for the end of the run.
     pub fn time(&self) -> Option<Duration> {
         self.by.or(self.from)
     }
@@ -321,7 +327,8 @@ impl Expectation {
     }
 }
 
-/// The same as [`format_value`] for a measured value, whose last digits mean nothing.
+/// Formats a measured value with its unit like [`format_value`], but rounds durations, whose last
+/// digits mean nothing.
 pub(crate) fn format_measured(what: &What, value: f64) -> String {
     let time =
         Duration::try_from_secs_f64(value).ok().filter(|_| what.unit() == Some(Unit::Seconds));

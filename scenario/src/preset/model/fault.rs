@@ -158,12 +158,13 @@ fn default_fee() -> u64 {
 }
 
 impl Fault {
-    /// Cuts all links between these nodes and the others.
+    /// Creates a partition that cuts all links between these nodes and the rest.
     pub fn separate(nodes: impl IntoIterator<Item = u32>) -> Self {
         Self::Partition { groups: vec![Selection::of_nodes(nodes)] }
     }
 
-    /// Changes the link between two nodes in both directions, or all links of one.
+    /// Creates a fault that changes the link between two nodes in both directions, or all links of
+    /// `from` if `to` is `None`.
     pub fn link(from: u32, to: Option<u32>, change: LinkChange) -> Self {
         Self::Link {
             change,
@@ -173,7 +174,7 @@ impl Fault {
         }
     }
 
-    /// Whether it changes conditions of links, and not nodes.
+    /// Returns whether the fault affects links rather than nodes.
     pub(crate) fn changes_links(&self) -> bool {
         matches!(
             self,
@@ -189,7 +190,8 @@ impl Fault {
         matches!(self, Self::Partition { .. } | Self::RandomPartition { .. })
     }
 
-    /// The two nodes of a fault between single nodes.
+    /// Returns the two nodes that the fault involves, if it is between two single nodes, such as a
+    /// payment.
     pub(crate) fn pair(&self) -> Option<(u32, u32)> {
         match *self {
             Self::Connect { from, to } | Self::Unlink { from, to } | Self::Pay { from, to, .. } => {
@@ -200,7 +202,7 @@ impl Fault {
         }
     }
 
-    /// The highest index among the nodes that must exist for it.
+    /// Returns the highest index among the nodes that must exist for the fault to apply.
     pub(crate) fn highest_node(&self) -> Option<u32> {
         let miner = if let Self::HashPower { node, .. } | Self::Mine { node, .. } = self {
             Some(*node)
@@ -212,7 +214,8 @@ impl Fault {
         selected.max(miner).max(self.pair().map(|(first, second)| first.max(second)))
     }
 
-    /// The links that it adds to a run of this many nodes, each with the node that dials first.
+    /// Returns the links that the fault adds to a run of `count` nodes, each with the dialing node
+    /// first.
     pub(crate) fn new_links(&self, count: u32) -> Vec<(u32, u32)> {
         match self {
             Self::Add { node, to } => {
@@ -223,7 +226,7 @@ impl Fault {
         }
     }
 
-    /// All selections of nodes in the fault.
+    /// Returns mutable references to all selections of nodes in the fault.
     pub fn selections_mut(&mut self) -> Vec<&mut Selection> {
         match self {
             Self::Pause(nodes)
@@ -249,7 +252,8 @@ impl Fault {
 }
 
 impl Fault {
-    /// `loss 20% n5 -> n6`, `partition n0..n5 | n6..n11`, `kill n2`.
+    /// Describes the fault using the nodes' names, as in `loss 20% n5 -> n6`,
+    /// `partition n0..n5 | n6..n11` or `kill n2`.
     pub(crate) fn named(&self, names: &NameTable) -> String {
         match self {
             Self::Link { from, to, one_way, change } => {

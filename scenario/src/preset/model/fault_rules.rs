@@ -17,9 +17,9 @@ use std::time::Duration;
 /// Why the timeline of a preset cannot contain a fault.
 #[derive(Debug)]
 pub(crate) enum Objection<'f> {
-    /// It has a duration.
+    /// The fault has a duration, but is of a kind that cannot be undone.
     CannotBeUndone,
-    /// A node that joins.
+    /// The fault makes this node join, although it runs from the start.
     RunsFromStart(u32),
     ChangesNothing,
     NoLink {
@@ -28,17 +28,17 @@ pub(crate) enum Objection<'f> {
     },
     /// Nodes would connect around the partition.
     CanBeBypassed,
-    /// `group` is the position of the later group.
+    /// A node is in two groups of a partition. `group` is the position of the later one.
     InTwoGroups {
         node: u32,
         group: usize,
     },
     SeparatesNothing,
-    /// A value is wrong: its key, what is wrong, and what helps.
+    /// A value of the fault is wrong. Holds its key, the problem, and a hint on how to fix it.
     Value(&'static str, String, &'static str),
 }
 
-/// What the rules need to know of a preset, computed once for all its faults.
+/// The facts about a preset that are needed to validate its faults, computed once for all of them.
 pub(crate) struct FaultContext<'p> {
     nodes: &'p Nodes,
     seek_peers: bool,
@@ -46,7 +46,8 @@ pub(crate) struct FaultContext<'p> {
 }
 
 impl<'p> FaultContext<'p> {
-    /// `edges` are its links if they are known, including those of nodes that the timeline adds.
+    /// Creates the context for validating a preset's faults. `edges` are its links if they are
+    /// known, including those of nodes that the timeline adds.
     pub(crate) fn new(nodes: &'p Nodes, edges: Option<&[(u32, u32)]>) -> Self {
         let neighbors = edges.map(|edges| {
             let highest = edges.iter().map(|(a, b)| *a.max(b)).max().unwrap_or_default();
@@ -56,7 +57,8 @@ impl<'p> FaultContext<'p> {
     }
 }
 
-/// The limits that values were capped at: `latency is at most 1m`.
+/// Clamps values to their limits, and collects a message for each limit that applied, such as
+/// `latency is at most 1m`.
 #[derive(Default)]
 struct Caps(Vec<String>);
 
@@ -81,13 +83,13 @@ impl Caps {
 }
 
 impl Fault {
-    /// Whether a preset can give it a duration.
+    /// Returns whether the fault can be undone, so that a preset can give it a duration.
     pub(crate) fn can_be_undone(&self) -> bool {
         !matches!(self, Self::Restart(_) | Self::Join(_)) && !self.is_edit()
     }
 
-    /// Whether it changes the run for good, as a change of its preset would, or is a single act of
-    /// a node.
+    /// Returns whether the fault changes the run for good, as an edit of its preset would, or is a
+    /// one-off action of a node, such as a payment.
     pub fn is_edit(&self) -> bool {
         matches!(
             self,
@@ -161,7 +163,7 @@ impl TimedFault {
         caps.0
     }
 
-    /// Why a preset cannot contain the fault.
+    /// Returns all reasons why a preset cannot contain the fault, which is empty if it is valid.
     pub(crate) fn objections(&self, context: &FaultContext<'_>) -> Vec<Objection<'_>> {
         let nodes = context.nodes;
         let mut objections = Vec::new();

@@ -6,66 +6,66 @@ use crate::catalogue::Measure;
 /// returns its value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::VariantArray)]
 pub enum Figure {
-    /// Blocks that were mined.
+    /// The number of blocks that were mined.
     Blocks,
-    /// Blocks added to the main chain.
+    /// The number of blocks that were added to the main chain.
     ChainGrowth,
     /// The share of the main chain that adversaries mined.
     AdversaryShare,
-    /// Blocks that are not on the main chain.
+    /// The number of mined blocks that are not on the main chain.
     StaleBlocks,
-    /// Their share of all blocks.
+    /// The share of all mined blocks that are not on the main chain.
     StaleRate,
     /// The median time in which a block reached 50% of the nodes.
     BlockTimeToHalf,
-    /// The same for 95% of the nodes.
+    /// The median time in which a block reached 95% of the nodes.
     BlockTimeToMost,
-    /// The same for all nodes.
+    /// The median time in which a block reached all nodes.
     BlockTimeToAll,
-    /// Reorgs of all nodes.
+    /// The number of chain reorganizations, summed over all nodes.
     Reorgs,
-    /// Blocks that the deepest reorg replaced.
+    /// The number of blocks that the deepest reorg replaced.
     ReorgDepth,
     /// The height of the honest node with the fewest blocks.
     LowestHeight,
-    /// Transactions that were submitted.
+    /// The number of transactions that were submitted.
     Transactions,
     /// The median time in which a transaction reached 50% of the nodes.
     TransactionTimeToHalf,
-    /// The same for 95% of the nodes.
+    /// The median time in which a transaction reached 95% of the nodes.
     TransactionTimeToMost,
-    /// The same for all nodes.
+    /// The median time in which a transaction reached all nodes.
     TransactionTimeToAll,
     /// The median time to the first confirmation of payments with high fees.
     HighFeeWait,
-    /// The same for low fees.
+    /// The median time to the first confirmation of payments with low fees.
     LowFeeWait,
-    /// Attempts to spend coins twice that have ended.
+    /// The number of double-spend attempts that have ended.
     DoubleSpendAttempts,
-    /// Those in which the victim lost a confirmed payment.
+    /// The number of double-spend attempts in which the victim lost a confirmed payment.
     DoubleSpends,
-    /// Their share of the attempts.
+    /// The share of the double-spend attempts that succeeded.
     DoubleSpendRate,
-    /// Messages of all nodes.
+    /// The number of messages that all nodes have sent.
     MessagesSent,
-    /// The size of these messages.
+    /// The total size of the messages that all nodes have sent.
     BytesSent,
-    /// Blocks and transactions that were new to their receiver.
+    /// The number of received blocks and transactions that were new to their receiver.
     Deliveries,
-    /// Messages whose content the receiver knew already.
+    /// The number of messages whose content the receiver already knew.
     Duplicates,
     /// The share of the nodes that can be dialed, in a run with routers.
     ReachableShare,
-    /// Attempts at hole punching.
+    /// The number of attempts at hole punching.
     PunchAttempts,
-    /// The share of them that succeeded.
+    /// The share of the hole-punching attempts that succeeded.
     PunchRate,
     /// The time until an honest node first banned an adversary.
     FirstBan,
 }
 
 impl Figure {
-    /// Its entry in the catalogue.
+    /// Returns the catalogue's measure that computes this figure.
     pub(crate) const fn measure(self) -> Measure {
         match self {
             Self::Blocks => Measure::Mined,
@@ -99,7 +99,8 @@ impl Figure {
         }
     }
 
-    /// The function that formats one of its values with the unit, or the mean of several.
+    /// Returns the function that formats a value of this figure, or the mean of several, with its
+    /// unit.
     pub const fn formatter(self) -> fn(f64) -> String {
         self.measure().unit().real_format()
     }

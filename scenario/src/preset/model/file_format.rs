@@ -34,10 +34,12 @@ pub struct Preset {
     /// The name of a built-in preset, or the stem of its file.
     #[serde(skip)]
     pub name: String,
-    /// Lines of TOML that replaced values of the file.
+    /// The lines of TOML, from `--set` for example, that have overridden values of the preset's
+    /// file.
     #[serde(skip)]
     pub changes: Vec<String>,
-    /// What is valid but probably a mistake, each with its line and a caret.
+    /// Warnings about what is valid but probably a mistake, each rendered with its source line and
+    /// a caret.
     #[serde(skip)]
     pub warnings: Vec<String>,
     /// A short title for the dashboard. Default: the name of the file.
@@ -75,7 +77,8 @@ pub struct Preset {
     /// Which nodes are linked.
     #[schemars(with = "TopologyTable")]
     pub topology: Topology,
-    /// Links beside those of the topology. A file has them in its table.
+    /// Links in addition to those that the topology generates. A file has them in
+    /// `[[topology.link]]`.
     #[serde(skip)]
     pub additional_links: Vec<AdditionalLinks>,
     /// Conditions of the links.
@@ -106,10 +109,10 @@ pub struct Preset {
     /// The random faults, which a file has in its timeline.
     #[serde(skip)]
     pub random_faults: Vec<RandomFault>,
-    /// The scenes, which a file has in its timeline.
+    /// The scenes of the story at fixed times, which a file has in its timeline.
     #[serde(skip)]
     pub story: Vec<Moment>,
-    /// The entries with `when`, which a file has in its timeline.
+    /// The timeline entries that wait for an event with `when`.
     #[serde(skip)]
     pub triggers: Vec<Trigger>,
     /// Adversaries.
@@ -131,8 +134,8 @@ pub struct Preset {
     pub skipped_expectations: Vec<String>,
     /// The custom protocol that the preset is written for. The preset then won't run without one.
     pub needs_protocol: Option<String>,
-    /// What its seed has drawn. The other fields have these values, so change the seed with
-    /// [`Self::with_seed`].
+    /// The random values that the preset's seed has picked from `[draw]`. The other fields already
+    /// contain them, so change the seed with [`Self::with_seed`].
     #[serde(skip)]
     pub draws: super::Draws,
     /// The panel of the stage that a small screen keeps. Default: the last one.
@@ -177,7 +180,8 @@ impl Nodes {
         std::iter::once(&self.settings).chain(self.groups.iter().map(|group| &group.settings))
     }
 
-    /// The `hash_power` of all groups, in parts per million, and the number of miners without one.
+    /// Returns the total `hash_power` of all groups, in parts per million, and the number of miners
+    /// that have no `hash_power`.
     pub(crate) fn hash_power(&self) -> (u64, u64) {
         let groups = self
             .groups
@@ -265,7 +269,7 @@ pub struct Settings {
 }
 
 impl Settings {
-    /// The router before these nodes, if they have one.
+    /// Returns the kind of NAT router that these nodes are behind, if any.
     pub fn router(&self) -> Option<Router> {
         match self.nat? {
             Nat::None => None,
@@ -312,7 +316,7 @@ pub struct Group {
     /// What the dashboard calls these nodes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub names: Vec<String>,
-    /// Index of the first node.
+    /// The index of the group's first node.
     #[serde(skip)]
     pub first: u32,
     /// Whether these nodes mine. Default: as `nodes.mining` says.
@@ -464,7 +468,8 @@ pub enum Distribution {
 }
 
 impl Distribution {
-    /// The latency of a link between two nodes.
+    /// Draws the latency of a link at random around `latency`. The same link and seed always give
+    /// the same result.
     pub(crate) fn draw(
         self,
         latency: Duration,
@@ -479,7 +484,8 @@ impl Distribution {
         // `first` is below 1, so the logarithm is finite.
         let logarithm = -(1.0 - first).ln();
         let deviation = match self {
-            // Box and Muller. Three standard deviations keep the longest latency known.
+            // The Box-Muller transform. Clamping to three standard deviations keeps the longest
+            // latency known.
             Self::Normal => {
                 ((2.0 * logarithm).sqrt() * (second * std::f64::consts::TAU).cos()).clamp(-3.0, 3.0)
             }
@@ -491,7 +497,7 @@ impl Distribution {
         )
     }
 
-    /// The largest deviation, in units of the spread.
+    /// Returns the largest possible deviation from the base latency, in multiples of the spread.
     const fn largest(self) -> u32 {
         match self {
             Self::Normal => 3,
@@ -502,7 +508,7 @@ impl Distribution {
 }
 
 impl Links {
-    /// Conditions of links to which no rule applies.
+    /// Returns the conditions of the links to which no rule in `between` applies.
     pub(crate) fn conditions(&self) -> LinkConditions {
         self.change.apply(self.profile.map_or_else(LinkConditions::default, Profile::conditions))
     }
@@ -525,13 +531,13 @@ pub struct LinkRule {
 }
 
 impl Preset {
-    /// The tables that `node.toml` has too.
+    /// Returns the preset's tuning tables, such as `[relay]`, which `node.toml` has too.
     pub fn tuning(&self) -> Tuning {
         let Self { relay, sync, reputation, discovery, timing, .. } = *self;
         Tuning { relay, sync, reputation, discovery, timing }
     }
 
-    /// The speed of a simulation on the dashboard.
+    /// Returns the speed at which the dashboard plays a simulation of this preset.
     pub fn dashboard_speed(&self) -> Speed {
         self.speed.map_or(Speed::REAL, Speed::from)
     }
@@ -551,8 +557,8 @@ impl Preset {
         edges
     }
 
-    /// Conditions of what `from` sends to `to` while no fault is active. To look up many links, use
-    /// a `LinkRules`.
+    /// Returns the conditions of the link from `from` to `to` while no fault is active. To look up
+    /// many links, use a `LinkRules`.
     pub fn link(&self, from: u32, to: u32) -> LinkConditions {
         LinkRules::new(self).conditions(from, to)
     }
@@ -580,7 +586,7 @@ impl Preset {
         self.nodes.groups.iter().find(|group| group.nodes().contains(&node))
     }
 
-    /// The settings of a node: those of its group, then those of all nodes.
+    /// Returns a node's effective settings: those of its group, falling back to those of all nodes.
     pub fn settings(&self, node: u32) -> Settings {
         let own = self.group(node).map(|group| group.settings).unwrap_or_default();
         let all = self.nodes.settings;
@@ -606,8 +612,8 @@ impl Preset {
         }
     }
 
-    /// The network of a node's address in simulation; `None` for the private one. A group with its
-    /// own `networks` does not share them.
+    /// Returns the number of the /16 network that holds a node's simulated address, or `None` for
+    /// the private one. A group with its own `networks` does not share them.
     pub fn network(&self, node: u32) -> Option<u32> {
         let all = self.nodes.settings.networks;
         let Some((first, own)) =
@@ -629,7 +635,7 @@ impl Preset {
             .map(|adversaries| &adversaries.attack)
     }
 
-    /// The nodes that are in a group or region, or misbehave.
+    /// Returns the roles of the nodes that are in a group or region, or that misbehave.
     pub fn roles(&self) -> Vec<NodeRole> {
         let role = |node| {
             let region = || self.topology.region(node).map(|region| region.name.clone());

@@ -8,11 +8,11 @@ use crate::topology::NetworkFile;
 use rumormill_node::link::MILLION;
 
 impl Preset {
-    /// Hashes per second of a node; `None`: it does not mine.
+    /// Returns a node's hash rate in hashes per second, or `None` if it does not mine.
     pub fn hash_rate(&self, node: u32) -> Option<u64> {
         let mining = self.nodes.mining.as_ref().filter(|mining| mining.nodes.contains(node))?;
         let rate = HashPower::new(self, mining).rate(node, self.group(node))?;
-        // Nodes make whole tries.
+        // A node's hash rate is an integer.
         Some(rate.round().max(1.0) as u64)
     }
 
@@ -33,11 +33,11 @@ impl Preset {
 /// The totals from which the rate of each miner follows.
 struct HashPower<'p> {
     file: Option<&'p NetworkFile>,
-    /// Hashes per second of all miners.
+    /// The combined hash rate of all miners, in hashes per second.
     total: u64,
     /// The `hash_power` of all groups, in parts per million.
     of_groups: u64,
-    /// The number of miners without one.
+    /// The number of miners that aren't in a group with a `hash_power`.
     others: u64,
 }
 

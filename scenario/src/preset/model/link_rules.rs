@@ -13,9 +13,10 @@ use std::time::Duration;
 /// for each link.
 pub(crate) struct LinkRules<'p> {
     preset: &'p Preset,
-    /// Positions of the rules between two nodes, by these nodes, the lower one first.
+    /// The positions of the link rules that apply to a single pair of nodes, keyed by that pair
+    /// with the lower node first.
     pairs: BTreeMap<(u32, u32), Vec<usize>>,
-    /// Positions of the others.
+    /// The positions of the link rules that apply to more than one pair of nodes.
     general: Vec<usize>,
 }
 
@@ -31,9 +32,9 @@ impl<'p> LinkRules<'p> {
         table
     }
 
-    /// Conditions of what `from` sends to `to`. Applies, in order: the profile, its changes, the
-    /// latency between regions, and each matching rule. Conditions in a network file count more
-    /// than all but the rules.
+    /// Returns the conditions of the link from `from` to `to`. Applies, in order: the profile, its
+    /// changes, the latency between regions, and each matching rule. Conditions in a network file
+    /// override all but the rules.
     pub(crate) fn conditions(&self, from: u32, to: u32) -> LinkConditions {
         let Preset { links, topology, seed, engine, .. } = self.preset;
         let (mut conditions, pair) = (links.conditions(), (from.min(to), from.max(to)));
@@ -67,7 +68,8 @@ impl<'p> LinkRules<'p> {
 }
 
 impl LinkRule {
-    /// The nodes that it is about, the lower one first, if there are only two.
+    /// Returns the two nodes that the rule applies to, the lower one first, or `None` if it selects
+    /// more.
     fn pair(&self) -> Option<(u32, u32)> {
         let (from, to) = (self.from.single()?, self.to.single()?);
         Some((from.min(to), from.max(to)))
@@ -91,7 +93,7 @@ pub enum Profile {
 }
 
 impl Profile {
-    /// The conditions of one direction.
+    /// Returns the profile's conditions for one direction of a link.
     pub fn conditions(self) -> LinkConditions {
         // Microseconds, bytes per second, and packets in a million.
         let (latency, jitter, bandwidth, loss, reorder, duplicate) = match self {

@@ -3,16 +3,17 @@
 use super::StageFigure;
 use serde::{Deserialize, Serialize};
 
-/// A node, a block or a number in a note.
+/// A node, block or number that a story's note mentions, and that the stage highlights.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Mention {
     pub subject: Subject,
-    /// As the note has it: `mallory`, `35%`, `2 confirmations`.
+    /// The mention as it appears in the note, such as `mallory`, `35%` or `2 confirmations`.
     pub text: String,
-    /// What a number is, for a picture that has no other place for it. Empty for a node.
+    /// A label that says what the mentioned number is, for a panel that has no other place for it.
+    /// Empty for a node.
     pub label: String,
-    /// The figure that has this number, even if its subject is a block.
+    /// The stage figure that shows the mentioned number, even if the subject is a block.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub figure: Option<StageFigure>,
 }
@@ -21,18 +22,19 @@ pub struct Mention {
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Subject {
-    /// By its index.
+    /// A node, by its index.
     Node(u32),
-    /// By its height.
+    /// A block, by its height.
     Block(u64),
     Figure(StageFigure),
-    /// Any other number, with its unit or noun: `90.00`, `5 blocks`.
+    /// A number that is neither a height nor a stage figure, with its unit or noun, such as `90.00`
+    /// or `5 blocks`.
     Value(String),
 }
 
 impl Subject {
-    /// What a figure with this value is about. A height stands for a block, which the chain can
-    /// show too.
+    /// Returns what to highlight for a figure with this value. A height stands for a block, which
+    /// the chain panel can show too.
     pub const fn of_figure(figure: StageFigure, value: u64) -> Self {
         match figure {
             StageFigure::Height | StageFigure::LowestHeight | StageFigure::NodeHeight => {

@@ -17,7 +17,7 @@ impl Preset {
         in_group.or_else(|| self.topology.file()?.name(node)).unwrap_or_else(|| format!("n{node}"))
     }
 
-    /// Where the dashboard draws the nodes.
+    /// Computes the positions at which the dashboard draws the nodes.
     pub fn layout(&self) -> Layout {
         let count = self.nodes.count;
         let regions = self
@@ -26,7 +26,7 @@ impl Preset {
             .iter()
             .map(|region| (&*region.name, region.nodes.iter(count).collect()));
         let mut groups: Vec<(&str, Vec<u32>)> = regions.collect();
-        // The links of nodes that look for peers are not known yet, but who they are is.
+        // The links of nodes that look for peers are not known yet, but their groups are.
         if groups.is_empty() && self.nodes.seek_peers() {
             groups.extend(
                 self.nodes.groups.iter().map(|group| (&*group.name, group.nodes().collect())),
@@ -35,8 +35,8 @@ impl Preset {
         Layout::new(&self.topology, count, || self.edges(), &groups)
     }
 
-    /// The nodes and links of this preset, with the conditions that they have while no fault is
-    /// active.
+    /// Converts the preset to the nodes and links of a network file, with the conditions that they
+    /// have while no fault is active.
     pub fn to_network(&self) -> Network {
         let table = LinkRules::new(self);
         let conditions = |from, to| {

@@ -12,59 +12,63 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 use strum::VariantArray;
 
-/// A note within this time of the start introduces its run.
+/// The time from the start of a run within which a note counts as its introduction.
 const INTRODUCTION: Duration = Duration::from_secs(3);
 
-/// A stage at one moment of its run.
+/// The state of the stage, the presentation view of demos and lessons, at one moment of a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
 pub struct Stage {
-    /// Empty until the story opens the stage.
+    /// The panels that the stage shows. Empty until the story opens the stage.
     pub panels: Vec<StagePanel>,
     /// The node that the story has selected last.
     pub subject: Option<u32>,
-    /// The notes so far, and all that the story can still reach. Those that repeat do not count.
+    /// The story's progress: the number of notes shown so far, and the total that it can still
+    /// reach. Notes that repeat do not count.
     pub steps: (u32, u32),
-    /// When the story reached the last of them.
+    /// When the story reached its last note, if it has.
     pub end: Option<Duration>,
-    /// The figures of all scenes, as far as they are measured. A curve begins before its scene
-    /// does.
+    /// The current values of the single-number figures in all scenes, as far as they are measured.
+    /// Later scenes are included, because a curve begins before its scene does.
     pub numbers: BTreeMap<StageFigure, u64>,
-    /// The same for figures with several values, each with its label.
+    /// The current values of the figures that have several bars, each value with its label.
     pub bars: BTreeMap<StageFigure, Vec<(String, u64)>>,
-    /// The payments that fit into a block of the first stream.
+    /// The number of payments that fit into a block of the first stream.
     pub block_capacity: u64,
     /// The block time of each stream, if there are several.
     pub streams: Vec<Duration>,
     /// The panel that a small screen keeps; `None` for the last one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub main_panel: Option<PanelKind>,
-    /// A claim of the story hasn't held, or what it waited for hasn't happened. No more notes
-    /// follow.
+    /// Whether the run has left the story's script: a claim hasn't held, or what the story waited
+    /// for hasn't happened. No more notes follow.
     pub is_off_script: bool,
-    /// The story has turned to an entry with `what_if`.
+    /// Whether the story has switched to an alternative storyline, which is an entry with
+    /// `what_if`.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_alternative: bool,
-    /// The story opens with a note, so the description of the run needn't fill in for one.
+    /// Whether the story opens with a note, so that the description of the run needn't fill in for
+    /// one.
     pub has_introduction: bool,
     /// The nodes on each side of the story's partition. They are drawn apart from the start, so
     /// that they never move.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub sides: Vec<Vec<u32>>,
-    /// For the panel `punch`.
+    /// The hole punch that the panel `punch` shows.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub punch: Option<Box<HolePunch>>,
-    /// For the panel `tamper`, the lowest first.
+    /// The copies of blocks that the panel `tamper` lets the user change, the lowest first.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub copied_blocks: Vec<CopiedBlock>,
-    /// The answer of a lesson, which takes the place of the panels.
+    /// The comparison of a lesson's two runs, which is its answer and takes the place of the
+    /// panels.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub comparison: Option<Box<Comparison>>,
-    /// What the last note names.
+    /// The nodes, blocks and numbers that the latest note mentions.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub mentions: Vec<Mention>,
-    /// What the end of the story offers.
+    /// The demo or lesson that the end of the story offers to continue with.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sequel: Option<Sequel>,
 }
@@ -91,8 +95,8 @@ impl Stage {
         })
     }
 
-    /// What stands in for a note until there is one. The lines that a run adds to its description,
-    /// such as its drawn settings, aren't for an audience.
+    /// Returns the part of the run's description `about` that is shown until the first note. The
+    /// lines that a run adds to it, such as its drawn settings, aren't for an audience.
     pub fn first_words<'a>(&self, about: &'a str) -> &'a str {
         if self.has_introduction {
             return "";
@@ -122,7 +126,7 @@ fn stream_times(preset: &Preset) -> Vec<Duration> {
         .collect()
 }
 
-/// The groups of the first partition at a fixed time.
+/// Returns the groups of nodes in the preset's first partition at a fixed time.
 fn planned_sides(preset: &Preset) -> Vec<Vec<u32>> {
     let groups = preset.timeline.iter().find_map(|entry| match &entry.fault.kind {
         Fault::Partition { groups } => Some(groups),
@@ -317,7 +321,7 @@ impl StagePanel {
         }
     }
 
-    /// The figures that it shows.
+    /// Returns the figures that the panel shows.
     pub fn figures(&self) -> Vec<StageFigure> {
         match self {
             Self::Figures { show, .. } => show.clone(),
@@ -327,7 +331,7 @@ impl StagePanel {
     }
 }
 
-/// What a figure shows.
+/// The kind of value that a stage figure shows: a single measure, or several values.
 enum Content {
     Number(Measure),
     /// Several values, or a text. The catalogue has only single numbers, so this has the label and
@@ -380,7 +384,7 @@ impl StageFigure {
         }
     }
 
-    /// Its entry in the catalogue, if it is a single number.
+    /// Returns the catalogue's measure for this figure, or `None` if it isn't a single number.
     pub(crate) const fn measure(self) -> Option<Measure> {
         match self.content() {
             Content::Number(measure) => Some(measure),
@@ -393,7 +397,7 @@ impl StageFigure {
         Self::VARIANTS.iter().copied().find(|figure| figure.measure() == Some(measure))
     }
 
-    /// What the stage calls it. `node` is the name of the selected node.
+    /// Returns the figure's label on the stage. `node` is the name of the selected node.
     pub fn label(self, node: &str) -> String {
         let label = match self.content() {
             Content::Number(measure) => measure.entry().label,
@@ -402,17 +406,17 @@ impl StageFigure {
         fill(label, |name| (name == "selected").then(|| node.to_owned()))
     }
 
-    /// One of its values as text: `38%`, `661 ms`.
+    /// Formats a value of this figure with its unit, such as `38%` or `661 ms`.
     pub fn format(self, value: u64) -> String {
         self.unit().format(value)
     }
 
-    /// Whether its values are parts per million.
+    /// Returns whether the figure is a share, whose values are in parts per million.
     pub fn is_share(self) -> bool {
         self.unit() == Unit::Share
     }
 
-    /// Whether it has a single value.
+    /// Returns whether the figure is a single number, rather than several values or a text.
     pub fn is_number(self) -> bool {
         self.measure().is_some()
     }

@@ -3,11 +3,13 @@
 use super::{Preset, Scene, Trigger};
 use rumormill_node::small_map::SmallMap;
 
-/// The entries whose notes build on each other. A run tells one storyline at a time.
+/// A sequence of timeline entries whose notes build on each other: the main script, or an
+/// alternative. A run follows one storyline at a time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Storyline {
     Script,
-    /// The entry with `what_if` at this position among the triggers, and all that come `after` it.
+    /// The alternative that begins with the `what_if` entry at this position among the triggers,
+    /// and includes all that come `after` it.
     Alternative(usize),
 }
 
@@ -37,8 +39,8 @@ impl Storyline {
 }
 
 impl Preset {
-    /// The scenes that are the steps of its script: those with a note, unless they repeat or belong
-    /// to an alternative.
+    /// Returns the scenes that are the steps of the preset's script: those with a note, unless they
+    /// repeat or belong to an alternative.
     pub fn steps(&self) -> Vec<&Scene> {
         let mut scenes: Vec<_> = self.story.iter().map(|moment| &moment.scene).collect();
         let triggers: Vec<_> = self.triggers.iter().collect();

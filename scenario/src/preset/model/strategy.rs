@@ -4,15 +4,15 @@
 use std::cmp::Ordering;
 use std::ops::Range;
 
-/// What a pool does.
+/// A move of a selfish mining pool in its race against the public chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Action {
-    /// Gives its branch up and continues on the public one.
+    /// The pool abandons its private branch and continues on the public one.
     Adopt,
-    /// Publishes one block more than the public branch has.
+    /// The pool publishes one block more than the public branch has.
     Override,
-    /// Publishes as many blocks as the public branch has. Possible only in [`Fork::Relevant`];
-    /// otherwise the pool waits.
+    /// The pool publishes as many blocks as the public branch has. This is possible only in
+    /// [`Fork::Relevant`]; otherwise the pool waits.
     Match,
     Wait,
 }
@@ -20,18 +20,19 @@ pub(crate) enum Action {
 /// Whether honest miners may continue on the pool's branch when it is as long as the public one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Fork {
-    /// No: the pool found the last block, so they have had the public branch for long.
+    /// The pool found the last block, so honest miners have had the public branch for too long to
+    /// switch to a matching one.
     #[default]
     Irrelevant,
-    /// Others found the last block, and the pool can still match it.
+    /// Honest miners found the last block, and the pool can still match it.
     Relevant,
     /// The pool has matched, and honest miners work on both branches.
     Active,
 }
 
-/// The action in a state. `table` has a row for each length of the private branch, with a cell for
-/// each length of the public one. What it does not list follows Eyal and Sirer, "Majority is not
-/// Enough" (2014).
+/// Returns the selfish pool's action for a state of the race. `table` has a row for each length of
+/// the private branch, with a cell for each length of the public one. What it does not list follows
+/// Eyal and Sirer, "Majority is not Enough" (2014).
 ///
 /// States and actions are those of Sapirshtein, Sompolinsky and Zohar, "Optimal Selfish Mining
 /// Strategies in Bitcoin" (2016).
@@ -53,8 +54,8 @@ pub(crate) fn action(table: &[String], private: u64, public: u64, fork: Fork) ->
     }
 }
 
-/// The cells of a row that have a mistake: where they are in its text, what is wrong, and what
-/// would be right.
+/// Finds the invalid cells in a row of a strategy table. Yields each one's position in the text,
+/// the problem, and what would be right.
 pub(crate) fn mistakes(
     private: usize,
     row: &str,

@@ -4,21 +4,22 @@
 use super::tuning::Tuning;
 use rumormill_node::proto::Config;
 
-/// A peer passes a block on, and confirms that it has accepted one.
+/// The number of unrequested messages that a peer sends per block: it passes the block on, and
+/// confirms that it has accepted one.
 const MESSAGES_PER_BLOCK: f64 = 2.0;
 
-/// A key of `[relay]` whose value leaves too little room for honest peers.
+/// A message rate limit in `[relay]` that is so low that honest peers would exceed it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct TightLimit {
     pub key: &'static str,
-    /// The lowest value that leaves room for all of their messages.
+    /// The lowest value of the limit that leaves room for all messages of honest peers.
     pub needed: u64,
 }
 
 impl Tuning {
-    /// The limit that honest peers would exceed, if one of those that are set is that low. `config`
-    /// has the defaults of the profile.
+    /// Returns the configured message limit that honest peers would exceed, if there is one.
+    /// `config` has the defaults of the profile.
     pub fn tight_limit(
         &self,
         mut config: Config,

@@ -65,7 +65,7 @@ pub enum FaultRate {
     },
 }
 
-/// `kill n0..n9 for 10s, one of them about every 30s`.
+/// Describes the random fault, as in `kill n0..n9 for 10s, one of them about every 30s`.
 impl fmt::Display for RandomFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}", self.fault.kind)?;
@@ -86,20 +86,21 @@ impl fmt::Display for RandomFault {
     }
 }
 
-/// Times of faults are rounded to this for a preset, because key presses are not more precise.
+/// The precision to which the times of faults are rounded when they are saved in a preset. Key
+/// presses are not more precise.
 const TIME_PRECISION: Duration = Duration::from_millis(100);
 
 impl TimelineEntry {
-    /// When the fault is undone.
+    /// Returns when the fault is undone, or `None` if it has no duration.
     pub fn end(&self) -> Option<Duration> {
         Some(self.at.saturating_add(self.fault.duration?))
     }
 
-    /// The entry with rounded times, as a preset contains it.
+    /// Returns a copy of the entry with its times rounded to 100 ms, for saving in a preset.
     pub fn rounded(&self) -> Self {
         let round =
             |time: Duration| truncate(time.saturating_add(TIME_PRECISION / 2), TIME_PRECISION);
-        // A preset cannot contain a fault without duration.
+        // A preset cannot contain a fault with a duration of zero.
         let duration = self.fault.duration.map(|duration| round(duration).max(TIME_PRECISION));
         Self { at: round(self.at), fault: TimedFault { kind: self.fault.kind.clone(), duration } }
     }
@@ -147,15 +148,15 @@ fn is_enabled_by_default() -> bool {
     true
 }
 
-/// An entry without any time is one that needs `at`. Serde tries the variants in their order, and
-/// so needs the other one.
+/// Reverses the variants in the schema of a timeline entry, so that an entry without any time is
+/// taken for one that lacks `at`. Serde tries the variants in order, and needs the declared one.
 fn once_first(schema: &mut Schema) {
     if let Some(variants) = schema.get_mut("anyOf").and_then(|variants| variants.as_array_mut()) {
         variants.reverse();
     }
 }
 
-/// A scene and its time.
+/// A scene of a story, and the time of the run at which it begins.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Moment {
     pub at: Duration,

@@ -46,7 +46,8 @@ impl Default for TrafficRate {
 }
 
 impl TrafficRate {
-    /// The lowest and the highest fee, if they are not the default ones.
+    /// Returns the lowest and the highest fee, or `None` if the preset leaves both at their
+    /// defaults.
     pub fn own_fees(&self) -> Option<(u64, u64)> {
         Some((self.min_fee, self.max_fee)).filter(|fees| *fees != (1, MAX_FEE))
     }
@@ -56,7 +57,7 @@ impl TrafficRate {
     }
 }
 
-/// A transfer between two nodes.
+/// A randomly generated transfer between two nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Payment {
     /// Time since the previous transfer.
@@ -65,32 +66,32 @@ pub struct Payment {
     pub from: u32,
     /// Index of the paid node, which is never the paying one.
     pub to: u32,
-    /// In the smallest unit.
+    /// The amount that is paid, in the smallest unit.
     pub amount: u64,
     pub fee: u64,
 }
 
-/// A message for all nodes.
+/// A randomly generated message that a node publishes to all others.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Publication {
-    /// Time since the previous one.
+    /// The time since the previous published message.
     pub gap: Duration,
-    /// Index of the node that publishes it.
+    /// The index of the node that publishes the message.
     pub from: u32,
-    /// Random, so that it cannot be compressed.
+    /// The message's payload, which is random so that it cannot be compressed.
     pub data: Vec<u8>,
 }
 
-/// The time to the next event of a Poisson process with this mean, in seconds.
+/// Draws the time to the next event of a Poisson process whose mean interval is `mean` seconds.
 pub(crate) fn exponential(random: &mut impl Rng, mean: f64) -> Duration {
     // `random` is below 1, so the logarithm is finite.
     Duration::try_from_secs_f64(-(1.0 - random.random::<f64>()).ln() * mean)
         .unwrap_or(Duration::MAX)
 }
 
-/// Transfers from the selected ones of `nodes` nodes to any others, as a Poisson process. There are
-/// none if the rate is zero or there are fewer than two nodes. The same seed gives the same
-/// transfers on every engine.
+/// Generates transfers as a Poisson process, from the nodes that `traffic` selects to any of the
+/// other `nodes`. There are none if the rate is zero or there are fewer than two nodes. The same
+/// seed gives the same transfers on every engine.
 pub(crate) fn payments(
     seed: u64,
     nodes: u32,
@@ -118,8 +119,8 @@ pub(crate) fn payments(
     }))
 }
 
-/// Messages that the selected ones of `nodes` nodes publish, as a Poisson process. There are none
-/// if the rate is zero.
+/// Generates the messages that the nodes selected by `traffic` publish, as a Poisson process. There
+/// are none if the rate is zero.
 pub(crate) fn publications(
     seed: u64,
     nodes: u32,

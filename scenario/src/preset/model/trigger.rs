@@ -50,7 +50,7 @@ fn one() -> u64 {
 }
 
 impl Trigger {
-    /// An entry that only gives a name to a time of the run.
+    /// Creates a timeline entry that only gives a name to a time of the run.
     pub(crate) fn named_time(name: String, at: Duration) -> Self {
         Self { name: Some(name), delay: at, at_least: one(), ..Self::default() }
     }
@@ -59,7 +59,7 @@ impl Trigger {
         !self.what_if.is_empty()
     }
 
-    /// Whether its `after` names this other entry.
+    /// Returns whether this entry's `after` names the entry `other`.
     pub(crate) fn follows(&self, other: &Self) -> bool {
         self.after.is_some() && self.after == other.name
     }
@@ -113,7 +113,8 @@ pub enum When {
 }
 
 impl When {
-    /// The values that it adds to those of the whole run.
+    /// Returns the variables that this kind of event makes available to notes and claims, besides
+    /// those of the whole run.
     pub(crate) fn variables(self) -> &'static [EventValue] {
         use EventValue::*;
         match self {

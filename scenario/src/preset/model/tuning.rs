@@ -255,8 +255,8 @@ fn set<T, V>(target: &mut T, value: Option<V>, convert: impl FnOnce(V) -> T) {
     }
 }
 
-/// Sets some of several ascending values. The defaults of the others follow, so that all of them
-/// still ascend.
+/// Applies `changes` to an ascending array of values, and moves the unchanged values as far as
+/// needed to keep it ascending.
 fn set_ascending<T: Copy + Ord, const N: usize>(values: &mut [T; N], changes: [Option<T>; N]) {
     for (position, change) in changes.into_iter().enumerate() {
         let Some(change) = change else { continue };
@@ -267,7 +267,7 @@ fn set_ascending<T: Copy + Ord, const N: usize>(values: &mut [T; N], changes: [O
     }
 }
 
-/// The same for a range.
+/// Replaces either end of a range, and moves the other end if needed to keep the range ascending.
 fn ascending<T: Copy + Ord>(range: (T, T), first: Option<T>, last: Option<T>) -> (T, T) {
     let mut values = [range.0, range.1];
     set_ascending(&mut values, [first, last]);
@@ -280,7 +280,7 @@ fn descend<T: PartialOrd>(first: Option<T>, second: Option<T>) -> bool {
 }
 
 impl Tuning {
-    /// Tables with two keys that must ascend and do not.
+    /// Yields each pair of keys whose values must ascend but don't, with the name of their table.
     pub fn wrong_orders(&self) -> impl Iterator<Item = (&'static str, [&'static str; 2])> {
         let Self { reputation, discovery, timing, .. } = self;
         let orders = [
@@ -318,7 +318,8 @@ impl Tuning {
         orders.into_iter().filter(|(.., wrong)| *wrong).map(|(table, keys, _)| (table, keys))
     }
 
-    /// Sets what is not left to the profile.
+    /// Applies the tuning to a node's configuration. Keys that aren't set keep the profile's
+    /// values.
     pub fn apply(&self, config: &mut Config) {
         let Self { relay, sync, reputation, discovery, timing } = self;
         let limit = |rate| Some(rate).filter(|rate| *rate != UNLIMITED);
@@ -341,7 +342,7 @@ impl Tuning {
         set(&mut config.sync.initial_download, sync.initial_download, |blocks| blocks);
         set(&mut config.sync.bandwidth, sync.bandwidth, limit);
         set(&mut config.sync.keep_blocks, sync.keep_blocks, Some);
-        // Nodes count in hundredths, downwards.
+        // Nodes count reputation in hundredths of a point, and their thresholds are negative.
         let mut points = [-config.reputation.disconnect, -config.reputation.ban];
         set_ascending(
             &mut points,

@@ -3,7 +3,8 @@
 use crate::catalogue::{Measure, Unit};
 use strum::{EnumString, IntoStaticStr, VariantNames};
 
-/// What a note can name in braces, as in `{depth}`. `docs/reference/stage.md` describes them.
+/// A value that a note can name in braces, as in `{depth}`. `docs/reference/stage.md` describes
+/// them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Variable {
     /// A value of the whole run, which every note can name.
@@ -11,7 +12,8 @@ pub(crate) enum Variable {
     Event(EventValue),
 }
 
-/// A value of what an entry has waited for.
+/// A variable that describes the event which a timeline entry has waited for, such as the depth of
+/// a reorg.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, EnumString, IntoStaticStr, VariantNames,
 )]
@@ -49,7 +51,8 @@ impl Variable {
         }
     }
 
-    /// Whether a note writes this noun or unit behind its number, or one that means the same.
+    /// Returns whether a note already prints `word`, or a noun or unit that means the same, after
+    /// this variable's number.
     pub(crate) fn comes_with(self, word: &str) -> bool {
         let (unit, noun) = match self {
             Self::Measure(measure) => (measure.unit(), measure.entry().noun),
@@ -71,7 +74,8 @@ impl Variable {
             || word.strip_suffix('s').is_some_and(|singular| words.contains(&singular))
     }
 
-    /// Whether an entry can name it, if its event has these values.
+    /// Returns whether a timeline entry can use this variable, given the values that its event
+    /// provides.
     pub(crate) fn is_available(self, of_event: &[EventValue]) -> bool {
         match self {
             Self::Measure(_) => true,
@@ -90,10 +94,10 @@ pub(crate) fn named_in(text: &str) -> Vec<Variable> {
     variables
 }
 
-/// The first variable that a text follows with the noun or unit that it brings along, and that
-/// word.
+/// Finds the first variable in a text that is followed by a noun or unit which it already prints
+/// itself. Returns the variable and the redundant word.
 pub(crate) fn doubled_unit(text: &str) -> Option<(Variable, &str)> {
-    /// What is likely to stand between a number and its noun.
+    /// Words that are likely to stand between a number and its noun.
     const ADJECTIVES: [&str; 9] =
         ["more", "new", "stale", "secret", "pending", "honest", "hostile", "open", "other"];
 
@@ -112,10 +116,11 @@ pub(crate) fn doubled_unit(text: &str) -> Option<(Variable, &str)> {
     None
 }
 
-/// In place of a value that is not known.
+/// The text that a note shows in place of an unknown value.
 pub(crate) const UNKNOWN: &str = "--";
 
-/// The note of an entry that no longer waits for an event, and so lacks the values of that event.
+/// Replaces the event variables in a note with a placeholder, for an entry that no longer waits for
+/// an event and so lacks their values.
 pub(crate) fn without_event_values(note: &str) -> String {
     fill(note, |name| name.parse::<EventValue>().is_ok().then(|| UNKNOWN.to_owned()))
 }

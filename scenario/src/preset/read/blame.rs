@@ -1,10 +1,9 @@
 //! Says whether the preset or `--set` is to blame for mistakes.
 //!
-//! | Mistakes in the file | Blamed |
-//! |---|---|
-//! | None | The arguments, which then have them all |
-//! | One that it also has without changes | The preset |
-//! | Only ones that the changes cause, such as a fault on a node that is gone | The argument that causes one, found by bisection |
+//! - If no mistake is in the file, the arguments have them all, and are blamed.
+//! - If the file has a mistake that it also has without changes, the preset is blamed.
+//! - If the file has only mistakes that the changes cause, such as a fault on a node that is gone,
+//!   bisection finds an argument that causes one, and that is blamed.
 
 use super::draw::Choice;
 use super::full_keys::suggest_full_keys;
@@ -18,7 +17,7 @@ use rumormill_node::util::sanitize;
 enum Culprit {
     Preset,
     Arguments,
-    /// The change at this index is valid, but a part of the file doesn't fit it.
+    /// The `--set` change at this index is valid, but a part of the file conflicts with it.
     Conflict(usize),
 }
 

@@ -19,15 +19,15 @@ use std::sync::Arc;
 use toml::Spanned;
 use toml::de::{DeString, DeTable, DeValue};
 
-/// These are settled before anything is drawn.
+/// The keys that `[draw]` can't set, because they are settled before anything is drawn.
 const FIXED_KEYS: [&str; 4] = ["seed", DRAW_TABLE, "engine", "transport"];
 
-/// How values are picked.
+/// How a value is picked from each list in `[draw]`: by a seed, or by its position.
 #[derive(Clone, Copy)]
 pub(super) enum Choice {
     OfOwnSeed,
     OfSeed(u64),
-    /// The value at this position in each list, or else its last one.
+    /// Picks the value at this position in each list, or the last one of a shorter list.
     At(usize),
 }
 
@@ -43,9 +43,9 @@ pub(super) fn draw(draft: &mut Draft<'_>, choice: Choice) -> Draws {
     record(&picks, draft.sources)
 }
 
-/// The positions in the lists with which the preset is read to find mistakes.
+/// Returns the positions in the `[draw]` lists with which the preset is read to find mistakes.
 ///
-/// To read it with every position would take quadratic time. So these are the first ones, and later
+/// Reading it with every position would take quadratic time. So these are the first ones, and later
 /// ones whose value doesn't suit its key.
 pub(super) fn positions_to_check(mut draft: Draft<'_>) -> Vec<usize> {
     let lists = take_lists(&mut draft);
@@ -55,7 +55,8 @@ pub(super) fn positions_to_check(mut draft: Draft<'_>) -> Vec<usize> {
     first.chain(unsuitable.take(CHECKED_DRAWS)).collect()
 }
 
-/// Removes the table from the document, and returns the lists that the user hasn't pinned.
+/// Removes the `[draw]` table from the document, and returns the lists whose keys the user hasn't
+/// pinned with `--set`.
 fn take_lists<'t>(draft: &mut Draft<'t>) -> Vec<List<'t>> {
     let mut lists = Vec::new();
     if let Some(table) = draft.document.remove(DRAW_TABLE) {
@@ -112,7 +113,7 @@ fn collect_lists<'t>(
     }
 }
 
-/// Writes down what was drawn, for reports and for the next seed.
+/// Records which values were drawn from which lists, for reports and for the next seed.
 fn record(picks: &[Pick<'_, '_>], sources: &Sources<'_>) -> Draws {
     if picks.is_empty() {
         return Draws::default();
@@ -132,10 +133,10 @@ fn record(picks: &[Pick<'_, '_>], sources: &Sources<'_>) -> Draws {
     draws
 }
 
-/// The values from which one key is drawn.
+/// A list in `[draw]`: a key's path, and the values from which one is picked for it.
 struct List<'t> {
     path: Vec<Spanned<DeString<'t>>>,
-    /// An array that isn't empty.
+    /// The values to draw from, as a TOML array that isn't empty.
     values: SpannedValue<'t>,
 }
 
@@ -148,12 +149,13 @@ impl<'t> List<'t> {
         self.keys().collect::<Vec<_>>().join(".")
     }
 
-    /// The entry that it is about, such as `timeline.0`.
+    /// Returns the first two keys of the list's path, which name the entry that it changes, such as
+    /// `timeline.0`.
     fn entry(&self) -> Vec<&str> {
         self.keys().take(2).collect()
     }
 
-    /// Whether it turns that entry on and off.
+    /// Returns whether the list sets the `enabled` key of an entry, and so turns it on and off.
     fn is_switch(&self) -> bool {
         self.keys().skip(2).eq(["enabled"])
     }
@@ -162,12 +164,13 @@ impl<'t> List<'t> {
         self.values.get_ref().as_array().map_or(&[], |values| values)
     }
 
-    /// A line of TOML that gives its key this value.
+    /// Returns a line of TOML that assigns `value` to the list's key.
     fn line(&self, value: &SpannedValue<'_>, sources: &Sources<'_>) -> String {
         format!("{} = {}", self.name(), sources.text(value.span()).unwrap_or_default())
     }
 
-    /// Whether the user has set the value, or replaced the array that it is in.
+    /// Returns whether the user has set the list's key with `--set`, or replaced the array that
+    /// holds it.
     fn is_pinned(&self, draft: &Draft<'_>) -> bool {
         let is_users =
             |value: &SpannedValue<'_>| draft.sources.origin(&value.span()) == Origin::Argument;
@@ -186,7 +189,7 @@ impl<'t> List<'t> {
         found.is_some_and(is_users)
     }
 
-    /// The first position from `start` on whose value doesn't suit the key.
+    /// Returns the first position in the list, from `start` on, whose value is invalid for the key.
     fn first_unsuitable(&self, start: usize) -> Option<usize> {
         let later = self.values().get(start..)?;
         let place = self.keys().fold(Place::root(), |place, key| place.step(key));
@@ -202,8 +205,8 @@ impl<'t> List<'t> {
         Pick { list: self, value: &self.values()[position] }
     }
 
-    /// Each list has its own random number, so that adding or pinning one doesn't change what the
-    /// others draw.
+    /// Returns the position that `seed` picks in this list. Each list has its own random number, so
+    /// that adding or pinning one doesn't change what the others draw.
     fn position_for(&self, seed: u64) -> usize {
         let hash =
             Sha256::new().chain_update(seed.to_le_bytes()).chain_update(self.name()).finalize();
@@ -219,7 +222,7 @@ struct Pick<'l, 't> {
 }
 
 impl<'t> Pick<'_, 't> {
-    /// The drawn value as a change of the document.
+    /// Builds the nested TOML table that sets the list's key to the drawn value.
     fn change(&self) -> DeTable<'t> {
         let Some((last, tables)) = self.list.path.split_last() else { return DeTable::new() };
         let mut change = DeTable::from_iter([(last.clone(), self.value.clone())]);

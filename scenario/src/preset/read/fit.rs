@@ -19,8 +19,8 @@ use rumormill_node::small_map::SmallMap;
 use toml::Spanned;
 use toml::de::{DeArray, DeTable, DeValue};
 
-/// The parts of a preset that give way. A mistake in one of them can cause mistakes in those after
-/// it.
+/// The arrays of a built-in preset whose entries may be adjusted to fit `--set`. A mistake in one
+/// of them can cause mistakes in those after it.
 const PARTS: [Part; 5] = [
     Part { path: &["topology", "link"], entry: Some("link"), keys: &["from", "to"] },
     Part { path: &["adversary"], entry: None, keys: &[] },
@@ -33,10 +33,12 @@ const PARTS: [Part; 5] = [
     Part { path: &["expect"], entry: Some("expectation"), keys: &["by", "nodes"] },
 ];
 
-/// An entry still makes sense without these.
+/// The keys that can be dropped from an entry to resolve a conflict, because it still makes sense
+/// without them.
 const OPTIONAL_KEYS: [&str; 3] = ["select", "before", "starve"];
 
-/// Returns the preset, unless mistakes leave too little of it.
+/// Checks the document, and adjusts a built-in preset's entries to the user's changes. Returns the
+/// preset, or `None` if mistakes leave too little of it.
 pub(super) fn fit(draft: &mut Draft<'_>) -> Option<Preset> {
     let sources = draft.sources;
     if sources.changes.is_empty() || !sources.is_built_in() {
@@ -63,7 +65,8 @@ pub(super) fn fit(draft: &mut Draft<'_>) -> Option<Preset> {
     }
 }
 
-/// A conflict for each expectation that only restates something that the changes have replaced.
+/// Returns a conflict for each expectation that only restates a setting which the changes have
+/// replaced.
 fn outdated_expectations(draft: &Draft<'_>, preset: &Preset) -> Vec<Diagnostic> {
     let Some(tables) = draft.document.get("expect").and_then(|list| list.get_ref().as_array())
     else {
@@ -79,7 +82,8 @@ fn outdated_expectations(draft: &Draft<'_>, preset: &Preset) -> Vec<Diagnostic> 
     conflicts
 }
 
-/// An exact number of peers restates the topology, and a height that the prepared chain has reached
+/// Returns why an expectation is obsolete, if it only restates a setting that has been changed. An
+/// exact number of peers restates the topology, and a height that the prepared chain has reached
 /// restates its length. All other expectations are about what the nodes achieve, which a change may
 /// well spoil.
 fn replaced_setting(
@@ -148,7 +152,8 @@ fn update_claims(original: &DeTable<'_>, changed: &mut DeTable<'_>) {
     }
 }
 
-/// Has the notes that call a payment safe wait for as many confirmations as its victim does.
+/// Updates the notes that call a payment safe, so that they wait for as many confirmations as the
+/// double spend's victim does.
 fn follow_confirmations<'i>(original: &DeTable<'i>, changed: &mut DeTable<'i>) {
     let Some(before) = victims_confirmations(original).and_then(integer) else { return };
     let Some(after) =
@@ -189,26 +194,27 @@ fn integer(value: &SpannedValue<'_>) -> Option<u64> {
     u64::from_str_radix(integer.as_str(), integer.radix()).ok()
 }
 
-/// An array of tables.
+/// An array of tables in a built-in preset whose entries may be adjusted to fit `--set`.
 struct Part {
     path: &'static [&'static str],
-    /// What an entry is called, if it can be skipped.
+    /// The noun for an entry of this array in warnings, or `None` if its entries can't be skipped.
     entry: Option<&'static str>,
-    /// The keys whose values can be clamped.
+    /// The keys of an entry whose values can be clamped to resolve a conflict.
     keys: &'static [&'static str],
 }
 
-/// What can be done about a conflict, from the mildest to the harshest.
+/// A way to resolve a conflict between a built-in preset and `--set`, from the mildest to the
+/// harshest.
 enum Remedy {
     /// Remove one of the [`OPTIONAL_KEYS`].
     DropKey(&'static str),
     /// Give a time or a range of nodes the value that its check suggests.
     Clamp(String),
-    /// Remove the entry, which is called this.
+    /// Remove the whole entry. Holds the noun for it, for the warning.
     Skip(&'static str),
 }
 
-/// A remedy for a conflict in the entry at this index.
+/// A conflict in one entry of a preset's array, with the remedy that was chosen for it.
 struct Fix<'c> {
     index: usize,
     conflict: &'c Diagnostic,
@@ -228,7 +234,7 @@ impl Part {
         None
     }
 
-    /// The fixes of one round, in the order of the entries.
+    /// Chooses the fixes for one round of conflicts, in the order of the entries.
     ///
     /// An entry gets only one, because its other conflicts may follow from the first. Skipping
     /// waits until no milder remedy is left, which might save the entry.
@@ -290,10 +296,10 @@ impl Fix<'_> {
     }
 }
 
-/// What was done to the preset.
+/// The adjustments that were made to a built-in preset to fit `--set`, for the warning about them.
 #[derive(Default)]
 struct Adjustments {
-    /// Where the skipped entries are written.
+    /// The positions in the file of the entries that were skipped.
     skipped: Vec<Span>,
     by_position: SmallMap<usize, Adjustment>,
 }
@@ -304,8 +310,8 @@ struct Adjustment {
 }
 
 impl Adjustments {
-    /// Resolves conflicts in the first part that has any with a remedy. Returns false if no part
-    /// has.
+    /// Resolves conflicts in the first of the [`PARTS`] that has any with a remedy. Returns false
+    /// if none has.
     fn resolve_round(&mut self, draft: &mut Draft<'_>, mistakes: &[Diagnostic]) -> bool {
         let sources = draft.sources;
         let conflicts: Vec<_> = mistakes
@@ -379,8 +385,8 @@ impl Adjustments {
         warning
     }
 
-    /// Describes them as the unchanged preset has them, since they make no sense in the changed
-    /// one.
+    /// Describes the skipped expectations as the unchanged preset has them, since they make no
+    /// sense in the changed one.
     fn skipped_expectations(&self, draft: &Draft<'_>) -> Option<Vec<String>> {
         let tables = draft.original.get("expect")?.get_ref().as_array()?;
         let is_skipped = |table: &SpannedValue<'_>| self.skipped.contains(&table.span());
@@ -397,7 +403,7 @@ impl Adjustments {
     }
 }
 
-/// Where a value is written, and each key and value in it.
+/// Returns the span of a TOML value, and of every key and value nested in it.
 fn spans(value: &SpannedValue<'_>) -> Vec<Span> {
     let mut all = vec![value.span()];
     match value.get_ref() {
@@ -413,7 +419,7 @@ fn spans(value: &SpannedValue<'_>) -> Vec<Span> {
     all
 }
 
-/// The part of a value that is written at this place.
+/// Finds the TOML value with exactly this span, in `value` or nested inside it.
 fn find<'d, 'i>(value: &'d mut SpannedValue<'i>, span: &Span) -> Option<&'d mut DeValue<'i>> {
     if value.span() == *span {
         return Some(value.get_mut());

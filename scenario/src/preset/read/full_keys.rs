@@ -17,7 +17,8 @@ use std::cmp::Reverse;
 use std::sync::LazyLock;
 use toml::de::{DeTable, DeValue};
 
-/// Replaces each mistake at an unknown key of a change, if it's clear which key was meant.
+/// Replaces each mistake at an unknown `--set` key with one that suggests the full key, if it's
+/// clear which was meant.
 pub(super) fn suggest_full_keys(sources: &Sources<'_>, mistakes: Report) -> Report {
     let (file, _) = sources.parse_file();
     let parameters = parameter_names(&file);
@@ -38,7 +39,8 @@ pub(super) fn suggest_full_keys(sources: &Sources<'_>, mistakes: Report) -> Repo
     improved
 }
 
-/// `path` has led to `table`, and to `place` in the schema.
+/// Collects a suggestion for each unknown key in `table` and its nested tables. `path` has led to
+/// `table`, and to `place` in the schema.
 fn find_unknown(
     table: &DeTable<'_>,
     place: &Place,
@@ -70,7 +72,8 @@ fn find_unknown(
     }
 }
 
-/// A dotted key is parsed into nested tables with one key each.
+/// Returns the remaining parts of a dotted key, which TOML parses into nested tables with one key
+/// each.
 fn rest_of_path<'v>(mut value: &'v DeValue<'_>) -> Vec<&'v str> {
     let mut path: Vec<&str> = Vec::new();
     while let DeValue::Table(table) = value
@@ -96,7 +99,8 @@ fn as_parameter(path: &[&str], parameters: &[&str]) -> Option<String> {
     Some(format!("params.{name}"))
 }
 
-/// The path with each unknown part replaced by the nearest key of its table.
+/// Corrects the spelling of a dotted path, by replacing each unknown part with the most similar key
+/// of its table.
 fn respelled(path: &[&str]) -> Option<String> {
     let mut place = Place::root();
     let mut parts = Vec::new();
@@ -109,7 +113,8 @@ fn respelled(path: &[&str]) -> Option<String> {
     Some(parts.join("."))
 }
 
-/// The best keys that end like the path. Several can be equally good.
+/// Returns the best full keys in any table whose last part is like that of `path`. Several can be
+/// equally good.
 fn in_other_tables(path: &[&str]) -> Vec<String> {
     static ALL: LazyLock<Vec<FullKey>> = LazyLock::new(|| FullKey::all_in(&Place::root(), &[], 0));
 
@@ -120,12 +125,12 @@ fn in_other_tables(path: &[&str]) -> Vec<String> {
     candidates.filter(|key| Some(key.rank(tables)) == best).map(FullKey::text).collect()
 }
 
-/// A key of the schema.
+/// A key of the preset schema, with the path of tables that leads to it.
 struct FullKey {
     tables: Vec<&'static str>,
     name: &'static str,
     is_table: bool,
-    /// The tables and arrays around it.
+    /// The number of tables and arrays in which the key is nested.
     depth: usize,
 }
 
@@ -141,8 +146,8 @@ impl FullKey {
         all
     }
 
-    /// The lowest rank is the best: in most of the tables that the user has named, a plain value,
-    /// and near the top.
+    /// Ranks the key as a suggestion, where lower is better. The best is in most of the tables that
+    /// the user has named, has a plain value, and is near the top.
     fn rank(&self, named: &[&str]) -> (Reverse<usize>, bool, usize) {
         let shared = self.tables.iter().filter(|table| named.contains(table)).count();
         (Reverse(shared), self.is_table, self.depth)

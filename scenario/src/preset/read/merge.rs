@@ -1,11 +1,10 @@
 //! The first stage: puts the values of `--set` into the document of the file, in their order.
 //!
-//! | The document has | The change has | Result |
-//! |---|---|---|
-//! | A table | A table | The table keeps its other keys, except those that a new variant doesn't have |
-//! | An array of tables | A number, as in `expect.0.by` | That entry is changed |
-//! | An array of tables | A key, as in `expect.by` | All entries are changed |
-//! | Anything else, or nothing | Anything | The new value replaces it |
+//! - A table is merged into a table, which keeps its other keys, except those that a new variant
+//!   doesn't have.
+//! - In an array of tables, a number, as in `expect.0.by`, changes that entry.
+//! - In an array of tables, a key, as in `expect.by`, changes all entries.
+//! - Anywhere else, the new value replaces the old one, if there was one.
 
 use super::Draft;
 use super::sources::Sources;
@@ -37,7 +36,7 @@ pub(super) fn merge<'t>(sources: &'t Sources<'t>) -> Draft<'t> {
     Draft { sources, original, syntax_errors, document, report }
 }
 
-/// Reports the changes that have no place in the table.
+/// Merges `changes` into a TOML table recursively, and reports those that have no place in it.
 pub(super) fn merge_table<'t>(
     table: &mut DeTable<'t>,
     changes: &DeTable<'t>,
@@ -92,7 +91,8 @@ fn switch_variant(table: &mut DeTable<'_>, changes: &DeTable<'_>, variants: &[Va
     }
 }
 
-/// Parameters can have any names, so a misspelled one would go unnoticed.
+/// Warns if a new parameter's name is similar to an existing one. Parameters can have any names, so
+/// a misspelled one would otherwise go unnoticed.
 fn warn_of_similar_parameter(table: &DeTable<'_>, key: &Key<'_>, report: &Report) {
     let known = table.keys().take(MAX_CANDIDATES).map(|known| known.get_ref().as_ref());
     if let Some(meant) = nearest(key.get_ref(), known) {
@@ -104,16 +104,17 @@ fn warn_of_similar_parameter(table: &DeTable<'_>, key: &Key<'_>, report: &Report
 
 /// An array of the document whose entries are being changed.
 struct ArrayOfTables<'a, 't> {
-    /// Its key in the change.
+    /// The array's key, as it is written in the change.
     name: &'a Key<'t>,
     entries: &'a mut DeArray<'t>,
-    /// Of an entry.
+    /// The schema of one entry of the array.
     schema: &'static Value,
     report: &'a Report,
 }
 
 impl<'t> ArrayOfTables<'_, 't> {
-    /// The keys for all entries come first, so that a numbered entry can differ.
+    /// Merges `changes` into the array's entries. The keys for all entries are applied first, so
+    /// that a numbered entry can differ.
     fn merge(&mut self, changes: &DeTable<'t>) {
         let mut for_all = Vec::new();
         let mut numbered = Vec::new();

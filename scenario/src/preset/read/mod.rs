@@ -1,10 +1,9 @@
-//! From the text of a preset and the arguments of `--set` to a [`Preset`], in three stages.
+//! Reads a [`Preset`] from its text and the arguments of `--set`, in three stages:
 //!
-//! | Stage | What it does |
-//! |---|---|
-//! | [`merge`](fn@merge) | Puts the values of `--set` into the document of the file |
-//! | [`draw`](fn@draw) | Picks a value from each list in `[draw]`, and merges it in the same way |
-//! | [`fit`](fn@fit) | Checks the document. Where it conflicts with `--set`, a built-in preset gives way |
+//! 1. [`merge`](fn@merge) puts the values of `--set` into the document of the file.
+//! 2. [`draw`](fn@draw) picks a value from each list in `[draw]`, and merges it in the same way.
+//! 3. [`fit`](fn@fit) checks the document. Where it conflicts with `--set`, a built-in preset gives
+//!    way.
 //!
 //! Each key and value keeps its place in the [`Sources`]. The stages use it to tell the user's
 //! values from the preset's, and [`blame`](fn@blame) to say whose mistake it is.
@@ -31,8 +30,8 @@ use toml::de::DeTable;
 pub(super) fn read(name: &str, sources: &Sources<'_>) -> Result<Preset, PresetError> {
     let preset = read_with(sources, Choice::OfOwnSeed)?;
 
-    // A wrong value must not wait for the seed that draws it. A sweep reads thousands of changed
-    // presets, which are spared this.
+    // Check the other values in `[draw]` too, so that a wrong one isn't found only by the seed that
+    // draws it. Changed presets are spared this, because a sweep reads thousands of them.
     if sources.changes.is_empty() && preset.draws.file.is_some() {
         for position in draw::positions_to_check(merge(sources)) {
             read_with(sources, Choice::At(position))?;
@@ -42,10 +41,11 @@ pub(super) fn read(name: &str, sources: &Sources<'_>) -> Result<Preset, PresetEr
 }
 
 impl Preset {
-    /// The same preset with another seed, and with the values that this seed draws.
+    /// Returns a copy of the preset with another seed, and with the values that this seed picks
+    /// from `[draw]`.
     ///
     /// # Errors
-    /// The drawn values don't fit together.
+    /// If the drawn values don't fit together.
     pub fn with_seed(&self, seed: u64) -> Result<Self, PresetError> {
         let Some(file) = &self.draws.file else { return Ok(Self { seed, ..self.clone() }) };
         let drawn =
@@ -64,7 +64,7 @@ fn read_with(sources: &Sources<'_>, choice: Choice) -> Result<Preset, PresetErro
     run_stages(sources, choice).map_err(|mistakes| blame(sources, choice, mistakes))
 }
 
-/// Returns the preset without its name, or all mistakes.
+/// Merges, draws and checks a preset. Returns it without its name, or all mistakes.
 fn run_stages(sources: &Sources<'_>, choice: Choice) -> Result<Preset, Report> {
     let mut draft = merge(sources);
     let draws = draw(&mut draft, choice);
@@ -72,21 +72,22 @@ fn run_stages(sources: &Sources<'_>, choice: Choice) -> Result<Preset, Report> {
     draft.finish(preset, draws)
 }
 
-/// A preset on its way through the stages. None of them stops at a mistake, so that one run reports
-/// them all.
+/// A preset's TOML document while it is being merged, drawn and checked. No stage stops at a
+/// mistake, so that all mistakes are reported at once.
 struct Draft<'t> {
     sources: &'t Sources<'t>,
-    /// The document as the file has it.
+    /// The TOML document as the file has it, before any changes.
     original: DeTable<'t>,
-    /// The file's.
+    /// The syntax errors in the preset's file.
     syntax_errors: Vec<toml::de::Error>,
-    /// The document with the changes so far.
+    /// The TOML document with the changes that have been applied so far.
     document: DeTable<'t>,
     report: Report,
 }
 
 impl Draft<'_> {
-    /// Adds to the checked preset what only the stages know.
+    /// Completes the checked preset with its changes, warnings and drawn values, or returns all
+    /// mistakes.
     fn finish(mut self, mut preset: Option<Preset>, draws: Draws) -> Result<Preset, Report> {
         if let Some(preset) = &mut preset {
             params::keep_types(preset, &self);

@@ -11,7 +11,8 @@ use crate::values::toml_errors::{Diagnostic, Report, number};
 use serde_json::{Map, Value};
 use toml::de::DeValue;
 
-/// Converts the parameters whose type has changed, or warns.
+/// Converts each protocol parameter that `--set` has given another type back to the preset's type,
+/// or warns if it can't.
 pub(super) fn keep_types(preset: &mut Preset, draft: &Draft<'_>) {
     let Draft { sources, original: unchanged, document: changed, report, .. } = draft;
     let converter = Converter { sources, report };
@@ -31,7 +32,8 @@ struct Converter<'a> {
 }
 
 impl Converter<'_> {
-    /// A parameter's type comes from the first of the `originals` that has it.
+    /// Converts the parameters of one table to their original types. A parameter's type comes from
+    /// the first of the `originals` that has it.
     fn table(
         &self,
         params: &mut Map<String, Value>,

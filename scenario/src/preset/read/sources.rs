@@ -11,20 +11,22 @@ use crate::values::toml_errors::{Diagnostic, Report, Span};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
-/// What errors call the changes, in place of a file's name.
+/// The name that errors give as the source of `--set` changes, in place of a file's name.
 pub(crate) const ARGUMENTS: &str = "--set";
 
+/// The texts that a preset is read from: its file, and the arguments of `--set`.
 pub(crate) struct Sources<'t> {
     /// The name of a built-in preset, or a path.
     pub(super) file_name: &'t str,
     pub(super) file: &'t str,
     /// Lines of TOML that replace values of the file.
     pub(super) changes: &'t [String],
-    /// The changes as one text.
+    /// All `--set` changes joined into one text, with a line for each.
     arguments: String,
 }
 
-/// Where a key or a value was written. A drawn value has the origin of its list.
+/// Whether a key or value was written in the preset's file or in a `--set` argument. A drawn value
+/// has the origin of its list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Origin {
     File,
@@ -34,7 +36,7 @@ pub(super) enum Origin {
 /// A parsed argument of `--set`.
 pub(super) struct Change<'t> {
     pub span: Span,
-    /// Its keys and values, or its syntax errors.
+    /// The argument's keys and values, or its syntax errors.
     pub content: Result<DeTable<'t>, Vec<Diagnostic>>,
 }
 
@@ -43,7 +45,8 @@ impl<'t> Sources<'t> {
         Self { file_name, file, changes, arguments: changes.join("\n") }
     }
 
-    /// The same with only the first `count` changes. All that is left keeps its positions.
+    /// Returns these sources with only the first `count` changes. Everything that is left keeps its
+    /// positions.
     pub(super) fn with_first_changes(&self, count: usize) -> Self {
         Self::new(self.file_name, self.file, &self.changes[..count])
     }
@@ -52,7 +55,8 @@ impl<'t> Sources<'t> {
         BUILT_IN.iter().any(|(_, text)| *text == self.file)
     }
 
-    /// Leaves out the position at the end of the file, where a syntax error can be.
+    /// Returns the position at which the `--set` arguments begin. It skips the position at the end
+    /// of the file, where a syntax error can be.
     fn start_of_arguments(&self) -> usize {
         self.file.len() + 1
     }
@@ -61,7 +65,7 @@ impl<'t> Sources<'t> {
         if span.start < self.start_of_arguments() { Origin::File } else { Origin::Argument }
     }
 
-    /// A key or a value as it was written.
+    /// Returns the source text at `span`, in the file or in the arguments.
     pub(super) fn text(&self, span: Span) -> Option<&str> {
         let start = self.start_of_arguments();
         match self.origin(&span) {
@@ -70,7 +74,8 @@ impl<'t> Sources<'t> {
         }
     }
 
-    /// As much of the file's document as its syntax errors leave, and those errors.
+    /// Parses the preset's file as far as its syntax errors allow, and returns the document with
+    /// those errors.
     pub(super) fn parse_file(&self) -> (DeTable<'t>, Vec<toml::de::Error>) {
         parse(self.file)
     }
@@ -91,7 +96,7 @@ impl<'t> Sources<'t> {
         changes
     }
 
-    /// Each diagnostic with its line and a caret, those in the file first.
+    /// Renders each diagnostic with its source line and a caret, those in the file first.
     pub(super) fn render(&self, mut report: Report) -> Vec<String> {
         let in_arguments = report.split_off(self.start_of_arguments());
         [report.render(self.file_name, self.file), in_arguments.render(ARGUMENTS, &self.arguments)]
