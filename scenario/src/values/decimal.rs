@@ -8,8 +8,8 @@ pub(crate) struct Decimal {
     exponent: i32,
 }
 
-/// Significant digits that are kept: as many as the largest `u64` has. This leaves room for the
-/// product with any unit.
+/// The number of significant digits that a `Decimal` keeps: as many as the largest `u64` has. This
+/// leaves room for the product with any unit.
 const PRECISION: u32 = 20;
 
 impl Decimal {
@@ -49,7 +49,7 @@ impl Decimal {
         self.digits == 0
     }
 
-    /// The product with the factor of a unit, which has at most 18 digits.
+    /// Multiplies the number by the factor of a unit, which has at most 18 digits.
     pub(crate) const fn times(self, factor: Self) -> Self {
         Self::new(
             self.digits.saturating_mul(factor.digits),
@@ -57,7 +57,8 @@ impl Decimal {
         )
     }
 
-    /// The nearest whole number, if it fits. A half is rounded up.
+    /// Rounds to the nearest integer, with halves rounded up, or returns `None` if that doesn't fit
+    /// into `T`.
     pub(crate) fn round<T: TryFrom<u128>>(self) -> Option<T> {
         let scale = 10_u128.checked_pow(self.exponent.unsigned_abs());
         let whole = if self.exponent >= 0 {
@@ -68,7 +69,7 @@ impl Decimal {
         whole.try_into().ok()
     }
 
-    /// The nearest `f64`.
+    /// Converts the number to the nearest `f64`.
     pub(crate) fn to_f64(self) -> f64 {
         // Multiplying by a power of ten would round twice.
         format!("{}e{}", self.digits, self.exponent).parse().unwrap_or(f64::INFINITY)

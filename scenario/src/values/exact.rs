@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-/// A whole number divided by a power of ten: `decimal(1_250, 3)` is `1.25`.
+/// Formats `number` divided by 10^`places`, without trailing zeros: `decimal(1_250, 3)` is `1.25`.
 pub(crate) fn decimal(number: u64, places: usize) -> String {
     let digits = format!("{number:0>width$}", width = places + 1);
     let (whole, fraction) = digits.split_at(digits.len() - places);
@@ -13,17 +13,18 @@ pub(crate) fn decimal(number: u64, places: usize) -> String {
     }
 }
 
-/// `1m 30s`, `1s 500ms`
+/// Formats a duration without rounding, as in `1m 30s` or `1s 500ms`.
 pub(crate) fn duration(duration: Duration) -> String {
     humantime::format_duration(duration).to_string()
 }
 
-/// Parts per million as percent: `20%`, `0.057%`
+/// Formats parts per million as an exact percentage, such as `20%` or `0.057%`.
 pub(crate) fn share(parts: impl Into<u64>) -> String {
     format!("{}%", decimal(parts.into(), 4))
 }
 
-/// A whole number of the largest unit that allows one: `2 MB`, `1500 kB`
+/// Formats a size exactly, in the largest unit of which it is a whole number, such as `2 MB` or
+/// `1500 kB`.
 pub(crate) fn size(bytes: u64) -> String {
     let units = [(1_000_000_000, "GB"), (1_000_000, "MB"), (1_000, "kB")];
     match units.into_iter().find(|(unit, _)| bytes > 0 && bytes.is_multiple_of(*unit)) {
@@ -32,7 +33,7 @@ pub(crate) fn size(bytes: u64) -> String {
     }
 }
 
-/// `125 kB/s`
+/// Formats a bandwidth without rounding, such as `125 kB/s`.
 pub(crate) fn bandwidth(bytes_per_second: u64) -> String {
     format!("{}/s", size(bytes_per_second))
 }

@@ -5,24 +5,24 @@ use super::{Speed, exact};
 use rumormill_node::proto::{Direction, Misbehavior, SyncPhase};
 use std::time::Duration;
 
-/// Maximum width of [`count`].
+/// The maximum width, in columns, of a number that [`count`] formats.
 pub const COUNT_WIDTH: usize = 5;
-/// Maximum width of [`bytes`].
+/// The maximum width, in columns, of a size that [`bytes`] formats.
 pub const BYTES_WIDTH: usize = 6;
-/// Maximum width of [`rate`].
+/// The maximum width, in columns, of a transfer rate that [`rate`] formats.
 pub const RATE_WIDTH: usize = 8;
-/// Maximum width of [`duration`] below 100 days.
+/// The maximum width, in columns, of a time below 100 days that [`duration`] formats.
 pub const DURATION_WIDTH: usize = 7;
-/// Maximum width of [`millis`].
+/// The maximum width, in columns, of a time that [`millis`] formats.
 pub const MILLIS_WIDTH: usize = 6;
 
-/// An amount in hundredths of a coin: `12.50`.
+/// Formats an amount that is given in hundredths of a coin, as in `12.50`.
 pub fn coins(hundredths: u64) -> String {
     rumormill_node::chain::Coins(hundredths).to_string()
 }
 
-/// Scales a value by thousands. It has a decimal if it is less than `max_tenths` tenths of the
-/// unit.
+/// Formats a value in the largest fitting one of `units`, each a thousand times the previous. The
+/// result has one decimal if it is less than `max_tenths` tenths of that unit.
 fn scaled(value: u64, gap: &str, max_tenths: u128, units: [&str; 6]) -> String {
     if value < 1000 {
         return format!("{value}{gap}{}", units[0]);
@@ -43,29 +43,30 @@ fn scaled(value: u64, gap: &str, max_tenths: u128, units: [&str; 6]) -> String {
     }
 }
 
-/// `0`, `999`, `12.4k`, `124k`, `1.2M`
+/// Formats a count compactly, as in `0`, `999`, `12.4k`, `124k` or `1.2M`.
 pub fn count(value: u64) -> String {
     scaled(value, "", 1000, ["", "k", "M", "G", "T", "P"])
 }
 
-/// `12,011`
+/// Formats an integer in full, with thousands separators, as in `12,011`.
 pub fn exact(value: u64) -> String {
     let mut text = value.to_string();
     (1..text.len().saturating_sub(2)).rev().step_by(3).for_each(|place| text.insert(place, ','));
     text
 }
 
-/// `2.4`, `1,970`: a decimal only where it matters.
+/// Formats a number with one decimal if it is below 100, and otherwise as an integer: `2.4` or
+/// `1,970`.
 pub fn decimal(value: f64) -> String {
     if value < 99.95 { format!("{value:.1}") } else { exact(value.round() as u64) }
 }
 
-/// `0 B`, `388 kB`, `1.2 MB`; a kB is 1000 bytes.
+/// Formats a size compactly, as in `0 B`, `388 kB` or `1.2 MB`. A kB is 1000 bytes.
 pub fn bytes(value: u64) -> String {
     scaled(value, " ", 100, ["B", "kB", "MB", "GB", "TB", "PB"])
 }
 
-/// `388 kB/s`, `1.2 MB/s`
+/// Formats a transfer rate compactly, as in `388 kB/s` or `1.2 MB/s`.
 pub fn rate(bytes_per_second: u64) -> String {
     let mut text = bytes(bytes_per_second);
     text.push_str("/s");
@@ -83,7 +84,7 @@ pub fn format_duration(duration: Duration) -> String {
     exact::duration(truncate(duration, unit))
 }
 
-/// A measured time with three digits: `2.19 ms`, `233 ms`, `2.04 s`.
+/// Formats a measured time with three significant digits, as in `2.19 ms`, `233 ms` or `2.04 s`.
 pub(crate) fn measured(time: Duration) -> String {
     let seconds = time.as_secs_f64();
     let (number, unit) = if seconds < 0.999_5 { (seconds * 1e3, "ms") } else { (seconds, "s") };
@@ -100,7 +101,8 @@ pub(crate) fn truncate(duration: Duration, unit: Duration) -> Duration {
     duration - Duration::from_nanos((duration.subsec_nanos() % unit.subsec_nanos()).into())
 }
 
-/// `0 s`, `41 s`, `3m 41s`, `2h 05m`, `4d 03h`
+/// Formats a duration compactly, with at most two units, as in `41 s`, `3m 41s`, `2h 05m` or
+/// `4d 03h`.
 pub fn duration(value: Duration) -> String {
     let seconds = value.as_secs();
     match seconds {
@@ -111,7 +113,7 @@ pub fn duration(value: Duration) -> String {
     }
 }
 
-/// Rounds an estimate to about as many digits as can be right.
+/// Rounds an estimated duration to a coarse step, so that it doesn't look more precise than it is.
 pub(crate) fn round_estimate(time: Duration) -> Duration {
     let seconds = time.as_secs().max(1);
     let step = match seconds {
@@ -125,7 +127,7 @@ pub(crate) fn round_estimate(time: Duration) -> Duration {
     Duration::from_secs(seconds.saturating_add(step / 2) / step * step)
 }
 
-/// `about 40 s left`, `about a minute left`, `about 15 minutes left`
+/// Formats an estimate of the remaining time, as in `about 40 s left` or `about 15 minutes left`.
 pub fn time_left(time: Duration) -> String {
     match round_estimate(time).as_secs() {
         0..5 => "a few seconds left".to_owned(),
@@ -136,7 +138,7 @@ pub fn time_left(time: Duration) -> String {
     }
 }
 
-/// `0.4 ms`, `84 ms`, `1.2 s`, `41 s`
+/// Formats a short duration such as a latency, as in `0.4 ms`, `84 ms`, `1.2 s` or `41 s`.
 pub fn millis(value: Duration) -> String {
     let micros = value.as_micros();
     match micros {
@@ -148,24 +150,25 @@ pub fn millis(value: Duration) -> String {
     }
 }
 
-/// Seconds with milliseconds: `4.318`
+/// Formats a duration as seconds with three decimals and no unit, as in `4.318`.
 pub fn seconds(value: Duration) -> String {
     format!("{}.{:03}", value.as_secs(), value.subsec_millis())
 }
 
-/// `00:03:41`
+/// Formats a duration as hours, minutes and seconds, as in `00:03:41`.
 pub fn clock(value: Duration) -> String {
     let seconds = value.as_secs();
     format!("{:02}:{:02}:{:02}", seconds / 3600, seconds / 60 % 60, seconds % 60)
 }
 
-/// The time of day of a local time, which is counted from the Unix epoch: `14:32:07`
+/// Formats the time of day, as in `14:32:07`, from a local time that is counted from the Unix
+/// epoch.
 pub fn time_of_day(local: Duration) -> String {
     clock(Duration::from_secs(local.as_secs() % 86_400))
 }
 
-/// The same if it was within half a day before `now`, and otherwise with month and day:
-/// `12-26 14:32`
+/// Formats a local time as the time of day if it was within 12 hours before `now`, and otherwise
+/// with month and day, as in `12-26 14:32`.
 pub fn date_and_time(local: Duration, now: Duration) -> String {
     // RFC 3339 ends with the year 9999.
     const LAST: Duration = Duration::from_secs(253_402_300_799);
@@ -176,7 +179,7 @@ pub fn date_and_time(local: Duration, now: Duration) -> String {
         .replace('T', " ")
 }
 
-/// `0:41`, `12:05`, `1:02:03`
+/// Formats a duration as minutes and seconds, with hours if needed: `0:41`, `12:05` or `1:02:03`.
 pub fn minutes(value: Duration) -> String {
     let seconds = value.as_secs();
     if seconds < 3600 {
@@ -186,7 +189,7 @@ pub fn minutes(value: Duration) -> String {
     }
 }
 
-/// Parts per million as percent: `20%`, `0.5%`, `0.02%`
+/// Formats parts per million as a short percentage, such as `20%`, `0.5%` or `0.02%`.
 pub fn share(parts: u32) -> String {
     if parts.is_multiple_of(10_000) {
         format!("{}%", parts / 10_000)
@@ -197,7 +200,8 @@ pub fn share(parts: u32) -> String {
     }
 }
 
-/// A run time with a decimal, as far as it fits into eight columns: `41.2s`, `3:41.2`, `2:03:41`
+/// Formats a time in a run, with tenths of a second if they fit into eight columns: `41.2s`,
+/// `3:41.2` or `2:03:41`.
 pub fn moment(value: Duration) -> String {
     let tenths = value.as_millis() / 100;
     let seconds = tenths / 10;
@@ -208,7 +212,8 @@ pub fn moment(value: Duration) -> String {
     }
 }
 
-/// `1.0x`, `0.25x`, `20x`, `max`
+/// Formats a playback speed that is given in percent of real time, as in `1.0x`, `0.25x`, `20x` or
+/// `max`.
 pub fn speed(percent: u32) -> String {
     if percent == Speed::FULL.percent() {
         "max".to_owned()
@@ -221,7 +226,7 @@ pub fn speed(percent: u32) -> String {
     }
 }
 
-/// Percentage of `part`, from 0 to 100; 100 if `whole` is zero.
+/// Returns `part` as a percentage of `whole`, from 0 to 100, or 100 if `whole` is zero.
 pub fn percent(part: u64, whole: u64) -> u64 {
     if whole == 0 {
         100
@@ -230,12 +235,13 @@ pub fn percent(part: u64, whole: u64) -> u64 {
     }
 }
 
-/// The smallest of the sorted values that is not exceeded by `percent` of them.
+/// Returns a percentile of sorted values by the nearest-rank method, or `None` if there are no
+/// values.
 pub fn percentile<T: Copy>(sorted: &[T], percent: usize) -> Option<T> {
     sorted.get((sorted.len() * percent).div_ceil(100).saturating_sub(1)).copied()
 }
 
-/// `1 block`, `2 blocks`
+/// Formats a count with the singular or plural of a noun, as in `1 block` or `2 blocks`.
 pub fn plural(count: u64, one: &str, many: &str) -> String {
     [exact(count).as_str(), if count == 1 { one } else { many }].join(" ")
 }
@@ -265,14 +271,15 @@ pub fn id_prefix(id: &str) -> &str {
     id.get(..8).unwrap_or(id)
 }
 
-/// Eight digits of the id of a block, starting with the first one that is not zero.
+/// Returns eight digits of a block's id, starting with the first one that is not zero.
 pub fn short_id(id: &str) -> &str {
     let zeros = id.len() - id.trim_start_matches('0').len();
     let start = zeros.min(id.len().saturating_sub(8));
     id.get(start..start + 8).unwrap_or(id)
 }
 
-/// `alice, bob and carol`, or for more their number.
+/// Lists up to three names, as in `alice, bob and carol`. For more, gives their number followed by
+/// `plural`.
 #[doc(hidden)]
 pub fn enumerate(names: &[String], plural: &str) -> String {
     match names {
@@ -282,7 +289,7 @@ pub fn enumerate(names: &[String], plural: &str) -> String {
     }
 }
 
-/// How often something has happened: `once`, `twice`, `3 times`.
+/// Formats how often something has happened: `once`, `twice` or `3 times`.
 #[doc(hidden)]
 pub fn times(count: u64) -> String {
     match count {
@@ -292,8 +299,8 @@ pub fn times(count: u64) -> String {
     }
 }
 
-/// The reason for a penalty or a ban, as the dashboard says it. RPC and stored bans have the node's
-/// own words.
+/// Rewords the reason for a penalty or a ban for the dashboard. RPC and stored bans keep the node's
+/// own wording.
 #[doc(hidden)]
 pub fn offense(reason: &str) -> &str {
     if reason == Misbehavior::Spam.to_string() { "sent spam" } else { reason }

@@ -54,12 +54,12 @@ impl LinkChange {
         Self { latency: Some(latency), ..Self::NONE }
     }
 
-    /// Parts per million.
+    /// Creates a change that sets only a link's packet loss, in parts per million.
     pub const fn loss(loss: u32) -> Self {
         Self { loss: Some(loss), ..Self::NONE }
     }
 
-    /// Bytes per second.
+    /// Creates a change that sets only a link's bandwidth, in bytes per second.
     pub const fn bandwidth(bandwidth: u64) -> Self {
         Self { bandwidth: Some(bandwidth), ..Self::NONE }
     }

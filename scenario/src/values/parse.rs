@@ -7,10 +7,12 @@ use std::time::Duration;
 
 const NANOS_PER_SECOND: u128 = 1_000_000_000;
 
-/// Sizes are below 2^53, so that they are exact as JSON numbers.
+/// The largest size in bytes that is parsed. It is below 2^53, so that sizes are exact as JSON
+/// numbers.
 const MAX_SIZE: u64 = (1 << 53) - 1;
 
-/// Splits a text before its first unit: `12.5 ms`, `1e-3`, `100Mbit`.
+/// Splits a text such as `12.5 ms` or `100Mbit` into the number and the rest, from the first unit
+/// on. An exponent, as in `1e-3`, isn't a unit.
 pub(crate) fn split_unit(text: &str) -> (&str, &str) {
     let is_exponent = |at: usize| {
         matches!(
@@ -24,8 +26,8 @@ pub(crate) fn split_unit(text: &str) -> (&str, &str) {
     (number.trim(), unit.trim())
 }
 
-/// The nanoseconds of a unit of time. The names are those of `humantime`, which prints durations,
-/// and some longer ones.
+/// Returns the number of nanoseconds in the time unit `name`. The names are those of `humantime`,
+/// which prints durations, and some longer ones.
 pub(crate) fn time_unit(name: &str) -> Option<Decimal> {
     let seconds = |count| Decimal::new(count, 9);
     Some(match name {
@@ -47,8 +49,9 @@ pub(crate) fn time_unit(name: &str) -> Option<Decimal> {
     })
 }
 
-/// The bytes of a unit of size, such as `kB`, `MiB` or `megabit`. A lower-case `b` is no unit,
-/// because it stands for bits in some places and for bytes in others.
+/// Returns the number of bytes in the size unit `name`, such as `kB`, `MiB` or `megabit`. A
+/// lower-case `b` isn't accepted, because it stands for bits in some places and for bytes in
+/// others.
 pub(crate) fn size_unit(name: &str) -> Option<Decimal> {
     let lower = name.to_ascii_lowercase();
     let singular = lower.strip_suffix('s').unwrap_or(&lower);
@@ -70,7 +73,7 @@ pub(crate) fn size_unit(name: &str) -> Option<Decimal> {
     }))
 }
 
-/// The parts per million of a unit of shares.
+/// Returns the number of parts per million in the unit `name`, such as `%` or `ppm`.
 pub(crate) fn share_unit(name: &str) -> Option<Decimal> {
     match name {
         "" | "fraction" | "ratio" => Some(Decimal::new(1, 6)),
@@ -80,13 +83,13 @@ pub(crate) fn share_unit(name: &str) -> Option<Decimal> {
     }
 }
 
-/// A number times the factor of its unit.
+/// Parses a number with a unit, and multiplies it by the `factor` for that unit.
 fn parse_quantity<T: TryFrom<u128>>(text: &str, factor: fn(&str) -> Option<Decimal>) -> Option<T> {
     let (number, unit) = split_unit(text);
     Decimal::parse(number)?.times(factor(unit)?).round()
 }
 
-/// The duration of "250ms" or "1m 30s".
+/// Parses a duration such as `250ms` or `1m 30s`.
 pub fn parse_duration(text: &str) -> Option<Duration> {
     if text == "0" {
         return Some(Duration::ZERO);
@@ -109,7 +112,7 @@ pub fn parse_duration(text: &str) -> Option<Duration> {
     }
 }
 
-/// The moment of a run that a text names: `1:10`, `1:10.25`, `1:02:03` or `70s`.
+/// Parses a time in a run, such as `1:10`, `1:10.25`, `1:02:03` or `70s`.
 pub fn parse_moment(text: &str) -> Option<Duration> {
     if !text.contains(':') {
         return parse_duration(text);
@@ -129,25 +132,25 @@ pub fn parse_moment(text: &str) -> Option<Duration> {
         .then(|| Duration::from_secs(seconds).saturating_add(Duration::from_micros(micros)))
 }
 
-/// The bytes of "64 MB" or "1.5 MiB".
+/// Parses a size such as `64 MB` or `1.5 MiB` into bytes.
 pub fn parse_size(text: &str) -> Option<u64> {
     parse_quantity(text, size_unit).filter(|bytes| *bytes <= MAX_SIZE)
 }
 
-/// The bytes per second of "10 MB/s" or "1 Mbit/s".
+/// Parses a bandwidth such as `10 MB/s` or `1 Mbit/s` into bytes per second.
 pub fn parse_bandwidth(text: &str) -> Option<u64> {
     parse_size(text.trim().strip_suffix("/s")?)
 }
 
-/// The parts per million of "2%" or "0.02", up to 100%.
+/// Parses a share of up to 100%, such as `2%` or `0.02`, into parts per million.
 pub fn parse_share(text: &str) -> Option<u32> {
     parse_quantity(text, share_unit).filter(|parts| *parts <= MILLION)
 }
 
-/// Reads an amount with up to two decimals, in hundredths of a coin. Money is never rounded.
+/// Parses an amount with up to two decimals into hundredths of a coin. Money is never rounded.
 ///
 /// # Errors
-/// What is wrong with the text.
+/// If the text isn't such an amount, or the amount is too large.
 pub fn parse_coins(text: &str) -> Result<u64, &'static str> {
     let (whole, part) = text.split_once('.').unwrap_or((text, ""));
     let is_number = |text: &str| text.bytes().all(|digit| digit.is_ascii_digit());

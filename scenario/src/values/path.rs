@@ -3,7 +3,8 @@
 
 use std::path::{Path, PathBuf, absolute};
 
-/// What a path means that is written relative to `base`. A leading `~` is the home directory.
+/// Resolves a path that is written relative to `base`, and expands a leading `~` to the home
+/// directory.
 ///
 /// Earlier releases took `~` literally. If `base` has a directory with that name, it stays in use
 /// until the user has moved its content, and the second value is a warning that says how.

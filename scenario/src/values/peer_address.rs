@@ -6,7 +6,7 @@ use std::fmt;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs};
 use std::str::FromStr;
 
-/// What to write.
+/// The hint in error messages on how to write a peer's address.
 pub const PEER_FORMAT: &str = "write host:port, as in 127.0.0.1:8080, localhost:8080 or [::1]:8080";
 
 /// A peer to dial: `host:port`, `id@host:port`, or only the port of a peer on this machine. Host
@@ -16,14 +16,15 @@ pub struct PeerAddress {
     /// An IP address or a host name, without brackets. A link-local address ends with its
     /// interface, as in `fe80::1%eth0`.
     pub host: String,
-    /// Never 0.
+    /// The peer's port, which is never 0.
     pub port: u16,
-    /// Only this node is accepted at the address.
+    /// The id that the node at this address must have, if one is given.
     pub id: Option<NodeId>,
 }
 
 impl PeerAddress {
-    /// The address; `None` for a host name.
+    /// Returns the peer's socket address, or `None` if its host is a name that must be resolved
+    /// first.
     pub fn socket_address(&self) -> Option<SocketAddr> {
         match self.host.parse() {
             Ok(ip) => Some(SocketAddr::new(ip, self.port)),
@@ -136,7 +137,8 @@ impl Serialize for PeerAddress {
     }
 }
 
-/// The error for an IPv6 address without brackets, with or without a port. `::1:80` can be either.
+/// Returns the error for an IPv6 address that lacks brackets, with or without a port. `::1:80` can
+/// be either.
 fn missing_brackets(text: &str) -> Option<String> {
     const BRACKETS: &str = "an IPv6 address must be in brackets";
     let is_address = text.parse::<Ipv6Addr>().is_ok();

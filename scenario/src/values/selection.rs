@@ -34,7 +34,7 @@ impl From<u32> for Selection {
 }
 
 impl Selection {
-    /// The nodes in any of these ranges.
+    /// Creates a selection of the nodes in any of these ranges of indices.
     pub fn of(ranges: impl IntoIterator<Item = RangeInclusive<u32>>) -> Self {
         let mut ranges: Vec<_> = ranges.into_iter().filter(|range| !range.is_empty()).collect();
         ranges.shared_sort_by_key(|range| (*range.start(), *range.end()));
@@ -54,9 +54,10 @@ impl Selection {
         Self::of(nodes.into_iter().map(|node| node..=node))
     }
 
-    /// Adds nodes to the selection or removes them.
+    /// Adds a range of nodes to the selection if `selected` is true, or else removes it. `count` is
+    /// the number of all nodes.
     pub fn set(&mut self, nodes: Range<u32>, selected: bool, count: u32) {
-        // `All` stays as it is while it is true.
+        // `All` stays `All` unless a node is really removed.
         if nodes.clone().any(|node| self.contains(node) != selected) {
             *self =
                 Self::of_nodes((0..count).filter(|node| {
@@ -65,7 +66,7 @@ impl Selection {
         }
     }
 
-    /// The selected ones of `count` nodes, as ranges.
+    /// Iterates over the selected nodes of a cluster of `count` nodes, as ranges of indices.
     pub(crate) fn ranges(&self, count: u32) -> impl Iterator<Item = Range<u32>> {
         let (all, some) = match self {
             Self::All => (Some(0..count), &[][..]),
@@ -76,12 +77,12 @@ impl Selection {
         )
     }
 
-    /// The selected ones of `count` nodes, in order.
+    /// Iterates over the indices of the selected nodes in a cluster of `count` nodes, in order.
     pub fn iter(&self, count: u32) -> impl Iterator<Item = u32> {
         self.ranges(count).flatten()
     }
 
-    /// The only node that is selected.
+    /// Returns the index of the selected node, if the selection names exactly one.
     pub fn single(&self) -> Option<u32> {
         match self {
             Self::Some(ranges) if ranges.len() == 1 && ranges[0].start() == ranges[0].end() => {
@@ -98,7 +99,7 @@ impl Selection {
         }
     }
 
-    /// The highest index that is named explicitly.
+    /// Returns the highest node index that the selection names explicitly, which `All` never does.
     pub fn highest(&self) -> Option<u32> {
         match self {
             Self::All => None,
@@ -138,14 +139,15 @@ impl Selection {
         Self::of_nodes(self.iter(count).filter(|node| !is_removed[*node as usize]))
     }
 
-    /// Does [`Selection::set`] for each of these ranges, which don't overlap.
+    /// Selects or deselects several ranges of nodes at once, like [`Selection::set`]. The ranges
+    /// must not overlap.
     pub(crate) fn set_each(&mut self, changes: &[(Range<u32>, bool)], count: u32) {
         let before = self.flags(count);
         let mut after = before.clone();
         for (nodes, selected) in changes {
             after[nodes.start as usize..nodes.end as usize].fill(*selected);
         }
-        // `All` stays as it is while it is true.
+        // `All` stays `All` unless a node is really removed.
         if after != before {
             *self = Self::of_nodes((0..count).filter(|node| after[*node as usize]));
         }
@@ -160,7 +162,7 @@ impl Selection {
         flags
     }
 
-    /// The lowest node that is in `other` as well.
+    /// Returns the lowest node that is both in this selection and in `other`.
     pub(crate) fn first_common(&self, other: &Self, count: u32) -> Option<u32> {
         let Self::Some(others) = other else { return self.iter(count).next() };
         self.ranges(count).find_map(|range| {
@@ -169,8 +171,8 @@ impl Selection {
         })
     }
 
-    /// The first overlap of each selection with an earlier one. A range that overlaps isn't
-    /// compared with later ones.
+    /// Finds the first node that each selection shares with an earlier one. A range that overlaps
+    /// isn't compared with later ones.
     pub(crate) fn overlaps(selections: &[&Self], count: u32) -> Vec<Overlap> {
         // The start of each range so far and the position of its selection, by its end.
         let mut taken: BTreeMap<u32, (u32, usize)> = BTreeMap::new();
@@ -269,13 +271,13 @@ impl From<Selection> for String {
     }
 }
 
-/// What sentences call nodes: by the name that they have here, or else by their number, such as
-/// `n3`.
+/// The display names of nodes, for use in sentences. A node without an entry is called by its
+/// number, such as `n3`.
 #[derive(Clone, Default)]
 pub(crate) struct NameTable(SmallMap<u32, String>);
 
 impl NameTable {
-    /// Takes the names of the nodes, by index.
+    /// Creates a table from the names of the nodes, in order of their indices.
     pub(crate) fn new(names: &[String]) -> Self {
         (0..).zip(names.iter().cloned()).collect()
     }
@@ -288,7 +290,7 @@ impl NameTable {
         self.0.get(&node).cloned().unwrap_or_else(|| format!("n{node}"))
     }
 
-    /// The node that sentences call so.
+    /// Returns the index of the node with this display name.
     pub(crate) fn node(&self, name: &str) -> Option<u32> {
         let named = self.0.iter().find(|(_, own)| *own == name).map(|(node, _)| *node);
         let node = named.or_else(|| name.strip_prefix('n')?.parse().ok())?;
@@ -303,7 +305,7 @@ impl FromIterator<(u32, String)> for NameTable {
 }
 
 impl Selection {
-    /// The selection in a sentence.
+    /// Formats the selection for a sentence, using the nodes' display names.
     pub(crate) fn named(&self, names: &NameTable) -> String {
         let range = |range: &RangeInclusive<u32>| match (*range.start(), *range.end()) {
             (first, last) if first == last => names.of(first),

@@ -7,18 +7,20 @@ const NAME: &str = "rumormill";
 
 static PROGRAM: OnceLock<String> = OnceLock::new();
 
-/// Says what starts this program where `rumormill` doesn't, such as `cargo run --`. Only the first
-/// call counts.
+/// Sets the command that starts this program in suggested commands, for when `rumormill` wouldn't,
+/// such as `cargo run --`. Only the first call counts.
 pub fn set_program(command: String) {
     let _ = PROGRAM.set(command);
 }
 
-/// The words with which a command for this program begins.
+/// Returns the command that starts this program, which is `rumormill` unless [`set_program`] has
+/// changed it.
 pub fn program() -> &'static str {
     PROGRAM.get().map_or(NAME, String::as_str)
 }
 
-/// Has the commands that a message names between backticks begin with [`program`].
+/// Rewrites the `rumormill` commands that a message has between backticks to begin with
+/// [`program`], so that the user can run them.
 pub fn runnable(message: &str) -> String {
     let mut text = message.to_owned();
     for end in [' ', '`'] {
@@ -27,7 +29,7 @@ pub fn runnable(message: &str) -> String {
     text
 }
 
-/// Quotes a word unless it means only itself in both bash and zsh.
+/// Quotes a word for the shell, unless it has no special meaning in either bash or zsh.
 pub fn quote(word: &str) -> Cow<'_, str> {
     let is_plain =
         |character: char| character.is_alphanumeric() || "-_.,:/@+%=".contains(character);

@@ -11,18 +11,20 @@ use std::time::Duration;
 #[serde(from = "f64", into = "f64")]
 pub struct Speed(u32);
 
-/// In percent: slow enough to watch each message.
+/// The lowest speed, in percent of real time. It is slow enough to watch each message.
 const SLOWEST: u32 = 1;
-/// In percent. Beyond ten thousand times real time, the machine is the limit.
+/// The highest speed, in percent of real time. Beyond ten thousand times real time, the machine is
+/// the limit.
 const FASTEST: u32 = 1_000_000;
 
 impl Speed {
-    /// As fast as the machine allows. Equals `Clock::FULL_SPEED` of the dashboard.
+    /// The speed that runs as fast as the machine allows. It equals `Clock::FULL_SPEED` of the
+    /// dashboard.
     pub const FULL: Self = Self(u32::MAX);
-    /// Real time.
+    /// The speed at which a run keeps pace with real time.
     pub const REAL: Self = Self(100);
 
-    /// Clamps `percent` to the supported range.
+    /// Creates a speed from a percentage of real time, clamped to the supported range.
     pub fn new(percent: u32) -> Self {
         if percent == u32::MAX { Self::FULL } else { Self(percent.clamp(SLOWEST, FASTEST)) }
     }
@@ -31,12 +33,12 @@ impl Speed {
         self.0
     }
 
-    /// The run time that passes in some real time.
+    /// Returns how much of the run's time passes during `real` time at this speed.
     pub fn run_time(self, real: Duration) -> Duration {
         real.mul_f64(f64::from(self.0) / 100.0)
     }
 
-    /// The real time that some run time takes.
+    /// Returns how much real time it takes to play `run` time at this speed.
     pub fn real_time(self, run: Duration) -> Duration {
         run.mul_f64(100.0 / f64::from(self.0))
     }

@@ -22,8 +22,8 @@ const NAMES: [&str; 14] = [
     "lost+found",
 ];
 
-/// Whether a file with this name is the system's, so that a directory with nothing else counts as
-/// empty.
+/// Returns whether the operating system creates files with this name by itself, so that a directory
+/// with nothing else counts as empty.
 pub fn is_system_file(name: &OsStr) -> bool {
     // Where a volume has no place for the attributes of a file, macOS keeps them in `._` and its
     // name.

@@ -11,7 +11,7 @@ use toml::de::DeValue;
 /// A range of bytes in a file.
 pub type Span = Range<usize>;
 
-/// One mistake.
+/// An error or warning about a position in a TOML file.
 #[derive(Clone, Debug)]
 pub struct Diagnostic {
     pub(crate) span: Span,
@@ -38,7 +38,8 @@ impl Diagnostic {
         }
     }
 
-    /// A name that is not in `known`: suggests the nearest one and lists all.
+    /// Creates the error for a name that is not in `known`, which suggests the most similar name
+    /// and lists the allowed ones.
     pub fn unknown<'k>(
         span: Span,
         what: impl Into<String>,
@@ -56,7 +57,8 @@ impl Diagnostic {
         }
     }
 
-    /// A syntax error in a text that begins at `start`.
+    /// Creates the diagnostic for a TOML syntax error in `text`, whose positions are offset by
+    /// `start`.
     pub(crate) fn syntax(error: &toml::de::Error, text: &str, start: usize) -> Self {
         let span = error.span().unwrap_or(0..0);
         // A wrong escape is inside a string, which may have begun on an earlier line.
@@ -74,18 +76,18 @@ impl Diagnostic {
         Self { label: label.into(), ..self }
     }
 
-    /// Sets the text below the line.
+    /// Sets the note that is shown below the source line.
     pub fn note(self, note: impl Into<String>) -> Self {
         Self { note: note.into(), ..self }
     }
 
-    /// Marks a possible consequence of another mistake, which is not shown for a file with syntax
-    /// errors.
+    /// Marks the diagnostic as a possible consequence of another mistake, so that it is hidden if
+    /// the file has syntax errors.
     pub fn follows(self) -> Self {
         Self { may_follow: true, ..self }
     }
 
-    /// Marks something that is valid, but probably not meant.
+    /// Turns the diagnostic into a warning, about something that is valid but probably not meant.
     pub fn warning(self) -> Self {
         Self { is_warning: true, ..self }
     }
@@ -134,15 +136,15 @@ impl Diagnostic {
     }
 }
 
-/// What word processors and web pages put in place of `"` and `'`.
+/// The curly quotes and guillemets that word processors and web pages put in place of `"` and `'`.
 pub(crate) const TYPOGRAPHIC_QUOTES: [char; 8] = ['“', '”', '„', '‘', '’', '‚', '«', '»'];
 
-/// The bytes on each side of a syntax error that are searched for a stray character. A long line
-/// can have many errors.
+/// The number of bytes on each side of a syntax error that are searched for a stray character. The
+/// search is limited, because a long line can have many errors.
 const SEARCHED: usize = 1_000;
 
-/// The first character that TOML only allows in strings and comments, on the line around a
-/// position, and what to do about it. The parser only says what it expected instead, which doesn't
+/// Finds the first character on the line around `at` that TOML allows only in strings and comments,
+/// and returns its span with advice. The parser only says what it expected instead, which doesn't
 /// help if the two look alike.
 fn stray_character(text: &str, at: usize) -> Option<(Span, String)> {
     let at = text.floor_char_boundary(at);
@@ -206,32 +208,32 @@ fn advice_for(character: char) -> Option<String> {
     Some(format!("this is {name} (U+{:04X}): {fix}", u32::from(character)))
 }
 
-/// Mistakes of a file that are shown. More than these usually have the same cause.
+/// The most mistakes that are shown for one file. Any more usually have the same cause.
 const SHOWN: usize = 20;
 
-/// Names that are listed for an unknown one, and compared with it. A file can have as many unknown
-/// names as known ones, so without a limit the time would be quadratic.
+/// The most known names that are listed for an unknown one, and compared with it. A file can have
+/// as many unknown names as known ones, so without a limit the time would be quadratic.
 pub(crate) const MAX_CANDIDATES: usize = 200;
 
-/// Longest name for which another one is suggested, in characters. A comparison takes time in
-/// proportion to the square.
+/// The longest unknown name for which a correction is suggested, in characters. A comparison takes
+/// time in proportion to the square of the length.
 const MAX_COMPARED: usize = 64;
 
-/// Longest line that is shown, in characters.
+/// The longest source line that a diagnostic shows, in characters.
 const WIDTH: usize = 160;
 
-/// Terminal columns of a [`printable`] character.
+/// Returns how many terminal columns a character takes after [`printable`] has sanitized it.
 fn columns(c: char) -> usize {
     unicode_width::UnicodeWidthChar::width(c).filter(|_| !is_unprintable(c)).unwrap_or(1)
 }
 
-/// A file must not send escape sequences to the terminal. Its tabs stay, so that the carets are
-/// below what they point at.
+/// Sanitizes text from a file, which must not send escape sequences to the terminal. Tabs stay, so
+/// that the carets are below what they point at.
 fn printable(text: &str) -> String {
     text.split('\t').map(sanitize).collect::<Vec<_>>().join("\t")
 }
 
-/// Collects mistakes in any order.
+/// A collection of the errors and warnings about a TOML file, which can be added in any order.
 #[derive(Debug, Default)]
 pub struct Report(RefCell<Vec<Diagnostic>>);
 
@@ -256,7 +258,8 @@ impl Report {
         self.len() == 0
     }
 
-    /// Adds syntax errors, and removes what may follow from them or is on the same lines.
+    /// Adds syntax errors, and removes the other diagnostics that may follow from them or are on
+    /// the same lines.
     pub fn add_syntax(&mut self, source: &str, errors: &[toml::de::Error]) {
         if errors.is_empty() {
             return;
@@ -271,7 +274,7 @@ impl Report {
         others.extend(syntax);
     }
 
-    /// Everything but the warnings.
+    /// Returns the diagnostics that are errors, without the warnings.
     pub(crate) fn errors(&self) -> Vec<Diagnostic> {
         self.0.borrow().iter().filter(|diagnostic| !diagnostic.is_warning).cloned().collect()
     }
@@ -291,7 +294,8 @@ impl Report {
         Self(RefCell::new(removed.map(relative).collect()))
     }
 
-    /// What is beside the carets, for a value that stands alone.
+    /// Joins the labels of all diagnostics into one message, for a value that wasn't read from a
+    /// file.
     pub fn labels(self) -> String {
         self.0
             .into_inner()
@@ -301,7 +305,7 @@ impl Report {
             .join("; ")
     }
 
-    /// The mistakes without their places.
+    /// Joins all diagnostics into one message, without their positions and source lines.
     pub fn sentences(self) -> String {
         let sentence = |mistake: Diagnostic| {
             let parts = [mistake.what, mistake.label, mistake.note]
@@ -312,8 +316,8 @@ impl Report {
         self.0.into_inner().into_iter().map(sentence).collect::<Vec<_>>().join("; ")
     }
 
-    /// The first mistakes as texts, in the order of the file. If there are more, a last text has
-    /// their number.
+    /// Renders the first diagnostics with their source lines, in the order of the file. If there
+    /// are more, a last text gives their number.
     pub fn render(mut self, origin: &str, source: &str) -> Vec<String> {
         let (omitted, mistakes) =
             (self.count_distinct().saturating_sub(SHOWN), self.0.into_inner());
@@ -323,7 +327,7 @@ impl Report {
             .collect()
     }
 
-    /// The number of different mistakes.
+    /// Sorts the diagnostics, removes duplicates, and returns how many are left.
     pub fn count_distinct(&mut self) -> usize {
         let mistakes = self.0.get_mut();
         mistakes.shared_sort_by_key(|mistake| (mistake.span.start, mistake.span.end));
@@ -332,7 +336,8 @@ impl Report {
     }
 }
 
-/// The known name nearest to `found`, if at most a third of its letters differ, or one.
+/// Returns the known name with the smallest edit distance to `found`, if at most one letter, or a
+/// third of them, differ.
 pub fn nearest<'a>(found: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     let normalize = |name: &str| name.to_lowercase().replace('_', "-");
     let found = normalize(found);
@@ -351,8 +356,8 @@ pub fn nearest<'a>(found: &str, known: impl IntoIterator<Item = &'a str>) -> Opt
     slips.min_by_key(|(distance, _)| *distance).map(|(_, name)| name)
 }
 
-/// Whether a whole word differs between two names, as in `max-peers` and `min-peers`. That's
-/// another meaning, however few the letters.
+/// Returns whether a whole word differs between two names, as in `max-peers` and `min-peers`. That
+/// changes the meaning, however few letters differ, so it isn't a typo.
 fn has_another_word(first: &str, second: &str) -> bool {
     let words = first.split('-').zip(second.split('-'));
     let mut with_letters = words.filter(|(word, _)| word.contains(char::is_alphabetic));
@@ -363,13 +368,13 @@ fn has_another_word(first: &str, second: &str) -> bool {
         })
 }
 
-/// A whole number that is not negative.
+/// Returns a TOML value as a `u64`, if it is a non-negative integer.
 pub fn whole(value: &DeValue<'_>) -> Option<u64> {
     let number = value.as_integer()?;
     u64::from_str_radix(number.as_str(), number.radix()).ok()
 }
 
-/// A finite number.
+/// Returns a TOML integer or float as an `f64`, if it is finite.
 pub fn number(value: &DeValue<'_>) -> Option<f64> {
     let number = match (value.as_integer(), value.as_float()) {
         (Some(whole), _) => i64::from_str_radix(whole.as_str(), whole.radix()).ok()? as f64,
@@ -379,7 +384,8 @@ pub fn number(value: &DeValue<'_>) -> Option<f64> {
     number.is_finite().then_some(number)
 }
 
-/// A value as error messages show it.
+/// Describes a TOML value for an error message: scalars as they are written, and others by their
+/// type.
 pub fn describe(value: &DeValue<'_>) -> String {
     const LONGEST: usize = 40;
     match value {

@@ -14,25 +14,25 @@ use crate::limits::{
     MAX_BANDWIDTH, MAX_CLOCK_SKEW, MAX_COINS, MAX_DURATION, MIN_BANDWIDTH, MIN_CLOCK_SKEW,
 };
 
-/// The unit of a value, in the schema under [`Unit::KEY`].
+/// The unit of a value in a preset, which the JSON schema records under [`Unit::KEY`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Unit {
     Count,
     Number,
-    /// A [`Duration`].
+    /// A length of time that is read as a [`Duration`].
     Duration,
     /// A duration as a number of seconds.
     Seconds,
     /// A duration with a sign, in milliseconds.
     ClockSkew,
-    /// Parts of a million.
+    /// A fraction in parts per million.
     Share,
     /// Bytes per second.
     Bandwidth,
     /// Bytes per second, or [`UNLIMITED`].
     BandwidthLimit,
-    /// Bytes.
+    /// A size in bytes.
     Size,
     /// Hundredths of a coin.
     Coins,
@@ -42,14 +42,14 @@ pub enum Unit {
     Node,
 }
 
-/// The value of a limit that is none.
+/// The value of a bandwidth limit that stands for no limit.
 pub(crate) const UNLIMITED: u64 = u64::MAX;
 
 impl Unit {
     pub const KEY: &str = "x-unit";
 
-    /// The schema of a value as it is written. `minimum` and `maximum` are in seconds, bytes per
-    /// second, or a fraction.
+    /// Returns the JSON schema for a value of this unit as a file has it. `minimum` and `maximum`
+    /// are in seconds, bytes per second, or a fraction.
     pub fn schema(self) -> Schema {
         const DURATION: &str = "([0-9]+(\\.[0-9]+)? *[a-zµ]+ *)+$";
         let text = |pattern: &str, minimum: f64, maximum: f64| json_schema!({ "type": "string", "pattern": pattern, "minimum": minimum, "maximum": maximum });
@@ -97,7 +97,7 @@ impl Unit {
         schema.get(Self::KEY).and_then(|unit| Self::deserialize(unit).ok())
     }
 
-    /// What can be written, for error messages.
+    /// Describes what to write for this unit, with an example, for error messages.
     pub fn example(self) -> &'static str {
         match self {
             Self::Count => "an integer such as 3",
@@ -116,8 +116,8 @@ impl Unit {
         }
     }
 
-    /// The plain value of a written one, and its magnitude: what `minimum` and `maximum` of the
-    /// schema apply to.
+    /// Parses a TOML value with this unit. Returns the plain JSON value for serde, and the
+    /// magnitude to which the schema's `minimum` and `maximum` apply.
     pub fn parse(self, written: &DeValue<'_>) -> Option<(Value, f64)> {
         let text = || written.as_str();
         Some(match self {
@@ -158,7 +158,8 @@ impl Unit {
         })
     }
 
-    /// A plain value as it is written: the inverse of [`Unit::parse`].
+    /// Formats a plain JSON value with this unit, as it is written in a file. This is the inverse
+    /// of [`Unit::parse`].
     pub fn text(self, value: &Value) -> String {
         let whole = value.as_f64().unwrap_or_default().abs() as u64;
         match self {
@@ -182,7 +183,7 @@ impl Unit {
         }
     }
 
-    /// A magnitude as text, for error messages.
+    /// Formats a `minimum` or `maximum` of the schema with this unit, for error messages.
     pub fn magnitude_text(self, magnitude: f64) -> String {
         match self {
             Self::Duration | Self::ClockSkew => Self::Seconds.text(&json!(magnitude)),
@@ -200,7 +201,7 @@ impl Unit {
     }
 }
 
-/// For `schema_with`, as the functions below.
+/// Returns the JSON schema of a duration, for use with `#[schemars(schema_with)]`.
 pub(crate) fn duration(_: &mut SchemaGenerator) -> Schema {
     Unit::Duration.schema()
 }
