@@ -24,14 +24,15 @@ use toml::de::{DeTable, DeValue};
 
 const FILE_NAME: &str = "node.toml";
 const CONFIG_VARIABLE: &str = "RUMORMILL_CONFIG";
-/// The variable with the passphrase of a wallet, for scripts.
+/// The environment variable that holds a wallet's passphrase, for scripts.
 pub(crate) const PASSPHRASE: &str = "RUMORMILL_PASSPHRASE";
 /// Variables that are not part of the configuration, because they contain secrets.
 const SECRETS: [&str; 2] = [TOKEN_VARIABLE, PASSPHRASE];
-/// In bytes: a file with a hundred peers and comments has 10 kB.
+/// The largest configuration file that is read, in bytes. One with a hundred peers and comments has
+/// 10 kB.
 const MAX_FILE_SIZE: u64 = 256 * 1024;
 
-/// Where a value comes from. A later source overrides an earlier one.
+/// The layer that a setting's value comes from. A later variant overrides an earlier one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Source {
     Default,
@@ -44,15 +45,15 @@ pub(super) enum Source {
 #[derive(Debug)]
 pub(super) struct Setting {
     pub key: Key,
-    /// Null if there is neither a value nor a default.
+    /// The setting's value, or null if it has neither a value nor a default.
     pub value: Value,
     pub source: Source,
-    /// The key in the file, if the file sets it.
+    /// The position of the setting's key in the configuration file, if the file sets it.
     span: Option<Span>,
 }
 
 impl Setting {
-    /// Sets the value, unless a source that overrides this one has set it.
+    /// Sets the value, unless it already has one from a source that takes precedence.
     fn set(&mut self, value: Value, source: Source, span: Option<Span>) {
         if self.source <= source {
             self.value = value;
@@ -99,12 +100,13 @@ impl Setting {
 
 #[derive(Debug)]
 struct File {
-    /// The path without control characters.
+    /// The configuration file's path for messages, without control characters.
     path: String,
     text: String,
 }
 
-/// The merged layers and the errors in them.
+/// A node's settings, merged from defaults, `node.toml`, environment variables and arguments, with
+/// the errors found in those.
 #[derive(Debug)]
 pub(super) struct Layers {
     pub entries: Vec<Setting>,
@@ -114,8 +116,9 @@ pub(super) struct Layers {
 }
 
 impl Layers {
-    /// Merges all layers. `matches` contains the given arguments, and `default_data_dir` returns
-    /// the data directory for a network and a port.
+    /// Reads and merges a node's arguments, environment variables and configuration file. `matches`
+    /// says which arguments were given, and `default_data_dir` returns the data directory for a
+    /// network and a port.
     pub(super) fn read(
         arguments: &Settings,
         matches: &ArgMatches,
@@ -158,19 +161,19 @@ impl Layers {
         self.entry(name).map_or(Source::Default, |entry| entry.source)
     }
 
-    /// Sets a value, unless a source that overrides this one has set the key.
+    /// Sets the setting `name`, unless it already has a value from a source that takes precedence.
     pub(super) fn set(&mut self, name: &str, value: Value, source: Source) {
         if let Some(entry) = self.entries.iter_mut().find(|entry| entry.key.name() == name) {
             entry.set(value, source, None);
         }
     }
 
-    /// All values as an object.
+    /// Returns the values of all settings as a JSON object.
     pub(super) fn values(&self) -> Value {
         self.entries.iter().map(|entry| (entry.key.name(), entry.value.clone())).collect()
     }
 
-    /// The values of the keys that presets have too.
+    /// Collects the settings that presets have too into their tuning tables.
     pub(super) fn tuning(&self) -> Result<Tuning, serde_json::Error> {
         let given = self.entries.iter().filter(|entry| !entry.value.is_null());
         Tuning::from_values(
@@ -178,8 +181,8 @@ impl Layers {
         )
     }
 
-    /// Reports an error at the key in the file, or as a sentence if the value does not come from
-    /// there.
+    /// Records an error about a setting: at its key in the file, or as a plain sentence if its
+    /// value comes from elsewhere.
     pub(super) fn error(&mut self, key: &str, problem: String, fix: &str) {
         match self.entry(key).and_then(|entry| entry.span.clone()) {
             Some(span) => self.file_errors.add(Diagnostic::new(span, problem).label(fix)),
@@ -187,8 +190,8 @@ impl Layers {
         }
     }
 
-    /// Fails if there are errors, with all of them as text: those in the file in its order, then
-    /// the others.
+    /// Fails if any errors were recorded. The message lists those in the file in its order, and
+    /// then the others.
     pub(super) fn check(mut self) -> Result<Self, CliError> {
         if self.errors.is_empty() && self.file_errors.is_empty() {
             return Ok(self);
@@ -206,7 +209,8 @@ impl Layers {
         }))
     }
 
-    /// Where the value of a key comes from, in words.
+    /// Describes where a setting's value comes from, such as an argument, a variable or a line of
+    /// the file.
     pub(super) fn describe_source(&self, Setting { key, value, source, span }: &Setting) -> String {
         match (source, &self.file) {
             (Source::Argument, _) => key.argument(value),
@@ -220,7 +224,7 @@ impl Layers {
         }
     }
 
-    /// The setting as the user wrote it: `--no-mine`, `RUMORMILL_MINE=false` or
+    /// Describes a setting as the user wrote it: `--no-mine`, `RUMORMILL_MINE=false` or
     /// `mine = false (node.toml:3)`.
     pub(super) fn describe(&self, name: &str) -> String {
         let Some(entry) = self.entry(name) else { return name.to_owned() };
@@ -242,10 +246,10 @@ impl Layers {
         let mut variables: Vec<_> = variables
             .filter(|(name, _)| name.starts_with(PREFIX) && !SECRETS.contains(&&**name))
             .collect();
-        // Errors in a stable order.
+        // Sort, so that errors are reported in a stable order.
         variables.shared_sort();
         for (name, value) in variables {
-            // It is meant for the build, and `cargo run` passes it on.
+            // This variable is meant for the build, and `cargo run` passes it on.
             if name == "RUMORMILL_COMMIT" {
                 continue;
             }
@@ -401,7 +405,7 @@ fn flatten(document: DeTable<'_>) -> Vec<FileEntry<'_>> {
     entries
 }
 
-/// The items of a value, as they would be written on the command line.
+/// Returns the items of a TOML value as they would be written on the command line.
 fn argument_texts(value: &DeValue<'_>) -> Vec<String> {
     match value {
         DeValue::Array(items) => {
@@ -413,7 +417,8 @@ fn argument_texts(value: &DeValue<'_>) -> Vec<String> {
     }
 }
 
-/// The arguments, and the defaults of those that are not given.
+/// Creates a setting for every key, with the value of its argument, or its default if that isn't
+/// given.
 fn read_arguments(mut values: Value, matches: &ArgMatches) -> Vec<Setting> {
     let is_given =
         |argument: &str| matches.value_source(argument) == Some(ValueSource::CommandLine);
@@ -446,13 +451,14 @@ pub(crate) fn read_file(path: &Path) -> Result<Option<String>, String> {
     }
 }
 
-/// Parses the value of one key.
+/// Deserializes the value of one setting, and returns it as JSON.
 fn parse<'de, V: IntoDeserializer<'de, E>, E: de::Error>(key: &str, value: V) -> Result<Value, E> {
     let settings = Settings::deserialize(MapDeserializer::new(std::iter::once((key, value))))?;
     Ok(json!(settings)[key].take())
 }
 
-/// Parses a variable. A list has commas, and a switch can be yes or no, on or off, 1 or 0.
+/// Parses the value of a setting from an environment variable. A list has commas, and a switch can
+/// be yes or no, on or off, 1 or 0.
 pub(super) fn parse_variable(key: &Key, text: &str) -> Result<Value, String> {
     let text = text.trim();
     match key.shared {

@@ -4,8 +4,8 @@
 use clap::{Arg, ArgAction, Command};
 use std::error::Error;
 
-/// How to correct a value that was rejected. `texts` are its items, as they would be written on the
-/// command line.
+/// Returns advice on how to correct a setting's value that was rejected. `texts` are its items, as
+/// they would be written on the command line.
 pub(super) fn advice(argument: &Arg, texts: &[String]) -> String {
     if matches!(argument.get_action(), ArgAction::SetTrue) {
         return "write true or false".to_owned();
@@ -30,7 +30,7 @@ pub(super) fn advice(argument: &Arg, texts: &[String]) -> String {
     advice.to_owned()
 }
 
-/// Why the argument rejects this text, if it does.
+/// Returns the reason why the argument's value parser rejects `text`, if it does.
 fn objection(argument: &Arg, text: &str) -> Option<String> {
     let command = Command::new("")
         .no_binary_name(true)

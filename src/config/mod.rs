@@ -34,11 +34,12 @@ use std::net::Ipv4Addr;
 use std::path::{PathBuf, absolute};
 use values::{MaxPerIp, Number};
 
-/// Peers and DNS seeds that a node takes: it keeps trying all of them.
+/// The most peers, and the most DNS seeds, that a node can be given, since it keeps trying all of
+/// them.
 const MAX_NAMES: usize = 100;
 
-/// Payments per second that a node's limits should allow for. Unlike a preset, it can't know how
-/// busy its network will be.
+/// The payments per second that a node's message limits should allow for. Unlike a preset, a node
+/// can't know how busy its network will be.
 const ASSUMED_PAYMENTS: f64 = 10.0;
 
 const PRINTED_HEADER: &str = "\
@@ -46,7 +47,7 @@ const PRINTED_HEADER: &str = "\
 # with --config FILE. Lines that start with # have no value or no effect.
 
 ";
-/// Column of the comments, unless a line is longer.
+/// The column at which `--print-config` aligns its comments, unless a line is longer.
 const COMMENT_COLUMN: usize = 36;
 
 /// The arguments of `rumormill node` that configure it.
@@ -65,21 +66,23 @@ pub(crate) struct ConfigArguments {
     pub print_config: bool,
 }
 
-/// A valid configuration.
+/// A node's validated configuration, merged from its arguments, environment variables and
+/// `node.toml`.
 #[derive(Debug)]
 pub(crate) struct Configuration {
     layers: Layers,
     pub settings: Settings,
-    /// The keys that presets have too.
+    /// The tuning settings that presets have too, such as those of `[relay]`.
     tuning: Tuning,
-    /// The data directory of a node on this port, if the platform has one.
+    /// The default data directory of a node on this port, if the platform has one.
     default_data_dir: Option<PathBuf>,
     /// Whether a port or a peer follows `--rpc`, and so was probably meant for the server.
     has_value_after_rpc: bool,
 }
 
 impl Configuration {
-    /// Reads and merges all sources. The error lists all mistakes.
+    /// Reads a node's arguments, environment variables and `node.toml`, and merges them. The error
+    /// lists all mistakes.
     pub(crate) fn load(
         arguments: ConfigArguments,
         matches: &ArgMatches,
@@ -120,14 +123,14 @@ impl Configuration {
         })
     }
 
-    /// The configuration of the protocol.
+    /// Returns the configuration for the node's protocol state machine.
     pub(crate) fn protocol(&self) -> Config {
         let mut config = self.settings.protocol();
         self.tuning.apply(&mut config);
         config
     }
 
-    /// What is valid, but probably not intended.
+    /// Returns a warning about settings that are valid but probably not intended, if there are any.
     pub(crate) fn warning(&self) -> Option<String> {
         let warnings: Vec<_> = [self.settings.warning(), self.limit_warning(), self.rpc_warning()]
             .into_iter()
@@ -155,7 +158,7 @@ impl Configuration {
         ))
     }
 
-    /// The configuration as a `node.toml`, with the source of each value.
+    /// Formats the configuration as a `node.toml`, with the source of each value in a comment.
     pub(crate) fn print(&self) -> String {
         // A valid configuration has no other conflicts than unused keys.
         let unused = self.settings.conflicts();

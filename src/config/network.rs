@@ -9,10 +9,11 @@ use std::fmt;
 use std::path::PathBuf;
 use std::str::FromStr;
 
-/// The folder of the data directories of nodes without a network.
+/// The folder that holds the data directories of nodes that aren't on a named network.
 const DEFAULT_FOLDER: &str = "lab";
 const MAX_LENGTH: usize = 32;
-/// Set in the chain numbers of networks, so that none is the number of a built-in chain.
+/// The bit that is set in the chain id of every named network, so that none collides with that of a
+/// built-in chain.
 const NETWORK_BIT: u32 = 1 << 31;
 
 /// The name of a network. It is part of a path, so it has no capitals, which some file systems do
@@ -38,9 +39,9 @@ impl fmt::Display for NetworkName {
     }
 }
 
-/// The chain of a network. Its number follows from the name, and is part of the genesis block and
-/// of every signature. So nodes of different networks refuse each other, and a payment is valid in
-/// one of them only.
+/// Returns the chain specification for a named network. Its chain id is derived from the name, and
+/// is part of the genesis block and of every signature. So nodes of different networks refuse each
+/// other, and a payment is valid in only one of them.
 pub(crate) fn chain_spec(chain: ChainName, network: Option<&NetworkName>) -> ChainSpec {
     let spec = chain.spec();
     let Some(NetworkName(name)) = network else { return spec };
@@ -51,7 +52,8 @@ pub(crate) fn chain_spec(chain: ChainName, network: Option<&NetworkName>) -> Cha
     }
 }
 
-/// The default data directories of the node on a port. Nodes on any free port have several.
+/// Returns the default data directories for a node on `port`. There are several for port 0, which
+/// stands for any free port.
 pub(crate) fn data_directories(
     network: Option<&NetworkName>,
     port: u16,

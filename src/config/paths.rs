@@ -9,7 +9,8 @@ use std::path::{Path, PathBuf};
 /// The placeholders of the arguments whose text is a path, or can be one.
 const VALUE_NAMES: [&str; 4] = ["FILE", "DIR", "PRESET", "NODE"];
 
-/// What a path means that is written relative to `base`.
+/// Resolves a path relative to `base` and expands a leading `~`, printing any warning about that to
+/// standard error.
 pub(super) fn expand_in(base: &Path, path: &Path) -> PathBuf {
     let (path, warning) = resolve_path(base, path);
     if let Some(warning) = warning {
@@ -22,7 +23,7 @@ pub(super) fn expand(path: PathBuf) -> PathBuf {
     expand_in(Path::new(""), &path)
 }
 
-/// Any text that does not begin with `~` stays as it is.
+/// Expands a leading `~` in a text to the home directory. Any other text stays as it is.
 pub(crate) fn expand_text(text: &str) -> String {
     expand(text.into()).to_string_lossy().into_owned()
 }

@@ -11,7 +11,8 @@ use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 const KEYS: [&str; 6] = ["theme", "ascii", "mouse", "frame_rate", "columns", "keys"];
-/// Frames in a second. More cost time and are not visible.
+/// The allowed frame rates of the dashboard, in frames per second. Higher ones cost time and make
+/// no visible difference.
 const FRAME_RATES: std::ops::RangeInclusive<u64> = 1..=60;
 
 type Value<'a> = Spanned<DeValue<'a>>;
@@ -27,7 +28,8 @@ pub(crate) fn load(defaults: Options) -> Result<Options, CliError> {
     }
 }
 
-/// Returns all mistakes as one error.
+/// Parses the dashboard's `config.toml` and applies it to `options`. Returns all mistakes as one
+/// error.
 fn parse(path: &Path, text: &str, mut options: Options) -> Result<Options, String> {
     let (document, syntax_errors) = DeTable::parse_recoverable(text);
     let mut report = Report::default();
@@ -103,13 +105,14 @@ fn parse(path: &Path, text: &str, mut options: Options) -> Result<Options, Strin
     Err(format!("the configuration of the dashboard has {what}:\n\n{}", mistakes.join("\n\n")))
 }
 
-/// Sets an option to a value, which is `None` if the file has another type.
+/// Stores a parsed value in `option`. A `value` of `None` means that the file has the wrong type,
+/// and gives an error that names the `expected` one.
 fn set<T>(option: &mut T, value: Option<Result<T, String>>, expected: &str) -> Result<(), String> {
     *option = value.unwrap_or_else(|| Err(format!("{expected} is expected")))?;
     Ok(())
 }
 
-/// The entries of a table.
+/// Returns the keys and values of a TOML table, or reports a mistake if `value` isn't one.
 fn entries<'a, 'b>(value: &'b Value<'a>, report: &Report) -> Vec<(Spanned<String>, &'b Value<'a>)> {
     let Some(table) = value.get_ref().as_table() else {
         report.add(
@@ -124,7 +127,8 @@ fn entries<'a, 'b>(value: &'b Value<'a>, report: &Report) -> Vec<(Spanned<String
         .collect()
 }
 
-/// The texts of a list, or a single text.
+/// Returns the strings in a TOML array, or a single string, with their spans. Reports any other
+/// value as a mistake.
 fn texts(value: &Value<'_>, report: &Report) -> Vec<(Span, String)> {
     let single = std::slice::from_ref(value);
     let items = value.get_ref().as_array().map_or(single, |items| &**items);

@@ -20,10 +20,10 @@ use serde_json::Value;
 use std::fmt::Write;
 use std::net::{IpAddr, SocketAddr};
 
-/// Start of the names of all variables.
+/// The prefix of the names of all environment variables that configure a node.
 pub(super) const PREFIX: &str = "RUMORMILL_";
 
-/// Each connection of a node takes about 100 kB and an open file.
+/// A number of peer connections, up to 10,000. Each connection takes about 100 kB and an open file.
 type Peers = Number<0, 10_000>;
 
 // The doc comments are the help of the arguments and the text in docs/reference/configuration.md.
@@ -196,7 +196,7 @@ pub(crate) struct Settings {
     pub max_per_ip: Option<MaxPerIp>,
 }
 
-/// The defaults that are no plain values, in words.
+/// Descriptions of the defaults that aren't plain values, by the name of their setting.
 const DEFAULTS_IN_WORDS: [(&str, &str); 6] = [
     ("announce", "the address that peers see, with PORT"),
     ("plot", "the one in the data directory, or a small one in memory"),
@@ -214,7 +214,8 @@ fn meaning(argument: &Arg) -> String {
     argument.get_help().map(ToString::to_string).unwrap_or_default()
 }
 
-/// Ends the help of an argument with its default, as clap does it for those with a plain value.
+/// Appends an argument's default to its help if it can only be given in words, in the style that
+/// clap uses for plain defaults.
 pub(super) fn mention_default(argument: Arg) -> Arg {
     let Some(default) = default_in_words(argument.get_id().as_str()) else { return argument };
     let help = format!("{} [default: {default}]", meaning(&argument));
@@ -222,7 +223,7 @@ pub(super) fn mention_default(argument: Arg) -> Arg {
 }
 
 impl Default for Settings {
-    /// The defaults of the arguments.
+    /// Returns the settings that the arguments have by default.
     fn default() -> Self {
         let matches = Self::augment_args(Command::new("node")).get_matches_from(["node"]);
         Self::from_arg_matches(&matches).unwrap_or_else(|error| error.exit())
@@ -238,8 +239,9 @@ impl Settings {
         self.profile == NetworkProfile::Lab
     }
 
-    /// Where the JSON-RPC server listens, if it does. Without the server, only a port that the user
-    /// chose leads to an error.
+    /// Returns the address on which the JSON-RPC server should listen, if it is enabled. In a build
+    /// without the server, it returns one only if the user chose a port, which then leads to an
+    /// error.
     pub(crate) fn rpc_address(&self) -> Option<ListenAddress> {
         let default = if self.port == 0 { Some(0) } else { self.port.checked_add(PORT_OFFSET) };
         let port = self.rpc_port.or(default).unwrap_or(0);
@@ -256,7 +258,8 @@ impl Settings {
         peers.iter().chain(&self.join)
     }
 
-    /// The configuration of the protocol, without the keys that presets have too.
+    /// Builds the configuration of the node's protocol state machine, without the tuning keys that
+    /// presets have too.
     pub(crate) fn protocol(&self) -> Config {
         let (mut bootstrap, mut pinned, mut hosts) = (Vec::new(), Vec::new(), Vec::new());
         for peer in self.given_peers() {
@@ -314,7 +317,7 @@ impl Settings {
         }
     }
 
-    /// Valid combinations that are probably mistakes.
+    /// Returns a warning about combinations of settings that are valid but probably mistakes.
     pub(crate) fn warning(&self) -> Option<String> {
         [self.loopback_warning(), self.slots_warning()]
             .into_iter()
@@ -348,7 +351,7 @@ impl Settings {
         })
     }
 
-    /// All pairs of keys whose values do not fit together.
+    /// Returns all pairs of settings whose values conflict.
     pub(crate) fn conflicts(&self) -> Vec<Conflict> {
         let unused_peers = !self.bootstrap && !self.peers.is_empty();
         let readable = self.profile == NetworkProfile::Public && self.transport == Transport::Plain;
@@ -419,8 +422,8 @@ impl Settings {
 pub(crate) struct Conflict {
     pub key: &'static str,
     pub with: &'static str,
-    /// The first key only has no effect. That is allowed if the second one comes from a source with
-    /// higher precedence.
+    /// Whether the conflict only leaves the first key without effect. That is allowed if the second
+    /// key comes from a source with higher precedence.
     pub unused: bool,
     pub reason: &'static str,
     pub fix: &'static str,
@@ -467,11 +470,11 @@ fn argument(key: SharedKey) -> Arg {
     }
 }
 
-/// A key with the argument that sets it.
+/// A key of a node's configuration, with the command-line argument that sets it.
 #[derive(Debug)]
 pub(super) struct Key {
     pub argument: Arg,
-    /// Presets have the key too.
+    /// The key's definition in the preset schema, if presets have the key too.
     pub shared: Option<SharedKey>,
 }
 
@@ -496,7 +499,8 @@ impl Key {
         format!("{PREFIX}{}", self.name().to_ascii_uppercase())
     }
 
-    /// The argument that sets this value: `--mine`, `--no-mine` or `PORT`.
+    /// Returns the name of the argument that gives the key this value, such as `--mine`,
+    /// `--no-mine` or `PORT`.
     pub(super) fn argument(&self, value: &Value) -> String {
         match self.argument.get_long() {
             Some(long) if *value == Value::Bool(false) => format!("--no-{long}"),
@@ -509,12 +513,12 @@ impl Key {
         self.argument.get_value_names().unwrap_or_default().concat()
     }
 
-    /// A value as `node.toml` has it.
+    /// Formats a value of this key as it is written in `node.toml`.
     pub(super) fn to_toml(&self, value: &Value) -> String {
         self.shared.map_or_else(|| to_toml(value), |shared| shared.to_toml(value))
     }
 
-    /// What the key means, and its default in words.
+    /// Returns the key's help text, and its default in words.
     pub(super) fn help(&self) -> (String, String) {
         if let Some(shared) = self.shared {
             return shared.help();
@@ -527,7 +531,7 @@ impl Key {
     }
 }
 
-/// A value as `node.toml` has it, in one line.
+/// Formats a JSON value as TOML for `node.toml`, on one line.
 fn to_toml(value: &Value) -> String {
     match value {
         Value::Array(items) => {
@@ -538,8 +542,8 @@ fn to_toml(value: &Value) -> String {
     }
 }
 
-/// The tables of all keys in `docs/reference/configuration.md`: a node's own keys and, after an
-/// empty line, those that presets have too.
+/// Generates the Markdown tables of all keys for `docs/reference/configuration.md`: a node's own
+/// keys and, after an empty line, those that presets have too.
 pub fn configuration_table() -> String {
     let mut own = "| Key | Default | Description |\n|---|---|---|\n".to_owned();
     let mut shared = "| Key | Default | Public | Description |\n|---|---|---|---|\n".to_owned();

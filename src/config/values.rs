@@ -26,7 +26,7 @@ pub(super) fn checked<'de, T: FromStr<Err = String>, D: Deserializer<'de>>(
     Ok(text)
 }
 
-/// A port to listen on; 0 lets the system choose a free one.
+/// Parses a port to listen on. Port 0 lets the system choose a free one.
 pub(crate) fn port(text: &str) -> Result<u16, String> {
     text.parse().map_err(|_| {
         let is_number = !text.is_empty()
@@ -43,7 +43,7 @@ pub(crate) fn port(text: &str) -> Result<u16, String> {
     })
 }
 
-/// An amount of coins, in hundredths.
+/// Parses an amount of coins into hundredths of a coin.
 #[cfg(feature = "wallet")]
 pub(crate) fn coins(text: &str) -> Result<u64, String> {
     rumormill_scenario::values::parse_coins(text).map_err(str::to_owned)
@@ -73,7 +73,7 @@ impl FromStr for DnsSeed {
     }
 }
 
-/// Where others reach a node: `host:port`.
+/// The public `host:port` at which other nodes can reach this one.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 #[serde(try_from = "String")]
 pub(crate) struct OuterAddress(pub PeerAddress);
@@ -126,7 +126,7 @@ impl FromStr for NodeName {
     }
 }
 
-/// An IP address to listen on, without a port.
+/// Parses an IP address to listen on, without a port.
 pub(crate) fn listen_address(text: &str) -> Result<IpAddr, String> {
     const FORMAT: &str =
         "write an address of this machine, as in 127.0.0.1, 0.0.0.0 (all IPv4) or :: (all)";
@@ -170,12 +170,12 @@ impl<const MIN: u64, const MAX: u64> FromStr for Number<MIN, MAX> {
     }
 }
 
-/// Hashes per second of the miner.
+/// Parses the miner's hash rate, in hashes per second.
 pub(crate) fn tries(text: &str) -> Result<Number<1, MAX_TRIES>, String> {
     text.parse().map_err(|error| format!("{error}. To turn mining off, use --no-mine"))
 }
 
-/// The most inbound connections from one IP address; `None`: unlimited.
+/// The limit on inbound connections from one IP address, or `None` for no limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct MaxPerIp(pub Option<usize>);
 
@@ -214,7 +214,7 @@ impl Serialize for MaxPerIp {
     }
 }
 
-/// A duration, such as `30s`.
+/// Parses a positive duration, such as `30s`.
 pub(crate) fn duration(text: &str) -> Result<Duration, String> {
     const FORMAT: &str = "write a number and a unit, as in 30s, 5m or 250ms";
     match parse_duration(text) {
@@ -230,13 +230,13 @@ pub(crate) fn duration(text: &str) -> Result<Duration, String> {
     }
 }
 
-/// A moment of a run, such as `1:10`.
+/// Parses a time since the start of a run, such as `1:10`.
 pub(crate) fn moment(text: &str) -> Result<Duration, String> {
     parse_moment(text)
         .ok_or_else(|| "write a time since the start of the run, as in 1:10 or 70s".to_owned())
 }
 
-/// A size of a file, such as `100MB`.
+/// Parses a positive file size, such as `100MB`, into bytes.
 pub(crate) fn file_size(text: &str) -> Result<u64, String> {
     parse_size(text)
         .filter(|size| *size > 0)
@@ -294,14 +294,14 @@ impl ChainName {
     }
 }
 
-/// The speed of a replay.
+/// Parses the speed of a replay, from 0.1x to 100x.
 pub(crate) fn replay_speed(text: &str) -> Result<Speed, String> {
     let speed =
         text.parse().ok().filter(|speed: &Speed| (SPEEDS.0..=SPEEDS.1).contains(&speed.percent()));
     speed.ok_or_else(|| "write a factor from 0.1x to 100x, as in 0.5x or 10x".to_owned())
 }
 
-/// How many runs go on at a time.
+/// Parses the value of `--jobs`: how many runs take place in parallel.
 pub(crate) fn jobs(text: &str) -> Result<NonZeroUsize, &'static str> {
     text.parse().map_err(|_| "write a number of at least 1, or omit --jobs to use all cores")
 }

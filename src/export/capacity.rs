@@ -9,19 +9,19 @@ use rumormill_scenario::values::format::{bytes, plural};
 const GIB: u64 = 1 << 30;
 const DAY_MS: u64 = 86_400_000;
 
-/// The days that the limits should last.
+/// The number of days for which an exported node's memory and disk limits should last.
 const WANTED_DAYS: u64 = 180;
-/// The highest memory limit, which only a fast chain reaches. Few clusters would give every pod
-/// more.
+/// The highest memory limit for an exported node, which only a fast chain reaches. Few clusters
+/// would give every pod more.
 const MOST_MEMORY: u64 = 4 * GIB;
 
-/// While a node joins from a snapshot, it holds each header twice. The base is enough for a full
-/// mempool.
+/// How a node's peak memory grows with its chain. While a node joins from a snapshot, it holds each
+/// header twice. The base is enough for a full mempool.
 const MEMORY: Growth = Growth { base: 128 << 20, per_block: 550 };
-/// The base is mostly a week of logs.
+/// How a node's disk usage grows with its chain. The base is mostly a week of logs.
 const DISK: Growth = Growth { base: 256 << 20, per_block: 750 };
 
-/// The bytes that a node needs at most.
+/// A linear model of the most bytes that a node needs: a base, plus an amount per block.
 struct Growth {
     base: u64,
     per_block: u64,
@@ -55,13 +55,13 @@ impl Capacity {
         }
     }
 
-    /// The days until the memory or the disk runs out.
+    /// Returns the number of days until a node's memory or disk runs out.
     fn days(&self) -> u64 {
         MEMORY.blocks_in(self.memory_gib * GIB).min(DISK.blocks_in(self.disk_gib * GIB))
             / self.blocks_per_day
     }
 
-    /// Says how long the limits last.
+    /// Describes a node's memory and disk limits, and how long they last on this chain.
     pub(super) fn lifetime(&self) -> String {
         let Self { memory_gib, disk_gib, .. } = self;
         let days = plural(self.days(), "day", "days");
@@ -71,7 +71,7 @@ impl Capacity {
         )
     }
 
-    /// Says how fast a node without limits grows.
+    /// Describes how much memory and disk a node without limits needs for each day on this chain.
     pub(super) fn daily_growth(&self) -> String {
         let memory = bytes(self.blocks_per_day * MEMORY.per_block);
         let disk = bytes(self.blocks_per_day * DISK.per_block);

@@ -13,26 +13,28 @@ use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 use std::path::Path;
 
-/// Has a shell, to read the results of a study.
+/// A container image with a shell, for reading the results of a study.
 const SHELL_IMAGE: &str = "busybox:1.37";
 
-/// The mode of a program's files, because a command can name a script without its interpreter.
+/// The file mode of a protocol program's files. They are executable, because a command can name a
+/// script without its interpreter.
 const EXECUTABLE: u32 = 0o755;
 
-/// Largest preset of a study: a `ConfigMap` can have 1 MiB.
+/// The most bytes that a study's preset and its other files may have, since a `ConfigMap` can hold
+/// 1 MiB.
 const MAX_PRESET: usize = 1_000_000;
 
-/// Largest content of a `ConfigMap` for `kubectl apply`, which copies each object as JSON into an
-/// annotation of at most 256 KiB.
+/// The most bytes in a `ConfigMap` that works with a plain `kubectl apply`, which copies each
+/// object as JSON into an annotation of at most 256 KiB.
 const MAX_APPLIED: usize = 250_000;
 
-/// The probes that a starting node may miss, which take an hour. It answers none until it has read
-/// its chain. The longest one that fits into its memory takes ten minutes with only the CPU that
-/// the pod requests, and a volume can be slower than that.
+/// The number of startup probes that a node may fail, which add up to an hour. It answers none
+/// until it has read its chain. The longest chain that fits into its memory takes ten minutes with
+/// only the CPU that the pod requests, and a volume can be slower than that.
 const STARTUP_PROBES: u32 = 360;
 
-/// Longest part of a sweep's name that comes from its preset. With what is added to it, a name fits
-/// into a label's 63 characters.
+/// The maximum length of the part of a sweep's name that comes from its preset. With its suffixes,
+/// the name then fits into a label's 63 characters.
 const MAX_SWEEP_PREFIX: usize = 40;
 
 /// The first line of manifests that are too large for `kubectl apply`.
@@ -43,7 +45,8 @@ fn labels(instance: &str) -> Value {
     json!({ "app.kubernetes.io/instance": instance, "app.kubernetes.io/name": "rumormill" })
 }
 
-/// A manifest. `field` is the name of its content.
+/// Builds the manifest of a Kubernetes object, with `content` under the key `field`, such as `spec`
+/// or `data`.
 fn object(
     version: &str,
     kind: &str,
@@ -126,7 +129,8 @@ fn split(files: impl Iterator<Item = (String, String)>) -> Vec<BTreeMap<String, 
     parts
 }
 
-/// `maps` are the names of the ConfigMaps with the files of the nodes.
+/// Builds the spec of the StatefulSet that runs the nodes. `maps` are the names of the ConfigMaps
+/// with their configuration files.
 fn stateful_set(
     replicas: u32,
     name: &str,
@@ -194,7 +198,8 @@ fn stateful_set(
     })
 }
 
-/// The file with the network, which has to fit into the ConfigMap beside the preset.
+/// Reads a preset's network file, and checks that it fits into the `most` bytes that the ConfigMap
+/// has left.
 fn read_network(path: &Path, most: usize) -> Result<String, ExportError> {
     let problem = |reason: String| ExportError::Format(format!("{}: {reason}", path.display()));
     let content = std::fs::read(path)
@@ -210,8 +215,8 @@ fn read_network(path: &Path, most: usize) -> Result<String, ExportError> {
         .map_err(|_| problem("save the network as UTF-8, which a ConfigMap needs".to_owned()))
 }
 
-/// The manifests of a Job with `pods` pods. `text` is the file of the preset, and `options` are
-/// those of `rumormill sweep`.
+/// Generates the manifests of a Kubernetes Job that runs a sweep on `pods` pods. `text` is the file
+/// of the preset, and `options` are those of `rumormill sweep`.
 pub fn sweep_job(
     preset: &Preset,
     text: &str,
@@ -223,13 +228,14 @@ pub fn sweep_job(
 
 pub(crate) struct JobManifests {
     pub(crate) text: String,
-    /// Whether they are too large for a plain `kubectl apply`.
+    /// Whether the manifests are too large for a plain `kubectl apply`.
     pub(crate) is_large: bool,
     /// The name of the pod that reads the results.
     pub(crate) results_pod: String,
 }
 
-/// `programs` are the files of the protocols, if the sweep has any.
+/// Generates the manifests of a Kubernetes Job that runs a sweep on `pods` pods. `programs` are the
+/// files of its protocol programs, if it has any.
 pub(crate) fn job_manifests(
     preset: &Preset,
     text: &str,
@@ -297,7 +303,7 @@ pub(crate) fn job_manifests(
                 "env": [{ "name": "PART", "valueFrom": { "fieldRef": {
                     "fieldPath": "metadata.annotations['batch.kubernetes.io/job-completion-index']",
                 } } }],
-                // As many runs take place at the same time as there are processors.
+                // A sweep runs one simulation at a time for each processor.
                 "resources": { "requests": { "cpu": "1", "memory": "512Mi" }, "limits": { "cpu": "1" } },
                 "securityContext": container_security(),
                 "volumeMounts": [{ "name": "study", "mountPath": "/study" }, { "name": "results", "mountPath": "/results" }],
@@ -338,8 +344,8 @@ pub(crate) fn job_manifests(
     Ok(JobManifests { text: advice.to_owned() + &texts.join("---\n"), is_large, results_pod: pod })
 }
 
-/// The name of a sweep's objects, which ends with a hash of what it runs. So another sweep of the
-/// preset gets its own objects, while the same one finds its results again.
+/// Returns the name for a sweep's Kubernetes objects, which ends with a hash of what it runs. So
+/// another sweep of the preset gets its own objects, while the same one finds its results again.
 fn sweep_name(preset: &Preset, content: &Value) -> String {
     let mut prefix = project_name(preset);
     prefix.truncate(MAX_SWEEP_PREFIX);
@@ -351,8 +357,8 @@ fn short_hash(text: &str) -> String {
     format!("{:08x}", u32::from_be_bytes([hash[0], hash[1], hash[2], hash[3]]))
 }
 
-/// Gives a pod Python, the directory with the programs, and room for what they write to standard
-/// error.
+/// Modifies a pod's spec to run protocol programs: it gets Python, the directory with the programs,
+/// and room for what they write to standard error.
 fn prepare_for_programs(pod: &mut Value) {
     let container = &mut pod["containers"][0];
     container["image"] = PYTHON_IMAGE.into();

@@ -27,18 +27,18 @@ use serde_json::json;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-/// The port of the nodes.
+/// The peer-to-peer port on which each exported node listens.
 const PORT: u16 = 8080;
-/// The port of their RPC servers.
+/// The port of each exported node's RPC server.
 const RPC_PORT: u16 = 9080;
-/// The image, which the project's `Dockerfile` builds.
+/// The container image for the nodes, which the project's `Dockerfile` builds.
 const IMAGE: &str = concat!("rumormill:", env!("CARGO_PKG_VERSION"));
-/// The same on top of Python, for protocol programs.
+/// The container image that also has Python, for running protocol programs.
 const PYTHON_IMAGE: &str = concat!("rumormill:", env!("CARGO_PKG_VERSION"), "-python");
-/// The file with the variable that contains the token.
+/// The name of the exported file that sets the environment variable with the RPC token.
 const TOKEN_FILE: &str = "token.env";
 const COMPOSE_FILE: &str = "compose.yaml";
-/// The user in the image.
+/// The id of the user that runs the node in the container image.
 const USER: u32 = 65_532;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -71,14 +71,15 @@ pub enum ExportError {
     Exists(PathBuf),
 }
 
-/// The configuration of a node, as in `node.toml`.
+/// The content of an exported node's `node.toml`.
 #[derive(Serialize)]
 struct NodeFile {
     name: String,
     port: u16,
     listen: &'static str,
     peers: Vec<String>,
-    /// Saved addresses may belong to other nodes after a restart.
+    /// Whether the node dials only the given peers. Saved addresses may belong to other nodes after
+    /// a restart.
     fixed_peers: bool,
     data_dir: &'static str,
     rpc_port: u16,
@@ -95,12 +96,12 @@ struct NodeFile {
     profile: NetworkProfile,
 }
 
-/// Longest name of a project: a StatefulSet adds the number of a pod and a hash, and labels have at
-/// most 63 characters.
+/// The maximum length of an exported project's name. A StatefulSet adds the number of a pod and a
+/// hash, and labels have at most 63 characters.
 const MAX_NAME: usize = 45;
 
-/// The name of what is exported: lower-case letters, digits and hyphens, as Kubernetes and Compose
-/// require.
+/// Derives the exported project's name from the preset's, using only lower-case letters, digits and
+/// hyphens, as Kubernetes and Compose require.
 fn project_name(preset: &Preset) -> String {
     let valid = |c: char| if c.is_ascii_alphanumeric() { c.to_ascii_lowercase() } else { '-' };
     let name: String = format!("rumormill-{}", preset.name).chars().map(valid).collect();
@@ -108,7 +109,8 @@ fn project_name(preset: &Preset) -> String {
     parts.join("-").chars().take(MAX_NAME).collect::<String>().trim_end_matches('-').to_owned()
 }
 
-/// Of the chains that single nodes can be on, the one with the preset's seal or streams.
+/// Chooses the built-in chain for exported nodes that has the preset's kind of seal, or its
+/// streams.
 fn chain_of(preset: &Preset) -> ChainName {
     match preset.nodes.mining.as_ref().map(|mining| mining.seal).unwrap_or_default() {
         Seal::Work if preset.chain.streams.is_empty() => ChainName::Lab,
@@ -118,8 +120,8 @@ fn chain_of(preset: &Preset) -> ChainName {
     }
 }
 
-/// Says how long the exported nodes can run while their chain grows; `None` if the target has no
-/// nodes.
+/// Returns a notice on how long the exported nodes can run while their chain grows, or `None` if
+/// the target runs no nodes.
 pub(crate) fn growth_notice(preset: &Preset, target: Target) -> Option<String> {
     let capacity = Capacity::of(&chain_of(preset).spec());
     match target {
@@ -129,8 +131,8 @@ pub(crate) fn growth_notice(preset: &Preset, target: Target) -> Option<String> {
     }
 }
 
-/// The commands that start the nodes of an export in a directory, and watch them; `None` if the
-/// target has no nodes.
+/// Returns instructions with the commands that start and watch the nodes exported to `directory`,
+/// or `None` if the target runs no nodes.
 pub(crate) fn next_steps(preset: &Preset, target: Target, directory: &Path) -> Option<String> {
     let path = |path: &Path| shell::quote(&path.to_string_lossy()).to_string();
     let watch =
@@ -167,15 +169,16 @@ pub(crate) fn next_steps(preset: &Preset, target: Target, directory: &Path) -> O
     Some(format!("{title}:\n  {}", commands.join("\n  ")))
 }
 
-/// A simulation has slower miners. All of them speed up by the same factor, so that they keep their
-/// shares.
+/// Scales a miner's hash rate up for real machines, since a simulation has slower miners. All of
+/// them speed up by the same factor, so that they keep their shares.
 fn real_hash_rate(preset: &Preset, rate: u64) -> u64 {
     let average = preset.nodes.mining.as_ref().map_or(1, |mining| mining.tries_per_second);
     (rate.saturating_mul(Mining::DEFAULT_TRIES) / average.clamp(1, Mining::DEFAULT_TRIES))
         .min(MAX_TRIES)
 }
 
-/// The nodes of a preset. `host` returns the name with which others reach a node.
+/// Generates the `node.toml` of each node of a preset. `host` returns the host name at which the
+/// others reach a node.
 fn node_files(preset: &Preset, host: impl Fn(u32) -> String) -> Result<Vec<String>, ExportError> {
     let edges = preset.edges();
     let file = |node: u32| {
@@ -219,7 +222,7 @@ fn node_files(preset: &Preset, host: impl Fn(u32) -> String) -> Result<Vec<Strin
         .collect()
 }
 
-/// The files for a target, by name.
+/// Generates the files that export a preset to `target`, keyed by their names.
 pub fn files(preset: &Preset, target: Target) -> Result<BTreeMap<String, String>, ExportError> {
     if preset.nodes.count > MAX_NODES && matches!(target, Target::Compose | Target::Kubernetes) {
         return Err(ExportError::TooManyNodes(preset.nodes.count));
@@ -242,7 +245,7 @@ pub fn files(preset: &Preset, target: Target) -> Result<BTreeMap<String, String>
     Ok(files)
 }
 
-/// A Docker Compose file, with a directory of configuration files.
+/// Generates a Docker Compose file, and a configuration file for each node, keyed by their names.
 fn compose_files(preset: &Preset) -> Result<BTreeMap<String, String>, ExportError> {
     let name = |node: u32| format!("n{node}");
     let service = |node: u32| {

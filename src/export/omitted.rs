@@ -10,7 +10,8 @@ use rumormill_node::proto::Mining;
 use rumormill_scenario::{Plan, Preset, SHARED_TABLES};
 use toml::{Table, Value};
 
-/// Keys that say how a run is shown and measured, and not what its nodes do.
+/// The preset keys that say how a run is shown and measured, and not what its nodes do. They are
+/// never reported as omitted.
 const PRESENTATION: &[&str] = &[
     "title",
     "about",
@@ -24,11 +25,12 @@ const PRESENTATION: &[&str] = &[
     "measure_from",
 ];
 
-/// What all exports keep. The conditions of links can also come from the topology, so they are
-/// compared link by link.
+/// The preset keys that every kind of export keeps. The conditions of links can also come from the
+/// topology, so they are compared link by link.
 const COMMON: &[&str] =
     &["topology", "links", "nodes.count", "nodes.name", "nodes.mining.nodes", "nodes.hash_power"];
 
+/// The additional preset keys that an exported network file keeps.
 const IN_NETWORKS: &[&str] = &[
     "nodes.names",
     "nodes.bandwidth",
@@ -37,6 +39,7 @@ const IN_NETWORKS: &[&str] = &[
     "relay.bandwidth",
 ];
 
+/// The additional preset keys that an export for containers keeps.
 const IN_CONTAINERS: &[&str] = &[
     "nodes.max_inbound",
     "nodes.max_outbound",
@@ -47,7 +50,7 @@ const IN_CONTAINERS: &[&str] = &[
     "nodes.mining.seal",
 ];
 
-/// Tables that are named as a whole.
+/// The preset tables that are reported as omitted as a whole, each with the name to report.
 const WHOLE: [(&str, &str); 5] = [
     ("traffic", "traffic"),
     ("timeline", "the timeline"),
@@ -56,8 +59,8 @@ const WHOLE: [(&str, &str); 5] = [
     ("params", "params"),
 ];
 
-/// What the preset has and the files do not contain. Those of a network have its link conditions,
-/// except rare ones.
+/// Returns the names of the preset's parts that the exported files do not contain. A network file
+/// has the link conditions, except for rare ones.
 pub fn omitted(preset: &Preset, is_network: bool) -> Vec<&'static str> {
     let own = if is_network {
         IN_NETWORKS.to_vec()
@@ -86,8 +89,8 @@ fn omitted_conditions(preset: &Preset, is_network: bool) -> Vec<&'static str> {
     parts.into_iter().filter(|(has_part, _)| *has_part).map(|(_, name)| name).collect()
 }
 
-/// The chain of a single node has fixed rules, so it keeps those values of the preset that are the
-/// same.
+/// Returns the preset's chain keys that an export keeps. An exported node's chain has fixed rules,
+/// so those are the keys whose values happen to match.
 fn kept_of_chain(preset: &Preset) -> Vec<&'static str> {
     let spec = chain_of(preset).spec();
     let mut kept = Vec::new();
@@ -113,7 +116,7 @@ fn kept_of_chain(preset: &Preset) -> Vec<&'static str> {
     kept
 }
 
-/// Adds the keys of a table that are not kept.
+/// Appends to `names` the dotted paths of the keys in `table` that aren't among the `kept` ones.
 fn add_keys(table: &Table, prefix: &str, kept: &[&str], names: &mut Vec<&'static str>) {
     for (key, value) in table {
         let path = format!("{prefix}{key}");

@@ -7,7 +7,8 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Component, Path, PathBuf};
 
-/// By their paths in the current directory, with `/` between the parts.
+/// The contents of the protocol programs' files for a Job, keyed by their paths relative to the
+/// current directory, with `/` as the separator.
 pub(crate) struct ProgramFiles(pub(super) BTreeMap<String, String>);
 
 impl ProgramFiles {
@@ -42,7 +43,8 @@ impl ProgramFiles {
         self.0.values().map(String::len).sum()
     }
 
-    /// Says what the pods will have, so that the user can see what they won't.
+    /// Returns a notice that lists the files which the pods will have, so that the user can see
+    /// what they won't.
     pub(crate) fn notice(&self) -> String {
         let names: Vec<_> = self.0.keys().map(String::as_str).collect();
         let carried = if names.is_empty() { "no files".to_owned() } else { names.join(", ") };
@@ -93,7 +95,8 @@ fn is_in_name(character: char) -> bool {
     character.is_alphanumeric() || character == '_'
 }
 
-/// The file of a module, or all files of a package. There are none if it is installed elsewhere.
+/// Returns the file of a Python module, or all files of a package. There are none if it is
+/// installed elsewhere.
 fn module_files(module: &Path) -> Vec<PathBuf> {
     let mut files: Vec<_> =
         Some(module.with_extension("py")).filter(|file| file.is_file()).into_iter().collect();

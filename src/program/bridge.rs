@@ -17,9 +17,11 @@ use std::time::Duration;
 const MESSAGES: Rate =
     Rate { burst: MESSAGES_PER_SECOND, count: MESSAGES_PER_SECOND, per: Duration::from_secs(1) };
 
+/// The custom protocol of one node that forwards its events to an external program, and performs
+/// the program's actions.
 pub(super) struct Bridge {
     shared: Arc<Shared>,
-    /// Names and data of the waiting timers, by their numbers.
+    /// The name and data of each pending timer, by its number.
     timers: BTreeMap<u64, (String, String)>,
     last_timer: u64,
     messages: TokenBucket,
@@ -30,7 +32,8 @@ impl Bridge {
         Self { shared, timers: BTreeMap::new(), last_timer: 0, messages: TokenBucket::default() }
     }
 
-    /// Has the program handle an event. After its first failure it gets no more, and the run ends.
+    /// Sends an event to the external program, and performs the actions that it answers with. After
+    /// its first failure the program gets no more events, and the run ends.
     fn call(&mut self, cx: &mut ProtocolContext<'_>, event: &Event<'_>) {
         let shared = Arc::clone(&self.shared);
         let mut state = lock(&shared.state);
@@ -183,7 +186,8 @@ impl Bridge {
         Ok(())
     }
 
-    /// Sends a message with a function that returns whether its receiver is a peer.
+    /// Sends a message by calling `send`, and warns if that returns false because the receiver is
+    /// not a peer.
     fn send(
         &self,
         cx: &mut ProtocolContext<'_>,
@@ -218,7 +222,7 @@ impl Bridge {
         }
     }
 
-    /// Checks that a message is within the limits.
+    /// Checks a program's outgoing message against the size limits and the rate limit.
     fn check_message(
         &mut self,
         cx: &ProtocolContext<'_>,
@@ -247,7 +251,7 @@ impl Protocol for Bridge {
     }
 
     fn on_start(&mut self, cx: &mut ProtocolContext<'_>) {
-        // It fits the integers of every language.
+        // The seed must fit the integers of every language.
         let seed = cx.random(i32::MAX as usize);
         let params = cx.params().map(|(name, value)| (name.to_owned(), value.clone())).collect();
         let store = cx

@@ -11,21 +11,22 @@ use std::thread::{self, JoinHandle};
 
 pub(super) struct Input {
     writer: PipeWriter,
-    /// `None` once the program has answered.
+    /// This process's own reading end of the pipe, or `None` once the program has answered.
     reader: Option<PipeReader>,
-    /// Writes the first line.
+    /// The thread that writes the first line to the program.
     first_line: Option<JoinHandle<()>>,
 }
 
 impl Input {
-    /// Also returns the end for the program.
+    /// Creates the pipe for a program's standard input. Also returns the reading end, for the
+    /// program.
     pub(super) fn new() -> io::Result<(Self, PipeReader)> {
         let (reader, writer) = io::pipe()?;
         Ok((Self { writer, reader: Some(reader.try_clone()?), first_line: None }, reader))
     }
 
-    /// It's no error if the program has ended: its last output says more about that, and the next
-    /// read returns it.
+    /// Writes a line to the program's standard input. It's no error if the program has ended: its
+    /// last output says more about that, and the next read returns it.
     pub(super) fn write(&mut self, line: Vec<u8>) -> io::Result<()> {
         if self.reader.is_some() && self.first_line.is_none() {
             let mut writer = self.writer.try_clone()?;
@@ -43,7 +44,7 @@ impl Input {
     pub(super) fn note_answer(&mut self) {
         self.reader = None;
         if let Some(thread) = self.first_line.take() {
-            // It can't panic.
+            // The thread can't panic.
             let _ = thread.join();
         }
     }

@@ -3,13 +3,14 @@
 use serde_json::value::RawValue;
 use std::collections::BTreeMap;
 
-/// Levels of arrays and objects. The parsers of some languages crash on many more.
+/// The deepest nesting of arrays and objects that a program's data may have. The parsers of some
+/// languages crash on much more.
 const MAX_DEPTH: usize = 128;
 
-/// The same JSON in one line, without spaces and without escapes that are not needed.
+/// Minifies JSON to one line, without spaces and without unnecessary escapes.
 ///
 /// # Errors
-/// It is nested too deeply.
+/// If it is nested too deeply.
 pub(super) fn compact(json: &RawValue) -> Result<String, String> {
     let (mut rest, mut depth) = (json.get(), 0_usize);
     let mut text = String::with_capacity(rest.len());
@@ -35,7 +36,7 @@ pub(super) fn compact(json: &RawValue) -> Result<String, String> {
     Ok(text)
 }
 
-/// Bytes of the string with which a text begins, with both quotes.
+/// Returns the length in bytes of the JSON string at the start of `text`, including both quotes.
 fn string_length(text: &str) -> usize {
     let mut is_escaped = true;
     let end = text.bytes().position(|byte| {
@@ -47,8 +48,8 @@ fn string_length(text: &str) -> usize {
     end.map_or(text.len(), |end| end + 1)
 }
 
-/// A text that is the same for equal values: the keys of objects are sorted, and `1.0` is `1`.
-/// Expects [`compact`] JSON.
+/// Converts [`compact`] JSON to a canonical form that is the same for equal values: the keys of
+/// objects are sorted, and `1.0` becomes `1`.
 pub(super) fn canonical(json: &str) -> String {
     let joined = |items: Vec<String>| items.join(",");
     if let Ok(items) = serde_json::from_str::<Vec<&RawValue>>(json) {
@@ -63,7 +64,8 @@ pub(super) fn canonical(json: &str) -> String {
     }
 }
 
-/// Data for a program. A peer can send bytes that are no JSON, which the program gets as a string.
+/// Converts a message's bytes to JSON for a protocol program. A peer can send bytes that aren't
+/// JSON, which the program gets as a string.
 pub(super) fn for_program(bytes: &[u8]) -> Box<RawValue> {
     let json = serde_json::from_slice(bytes)
         .ok()

@@ -3,43 +3,47 @@
 
 use std::time::Duration;
 
-/// Time for the answer to an event.
+/// The timeout for a protocol program to answer an event.
 pub(crate) const ANSWER: Duration = Duration::from_secs(5);
 
-/// The same for the first event, before which an interpreter starts.
+/// The timeout for a protocol program to answer its first event, which includes starting its
+/// interpreter.
 pub(crate) const FIRST_ANSWER: Duration = Duration::from_secs(10);
 
-/// Time for a program to exit after its input has closed.
+/// The time that a program gets to exit after its input has closed.
 pub(crate) const EXIT: Duration = Duration::from_secs(1);
 
 /// How much later than its program a node may notice a signal that both have received.
 pub(crate) const SAME_SIGNAL: Duration = Duration::from_secs(1);
 
-/// Actions for one event.
+/// The most actions that a program may print for one event.
 pub(crate) const ACTIONS: usize = 10_000;
 
-/// Bytes of a line: the longest data of a message, with room for escapes.
+/// The longest line that a program may print, in bytes. It fits the longest data of a message, with
+/// room for escapes.
 pub(crate) const MAX_LINE: usize = 256 << 10;
 
-/// Bytes of standard error for one event.
+/// The most bytes that a program may write to standard error for one event.
 pub(crate) const MAX_STDERR: u64 = 1 << 20;
 
-/// Lines at the end of standard error that the message about a failure has: enough for a traceback.
+/// The number of lines from the end of a program's standard error that a failure message shows,
+/// which is enough for a traceback.
 pub(crate) const SHOWN_LINES: usize = 30;
 
-/// Waiting timers of a node.
+/// The most pending timers that a program may have on one node.
 pub(crate) const TIMERS: usize = 10_000;
 
-/// Range of a timer. With no delay at all, timers that set timers would stop the time.
+/// The shortest and the longest delay of a program's timer. With no delay at all, timers that set
+/// timers would keep time from advancing.
 pub(crate) const TIMER_RANGE: (Duration, Duration) =
     (Duration::from_millis(1), Duration::from_secs(365 * 86_400));
 
-/// Messages that a node sends in one second of the run.
+/// The most messages that a program may send from one node in one second of the run.
 pub(crate) const MESSAGES_PER_SECOND: u64 = 5_000;
 
-/// Bytes of the name of a protocol or of a kind of messages, as the wire allows.
+/// The longest name of a protocol or of a kind of message that the wire format allows, in bytes.
 pub(crate) const MAX_NAME: usize = rumormill_node::wire::limits::MAX_TEXT;
 
-/// Different warnings about the programs of a command. One that prints a number in each would
-/// otherwise bury the result.
+/// The most distinct warnings that a command gives about its programs. A program that prints a
+/// number in each would otherwise bury the result.
 pub(crate) const WARNINGS: usize = 20;

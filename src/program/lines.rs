@@ -9,25 +9,27 @@ use serde_json::value::RawValue;
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 
-/// Characters of a line that a message quotes.
+/// The most characters of a program's line that an error message quotes.
 const QUOTED: usize = 400;
 
-/// An event, with the node and the time.
+/// The JSON line that tells a protocol program about an event, with the node and the time.
 #[derive(Serialize)]
 pub(super) struct EventLine<'a> {
     #[serde(flatten)]
     pub event: &'a Event<'a>,
     pub node: NodeId,
-    /// Unix time in seconds.
+    /// The time of the event, as Unix time in seconds.
     pub time: f64,
-    /// The same by the node's clock, if that is skewed.
+    /// The time of the event by the node's own clock, as Unix time in seconds. Present only if that
+    /// clock is skewed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub clock: Option<f64>,
-    /// Only in the first event of a process: for each node, the list would make the start of a
-    /// large cluster quadratic.
+    /// The ids of the cluster's nodes. They are sent only in a process's first event, because
+    /// repeating them for each node would make the start of a large cluster quadratic.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub members: Option<Vec<NodeId>>,
-    /// Only in the first event, if there is no time limit.
+    /// Tells the program that it runs under a debugger, without a time limit. Sent only in the
+    /// first event.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub debug: Option<bool>,
 }
@@ -90,7 +92,8 @@ pub(super) enum Event<'a> {
     },
 }
 
-/// The data and the values in it are read separately; see [`read_action`].
+/// An action that a protocol program asks its node to perform. Its `data` or `value` is read
+/// separately; see [`read_action`].
 #[derive(Deserialize)]
 #[serde(tag = "do", rename_all = "kebab-case", deny_unknown_fields)]
 pub(super) enum Action {
@@ -174,8 +177,8 @@ pub(super) enum Action {
     Done {},
 }
 
-/// Returns an action, and its `data` or `value` as it is written. As a field of the enum, serde
-/// would convert the numbers in it.
+/// Parses a line of a program into an action, and its `data` or `value` as raw JSON. As a field of
+/// the enum, serde would convert the numbers in it.
 pub(super) fn read_action(line: &[u8]) -> serde_json::Result<(Action, &RawValue)> {
     let mut fields: BTreeMap<String, &RawValue> = serde_json::from_slice(line)?;
     let data = fields.iter_mut().find(|(name, _)| matches!(name.as_str(), "data" | "value"));
@@ -183,14 +186,14 @@ pub(super) fn read_action(line: &[u8]) -> serde_json::Result<(Action, &RawValue)
     Ok((Action::deserialize(MapDeserializer::new(fields.into_iter()))?, data))
 }
 
-/// The start of a line, for a message.
+/// Truncates a line of a program's output for quoting in a message.
 pub(super) fn quote(line: &str) -> String {
     line.char_indices()
         .nth(QUOTED)
         .map_or_else(|| line.to_owned(), |(end, _)| format!("{}…", &line[..end]))
 }
 
-/// Whether a line has something else where an [`Action`] has an id.
+/// Returns whether a line has an invalid id, such as a node's name, where an [`Action`] needs one.
 pub(super) fn has_wrong_id(line: &[u8]) -> bool {
     let action: Value = serde_json::from_slice(line).unwrap_or_default();
     ["to", "from", "id", "account", "parent"]
@@ -199,7 +202,7 @@ pub(super) fn has_wrong_id(line: &[u8]) -> bool {
         .any(|id| id.parse::<NodeId>().is_err())
 }
 
-/// The answer to a question about the chain.
+/// The reply to a protocol program's query about the chain.
 #[derive(Serialize)]
 pub(super) struct Answer<T> {
     pub answer: T,
@@ -225,11 +228,11 @@ pub(super) struct BlockFields {
     id: BlockId,
     parent: BlockId,
     height: u64,
-    /// Unix time in seconds.
+    /// The block's timestamp, as Unix time in seconds.
     time: f64,
     miner: AccountId,
     on_main_chain: bool,
-    /// `None` if the body is not in memory.
+    /// The block's payments, or `None` if its body is not in memory.
     payments: Option<Vec<PaymentFields>>,
 }
 

@@ -4,14 +4,13 @@
 //! the program is done with it, so no virtual time passes meanwhile, and a simulation repeats from
 //! its seed. `docs/reference/protocol-programs.md` specifies the lines.
 //!
-//! | File | Topic |
-//! |---|---|
-//! | `lines` | events and actions as JSON |
-//! | `json` | their data, unchanged |
-//! | `bridge` | the protocol of one node, which calls the program |
-//! | `shared`, `warnings` | what the nodes of a run share; failures and warnings |
-//! | `process`, `input` | the child process, its standard error and its deadlines; its standard input |
-//! | `limits` | what a program may do |
+//! - `lines` has the events and actions as JSON, and `json` passes their data on unchanged.
+//! - `bridge` is the protocol of one node, which calls the program.
+//! - `shared` has what the nodes of a run share, and reports failures. `warnings` gives each
+//!   warning only once.
+//! - `process` runs the child process, with its standard error and its deadlines. `input` is its
+//!   standard input.
+//! - `limits` says what a program may do.
 
 mod bridge;
 mod input;
@@ -41,10 +40,11 @@ use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Instant;
 use warnings::Warnings;
 
-/// The command of a protocol. Only the command line makes one: it has no form in any file.
+/// The command that starts an external protocol program. It can come only from the command line,
+/// never from a file.
 #[derive(Clone, Debug)]
 pub(crate) struct Program {
-    /// As the user wrote it.
+    /// The program's command line, as the user wrote it.
     command: String,
     /// The program and its arguments; at least one word.
     words: Vec<String>,
@@ -88,14 +88,14 @@ pub(crate) struct ProgramArguments {
 }
 
 impl ProgramArguments {
-    /// As the user wrote them.
+    /// Iterates over the command lines of the protocol programs, as the user wrote them.
     #[cfg(feature = "export")]
     pub(crate) fn commands(&self) -> impl Iterator<Item = &str> {
         self.protocol.iter().map(|program| program.command.as_str())
     }
 
-    /// The existing files that the commands name: as a word, as the value of an option, in the
-    /// command of a shell, or as a module of Python.
+    /// Returns the existing files that the programs' command lines name: as a word, as the value of
+    /// an option, in the command of a shell, or as a Python module.
     pub(crate) fn files(&self) -> Vec<PathBuf> {
         let mut files = Vec::new();
         for Program { words, .. } in &self.protocol {
@@ -112,20 +112,21 @@ impl ProgramArguments {
     }
 }
 
-/// All custom protocols of a command: those in this program, and those in others.
+/// All custom protocols that a command runs: those that are compiled in, and external programs.
 #[derive(Clone)]
 pub(crate) struct Protocols {
     compiled: ProtocolFactories,
     programs: Vec<Program>,
     is_debugged: bool,
-    /// Whether somebody sees their messages.
+    /// Whether somebody sees the protocols' messages, so that they must be traced.
     pub is_watched: bool,
-    /// Why the whole command has ended: a program cannot be started, or that of a single node has
-    /// failed.
+    /// The error that has ended the whole command: a program couldn't be started, or the program of
+    /// a single node has failed.
     failure: Arc<OnceLock<String>>,
-    /// How a program was killed from outside. Its run then has no result.
+    /// The message that says how a program was killed from outside, if one was. Its run then has no
+    /// result.
     kill: Arc<OnceLock<String>>,
-    /// Those of all runs.
+    /// The warnings about the programs, collected from all runs of the command.
     warnings: Arc<Warnings>,
     shutdown: Shutdown,
 }
@@ -154,8 +155,10 @@ impl Protocols {
         self.compiled.is_empty() && self.programs.is_empty()
     }
 
+    /// Checks that a custom protocol was given if the preset needs one.
+    ///
     /// # Errors
-    /// The preset needs a protocol, and there is none.
+    /// If the preset needs a protocol, and there is none.
     pub(crate) fn check_needs(&self, preset: &Preset) -> Result<(), CliError> {
         match &preset.needs_protocol {
             Some(name) if self.is_empty() => Err(CliError::Usage(format!(
@@ -167,7 +170,7 @@ impl Protocols {
         }
     }
 
-    /// Those of the programs, as the user wrote them.
+    /// Returns the command lines of the external protocol programs, as the user wrote them.
     pub(crate) fn commands(&self) -> Vec<String> {
         self.programs.iter().map(|program| program.command.clone()).collect()
     }
@@ -177,23 +180,25 @@ impl Protocols {
         self.failure.get().is_some()
     }
 
-    /// The name of the first program.
+    /// Returns the protocol name of the first external program.
     pub(crate) fn name(&self) -> Option<&str> {
         self.programs.first().map(|program| program.name)
     }
 
-    /// The same for one of several runs, so that the others go on if its program is killed.
+    /// Returns a copy for one of several runs, with its own record of being killed, so that the
+    /// other runs go on if its program is.
     pub(crate) fn for_one_of_many(&self) -> Self {
         Self { kill: Arc::default(), ..self.clone() }
     }
 
-    /// How a program was killed from outside, if one was.
+    /// Returns the message that says how a program was killed from outside, if one was.
     pub(crate) fn kill(&self) -> Option<&String> {
         self.kill.get()
     }
 
-    /// The protocols of one run, which has its own processes: that of a preset, or of a single
-    /// node. They start with its first node, and end when the result and the nodes are dropped.
+    /// Returns the protocol factories for one run of a preset or of a single node, which gets its
+    /// own processes. Those start with its first node, and end when the factories and the nodes are
+    /// dropped.
     pub(crate) fn for_run(&self, preset: Option<&Preset>) -> ProtocolFactories {
         let factories = self.programs.iter().fold(self.compiled.clone(), |factories, program| {
             let cluster = preset.map(|preset| Cluster {
@@ -236,8 +241,10 @@ impl Protocols {
         self.shutdown.reason() == Some(Reason::Signal)
     }
 
+    /// Checks that no protocol program has invalidated the results.
+    ///
     /// # Errors
-    /// Why a program has ended all runs, if one has. Their results are worthless.
+    /// If a program has ended all runs, or was killed from outside.
     pub(crate) fn check(&self) -> Result<(), CliError> {
         match (self.failure.get(), self.kill()) {
             (Some(message), _) => Err(CliError::Runtime(message.clone())),
@@ -270,7 +277,8 @@ impl Protocols {
         backend
     }
 
-    /// The arguments that name the programs, for a shell. Each follows a space.
+    /// Returns the `--protocol` arguments that name the programs, quoted for a shell and each
+    /// preceded by a space.
     pub(crate) fn arguments(&self) -> String {
         self.programs
             .iter()
@@ -278,8 +286,8 @@ impl Protocols {
             .collect()
     }
 
-    /// Identifies the programs, with the contents of the files that their commands name; `None`
-    /// without programs.
+    /// Returns a hash that identifies the programs by their commands and the contents of the files
+    /// that those name, or `None` if there are no programs.
     pub(crate) fn hash(&self) -> Option<String> {
         let mut hasher = FixedHasher::default();
         for word in self.programs.iter().flat_map(|program| &program.words) {
@@ -289,8 +297,8 @@ impl Protocols {
     }
 }
 
-/// The programs, with a number behind each name that an earlier one has. They would get each
-/// other's messages and stored data.
+/// Returns the programs with unique names, by appending a number to each name that is taken.
+/// Otherwise they would get each other's messages and stored data.
 fn with_distinct_names(given: &[Program]) -> Vec<Program> {
     let mut programs: Vec<Program> = Vec::new();
     for mut program in given.iter().cloned() {

@@ -14,41 +14,43 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::time::{Duration, Instant};
 
-/// Interval of the watchdog. It counts ticks, so that the time during which this process is
-/// suspended does not count.
+/// The interval at which the watchdog checks a program. It counts ticks, so that time during which
+/// this process is suspended does not count.
 const TICK: Duration = Duration::from_millis(100);
 
-/// The processes of all runs, for an exit that drops nothing.
+/// The child processes of all runs, so that they can be killed on an exit that runs no destructors.
 static ALL: Mutex<Vec<Weak<Watched>>> = Mutex::new(Vec::new());
 
-/// Ends all programs at once, and what they have started.
+/// Kills all protocol programs at once, along with the processes that they have started.
 pub(crate) fn end_all() {
     lock(&ALL).iter().filter_map(Weak::upgrade).for_each(|watched| _ = watched.end());
 }
 
+/// The child process of a protocol program, with its pipes and its watchdog.
 pub(super) struct Process {
-    /// `None` once it is closed.
+    /// The program's standard input, or `None` once it is closed.
     input: Option<Input>,
     output: BufReader<ChildStdout>,
     stderr: File,
-    /// Bytes of that file that were read.
+    /// The number of bytes of the program's standard error file that have been read.
     stderr_read: u64,
-    /// Time for the next event; `None` for no limit.
+    /// The timeout for the program's next event, or `None` for no limit.
     limit: Option<Duration>,
     watched: Arc<Watched>,
-    /// How it ended, if it has closed its output.
+    /// The program's exit status, once it has closed its output.
     status: Option<ExitStatus>,
-    /// Whether it has ended before this process could end it.
+    /// Whether the program exited before this process could kill it.
     has_ended_by_itself: bool,
 }
 
-/// What the watchdog shares with the node.
+/// A program's child process and its deadline, shared between the node and the watchdog thread.
 struct Watched {
-    /// `None` once it has been waited for, so that no other process with its id gets a signal.
+    /// The child process, or `None` once it has been waited for, so that no other process with its
+    /// id gets a signal.
     child: Mutex<Option<Child>>,
-    /// Ticks until the program is ended; 0 while nobody waits for it.
+    /// The number of watchdog ticks until the program is killed, or 0 while nobody waits for it.
     ticks_left: AtomicU32,
-    /// Why the watchdog has ended it.
+    /// Why the watchdog has killed the program, if it has.
     verdict: OnceLock<Verdict>,
 }
 
@@ -66,7 +68,8 @@ impl Watched {
         lock(&self.child).as_mut().is_some_and(|child| !has_exited(child))
     }
 
-    /// Ends the program, and what it has started. Returns how it ended, unless it has ended before.
+    /// Kills the program, along with the processes that it has started. Returns its exit status,
+    /// unless an earlier call has.
     fn end(&self) -> Option<ExitStatus> {
         let mut child = lock(&self.child).take()?;
         // These fail if the processes have ended by themselves.
@@ -80,8 +83,8 @@ impl Watched {
     }
 }
 
-/// Leaves the status to a later `wait`, so that the id of the process, which is also that of its
-/// group, stays taken.
+/// Returns whether the child has exited, without reaping it, so that the id of the process, which
+/// is also that of its group, stays taken.
 #[cfg(unix)]
 fn has_exited(child: &mut Child) -> bool {
     use rustix::process::{Pid, WaitId, WaitIdOptions, waitid};
@@ -119,7 +122,8 @@ fn floods() -> String {
 }
 
 impl Process {
-    /// A program that `is_debugged` has no time limit, and may use the terminal.
+    /// Spawns a protocol program and its watchdog thread. A program that `is_debugged` has no time
+    /// limit, and may use the terminal.
     pub(super) fn start(words: &[String], is_debugged: bool) -> Result<Self, String> {
         let no_file = |error| {
             format!(
@@ -144,8 +148,8 @@ impl Process {
         // Otherwise, it prints in the encoding of the system, which on Windows lacks most
         // characters.
         command.env("PYTHONIOENCODING", "utf-8");
-        // Ctrl-C then reaches only this process, which ends the program in order. But only the
-        // group of this one can read the terminal.
+        // In its own process group, the program doesn't get Ctrl-C, and this process can end it in
+        // order. But a debugger needs the terminal, which only this process's group can read.
         #[cfg(unix)]
         if !is_debugged {
             std::os::unix::process::CommandExt::process_group(&mut command, 0);
@@ -266,17 +270,17 @@ impl Process {
         }
     }
 
-    /// Whether it has ended without reading its first event, as an interpreter does that can't find
-    /// or parse its script.
+    /// Returns whether the program has exited without reading its first event, as an interpreter
+    /// does that can't find or parse its script.
     pub(super) fn has_never_started(&mut self) -> bool {
         let has_ended = self.status.is_some() || self.watched.verdict.get().is_some();
         has_ended && self.input.take().is_some_and(Input::close_unread)
     }
 
-    /// Whether a signal from outside has ended it, as a scheduler or a lack of memory sends one. A
-    /// crash has other signals.
+    /// Returns whether the program was killed by a signal from outside, as a scheduler or a lack of
+    /// memory sends one. A crash has other signals.
     pub(super) fn was_killed(&self) -> bool {
-        /// SIGHUP, SIGINT, SIGKILL and SIGTERM.
+        /// The signals that come from outside: SIGHUP, SIGINT, SIGKILL and SIGTERM.
         const SIGNALS: [i32; 4] = [1, 2, 9, 15];
         let Some(status) = self.status else { return false };
         #[cfg(unix)]
@@ -288,8 +292,8 @@ impl Process {
         self.has_ended_by_itself && signal.is_some_and(|signal| SIGNALS.contains(&signal))
     }
 
-    /// Whether it has ended the way programs do on SIGTERM: by the signal, or with the exit code of
-    /// a handler.
+    /// Returns whether the program has exited the way programs do on SIGTERM: by the signal, or
+    /// with the exit code of a handler.
     pub(super) fn may_have_been_stopped(&self) -> bool {
         const SIGTERM: i32 = 15;
         let Some(status) = self.status else { return false };
@@ -300,7 +304,7 @@ impl Process {
         status.success() || status.code() == Some(128 + SIGTERM)
     }
 
-    /// Ends the program after a failure. Returns the end of what it has written to standard error
+    /// Kills the program after a failure. Returns the end of what it has written to standard error
     /// during the event.
     pub(super) fn abort(&mut self) -> String {
         const TAIL: u64 = 16 << 10;

@@ -11,33 +11,35 @@ use rumormill_scenario::values::format::seconds;
 use std::fmt::Write;
 use std::sync::Mutex;
 
+/// The state of one protocol program that all nodes of a run share, including its process.
 pub(super) struct Shared {
     pub program: Program,
-    /// Those of the whole command.
+    /// The protocols of the whole command, which collect the failures and warnings of all its runs.
     pub protocols: Protocols,
-    /// `None` for a single node.
+    /// The seed and node names of the run's cluster, or `None` for a single node.
     pub cluster: Option<Cluster>,
     pub state: Mutex<State>,
-    /// Each is given once in a run.
+    /// The warnings about the program in this run, each of which is given only once.
     pub warnings: Warnings,
 }
 
 #[derive(Clone)]
 pub(super) struct Cluster {
     pub seed: u64,
-    /// In the order of the members.
+    /// The names of the cluster's nodes, in the order of its members' ids.
     pub names: Vec<String>,
 }
 
 pub(super) enum State {
     NotStarted,
-    /// Since this time of the run.
+    /// The program's process, and the time of the run at which it was started.
     Running(Process, Time),
     Ended,
 }
 
 impl Shared {
-    /// Starts the process. A program that cannot be started ends the command, whatever the seed.
+    /// Starts the program's process. A program that cannot be started ends the whole command, since
+    /// no other seed would do better.
     pub(super) fn start(&self, now: Time) -> State {
         Process::start(&self.program.words, self.protocols.is_debugged).map_or_else(
             |problem| {
@@ -49,7 +51,7 @@ impl Shared {
         )
     }
 
-    /// What the dashboard calls a node.
+    /// Returns a node's name on the dashboard, or its short id if it isn't in the cluster.
     pub(super) fn name_of(&self, cx: &ProtocolContext<'_>, node: NodeId) -> String {
         let position = cx.members().iter().position(|member| *member == node);
         self.cluster
@@ -84,14 +86,16 @@ impl Shared {
         }
     }
 
-    /// The run has no result, whatever happens in it from now on.
+    /// Records that the program was killed from outside, so that the run has no result, whatever
+    /// happens in it from now on.
     pub(super) fn note_kill(&self, problem: &str) {
         self.protocols.kill.get_or_init(|| {
             format!("--protocol {:?} was killed from outside: {problem}", self.program.command)
         });
     }
 
-    /// Ends the run, with what went wrong, in the program's own words too, and how to repeat it.
+    /// Ends the run after the program has failed. The message has the problem, the end of the
+    /// program's standard error, and how to repeat the run.
     pub(super) fn fail(
         &self,
         cx: &mut ProtocolContext<'_>,
@@ -138,13 +142,13 @@ impl Shared {
     }
 }
 
-/// The line with the type and the message of an exception, if the output has one.
+/// Finds the line with the type and the message of an exception in a program's error output.
 fn exception<'l>(lines: &[&'l str]) -> Option<&'l str> {
     match lines.iter().rposition(|line| line.ends_with("Traceback (most recent call last):")) {
         Some(traceback) => {
             lines[traceback + 1..].iter().copied().find(|line| !line.starts_with(' '))
         }
-        // As for a mistake of syntax, or in JavaScript.
+        // There is no traceback for a syntax error, or in JavaScript.
         None => lines
             .iter()
             .copied()

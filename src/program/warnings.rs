@@ -10,7 +10,7 @@ pub(super) struct Warnings(Mutex<Given>);
 #[derive(Default)]
 struct Given {
     causes: Vec<String>,
-    /// Those that nobody has taken.
+    /// The texts of the warnings that haven't been taken for printing yet.
     texts: Vec<String>,
 }
 

@@ -11,7 +11,8 @@ const COMMENT: &str = "\
 # The key of a rumormill account, encrypted with a passphrase. Keep a backup: without this file or the passphrase, the coins are lost.
 ";
 
-/// The line of an encrypted wallet: account, salt, nonce, and the encrypted seed with its tag.
+/// An encrypted key as a wallet file stores it: the account, the salt, the nonce, and the encrypted
+/// seed with its tag.
 #[derive(Clone)]
 pub(super) struct Encrypted {
     pub account: AccountId,
@@ -31,7 +32,7 @@ impl Encrypted {
         Some(Self { account, salt, nonce, seed })
     }
 
-    /// Returns `None` if the passphrase is wrong.
+    /// Decrypts the wallet's key, or returns `None` if the passphrase is wrong.
     pub(super) fn decrypt(mut self, passphrase: &str) -> Result<Option<KeyPair>, CliError> {
         let key = derive_key(passphrase, &self.salt)?;
         let seed = key.open_in_place(
@@ -49,7 +50,7 @@ impl Encrypted {
     }
 }
 
-/// The content of a wallet file.
+/// Encrypts a key with a passphrase, and returns the content of its wallet file.
 pub(super) fn encrypt(keys: &KeyPair, passphrase: &str) -> Result<String, CliError> {
     let (mut salt, mut nonce, account) = ([0; 16], [0; 12], keys.account_id());
     let random = getrandom::fill(&mut salt).and_then(|()| getrandom::fill(&mut nonce));
@@ -68,7 +69,8 @@ pub(super) fn encrypt(keys: &KeyPair, passphrase: &str) -> Result<String, CliErr
     Ok(format!("{COMMENT}{ENCRYPTED} {account} {salt} {nonce} {seed}\n"))
 }
 
-/// Takes about a tenth of a second, so that passphrases are expensive to guess.
+/// Derives the encryption key from a passphrase with Argon2. This takes about a tenth of a second,
+/// so that passphrases are expensive to guess.
 fn derive_key(passphrase: &str, salt: &[u8]) -> Result<LessSafeKey, CliError> {
     let mut key = Zeroizing::new([0; 32]);
     let derived = Argon2::default().hash_password_into(passphrase.as_bytes(), salt, key.as_mut());

@@ -55,7 +55,8 @@ impl WalletFile {
         Ok(node.and_then(|path| Some(path.parent()?.join("wallet"))).unwrap_or_default())
     }
 
-    /// The text of an encrypted wallet; `None` if the key is not encrypted.
+    /// Reads the line with the encrypted key from a wallet file, or returns `None` if the key is
+    /// not encrypted.
     fn read_encrypted(&self, path: &Path) -> Result<Option<String>, CliError> {
         if !path.exists() {
             let advice = "create a wallet with `rumormill wallet`, or name one with --wallet FILE";
@@ -97,7 +98,7 @@ impl WalletFile {
 
 fn load_plain(path: &Path) -> Result<KeyPair, CliError> {
     match identity::load(path) {
-        // Protecting it wouldn't help.
+        // The file has no key, so advice to restrict its permissions wouldn't help.
         Err(StoreError::KeyExposed { .. }) if !has_key(path) => Err(damaged(path)),
         loaded => loaded?.ok_or_else(|| damaged(path)),
     }

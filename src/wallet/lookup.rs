@@ -7,7 +7,7 @@ use crate::rpc::{Matches, PaymentInfo, TransferInfo};
 use rumormill_node::chain::{AccountId, ChainId, Transfer, TxId};
 use std::str::FromStr;
 
-/// Digits of a whole id.
+/// The number of hexadecimal digits in the full id of an account or a payment.
 const ID_DIGITS: usize = 64;
 
 /// The id of an account or a payment as the user typed it: whole, or its first digits.
@@ -81,8 +81,8 @@ impl TypedId {
     }
 }
 
-/// What holds the nonce of a payment now: the payment itself, or the rival that has taken its
-/// place.
+/// Returns the transaction that currently holds a payment's nonce: the payment itself, or the rival
+/// that has replaced it.
 pub(crate) async fn holder(
     client: &Client,
     known: &PaymentInfo,
@@ -93,7 +93,8 @@ pub(crate) async fn holder(
     }
 }
 
-/// Whether two rivals are payments of their own: neither is a bump or a cancellation of the other.
+/// Returns whether two transfers with the same nonce are separate payments, so that neither is a
+/// fee bump or a cancellation of the other.
 pub(crate) fn are_different(one: &TransferInfo, other: &TransferInfo) -> bool {
     let is_cancellation =
         |transfer: &TransferInfo| transfer.to == transfer.from && transfer.amount == 0;

@@ -4,7 +4,8 @@ use crate::config::PASSPHRASE;
 use crate::error::CliError;
 use zeroize::Zeroizing;
 
-/// The passphrase of an existing wallet, as it was given.
+/// Returns the passphrase of an existing wallet exactly as it was given, in the environment
+/// variable or at a prompt.
 pub(super) fn passphrase() -> Result<Zeroizing<String>, CliError> {
     std::env::var(PASSPHRASE).map(Zeroizing::new).or_else(|_| ask("passphrase of the wallet: "))
 }
@@ -17,8 +18,8 @@ fn ask(prompt: &str) -> Result<Zeroizing<String>, CliError> {
     answer.map(Zeroizing::new).map_err(failed)
 }
 
-/// The line of a text from a file, such as `RUMORMILL_PASSPHRASE=$(cat passphrase.txt)`: without a
-/// byte-order mark and line breaks.
+/// Strips a byte-order mark and trailing line breaks from a passphrase that came from a file, as
+/// with `RUMORMILL_PASSPHRASE=$(cat passphrase.txt)`.
 pub(super) fn line_of(text: &str) -> &str {
     text.trim_start_matches('\u{feff}').trim_end_matches(['\r', '\n'])
 }

@@ -7,16 +7,17 @@ use rumormill_node::chain::{AccountId, ChainId, ChainSpec, KeyPair, Transaction,
 use rumormill_scenario::values::format;
 use std::time::Duration;
 
-/// The smallest amount, in hundredths of a coin.
+/// The smallest amount that can be paid, in hundredths of a coin.
 pub(crate) const SMALLEST: u64 = 1;
-/// How often a payment is signed before it is given up. Each attempt that fails lets another
-/// command of the account succeed.
+/// The most attempts to sign a payment with the account's next nonce. Each attempt that fails means
+/// that another command of the account has succeeded.
 const ATTEMPTS: u32 = 1_000;
-/// The pause before the next attempt, in which the other command's transfer reaches the mempool.
+/// The delay before a payment is signed again, during which the other command's transfer reaches
+/// the mempool.
 const RETRY: Duration = Duration::from_millis(20);
 
-/// Signs with the next nonce and submits. If another command takes that nonce first, signs again
-/// with the one after it.
+/// Signs a payment with the account's next nonce, and submits it to the node. If another command
+/// takes that nonce first, signs again with the one after it.
 pub(crate) async fn pay(
     client: &Client,
     keys: &KeyPair,
@@ -65,7 +66,7 @@ pub(crate) async fn pay(
     ))
 }
 
-/// Submits a transfer in place of the waiting one that has its nonce.
+/// Signs and submits a transfer that replaces the pending one with the same nonce.
 pub(crate) async fn replace(
     client: &Client,
     keys: &KeyPair,
@@ -79,8 +80,8 @@ pub(crate) async fn replace(
     Ok(transaction.id())
 }
 
-/// Equal payments with the same nonce have the same id, so one that was made through another node
-/// can arrive first.
+/// Returns whether the node already got this very transaction from a peer. Equal payments with the
+/// same nonce have the same id, so one that was made through another node can arrive first.
 async fn came_from_peer(client: &Client, transaction: &Transaction) -> bool {
     let known = client.chain_payment(&transaction.id().to_string()).await;
     known.is_ok_and(|known| {
@@ -117,8 +118,8 @@ fn check_balance(
     )))
 }
 
-/// Without an answer, the node may have stored the payment. The user must not pay again before
-/// looking.
+/// Converts the error of a failed submission for the user. Without an answer, the node may have
+/// stored the payment, so the message warns not to pay again before looking.
 fn submission_error(transaction: &Transaction, error: CallError) -> CliError {
     match error {
         CallError::Lost

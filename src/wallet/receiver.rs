@@ -10,21 +10,22 @@ use rumormill_node::small_set::SmallSet;
 use rumormill_node::util::sanitize;
 use std::str::FromStr;
 
-/// Names that an error suggests.
+/// The most peer names that an error about an unknown receiver suggests.
 const LISTED: usize = 8;
 
 #[derive(Clone, Debug)]
 pub(crate) enum Receiver {
     Account(TypedId),
-    /// What the dashboard calls the node or one of its peers. Any peer can claim any name.
+    /// The account of the node or of one of its peers, by its name on the dashboard. Any peer can
+    /// claim any name.
     Name(String),
 }
 
 impl FromStr for Receiver {
     type Err = String;
 
-    /// Hexadecimal digits are never a name, so that no peer can get a payment by calling itself
-    /// like an account.
+    /// Parses an account id or a peer's name. Hexadecimal digits are never a name, so that no peer
+    /// can get a payment by naming itself like an account.
     fn from_str(text: &str) -> Result<Self, String> {
         if !text.bytes().all(|digit| digit.is_ascii_hexdigit()) {
             return Ok(Self::Name(text.to_owned()));
@@ -41,12 +42,12 @@ impl FromStr for Receiver {
 }
 
 impl Receiver {
-    /// The given account, or else that of the wallet.
+    /// Returns the given account, or else the wallet's own.
     pub(crate) fn or_wallet(given: Option<&Self>, wallet: &WalletFile) -> Result<Self, CliError> {
         given.cloned().map_or_else(|| Ok(Self::Account(wallet.account()?.into())), Ok)
     }
 
-    /// The account that the user means.
+    /// Resolves the name or short id to a full account id, by asking the node.
     pub(crate) async fn find(&self, client: &Client) -> Result<AccountId, CliError> {
         match self {
             Self::Name(name) => find(client, name).await,
@@ -54,7 +55,8 @@ impl Receiver {
         }
     }
 
-    /// The same for an account that gets coins. A short id is completed on standard error.
+    /// Resolves the account that is to get coins. If the user gave a short id, prints the full one
+    /// to standard error.
     pub(crate) async fn account(&self, client: &Client) -> Result<AccountId, CliError> {
         let account = self.find(client).await?;
         if matches!(self, Self::Account(typed) if typed.is_short()) {
@@ -64,14 +66,14 @@ impl Receiver {
     }
 }
 
-/// A node that the user may mean.
+/// A node whose name or address the user may have given as a payment's receiver.
 struct Candidate {
     id: String,
     name: String,
     address: String,
 }
 
-/// The node's peers, and the nodes of its server.
+/// Lists the nodes that can be paid by name: the node's peers, and the nodes on its RPC server.
 async fn candidates(client: &Client) -> Result<Vec<Candidate>, CliError> {
     let mut candidates = Vec::new();
     for peer in client.net_peers().await? {

@@ -14,30 +14,31 @@ use tokio::time::{Instant, sleep};
 /// The most confirmations that one can wait for. A node finds a transaction in its last 1,000
 /// blocks, and several can come between two polls.
 pub(crate) const MAX_CONFIRMATIONS: u64 = 500;
-/// How often the node is asked.
+/// The interval at which the node is polled for the state of a payment.
 const POLL: Duration = Duration::from_millis(500);
-/// Consecutive polls without the transaction before it counts as dropped. One can miss it while it
-/// moves from the mempool to a block.
+/// The number of consecutive polls that must miss a transaction before it counts as dropped. A poll
+/// can miss it while it moves from the mempool to a block.
 const MISSES: u32 = 3;
-/// How long a node may take to come back: enough for a reboot.
+/// How long to wait for a stopped node to come back, which is enough for a reboot.
 const RESTART: Duration = Duration::from_secs(600);
 /// How long a node may take to download the blocks before its snapshot. One that keeps only recent
 /// blocks never does.
 const OLD_BLOCKS: Duration = Duration::from_secs(600);
-/// Time without a block after which the user is told how to get one: several block times of the lab
-/// chain.
+/// The time without a new block after which the user is told how to get one. It is several block
+/// times of the lab chain.
 const STANDSTILL: Duration = Duration::from_secs(15);
 
-/// Notices that no blocks arrive.
+/// Detects that the chain has stalled: that no new block has arrived for a while.
 #[derive(Default)]
 struct Standstill {
-    /// The height of the tip, and when it was first seen.
+    /// The height of the chain's tip, and when that height was first seen.
     tip: Option<(u64, Instant)>,
     was_noticed: bool,
 }
 
 impl Standstill {
-    /// True only once, because a chain with a long block time would repeat it for each block.
+    /// Records the current height, and returns true the first time that the chain is found stalled.
+    /// It does so only once, because a chain with a long block time would stall after each block.
     fn has_just_begun(&mut self, height: u64, now: Instant) -> bool {
         self.tip.take_if(|(last, _)| *last != height);
         let (_, since) = *self.tip.get_or_insert((height, now));
@@ -45,28 +46,30 @@ impl Standstill {
     }
 }
 
-/// The transaction in a block that has the nonce of a payment.
+/// The mined transaction that has used a payment's nonce: the payment itself, or a rival.
 pub(crate) struct Winner {
     pub transfer: TransferInfo,
     pub height: u64,
-    /// The transaction and its block in words.
+    /// A description of the transaction and its block, for the user.
     pub description: String,
     confirmations: u64,
 }
 
-/// What holds the nonce of a payment.
+/// The state of the transaction that currently holds a payment's nonce.
 enum Progress {
     Waiting,
     InBlock(Winner),
-    /// A block that the node has yet to download. With the payment's state in words.
+    /// The nonce was used in a block that the node has yet to download. Holds a description of the
+    /// payment's state.
     Unknown(String),
-    /// Nothing that can be mined. With the reason.
+    /// No transaction with the nonce can be mined any more. Holds the reason.
     Failed(String),
     Missing,
 }
 
-/// Returns the payment or the rival that is mined, once it has this number of confirmations. Its
-/// own block is the first. `token` is the one that the user gave.
+/// Waits until a payment, or a rival with its nonce, has `wanted` confirmations, and returns that
+/// transaction. Its own block is the first confirmation. `token` is the RPC token that the user
+/// gave.
 ///
 /// A replacement in the mempool decides nothing, because a miner can still have the payment that it
 /// replaces.
@@ -85,7 +88,7 @@ pub(crate) async fn wait_for_block(
                 client = reconnect(&client, token.as_deref(), id).await?;
                 continue;
             }
-            // It shuts down, or is a node of a cluster that a fault has killed.
+            // The node is shutting down, or belongs to a cluster and was killed by a fault.
             Err(CallError::Rejected { code: Some(RpcError::NODE_DOWN), .. }) => {
                 sleep(POLL).await;
                 continue;
@@ -140,7 +143,8 @@ pub(crate) async fn wait_for_block(
     )))
 }
 
-/// Also returns the state of the payment in words, unless it holds its nonce itself.
+/// Asks the node how far a payment has got. Also returns a description of its state if a rival has
+/// replaced it, or if its fate is unknown.
 async fn poll(client: &Client, id: &TxId) -> Result<(Progress, Option<String>), CallError> {
     let Some(payment) = client.locate_payment(id).await? else {
         return Ok((Progress::Missing, None));

@@ -26,7 +26,8 @@ pub(crate) async fn warn_of_fee(
     amount: u64,
     fee: u64,
 ) -> Result<bool, CliError> {
-    // The market can only raise the usual fee, and the mempool can be large.
+    // Check without the mempool first, because that can be large, and its fees can only raise the
+    // usual fee.
     if fee_warning(amount, fee, Vec::new()).is_none() {
         return Ok(false);
     }
@@ -44,8 +45,8 @@ fn warn(warning: Option<String>, advice: &str) -> bool {
     warning.map(|warning| write_stderr(format_args!("warning: {warning}. {advice}"))).is_some()
 }
 
-/// Says so if the node already has a payment of this amount between these accounts that can still
-/// be mined. A user who repeats a command that seemed to fail would pay twice.
+/// Warns if the node already has a payment of this amount between these accounts that can still be
+/// mined. A user who repeats a command that seemed to fail would pay twice.
 pub(crate) async fn note_twin(
     client: &Client,
     from: &AccountId,
