@@ -43,7 +43,8 @@ const MAX_NAMES: usize = 100;
 const ASSUMED_PAYMENTS: f64 = 10.0;
 
 const PRINTED_HEADER: &str = "\
-# The configuration of this node, with the source of each value. To use it again, save it as node.toml in the data directory, or pass it
+# The configuration of this node, with the source of each value. To use it again, save it as \
+  node.toml in the data directory, or pass it
 # with --config FILE. Lines that start with # have no value or no effect.
 
 ";

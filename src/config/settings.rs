@@ -37,7 +37,12 @@ pub(crate) struct Settings {
     pub profile: NetworkProfile,
 
     /// Port to listen on, up to 65535; 0 picks a free one
-    #[arg(value_name = "PORT", value_parser = values::port, allow_negative_numbers = true, default_value = "8080")]
+    #[arg(
+        value_name = "PORT",
+        value_parser = values::port,
+        allow_negative_numbers = true,
+        default_value = "8080"
+    )]
     pub port: u16,
 
     /// Peers to dial, as host:port or a local port, up to 100. The node keeps trying any that it
@@ -51,7 +56,12 @@ pub(crate) struct Settings {
     pub join: Option<PeerAddress>,
 
     /// Address to listen on; 0.0.0.0 accepts connections from other machines
-    #[arg(long, value_name = "ADDR", value_parser = values::listen_address, default_value = "127.0.0.1")]
+    #[arg(
+        long,
+        value_name = "ADDR",
+        value_parser = values::listen_address,
+        default_value = "127.0.0.1"
+    )]
     pub listen: IpAddr,
 
     /// Public host:port to give to peers, if your router forwards a different port
@@ -71,7 +81,13 @@ pub(crate) struct Settings {
     no_mine: bool,
 
     /// Hash rate, in hashes per second, up to 10000000
-    #[arg(long, value_name = "N", value_parser = values::tries, allow_negative_numbers = true, default_value = "2000")]
+    #[arg(
+        long,
+        value_name = "N",
+        value_parser = values::tries,
+        allow_negative_numbers = true,
+        default_value = "2000"
+    )]
     pub tries: Number<1, MAX_TRIES>,
 
     /// Mining threads that share the hash rate, up to 64
@@ -175,7 +191,12 @@ pub(crate) struct Settings {
 
     /// Address of the JSON-RPC server. If other machines can reach it, every request needs the
     /// token
-    #[arg(long, value_name = "ADDR", value_parser = values::listen_address, default_value = "127.0.0.1")]
+    #[arg(
+        long,
+        value_name = "ADDR",
+        value_parser = values::listen_address,
+        default_value = "127.0.0.1"
+    )]
     pub rpc_listen: IpAddr,
 
     /// Maximum inbound connections, up to 10000

@@ -596,7 +596,10 @@ proptest! {
     #[test]
     fn printed_configuration_has_the_same_effect(settings in any_settings()) {
         let keys = settings::Key::all();
-        let (mut file, mut variables, mut words, mut positional) = (String::new(), Vec::new(), Vec::new(), Vec::new());
+        let mut file = String::new();
+        let mut variables = Vec::new();
+        let mut words = Vec::new();
+        let mut positional = Vec::new();
         for (name, text, set_by) in settings {
             let key = keys.iter().find(|key| key.name() == name).unwrap();
             let value = layers::parse_variable(key, text).unwrap();
@@ -617,11 +620,14 @@ proptest! {
         }
         words.extend(positional);
         let words: Vec<&str> = words.iter().map(String::as_str).collect();
-        let variables: Vec<_> = variables.iter().map(|(name, value)| (name.as_str(), *value)).collect();
+        let variables: Vec<_> =
+            variables.iter().map(|(name, value)| (name.as_str(), *value)).collect();
         let first = match load_file(&file, &words, &variables) {
             Ok(first) => first,
             Err(error) => {
-                prop_assert!(error.contains("cannot be used with") || error.contains("maximum number of connections"), "{}", error);
+                let is_conflict = error.contains("cannot be used with")
+                    || error.contains("maximum number of connections");
+                prop_assert!(is_conflict, "{}", error);
                 return Ok(());
             }
         };

@@ -67,7 +67,11 @@ pub enum ExportError {
     Random(std::io::Error),
     #[error("{}: {reason}", path.display())]
     Write { path: PathBuf, reason: std::io::Error },
-    #[error("--out: {} exists already. Choose another directory, or use --force to replace its files and the token", .0.display())]
+    #[error(
+        "--out: {} exists already. Choose another directory, or use --force to replace its files \
+         and the token",
+        .0.display()
+    )]
     Exists(PathBuf),
 }
 
@@ -261,7 +265,10 @@ fn compose_files(preset: &Preset) -> Result<BTreeMap<String, String>, ExportErro
             "security_opt": ["no-new-privileges:true"],
             "env_file": TOKEN_FILE,
             // SELinux lets containers read only what has their label, which `z` adds.
-            "volumes": [format!("./config/{}.toml:/config/node.toml:ro,z", name(node)), format!("{}:/data", name(node))],
+            "volumes": [
+                format!("./config/{}.toml:/config/node.toml:ro,z", name(node)),
+                format!("{}:/data", name(node)),
+            ],
             // Reachable from this machine only: `rumormill watch` connects here.
             "ports": ports,
             "healthcheck": {

@@ -200,25 +200,28 @@ impl Protocols {
     /// own processes. Those start with its first node, and end when the factories and the nodes are
     /// dropped.
     pub(crate) fn for_run(&self, preset: Option<&Preset>) -> ProtocolFactories {
-        let factories = self.programs.iter().fold(self.compiled.clone(), |factories, program| {
+        let mut factories = self.compiled.clone();
+        for program in &self.programs {
             let cluster = preset.map(|preset| Cluster {
                 seed: preset.seed,
                 names: (0..preset.nodes.count).map(|node| preset.node_name(node)).collect(),
             });
-            let (program, protocols, state) =
-                (program.clone(), self.clone(), Mutex::new(State::NotStarted));
             let shared = Arc::new(Shared {
-                program,
-                protocols,
+                program: program.clone(),
+                protocols: self.clone(),
                 cluster,
-                state,
+                state: Mutex::new(State::NotStarted),
                 warnings: Warnings::default(),
             });
-            factories.with(move || Bridge::new(Arc::clone(&shared)))
-        });
+            factories = factories.with(move || Bridge::new(Arc::clone(&shared)));
+        }
+
+        // Tracing is needed only if somebody sees the messages, or an expectation counts them.
         let mut expectations = preset.into_iter().flat_map(|preset| &preset.expectations);
-        let are_counted =
-            expectations.any(|expectation| matches!(&expectation.what, What::Events { kind } if kind == Event::TRACE));
+        let are_counted = expectations.any(|expectation| match &expectation.what {
+            What::Events { kind } => kind == Event::TRACE,
+            _ => false,
+        });
         if self.is_watched || are_counted { factories.traced() } else { factories }
     }
 

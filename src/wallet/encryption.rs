@@ -8,7 +8,8 @@ use rumormill_node::chain::{AccountId, KeyPair};
 use zeroize::Zeroizing;
 
 const COMMENT: &str = "\
-# The key of a rumormill account, encrypted with a passphrase. Keep a backup: without this file or the passphrase, the coins are lost.
+# The key of a rumormill account, encrypted with a passphrase. Keep a backup: without this file \
+  or the passphrase, the coins are lost.
 ";
 
 /// An encrypted key as a wallet file stores it: the account, the salt, the nonce, and the encrypted

@@ -155,9 +155,10 @@ mod tests {
     fn plain_wallet_is_created_once_for_its_owner_only() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("sub/wallet");
-        assert!(
-            matches!(file(&path).account(), Err(CliError::Usage(error)) if error.contains("rumormill wallet"))
-        );
+        let Err(CliError::Usage(error)) = file(&path).account() else {
+            panic!("a missing wallet must be a usage error");
+        };
+        assert!(error.contains("rumormill wallet"), "{error}");
         assert_eq!(file(&path).create(true).unwrap(), Some(path.clone()));
         let account = file(&path).account().unwrap();
         assert_eq!(file(&path).create(true).unwrap(), None);
@@ -172,7 +173,9 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_file_is_a_wallet_or_an_error(text in "(argon2id-chacha20poly1305|[0-9a-f]{24,96}|#| |\n|\\PC){0,9}") {
+        fn any_file_is_a_wallet_or_an_error(
+            text in "(argon2id-chacha20poly1305|[0-9a-f]{24,96}|#| |\n|\\PC){0,9}",
+        ) {
             let wallet = tempfile::NamedTempFile::new().unwrap();
             std::fs::write(wallet.path(), text).unwrap();
             let _ = file(wallet.path()).account();

@@ -12,43 +12,54 @@ macro_rules! entries {
             // Blocks
 
             /// The number of blocks that were mined.
-            Mined: Count { noun: "block", label: "blocks found" } = |run| Some(run.facts.blocks.created);
+            Mined: Count { noun: "block", label: "blocks found" } =
+                |run| Some(run.facts.blocks.created);
 
             /// The number of blocks that were added to the main chain.
-            Blocks: Count { noun: "block", label: "blocks on the main chain" } = |run| Some(run.facts.chain_growth());
+            Blocks: Count { noun: "block", label: "blocks on the main chain" } =
+                |run| Some(run.facts.chain_growth());
 
             /// The expected number of blocks: the elapsed time divided by the block time.
             ExpectedBlocks: Count { noun: "block", label: "blocks expected" } = |run| {
                 let story = run.story?;
-                u64::try_from(story.elapsed.as_micros().checked_div(story.settings.block_time.as_micros())?).ok()
+                let block_time = story.settings.block_time.as_micros();
+                u64::try_from(story.elapsed.as_micros().checked_div(block_time)?).ok()
             };
 
             /// The number of mined blocks that aren't on the main chain.
-            Stale: Count { noun: "block", label: "stale blocks" } = |run| Some(run.facts.miners.stale_blocks());
+            Stale: Count { noun: "block", label: "stale blocks" } =
+                |run| Some(run.facts.miners.stale_blocks());
 
             /// The share of the mined blocks that aren't on the main chain.
-            StaleRate: Share { label: "share of stale blocks" } = |run| run.facts.miners.stale_rate();
+            StaleRate: Share { label: "share of stale blocks" } =
+                |run| run.facts.miners.stale_rate();
 
             /// The greatest chain height of any running honest node.
-            Height: Count { label: "height of the network" } = |run| Some(run.facts.public_tip()?.1);
+            Height: Count { label: "height of the network" } =
+                |run| Some(run.facts.public_tip()?.1);
 
             /// The lowest chain height of any running honest node.
-            LowestHeight: Count { label: "lowest height of a node" } = |run| run.facts.lowest_height();
+            LowestHeight: Count { label: "lowest height of a node" } =
+                |run| run.facts.lowest_height();
 
             /// The number of different branches that honest nodes follow.
-            Chains: Count = |run| Some(run.facts.network.branch_count(&run.facts.block_history) as u64);
+            Chains: Count =
+                |run| Some(run.facts.network.branch_count(&run.facts.block_history) as u64);
 
             /// The number of chain reorganizations, summed over all nodes.
-            Reorgs: Count { noun: "reorg" } = |run| Some(run.facts.event_counts().get("reorg").copied().unwrap_or(0));
+            Reorgs: Count { noun: "reorg" } =
+                |run| Some(run.facts.event_counts().get("reorg").copied().unwrap_or(0));
 
             /// The most blocks that an honest node has dropped at once.
-            ReorgDepth: Count { noun: "block", label: "blocks in the deepest reorg" } = |run| Some(run.facts.reorg_depth);
+            ReorgDepth: Count { noun: "block", label: "blocks in the deepest reorg" } =
+                |run| Some(run.facts.reorg_depth);
 
             /// The share of the main chain that the measured nodes have mined.
             MainChainShare: Share = |run| run.facts.miners.share(|node| run.includes(node));
 
             /// The difficulty of the last block in the first stream, in expected tries.
-            Difficulty: Count { label: "expected tries per block" } = |run| run.facts.chains.difficulty;
+            Difficulty: Count { label: "expected tries per block" } =
+                |run| run.facts.chains.difficulty;
 
             // Propagation
 
@@ -59,7 +70,8 @@ macro_rules! entries {
             BlockP95: Time { label: "a block reaches 95% in" } = |run| run.facts.blocks.median(95);
 
             /// The median time that a block takes to reach all nodes.
-            Propagation: Time { label: "a block reaches all nodes in" } = |run| run.facts.blocks.time_to_all();
+            Propagation: Time { label: "a block reaches all nodes in" } =
+                |run| run.facts.blocks.time_to_all();
 
             /// The median number of hops that a block takes to reach all nodes.
             Hops: Count { noun: "hop" } = |run| run.facts.blocks.median_hops().map(u64::from);
@@ -68,7 +80,8 @@ macro_rules! entries {
             PaymentP50: Time = |run| run.facts.transactions.median(50);
 
             /// The median time that a payment takes to reach 95% of the nodes.
-            PaymentP95: Time { label: "a payment reaches 95% in" } = |run| run.facts.transactions.median(95);
+            PaymentP95: Time { label: "a payment reaches 95% in" } =
+                |run| run.facts.transactions.median(95);
 
             /// The median time that a payment takes to reach all nodes.
             PaymentPropagation: Time = |run| run.facts.transactions.time_to_all();
@@ -92,29 +105,41 @@ macro_rules! entries {
             // Traffic of the measured nodes
 
             /// The number of messages that the measured nodes have sent.
-            Messages: Count { noun: "message", label: "messages sent in total", needs_readings: true } =
-                |run| Some(run.traffic.messages);
+            Messages: Count {
+                noun: "message",
+                label: "messages sent in total",
+                needs_readings: true
+            } = |run| Some(run.traffic.messages);
 
             /// The total size of the messages that the measured nodes have sent.
-            Bytes: Bytes { label: "bytes sent in total", needs_readings: true } = |run| Some(run.traffic.bytes as f64);
+            Bytes: Bytes { label: "bytes sent in total", needs_readings: true } =
+                |run| Some(run.traffic.bytes as f64);
 
             /// The rate at which the nodes have sent bytes between the last two readings of their
             /// counters.
-            ByteRate: ByteRate { label: "traffic of all nodes", needs_readings: true } = |run| run.story?.byte_rate;
+            ByteRate: ByteRate { label: "traffic of all nodes", needs_readings: true } =
+                |run| run.story?.byte_rate;
 
             /// The number of received blocks and payments that were new to their receiver.
-            Deliveries: Count { label: "first copies received" } = |run| Some(run.traffic.deliveries);
+            Deliveries: Count { label: "first copies received" } =
+                |run| Some(run.traffic.deliveries);
 
             /// The number of received copies and announced payments that their receiver already
             /// knew.
-            Duplicates: Count { needs_readings: true, label: "duplicates received" } = |run| Some(run.traffic.duplicates);
+            Duplicates: Count { needs_readings: true, label: "duplicates received" } =
+                |run| Some(run.traffic.duplicates);
 
-            DuplicatesPerDelivery: Ratio { needs_readings: true } = |run| ratio(run.traffic.duplicates, run.traffic.deliveries);
+            /// The number of duplicates for each block or payment that was new to its receiver.
+            DuplicatesPerDelivery: Ratio { needs_readings: true } =
+                |run| ratio(run.traffic.duplicates, run.traffic.deliveries);
 
+            /// The number of messages of any kind that were sent for each block of the main chain.
             MessagesPerBlock: Ratio { needs_readings: true, label: "all messages, per block" } =
                 |run| ratio(run.traffic.messages, run.facts.chain_growth());
 
-            BytesPerBlock: Bytes { needs_readings: true } = |run| ratio(run.traffic.bytes, run.facts.chain_growth());
+            /// The number of bytes that were sent for each block of the main chain.
+            BytesPerBlock: Bytes { needs_readings: true } =
+                |run| ratio(run.traffic.bytes, run.facts.chain_growth());
 
             /// The number of messages per mined block that announce, request, carry or confirm a
             /// block, summed over all nodes.
@@ -124,13 +149,15 @@ macro_rules! entries {
             // Adversaries
 
             /// The number of running adversaries.
-            Adversaries: Count { noun: "node" } = |run| Some(run.facts.network.running_adversaries().count() as u64);
+            Adversaries: Count { noun: "node" } =
+                |run| Some(run.facts.network.running_adversaries().count() as u64);
 
             /// The first of the running adversaries.
             Attacker: Node = |run| run.facts.network.running_adversaries().next();
 
             /// The adversaries' share of the hash power of the running nodes.
-            AdversaryPower: Share { label: "share of the hash power" } = |run| run.facts.network.adversary_power();
+            AdversaryPower: Share { label: "share of the hash power" } =
+                |run| run.facts.network.adversary_power();
 
             /// The adversaries' share of the main chain. An audience sees it rise when they publish
             /// a branch.
@@ -150,7 +177,8 @@ macro_rules! entries {
 
             /// The number of honest nodes whose peers are all adversaries.
             Eclipsed: Count = |run| {
-                let eclipsed = run.facts.network.adversary_peers().filter(|peers| !peers.is_empty() && !peers.contains(&false));
+                let all = run.facts.network.adversary_peers();
+                let eclipsed = all.filter(|peers| !peers.is_empty() && !peers.contains(&false));
                 Some(eclipsed.count() as u64)
             };
 
@@ -169,12 +197,14 @@ macro_rules! entries {
             // Routers
 
             /// The share of the nodes that can be dialed.
-            Reachable: Share { label: "reachable nodes" } = |run| run.facts.traversal.as_ref()?.reachable_share();
+            Reachable: Share { label: "reachable nodes" } =
+                |run| run.facts.traversal.as_ref()?.reachable_share();
 
             /// The number of open links that hole punching has made.
             Punched: Count { noun: "link", label: "links from hole punching" } =
                 |run| Some(run.facts.traversal.as_ref()?.links());
 
+            /// The number of attempts at hole punching.
             PunchAttempts: Count = |run| Some(run.facts.traversal.as_ref()?.attempts);
 
             /// The share of the hole-punching attempts that succeeded.
@@ -192,7 +222,10 @@ macro_rules! entries {
             Down: Count { noun: "node" } = |run| Some(run.facts.network.down_count() as u64);
 
             /// The number of honest nodes that have no peer.
-            Alone: Count { noun: "node" } = |run| Some(run.facts.network.adversary_peers().filter(Vec::is_empty).count() as u64);
+            Alone: Count { noun: "node" } = |run| {
+                let alone = run.facts.network.adversary_peers().filter(Vec::is_empty);
+                Some(alone.count() as u64)
+            };
 
             /// The number of partitions into which faults have split the network.
             Sides: Count = |run| Some(run.facts.network.side_count() as u64);
@@ -210,9 +243,11 @@ macro_rules! entries {
 
             Streams: Count = |run| Some(run.story?.settings.streams as u64);
 
-            BlockSize: Count { noun: "payment" } = |run| Some(run.story?.settings.block_size.into());
+            BlockSize: Count { noun: "payment" } =
+                |run| Some(run.story?.settings.block_size.into());
 
-            BlockTime: Time { is_spoken: true } = |run| Some(run.story?.settings.block_time).filter(|time| !time.is_zero());
+            BlockTime: Time { is_spoken: true } =
+                |run| Some(run.story?.settings.block_time).filter(|time| !time.is_zero());
 
             /// The highest latency of any link.
             Latency: Time { is_spoken: true } = |run| Some(run.story?.settings.latency);
@@ -221,14 +256,16 @@ macro_rules! entries {
 
             Selected: Node = |run| Some(run.selected);
 
-            SelectedHeight: Count { label: "height of {selected}" } = |run| Some(run.selected_node()?.height);
+            SelectedHeight: Count { label: "height of {selected}" } =
+                |run| Some(run.selected_node()?.height);
 
             /// The height of the selected node's best header.
             SelectedHeaders: Count { label: "best header of {selected}" } =
                 |run| run.selected_node().map(|node| node.headers.max(node.height));
 
             /// The number of blocks that the selected node has received since it started.
-            SelectedDownloads: Count { noun: "block" } = |run| Some(run.selected_node()?.received_blocks);
+            SelectedDownloads: Count { noun: "block" } =
+                |run| Some(run.selected_node()?.received_blocks);
 
             /// The number of blocks by which the selected node is behind the highest honest node.
             SelectedLag: Count { noun: "block" } =
@@ -236,7 +273,8 @@ macro_rules! entries {
 
             SelectedPeers: Count { noun: "peer" } = |run| Some(run.selected_node()?.peer_count());
 
-            SelectedHonestPeers: Count { noun: "peer" } = |run| Some(run.facts.network.honest_peers(run.selected_node()?));
+            SelectedHonestPeers: Count { noun: "peer" } =
+                |run| Some(run.facts.network.honest_peers(run.selected_node()?));
 
             /// The number of honest peers that the selected node has dialed.
             SelectedHonestOutbound: Count { noun: "peer" } =

@@ -39,9 +39,13 @@ impl Entry {
 }
 
 macro_rules! define_measures {
-    ($($(#[$doc:meta])* $name:ident: $unit:ident $({ $($option:ident: $value:expr),* })? = $formula:expr;)*) => {
+    ($(
+        $(#[$doc:meta])*
+        $name:ident: $unit:ident $({ $($option:ident: $value:expr),* })? = $formula:expr;
+    )*) => {
         /// Identifies a measure: one of the named metrics that describe a run.
-        #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::EnumString, strum::IntoStaticStr, strum::VariantNames)]
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        #[derive(strum::EnumString, strum::IntoStaticStr, strum::VariantNames)]
         #[strum(serialize_all = "snake_case")]
         pub(crate) enum Measure {
             $($(#[$doc])* $name,)*
@@ -50,7 +54,11 @@ macro_rules! define_measures {
         impl Measure {
             pub(crate) const fn entry(self) -> Entry {
                 match self {
-                    $(Self::$name => Entry { unit: Unit::$unit, $($($option: $value,)*)? ..Entry::WITHOUT_OPTIONS },)*
+                    $(Self::$name => Entry {
+                        unit: Unit::$unit,
+                        $($($option: $value,)*)?
+                        ..Entry::WITHOUT_OPTIONS
+                    },)*
                 }
             }
         }

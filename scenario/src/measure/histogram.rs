@@ -140,7 +140,9 @@ mod tests {
 
     proptest! {
         #[test]
-        fn median_is_exact_to_a_thousandth(values in proptest::collection::vec(0_u64..10_000_000_000, 1..200)) {
+        fn median_is_exact_to_a_thousandth(
+            values in proptest::collection::vec(0_u64..10_000_000_000, 1..200),
+        ) {
             let mut histogram = Histogram::default();
             values.iter().for_each(|value| histogram.add(Duration::from_micros(*value)));
             let mut sorted = values;
@@ -148,7 +150,8 @@ mod tests {
             let exact = sorted[(sorted.len() - 1) / 2];
             let median = u64::try_from(histogram.median().unwrap().as_micros()).unwrap();
             prop_assert!(median.abs_diff(exact) <= exact / 1_000, "{} for {}", median, exact);
-            prop_assert_eq!(histogram.max(), sorted.last().map(|value| Duration::from_micros(*value)));
+            let max = sorted.last().map(|value| Duration::from_micros(*value));
+            prop_assert_eq!(histogram.max(), max);
         }
     }
 

@@ -3,8 +3,10 @@
 macro_rules! built_in {
     ($($name:literal: $summary:literal,)*) => {
         /// Names and text of the built-in presets. The demos, which tell a story, come first.
-        pub const BUILT_IN: &[(&str, &str)] =
-            &[$(($name, include_str!(concat!(env!("CARGO_MANIFEST_DIR"), env!("PRESETS"), "/", $name, ".toml")))),*];
+        pub const BUILT_IN: &[(&str, &str)] = &[$((
+            $name,
+            include_str!(concat!(env!("CARGO_MANIFEST_DIR"), env!("PRESETS"), "/", $name, ".toml")),
+        )),*];
 
         /// A one-sentence summary of each built-in preset, in the order of [`BUILT_IN`].
         pub const SUMMARIES: &[&str] = &[$($summary),*];

@@ -16,7 +16,9 @@ pub struct Page {
 macro_rules! pages {
     ($($file:literal $speed:literal [$($figure:ident),*],)*) => {
         [$(Page {
-            text: include_str!(concat!(env!("CARGO_MANIFEST_DIR"), env!("PRESETS"), "/lessons/", $file, ".md")),
+            text: include_str!(concat!(
+                env!("CARGO_MANIFEST_DIR"), env!("PRESETS"), "/lessons/", $file, ".md"
+            )),
             speed: $speed,
             figures: &[$(Figure::$figure),*],
         }),*]
@@ -38,7 +40,8 @@ pub const ALL: &[Page] = &pages! {
     "1-shortcuts" "4x" [BlockTimeToHalf, BlockTimeToMost],
     "2-latency" "4x" [Blocks, ChainGrowth, StaleBlocks, BlockTimeToMost],
     "3-block-time" "1x" [Blocks, StaleBlocks, StaleRate, BlockTimeToMost],
-    "4-announce-or-push" "4x" [Transactions, TransactionTimeToMost, MessagesSent, BytesSent, Duplicates],
+    "4-announce-or-push" "4x"
+        [Transactions, TransactionTimeToMost, MessagesSent, BytesSent, Duplicates],
     "5-packet-loss" "4x" [ChainGrowth, BlockTimeToMost, LowestHeight],
     "6-partition" "4x" [ChainGrowth, StaleBlocks, Reorgs, ReorgDepth],
     "7-number-of-peers" "4x" [BlockTimeToMost, MessagesSent, BytesSent],

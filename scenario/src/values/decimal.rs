@@ -120,7 +120,8 @@ mod tests {
     proptest! {
         #[test]
         fn floats_keep_their_value(number in 0.0..1e300_f64) {
-            for text in [format!("{number}"), format!("{number:e}"), format!("{:e}", 1.0 / (1.0 + number))] {
+            let small = 1.0 / (1.0 + number);
+            for text in [format!("{number}"), format!("{number:e}"), format!("{small:e}")] {
                 prop_assert_eq!(Decimal::parse(&text).map(Decimal::to_f64), text.parse().ok());
             }
         }

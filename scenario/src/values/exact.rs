@@ -58,7 +58,10 @@ mod tests {
         fn printed_values_are_read_back(
             time in any::<Duration>(),
             parts in 0_u32..=1_000_000,
-            bytes in prop_oneof![0_u64..1 << 53, (0_u64..1_000, 0_u32..12).prop_map(|(count, zeros)| count * 10_u64.pow(zeros))],
+            bytes in prop_oneof![
+                0_u64..1 << 53,
+                (0_u64..1_000, 0_u32..12).prop_map(|(count, zeros)| count * 10_u64.pow(zeros)),
+            ],
         ) {
             prop_assert_eq!(parse_duration(&duration(time)), Some(time));
             prop_assert_eq!(parse_share(&share(parts)), Some(parts));

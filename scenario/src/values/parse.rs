@@ -288,7 +288,8 @@ mod tests {
     proptest! {
         #[test]
         fn durations_of_humantime_keep_their_value(
-            text in "( ?[0-9]{1,4}( [0-9]{3})?(\\.[0-9]{1,3})? ?(nanos|nsec|ns|usec|[uµ]s|millis|msec|ms|s|secs?|seconds?|m|mins?|minutes?\
+            text in "( ?[0-9]{1,4}( [0-9]{3})?(\\.[0-9]{1,3})? ?\
+                     (nanos|nsec|ns|usec|[uµ]s|millis|msec|ms|s|secs?|seconds?|m|mins?|minutes?\
                      |h|hrs?|hours?|d|days?|w|wks?|weeks?|M|months?|y|yrs?|years?)){1,3} ?",
         ) {
             if let Ok(duration) = humantime::parse_duration(&text) {
@@ -298,7 +299,11 @@ mod tests {
 
         #[test]
         fn arbitrary_text_does_not_panic(text in "\\PC*|[0-9.eE+ %:µmsB-]{0,30}") {
-            let _ = (parse_moment(&text), parse_bandwidth(&text), parse_size(&text), parse_share(&text), parse_coins(&text));
+            let _ = parse_moment(&text);
+            let _ = parse_bandwidth(&text);
+            let _ = parse_size(&text);
+            let _ = parse_share(&text);
+            let _ = parse_coins(&text);
         }
     }
 }

@@ -351,14 +351,22 @@ mod tests {
     }
 
     fn selection() -> impl Strategy<Value = Selection> {
-        prop_oneof![1 => Just(Selection::All), 9 => proptest::collection::vec(0_u32..24, 0..8).prop_map(Selection::of_nodes)]
+        let some = proptest::collection::vec(0_u32..24, 0..8).prop_map(Selection::of_nodes);
+        prop_oneof![1 => Just(Selection::All), 9 => some]
     }
 
     proptest! {
         #[test]
-        fn operations_agree_with_a_look_at_each_node(a in selection(), b in selection(), selected: bool) {
-            let of = |keep: &dyn Fn(u32) -> bool| Selection::of_nodes((0..20).filter(|node| keep(*node)));
-            prop_assert_eq!(Selection::union(&[&a, &b], 20), of(&|node| a.contains(node) || b.contains(node)));
+        fn operations_agree_with_a_look_at_each_node(
+            a in selection(),
+            b in selection(),
+            selected: bool,
+        ) {
+            let of = |keep: &dyn Fn(u32) -> bool| {
+                Selection::of_nodes((0..20).filter(|node| keep(*node)))
+            };
+            let either = of(&|node| a.contains(node) || b.contains(node));
+            prop_assert_eq!(Selection::union(&[&a, &b], 20), either);
             prop_assert_eq!(a.without(&b, 20), of(&|node| a.contains(node) && !b.contains(node)));
 
             let common = a.iter(20).find(|node| b.contains(*node));

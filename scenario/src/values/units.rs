@@ -52,7 +52,14 @@ impl Unit {
     /// are in seconds, bytes per second, or a fraction.
     pub fn schema(self) -> Schema {
         const DURATION: &str = "([0-9]+(\\.[0-9]+)? *[a-zµ]+ *)+$";
-        let text = |pattern: &str, minimum: f64, maximum: f64| json_schema!({ "type": "string", "pattern": pattern, "minimum": minimum, "maximum": maximum });
+        let text = |pattern: &str, minimum: f64, maximum: f64| {
+            json_schema!({
+                "type": "string",
+                "pattern": pattern,
+                "minimum": minimum,
+                "maximum": maximum,
+            })
+        };
         let mut schema = match self {
             Self::Count => return json_schema!({ "type": "integer", "minimum": 0 }),
             Self::Number => return json_schema!({ "type": "number" }),
@@ -74,18 +81,28 @@ impl Unit {
                 MIN_BANDWIDTH as f64,
                 MAX_BANDWIDTH as f64,
             ),
-            Self::Size => {
-                json_schema!({ "type": "string", "pattern": "^[0-9.]+ *([kMG]?B|KB|[KMG]iB|[kMG]?bit)$" })
-            }
-            Self::Share => {
-                json_schema!({ "type": ["string", "number"], "pattern": "^[0-9.]+ *%?$", "minimum": 0, "maximum": 1 })
-            }
-            Self::Coins => {
-                json_schema!({ "type": ["string", "number"], "pattern": "^[0-9]+(\\.[0-9]{0,2})?$", "minimum": 0.01, "maximum": MAX_COINS })
-            }
-            Self::Nodes => {
-                json_schema!({ "type": ["string", "array"], "minLength": 1, "minItems": 1, "items": { "type": "string" } })
-            }
+            Self::Size => json_schema!({
+                "type": "string",
+                "pattern": "^[0-9.]+ *([kMG]?B|KB|[KMG]iB|[kMG]?bit)$",
+            }),
+            Self::Share => json_schema!({
+                "type": ["string", "number"],
+                "pattern": "^[0-9.]+ *%?$",
+                "minimum": 0,
+                "maximum": 1,
+            }),
+            Self::Coins => json_schema!({
+                "type": ["string", "number"],
+                "pattern": "^[0-9]+(\\.[0-9]{0,2})?$",
+                "minimum": 0.01,
+                "maximum": MAX_COINS,
+            }),
+            Self::Nodes => json_schema!({
+                "type": ["string", "array"],
+                "minLength": 1,
+                "minItems": 1,
+                "items": { "type": "string" },
+            }),
             Self::Node => json_schema!({ "type": "string", "minLength": 1 }),
         };
         schema.insert(Self::KEY.to_owned(), json!(self));
@@ -268,7 +285,12 @@ mod tests {
 
     proptest! {
         #[test]
-        fn text_and_value_round_trip(share in 0_u32..=MILLION, bytes in 0_u64..1 << 50, nanos in 0_u64..1 << 60, skew in -1_i64 << 40..1 << 40) {
+        fn text_and_value_round_trip(
+            share in 0_u32..=MILLION,
+            bytes in 0_u64..1 << 50,
+            nanos in 0_u64..1 << 60,
+            skew in -1_i64 << 40..1 << 40,
+        ) {
             let values = [
                 (Unit::Share, json!(share)),
                 (Unit::Size, json!(bytes)),
@@ -283,7 +305,15 @@ mod tests {
 
         #[test]
         fn arbitrary_text_does_not_panic(text: String) {
-            for unit in [Unit::Duration, Unit::Seconds, Unit::ClockSkew, Unit::Share, Unit::Bandwidth, Unit::Size] {
+            let units = [
+                Unit::Duration,
+                Unit::Seconds,
+                Unit::ClockSkew,
+                Unit::Share,
+                Unit::Bandwidth,
+                Unit::Size,
+            ];
+            for unit in units {
                 let _ = parse(unit, &text);
             }
         }

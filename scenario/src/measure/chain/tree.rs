@@ -212,7 +212,12 @@ mod tests {
             "one node already has the last block"
         );
         let first = serde_json::json!({
-            "height": 3, "id": id(2, 3).short(), "parent": id(1, 2).short(), "miner": 2, "at_ms": 3_000, "place": "lost",
+            "height": 3,
+            "id": id(2, 3).short(),
+            "parent": id(1, 2).short(),
+            "miner": 2,
+            "at_ms": 3_000,
+            "place": "lost",
         });
         assert_eq!(serde_json::to_value(&rows[3]).unwrap(), first);
         assert_eq!(

@@ -168,10 +168,9 @@ mod tests {
         ] {
             for names in [[first, other], [other, first]] {
                 let found = similar_names(names.into_iter().chain(names));
-                assert!(
-                    matches!(found[..], [(pair, text)] if pair == names && text.contains(difference)),
-                    "{names:?}: {found:?}"
-                );
+                let [(pair, text)] = found[..] else { panic!("{names:?}: {found:?}") };
+                assert_eq!(pair, names);
+                assert!(text.contains(difference), "{names:?}: {text}");
             }
         }
     }

@@ -148,7 +148,7 @@ mod tests {
         Profile, RandomFault, Scene, Settings, TimedFault, TimelineEntry, TrafficRate, What,
         tuning,
     };
-    use crate::preset::{StageFigure, StagePanel};
+    use crate::preset::{StageFigure, StagePanel, TransportKind};
     use crate::topology::{AdditionalLinks, DegreeShare, Region, RegionLatency, Topology};
     use crate::values::{LinkChange, Selection, Speed};
     use crate::{
@@ -171,7 +171,12 @@ mod tests {
 
     /// Values of each type, and keys that mean something in other tables.
     fn params() -> Map<String, Value> {
-        let params = json!({ "a b": [], "list": [{ "kind": -1 }, [0.1, 1.0]], "seed": "two\nlines", "timing": { "shortest_request": true } });
+        let params = json!({
+            "a b": [],
+            "list": [{ "kind": -1 }, [0.1, 1.0]],
+            "seed": "two\nlines",
+            "timing": { "shortest_request": true },
+        });
         params.as_object().unwrap().clone()
     }
 
@@ -449,9 +454,32 @@ mod tests {
     }
 
     prop_compose! {
-        fn settings()(max_inbound in option::of(0_u32..1_000), max_outbound in option::of(0_u32..1_000), peer_exchange: Option<bool>, kademlia: Option<bool>, public: Option<bool>, networks in option::of(1_u32..1_000), bandwidth in option::of(32_000_u64..1_000_000)) -> Settings {
-            let profile = public.map(|public| if public { NetworkProfile::Public } else { NetworkProfile::Lab });
-            Settings { max_inbound, max_outbound, peer_exchange, kademlia, profile, networks, sync: bandwidth.map(|_| SyncMode::Full), bandwidth, download: bandwidth.map(|rate| rate * 2), uploads: bandwidth.map(|_| Uploads::Sequential), nat: networks.map(|_| crate::preset::Nat::Home), hole_punching: kademlia }
+        fn settings()(
+            max_inbound in option::of(0_u32..1_000),
+            max_outbound in option::of(0_u32..1_000),
+            peer_exchange: Option<bool>,
+            kademlia: Option<bool>,
+            public: Option<bool>,
+            networks in option::of(1_u32..1_000),
+            bandwidth in option::of(32_000_u64..1_000_000),
+        ) -> Settings {
+            let profile = public.map(|public| {
+                if public { NetworkProfile::Public } else { NetworkProfile::Lab }
+            });
+            Settings {
+                max_inbound,
+                max_outbound,
+                peer_exchange,
+                kademlia,
+                profile,
+                networks,
+                sync: bandwidth.map(|_| SyncMode::Full),
+                bandwidth,
+                download: bandwidth.map(|rate| rate * 2),
+                uploads: bandwidth.map(|_| Uploads::Sequential),
+                nat: networks.map(|_| crate::preset::Nat::Home),
+                hole_punching: kademlia,
+            }
         }
     }
 
@@ -461,16 +489,35 @@ mod tests {
             settings in settings(),
             own in settings(),
             name in "[a-m][a-z0-9_-]{0,9}",
-            starts in prop_oneof![Just(Selection::of([0..=PLAIN - 1])), Just(Selection::of([2..=PLAIN - 1])), Just(Selection::Some(Vec::new()))],
+            starts in prop_oneof![
+                Just(Selection::of([0..=PLAIN - 1])),
+                Just(Selection::of([2..=PLAIN - 1])),
+                Just(Selection::Some(Vec::new())),
+            ],
         ) -> Nodes {
             // Not the name of a region.
             let name = format!("g-{name}");
             Nodes {
                 count: COUNT,
-                mining: mining.map(|(nodes, tries_per_second, block_time)| Mining { nodes, seal: Seal::Work, tries_per_second, block_time }),
+                mining: mining.map(|(nodes, tries_per_second, block_time)| Mining {
+                    nodes,
+                    seal: Seal::Work,
+                    tries_per_second,
+                    block_time,
+                }),
                 starts,
                 settings,
-                groups: vec![Group { names: Vec::new(), name, count: GROUPED, first: PLAIN, mining: None, hash_power: None, joins: None, settings: own, params: params() }],
+                groups: vec![Group {
+                    names: Vec::new(),
+                    name,
+                    count: GROUPED,
+                    first: PLAIN,
+                    mining: None,
+                    hash_power: None,
+                    joins: None,
+                    settings: own,
+                    params: params(),
+                }],
             }
         }
     }
@@ -479,10 +526,18 @@ mod tests {
         fn preset()(
             (title, about, seed, simulated) in (text(), text(), any::<u64>(), any::<bool>()),
             nodes in nodes_of_all_kinds(),
-            (blocks, holders, constant_difficulty, max_transactions) in (0_u32..1_000_000, selection(), any::<bool>(), 1_u32..=10_000),
+            (blocks, holders, constant_difficulty, max_transactions) in (
+                0_u32..1_000_000,
+                selection(),
+                any::<bool>(),
+                1_u32..=10_000,
+            ),
             topology in topology(),
             links in (profiles(), change(5)),
-            between in proptest::collection::vec((selection(), selection(), any::<bool>(), profiles(), cutting(5)), 0..3),
+            between in proptest::collection::vec(
+                (selection(), selection(), any::<bool>(), profiles(), cutting(5)),
+                0..3,
+            ),
             (fan_out, push, delay) in (0_u32..=1_000, any::<bool>(), option::of(time(0, 60_000))),
             traffic in traffic(),
             timeline in timeline(),
@@ -491,33 +546,63 @@ mod tests {
                 proptest::collection::vec(random_fault(), 0..3),
                 proptest::collection::vec(additional_links(), 0..3),
             ),
-            adversary in option::of(((0..COUNT).prop_map(|node| Selection::of_nodes([node])), attack())),
+            adversary in option::of((
+                (0..COUNT).prop_map(|node| Selection::of_nodes([node])),
+                attack(),
+            )),
             expectations in proptest::collection::vec(expectation(), 0..5),
         ) -> Preset {
-            let rule = |(from, to, one_way, profile, change)| LinkRule { from, to, one_way, profile, change };
+            let rule = |(from, to, one_way, profile, change)| {
+                LinkRule { from, to, one_way, profile, change }
+            };
+            let streams = nodes.mining.iter().map(|mining| Stream {
+                seal: if push { Seal::Clock } else { Seal::Work },
+                block_time: mining.block_time,
+                max_transactions: blocks % 100_000,
+                reward: blocks,
+            });
             let chain = Chain {
-                    blocks,
-                    nodes: holders,
-                    constant_difficulty,
-                    max_transactions,
-                    reward: max_transactions / 2,
-                    padding: (push && simulated).then_some(1_500_000),
-                    validation_time: (push && simulated).then_some(Duration::from_millis(30)),
-                    streams: nodes.mining.iter().map(|mining| Stream {
-                        seal: if push { Seal::Clock } else { Seal::Work },
-                        block_time: mining.block_time,
-                        max_transactions: blocks % 100_000,
-                        reward: blocks,
-                    }).collect(),
-                };
-            let mut preset = Preset { skipped_expectations: Vec::new(), needs_protocol: push.then(|| "raft".to_owned()), draws: Default::default(), main_panel: Some(crate::preset::PanelKind::Curve), stage: stage(), headline: None, speed: Some(0.25), triggers: Vec::new(), params: params(),
+                blocks,
+                nodes: holders,
+                constant_difficulty,
+                max_transactions,
+                reward: max_transactions / 2,
+                padding: (push && simulated).then_some(1_500_000),
+                validation_time: (push && simulated).then_some(Duration::from_millis(30)),
+                streams: streams.collect(),
+            };
+            let scene = Scene {
+                stage: stage(),
+                speed: Some(Speed::new(25)),
+                note: Some("\"Now\"\nthen".to_owned()),
+                pause: push,
+                view: None,
+                select: Some(1),
+                main_panel: None,
+                claims: vec!["stale > 0".to_owned()],
+            };
+            let moment = delay.map(|delay| Moment { at: 2 * delay, scene });
+            let adversary = adversary.map(|(nodes, attack)| Adversaries { nodes, attack });
+            let transactions =
+                if push { TransactionRelay::Push } else { TransactionRelay::Announce };
+
+            let mut preset = Preset {
+                skipped_expectations: Vec::new(),
+                needs_protocol: push.then(|| "raft".to_owned()),
+                draws: Default::default(),
+                main_panel: Some(crate::preset::PanelKind::Curve),
+                stage: stage(),
+                headline: None,
+                speed: Some(0.25),
+                triggers: Vec::new(),
+                params: params(),
                 changes: Vec::new(),
                 warnings: Vec::new(),
                 name: "mine".to_owned(),
                 title,
                 about,
                 seed,
-                transport: if simulated { crate::preset::TransportKind::Noise } else { crate::preset::TransportKind::Quic },
+                transport: if simulated { TransportKind::Noise } else { TransportKind::Quic },
                 engine: if simulated { EngineKind::Simulation } else { EngineKind::Sockets },
                 duration: Some(Duration::from_millis(RUN)),
                 measure_from,
@@ -525,10 +610,16 @@ mod tests {
                 chain,
                 topology,
                 additional_links,
-                links: Links { profile: links.0, change: links.1, spread: delay.map(|delay| delay / 100), distribution: Distribution::Uniform, between: between.into_iter().map(rule).collect() },
+                links: Links {
+                    profile: links.0,
+                    change: links.1,
+                    spread: delay.map(|delay| delay / 100),
+                    distribution: Distribution::Uniform,
+                    between: between.into_iter().map(rule).collect(),
+                },
                 relay: Relay {
                     fan_out,
-                    transactions: if push { TransactionRelay::Push } else { TransactionRelay::Announce },
+                    transactions,
                     delay,
                     mesh: fan_out,
                     bandwidth: push.then_some(1_000_000),
@@ -537,22 +628,37 @@ mod tests {
                     message_burst: None,
                     seen_time: push.then_some(Duration::from_secs(90)),
                 },
-                sync: tuning::Sync { mode: push.then_some(SyncMode::Snapshot), keep_blocks: delay.map(|_| 500), ..Default::default() },
-                reputation: tuning::Reputation { ban_after: push.then_some(30), ..Default::default() },
-                discovery: tuning::Discovery { feeler_interval: delay.map(|delay| delay + Duration::from_secs(1)), ..Default::default() },
-                timing: tuning::Timing { ping: push.then_some(Duration::from_millis(1_500)), ..Default::default() },
+                sync: tuning::Sync {
+                    mode: push.then_some(SyncMode::Snapshot),
+                    keep_blocks: delay.map(|_| 500),
+                    ..Default::default()
+                },
+                reputation: tuning::Reputation {
+                    ban_after: push.then_some(30),
+                    ..Default::default()
+                },
+                discovery: tuning::Discovery {
+                    feeler_interval: delay.map(|delay| delay + Duration::from_secs(1)),
+                    ..Default::default()
+                },
+                timing: tuning::Timing {
+                    ping: push.then_some(Duration::from_millis(1_500)),
+                    ..Default::default()
+                },
                 traffic,
                 timeline,
                 random_faults,
-                story: delay.map(|delay| Moment { at: 2 * delay, scene: Scene { stage: stage(), speed: Some(Speed::new(25)), note: Some("\"Now\"\nthen".to_owned()), pause: push, view: None, select: Some(1), main_panel: None, claims: vec!["stale > 0".to_owned()] } }).into_iter().collect(),
-                adversaries: adversary.into_iter().map(|(nodes, attack)| Adversaries { nodes, attack }).collect(),
+                story: moment.into_iter().collect(),
+                adversaries: adversary.into_iter().collect(),
                 expectations,
             };
             // Without peer exchange only links of the topology can change.
             let (edges, seeking) = (preset.edges(), preset.nodes.seek_peers());
             preset.random_faults.sort_by_key(|fault| fault.at);
             let begin = preset.measure_from.unwrap_or_default();
-            preset.expectations.retain(|expectation| !expectation.what.has_warm_up() || expectation.time().is_none_or(|at| at > begin));
+            preset.expectations.retain(|expectation| {
+                !expectation.what.has_warm_up() || expectation.time().is_none_or(|at| at > begin)
+            });
             preset.timeline.retain(|entry| {
                 let Fault::Link { from, to, .. } = &entry.fault.kind else { return true };
                 let joins = |a: u32, b: u32| from.contains(a) && to.contains(b);
@@ -568,13 +674,15 @@ mod tests {
         #[test]
         fn written_preset_parses_to_the_same_preset(preset in preset()) {
             let text = preset.to_toml();
-            let mut read = Preset::parse("mine", &text).map_err(|error| TestCaseError::fail(format!("{error}\n{text}")))?;
+            let mut read = Preset::parse("mine", &text)
+                .map_err(|error| TestCaseError::fail(format!("{error}\n{text}")))?;
             // Some rules select nodes without a link.
             read.warnings.clear();
             prop_assert_eq!(&read, &preset, "{}", text);
             // `toml::Table` has no numbers above 2^63, the parser does.
             if let Ok(table) = text.parse::<toml::Table>() {
-                let violations = crate::preset::format::schema::tests::violations(schema(), &serde_json::to_value(table).unwrap());
+                let json = serde_json::to_value(table).unwrap();
+                let violations = crate::preset::format::schema::tests::violations(schema(), &json);
                 prop_assert!(violations.is_empty(), "{:?}\n{}", violations, text);
             }
         }

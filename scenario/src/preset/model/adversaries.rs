@@ -19,7 +19,10 @@ pub enum AttackKind {
     /// Answers everything late.
     Slow {
         /// Delay of each answer.
-        #[schemars(schema_with = "duration", extend("minimum" = 0.001, "maximum" = MAX_LATENCY.as_secs()))]
+        #[schemars(
+            schema_with = "duration",
+            extend("minimum" = 0.001, "maximum" = MAX_LATENCY.as_secs())
+        )]
         delay: Duration,
     },
     /// Floods its peers with messages. By default, they tolerate 1,000 a second.

@@ -222,7 +222,8 @@ fn set_bound_units(schema: &mut schemars::Schema) {
     for variant in
         schema.get_mut("oneOf").and_then(|variants| variants.as_array_mut()).into_iter().flatten()
     {
-        let measured = serde_json::json!({ "what": variant["properties"]["what"]["const"], "kind": "", "name": "" });
+        let tag = &variant["properties"]["what"]["const"];
+        let measured = serde_json::json!({ "what": tag, "kind": "", "name": "" });
         let Some(unit) = serde_json::from_value::<What>(measured).ok().and_then(|what| what.unit())
         else {
             continue;

@@ -166,9 +166,12 @@ pub struct Nodes {
 impl Nodes {
     /// Whether any node connects to peers beyond the links of the topology.
     pub fn seek_peers(&self) -> bool {
-        self.all_settings().any(|settings| settings.peer_exchange == Some(true) || settings.kademlia == Some(true))
-            // Also without hole punching, so that the setting changes nothing else about a run.
-            || self.have_routers()
+        let has_discovery = |settings: &Settings| {
+            settings.peer_exchange == Some(true) || settings.kademlia == Some(true)
+        };
+        // Routers count even without hole punching, so that turning that off changes nothing else
+        // about a run.
+        self.all_settings().any(has_discovery) || self.have_routers()
     }
 
     /// Whether any node is behind a router.
@@ -351,7 +354,10 @@ pub struct Mining {
     #[serde(default)]
     pub seal: Seal,
     /// The target time between blocks, which sets the difficulty.
-    #[schemars(schema_with = "duration", extend("minimum" = MIN_BLOCK_TIME.as_secs_f64(), "maximum" = MAX_BLOCK_TIME.as_secs()))]
+    #[schemars(
+        schema_with = "duration",
+        extend("minimum" = MIN_BLOCK_TIME.as_secs_f64(), "maximum" = MAX_BLOCK_TIME.as_secs())
+    )]
     pub block_time: Duration,
     /// Each miner's hash rate, plot size or lottery weight. Plots are scaled down to at most 100000
     /// entries. Default: 2000 on sockets, 50 in simulation.
@@ -429,7 +435,10 @@ pub struct Stream {
     #[serde(default)]
     pub seal: Seal,
     /// The target time between its blocks.
-    #[schemars(schema_with = "duration", extend("minimum" = MIN_BLOCK_TIME.as_secs_f64(), "maximum" = MAX_BLOCK_TIME.as_secs()))]
+    #[schemars(
+        schema_with = "duration",
+        extend("minimum" = MIN_BLOCK_TIME.as_secs_f64(), "maximum" = MAX_BLOCK_TIME.as_secs())
+    )]
     pub block_time: Duration,
     /// How many transactions fit in a block.
     #[schemars(range(max = MAX_BLOCK_TRANSACTIONS))]

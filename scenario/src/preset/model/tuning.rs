@@ -29,7 +29,10 @@ pub struct Tuning {
 pub struct Relay {
     /// How many peers get a new block in full. The rest get its header.
     #[serde(skip_serializing_if = "is_automatic")]
-    #[schemars(extend("x-default" = "3, but all get a tiny block, and they take turns for one that fills the uplink"))]
+    #[schemars(extend(
+        "x-default" = "3, but all get a tiny block, and they take turns for one that \
+                       fills the uplink"
+    ))]
     #[schemars(range(max = MAX_CONNECTIONS))]
     pub fan_out: u32,
     /// Send transactions in full ("push"), as ids first ("announce"), or in full until a peer has
@@ -44,12 +47,22 @@ pub struct Relay {
     #[schemars(range(max = MAX_CONNECTIONS))]
     pub mesh: u32,
     /// Upload limit for all peers together.
-    #[schemars(extend("x-default" = "unlimited, or 10 MiB/s for a single node with the public profile"))]
-    #[schemars(schema_with = "bandwidth_limit", extend("minimum" = MIN_SEND_BANDWIDTH, "maximum" = MAX_SEND_BANDWIDTH))]
+    #[schemars(extend(
+        "x-default" = "unlimited, or 10 MiB/s for a single node with the public profile"
+    ))]
+    #[schemars(
+        schema_with = "bandwidth_limit",
+        extend("minimum" = MIN_SEND_BANDWIDTH, "maximum" = MAX_SEND_BANDWIDTH)
+    )]
     pub bandwidth: Option<u64>,
     /// Upload limit for each peer.
-    #[schemars(extend("x-default" = "unlimited, or 1 MiB/s for a single node with the public profile"))]
-    #[schemars(schema_with = "bandwidth_limit", extend("minimum" = MIN_SEND_BANDWIDTH, "maximum" = MAX_SEND_BANDWIDTH))]
+    #[schemars(extend(
+        "x-default" = "unlimited, or 1 MiB/s for a single node with the public profile"
+    ))]
+    #[schemars(
+        schema_with = "bandwidth_limit",
+        extend("minimum" = MIN_SEND_BANDWIDTH, "maximum" = MAX_SEND_BANDWIDTH)
+    )]
     pub peer_bandwidth: Option<u64>,
     /// Unrequested messages, such as announcements and pings, that a peer may send per second. Any
     /// more are ignored, and cost 5 reputation points per second's worth. Custom protocols have

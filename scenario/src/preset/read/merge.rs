@@ -385,10 +385,9 @@ mod tests {
             (&["#seed = 2"], "--set:1:1"),
         ] {
             let warnings = changed(changes).unwrap().warnings;
-            assert!(
-                matches!(&warnings[..], [only] if only.contains("this changes nothing") && only.contains(part)),
-                "{warnings:?}"
-            );
+            let [only] = &warnings[..] else { panic!("{warnings:?}") };
+            assert!(only.contains("this changes nothing"), "{only}");
+            assert!(only.contains(part), "{only}");
         }
     }
 

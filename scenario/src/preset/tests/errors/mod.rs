@@ -74,7 +74,8 @@ error: unknown key `cuont` in [nodes]
   |
 7 | \tcuont = 12 # twelve
   | \t^^^^^ did you mean `count`?
-  = allowed: count, mining, starts, max_inbound, max_outbound, peer_exchange, kademlia, profile, networks, sync, bandwidth, download, uploads, nat, hole_punching, group";
+  = allowed: count, mining, starts, max_inbound, max_outbound, peer_exchange, kademlia, \
+             profile, networks, sync, bandwidth, download, uploads, nat, hole_punching, group";
     assert_eq!(report, expected);
     let error = Preset::parse("mine.toml", &GOOD.replace("12", "0")).unwrap_err().to_string();
     assert!(
@@ -138,11 +139,18 @@ fn values() {
         (change("title = \"T\"", "title = [1]"), "`title` is an array | [1] | wanted: a string"),
         (
             change("2m", "2 moons"),
-            r#"`duration` is "2 moons" | "2 moons" | wanted: a duration such as "250ms" or "3m", 1s to 7days"#,
+            concat!(
+                r#"`duration` is "2 moons" | "2 moons" | "#,
+                r#"wanted: a duration such as "250ms" or "3m", 1s to 7days"#,
+            ),
         ),
         (
             change("2m", "1,5m"),
-            r#"`duration` is "1,5m" | "1,5m" | wanted: a duration such as "250ms" or "3m", 1s to 7days | write decimals with a point, not with a comma"#,
+            concat!(
+                r#"`duration` is "1,5m" | "1,5m" | "#,
+                r#"wanted: a duration such as "250ms" or "3m", 1s to 7days | "#,
+                "write decimals with a point, not with a comma",
+            ),
         ),
         (
             change("\"2m\"", "2"),
@@ -150,16 +158,25 @@ fn values() {
         ),
         (
             change("seed = 1", "seed = 1\nengine = \"socket\""),
-            r#"unknown `engine` "socket" | "socket" | did you mean `sockets`? | allowed: simulation, sockets"#,
+            concat!(
+                r#"unknown `engine` "socket" | "socket" | did you mean `sockets`? | "#,
+                "allowed: simulation, sockets",
+            ),
         ),
         (change("seed = 1", "seed = 1\nnodes = 3"), "invalid TOML | nodes | duplicate key"),
         (
             mining("block_time = \"1ms\""),
-            r#"`block_time` is "1ms" | "1ms" | wanted: a duration such as "250ms" or "3m", 100ms to 1h"#,
+            concat!(
+                r#"`block_time` is "1ms" | "1ms" | "#,
+                r#"wanted: a duration such as "250ms" or "3m", 100ms to 1h"#,
+            ),
         ),
         (
             mining("block_time = \"5s\", seal = \"spice\""),
-            r#"unknown `seal` "spice" | "spice" | did you mean `space`? | allowed: work, space, clock"#,
+            concat!(
+                r#"unknown `seal` "spice" | "spice" | did you mean `space`? | "#,
+                "allowed: work, space, clock",
+            ),
         ),
         (
             mining("block_time = \"5s\", tries_per_second = 0"),
@@ -175,15 +192,24 @@ fn values() {
         ),
         (
             add("[links]\nbandwidth = \"10 MB\""),
-            r#"`bandwidth` is "10 MB" | "10 MB" | wanted: a bandwidth such as "10 MB/s" or "1 Mbit/s", 125 B/s to 12500 MB/s"#,
+            concat!(
+                r#"`bandwidth` is "10 MB" | "10 MB" | "#,
+                r#"wanted: a bandwidth such as "10 MB/s" or "1 Mbit/s", 125 B/s to 12500 MB/s"#,
+            ),
         ),
         (
             add("[links]\nprofile = \"lagy\""),
-            r#"unknown `profile` "lagy" | "lagy" | did you mean `laggy`? | allowed: lab, home, laggy, constrained, bad"#,
+            concat!(
+                r#"unknown `profile` "lagy" | "lagy" | did you mean `laggy`? | "#,
+                "allowed: lab, home, laggy, constrained, bad",
+            ),
         ),
         (
             add("[links]\nlatency = \"6s\""),
-            r#"with a `latency` above 5s nodes cannot connect | "6s" | wanted: at most 5s; a fault can set up to 1m"#,
+            concat!(
+                r#"with a `latency` above 5s nodes cannot connect | "6s" | "#,
+                "wanted: at most 5s; a fault can set up to 1m",
+            ),
         ),
         (
             add("[links]\ncut = true"),
@@ -218,11 +244,18 @@ fn nodes() {
         ),
         (
             change("count = 12", "count = 12\nstarts = \"hones\""),
-            r#""hones" names no nodes | "hones" | did you mean `honest`? | allowed: all, none, n0 to n11, ranges such as n0..n11, adversaries, honest; several are separated by commas"#,
+            concat!(
+                r#""hones" names no nodes | "hones" | did you mean `honest`? | "#,
+                "allowed: all, none, n0 to n11, ranges such as n0..n11, adversaries, ",
+                "honest; several are separated by commas",
+            ),
         ),
         (
             change("count = 12", "count = 201"),
-            r#"201 nodes, but engine = "sockets" runs 200 at most | 201 | each node has its own sockets and tasks; engine = "simulation" runs more"#,
+            concat!(
+                r#"201 nodes, but engine = "sockets" runs 200 at most | 201 | "#,
+                r#"each node has its own sockets and tasks; engine = "simulation" runs more"#,
+            ),
         ),
         (
             change("count = 12", "count = 20001"),
@@ -231,7 +264,11 @@ fn nodes() {
         (change("count = 12\n", ""), "there are no nodes | [nodes] | `count` must be at least 1"),
         (
             add("[[nodes.group]]\nname = \"n3\"\ncount = 1"),
-            r#"a group cannot be named "n3" | "n3" | wanted: letters, digits, - and _; not the name of a node or another group, nor `honest` or `adversaries`"#,
+            concat!(
+                r#"a group cannot be named "n3" | "n3" | "#,
+                "wanted: letters, digits, - and _; not the name of a node or another group, ",
+                "nor `honest` or `adversaries`",
+            ),
         ),
         (
             group("joins = \"3m\""),
@@ -239,7 +276,10 @@ fn nodes() {
         ),
         (
             group("mining = true"),
-            r#"a group mines, but `mining` is missing in [nodes] | mining | add mining = { nodes = "none", block_time = "5s" } to [nodes]"#,
+            concat!(
+                "a group mines, but `mining` is missing in [nodes] | mining | ",
+                r#"add mining = { nodes = "none", block_time = "5s" } to [nodes]"#,
+            ),
         ),
     ]);
 }
@@ -282,7 +322,11 @@ fn topologies() {
     check(&[
         (
             kind("kind = \"smal-world\"\ndegree = 4"),
-            r#"unknown `kind` "smal-world" | "smal-world" | did you mean `small-world`? | allowed: line, ring, star, mesh, tree, grid, random, small-world, scale-free, regions, degrees, edges, file"#,
+            concat!(
+                r#"unknown `kind` "smal-world" | "smal-world" | did you mean `small-world`? | "#,
+                "allowed: line, ring, star, mesh, tree, grid, random, small-world, scale-free, ",
+                "regions, degrees, edges, file",
+            ),
         ),
         (
             kind("kind = \"ring\"\ndegree = 4"),
@@ -312,7 +356,10 @@ fn topologies() {
                 "kind = \"degrees\"\ndegrees = [{ degree = 2, share = \"70%\" }, { degree = 4, \
                  share = \"20%\" }]",
             ),
-            r#"the shares add up to 90% | [{ degree = 2, share = "70%" }, { degree = 4, share = "20%" }] | wanted: 100%"#,
+            concat!(
+                r#"the shares add up to 90% | [{ degree = 2, share = "70%" }, "#,
+                r#"{ degree = 4, share = "20%" }] | wanted: 100%"#,
+            ),
         ),
         (
             kind("edges = [[\"n0\"]]"),
@@ -320,7 +367,10 @@ fn topologies() {
         ),
         (
             kind("edges = [[\"n0\", \"n0\"]]"),
-            r#"a node cannot be linked to itself | ["n0", "n0"] | wanted: two different nodes such as ["n0", "n1"]"#,
+            concat!(
+                r#"a node cannot be linked to itself | ["n0", "n0"] | "#,
+                r#"wanted: two different nodes such as ["n0", "n1"]"#,
+            ),
         ),
         (
             kind("edges = [[\"n0\", \"n1..n2\"]]"),
@@ -346,7 +396,11 @@ fn topologies() {
         ),
         (
             kind(&misspelled),
-            r#"there is no region "europ" | "europ" | did you mean `europe`? | allowed: us-east, us-west, south-america, europe, africa, south-asia, south-east-asia, east-asia, australia"#,
+            concat!(
+                r#"there is no region "europ" | "europ" | did you mean `europe`? | "#,
+                "allowed: us-east, us-west, south-america, europe, africa, south-asia, ",
+                "south-east-asia, east-asia, australia",
+            ),
         ),
     ]);
     let (_, report) = rejected(
@@ -370,7 +424,10 @@ fn timelines() {
         ),
         (
             fault("90s", "kill = \"n3\", for = \"60s\""),
-            r#"this fault is undone after the end of the run | "60s" | the run ends 30s after it begins"#,
+            concat!(
+                r#"this fault is undone after the end of the run | "60s" | "#,
+                "the run ends 30s after it begins",
+            ),
         ),
         (
             fault("1s", "partition = [[\"n0..n5\"], [\"n5..n11\"]]"),
@@ -378,11 +435,17 @@ fn timelines() {
         ),
         (
             fault("1s", "partition = [[\"all\"]]"),
-            r#"this partition separates no nodes | [["all"]] | wanted: two groups, or one without all nodes"#,
+            concat!(
+                r#"this partition separates no nodes | [["all"]] | "#,
+                "wanted: two groups, or one without all nodes",
+            ),
         ),
         (
             fault("1s", "partition = \"n0\""),
-            r#"`partition` is "n0" | "n0" | wanted: an array of groups such as [["n0..n5"], ["n6", "n8"]]"#,
+            concat!(
+                r#"`partition` is "n0" | "n0" | "#,
+                r#"wanted: an array of groups such as [["n0..n5"], ["n6", "n8"]]"#,
+            ),
         ),
         (
             fault("1s", "kill = \"n3\", pause = \"n3\""),
@@ -391,7 +454,14 @@ fn timelines() {
         ),
         (
             fault("1s", "for = \"3s\""),
-            r#"this entry has no fault | { for = "3s" } | wanted: one of pause, for, kill, restart, join, leave, disk_full, remove, add, to, link, unlink, hash_power, node, pay, from, fee, double_spend, victim, amount, confirmations, wait, give_up, partition, random_partition, clock_skew, nodes, mine, latency, jitter, loss, bandwidth, reorder, duplicate, corrupt, cut, one_way"#,
+            concat!(
+                r#"this entry has no fault | { for = "3s" } | "#,
+                "wanted: one of pause, for, kill, restart, join, leave, disk_full, remove, ",
+                "add, to, link, unlink, hash_power, node, pay, from, fee, double_spend, ",
+                "victim, amount, confirmations, wait, give_up, partition, random_partition, ",
+                "clock_skew, nodes, mine, latency, jitter, loss, bandwidth, reorder, ",
+                "duplicate, corrupt, cut, one_way",
+            ),
         ),
         (
             fault("1s", "kil = \"n3\""),
@@ -403,7 +473,10 @@ fn timelines() {
         ),
         (
             fault("1s", "join = \"n3\""),
-            r#"n3 runs from the start and cannot join | "n3" | leave it out of `starts` in [nodes], or use `restart`"#,
+            concat!(
+                r#"n3 runs from the start and cannot join | "n3" | "#,
+                "leave it out of `starts` in [nodes], or use `restart`",
+            ),
         ),
         (
             fault("1s", "restart = \"n3\", for = \"3s\""),
@@ -411,11 +484,17 @@ fn timelines() {
         ),
         (
             fault("1s", "clock_skew = \"5m\""),
-            r#"`nodes` is missing in [timeline.fault] | { clock_skew = "5m" } |  | nodes: nodes such as "all", "n2", "n0..n3" or "n0, n4""#,
+            concat!(
+                r#"`nodes` is missing in [timeline.fault] | { clock_skew = "5m" } |  | "#,
+                r#"nodes: nodes such as "all", "n2", "n0..n3" or "n0, n4""#,
+            ),
         ),
         (
             fault("1s", "clock_skew = \"0s\", nodes = \"n1\""),
-            r#"`clock_skew` is "0s" | "0s" | wanted: a duration such as "5m" or "-5m", 1ms to 1day"#,
+            concat!(
+                r#"`clock_skew` is "0s" | "0s" | "#,
+                r#"wanted: a duration such as "5m" or "-5m", 1ms to 1day"#,
+            ),
         ),
         (
             fault("1s", "cut = true, nodes = \"n1\""),
@@ -477,15 +556,26 @@ fn adversaries() {
     check(&[
         (
             adversary("behavior = \"eclypse\""),
-            r#"unknown `behavior` "eclypse" | "eclypse" | did you mean `eclipse`? | allowed: silent, slow, spam, invalid-blocks, invalid-transactions, header-flood, withheld-bodies, selfish-mining, double-spend, equivocation, stale-announcer, slow-loris, ban-baiting, eclipse, sybil, liar"#,
+            concat!(
+                r#"unknown `behavior` "eclypse" | "eclypse" | did you mean `eclipse`? | "#,
+                "allowed: silent, slow, spam, invalid-blocks, invalid-transactions, ",
+                "header-flood, withheld-bodies, selfish-mining, double-spend, equivocation, ",
+                "stale-announcer, slow-loris, ban-baiting, eclipse, sybil, liar",
+            ),
         ),
         (
             adversary("behavior = \"spam\""),
-            r#"behavior = "spam" needs `messages_per_second` | "spam" |  | messages_per_second: an integer, 1 to 100000"#,
+            concat!(
+                r#"behavior = "spam" needs `messages_per_second` | "spam" |  | "#,
+                "messages_per_second: an integer, 1 to 100000",
+            ),
         ),
         (
             adversary("behavior = \"silent\"\ndelay = \"1s\""),
-            r#"`delay` cannot be used with behavior = "silent" | delay | remove it, or set behavior = "slow" too | allowed: nodes"#,
+            concat!(
+                r#"`delay` cannot be used with behavior = "silent" | delay | "#,
+                r#"remove it, or set behavior = "slow" too | allowed: nodes"#,
+            ),
         ),
         (
             adversary(
@@ -495,11 +585,18 @@ fn adversaries() {
         ),
         (
             add("[[adversary]]\nnodes = \"honest\"\nbehavior = \"silent\""),
-            r#""honest" names no nodes | "honest" |  | allowed: all, none, n0 to n11, ranges such as n0..n11; several are separated by commas"#,
+            concat!(
+                r#""honest" names no nodes | "honest" |  | "#,
+                "allowed: all, none, n0 to n11, ",
+                "ranges such as n0..n11; several are separated by commas",
+            ),
         ),
         (
             adversary("behavior = \"silent\"\n[[expect]]\nwhat = \"same-tip\"\nnodes = \"n0..n2\""),
-            r#"n1 is an adversary, so it need not agree with the others | "n0..n2" | leave it out, or select "honest""#,
+            concat!(
+                r#"n1 is an adversary, so it need not agree with the others | "n0..n2" | "#,
+                r#"leave it out, or select "honest""#,
+            ),
         ),
     ]);
 }
@@ -508,7 +605,10 @@ fn adversaries() {
 fn sizes_name_their_limits() {
     check(&[(
         add("[chain]\npadding = \"20 MB\""),
-        r#"`padding` is "20 MB" | "20 MB" | wanted: a size such as "10 kB" or "1.5 MiB", 0 B to 16 MiB"#,
+        concat!(
+            r#"`padding` is "20 MB" | "20 MB" | "#,
+            r#"wanted: a size such as "10 kB" or "1.5 MiB", 0 B to 16 MiB"#,
+        ),
     )]);
 }
 
@@ -522,7 +622,10 @@ fn expectations() {
         ),
         (
             expect("what = \"same-tip\"\nat_most = 3"),
-            r#"`at_most` cannot be used with what = "same-tip" | at_most |  | allowed: nodes, by, from"#,
+            concat!(
+                r#"`at_most` cannot be used with what = "same-tip" | at_most |  | "#,
+                "allowed: nodes, by, from",
+            ),
         ),
         (
             expect("what = \"memory\"\nat_most = \"3s\""),
@@ -538,7 +641,10 @@ fn expectations() {
         ),
         (
             expect("what = \"bans\""),
-            r#"this expectation has no bound | "bans" | wanted: at_least or at_most, an integer such as 3"#,
+            concat!(
+                r#"this expectation has no bound | "bans" | "#,
+                "wanted: at_least or at_most, an integer such as 3",
+            ),
         ),
         (
             expect("what = \"bans\"\nat_least = 3\nat_most = 2"),
@@ -546,7 +652,15 @@ fn expectations() {
         ),
         (
             expect("what = \"sametip\""),
-            r#"unknown `what` "sametip" | "sametip" | did you mean `same-tip`? | allowed: same-tip, synced, transactions-mined, height, connected, honest-outbound, bans, bans-of, reputation, block-propagation-p50, block-propagation-p95, transaction-propagation-p50, transaction-propagation-p95, reorg-depth, main-chain-share, stale-rate, double-spends, high-fee-wait, low-fee-wait, duplicates-per-delivery, messages-per-block, bytes-per-block, memory, events, same-value, value"#,
+            concat!(
+                r#"unknown `what` "sametip" | "sametip" | did you mean `same-tip`? | "#,
+                "allowed: same-tip, synced, transactions-mined, height, connected, ",
+                "honest-outbound, bans, bans-of, reputation, block-propagation-p50, ",
+                "block-propagation-p95, transaction-propagation-p50, ",
+                "transaction-propagation-p95, reorg-depth, main-chain-share, stale-rate, ",
+                "double-spends, high-fee-wait, low-fee-wait, duplicates-per-delivery, ",
+                "messages-per-block, bytes-per-block, memory, events, same-value, value",
+            ),
         ),
         (
             expect("what = \"same-tip\"\nby = \"1m\"\nfrom = \"1m\""),
@@ -687,11 +801,20 @@ fn untrusted_text_is_sanitized() {
 
 proptest::proptest! {
     #[test]
-    fn broken_files_do_not_panic(which in 0..BUILT_IN.len(), at: proptest::sample::Index, cut in 0_usize..30, put in "[\\[\\]{}=\"a-z0-9,. \n-]{0,8}") {
+    fn broken_files_do_not_panic(
+        which in 0..BUILT_IN.len(),
+        at: proptest::sample::Index,
+        cut in 0_usize..30,
+        put in "[\\[\\]{}=\"a-z0-9,. \n-]{0,8}",
+    ) {
         let text: Vec<char> = BUILT_IN[which].1.chars().collect();
         let at = at.index(text.len());
-        let broken: String = text[..at].iter().copied().chain(put.chars()).chain(text[(at + cut).min(text.len())..].iter().copied()).collect();
-        if let Err(PresetError::Wrong { mistakes, report, .. }) = Preset::parse("mine.toml", &broken) {
+        let before = text[..at].iter().copied();
+        let after = text[(at + cut).min(text.len())..].iter().copied();
+        let broken: String = before.chain(put.chars()).chain(after).collect();
+
+        let parsed = Preset::parse("mine.toml", &broken);
+        if let Err(PresetError::Wrong { mistakes, report, .. }) = parsed {
             proptest::prop_assert!(mistakes > 0 && report.contains("--> mine.toml:"));
         }
     }

@@ -30,21 +30,24 @@ fn mistakes_in_stories() {
             ),
         ),
         (
-            entries(
-                r#"{ when = "fork", name = "split" }, { when = "reorg", after = "spilt", note = "N" }"#,
-            ),
+            entries(concat!(
+                r#"{ when = "fork", name = "split" }, "#,
+                r#"{ when = "reorg", after = "spilt", note = "N" }"#,
+            )),
             "no entry is named \"spilt\" | \"spilt\" | did you mean `split`? | allowed: split",
         ),
         (
-            entries(
-                r#"{ when = "fork", before = "heald", note = "N" }, { when = "healed", name = "healed" }"#,
-            ),
+            entries(concat!(
+                r#"{ when = "fork", before = "heald", note = "N" }, "#,
+                r#"{ when = "healed", name = "healed" }"#,
+            )),
             "no entry is named \"heald\" | \"heald\" | did you mean `healed`? | allowed: healed",
         ),
         (
-            entries(
-                r#"{ when = "fork", name = "a" }, { when = "reorg", after = "a", before = "a", note = "N" }"#,
-            ),
+            entries(concat!(
+                r#"{ when = "fork", name = "a" }, "#,
+                r#"{ when = "reorg", after = "a", before = "a", note = "N" }"#,
+            )),
             "this entry never occurs | \"a\" | `after` names the same entry",
         ),
         (
@@ -76,9 +79,10 @@ fn mistakes_in_stories() {
              `after` this one",
         ),
         (
-            entries(
-                r#"{ when = "fork", name = "a", what_if = ["stale > 5"] }, { when = "time", after = "a", fault = { kill = "n1" } }"#,
-            ),
+            entries(concat!(
+                r#"{ when = "fork", name = "a", what_if = ["stale > 5"] }, "#,
+                r#"{ when = "time", after = "a", fault = { kill = "n1" } }"#,
+            )),
             "an alternative cannot have a fault | fault | move it to an entry that neither has \
              `what_if` nor comes `after` one",
         ),

@@ -8,7 +8,10 @@ fn random_faults() {
     check(&[
         (
             random("every = \"1ms\"\nfault = { kill = \"n3\" }"),
-            r#"`every` is "1ms" | "1ms" | wanted: a duration such as "250ms" or "3m", 100ms to 7days"#,
+            concat!(
+                r#"`every` is "1ms" | "1ms" | wanted: a duration such as "250ms" or "3m", "#,
+                "100ms to 7days",
+            ),
         ),
         (
             random("evry = \"1m\"\nfault = { kill = \"n3\" }"),
@@ -23,7 +26,10 @@ fn random_faults() {
         ),
         (
             random("fault = { kill = \"n3\" }"),
-            r#"`at` is missing in [[timeline]] | [[timeline]] |  | at: a duration such as "250ms" or "3m", 0s to 7days"#,
+            concat!(
+                "`at` is missing in [[timeline]] | [[timeline]] |  | ",
+                r#"at: a duration such as "250ms" or "3m", 0s to 7days"#,
+            ),
         ),
         (
             random("every = \"1m\"\ndelay = \"1s\"\nfault = { kill = \"n3\" }"),
@@ -108,7 +114,10 @@ fn additional_links() {
     check(&[
         (
             link("from = \"n0\""),
-            r#"`to` is missing in [[topology.link]] | [[topology.link]] |  | to: nodes such as "all", "n2", "n0..n3" or "n0, n4""#,
+            concat!(
+                "`to` is missing in [[topology.link]] | [[topology.link]] |  | ",
+                r#"to: nodes such as "all", "n2", "n0..n3" or "n0, n4""#,
+            ),
         ),
         (
             link("from = \"n0\"\nto = \"n5\"\ndegre = 2"),
