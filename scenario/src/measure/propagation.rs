@@ -16,6 +16,9 @@ const MAX_TRACES: usize = 16_384;
 /// The percentages of the running nodes at which an item's propagation time is recorded.
 const PERCENTAGES: [u64; 3] = [50, 95, 100];
 
+/// The number of milestones in [`PERCENTAGES`] after which an item has reached almost all nodes.
+const ALMOST_ALL_STAGES: usize = 2;
+
 /// The number of most recent blocks that may still get a competitor at their height.
 const UNDECIDED: usize = 16;
 
@@ -45,6 +48,24 @@ impl Trace {
     /// Records that a node has the published message. Returns whether that adds to its coverage.
     fn cover(&mut self, node: u32) -> bool {
         self.awaited.get_mut(node as usize).is_some_and(std::mem::take)
+    }
+
+    /// Records that `node` got the item, one hop after `from`. Returns false if the node had it
+    /// already, or isn't being traced.
+    fn reach(&mut self, node: u32, from: Option<u32>) -> bool {
+        if self.hops.get(node as usize) != Some(&NOT_REACHED) {
+            return false;
+        }
+
+        let sender_hops = match from.and_then(|from| self.hops.get(from as usize)) {
+            None | Some(&NOT_REACHED) => 0,
+            Some(&hops) => hops,
+        };
+        let hops = sender_hops.saturating_add(1).min(NOT_REACHED - 1);
+        self.hops[node as usize] = hops;
+        self.max_hops = self.max_hops.max(hops);
+        self.reached += 1;
+        true
     }
 }
 
@@ -114,29 +135,30 @@ impl Propagation {
         if !self.on_created(id, at, node) {
             return;
         }
+
         let competitor = self.heights.insert(height, id_prefix(id));
         if self.heights.len() > MAX_TRACES {
             self.heights.pop_first();
         }
         let is_first = competitor.is_none();
-        if let Some(competitor) =
-            competitor.and_then(|key| self.traces.get_mut(&key)).filter(|trace| trace.stages < 2)
+        if let Some(key) = competitor
+            && let Some(competitor) = self.traces.get_mut(&key)
+            && competitor.stages < ALMOST_ALL_STAGES
         {
-            (competitor.is_timed, competitor.undecided) = (false, None);
+            competitor.is_timed = false;
+            competitor.undecided = None;
         }
+
         if let Some(trace) = self.traces.get_mut(&id_prefix(id)) {
             trace.is_timed = is_honest && is_first;
             trace.undecided = trace.is_timed.then(Vec::new);
             // Only honest nodes count as reached.
             trace.reached = u32::from(is_honest);
         }
+
         // Few nodes get a block so late that another one still competes with it.
-        if let Some(old) = self
-            .order
-            .len()
-            .checked_sub(UNDECIDED)
-            .and_then(|position| self.order.get(position))
-            .copied()
+        if let Some(position) = self.order.len().checked_sub(UNDECIDED)
+            && let Some(&old) = self.order.get(position)
         {
             self.count_arrivals(old);
         }
@@ -146,10 +168,9 @@ impl Propagation {
     /// it.
     fn count_arrivals(&mut self, key: u64) {
         let undecided = self.traces.get_mut(&key).and_then(|trace| trace.undecided.take());
-        undecided
-            .into_iter()
-            .flatten()
-            .for_each(|(elapsed, region)| self.add_arrival(elapsed, region));
+        for (elapsed, region) in undecided.unwrap_or_default() {
+            self.add_arrival(elapsed, region);
+        }
     }
 
     fn add_arrival(&mut self, elapsed: Duration, region: usize) {
@@ -212,20 +233,18 @@ impl Propagation {
     ) -> Option<Duration> {
         let trace = self.traces.get_mut(&id_prefix(id))?;
         self.covered += u64::from(trace.cover(node));
+        if !trace.reach(node, from) {
+            return None;
+        }
 
-        let sender_hops = from
-            .and_then(|from| trace.hops.get(from as usize))
-            .copied()
-            .filter(|hops| *hops != NOT_REACHED);
-        let hops = trace.hops.get_mut(node as usize).filter(|hops| **hops == NOT_REACHED)?;
-        *hops = sender_hops.unwrap_or(0).saturating_add(1).min(NOT_REACHED - 1);
-        trace.max_hops = trace.max_hops.max(*hops);
-        trace.reached += 1;
+        // An arrival is held back while the block may still get a competitor.
         let elapsed = at.since(trace.created);
         let region = self.regions.get(node as usize).copied().unwrap_or(0);
-        let is_decided =
-            trace.undecided.as_mut().map(|undecided| undecided.push((elapsed, region))).is_none();
-        let counts_now = is_decided && trace.is_timed;
+        let counts_now = trace.is_timed && trace.undecided.is_none();
+        if let Some(held_back) = &mut trace.undecided {
+            held_back.push((elapsed, region));
+        }
+
         // Nodes that had the item may have ended, so more nodes than `running` may have been
         // reached.
         while let Some(percentage) = PERCENTAGES.get(trace.stages)
@@ -237,6 +256,7 @@ impl Propagation {
             trace.stages += 1;
             self.reached_95_percent += u64::from(*percentage == 95);
         }
+
         let is_complete = trace.stages == PERCENTAGES.len();
         let took = (is_complete && trace.is_timed).then_some(elapsed);
         if is_complete {
@@ -246,7 +266,8 @@ impl Propagation {
             // Nodes that join later do not count.
             trace.hops = Vec::new();
         }
-        if trace.stages >= 2 {
+
+        if trace.stages >= ALMOST_ALL_STAGES {
             self.count_arrivals(id_prefix(id));
         }
         if counts_now {

@@ -41,6 +41,23 @@ pub enum TreeRow {
     Gap { first: u64, last: u64, lost: Option<usize> },
 }
 
+/// The extent of a branch that has forked off the main chain.
+struct SideBranch {
+    blocks: usize,
+    first_height: u64,
+    last_height: u64,
+}
+
+impl SideBranch {
+    /// Returns the heights that a report shows for the branch: those at its two ends, starting one
+    /// below it and ending one above it.
+    fn shown_heights(&self) -> impl Iterator<Item = u64> {
+        let first = self.first_height.saturating_sub(1);
+        let last = self.last_height + 1;
+        (first..=last).filter(move |height| height - first <= ENDS || last - height <= ENDS)
+    }
+}
+
 impl BlockHistory {
     /// Iterates over all blocks with their heights, ids, and places in the tree: `main`, `open` for
     /// another branch with a tip, or `lost`.
@@ -75,35 +92,18 @@ impl BlockHistory {
         if self.blocks.len() <= SHORT || self.is_whole {
             return self.blocks.keys().map(|(height, _)| *height).collect();
         }
-        // The first block of the branch that each block is on, and for each branch its number of
-        // blocks and last height.
-        let (mut firsts, mut branches) = (SmallMap::new(), SmallMap::new());
-        for (key, Entry { block, .. }) in
-            self.blocks.iter().filter(|(key, _)| places.get(key) != Some(&Branch::Main))
-        {
-            let first: BlockKey =
-                firsts.get(&(key.0.saturating_sub(1), block.parent)).copied().unwrap_or(*key);
-            firsts.insert(*key, first);
-            let branch = branches.get_or_insert_with(first, || (0_usize, 0));
-            *branch = (branch.0 + 1, key.0);
-        }
-        let mut branches: Vec<_> = branches
-            .into_iter()
-            .map(|((first, _), (count, last))| (Reverse(count), first, last))
-            .collect();
-        branches.shared_sort();
-        let (mut heights, mut room) = (BTreeSet::new(), SHOWN);
-        for (_, first, last) in branches {
-            let (first, last) = (first.saturating_sub(1), last + 1);
-            let ends =
-                (first..=last).filter(|height| height - first <= ENDS || last - height <= ENDS);
-            let added: Vec<_> = ends.filter(|height| !heights.contains(height)).collect();
+
+        let mut heights = BTreeSet::new();
+        let mut room = SHOWN;
+        for branch in self.side_branches(places) {
+            let added: Vec<_> =
+                branch.shown_heights().filter(|height| !heights.contains(height)).collect();
+            let added_blocks: usize = added.iter().map(|height| self.at(*height).count()).sum();
             // Only the longest branch may be incomplete: it can be one of many at the same heights.
-            if !heights.is_empty()
-                && added.iter().map(|height| self.at(*height).count()).sum::<usize>() > room
-            {
+            if !heights.is_empty() && added_blocks > room {
                 break;
             }
+
             for height in added {
                 let Some(left) = room.checked_sub(self.at(height).count()) else { return heights };
                 room = left;
@@ -111,6 +111,37 @@ impl BlockHistory {
             }
         }
         heights
+    }
+
+    /// Groups the blocks that aren't on the main chain into branches, the largest first.
+    fn side_branches(&self, places: &SmallMap<BlockKey, Branch>) -> Vec<SideBranch> {
+        // A branch is identified by its first block.
+        let mut first_of: SmallMap<BlockKey, BlockKey> = SmallMap::new();
+        let mut branches = SmallMap::new();
+        for (key, Entry { block, .. }) in &self.blocks {
+            if places.get(key) == Some(&Branch::Main) {
+                continue;
+            }
+
+            let (height, _) = *key;
+            let parent = (height.saturating_sub(1), block.parent);
+            let first = first_of.get(&parent).copied().unwrap_or(*key);
+            first_of.insert(*key, first);
+
+            let branch = branches.get_or_insert_with(first, || SideBranch {
+                blocks: 0,
+                first_height: height,
+                last_height: height,
+            });
+            branch.blocks += 1;
+            branch.last_height = height;
+        }
+
+        let mut branches: Vec<_> = branches.into_iter().map(|(_, branch)| branch).collect();
+        branches.shared_sort_by_key(|branch| {
+            (Reverse(branch.blocks), branch.first_height, branch.last_height)
+        });
+        branches
     }
 
     /// Returns the rows of the block tree, from the lowest block to the highest. A long run has
