@@ -1,7 +1,7 @@
 //! Warnings about the network file of a preset.
 
 use super::document::SpannedValue;
-use super::similar_names::similar_names;
+use super::similar_names::{Pair, similar_names};
 use super::{Reader, key_span};
 use crate::topology::formats::{self, Conditions, Link, Network};
 use crate::topology::{NetworkFile, Topology, components};
@@ -11,58 +11,8 @@ use crate::values::toml_errors::Diagnostic;
 /// The most pairs of similar names that get a warning each. More would hide the other warnings.
 const SIMILAR_PAIRS: usize = 5;
 
-/// Returns warnings about values that only some nodes or links of a network file have. The rest
-/// fall back to a default, which is easy to miss.
-fn missing_values(topology: &Topology, file: &NetworkFile) -> Vec<(String, &'static str)> {
-    let Network { nodes, links, .. } = file.network();
-    let name = |node: u32| &nodes[node as usize].name;
-    let describe =
-        |what: &str, noun: &str, all: usize, mut missing: Box<dyn Iterator<Item = String> + '_>| {
-            let example = missing.next()?;
-            let count = 1 + missing.count();
-            let have = if count == 1 { "has" } else { "have" };
-            (count < all).then(|| {
-                format!(
-                    "{} of {} {noun} {have} no {what}, such as {example}",
-                    format::exact(count as u64),
-                    format::exact(all as u64)
-                )
-            })
-        };
-    let of_links = |what, has: &dyn Fn(&Link, Conditions) -> bool| {
-        let missing = links.iter().filter(|link| !has(link, link.there) || !has(link, link.back));
-        let examples =
-            missing.map(|link| format!("{} to {}", name(link.ends.0), name(link.ends.1)));
-        Some((
-            describe(what, "links", links.len(), Box::new(examples))?,
-            "they get the value in [links], or else none",
-        ))
-    };
-    let of_nodes = |what, has: fn(&formats::Node) -> bool, default| {
-        let examples = nodes.iter().filter(|node| !has(node)).map(|node| node.name.clone());
-        Some((describe(what, "nodes", nodes.len(), Box::new(examples))?, default))
-    };
-    let warnings = [
-        of_links("latency", &|link, way| {
-            way.latency.is_some() || topology.latency(link.ends.0, link.ends.1).is_some()
-        }),
-        of_links("jitter", &|_, way| way.jitter.is_some()),
-        of_links("loss", &|_, way| way.loss.is_some()),
-        of_links("bandwidth", &|_, way| way.bandwidth.is_some()),
-        of_nodes("hash power", |node| node.hash_power.is_some(), "they do not mine"),
-        of_nodes(
-            "upload",
-            |node| node.upload.is_some(),
-            "they get `bandwidth` in [nodes], or else no limit",
-        ),
-        of_nodes(
-            "download",
-            |node| node.download.is_some(),
-            "they get `download` in [nodes], or else no limit",
-        ),
-    ];
-    warnings.into_iter().flatten().collect()
-}
+/// A warning about a network file: the problem, and its consequence or how to fix it.
+type Warning = (String, &'static str);
 
 impl Reader<'_, '_> {
     /// Warns about values in a network file that have no effect, and about what the file lacks.
@@ -73,63 +23,155 @@ impl Reader<'_, '_> {
         seek_peers: bool,
         table: &SpannedValue<'_>,
     ) {
-        let warn = |what: String, label: &str| {
-            self.report.add(Diagnostic::new(key_span(table, "file"), what).label(label).warning());
-        };
-        let unused = &file.network().unused;
-        if !unused.is_empty() {
-            warn(
-                format!("the file has values that are not used: {}", unused.join(", ")),
-                "links can have latency, rtt, jitter, loss and bandwidth, and nodes name, region, \
-                 lat, lon, hash_power, upload and download",
-            );
+        let network = file.network();
+        let has_default_latency = self.node("links").is_some_and(|links| {
+            ["latency", "profile"].iter().any(|key| links.get_ref().get(key).is_some())
+        });
+
+        let mut warnings = Vec::new();
+        warnings.extend(unused_values(network));
+        warnings.extend(file.warnings().iter().cloned());
+        warnings.extend(missing_link_values(topology, network));
+        warnings.extend(missing_node_values(network));
+        if !has_default_latency {
+            warnings.extend(no_latency(topology, network));
         }
-        file.warnings()
-            .iter()
-            .cloned()
-            .chain(missing_values(topology, file))
-            .for_each(|(what, label)| warn(what, label));
-        let Network { nodes, links, .. } = file.network();
-        let has_latency = |link: &Link| {
-            link.there.latency.or(topology.latency(link.ends.0, link.ends.1)).is_some()
-        };
-        let has_default = ["latency", "profile"]
-            .iter()
-            .any(|key| self.node("links").is_some_and(|all| all.get_ref().get(key).is_some()));
-        if !links.iter().any(has_latency) && !has_default {
-            let fix = match nodes.iter().any(|node| node.place.is_some()) {
-                true => {
-                    "for latencies from the coordinates, set latency_per_km = \"5us\" in [topology]"
-                }
-                false => "add a column latency_ms, or set `latency` in [links]",
-            };
-            warn("no link of the file has a latency, so messages arrive at once".to_owned(), fix);
+
+        let names = network.nodes.iter().map(|node| &*node.name);
+        let regions = network.nodes.iter().filter_map(|node| node.region.as_deref());
+        warnings.extend(likely_typos(&similar_names(names), "nodes"));
+        warnings.extend(likely_typos(&similar_names(regions), "regions"));
+
+        if !seek_peers {
+            warnings.extend(disconnected(file));
         }
-        let regions = nodes.iter().filter_map(|node| node.region.as_deref());
-        for (pairs, what) in [
-            (similar_names(nodes.iter().map(|node| &*node.name)), "nodes"),
-            (similar_names(regions), "regions"),
-        ] {
-            for (number, ([first, other], difference)) in (1..).zip(&pairs).take(SIMILAR_PAIRS) {
-                let more = if number == SIMILAR_PAIRS && pairs.len() > number {
-                    format!(" ({} pairs are similar)", pairs.len())
-                } else {
-                    String::new()
-                };
-                warn(
-                    format!("{first} and {other} are two {what}, whose names {difference}{more}"),
-                    "if they are one, write it in one way",
-                );
-            }
-        }
-        if let Some(node) = components(&file.edges(), file.count()).get(1).filter(|_| !seek_peers) {
-            let [first, other] = [0, *node].map(|node| file.name(node).unwrap_or_default());
-            warn(
-                format!("no path leads from {first} to {other}"),
-                "add links, or set peer_exchange in [nodes]",
-            );
+
+        for (problem, label) in warnings {
+            let warning = Diagnostic::new(key_span(table, "file"), problem).label(label).warning();
+            self.report.add(warning);
         }
     }
+}
+
+fn unused_values(network: &Network) -> Option<Warning> {
+    if network.unused.is_empty() {
+        return None;
+    }
+    Some((
+        format!("the file has values that are not used: {}", network.unused.join(", ")),
+        "links can have latency, rtt, jitter, loss and bandwidth, and nodes name, region, lat, \
+         lon, hash_power, upload and download",
+    ))
+}
+
+/// Returns a warning for each condition that only some links of a network file have. The rest fall
+/// back to a default, which is easy to miss.
+fn missing_link_values(topology: &Topology, network: &Network) -> Vec<Warning> {
+    let Network { nodes, links, .. } = network;
+    let name = |node: u32| &nodes[node as usize].name;
+    let check = |value: &str, has: &dyn Fn(&Link, Conditions) -> bool| {
+        let mut missing =
+            links.iter().filter(|link| !has(link, link.there) || !has(link, link.back));
+        let (from, to) = missing.next()?.ends;
+        let example = format!("{} to {}", name(from), name(to));
+        let problem = partly_missing(value, 1 + missing.count(), links.len(), "links", &example)?;
+        Some((problem, "they get the value in [links], or else none"))
+    };
+
+    let warnings = [
+        check("latency", &|link, direction| {
+            direction.latency.is_some() || topology.latency(link.ends.0, link.ends.1).is_some()
+        }),
+        check("jitter", &|_, direction| direction.jitter.is_some()),
+        check("loss", &|_, direction| direction.loss.is_some()),
+        check("bandwidth", &|_, direction| direction.bandwidth.is_some()),
+    ];
+    warnings.into_iter().flatten().collect()
+}
+
+/// Returns a warning for each value that only some nodes of a network file have. The rest fall back
+/// to a default, which is easy to miss.
+fn missing_node_values(network: &Network) -> Vec<Warning> {
+    let nodes = &network.nodes;
+    let check = |value: &str, has: fn(&formats::Node) -> bool, default: &'static str| {
+        let mut missing = nodes.iter().filter(|node| !has(node));
+        let example = &missing.next()?.name;
+        let problem = partly_missing(value, 1 + missing.count(), nodes.len(), "nodes", example)?;
+        Some((problem, default))
+    };
+
+    let warnings = [
+        check("hash power", |node| node.hash_power.is_some(), "they do not mine"),
+        check(
+            "upload",
+            |node| node.upload.is_some(),
+            "they get `bandwidth` in [nodes], or else no limit",
+        ),
+        check(
+            "download",
+            |node| node.download.is_some(),
+            "they get `download` in [nodes], or else no limit",
+        ),
+    ];
+    warnings.into_iter().flatten().collect()
+}
+
+/// Says that `count` of `all` nodes or links lack a value. Returns `None` if all of them do, since
+/// the file then doesn't use that value at all.
+fn partly_missing(
+    value: &str,
+    count: usize,
+    all: usize,
+    noun: &str,
+    example: &str,
+) -> Option<String> {
+    if count == all {
+        return None;
+    }
+
+    let have = if count == 1 { "has" } else { "have" };
+    let count = format::exact(count as u64);
+    let all = format::exact(all as u64);
+    Some(format!("{count} of {all} {noun} {have} no {value}, such as {example}"))
+}
+
+/// Returns a warning if no link of a network file has a latency, not even from its coordinates.
+fn no_latency(topology: &Topology, network: &Network) -> Option<Warning> {
+    let has_latency =
+        |link: &Link| link.there.latency.or(topology.latency(link.ends.0, link.ends.1)).is_some();
+    if network.links.iter().any(has_latency) {
+        return None;
+    }
+
+    let fix = if network.nodes.iter().any(|node| node.place.is_some()) {
+        "for latencies from the coordinates, set latency_per_km = \"5us\" in [topology]"
+    } else {
+        "add a column latency_ms, or set `latency` in [links]"
+    };
+    Some(("no link of the file has a latency, so messages arrive at once".to_owned(), fix))
+}
+
+/// Returns warnings for the first pairs of similar names. `noun` says what they are names of.
+fn likely_typos(pairs: &[Pair<'_>], noun: &str) -> Vec<Warning> {
+    let mut warnings = Vec::new();
+    for (number, ([first, other], difference)) in (1..).zip(pairs).take(SIMILAR_PAIRS) {
+        let mut problem = format!("{first} and {other} are two {noun}, whose names {difference}");
+        if number == SIMILAR_PAIRS && pairs.len() > SIMILAR_PAIRS {
+            problem += &format!(" ({} pairs are similar)", pairs.len());
+        }
+        warnings.push((problem, "if they are one, write it in one way"));
+    }
+    warnings
+}
+
+/// Returns a warning if the links of a network file don't connect all its nodes.
+fn disconnected(file: &NetworkFile) -> Option<Warning> {
+    let unreachable = *components(&file.edges(), file.count()).get(1)?;
+    let [first, other] = [0, unreachable].map(|node| file.name(node).unwrap_or_default());
+    Some((
+        format!("no path leads from {first} to {other}"),
+        "add links, or set peer_exchange in [nodes]",
+    ))
 }
 
 #[cfg(test)]
