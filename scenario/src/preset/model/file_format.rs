@@ -186,12 +186,15 @@ impl Nodes {
     /// Returns the total `hash_power` of all groups, in parts per million, and the number of miners
     /// that have no `hash_power`.
     pub(crate) fn hash_power(&self) -> (u64, u64) {
-        let groups = self
-            .groups
-            .iter()
-            .filter_map(|group| Some((u64::from(group.hash_power?), u64::from(group.count))));
-        let (power, nodes) =
-            groups.fold((0, 0), |(power, nodes), group| (power + group.0, nodes + group.1));
+        let mut power = 0;
+        let mut nodes = 0;
+        for group in &self.groups {
+            if let Some(share) = group.hash_power {
+                power += u64::from(share);
+                nodes += u64::from(group.count);
+            }
+        }
+
         let miners =
             self.mining.as_ref().map_or(0, |mining| u64::from(mining.nodes.size(self.count)));
         (power, miners.saturating_sub(nodes))
@@ -663,44 +666,44 @@ impl Preset {
 
     /// Why this preset cannot run on `engine`, if it cannot.
     pub fn rejected_by(&self, engine: EngineKind) -> Option<String> {
-        let spread = |settings: &Settings| settings.networks.is_some();
-        if engine == EngineKind::Sockets && self.nodes.have_routers() {
-            return Some(format!(
-                "{} puts nodes behind routers (`nat`), which only the simulation has",
-                self.name
-            ));
-        }
-        if engine == EngineKind::Sockets && self.nodes.all_settings().any(spread) {
-            return Some(format!(
-                "{} spreads its nodes over several networks, which only the simulation has: on \
-                 sockets all nodes are on loopback",
-                self.name
-            ));
-        }
+        let name = &self.name;
         if engine == EngineKind::Sockets
-            && (self.chain.padding.is_some() || self.chain.validation_time.is_some())
+            && let Some(reason) = self.needs_simulation()
         {
-            return Some(format!(
-                "{} sets `padding` or `validation_time`, which only the simulation has",
-                self.name
-            ));
+            return Some(format!("{name} {reason}"));
         }
-        let is_simulated = |settings: &Settings| {
-            settings.uploads == Some(Uploads::Sequential)
-                || settings.download.is_some_and(|rate| rate != UNLIMITED)
-        };
-        if engine == EngineKind::Sockets && self.nodes.all_settings().any(is_simulated) {
-            return Some(format!(
-                "{} sets `uploads` or `download`, which only the simulation has",
-                self.name
-            ));
-        }
-        let (name, count, engine, (most, reason)) =
-            (&self.name, self.nodes.count, engine.into_str(), engine.max_nodes());
+
+        let count = self.nodes.count;
+        let (most, reason) = engine.max_nodes();
+        let engine = engine.into_str();
         (count > most).then(|| {
             format!(
                 "{name} has {count} nodes, and engine = \"{engine}\" runs {most} at most: {reason}"
             )
         })
+    }
+
+    /// Returns which feature of the preset only the simulation has, as the rest of a sentence that
+    /// begins with the preset's name.
+    fn needs_simulation(&self) -> Option<&'static str> {
+        let limits_transfers = |settings: &Settings| {
+            settings.uploads == Some(Uploads::Sequential)
+                || settings.download.is_some_and(|rate| rate != UNLIMITED)
+        };
+
+        if self.nodes.have_routers() {
+            Some("puts nodes behind routers (`nat`), which only the simulation has")
+        } else if self.nodes.all_settings().any(|settings| settings.networks.is_some()) {
+            Some(
+                "spreads its nodes over several networks, which only the simulation has: on \
+                 sockets all nodes are on loopback",
+            )
+        } else if self.chain.padding.is_some() || self.chain.validation_time.is_some() {
+            Some("sets `padding` or `validation_time`, which only the simulation has")
+        } else if self.nodes.all_settings().any(limits_transfers) {
+            Some("sets `uploads` or `download`, which only the simulation has")
+        } else {
+            None
+        }
     }
 }

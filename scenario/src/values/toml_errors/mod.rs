@@ -1,11 +1,18 @@
 //! Mistakes in TOML files that people write, with line, column, caret and the name that was
 //! probably meant.
 
+mod stray_characters;
+mod suggestions;
+
+pub(crate) use stray_characters::TYPOGRAPHIC_QUOTES;
+pub use suggestions::nearest;
+
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_set::SmallSet;
 use rumormill_node::util::{is_unprintable, sanitize};
 use std::cell::RefCell;
 use std::ops::Range;
+use stray_characters::stray_character;
 use toml::de::DeValue;
 
 /// A range of bytes in a file.
@@ -26,12 +33,11 @@ pub struct Diagnostic {
 
 impl Diagnostic {
     pub fn new(span: Span, what: impl Into<String>) -> Self {
-        let (label, note) = (String::new(), String::new());
         Self {
             span,
             what: what.into(),
-            label,
-            note,
+            label: String::new(),
+            note: String::new(),
             may_follow: false,
             is_warning: false,
             clamped: None,
@@ -97,115 +103,51 @@ impl Diagnostic {
     }
 
     fn render(&self, origin: &str, source: &str) -> String {
-        let kind = if self.is_warning { "warning" } else { "error" };
         let start = source.floor_char_boundary(self.span.start);
+        let end = source.floor_char_boundary(self.span.end.max(start));
         let line_start = source[..start].rfind('\n').map_or(0, |at| at + 1);
-        let line = source[line_start..].lines().next().unwrap_or_default();
-        let number = source[..line_start].matches('\n').count() + 1;
         let before = &source[line_start..start];
-        let found = source[start..source.floor_char_boundary(self.span.end.max(start))]
-            .lines()
-            .next()
-            .unwrap_or_default();
-        // Tabs stay tabs, and wide characters take two columns.
-        let padding: String = before
-            .chars()
-            .map(|c| if c == '\t' { "\t".to_owned() } else { " ".repeat(columns(c)) })
-            .collect();
-        let carets = "^".repeat(found.chars().map(columns).sum::<usize>().clamp(1, WIDTH));
+        let number = source[..line_start].matches('\n').count() + 1;
+        let column = before.chars().count() + 1;
+
+        // A long line is cut, but never before the mistake.
+        let shown_length = WIDTH.max(before.chars().count() + WIDTH / 2);
+        let line = printable(first_line(&source[line_start..]));
+        let shown: String = line.chars().take(shown_length).collect();
+        let numbered = format!("{number} | {shown}");
+
+        let carets = underline(before, first_line(&source[start..end]));
+        let marks = format!("{carets} {}", printable(&self.label));
+
+        let kind = if self.is_warning { "warning" } else { "error" };
         let margin = " ".repeat(number.to_string().len());
-        let shown: String =
-            printable(line).chars().take(WIDTH.max(before.chars().count() + WIDTH / 2)).collect();
-
-        let (what, origin, column) =
-            (printable(&self.what), printable(origin), before.chars().count() + 1);
-        let (source, marks) = (
-            format!("{number} | {shown}"),
-            format!("{padding}{carets} {}", printable(&self.label)),
-        );
-        let (source, marks) = (source.trim_end(), marks.trim_end());
-        let note = if self.note.is_empty() {
-            String::new()
-        } else {
-            format!("\n{margin} = {}", printable(&self.note))
-        };
-        format!(
-            "{kind}: {what}\n{margin}--> {origin}:{number}:{column}\n{margin} \
-             |\n{source}\n{margin} | {marks}{note}"
-        )
+        let mut lines = vec![
+            format!("{kind}: {}", printable(&self.what)),
+            format!("{margin}--> {}:{number}:{column}", printable(origin)),
+            format!("{margin} |"),
+            numbered.trim_end().to_owned(),
+            format!("{margin} | {}", marks.trim_end()),
+        ];
+        if !self.note.is_empty() {
+            lines.push(format!("{margin} = {}", printable(&self.note)));
+        }
+        lines.join("\n")
     }
 }
 
-/// The curly quotes and guillemets that word processors and web pages put in place of `"` and `'`.
-pub(crate) const TYPOGRAPHIC_QUOTES: [char; 8] = ['“', '”', '„', '‘', '’', '‚', '«', '»'];
-
-/// The number of bytes on each side of a syntax error that are searched for a stray character. The
-/// search is limited, because a long line can have many errors.
-const SEARCHED: usize = 1_000;
-
-/// Finds the first character on the line around `at` that TOML allows only in strings and comments,
-/// and returns its span with advice. The parser only says what it expected instead, which doesn't
-/// help if the two look alike.
-fn stray_character(text: &str, at: usize) -> Option<(Span, String)> {
-    let at = text.floor_char_boundary(at);
-    let from = text.floor_char_boundary(at.saturating_sub(SEARCHED));
-    let start = text[from..at].rfind('\n').map(|end| from + end + 1).or((from == 0).then_some(0))?;
-    let line = text[start..text.floor_char_boundary(at + SEARCHED)].lines().next()?;
-
-    let mut rest = line;
-    while let Some(character) = rest.chars().next() {
-        let position = start + line.len() - rest.len();
-        if let Some(advice) = advice_for(character) {
-            return Some((position..position + character.len_utf8(), advice));
-        }
-        if rest.starts_with("//") && !text[..position].ends_with(':') {
-            return Some((position..position + 2, "start a comment with #".to_owned()));
-        }
-        if rest.starts_with(": ") && is_bare_key(text[start..position].trim()) {
-            return Some((
-                position..position + 1,
-                "write = between a key and its value".to_owned(),
-            ));
-        }
-
-        rest = &rest[character.len_utf8()..];
-        match character {
-            '#' => return None,
-            '"' | '\'' => {
-                // A string that doesn't end may have a typographic quote for its end.
-                let end = rest
-                    .find(character)
-                    .map(|end| end + 1)
-                    .or_else(|| rest.rfind(TYPOGRAPHIC_QUOTES))?;
-                rest = &rest[end..];
-            }
-            _ => {}
-        }
-    }
-    None
+fn first_line(text: &str) -> &str {
+    text.lines().next().unwrap_or_default()
 }
 
-fn is_bare_key(text: &str) -> bool {
-    !text.is_empty()
-        && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-.".contains(&byte))
-}
-
-fn advice_for(character: char) -> Option<String> {
-    let (name, fix) = match character {
-        '\u{a0}' | '\u{202f}' => ("a no-break space", "replace it with a normal space"),
-        '\u{200b}'..='\u{200f}' | '\u{2060}' | '\u{feff}' | '\u{ad}' => {
-            ("an invisible character", "delete it")
-        }
-        '–' | '—' | '−' => ("a typographic dash", "replace it with -"),
-        _ if TYPOGRAPHIC_QUOTES.contains(&character) => {
-            ("a typographic quote", "use straight quotes (\") instead")
-        }
-        _ if character.is_whitespace() && !character.is_ascii() => {
-            ("a special space", "replace it with a normal space")
-        }
-        _ => return None,
-    };
-    Some(format!("this is {name} (U+{:04X}): {fix}", u32::from(character)))
+/// Returns the carets that go below `marked`, indented by the width of the text `before` it.
+fn underline(before: &str, marked: &str) -> String {
+    // Tabs stay tabs, and wide characters take two columns.
+    let padding: String = before
+        .chars()
+        .map(|c| if c == '\t' { "\t".to_owned() } else { " ".repeat(columns(c)) })
+        .collect();
+    let width: usize = marked.chars().map(columns).sum();
+    padding + &"^".repeat(width.clamp(1, WIDTH))
 }
 
 /// The most mistakes that are shown for one file. Any more usually have the same cause.
@@ -215,16 +157,15 @@ const SHOWN: usize = 20;
 /// as many unknown names as known ones, so without a limit the time would be quadratic.
 pub(crate) const MAX_CANDIDATES: usize = 200;
 
-/// The longest unknown name for which a correction is suggested, in characters. A comparison takes
-/// time in proportion to the square of the length.
-const MAX_COMPARED: usize = 64;
-
 /// The longest source line that a diagnostic shows, in characters.
 const WIDTH: usize = 160;
 
 /// Returns how many terminal columns a character takes after [`printable`] has sanitized it.
 fn columns(c: char) -> usize {
-    unicode_width::UnicodeWidthChar::width(c).filter(|_| !is_unprintable(c)).unwrap_or(1)
+    if is_unprintable(c) {
+        return 1;
+    }
+    unicode_width::UnicodeWidthChar::width(c).unwrap_or(1)
 }
 
 /// Sanitizes text from a file, which must not send escape sequences to the terminal. Tabs stay, so
@@ -336,38 +277,6 @@ impl Report {
     }
 }
 
-/// Returns the known name with the smallest edit distance to `found`, if at most one letter, or a
-/// third of them, differ.
-pub fn nearest<'a>(found: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
-    let normalize = |name: &str| name.to_lowercase().replace('_', "-");
-    let found = normalize(found);
-    let length = found.chars().count();
-    if length > MAX_COMPARED {
-        return None;
-    }
-    let limit = (length / 3).max(1);
-    // Names of very different lengths are not compared, since that takes time proportional to both.
-    let candidates =
-        known.into_iter().filter(|name| name.chars().count().abs_diff(length) <= limit);
-    let distances = candidates.map(|name| (strsim::osa_distance(&found, &normalize(name)), name));
-    let slips = distances.filter(|(distance, name)| {
-        *distance <= limit && !has_another_word(&found, &normalize(name))
-    });
-    slips.min_by_key(|(distance, _)| *distance).map(|(_, name)| name)
-}
-
-/// Returns whether a whole word differs between two names, as in `max-peers` and `min-peers`. That
-/// changes the meaning, however few letters differ, so it isn't a typo.
-fn has_another_word(first: &str, second: &str) -> bool {
-    let words = first.split('-').zip(second.split('-'));
-    let mut with_letters = words.filter(|(word, _)| word.contains(char::is_alphabetic));
-    let is_aligned = first.matches('-').count() == second.matches('-').count();
-    is_aligned
-        && with_letters.any(|(word, other)| {
-            strsim::osa_distance(word, other) > (word.chars().count() / 3).max(1)
-        })
-}
-
 /// Returns a TOML value as a `u64`, if it is a non-negative integer.
 pub fn whole(value: &DeValue<'_>) -> Option<u64> {
     let number = value.as_integer()?;
@@ -404,6 +313,7 @@ pub fn describe(value: &DeValue<'_>) -> String {
 
 #[cfg(test)]
 mod tests {
+    use super::suggestions::MAX_COMPARED;
     use super::*;
 
     #[test]
