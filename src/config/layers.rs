@@ -1,6 +1,7 @@
 //! Reads arguments, variables and `node.toml`, and merges them.
 
-use super::settings::{Key, PREFIX, Settings};
+use super::keys::{Key, PREFIX};
+use super::settings::Settings;
 use super::{NetworkName, mistakes, paths};
 use crate::error::CliError;
 use crate::rpc::TOKEN_VARIABLE;

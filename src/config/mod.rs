@@ -1,10 +1,12 @@
 //! The user's configuration. For a node it has layers: arguments override variables, which override
 //! `node.toml`.
 //!
-//! [`settings`] defines all keys of a node in one struct, and [`layers`] reads and merges them,
-//! keeping the source of each value for errors. [`preferences`] are the settings of the dashboard
-//! in `config.toml`, and [`values`] parses the values of arguments.
+//! [`settings`] defines a node's own keys in one struct, and [`keys`] adds those that presets have
+//! too. [`layers`] reads and merges them, keeping the source of each value for errors.
+//! [`preferences`] are the settings of the dashboard in `config.toml`, and [`values`] parses the
+//! values of arguments.
 
+mod keys;
 mod layers;
 mod mistakes;
 mod network;
@@ -13,22 +15,23 @@ pub(crate) mod preferences;
 mod settings;
 pub(crate) mod values;
 
+pub use keys::configuration_table;
 #[cfg(feature = "wallet")]
 pub(crate) use layers::PASSPHRASE;
 pub(crate) use layers::read_file;
 pub(crate) use network::{NetworkName, chain_spec, data_directories};
 pub(crate) use settings::Settings;
-pub use settings::configuration_table;
 
 use crate::error::CliError;
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Args};
+use keys::SharedArguments;
 use layers::{Layers, Source};
 use rumormill_node::proto::Config;
 use rumormill_scenario::{NetworkProfile, SharedKey, Tuning};
 use serde::Deserialize;
 use serde_json::json;
-use settings::{Conflict, SharedArguments};
+use settings::Conflict;
 use std::ffi::OsString;
 use std::net::Ipv4Addr;
 use std::path::{PathBuf, absolute};
@@ -177,17 +180,11 @@ impl Configuration {
             }
             if name == "data_dir" {
                 // Absolute, so that the printed file means the same wherever it is saved.
-                let data_dir = self
-                    .settings
-                    .data_dir
-                    .as_ref()
-                    .map(|path| absolute(path).unwrap_or_else(|_| path.into()));
-                value = json!(
-                    data_dir
-                        .as_ref()
-                        .or(self.default_data_dir.as_ref())
-                        .map(|path| path.to_string_lossy())
-                );
+                let data_dir = match &self.settings.data_dir {
+                    Some(path) => Some(absolute(path).unwrap_or_else(|_| path.into())),
+                    None => self.default_data_dir.clone(),
+                };
+                value = json!(data_dir.as_ref().map(|path| path.to_string_lossy()));
             }
             let value = if value.is_null() { String::new() } else { entry.key.to_toml(&value) };
             let line = format!("{}{name} = {value}", if is_active { "" } else { "# " });

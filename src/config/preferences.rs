@@ -34,68 +34,26 @@ fn parse(path: &Path, text: &str, mut options: Options) -> Result<Options, Strin
     let (document, syntax_errors) = DeTable::parse_recoverable(text);
     let mut report = Report::default();
     for (name, value) in document.into_inner() {
-        let set = match &**name.get_ref() {
-            "theme" => set(
-                &mut options.theme,
-                value.get_ref().as_str().map(str::parse::<ThemeName>),
-                "a name in quotes",
-            ),
-            "ascii" => {
-                let glyphs = |ascii| Ok(if ascii { GlyphSet::Ascii } else { GlyphSet::Unicode });
-                set(&mut options.glyphs, value.get_ref().as_bool().map(glyphs), "true or false")
-            }
-            "mouse" => set(&mut options.mouse, value.get_ref().as_bool().map(Ok), "true or false"),
-            "frame_rate" => {
-                let rate = whole(value.get_ref())
-                    .filter(|rate| FRAME_RATES.contains(rate))
-                    .map(|rate| Ok(rate as u32));
-                set(&mut options.frame_rate, rate, "a number of frames a second from 1 to 60")
-            }
+        match &**name.get_ref() {
             "columns" => {
                 for (table, columns) in entries(&value, &report) {
                     read_columns(&table, columns, &mut options, &report);
                 }
-                Ok(())
             }
-            "keys" => {
-                let entries = entries(&value, &report);
-                for (action, keys) in &entries {
-                    read_keys(action, keys, &mut options.keys, &report);
+            "keys" => read_key_bindings(name.span(), &value, &mut options.keys, &report),
+            key if KEYS.contains(&key) => {
+                if let Err(problem) = read_option(key, value.get_ref(), &mut options) {
+                    let what = format!("`{key}` is {}", describe(value.get_ref()));
+                    report.add(Diagnostic::new(value.span(), what).label(problem));
                 }
-                options.keys.resolve_conflicts();
-                if let Some((key, actions)) = options.keys.conflict().filter(|_| report.is_empty())
-                {
-                    let entry =
-                        entries.iter().find(|(action, _)| actions.contains(action.get_ref()));
-                    let span = entry.map_or_else(
-                        || name.span(),
-                        |(action, keys)| action.span().start..keys.span().end,
-                    );
-                    let conflict = format!("{key} is both {} and {}", actions[0], actions[1]);
-                    report.add(
-                        Diagnostic::new(span, conflict).label("choose another key for one of them"),
-                    );
-                }
-                Ok(())
             }
             other => {
-                report.add(Diagnostic::unknown(
-                    name.span(),
-                    format!("unknown key `{other}`"),
-                    other,
-                    KEYS,
-                ));
-                Ok(())
+                let what = format!("unknown key `{other}`");
+                report.add(Diagnostic::unknown(name.span(), what, other, KEYS));
             }
-        };
-        if let Err(problem) = set {
-            let found = describe(value.get_ref());
-            report.add(
-                Diagnostic::new(value.span(), format!("`{}` is {found}", name.get_ref()))
-                    .label(problem),
-            );
         }
     }
+
     report.add_syntax(text, &syntax_errors);
     if report.is_empty() {
         return Ok(options);
@@ -105,11 +63,52 @@ fn parse(path: &Path, text: &str, mut options: Options) -> Result<Options, Strin
     Err(format!("the configuration of the dashboard has {what}:\n\n{}", mistakes.join("\n\n")))
 }
 
-/// Stores a parsed value in `option`. A `value` of `None` means that the file has the wrong type,
-/// and gives an error that names the `expected` one.
-fn set<T>(option: &mut T, value: Option<Result<T, String>>, expected: &str) -> Result<(), String> {
-    *option = value.unwrap_or_else(|| Err(format!("{expected} is expected")))?;
+/// Sets the dashboard option for one of the [`KEYS`] with a single value. The error says what is
+/// expected instead.
+fn read_option(key: &str, value: &DeValue<'_>, options: &mut Options) -> Result<(), String> {
+    const NOT_A_BOOLEAN: &str = "true or false is expected";
+
+    match key {
+        "theme" => {
+            let name = value.as_str().ok_or("a name in quotes is expected")?;
+            options.theme = name.parse::<ThemeName>()?;
+        }
+        "ascii" => {
+            let is_ascii = value.as_bool().ok_or(NOT_A_BOOLEAN)?;
+            options.glyphs = if is_ascii { GlyphSet::Ascii } else { GlyphSet::Unicode };
+        }
+        "mouse" => options.mouse = value.as_bool().ok_or(NOT_A_BOOLEAN)?,
+        "frame_rate" => {
+            let rate = whole(value)
+                .filter(|rate| FRAME_RATES.contains(rate))
+                .ok_or("a number of frames a second from 1 to 60 is expected")?;
+            options.frame_rate = rate as u32;
+        }
+        _ => {}
+    }
     Ok(())
+}
+
+/// Applies the `[keys]` table to the key map, and reports a key that is bound to two actions.
+/// `header` is the position of the table's name.
+fn read_key_bindings(header: Span, table: &Value<'_>, map: &mut KeyMap, report: &Report) {
+    let entries = entries(table, report);
+    for (action, keys) in &entries {
+        read_keys(action, keys, map, report);
+    }
+    map.resolve_conflicts();
+
+    // A conflict may only be the result of an earlier mistake.
+    if !report.is_empty() {
+        return;
+    }
+    let Some((key, actions)) = map.conflict() else { return };
+    let span = match entries.iter().find(|(action, _)| actions.contains(action.get_ref())) {
+        Some((action, keys)) => action.span().start..keys.span().end,
+        None => header,
+    };
+    let conflict = format!("{key} is both {} and {}", actions[0], actions[1]);
+    report.add(Diagnostic::new(span, conflict).label("choose another key for one of them"));
 }
 
 /// Returns the keys and values of a TOML table, or reports a mistake if `value` isn't one.

@@ -1,27 +1,21 @@
-//! The configuration of a node: each field of [`Settings`] and each [`SharedKey`] is a key of
-//! `node.toml`, an argument and a variable.
+//! A node's own settings. Each field of [`Settings`] is a key of `node.toml`, an argument and an
+//! environment variable.
 
 use super::NetworkName;
 use super::values::{
     self, ChainName, DnsSeed, MaxPerIp, NodeName, Number, OuterAddress, PeerAddress,
 };
 use crate::rpc::{ListenAddress, PORT_OFFSET};
-use clap::builder::{PossibleValuesParser, TypedValueParser};
-use clap::{Arg, ArgMatches, Args, Command, FromArgMatches};
+use clap::{Arg, Args, Command, FromArgMatches};
 use rumormill_node::net::Transport;
 use rumormill_node::proto::{
     AddressScope, Bandwidth, Config, Discovery, HostPeer, Mining, NatTraversal, Timing,
 };
 use rumormill_node::small_set::SmallSet;
+use rumormill_scenario::NetworkProfile;
 use rumormill_scenario::limits::MAX_TRIES;
-use rumormill_scenario::{NetworkProfile, SharedKey};
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
-use std::fmt::Write;
 use std::net::{IpAddr, SocketAddr};
-
-/// The prefix of the names of all environment variables that configure a node.
-pub(super) const PREFIX: &str = "RUMORMILL_";
 
 /// A number of peer connections, up to 10,000. Each connection takes about 100 kB and an open file.
 type Peers = Number<0, 10_000>;
@@ -227,11 +221,11 @@ const DEFAULTS_IN_WORDS: [(&str, &str); 6] = [
     ("max_per_ip", "unlimited, or 4 with the public profile"),
 ];
 
-fn default_in_words(key: &str) -> Option<&'static str> {
+pub(super) fn default_in_words(key: &str) -> Option<&'static str> {
     DEFAULTS_IN_WORDS.into_iter().find(|(name, _)| *name == key).map(|(_, words)| words)
 }
 
-fn meaning(argument: &Arg) -> String {
+pub(super) fn meaning(argument: &Arg) -> String {
     argument.get_help().map(ToString::to_string).unwrap_or_default()
 }
 
@@ -360,82 +354,99 @@ impl Settings {
     }
 
     fn loopback_warning(&self) -> Option<String> {
-        let is_public = (self.profile == NetworkProfile::Public).then_some("the profile is public");
-        let intent =
-            is_public.or(self.announce.as_ref().map(|_| "the node announces an outer address"));
-        intent.filter(|_| self.listen.is_loopback()).map(|intent| {
-            format!(
-                "{intent}, but only this machine can reach {}. Use --listen 0.0.0.0 to accept \
-                 connections from others",
-                self.listen
-            )
-        })
+        if !self.listen.is_loopback() {
+            return None;
+        }
+        let intent = if self.profile == NetworkProfile::Public {
+            "the profile is public"
+        } else if self.announce.is_some() {
+            "the node announces an outer address"
+        } else {
+            return None;
+        };
+        Some(format!(
+            "{intent}, but only this machine can reach {}. Use --listen 0.0.0.0 to accept \
+             connections from others",
+            self.listen
+        ))
     }
 
     /// Returns all pairs of settings whose values conflict.
     pub(crate) fn conflicts(&self) -> Vec<Conflict> {
-        let unused_peers = !self.bootstrap && !self.peers.is_empty();
-        let readable = self.profile == NetworkProfile::Public && self.transport == Transport::Plain;
-        let unreachable = self.upnp && self.listen.is_loopback();
-        let encrypt = "use --transport noise, tls or quic, or --profile lab";
-        let unused_plot = self.plot.is_some() && self.chain != ChainName::Space;
-        let other_chain = self.network.is_some() && self.join.is_some();
-        let conflicts = [
-            (
-                other_chain,
-                false,
-                ["network", "join"],
-                "a class has the chain of its dashboard",
-                "omit --network",
-            ),
-            (!self.mine, true, ["tries", "mine"], "nothing is mined", "use --mine"),
-            (unused_peers, true, ["peers", "bootstrap"], "they are not dialed", "use --bootstrap"),
-            (
-                self.fixed_peers && !self.dns_seeds.is_empty(),
-                true,
-                ["dns_seeds", "fixed_peers"],
-                "they are not looked up",
-                "use --no-fixed-peers",
-            ),
-            (
-                unused_plot,
-                true,
-                ["plot", "chain"],
-                "its blocks need no proofs of space",
-                "use --chain space",
-            ),
-            (
-                self.ephemeral,
-                true,
-                ["data_dir", "ephemeral"],
-                "nothing is stored",
-                "use --no-ephemeral",
-            ),
-            (
-                readable,
-                false,
-                ["transport", "profile"],
-                "on the Internet anyone could read and change the traffic",
-                encrypt,
-            ),
-            (
-                unreachable,
-                false,
-                ["upnp", "listen"],
-                "a gateway cannot forward to a loopback address",
-                "use --listen 0.0.0.0",
-            ),
-        ];
-        let applicable = conflicts.into_iter().filter(|(applies, ..)| *applies);
-        applicable
-            .map(|(_, unused, [key, with], reason, fix)| Conflict {
-                key,
-                with,
-                unused,
-                reason,
-                fix,
-            })
-            .collect()
+        let mut conflicts = Vec::new();
+        if self.network.is_some() && self.join.is_some() {
+            conflicts.push(Conflict {
+                key: "network",
+                with: "join",
+                unused: false,
+                reason: "a class has the chain of its dashboard",
+                fix: "omit --network",
+            });
+        }
+        if !self.mine {
+            conflicts.push(Conflict {
+                key: "tries",
+                with: "mine",
+                unused: true,
+                reason: "nothing is mined",
+                fix: "use --mine",
+            });
+        }
+        if !self.bootstrap && !self.peers.is_empty() {
+            conflicts.push(Conflict {
+                key: "peers",
+                with: "bootstrap",
+                unused: true,
+                reason: "they are not dialed",
+                fix: "use --bootstrap",
+            });
+        }
+        if self.fixed_peers && !self.dns_seeds.is_empty() {
+            conflicts.push(Conflict {
+                key: "dns_seeds",
+                with: "fixed_peers",
+                unused: true,
+                reason: "they are not looked up",
+                fix: "use --no-fixed-peers",
+            });
+        }
+        if self.plot.is_some() && self.chain != ChainName::Space {
+            conflicts.push(Conflict {
+                key: "plot",
+                with: "chain",
+                unused: true,
+                reason: "its blocks need no proofs of space",
+                fix: "use --chain space",
+            });
+        }
+        if self.ephemeral {
+            conflicts.push(Conflict {
+                key: "data_dir",
+                with: "ephemeral",
+                unused: true,
+                reason: "nothing is stored",
+                fix: "use --no-ephemeral",
+            });
+        }
+        if self.profile == NetworkProfile::Public && self.transport == Transport::Plain {
+            conflicts.push(Conflict {
+                key: "transport",
+                with: "profile",
+                unused: false,
+                reason: "on the Internet anyone could read and change the traffic",
+                fix: "use --transport noise, tls or quic, or --profile lab",
+            });
+        }
+        if self.upnp && self.listen.is_loopback() {
+            conflicts.push(Conflict {
+                key: "upnp",
+                with: "listen",
+                unused: false,
+                reason: "a gateway cannot forward to a loopback address",
+                fix: "use --listen 0.0.0.0",
+            });
+        }
+        conflicts
     }
 }
 
@@ -448,139 +459,4 @@ pub(crate) struct Conflict {
     pub unused: bool,
     pub reason: &'static str,
     pub fix: &'static str,
-}
-
-/// The arguments for the keys that presets have too. [`Layers`](super::layers::Layers) takes their
-/// values from the matches.
-#[derive(Debug)]
-pub(super) struct SharedArguments;
-
-impl Args for SharedArguments {
-    fn augment_args(command: Command) -> Command {
-        command.args(SharedKey::all().map(argument))
-    }
-
-    fn augment_args_for_update(command: Command) -> Command {
-        Self::augment_args(command)
-    }
-}
-
-impl FromArgMatches for SharedArguments {
-    fn from_arg_matches(_: &ArgMatches) -> Result<Self, clap::Error> {
-        Ok(Self)
-    }
-
-    fn update_from_arg_matches(&mut self, _: &ArgMatches) -> Result<(), clap::Error> {
-        Ok(())
-    }
-}
-
-fn argument(key: SharedKey) -> Arg {
-    let (name, (meaning, default)) = (key.name(), key.help());
-    let argument = Arg::new(name.clone())
-        .long(name.replace('_', "-"))
-        .value_name(key.placeholder())
-        .allow_negative_numbers(true);
-    let argument = argument
-        .help(format!("{meaning} [default: {default}]"))
-        .help_heading("Protocol")
-        .hide_short_help(true);
-    match key.choices() {
-        Some(names) => argument.value_parser(PossibleValuesParser::new(names).map(Value::from)),
-        None => argument.value_parser(move |text: &str| key.parse(text)),
-    }
-}
-
-/// A key of a node's configuration, with the command-line argument that sets it.
-#[derive(Debug)]
-pub(super) struct Key {
-    pub argument: Arg,
-    /// The key's definition in the preset schema, if presets have the key too.
-    pub shared: Option<SharedKey>,
-}
-
-impl Key {
-    /// All keys, in the order of the printed configuration.
-    pub(super) fn all() -> Vec<Self> {
-        let command = Settings::augment_args(Command::new("node"));
-        let is_key = |argument: &&Arg| !argument.get_id().as_str().starts_with("no_");
-        let own = command
-            .get_arguments()
-            .filter(is_key)
-            .map(|argument| Self { argument: argument.clone(), shared: None });
-        own.chain(SharedKey::all().map(|key| Self { argument: argument(key), shared: Some(key) }))
-            .collect()
-    }
-
-    pub(super) fn name(&self) -> &str {
-        self.argument.get_id().as_str()
-    }
-
-    pub(super) fn variable(&self) -> String {
-        format!("{PREFIX}{}", self.name().to_ascii_uppercase())
-    }
-
-    /// Returns the name of the argument that gives the key this value, such as `--mine`,
-    /// `--no-mine` or `PORT`.
-    pub(super) fn argument(&self, value: &Value) -> String {
-        match self.argument.get_long() {
-            Some(long) if *value == Value::Bool(false) => format!("--no-{long}"),
-            Some(long) => format!("--{long}"),
-            None => self.value_name(),
-        }
-    }
-
-    fn value_name(&self) -> String {
-        self.argument.get_value_names().unwrap_or_default().concat()
-    }
-
-    /// Formats a value of this key as it is written in `node.toml`.
-    pub(super) fn to_toml(&self, value: &Value) -> String {
-        self.shared.map_or_else(|| to_toml(value), |shared| shared.to_toml(value))
-    }
-
-    /// Returns the key's help text, and its default in words.
-    pub(super) fn help(&self) -> (String, String) {
-        if let Some(shared) = self.shared {
-            return shared.help();
-        }
-        let default = match self.argument.get_default_values() {
-            [value, ..] => value.to_string_lossy().into_owned(),
-            [] => default_in_words(self.name()).unwrap_or("none").to_owned(),
-        };
-        (meaning(&self.argument), default)
-    }
-}
-
-/// Formats a JSON value as TOML for `node.toml`, on one line.
-fn to_toml(value: &Value) -> String {
-    match value {
-        Value::Array(items) => {
-            format!("[{}]", items.iter().map(to_toml).collect::<Vec<_>>().join(", "))
-        }
-        // JSON's escapes are also TOML's, but TOML does not allow a plain DEL.
-        value => value.to_string().replace('\u{7f}', "\\u007f"),
-    }
-}
-
-/// Generates the Markdown tables of all keys for `docs/reference/configuration.md`: a node's own
-/// keys and, after an empty line, those that presets have too.
-pub fn configuration_table() -> String {
-    let mut own = "| Key | Default | Description |\n|---|---|---|\n".to_owned();
-    let mut shared = "| Key | Default | Public | Description |\n|---|---|---|---|\n".to_owned();
-    for key in Key::all() {
-        let (description, default) = key.help();
-        // Writing to a string cannot fail.
-        let _ = match key.shared {
-            None => writeln!(own, "| `{}` | {default} | {description} |", key.name()),
-            Some(SharedKey { table, key, .. }) => {
-                let both = default
-                    .strip_suffix(" with the public profile")
-                    .and_then(|both| both.split_once(", or "));
-                let (lab, public) = both.unwrap_or((&default, ""));
-                writeln!(shared, "| `{table}.{key}` | {lab} | {public} | {description} |")
-            }
-        };
-    }
-    format!("{own}\n{shared}")
 }

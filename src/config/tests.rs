@@ -1,4 +1,4 @@
-use super::settings::Key;
+use super::keys::Key;
 use super::values::MaxPerIp;
 use super::*;
 use clap::{Command, FromArgMatches};
@@ -595,7 +595,7 @@ proptest! {
 
     #[test]
     fn printed_configuration_has_the_same_effect(settings in any_settings()) {
-        let keys = settings::Key::all();
+        let keys = Key::all();
         let mut file = String::new();
         let mut variables = Vec::new();
         let mut words = Vec::new();
