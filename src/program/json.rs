@@ -38,14 +38,16 @@ pub(super) fn compact(json: &RawValue) -> Result<String, String> {
 
 /// Returns the length in bytes of the JSON string at the start of `text`, including both quotes.
 fn string_length(text: &str) -> usize {
-    let mut is_escaped = true;
-    let end = text.bytes().position(|byte| {
-        !std::mem::replace(&mut is_escaped, false) && {
-            is_escaped = byte == b'\\';
-            byte == b'"'
+    let mut bytes = text.bytes().enumerate().skip(1);
+    while let Some((position, byte)) = bytes.next() {
+        match byte {
+            // The escaped character can't end the string.
+            b'\\' => _ = bytes.next(),
+            b'"' => return position + 1,
+            _ => {}
         }
-    });
-    end.map_or(text.len(), |end| end + 1)
+    }
+    text.len()
 }
 
 /// Converts [`compact`] JSON to a canonical form that is the same for equal values: the keys of

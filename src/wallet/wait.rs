@@ -26,23 +26,23 @@ const RESTART: Duration = Duration::from_secs(600);
 const OLD_BLOCKS: Duration = Duration::from_secs(600);
 /// The time without a new block after which the user is told how to get one. It is several block
 /// times of the lab chain.
-const STANDSTILL: Duration = Duration::from_secs(15);
+const STALL_TIME: Duration = Duration::from_secs(15);
 
 /// Detects that the chain has stalled: that no new block has arrived for a while.
 #[derive(Default)]
-struct Standstill {
+struct StallDetector {
     /// The height of the chain's tip, and when that height was first seen.
     tip: Option<(u64, Instant)>,
     was_noticed: bool,
 }
 
-impl Standstill {
+impl StallDetector {
     /// Records the current height, and returns true the first time that the chain is found stalled.
     /// It does so only once, because a chain with a long block time would stall after each block.
-    fn has_just_begun(&mut self, height: u64, now: Instant) -> bool {
+    fn has_just_stalled(&mut self, height: u64, now: Instant) -> bool {
         self.tip.take_if(|(last, _)| *last != height);
         let (_, since) = *self.tip.get_or_insert((height, now));
-        now - since >= STANDSTILL && !std::mem::replace(&mut self.was_noticed, true)
+        now - since >= STALL_TIME && !std::mem::replace(&mut self.was_noticed, true)
     }
 }
 
@@ -67,6 +67,37 @@ enum Progress {
     Missing,
 }
 
+/// Prints the progress of a payment to standard error whenever it changes.
+struct ProgressPrinter {
+    /// The number of confirmations that the user waits for.
+    wanted: u64,
+    /// The number of confirmations that was printed last.
+    confirmations: u64,
+    /// The latest remark on the payment's state, such as that a rival has replaced it.
+    note: Option<String>,
+}
+
+impl ProgressPrinter {
+    fn show_note(&mut self, note: Option<String>) {
+        if note != self.note
+            && let Some(text) = &note
+        {
+            write_stderr(format_args!("{}; waiting for the chain to decide", sanitize(text)));
+        }
+        self.note = note;
+    }
+
+    fn show_confirmations(&mut self, confirmations: u64) {
+        if confirmations == self.confirmations {
+            return;
+        }
+        self.confirmations = confirmations;
+
+        let whose = if confirmations > 0 && self.note.is_some() { " for its rival" } else { "" };
+        write_stderr(format_args!("{confirmations} of {} confirmations{whose}", self.wanted));
+    }
+}
+
 /// Waits until a payment, or a rival with its nonce, has `wanted` confirmations, and returns that
 /// transaction. Its own block is the first confirmation. `token` is the RPC token that the user
 /// gave.
@@ -79,8 +110,11 @@ pub(crate) async fn wait_for_block(
     id: &TxId,
     wanted: u64,
 ) -> Result<Winner, CliError> {
-    let (mut misses, mut shown, mut noted, mut unknown_since) = (0, 0, None, None);
-    let mut standstill = Standstill::default();
+    let mut misses = 0;
+    let mut unknown_since = None;
+    let mut printer = ProgressPrinter { wanted, confirmations: 0, note: None };
+    let mut stall = StallDetector::default();
+
     while misses < MISSES {
         let (progress, note) = match poll(&client, id).await {
             Ok(polled) => polled,
@@ -95,6 +129,7 @@ pub(crate) async fn wait_for_block(
             }
             Err(error) => return Err(error.into()),
         };
+
         let confirmations = match progress {
             Progress::InBlock(winner) if winner.confirmations >= wanted => return Ok(winner),
             Progress::InBlock(winner) => Some(winner.confirmations),
@@ -112,25 +147,23 @@ pub(crate) async fn wait_for_block(
             Progress::Failed(reason) => return Err(CliError::Runtime(reason)),
             Progress::Missing => None,
         };
-        if let Some(note) = note.as_ref().filter(|_| note != noted) {
-            write_stderr(format_args!("{}; waiting for the chain to decide", sanitize(note)));
+
+        printer.show_note(note);
+        match confirmations {
+            Some(confirmations) => {
+                misses = 0;
+                printer.show_confirmations(confirmations);
+            }
+            None => misses += 1,
         }
-        (noted, misses) = (note, if confirmations.is_some() { 0 } else { misses + 1 });
-        if let Some(confirmations) = confirmations.filter(|confirmations| *confirmations != shown) {
-            shown = confirmations;
-            let whose = if noted.is_some() { " for its rival" } else { "" };
-            write_stderr(format_args!(
-                "{confirmations} of {wanted} confirmations{}",
-                if shown > 0 { whose } else { "" }
-            ));
-        }
+
         if let Ok(SyncStatus { height, .. }) = client.sync_status().await
-            && standstill.has_just_begun(height, Instant::now())
+            && stall.has_just_stalled(height, Instant::now())
         {
             write_stderr(format_args!(
                 "no new block for {} s. If no node mines, press N on a dashboard, or run \
                  `rumormill rpc mining_mine`",
-                STANDSTILL.as_secs()
+                STALL_TIME.as_secs()
             ));
         }
         sleep(POLL).await;
@@ -191,12 +224,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn standstill_is_noticed_once_and_counts_from_the_last_block() {
+    fn stall_is_noticed_once_and_counts_from_the_last_block() {
         let start = Instant::now();
-        let mut standstill = Standstill::default();
+        let mut stall = StallDetector::default();
         let polls = [(7, 0), (7, 14), (8, 15), (8, 29), (8, 30), (8, 31), (9, 32), (9, 60)];
         let noticed = polls.into_iter().filter(|(height, second)| {
-            standstill.has_just_begun(*height, start + Duration::from_secs(*second))
+            stall.has_just_stalled(*height, start + Duration::from_secs(*second))
         });
         assert_eq!(noticed.collect::<Vec<_>>(), [(8, 30)]);
     }
