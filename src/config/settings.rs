@@ -3,7 +3,7 @@
 
 use super::NetworkName;
 use super::values::{
-    self, ChainName, DnsSeed, MaxPerIp, NodeName, Number, OuterAddress, PeerAddress,
+    self, ChainName, DnsSeed, MaxPerIp, NodeName, Number, PeerAddress, PublicAddress,
 };
 use crate::rpc::{ListenAddress, PORT_OFFSET};
 use clap::{Arg, Args, Command, FromArgMatches};
@@ -60,7 +60,7 @@ pub(crate) struct Settings {
 
     /// Public host:port to give to peers, if your router forwards a different port
     #[arg(long, value_name = "HOST:PORT")]
-    pub announce: Option<OuterAddress>,
+    pub announce: Option<PublicAddress>,
 
     /// noise, tls, quic (over UDP) or plain (unencrypted). Both ends must use the same transport
     #[arg(long, value_name = "NAME", default_value = "noise")]
@@ -327,7 +327,7 @@ impl Settings {
             announce: self
                 .announce
                 .as_ref()
-                .map(|OuterAddress(address)| (address.host.clone(), address.port)),
+                .map(|PublicAddress(address)| (address.host.clone(), address.port)),
             ..Config::default()
         }
     }

@@ -76,9 +76,9 @@ impl FromStr for DnsSeed {
 /// The public `host:port` at which other nodes can reach this one.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 #[serde(try_from = "String")]
-pub(crate) struct OuterAddress(pub PeerAddress);
+pub(crate) struct PublicAddress(pub PeerAddress);
 
-impl FromStr for OuterAddress {
+impl FromStr for PublicAddress {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
@@ -99,7 +99,7 @@ impl FromStr for OuterAddress {
     }
 }
 
-impl TryFrom<String> for OuterAddress {
+impl TryFrom<String> for PublicAddress {
     type Error = String;
 
     fn try_from(text: String) -> Result<Self, String> {
@@ -357,14 +357,14 @@ mod tests {
 
     #[test]
     fn outer_address_has_a_host_that_can_be_dialed() {
-        assert_eq!("home.example.org:9000".parse::<OuterAddress>().unwrap().0.port, 9_000);
+        assert_eq!("home.example.org:9000".parse::<PublicAddress>().unwrap().0.port, 9_000);
         let errors = [
             ("9000", "host:port"),
             ("home.example.org", "host:port"),
             ("0.0.0.0:9000", "nobody can dial"),
             ("a:0", "range"),
         ];
-        assert_errors(str::parse::<OuterAddress>, &errors);
+        assert_errors(str::parse::<PublicAddress>, &errors);
     }
 
     #[test]

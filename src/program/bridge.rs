@@ -1,10 +1,10 @@
 //! The protocol of one node: passes its events to a program, and performs the program's actions.
 
 use super::json;
-use super::limits::{ACTIONS, MAX_NAME, MESSAGES_PER_SECOND, TIMER_RANGE, TIMERS};
+use super::limits::{MAX_ACTIONS, MAX_NAME, MAX_TIMERS, MESSAGES_PER_SECOND, TIMER_RANGE};
 use super::lines::{self, Action, Answer, BlockFields, Event, EventLine, PaymentFields, quote};
 use super::process::Process;
-use super::shared::{Shared, State};
+use super::shared::{SharedProgram, State};
 use rumormill_node::chain::{BlockId, NodeId, PaymentStatus, Transfer, TxId};
 use rumormill_node::proto::{ChainReorg, Protocol, ProtocolContext, ProtocolValue, Refusal, Time};
 use rumormill_node::util::{Rate, TokenBucket, lock};
@@ -20,7 +20,7 @@ const MESSAGES: Rate =
 /// The custom protocol of one node that forwards its events to an external program, and performs
 /// the program's actions.
 pub(super) struct Bridge {
-    shared: Arc<Shared>,
+    shared: Arc<SharedProgram>,
     /// The name and data of each pending timer, by its number.
     timers: BTreeMap<u64, (String, String)>,
     last_timer: u64,
@@ -28,7 +28,7 @@ pub(super) struct Bridge {
 }
 
 impl Bridge {
-    pub(super) fn new(shared: Arc<Shared>) -> Self {
+    pub(super) fn new(shared: Arc<SharedProgram>) -> Self {
         Self { shared, timers: BTreeMap::new(), last_timer: 0, messages: TokenBucket::default() }
     }
 
@@ -75,7 +75,7 @@ impl Bridge {
         // A program that fails during an event has stored only a part of what its messages rely on,
         // so both wait for `done`.
         let (mut changes, mut messages) = (Vec::new(), Vec::new());
-        for _ in 0..=ACTIONS {
+        for _ in 0..=MAX_ACTIONS {
             let line = process.read_line()?;
             let quoted = || quote(String::from_utf8_lossy(&line).trim_end());
             let wrong = |problem: String| format!("it printed {}: {problem}", quoted());
@@ -124,7 +124,7 @@ impl Bridge {
             }
         }
         Err(format!(
-            "it printed more than {ACTIONS} actions for one event. Look for a loop that does not \
+            "it printed more than {MAX_ACTIONS} actions for one event. Look for a loop that does not \
              end"
         ))
     }
@@ -144,9 +144,9 @@ impl Bridge {
                 self.send(cx, to, &kind, |cx| cx.send_datagram(to, &kind, data))
             }
             Action::Publish { kind, .. } => _ = cx.publish(&kind, data),
-            Action::Timer { .. } if self.timers.len() >= TIMERS => {
+            Action::Timer { .. } if self.timers.len() >= MAX_TIMERS => {
                 return Err(format!(
-                    "{TIMERS} timers of this node wait already. Look for a timer that sets more \
+                    "{MAX_TIMERS} timers of this node wait already. Look for a timer that sets more \
                      than one other"
                 ));
             }

@@ -4,20 +4,20 @@
 use std::time::Duration;
 
 /// The timeout for a protocol program to answer an event.
-pub(crate) const ANSWER: Duration = Duration::from_secs(5);
+pub(crate) const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The timeout for a protocol program to answer its first event, which includes starting its
 /// interpreter.
-pub(crate) const FIRST_ANSWER: Duration = Duration::from_secs(10);
+pub(crate) const FIRST_ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The time that a program gets to exit after its input has closed.
-pub(crate) const EXIT: Duration = Duration::from_secs(1);
+pub(crate) const EXIT_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// How much later than its program a node may notice a signal that both have received.
-pub(crate) const SAME_SIGNAL: Duration = Duration::from_secs(1);
+pub(crate) const SIGNAL_GRACE: Duration = Duration::from_secs(1);
 
 /// The most actions that a program may print for one event.
-pub(crate) const ACTIONS: usize = 10_000;
+pub(crate) const MAX_ACTIONS: usize = 10_000;
 
 /// The longest line that a program may print, in bytes. It fits the longest data of a message, with
 /// room for escapes.
@@ -31,7 +31,7 @@ pub(crate) const MAX_STDERR: u64 = 1 << 20;
 pub(crate) const SHOWN_LINES: usize = 30;
 
 /// The most pending timers that a program may have on one node.
-pub(crate) const TIMERS: usize = 10_000;
+pub(crate) const MAX_TIMERS: usize = 10_000;
 
 /// The shortest and the longest delay of a program's timer. With no delay at all, timers that set
 /// timers would keep time from advancing.
@@ -46,4 +46,4 @@ pub(crate) const MAX_NAME: usize = rumormill_node::wire::limits::MAX_TEXT;
 
 /// The most distinct warnings that a command gives about its programs. A program that prints a
 /// number in each would otherwise bury the result.
-pub(crate) const WARNINGS: usize = 20;
+pub(crate) const MAX_WARNINGS: usize = 20;

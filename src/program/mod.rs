@@ -32,7 +32,7 @@ use rumormill_node::proto::{Event, ProtocolFactories};
 use rumormill_node::util::FixedHasher;
 use rumormill_scenario::values::shell;
 use rumormill_scenario::{NodeFactory, Preset, SimulationBackend, What};
-use shared::{Cluster, Shared, State};
+use shared::{Cluster, SharedProgram, State};
 use std::hash::{Hash, Hasher};
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
@@ -206,7 +206,7 @@ impl Protocols {
                 seed: preset.seed,
                 names: (0..preset.nodes.count).map(|node| preset.node_name(node)).collect(),
             });
-            let shared = Arc::new(Shared {
+            let shared = Arc::new(SharedProgram {
                 program: program.clone(),
                 protocols: self.clone(),
                 cluster,
@@ -236,9 +236,9 @@ impl Protocols {
     fn is_stopping(&self) -> bool {
         // The task that handles signals may need this thread's share of the runtime.
         tokio::task::block_in_place(|| {
-            let deadline = Instant::now() + limits::SAME_SIGNAL;
+            let deadline = Instant::now() + limits::SIGNAL_GRACE;
             while !self.shutdown.is_triggered() && Instant::now() < deadline {
-                std::thread::sleep(limits::SAME_SIGNAL / 100);
+                std::thread::sleep(limits::SIGNAL_GRACE / 100);
             }
         });
         self.shutdown.reason() == Some(Reason::Signal)

@@ -5,7 +5,7 @@
 //! blocks the program, and is complete when the program says that it is done.
 
 use super::input::Input;
-use super::limits::{ANSWER, EXIT, FIRST_ANSWER, MAX_LINE, MAX_STDERR};
+use super::limits::{ANSWER_TIMEOUT, EXIT_TIMEOUT, FIRST_ANSWER_TIMEOUT, MAX_LINE, MAX_STDERR};
 use rumormill_node::util::lock;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom};
@@ -19,7 +19,7 @@ use std::time::{Duration, Instant};
 const TICK: Duration = Duration::from_millis(100);
 
 /// The child processes of all runs, so that they can be killed on an exit that runs no destructors.
-static ALL: Mutex<Vec<Weak<Watched>>> = Mutex::new(Vec::new());
+static ALL: Mutex<Vec<Weak<WatchedChild>>> = Mutex::new(Vec::new());
 
 /// Kills all protocol programs at once, along with the processes that they have started.
 pub(crate) fn end_all() {
@@ -36,7 +36,7 @@ pub(super) struct Process {
     stderr_read: u64,
     /// The timeout for the program's next event, or `None` for no limit.
     limit: Option<Duration>,
-    watched: Arc<Watched>,
+    watched: Arc<WatchedChild>,
     /// The program's exit status, once it has closed its output.
     status: Option<ExitStatus>,
     /// Whether the program exited before this process could kill it.
@@ -44,22 +44,22 @@ pub(super) struct Process {
 }
 
 /// A program's child process and its deadline, shared between the node and the watchdog thread.
-struct Watched {
+struct WatchedChild {
     /// The child process, or `None` once it has been waited for, so that no other process with its
     /// id gets a signal.
     child: Mutex<Option<Child>>,
     /// The number of watchdog ticks until the program is killed, or 0 while nobody waits for it.
     ticks_left: AtomicU32,
     /// Why the watchdog has killed the program, if it has.
-    verdict: OnceLock<Verdict>,
+    kill_reason: OnceLock<KillReason>,
 }
 
-enum Verdict {
+enum KillReason {
     Hangs,
     Floods,
 }
 
-impl Watched {
+impl WatchedChild {
     fn allow(&self, time: Duration) {
         self.ticks_left.store(time.div_duration_f64(TICK) as u32, Ordering::Relaxed);
     }
@@ -97,14 +97,16 @@ fn has_exited(child: &mut Child) -> bool {
     !matches!(child.try_wait(), Ok(None))
 }
 
-fn watch(watched: &Weak<Watched>, stderr: &File) {
+fn watch(watched: &Weak<WatchedChild>, stderr: &File) {
     while let Some(watched) = watched.upgrade() {
         let left = watched
             .ticks_left
             .fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1));
         let floods = stderr.metadata().is_ok_and(|file| file.len() > 2 * MAX_STDERR);
         if floods || left == Ok(1) {
-            watched.verdict.get_or_init(|| if floods { Verdict::Floods } else { Verdict::Hangs });
+            watched
+                .kill_reason
+                .get_or_init(|| if floods { KillReason::Floods } else { KillReason::Hangs });
             watched.end();
             return;
         }
@@ -165,10 +167,10 @@ impl Process {
         })?;
 
         let output = child.stdout.take().ok_or("it has no standard output")?;
-        let watched = Arc::new(Watched {
+        let watched = Arc::new(WatchedChild {
             child: Mutex::new(Some(child)),
             ticks_left: AtomicU32::new(0),
-            verdict: OnceLock::new(),
+            kill_reason: OnceLock::new(),
         });
         let weak = Arc::downgrade(&watched);
         all.retain(|other| other.strong_count() > 0);
@@ -180,7 +182,7 @@ impl Process {
             watched.end();
             return Err(format!("cannot start a thread: {error}"));
         }
-        let limit = (!is_debugged).then_some(FIRST_ANSWER);
+        let limit = (!is_debugged).then_some(FIRST_ANSWER_TIMEOUT);
         Ok(Self {
             input: Some(input),
             output: BufReader::new(output),
@@ -203,7 +205,7 @@ impl Process {
             input.note_answer();
         }
         self.watched.allow(Duration::ZERO);
-        self.limit = self.limit.and(Some(ANSWER));
+        self.limit = self.limit.and(Some(ANSWER_TIMEOUT));
         let mut new = Vec::new();
         let unreadable = |error: io::Error| format!("cannot read its standard error: {error}");
         let count =
@@ -243,16 +245,16 @@ impl Process {
         // An interpreter closes its output before it exits, and its own status says more than that
         // of the signal.
         let closed = Instant::now();
-        while closed.elapsed() < EXIT / 2 && self.watched.is_running() {
-            std::thread::sleep(EXIT / 200);
+        while closed.elapsed() < EXIT_TIMEOUT / 2 && self.watched.is_running() {
+            std::thread::sleep(EXIT_TIMEOUT / 200);
         }
         self.has_ended_by_itself =
-            !self.watched.is_running() && self.watched.verdict.get().is_none();
+            !self.watched.is_running() && self.watched.kill_reason.get().is_none();
         let status = self.watched.end();
         self.status = status;
-        match self.watched.verdict.get() {
-            Some(Verdict::Floods) => floods(),
-            Some(Verdict::Hangs) => format!(
+        match self.watched.kill_reason.get() {
+            Some(KillReason::Floods) => floods(),
+            Some(KillReason::Hangs) => format!(
                 "it did not answer within {} s. It loops or waits, or without the Python module \
                  it did not print and flush {{\"do\":\"done\"}} with a line feed. For a debugger, \
                  --protocol-debug lifts this limit",
@@ -273,7 +275,7 @@ impl Process {
     /// Returns whether the program has exited without reading its first event, as an interpreter
     /// does that can't find or parse its script.
     pub(super) fn has_never_started(&mut self) -> bool {
-        let has_ended = self.status.is_some() || self.watched.verdict.get().is_some();
+        let has_ended = self.status.is_some() || self.watched.kill_reason.get().is_some();
         has_ended && self.input.take().is_some_and(Input::close_unread)
     }
 
@@ -322,7 +324,7 @@ impl Drop for Process {
     fn drop(&mut self) {
         self.input = None;
         if lock(&self.watched.child).is_some() {
-            self.watched.allow(EXIT);
+            self.watched.allow(EXIT_TIMEOUT);
             // Its output ends when it exits, or when the watchdog ends it.
             let _ = io::copy(&mut self.output, &mut io::sink());
         }

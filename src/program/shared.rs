@@ -12,7 +12,7 @@ use std::fmt::Write;
 use std::sync::Mutex;
 
 /// The state of one protocol program that all nodes of a run share, including its process.
-pub(super) struct Shared {
+pub(super) struct SharedProgram {
     pub program: Program,
     /// The protocols of the whole command, which collect the failures and warnings of all its runs.
     pub protocols: Protocols,
@@ -37,7 +37,7 @@ pub(super) enum State {
     Ended,
 }
 
-impl Shared {
+impl SharedProgram {
     /// Starts the program's process. A program that cannot be started ends the whole command, since
     /// no other seed would do better.
     pub(super) fn start(&self, now: Time) -> State {

@@ -1,14 +1,14 @@
 //! Warnings about programs, each once.
 
-use super::limits::WARNINGS;
+use super::limits::MAX_WARNINGS;
 use rumormill_node::util::lock;
 use std::sync::Mutex;
 
 #[derive(Default)]
-pub(super) struct Warnings(Mutex<Given>);
+pub(super) struct Warnings(Mutex<WarningLog>);
 
 #[derive(Default)]
-struct Given {
+struct WarningLog {
     causes: Vec<String>,
     /// The texts of the warnings that haven't been taken for printing yet.
     texts: Vec<String>,
@@ -17,8 +17,8 @@ struct Given {
 impl Warnings {
     /// Adds a warning and returns it, unless there was one with this cause.
     pub(super) fn add(&self, cause: &str, text: impl FnOnce() -> String) -> Option<String> {
-        let Given { causes, texts } = &mut *lock(&self.0);
-        if causes.len() >= WARNINGS || causes.iter().any(|known| known == cause) {
+        let WarningLog { causes, texts } = &mut *lock(&self.0);
+        if causes.len() >= MAX_WARNINGS || causes.iter().any(|known| known == cause) {
             return None;
         }
         causes.push(cause.to_owned());

@@ -1,7 +1,7 @@
 //! The file of a wallet, with a plain or an encrypted key.
 
 use super::encryption::{Encrypted, encrypt};
-use super::passphrase::{line_of, new_passphrase, passphrase};
+use super::passphrase::{new_passphrase, passphrase, trim_line};
 use crate::config::data_directories;
 use crate::error::CliError;
 use crate::output::guard::ENCRYPTED;
@@ -87,9 +87,9 @@ impl WalletFile {
         let Some(line) = self.read_encrypted(&path)? else { return load_plain(&path) };
         let encrypted = Encrypted::parse(&line).ok_or_else(|| damaged(&path))?;
         let passphrase = passphrase()?;
-        let keys = match encrypted.clone().decrypt(line_of(&passphrase))? {
+        let keys = match encrypted.clone().decrypt(trim_line(&passphrase))? {
             // Earlier versions created wallets with the characters around the line.
-            None if line_of(&passphrase) != *passphrase => encrypted.decrypt(&passphrase)?,
+            None if trim_line(&passphrase) != *passphrase => encrypted.decrypt(&passphrase)?,
             keys => keys,
         };
         keys.ok_or_else(|| CliError::Runtime("the passphrase is wrong".to_owned()))
@@ -148,7 +148,7 @@ mod tests {
                 assert_eq!(file(&path).account().unwrap(), keys.account_id());
             }
         }
-        assert_eq!(line_of("\u{feff}correct horse \r\n"), "correct horse ");
+        assert_eq!(trim_line("\u{feff}correct horse \r\n"), "correct horse ");
     }
 
     #[test]

@@ -20,7 +20,7 @@ fn ask(prompt: &str) -> Result<Zeroizing<String>, CliError> {
 
 /// Strips a byte-order mark and trailing line breaks from a passphrase that came from a file, as
 /// with `RUMORMILL_PASSPHRASE=$(cat passphrase.txt)`.
-pub(super) fn line_of(text: &str) -> &str {
+pub(super) fn trim_line(text: &str) -> &str {
     text.trim_start_matches('\u{feff}').trim_end_matches(['\r', '\n'])
 }
 
@@ -28,7 +28,7 @@ pub(super) fn new_passphrase() -> Result<Zeroizing<String>, CliError> {
     let variable = std::env::var(PASSPHRASE)
         .ok()
         .map(Zeroizing::new)
-        .map(|text| Zeroizing::new(line_of(&text).to_owned()));
+        .map(|text| Zeroizing::new(trim_line(&text).to_owned()));
     let is_typed = variable.is_none();
     let passphrase = variable.map_or_else(|| ask("passphrase for the new wallet: "), Ok)?;
     if passphrase.is_empty() {

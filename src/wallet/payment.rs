@@ -11,10 +11,10 @@ use std::time::Duration;
 pub(crate) const SMALLEST: u64 = 1;
 /// The most attempts to sign a payment with the account's next nonce. Each attempt that fails means
 /// that another command of the account has succeeded.
-const ATTEMPTS: u32 = 1_000;
+const MAX_ATTEMPTS: u32 = 1_000;
 /// The delay before a payment is signed again, during which the other command's transfer reaches
 /// the mempool.
-const RETRY: Duration = Duration::from_millis(20);
+const RETRY_DELAY: Duration = Duration::from_millis(20);
 
 /// Signs a payment with the account's next nonce, and submits it to the node. If another command
 /// takes that nonce first, signs again with the one after it.
@@ -32,7 +32,7 @@ pub(crate) async fn pay(
         )));
     }
     let from = keys.account_id();
-    for _ in 0..ATTEMPTS {
+    for _ in 0..MAX_ATTEMPTS {
         let payer = client.chain_account(&from).await?;
         check_balance(&from, &payer, amount, fee)?;
         let transaction = Transfer {
@@ -47,7 +47,7 @@ pub(crate) async fn pay(
         match client.mempool_submit_next(&transaction).await {
             Ok(()) => return Ok(transaction),
             Err(CallError::Rejected { code: Some(RpcError::NOT_NEXT_NONCE), .. }) => {
-                tokio::time::sleep(RETRY).await
+                tokio::time::sleep(RETRY_DELAY).await
             }
             Err(CallError::Rejected { .. }) if came_from_peer(client, &transaction).await => {
                 return Err(CliError::Runtime(format!(

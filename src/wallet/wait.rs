@@ -15,15 +15,15 @@ use tokio::time::{Instant, sleep};
 /// blocks, and several can come between two polls.
 pub(crate) const MAX_CONFIRMATIONS: u64 = 500;
 /// The interval at which the node is polled for the state of a payment.
-const POLL: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The number of consecutive polls that must miss a transaction before it counts as dropped. A poll
 /// can miss it while it moves from the mempool to a block.
-const MISSES: u32 = 3;
+const MAX_MISSES: u32 = 3;
 /// How long to wait for a stopped node to come back, which is enough for a reboot.
-const RESTART: Duration = Duration::from_secs(600);
+const RESTART_TIMEOUT: Duration = Duration::from_secs(600);
 /// How long a node may take to download the blocks before its snapshot. One that keeps only recent
 /// blocks never does.
-const OLD_BLOCKS: Duration = Duration::from_secs(600);
+const OLD_BLOCKS_TIMEOUT: Duration = Duration::from_secs(600);
 /// The time without a new block after which the user is told how to get one. It is several block
 /// times of the lab chain.
 const STALL_TIME: Duration = Duration::from_secs(15);
@@ -115,7 +115,7 @@ pub(crate) async fn wait_for_block(
     let mut printer = ProgressPrinter { wanted, confirmations: 0, note: None };
     let mut stall = StallDetector::default();
 
-    while misses < MISSES {
+    while misses < MAX_MISSES {
         let (progress, note) = match poll(&client, id).await {
             Ok(polled) => polled,
             Err(CallError::Lost | CallError::Timeout) => {
@@ -124,7 +124,7 @@ pub(crate) async fn wait_for_block(
             }
             // The node is shutting down, or belongs to a cluster and was killed by a fault.
             Err(CallError::Rejected { code: Some(RpcError::NODE_DOWN), .. }) => {
-                sleep(POLL).await;
+                sleep(POLL_INTERVAL).await;
                 continue;
             }
             Err(error) => return Err(error.into()),
@@ -135,7 +135,8 @@ pub(crate) async fn wait_for_block(
             Progress::InBlock(winner) => Some(winner.confirmations),
             Progress::Waiting => Some(0),
             Progress::Unknown(_)
-                if unknown_since.get_or_insert_with(Instant::now).elapsed() < OLD_BLOCKS =>
+                if unknown_since.get_or_insert_with(Instant::now).elapsed()
+                    < OLD_BLOCKS_TIMEOUT =>
             {
                 Some(0)
             }
@@ -166,7 +167,7 @@ pub(crate) async fn wait_for_block(
                 STALL_TIME.as_secs()
             ));
         }
-        sleep(POLL).await;
+        sleep(POLL_INTERVAL).await;
     }
     Err(CliError::Runtime(format!(
         "the node no longer knows what became of the payment {}: it has restarted without its \
@@ -202,10 +203,10 @@ async fn poll(client: &Client, id: &TxId) -> Result<(Progress, Option<String>), 
 
 /// Waits until the same node answers again.
 async fn reconnect(lost: &Client, token: Option<&str>, id: &TxId) -> Result<Client, CliError> {
-    let deadline = Instant::now() + RESTART;
+    let deadline = Instant::now() + RESTART_TIMEOUT;
     write_stderr(format_args!("the node has stopped; waiting for it to start again"));
     loop {
-        sleep(POLL).await;
+        sleep(POLL_INTERVAL).await;
         match lost.reconnect(token.map(str::to_owned)).await {
             Ok(client) => return Ok(client),
             Err(_) if Instant::now() < deadline => {}

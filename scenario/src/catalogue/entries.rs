@@ -228,7 +228,7 @@ macro_rules! entries {
             };
 
             /// The number of partitions into which faults have split the network.
-            Sides: Count = |run| Some(run.facts.network.side_count() as u64);
+            Sides: Count = |run| Some(run.facts.network.partition_count() as u64);
 
             /// The number of faults so far, from the preset and from the user, including the user's
             /// commands to single nodes.

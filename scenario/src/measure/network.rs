@@ -215,7 +215,7 @@ impl Network {
     }
 
     /// Returns the number of partitions: groups of running nodes that cannot reach each other.
-    pub(crate) fn side_count(&self) -> usize {
+    pub(crate) fn partition_count(&self) -> usize {
         self.running_tips()
             .map(|(node, ..)| self.groups.get(node as usize))
             .collect::<SmallSet<_>>()

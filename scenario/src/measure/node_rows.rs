@@ -27,14 +27,14 @@ pub struct NodeRow {
 /// The reputations and bans that the running nodes have given one node. Reputations are in
 /// hundredths of a point.
 #[derive(Clone, Default)]
-struct Opinions {
+struct Reputations {
     /// The reputations that the node has with its peers, and with the nodes that have banned it.
     current: Vec<i32>,
     after_penalties: Vec<i32>,
     bans: u64,
 }
 
-impl Opinions {
+impl Reputations {
     /// Returns the node's mean reputation in points. A node that everybody has dropped gets the
     /// reputation that led to that.
     fn reputation(&self) -> Option<f64> {
@@ -55,16 +55,16 @@ impl RunFacts {
         let network = &self.on_screen().network;
 
         let mut rows = Vec::new();
-        for ((index, node), opinions) in (0..).zip(&network.nodes).zip(opinions(network)) {
+        for ((index, node), reputations) in (0..).zip(&network.nodes).zip(reputations(network)) {
             let is_adversary = !network.is_honest(index);
             rows.push(NodeRow {
                 name: network.names.of(index),
                 height: node.has_started.then_some(node.height),
                 peers: node.is_running.then(|| node.peer_count()),
-                reputation: opinions.reputation(),
+                reputation: reputations.reputation(),
                 bytes_received: node.has_started.then_some(node.bytes.received),
                 bytes_sent: node.has_started.then_some(node.bytes.sent),
-                remark: remark(node, is_adversary, opinions.bans),
+                remark: remark(node, is_adversary, reputations.bans),
                 is_adversary,
             });
         }
@@ -73,8 +73,8 @@ impl RunFacts {
 }
 
 /// Collects the reputations and bans that each node has received, in order of its index.
-fn opinions(network: &Network) -> Vec<Opinions> {
-    let mut all = vec![Opinions::default(); network.nodes.len()];
+fn reputations(network: &Network) -> Vec<Reputations> {
+    let mut all = vec![Reputations::default(); network.nodes.len()];
     for judge in network.running_nodes() {
         for connection in judge.ready_peers() {
             if let Some(peer) = network.index(&connection.peer) {

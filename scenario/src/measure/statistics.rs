@@ -40,19 +40,22 @@ impl Sample {
 
     /// Returns the degrees of freedom, which is one less than the number of values, or `None` with
     /// fewer than two values.
-    fn freedom(&self) -> Option<f64> {
+    fn degrees_of_freedom(&self) -> Option<f64> {
         self.count.checked_sub(1).filter(|freedom| *freedom > 0).map(f64::from)
     }
 
     /// Returns the sample standard deviation, or `None` with fewer than two values.
     pub fn standard_deviation(&self) -> Option<f64> {
-        Some((self.squares / self.freedom()?).sqrt())
+        Some((self.squares / self.degrees_of_freedom()?).sqrt())
     }
 
     /// Returns the half-width of the 95% confidence interval of the mean, or `None` with fewer than
     /// two values.
     pub fn confidence(&self) -> Option<f64> {
-        Some(student_t(self.freedom()?) * self.standard_deviation()? / f64::from(self.count).sqrt())
+        Some(
+            student_t(self.degrees_of_freedom()?) * self.standard_deviation()?
+                / f64::from(self.count).sqrt(),
+        )
     }
 }
 
@@ -78,16 +81,16 @@ pub fn chance_in_pairs(pairs: &[(f64, f64)]) -> Option<f64> {
         scale_and_rounding(pairs.iter().flat_map(|(first, second)| [*first, *second]));
     let differences: Sample =
         pairs.iter().map(|(first, second)| first / scale - second / scale).collect();
-    let variance = (differences.squares / differences.freedom()? + 2.0 * rounding)
+    let variance = (differences.squares / differences.degrees_of_freedom()? + 2.0 * rounding)
         / f64::from(differences.count);
     let t = differences.mean.abs() / variance.sqrt();
     // Equal pairs give 0 / 0.
-    Some(if t.is_nan() { 1.0 } else { student_tails(t, differences.count - 1) })
+    Some(if t.is_nan() { 1.0 } else { two_tailed_p_value(t, differences.count - 1) })
 }
 
 /// Returns the two-tailed probability that Student's distribution is further from zero than `t`
 /// (Abramowitz and Stegun, 26.7.3 and 26.7.4).
-fn student_tails(t: f64, freedom: u32) -> f64 {
+fn two_tailed_p_value(t: f64, freedom: u32) -> f64 {
     let angle = (t / f64::from(freedom).sqrt()).atan();
     let (sine, cosine) = angle.sin_cos();
     let is_odd = freedom % 2 == 1;
@@ -126,12 +129,13 @@ pub fn may_be_chance(first: &[f64], second: &[f64]) -> Option<bool> {
         [first, second].map(|values| values.iter().map(|value| value / scale).collect::<Sample>());
     // The variance of the mean.
     let variance = |sample: &Sample| {
-        Some((sample.squares / sample.freedom()? + rounding) / f64::from(sample.count))
+        Some((sample.squares / sample.degrees_of_freedom()? + rounding) / f64::from(sample.count))
     };
     let (of_first, of_second) = (variance(&first)?, variance(&second)?);
     let sum = of_first + of_second;
     let freedom = sum.powi(2)
-        / (of_first.powi(2) / first.freedom()? + of_second.powi(2) / second.freedom()?);
+        / (of_first.powi(2) / first.degrees_of_freedom()?
+            + of_second.powi(2) / second.degrees_of_freedom()?);
     Some((first.mean - second.mean).abs() <= student_t(freedom) * sum.sqrt())
 }
 
@@ -226,7 +230,7 @@ mod tests {
     #[test]
     fn chance_agrees_with_the_quantiles() {
         for freedom in 1..200 {
-            let chance = student_tails(student_t(freedom.into()), freedom);
+            let chance = two_tailed_p_value(student_t(freedom.into()), freedom);
             assert!((chance - 0.05).abs() < 1e-4, "{freedom}: {chance}");
         }
         let pairs: Vec<_> = SLEEP[0].into_iter().zip(SLEEP[1]).collect();

@@ -15,10 +15,10 @@ use std::time::Duration;
 
 /// The most blocks that the index keeps. If there are more, those far from a fork are evicted
 /// first.
-pub(super) const BLOCKS: usize = 8_192;
+pub(super) const MAX_BLOCKS: usize = 8_192;
 /// The number of heights below the highest block that are always kept, since a branch may still
 /// begin there. No reorg is deeper.
-const RECENT: u64 = 1_024;
+const RECENT_HEIGHTS: u64 = 1_024;
 
 /// Height and id of a block.
 pub(crate) type BlockKey = (u64, BlockId);
@@ -84,15 +84,15 @@ pub struct BlockHistory {
     pub(super) first: Option<u64>,
     /// The lowest height at which all branches are still known. Blocks near forks have been evicted
     /// below it.
-    pub(super) known: u64,
+    pub(super) complete_from: u64,
     /// Whether every block is kept, so that reports can show the whole tree.
-    pub(super) is_whole: bool,
+    pub(super) keeps_all_blocks: bool,
     keeps_arrivals: bool,
 }
 
 impl BlockHistory {
-    pub(crate) fn new(is_whole: bool, keeps_arrivals: bool) -> Self {
-        Self { is_whole, keeps_arrivals, ..Self::default() }
+    pub(crate) fn new(keeps_all_blocks: bool, keeps_arrivals: bool) -> Self {
+        Self { keeps_all_blocks, keeps_arrivals, ..Self::default() }
     }
 
     pub(crate) fn on_first_start(&mut self, height: u64) {
@@ -148,16 +148,16 @@ impl BlockHistory {
     }
 
     pub(crate) fn is_full(&self) -> bool {
-        self.blocks.len() > BLOCKS && !self.is_whole && !self.keeps_arrivals
+        self.blocks.len() > MAX_BLOCKS && !self.keeps_all_blocks && !self.keeps_arrivals
     }
 
     /// Evicts blocks to make room. The nodes' `tips` stay, since each may yet become the tip of the
     /// main chain.
     pub(crate) fn shrink(&mut self, tips: &SmallSet<BlockKey>) {
         let mut wanted = self.recent_or_near_forks();
-        let excess = wanted.len().saturating_sub(BLOCKS / 2);
+        let excess = wanted.len().saturating_sub(MAX_BLOCKS / 2);
         if let Some((height, _)) = wanted.drain(..excess).next_back() {
-            self.known = self.known.max(height.saturating_add(1));
+            self.complete_from = self.complete_from.max(height.saturating_add(1));
         }
 
         let mut dropped: BTreeMap<BlockKey, Entry> = BTreeMap::new();
@@ -179,7 +179,7 @@ impl BlockHistory {
     fn recent_or_near_forks(&self) -> Vec<BlockKey> {
         let keys = self.blocks.keys().copied();
         keys.filter(|(height, _)| {
-            self.longest_tip.0 - height < RECENT || self.is_near_fork(*height)
+            self.longest_tip.0 - height < RECENT_HEIGHTS || self.is_near_fork(*height)
         })
         .collect()
     }

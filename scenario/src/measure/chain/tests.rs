@@ -1,4 +1,4 @@
-use super::history::BLOCKS;
+use super::history::MAX_BLOCKS;
 use super::miners::MinedBlocks;
 use crate::measure::RunFacts;
 use crate::preset::Plan;
@@ -178,7 +178,7 @@ fn blocks_of_the_warm_up_do_not_count_when_they_are_published_later() {
 
 #[test]
 fn dead_miner_loses_a_branch_that_is_longer_than_the_index() {
-    let rounds = BLOCKS as u64 + 1;
+    let rounds = MAX_BLOCKS as u64 + 1;
     let mut run = Run::new();
     run.mine(0, 1);
     run.adopt(1, 0, 1);
@@ -186,7 +186,7 @@ fn dead_miner_loses_a_branch_that_is_longer_than_the_index() {
         run.mine(0, 2);
         run.mine(1, 1);
     }
-    assert!(run.0.block_history.blocks.len() <= BLOCKS);
+    assert!(run.0.block_history.blocks.len() <= MAX_BLOCKS);
     assert_eq!(run.0.miners.counts[&0].on_main_chain, 2 * rounds + 1);
 
     run.0.set_down(0);

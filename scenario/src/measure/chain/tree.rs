@@ -11,11 +11,11 @@ use std::collections::BTreeSet;
 use strum::IntoStaticStr;
 
 /// The most blocks that a run can have for its report to show all of them.
-const SHORT: usize = 30;
+const MAX_UNABRIDGED: usize = 30;
 /// The number of blocks that the report of a long run shows, around its longest branches.
-const SHOWN: usize = 60;
+const SHOWN_BLOCKS: usize = 60;
 /// The number of heights that a report shows at each end of a branch.
-const ENDS: u64 = 10;
+const END_HEIGHTS: u64 = 10;
 
 /// The kind of branch that a block is on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr)]
@@ -54,7 +54,8 @@ impl SideBranch {
     fn shown_heights(&self) -> impl Iterator<Item = u64> {
         let first = self.first_height.saturating_sub(1);
         let last = self.last_height + 1;
-        (first..=last).filter(move |height| height - first <= ENDS || last - height <= ENDS)
+        (first..=last)
+            .filter(move |height| height - first <= END_HEIGHTS || last - height <= END_HEIGHTS)
     }
 }
 
@@ -89,12 +90,12 @@ impl BlockHistory {
     /// Chooses the heights whose blocks a report shows: all in a short run, and otherwise those
     /// around the longest branches.
     fn heights(&self, places: &SmallMap<BlockKey, Branch>) -> BTreeSet<u64> {
-        if self.blocks.len() <= SHORT || self.is_whole {
+        if self.blocks.len() <= MAX_UNABRIDGED || self.keeps_all_blocks {
             return self.blocks.keys().map(|(height, _)| *height).collect();
         }
 
         let mut heights = BTreeSet::new();
-        let mut room = SHOWN;
+        let mut room = SHOWN_BLOCKS;
         for branch in self.side_branches(places) {
             let added: Vec<_> =
                 branch.shown_heights().filter(|height| !heights.contains(height)).collect();
@@ -157,7 +158,7 @@ impl BlockHistory {
                     .range((first, BlockId::default())..(end, BlockId::default()))
                     .filter(|(key, _)| place(key) != Branch::Main)
             };
-            let lost = || (first >= self.known).then(|| beside().count());
+            let lost = || (first >= self.complete_from).then(|| beside().count());
             (first < end).then(|| TreeRow::Gap { first, last: end - 1, lost: lost() })
         };
         let mut rows = Vec::new();
@@ -185,7 +186,7 @@ impl BlockHistory {
 
 #[cfg(test)]
 mod tests {
-    use super::super::history::BLOCKS;
+    use super::super::history::MAX_BLOCKS;
     use super::super::tests::id;
     use super::*;
     use rumormill_node::small_set::SmallSet;
@@ -283,24 +284,25 @@ mod tests {
         let mut history = BlockHistory::default();
         mine(&mut history, 1, 0, 20);
         mine(&mut history, 2, 10, 13);
-        mine(&mut history, 1, 20, 4 * BLOCKS as u64);
-        assert!(history.blocks.len() <= BLOCKS);
-        let last = 4 * BLOCKS as u64;
+        mine(&mut history, 1, 20, 4 * MAX_BLOCKS as u64);
+        assert!(history.blocks.len() <= MAX_BLOCKS);
+        let last = 4 * MAX_BLOCKS as u64;
         let text = "1-9:0, 10, 11, 11 lost, 12, 12 lost, 13, 13 lost, 14";
         assert_eq!(show(&history.tree(&tips(&[(1, last)]))), format!("{text}, 15-{last}:0"));
     }
 
     #[test]
     fn oldest_branches_are_dropped_if_there_are_too_many() {
-        let (mut history, last) = (BlockHistory::default(), 3 * BLOCKS as u64);
+        let (mut history, last) = (BlockHistory::default(), 3 * MAX_BLOCKS as u64);
         for height in (0..last).step_by(3) {
             mine(&mut history, 1, height, height + 3);
             mine(&mut history, 2, height, height + 1);
         }
-        assert!(history.blocks.len() <= BLOCKS);
+        assert!(history.blocks.len() <= MAX_BLOCKS);
         let rows = history.tree(&tips(&[(1, last)]));
         assert!(
-            rows.len() > SHOWN / 2 && matches!(rows[0], TreeRow::Gap { first: 1, lost: None, .. }),
+            rows.len() > SHOWN_BLOCKS / 2
+                && matches!(rows[0], TreeRow::Gap { first: 1, lost: None, .. }),
             "{}",
             show(&rows)
         );

@@ -21,7 +21,7 @@ mod topology;
 
 pub(super) use document::SpannedValue;
 pub use shared_keys::{SHARED_TABLES, SharedKey};
-pub(super) use single_values::suits;
+pub(super) use single_values::is_valid_at;
 pub use single_values::{read_fault, read_param};
 
 use super::format::schema::{Variant, schema};
@@ -190,7 +190,7 @@ impl<'d, 'i> Reader<'d, 'i> {
 
     fn read_stage(&self) -> Vec<StagePanel> {
         let stage: Vec<StagePanel> = self.read("stage").unwrap_or_default();
-        if let Some(written) = self.node("stage") {
+        if let Some(written) = self.top_level("stage") {
             self.check_stage(&stage, written);
         }
         stage
@@ -216,21 +216,21 @@ impl<'d, 'i> Reader<'d, 'i> {
     }
 
     /// Returns the unconverted TOML value of a top-level key, with its position in the file.
-    fn node(&self, key: &str) -> Option<&'d SpannedValue<'i>> {
+    fn top_level(&self, key: &str) -> Option<&'d SpannedValue<'i>> {
         self.entries.iter().find(|entry| entry.key == key).map(|entry| entry.value)
     }
 
     /// Checks and converts the value of a top-level key. Returns `None` if it is missing or has
     /// mistakes.
     fn read<T: DeserializeOwned>(&self, key: &'static str) -> Option<T> {
-        let node = self.node(key)?;
+        let node = self.top_level(key)?;
         self.convert(node, |checker| checker.value(self.schema.property(key)?, key, "", node))
     }
 
     /// Reads a top-level array of tables, skipping those with mistakes. Each result comes with its
     /// TOML table.
     fn read_list<T: DeserializeOwned>(&self, key: &'static str) -> Vec<(T, &'d SpannedValue<'i>)> {
-        let Some(node) = self.node(key) else { return Vec::new() };
+        let Some(node) = self.top_level(key) else { return Vec::new() };
         let Some(tables) = node.get_ref().as_array() else {
             self.read::<Value>(key);
             return Vec::new();
@@ -260,7 +260,7 @@ impl<'d, 'i> Reader<'d, 'i> {
 
     /// Iterates over the TOML tables of all timeline entries, including those with mistakes.
     fn timeline_tables(&self) -> impl Iterator<Item = &'d SpannedValue<'i>> {
-        self.node("timeline")
+        self.top_level("timeline")
             .and_then(|list| list.get_ref().as_array())
             .into_iter()
             .flat_map(|list| list.iter())

@@ -24,7 +24,7 @@ impl Reader<'_, '_> {
         table: &SpannedValue<'_>,
     ) {
         let network = file.network();
-        let has_default_latency = self.node("links").is_some_and(|links| {
+        let has_default_latency = self.top_level("links").is_some_and(|links| {
             ["latency", "profile"].iter().any(|key| links.get_ref().get(key).is_some())
         });
 

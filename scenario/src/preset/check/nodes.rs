@@ -2,7 +2,7 @@
 
 use super::document::{Checker, SpannedValue};
 use super::names::NodeNames;
-use super::rules::is_whole;
+use super::rules::adds_up_to_100_percent;
 use super::{Reader, items, key_span, value_span};
 use crate::limits::{MAX_NODE_NAME, MAX_SIMULATED_NODES};
 use crate::preset::{Group, Nodes, Preset, TimelineEntry};
@@ -19,7 +19,7 @@ const TRIES_OF_WEAKEST: f64 = 10.0;
 impl Reader<'_, '_> {
     /// Counts the nodes and defines the names of groups.
     pub(super) fn name_groups(&mut self) {
-        let Some(node) = self.node("nodes") else { return };
+        let Some(node) = self.top_level("nodes") else { return };
         // Other names are not defined yet: what is wrong with this table is reported when it is
         // read.
         let (ignored, names) = (Report::default(), NodeNames::default());
@@ -45,7 +45,10 @@ impl Reader<'_, '_> {
                 self.mistake(value_span(node, "count"), "`count` does not fit the topology", label);
             }
             total = network.count();
-        } else if self.node("topology").is_some_and(|table| table.get_ref().get("file").is_some()) {
+        } else if self
+            .top_level("topology")
+            .is_some_and(|table| table.get_ref().get("file").is_some())
+        {
             // The network file couldn't be read, which has been reported.
             self.names.complete = false;
             return;
@@ -134,7 +137,7 @@ impl Reader<'_, '_> {
     }
 
     fn check_groups(&self, nodes: &Nodes) {
-        for (group, table) in nodes.groups.iter().zip(items(self.node("nodes"), "group")) {
+        for (group, table) in nodes.groups.iter().zip(items(self.top_level("nodes"), "group")) {
             if let Some(at) = group.joins {
                 self.check_within_run(table, "joins", at);
             }
@@ -155,7 +158,7 @@ impl Reader<'_, '_> {
     }
 
     fn check_mining(&self, nodes: &Nodes) {
-        if let (Some(mining), Some(table)) = (&nodes.mining, self.node("nodes"))
+        if let (Some(mining), Some(table)) = (&nodes.mining, self.top_level("nodes"))
             && self.names.count.is_some_and(|count| mining.nodes.size(count) == 0)
         {
             let label = "select nodes, add a group with mining = true, or remove it";
@@ -166,11 +169,11 @@ impl Reader<'_, '_> {
         let groups: Vec<_> = nodes
             .groups
             .iter()
-            .zip(items(self.node("nodes"), "group"))
+            .zip(items(self.top_level("nodes"), "group"))
             .filter_map(with_power)
             .collect();
         let (sum, others) = nodes.hash_power();
-        if others == 0 && is_whole(sum, groups.len()) {
+        if others == 0 && adds_up_to_100_percent(sum, groups.len()) {
             return;
         }
         let problem = match (sum.cmp(&u64::from(MILLION)), others) {
@@ -193,7 +196,7 @@ impl Reader<'_, '_> {
         let Some((node, rate)) = preset.weakest_miner() else { return };
         let rounded = preset.hash_rate(node).unwrap_or_default() as f64;
         if let (true, Some(mining), Some(table)) =
-            ((rounded / rate - 1.0).abs() > 0.1, &preset.nodes.mining, self.node("nodes"))
+            ((rounded / rate - 1.0).abs() > 0.1, &preset.nodes.mining, self.top_level("nodes"))
         {
             let needed = (mining.tries_per_second as f64 * TRIES_OF_WEAKEST / rate).ceil();
             let what = format!(

@@ -16,7 +16,7 @@ use std::time::Duration;
 
 /// Whether shares in parts per million add up to 100%, apart from the rounding of each to a whole
 /// percentage.
-pub(super) fn is_whole(sum: u64, count: usize) -> bool {
+pub(super) fn adds_up_to_100_percent(sum: u64, count: usize) -> bool {
     sum.abs_diff(MILLION.into()) <= count as u64 * u64::from(MILLION) / 200
 }
 
@@ -44,7 +44,7 @@ impl Reader<'_, '_> {
 
     pub(super) fn check_chain(&self, chain: Option<&Chain>, nodes: Option<&Nodes>) {
         let seal = nodes.and_then(|nodes| nodes.mining.as_ref()).map(|mining| mining.seal);
-        if let (Some(chain), Some(table)) = (chain, self.node("chain")) {
+        if let (Some(chain), Some(table)) = (chain, self.top_level("chain")) {
             if chain.blocks > 0 && seal.is_some_and(|seal| seal != Seal::Work) {
                 let label = "remove it, or use seal = \"work\"";
                 self.mistake(
@@ -61,7 +61,7 @@ impl Reader<'_, '_> {
                 );
             }
         }
-        if let Some(chain) = self.node("chain")
+        if let Some(chain) = self.top_level("chain")
             && chain.get_ref().get("nodes").is_some()
             && chain.get_ref().get("blocks").is_none()
         {
@@ -72,7 +72,7 @@ impl Reader<'_, '_> {
 
     pub(super) fn check_tuning(&self, tuning: &Tuning) {
         for (table, [low, high]) in tuning.wrong_orders() {
-            if let Some(table) = self.node(table) {
+            if let Some(table) = self.top_level(table) {
                 let label = format!("wanted: at least the value of `{low}`");
                 self.mistake(
                     value_span(table, high),
@@ -85,7 +85,7 @@ impl Reader<'_, '_> {
 
     /// Warns if the preset's own traffic would count as spam.
     pub(super) fn check_message_limits(&self, preset: &Preset) {
-        let Some(table) = self.node("relay") else { return };
+        let Some(table) = self.top_level("relay") else { return };
         let first_stream = preset.nodes.mining.iter().map(|mining| mining.block_time);
         let block_times =
             first_stream.chain(preset.chain.streams.iter().map(|stream| stream.block_time));
@@ -107,7 +107,7 @@ impl Reader<'_, '_> {
     }
 
     pub(super) fn check_traffic(&self, traffic: Option<&TrafficRate>) {
-        let (Some(traffic), Some(table)) = (traffic, self.node("traffic")) else { return };
+        let (Some(traffic), Some(table)) = (traffic, self.top_level("traffic")) else { return };
         let has = |key: &str| table.get_ref().get(key).is_some();
         if !has("transactions_per_second") && !has("messages_per_second") {
             let label = "add `transactions_per_second` or `messages_per_second`";
@@ -138,7 +138,7 @@ impl Reader<'_, '_> {
         from: Option<Duration>,
         expectations: &[(Expectation, &SpannedValue<'_>)],
     ) {
-        let (Some(from), Some(node)) = (from, self.node("measure_from")) else { return };
+        let (Some(from), Some(node)) = (from, self.top_level("measure_from")) else { return };
         if let Some(end) = self.duration.filter(|end| from >= *end) {
             self.mistake(
                 node.span(),
@@ -203,7 +203,7 @@ impl Reader<'_, '_> {
                 "`by`: evaluated once, at that time; `from`: at every moment from that time";
             self.mistake(key_span(table, "from"), "`by` and `from` cannot be used together", label);
         }
-        if by.is_none() && self.node("duration").is_none() {
+        if by.is_none() && self.top_level("duration").is_none() {
             let label = "add a `duration` to the preset, or a `by` to this expectation";
             self.mistake(
                 table.span(),

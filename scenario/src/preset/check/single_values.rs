@@ -2,7 +2,7 @@
 
 use super::document::{Checker, SpannedValue};
 use super::names::NodeNames;
-use crate::preset::format::place::Place;
+use crate::preset::format::cursor::SchemaCursor;
 use crate::preset::format::schema::{fault_schema, is_free_table, schema};
 use crate::preset::renamed::current_value;
 use crate::preset::{Fault, TimedFault, preset_change};
@@ -79,15 +79,15 @@ pub fn read_param(text: &str) -> Result<serde_json::Map<String, Value>, String> 
     }
 }
 
-/// Returns whether a value has a type and range that the schema allows at `place`. A table needs
+/// Returns whether a value has a type and range that the schema allows at `cursor`. A table needs
 /// only some of its keys, as in a `--set` change.
-pub(crate) fn suits(place: &Place, value: &SpannedValue<'_>) -> bool {
+pub(crate) fn is_valid_at(cursor: &SchemaCursor, value: &SpannedValue<'_>) -> bool {
     if let DeValue::Table(table) = value.get_ref() {
-        return place.exists()
-            && table.iter().all(|(key, inner)| suits(&place.step(key.get_ref()), inner));
+        return cursor.exists()
+            && table.iter().all(|(key, inner)| is_valid_at(&cursor.step(key.get_ref()), inner));
     }
 
-    place.schemas().iter().any(|schema| {
+    cursor.schemas().iter().any(|schema| {
         if let Some(tag) = schema["const"].as_str() {
             return value.get_ref().as_str().map(current_value) == Some(tag);
         }

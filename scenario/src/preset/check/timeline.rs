@@ -67,7 +67,7 @@ impl<'d, 'i> Reader<'d, 'i> {
 
     pub(super) fn read_headline(&self) -> Option<String> {
         let headline: String = self.read("headline")?;
-        self.check_variables(&headline, Some(When::Time), &self.node("headline")?.span());
+        self.check_variables(&headline, Some(When::Time), &self.top_level("headline")?.span());
         Some(headline)
     }
 

@@ -2,7 +2,7 @@
 //! conditions of the links.
 
 use super::document::SpannedValue;
-use super::rules::is_whole;
+use super::rules::adds_up_to_100_percent;
 use super::{Reader, items, key_span, value_span};
 use crate::limits::{MAX_LATENCY, MAX_LINK_LATENCY, MAX_LINKS};
 use crate::preset::{LinkRule, Links};
@@ -17,7 +17,8 @@ use rumormill_node::small_set::SmallSet;
 impl Reader<'_, '_> {
     /// Reads the network file that `[topology]` names, if any. The number of nodes follows from it.
     pub(super) fn read_network_file(&mut self, file_name: &str) {
-        let Some(file) = self.node("topology").and_then(|table| table.get_ref().get("file")) else {
+        let Some(file) = self.top_level("topology").and_then(|table| table.get_ref().get("file"))
+        else {
             return;
         };
         let Some(path) = file.get_ref().as_str() else { return };
@@ -45,7 +46,8 @@ impl Reader<'_, '_> {
         };
         file.clone_from(network);
         let hash = network.hash().to_string();
-        if let (Some(expected), Some(table)) = (sha256.replace(hash.clone()), self.node("topology"))
+        if let (Some(expected), Some(table)) =
+            (sha256.replace(hash.clone()), self.top_level("topology"))
             && !expected.eq_ignore_ascii_case(&hash)
         {
             let what = "the network has changed since this preset was written";
@@ -70,7 +72,7 @@ impl Reader<'_, '_> {
         let known = KnownLatencies::new(latency);
         self.names.complete &= regions.iter().all(|region| known.has_region(&region.name));
         for (Region { name, nodes }, table) in
-            regions.iter().zip(items(self.node("topology"), "region"))
+            regions.iter().zip(items(self.top_level("topology"), "region"))
         {
             let nodes = Selection::union(&[nodes], self.count());
             if !self.names.add(name, nodes) {
@@ -91,7 +93,7 @@ impl Reader<'_, '_> {
         seek_peers: bool,
     ) -> Option<Vec<(u32, u32)>> {
         let TopologyTable { topology, links: additional } = written;
-        let table = self.node("topology")?;
+        let table = self.top_level("topology")?;
         let count = self.names.count?;
 
         // This comes first, because what follows takes time for each link.
@@ -145,7 +147,7 @@ impl Reader<'_, '_> {
             }
             Topology::Degrees { degrees } => {
                 let sum: u64 = degrees.iter().map(|entry| u64::from(entry.share)).sum();
-                if !is_whole(sum, degrees.len()) {
+                if !adds_up_to_100_percent(sum, degrees.len()) {
                     let what = format!("the shares add up to {}", exact::share(sum));
                     self.mistake(value_span(table, "degrees"), what, "wanted: 100%");
                 }
@@ -276,7 +278,7 @@ impl Reader<'_, '_> {
     /// Reads and checks the `[links]` table. `edges` are the links of the topology, if they are
     /// known.
     pub(super) fn read_links(&self, edges: Option<&[(u32, u32)]>, seek_peers: bool) -> Links {
-        let Some((links, table)) = self.read::<Links>("links").zip(self.node("links")) else {
+        let Some((links, table)) = self.read::<Links>("links").zip(self.top_level("links")) else {
             return Links::default();
         };
         self.check_links(&links, table);

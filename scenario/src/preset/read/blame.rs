@@ -5,7 +5,7 @@
 //! - If the file has only mistakes that the changes cause, such as a fault on a node that is gone,
 //!   bisection finds an argument that causes one, and that is blamed.
 
-use super::draw::Choice;
+use super::draw::DrawMode;
 use super::full_keys::suggest_full_keys;
 use super::run_stages;
 use super::sources::{ARGUMENTS, Origin, Sources};
@@ -21,8 +21,8 @@ enum Culprit {
     Conflict(usize),
 }
 
-pub(super) fn blame(sources: &Sources<'_>, choice: Choice, mistakes: Report) -> PresetError {
-    let culprit = find_culprit(sources, choice, &mistakes);
+pub(super) fn blame(sources: &Sources<'_>, mode: DrawMode, mistakes: Report) -> PresetError {
+    let culprit = find_culprit(sources, mode, &mistakes);
     let mut mistakes = suggest_full_keys(sources, mistakes);
     let count = mistakes.count_distinct();
     let mut paragraphs = sources.render(mistakes);
@@ -40,7 +40,7 @@ pub(super) fn blame(sources: &Sources<'_>, choice: Choice, mistakes: Report) -> 
     PresetError::Wrong { name: name.to_owned(), mistakes: count, report: paragraphs.join("\n\n") }
 }
 
-fn find_culprit(sources: &Sources<'_>, choice: Choice, mistakes: &Report) -> Culprit {
+fn find_culprit(sources: &Sources<'_>, mode: DrawMode, mistakes: &Report) -> Culprit {
     if sources.changes.is_empty() {
         return Culprit::Preset;
     }
@@ -48,7 +48,7 @@ fn find_culprit(sources: &Sources<'_>, choice: Choice, mistakes: &Report) -> Cul
     if in_file.is_empty() {
         return Culprit::Arguments;
     }
-    if has_mistake_at(&in_file, &sources.with_first_changes(0), choice) {
+    if has_mistake_at(&in_file, &sources.with_first_changes(0), mode) {
         return Culprit::Preset;
     }
 
@@ -58,7 +58,7 @@ fn find_culprit(sources: &Sources<'_>, choice: Choice, mistakes: &Report) -> Cul
     let mut bad = sources.changes.len();
     while good + 1 < bad {
         let middle = good.midpoint(bad);
-        if has_mistake_at(&in_file, &sources.with_first_changes(middle), choice) {
+        if has_mistake_at(&in_file, &sources.with_first_changes(middle), mode) {
             bad = middle;
         } else {
             good = middle;
@@ -67,8 +67,8 @@ fn find_culprit(sources: &Sources<'_>, choice: Choice, mistakes: &Report) -> Cul
     Culprit::Conflict(good)
 }
 
-fn has_mistake_at(positions: &SmallSet<usize>, sources: &Sources<'_>, choice: Choice) -> bool {
-    run_stages(sources, choice)
+fn has_mistake_at(positions: &SmallSet<usize>, sources: &Sources<'_>, mode: DrawMode) -> bool {
+    run_stages(sources, mode)
         .is_err_and(|mistakes| !positions_in_file(sources, &mistakes).is_disjoint(positions))
 }
 

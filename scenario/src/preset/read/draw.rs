@@ -8,8 +8,8 @@ use super::Draft;
 use super::merge::merge_table;
 use super::sources::{Origin, Sources};
 use crate::limits::{CHECKED_DRAWS, MAX_DRAWN_PATH};
-use crate::preset::check::{SpannedValue, suits};
-use crate::preset::format::place::Place;
+use crate::preset::check::{SpannedValue, is_valid_at};
+use crate::preset::format::cursor::SchemaCursor;
 use crate::preset::{DRAW_TABLE, Draws, PresetFile, schema};
 use crate::values::toml_errors::{Diagnostic, Report, describe, whole};
 use rumormill_node::shared_sort::SharedSort;
@@ -24,7 +24,7 @@ const FIXED_KEYS: [&str; 4] = ["seed", DRAW_TABLE, "engine", "transport"];
 
 /// How a value is picked from each list in `[draw]`: by a seed, or by its position.
 #[derive(Clone, Copy)]
-pub(super) enum Choice {
+pub(super) enum DrawMode {
     OfOwnSeed,
     OfSeed(u64),
     /// Picks the value at this position in each list, or the last one of a shorter list.
@@ -32,11 +32,11 @@ pub(super) enum Choice {
 }
 
 /// Replaces the table `[draw]` with one value from each of its lists.
-pub(super) fn draw(draft: &mut Draft<'_>, choice: Choice) -> Draws {
+pub(super) fn draw(draft: &mut Draft<'_>, mode: DrawMode) -> Draws {
     let lists = take_lists(draft);
     let own_seed =
         draft.document.get("seed").and_then(|seed| whole(seed.get_ref())).unwrap_or_default();
-    let picks: Vec<_> = lists.iter().map(|list| list.pick(choice, own_seed)).collect();
+    let picks: Vec<_> = lists.iter().map(|list| list.pick(mode, own_seed)).collect();
     for pick in &picks {
         merge_table(&mut draft.document, &pick.change(), schema(), &draft.report);
     }
@@ -57,7 +57,7 @@ pub(super) fn positions_to_check(mut draft: Draft<'_>) -> Vec<usize> {
 
 /// Removes the `[draw]` table from the document, and returns the lists whose keys the user hasn't
 /// pinned with `--set`.
-fn take_lists<'t>(draft: &mut Draft<'t>) -> Vec<List<'t>> {
+fn take_lists<'t>(draft: &mut Draft<'t>) -> Vec<DrawList<'t>> {
     let mut lists = Vec::new();
     if let Some(table) = draft.document.remove(DRAW_TABLE) {
         collect_lists(&table, Vec::new(), &mut lists, &draft.report);
@@ -69,7 +69,7 @@ fn take_lists<'t>(draft: &mut Draft<'t>) -> Vec<List<'t>> {
 fn collect_lists<'t>(
     value: &SpannedValue<'t>,
     path: Vec<Spanned<DeString<'t>>>,
-    lists: &mut Vec<List<'t>>,
+    lists: &mut Vec<DrawList<'t>>,
     report: &Report,
 ) {
     if let [key] = &path[..]
@@ -101,7 +101,7 @@ fn collect_lists<'t>(
             }
         }
         DeValue::Array(values) if !path.is_empty() && !values.is_empty() => {
-            lists.push(List { path, values: value.clone() })
+            lists.push(DrawList { path, values: value.clone() })
         }
         other => {
             let what = format!("there is nothing to draw from: this is {}", describe(other));
@@ -134,13 +134,13 @@ fn record(picks: &[Pick<'_, '_>], sources: &Sources<'_>) -> Draws {
 }
 
 /// A list in `[draw]`: a key's path, and the values from which one is picked for it.
-struct List<'t> {
+struct DrawList<'t> {
     path: Vec<Spanned<DeString<'t>>>,
     /// The values to draw from, as a TOML array that isn't empty.
     values: SpannedValue<'t>,
 }
 
-impl<'t> List<'t> {
+impl<'t> DrawList<'t> {
     fn keys(&self) -> impl Iterator<Item = &str> {
         self.path.iter().map(|key| key.get_ref().as_ref())
     }
@@ -192,15 +192,15 @@ impl<'t> List<'t> {
     /// Returns the first position in the list, from `start` on, whose value is invalid for the key.
     fn first_unsuitable(&self, start: usize) -> Option<usize> {
         let later = self.values().get(start..)?;
-        let place = self.keys().fold(Place::root(), |place, key| place.step(key));
-        later.iter().position(|value| !suits(&place, value)).map(|position| start + position)
+        let cursor = self.keys().fold(SchemaCursor::root(), |cursor, key| cursor.step(key));
+        later.iter().position(|value| !is_valid_at(&cursor, value)).map(|position| start + position)
     }
 
-    fn pick(&self, choice: Choice, own_seed: u64) -> Pick<'_, 't> {
-        let position = match choice {
-            Choice::OfOwnSeed => self.position_for(own_seed),
-            Choice::OfSeed(seed) => self.position_for(seed),
-            Choice::At(position) => position.min(self.values().len() - 1),
+    fn pick(&self, mode: DrawMode, own_seed: u64) -> Pick<'_, 't> {
+        let position = match mode {
+            DrawMode::OfOwnSeed => self.position_for(own_seed),
+            DrawMode::OfSeed(seed) => self.position_for(seed),
+            DrawMode::At(position) => position.min(self.values().len() - 1),
         };
         Pick { list: self, value: &self.values()[position] }
     }
@@ -217,7 +217,7 @@ impl<'t> List<'t> {
 
 /// The value that was drawn from a list.
 struct Pick<'l, 't> {
-    list: &'l List<'t>,
+    list: &'l DrawList<'t>,
     value: &'l SpannedValue<'t>,
 }
 

@@ -21,16 +21,16 @@ use toml::de::{DeArray, DeTable, DeValue};
 
 /// The arrays of a built-in preset whose entries may be adjusted to fit `--set`. A mistake in one
 /// of them can cause mistakes in those after it.
-const PARTS: [Part; 5] = [
-    Part { path: &["topology", "link"], entry: Some("link"), keys: &["from", "to"] },
-    Part { path: &["adversary"], entry: None, keys: &[] },
-    Part { path: &["nodes", "group"], entry: None, keys: &["joins"] },
-    Part {
+const ADJUSTABLE_ARRAYS: [AdjustableArray; 5] = [
+    AdjustableArray { path: &["topology", "link"], entry: Some("link"), keys: &["from", "to"] },
+    AdjustableArray { path: &["adversary"], entry: None, keys: &[] },
+    AdjustableArray { path: &["nodes", "group"], entry: None, keys: &["joins"] },
+    AdjustableArray {
         path: &["timeline"],
         entry: Some("timeline entry"),
         keys: &["until", "nodes", "payers", "fault"],
     },
-    Part { path: &["expect"], entry: Some("expectation"), keys: &["by", "nodes"] },
+    AdjustableArray { path: &["expect"], entry: Some("expectation"), keys: &["by", "nodes"] },
 ];
 
 /// The keys that can be dropped from an entry to resolve a conflict, because it still makes sense
@@ -195,7 +195,7 @@ fn integer(value: &SpannedValue<'_>) -> Option<u64> {
 }
 
 /// An array of tables in a built-in preset whose entries may be adjusted to fit `--set`.
-struct Part {
+struct AdjustableArray {
     path: &'static [&'static str],
     /// The noun for an entry of this array in warnings, or `None` if its entries can't be skipped.
     entry: Option<&'static str>,
@@ -221,7 +221,7 @@ struct Fix<'c> {
     remedy: Remedy,
 }
 
-impl Part {
+impl AdjustableArray {
     fn entries<'d, 't>(&self, document: &'d mut DeTable<'t>) -> Option<&'d mut DeArray<'t>> {
         let mut table = document;
         for key in self.path {
@@ -310,17 +310,17 @@ struct Adjustment {
 }
 
 impl Adjustments {
-    /// Resolves conflicts in the first of the [`PARTS`] that has any with a remedy. Returns false
-    /// if none has.
+    /// Resolves conflicts in the first of the [`ADJUSTABLE_ARRAYS`] that has any with a remedy.
+    /// Returns false if none has.
     fn resolve_round(&mut self, draft: &mut Draft<'_>, mistakes: &[Diagnostic]) -> bool {
         let sources = draft.sources;
         let conflicts: Vec<_> = mistakes
             .iter()
             .filter(|mistake| sources.origin(&mistake.span) == Origin::File)
             .collect();
-        for part in &PARTS {
-            let Some(entries) = part.entries(&mut draft.document) else { continue };
-            let fixes = part.plan(entries, &conflicts, sources);
+        for array in &ADJUSTABLE_ARRAYS {
+            let Some(entries) = array.entries(&mut draft.document) else { continue };
+            let fixes = array.plan(entries, &conflicts, sources);
             if fixes.is_empty() {
                 continue;
             }

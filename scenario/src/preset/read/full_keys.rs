@@ -10,7 +10,7 @@
 //! the same name.
 
 use super::sources::Sources;
-use crate::preset::format::place::Place;
+use crate::preset::format::cursor::SchemaCursor;
 use crate::values::toml_errors::{Diagnostic, MAX_CANDIDATES, Report, nearest};
 use rumormill_node::small_map::SmallMap;
 use std::cmp::Reverse;
@@ -26,7 +26,7 @@ pub(super) fn suggest_full_keys(sources: &Sources<'_>, mistakes: Report) -> Repo
     let mut unknown = Vec::new();
     for change in sources.parse_changes() {
         if let Ok(table) = &change.content {
-            find_unknown(table, &Place::root(), &[], &parameters, &mut unknown);
+            find_unknown(table, &SchemaCursor::root(), &[], &parameters, &mut unknown);
         }
     }
     let by_position: SmallMap<usize, Diagnostic> =
@@ -40,10 +40,10 @@ pub(super) fn suggest_full_keys(sources: &Sources<'_>, mistakes: Report) -> Repo
 }
 
 /// Collects a suggestion for each unknown key in `table` and its nested tables. `path` has led to
-/// `table`, and to `place` in the schema.
+/// `table`, and to `cursor` in the schema.
 fn find_unknown(
     table: &DeTable<'_>,
-    place: &Place,
+    cursor: &SchemaCursor,
     path: &[&str],
     parameters: &[&str],
     found: &mut Vec<Diagnostic>,
@@ -52,7 +52,7 @@ fn find_unknown(
         let mut path = path.to_vec();
         path.push(key.get_ref());
 
-        let inner = place.step(key.get_ref());
+        let inner = cursor.step(key.get_ref());
         if inner.exists() {
             if let DeValue::Table(table) = value.get_ref() {
                 find_unknown(table, &inner, &path, parameters, found);
@@ -102,12 +102,12 @@ fn as_parameter(path: &[&str], parameters: &[&str]) -> Option<String> {
 /// Corrects the spelling of a dotted path, by replacing each unknown part with the most similar key
 /// of its table.
 fn respelled(path: &[&str]) -> Option<String> {
-    let mut place = Place::root();
+    let mut cursor = SchemaCursor::root();
     let mut parts = Vec::new();
     for &written in path {
         let part =
-            if place.step(written).exists() { written } else { nearest(written, place.keys())? };
-        place = place.step(part);
+            if cursor.step(written).exists() { written } else { nearest(written, cursor.keys())? };
+        cursor = cursor.step(part);
         parts.push(part);
     }
     Some(parts.join("."))
@@ -116,7 +116,8 @@ fn respelled(path: &[&str]) -> Option<String> {
 /// Returns the best full keys in any table whose last part is like that of `path`. Several can be
 /// equally good.
 fn in_other_tables(path: &[&str]) -> Vec<String> {
-    static ALL: LazyLock<Vec<FullKey>> = LazyLock::new(|| FullKey::all_in(&Place::root(), &[], 0));
+    static ALL: LazyLock<Vec<FullKey>> =
+        LazyLock::new(|| FullKey::all_in(&SchemaCursor::root(), &[], 0));
 
     let Some((last, tables)) = path.split_last() else { return Vec::new() };
     let Some(name) = nearest(last, ALL.iter().map(|key| key.name)) else { return Vec::new() };
@@ -135,11 +136,11 @@ struct FullKey {
 }
 
 impl FullKey {
-    fn all_in(place: &Place, tables: &[&'static str], depth: usize) -> Vec<Self> {
-        let depth = depth + usize::from(place.is_array());
+    fn all_in(cursor: &SchemaCursor, tables: &[&'static str], depth: usize) -> Vec<Self> {
+        let depth = depth + usize::from(cursor.is_array());
         let mut all = Vec::new();
-        for name in place.keys() {
-            let inner = Self::all_in(&place.step(name), &[tables, &[name]].concat(), depth + 1);
+        for name in cursor.keys() {
+            let inner = Self::all_in(&cursor.step(name), &[tables, &[name]].concat(), depth + 1);
             all.push(Self { tables: tables.to_vec(), name, is_table: !inner.is_empty(), depth });
             all.extend(inner);
         }

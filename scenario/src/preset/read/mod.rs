@@ -21,20 +21,20 @@ pub(super) use sources::{ARGUMENTS, Sources};
 use super::{Draws, Preset, PresetError};
 use crate::values::toml_errors::Report;
 use blame::blame;
-use draw::{Choice, draw};
+use draw::{DrawMode, draw};
 use fit::fit;
 use merge::merge;
 use toml::de::DeTable;
 
 /// Reads a preset with the values that its own seed draws.
 pub(super) fn read(name: &str, sources: &Sources<'_>) -> Result<Preset, PresetError> {
-    let preset = read_with(sources, Choice::OfOwnSeed)?;
+    let preset = read_with(sources, DrawMode::OfOwnSeed)?;
 
     // Check the other values in `[draw]` too, so that a wrong one isn't found only by the seed that
     // draws it. Changed presets are spared this, because a sweep reads thousands of them.
     if sources.changes.is_empty() && preset.draws.file.is_some() {
         for position in draw::positions_to_check(merge(sources)) {
-            read_with(sources, Choice::At(position))?;
+            read_with(sources, DrawMode::At(position))?;
         }
     }
     Ok(Preset { name: name.to_owned(), ..preset })
@@ -48,8 +48,10 @@ impl Preset {
     /// If the drawn values don't fit together.
     pub fn with_seed(&self, seed: u64) -> Result<Self, PresetError> {
         let Some(file) = &self.draws.file else { return Ok(Self { seed, ..self.clone() }) };
-        let drawn =
-            read_with(&Sources::new(&file.name, &file.text, &self.changes), Choice::OfSeed(seed))?;
+        let drawn = read_with(
+            &Sources::new(&file.name, &file.text, &self.changes),
+            DrawMode::OfSeed(seed),
+        )?;
         Ok(Self {
             name: self.name.clone(),
             seed,
@@ -60,14 +62,14 @@ impl Preset {
     }
 }
 
-fn read_with(sources: &Sources<'_>, choice: Choice) -> Result<Preset, PresetError> {
-    run_stages(sources, choice).map_err(|mistakes| blame(sources, choice, mistakes))
+fn read_with(sources: &Sources<'_>, mode: DrawMode) -> Result<Preset, PresetError> {
+    run_stages(sources, mode).map_err(|mistakes| blame(sources, mode, mistakes))
 }
 
 /// Merges, draws and checks a preset. Returns it without its name, or all mistakes.
-fn run_stages(sources: &Sources<'_>, choice: Choice) -> Result<Preset, Report> {
+fn run_stages(sources: &Sources<'_>, mode: DrawMode) -> Result<Preset, Report> {
     let mut draft = merge(sources);
-    let draws = draw(&mut draft, choice);
+    let draws = draw(&mut draft, mode);
     let preset = fit(&mut draft);
     draft.finish(preset, draws)
 }

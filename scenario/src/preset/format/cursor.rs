@@ -5,9 +5,9 @@ use serde_json::Value;
 
 /// A position in the preset schema: the subschemas that a path of keys leads to. There can be
 /// several, because a table can have variants.
-pub(crate) struct Place(Vec<&'static Value>);
+pub(crate) struct SchemaCursor(Vec<&'static Value>);
 
-impl Place {
+impl SchemaCursor {
     pub(crate) fn root() -> Self {
         Self(vec![schema()])
     }
