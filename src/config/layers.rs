@@ -229,7 +229,8 @@ impl Layers {
     /// `mine = false (node.toml:3)`.
     pub(super) fn describe(&self, name: &str) -> String {
         let Some(entry) = self.entry(name) else { return name.to_owned() };
-        let (value, source) = (entry.key.to_toml(&entry.value), self.describe_source(entry));
+        let value = entry.key.to_toml(&entry.value);
+        let source = self.describe_source(entry);
         match entry.source {
             Source::Argument => source,
             Source::Environment => format!("{source}={value}"),

@@ -168,8 +168,9 @@ impl Configuration {
         let unused = self.settings.conflicts();
         let mut text = PRINTED_HEADER.to_owned();
         for entry in &self.layers.entries {
-            let (name, mut value, mut is_active) =
-                (entry.key.name(), entry.value.clone(), !entry.value.is_null());
+            let name = entry.key.name();
+            let mut value = entry.value.clone();
+            let mut is_active = !entry.value.is_null();
             let mut comment = self.layers.describe_source(entry);
             if !is_active {
                 comment = format!("default: {}", entry.key.help().1);
@@ -222,7 +223,8 @@ fn check(settings: &mut Settings, tuning: &Tuning, layers: &mut Layers) {
         }
     }
     for Conflict { key, with, unused, reason, fix } in settings.conflicts() {
-        let (source, other) = (layers.source(key), layers.source(with));
+        let source = layers.source(key);
+        let other = layers.source(with);
         if unused && (source <= Source::Profile || source < other) {
             continue;
         }
@@ -242,7 +244,8 @@ fn check(settings: &mut Settings, tuning: &Tuning, layers: &mut Layers) {
             "{} is more than the maximum number of connections",
             layers.describe("min_peers")
         );
-        let (inbound, outbound) = (layers.describe("max_inbound"), layers.describe("max_outbound"));
+        let inbound = layers.describe("max_inbound");
+        let outbound = layers.describe("max_outbound");
         layers.error("min_peers", problem, &format!("{inbound} and {outbound} allow {max_peers}"));
     }
 }

@@ -150,7 +150,8 @@ fn read_columns(
     options: &mut Options,
     report: &Report,
 ) {
-    let (tables, name) = (tables(), table.get_ref());
+    let tables = tables();
+    let name = table.get_ref();
     let Some(titles) = tables.get(name.as_str()) else {
         let names = tables.keys().copied();
         return report.add(Diagnostic::unknown(

@@ -276,7 +276,9 @@ impl Settings {
     /// Builds the configuration of the node's protocol state machine, without the tuning keys that
     /// presets have too.
     pub(crate) fn protocol(&self) -> Config {
-        let (mut bootstrap, mut pinned, mut hosts) = (Vec::new(), Vec::new(), Vec::new());
+        let mut bootstrap = Vec::new();
+        let mut pinned = Vec::new();
+        let mut hosts = Vec::new();
         for peer in self.given_peers() {
             match peer.socket_address() {
                 None => {

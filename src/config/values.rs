@@ -259,7 +259,8 @@ pub(crate) enum ChainName {
 
 impl ChainName {
     pub(crate) fn spec(self) -> ChainSpec {
-        let (lab, tries) = (ChainSpec::lab(), DEFAULT_TRIES_PER_SECOND);
+        let lab = ChainSpec::lab();
+        let tries = DEFAULT_TRIES_PER_SECOND;
         match self {
             Self::Lab => lab,
             Self::Space => ChainSpec {

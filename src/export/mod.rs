@@ -185,45 +185,56 @@ fn real_hash_rate(preset: &Preset, rate: u64) -> u64 {
 /// others reach a node.
 fn node_files(preset: &Preset, host: impl Fn(u32) -> String) -> Result<Vec<String>, ExportError> {
     let edges = preset.edges();
-    let file = |node: u32| {
+    let mut files = Vec::new();
+    for node in 0..preset.nodes.count {
         // Each node dials its neighbors, so that one that is replaced does not wait until they find
         // it.
-        let neighbors = edges
-            .iter()
-            .filter_map(|(a, b)| [(a, b), (b, a)].into_iter().find(|(own, _)| **own == node));
-        let peers = neighbors.map(|(_, other)| format!("{}:{PORT}", host(*other))).collect();
-        let links = edges.iter().filter(|(a, b)| *a == node || *b == node).count() as u64;
-        let hash_rate = preset.hash_rate(node);
-        let settings = preset.settings(node);
-        let (exchange, kademlia) =
-            (settings.peer_exchange.unwrap_or(false), settings.kademlia.unwrap_or(false));
-        let mut tuning = preset.tuning();
-        tuning.sync.mode = settings.sync.or(tuning.sync.mode);
-        toml::to_string(&NodeFile {
-            name: format!("n{node}"),
-            port: PORT,
-            // All addresses of IPv4 and IPv6.
-            listen: "::",
-            peers,
-            fixed_peers: !exchange && !kademlia,
-            data_dir: "/data",
-            rpc_port: RPC_PORT,
-            rpc_listen: "::",
-            mine: hash_rate.is_some(),
-            tries: hash_rate.map(|rate| real_hash_rate(preset, rate)),
-            peer_exchange: exchange,
-            kademlia,
-            max_inbound: settings.max_inbound.map_or(links.max(32), u64::from),
-            max_outbound: settings.max_outbound.map_or(links.max(8), u64::from),
-            min_peers: if exchange || kademlia { links.max(3) } else { links },
-            chain: chain_of(preset),
-            profile: settings.profile.unwrap_or_default(),
-        })
-        .map(|text| text + &tuning.to_toml())
+        let mut peers = Vec::new();
+        for &(first, second) in &edges {
+            if first == node || second == node {
+                let other = if first == node { second } else { first };
+                peers.push(format!("{}:{PORT}", host(other)));
+            }
+        }
+        files.push(node_file(preset, node, peers)?);
+    }
+    Ok(files)
+}
+
+/// Generates the `node.toml` of one node of a preset, which dials `peers`.
+fn node_file(preset: &Preset, node: u32, peers: Vec<String>) -> Result<String, ExportError> {
+    let links = peers.len() as u64;
+    let hash_rate = preset.hash_rate(node);
+    let settings = preset.settings(node);
+    let peer_exchange = settings.peer_exchange.unwrap_or(false);
+    let kademlia = settings.kademlia.unwrap_or(false);
+    let seeks_peers = peer_exchange || kademlia;
+
+    let file = NodeFile {
+        name: format!("n{node}"),
+        port: PORT,
+        // All addresses of IPv4 and IPv6.
+        listen: "::",
+        peers,
+        fixed_peers: !seeks_peers,
+        data_dir: "/data",
+        rpc_port: RPC_PORT,
+        rpc_listen: "::",
+        mine: hash_rate.is_some(),
+        tries: hash_rate.map(|rate| real_hash_rate(preset, rate)),
+        peer_exchange,
+        kademlia,
+        max_inbound: settings.max_inbound.map_or(links.max(32), u64::from),
+        max_outbound: settings.max_outbound.map_or(links.max(8), u64::from),
+        min_peers: if seeks_peers { links.max(3) } else { links },
+        chain: chain_of(preset),
+        profile: settings.profile.unwrap_or_default(),
     };
-    (0..preset.nodes.count)
-        .map(|node| file(node).map_err(|error| ExportError::Format(error.to_string())))
-        .collect()
+    let text = toml::to_string(&file).map_err(|error| ExportError::Format(error.to_string()))?;
+
+    let mut tuning = preset.tuning();
+    tuning.sync.mode = settings.sync.or(tuning.sync.mode);
+    Ok(text + &tuning.to_toml())
 }
 
 /// Generates the files that export a preset to `target`, keyed by their names.
@@ -299,26 +310,34 @@ pub fn write(
     directory: &Path,
     force: bool,
 ) -> Result<(), ExportError> {
-    if let Some(existing) =
-        files.keys().map(|name| directory.join(name)).find(|path| !force && path.exists())
+    if !force
+        && let Some(existing) =
+            files.keys().map(|name| directory.join(name)).find(|path| path.exists())
     {
         return Err(ExportError::Exists(existing));
     }
+
     for (name, text) in files {
         let path = directory.join(name);
-        let has_token = text.contains(TOKEN_VARIABLE);
-        let parent = path.parent().unwrap_or(directory);
-        let created = std::fs::create_dir_all(parent);
-        let written = created.and_then(|()| match has_token {
-            true => replace_file(&path, text.as_bytes()),
-            // The user in a container reads the other files, whatever the umask is.
-            false => crate::output::file::write(&path, text)
-                .and_then(|()| make_readable(&path, 0o644))
-                .and_then(
-                    |()| if parent == directory { Ok(()) } else { make_readable(parent, 0o755) },
-                ),
-        });
-        written.map_err(|reason| ExportError::Write { path, reason })?;
+        write_file(&path, text, directory).map_err(|reason| ExportError::Write { path, reason })?;
+    }
+    Ok(())
+}
+
+/// Writes one file of an export to `path`, which is in `directory` or a folder of it. A file with
+/// the token stays private.
+fn write_file(path: &Path, text: &str, directory: &Path) -> std::io::Result<()> {
+    let parent = path.parent().unwrap_or(directory);
+    std::fs::create_dir_all(parent)?;
+    if text.contains(TOKEN_VARIABLE) {
+        return replace_file(path, text.as_bytes());
+    }
+
+    // The user in a container reads the other files, whatever the umask is.
+    crate::output::file::write(path, text)?;
+    make_readable(path, 0o644)?;
+    if parent != directory {
+        make_readable(parent, 0o755)?;
     }
     Ok(())
 }

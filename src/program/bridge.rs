@@ -74,24 +74,13 @@ impl Bridge {
         process.write(event)?;
         // A program that fails during an event has stored only a part of what its messages rely on,
         // so both wait for `done`.
-        let (mut changes, mut messages) = (Vec::new(), Vec::new());
+        let mut changes = Vec::new();
+        let mut messages = Vec::new();
         for _ in 0..=MAX_ACTIONS {
             let line = process.read_line()?;
-            let quoted = || quote(String::from_utf8_lossy(&line).trim_end());
-            let wrong = |problem: String| format!("it printed {}: {problem}", quoted());
-            let (action, data) = lines::read_action(&line).map_err(|error| {
-                match line.trim_ascii_start().starts_with(b"{") {
-                    true if lines::has_wrong_id(&line) => wrong(format!(
-                        "{error}. Use an id from an event: names such as n3 are only for display"
-                    )),
-                    true => format!("it printed {}, which is no action: {error}", quoted()),
-                    false => format!(
-                        "it printed {:?}. Standard output is for actions in JSON: print anything \
-                         else to standard error",
-                        quoted()
-                    ),
-                }
-            })?;
+            let wrong = |problem: String| format!("it printed {}: {problem}", quote_line(&line));
+            let (action, data) =
+                lines::read_action(&line).map_err(|error| explain_bad_line(&line, &error))?;
             let data = json::compact(data).map_err(wrong)?;
             match action {
                 Action::Done {} => {
@@ -157,9 +146,9 @@ impl Bridge {
                 cx.set_timer(Duration::from_secs_f64(seconds), self.last_timer);
             }
             Action::CancelTimer { name } => {
-                self.timers
-                    .extract_if(.., |_, (own, _)| *own == name)
-                    .for_each(|(timer, _)| cx.cancel_timer(timer));
+                for (timer, _) in self.timers.extract_if(.., |_, (own, _)| *own == name) {
+                    cx.cancel_timer(timer);
+                }
             }
             Action::Report { text } => cx.report(text),
             Action::Heard { rumor, from } => self.heard(cx, &rumor, from),
@@ -197,7 +186,8 @@ impl Bridge {
     ) {
         if !send(cx) {
             self.shared.warn(cx, "no peer", |cx| {
-                let (from, to) = (cx.name(), self.shared.name_of(cx, to));
+                let from = cx.name();
+                let to = self.shared.name_of(cx, to);
                 format!(
                     "the message {kind:?} was dropped, because {to} is not a peer of {from}. \
                      Further ones get no warning"
@@ -242,6 +232,29 @@ impl Bridge {
             ));
         }
         Ok(())
+    }
+}
+
+fn quote_line(line: &[u8]) -> String {
+    quote(String::from_utf8_lossy(line).trim_end())
+}
+
+/// Explains why a line that a program has printed isn't an action, with advice for the common
+/// mistakes.
+fn explain_bad_line(line: &[u8], error: &serde_json::Error) -> String {
+    let quoted = quote_line(line);
+    if !line.trim_ascii_start().starts_with(b"{") {
+        format!(
+            "it printed {quoted:?}. Standard output is for actions in JSON: print anything else to \
+             standard error"
+        )
+    } else if lines::has_wrong_id(line) {
+        format!(
+            "it printed {quoted}: {error}. Use an id from an event: names such as n3 are only for \
+             display"
+        )
+    } else {
+        format!("it printed {quoted}, which is no action: {error}")
     }
 }
 

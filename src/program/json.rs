@@ -12,7 +12,8 @@ const MAX_DEPTH: usize = 128;
 /// # Errors
 /// If it is nested too deeply.
 pub(super) fn compact(json: &RawValue) -> Result<String, String> {
-    let (mut rest, mut depth) = (json.get(), 0_usize);
+    let mut rest = json.get();
+    let mut depth = 0_usize;
     let mut text = String::with_capacity(rest.len());
     while let Some(first) = rest.chars().next() {
         let (token, after) =

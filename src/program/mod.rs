@@ -137,8 +137,8 @@ impl Protocols {
         arguments: &ProgramArguments,
         shutdown: &Shutdown,
     ) -> Self {
-        let (programs, is_debugged) =
-            (with_distinct_names(&arguments.protocol), arguments.protocol_debug);
+        let programs = with_distinct_names(&arguments.protocol);
+        let is_debugged = arguments.protocol_debug;
         Self {
             compiled,
             programs,

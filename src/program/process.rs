@@ -23,7 +23,9 @@ static ALL: Mutex<Vec<Weak<WatchedChild>>> = Mutex::new(Vec::new());
 
 /// Kills all protocol programs at once, along with the processes that they have started.
 pub(crate) fn end_all() {
-    lock(&ALL).iter().filter_map(Weak::upgrade).for_each(|watched| _ = watched.end());
+    for watched in lock(&ALL).iter().filter_map(Weak::upgrade) {
+        watched.end();
+    }
 }
 
 /// The child process of a protocol program, with its pipes and its watchdog.
@@ -135,7 +137,8 @@ impl Process {
         };
         // Its name is removed when this function returns.
         let file = tempfile::Builder::new().append(true).tempfile().map_err(no_file)?;
-        let (stderr, observed) = (file.reopen().map_err(no_file)?, file.reopen().map_err(no_file)?);
+        let stderr = file.reopen().map_err(no_file)?;
+        let observed = file.reopen().map_err(no_file)?;
         let (input, stdin) =
             Input::new().map_err(|error| format!("cannot create a pipe: {error}"))?;
 
@@ -311,7 +314,8 @@ impl Process {
     pub(super) fn abort(&mut self) -> String {
         const TAIL: u64 = 16 << 10;
         self.watched.end();
-        let (length, mut tail) = (self.stderr.metadata().map_or(0, |file| file.len()), Vec::new());
+        let length = self.stderr.metadata().map_or(0, |file| file.len());
+        let mut tail = Vec::new();
         let start = SeekFrom::Start(self.stderr_read.max(length.saturating_sub(TAIL)));
         // The message about the failure is of use without it too.
         let _ =

@@ -121,8 +121,8 @@ impl SharedProgram {
             return;
         }
 
-        let (after, event) =
-            (seconds(cx.now().since(began)), serde_json::to_string(event).unwrap_or_default());
+        let after = seconds(cx.now().since(began));
+        let event = serde_json::to_string(event).unwrap_or_default();
         let _ = write!(
             details,
             "  node:  {}, {after} s after the start\n  event: {}",

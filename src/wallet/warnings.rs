@@ -66,7 +66,8 @@ pub(crate) async fn note_twin(
         .map(|payment| &payment.transfer)
         .find(|twin| (&twin.from, &twin.to, twin.amount) == wanted)
     {
-        let (amount, twin) = (coins(amount), sanitize(id_prefix(&twin.id)));
+        let amount = coins(amount);
+        let twin = sanitize(id_prefix(&twin.id));
         write_stderr(format_args!(
             "warning: the node already has a payment of {amount} to this receiver, {twin}, which \
              is in no block yet. This command makes a second one; `rumormill cancel {twin}` takes \

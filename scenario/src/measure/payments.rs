@@ -84,9 +84,9 @@ impl FeeWaits {
     /// Ends the warm-up by discarding the payments and waiting times so far.
     pub(super) fn end_warm_up(&mut self) {
         self.waiting.clear();
-        self.bands
-            .iter_mut()
-            .for_each(|band| *band = FeeBand { fees: band.fees, ..FeeBand::default() });
+        for band in &mut self.bands {
+            *band = FeeBand { fees: band.fees, ..FeeBand::default() };
+        }
     }
 
     pub(super) fn on_event(&mut self, at: Time, node: u32, event: &Event) {

@@ -46,10 +46,11 @@ impl ProtocolValues {
 
     /// Clears the values of a node that has stopped, since it loses its state.
     pub(super) fn forget(&mut self, node: u32) {
-        self.0
-            .values_mut()
-            .filter_map(|values| values.get_mut(&node))
-            .for_each(|value| *value = None);
+        for values in self.0.values_mut() {
+            if let Some(value) = values.get_mut(&node) {
+                *value = None;
+            }
+        }
     }
 
     pub(super) fn get(&self, node: u32, name: &str) -> Option<&ProtocolValue> {

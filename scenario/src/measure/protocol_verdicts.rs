@@ -94,7 +94,8 @@ impl ProtocolVerdicts {
                 );
             }
             Event::ProtocolFailed { protocol, text, details } if self.error.is_none() => {
-                let (name, protocol) = (self.names.of(node), sanitize(protocol));
+                let name = self.names.of(node);
+                let protocol = sanitize(protocol);
                 let kind = FailureKind::Error(words_of(text.split(':').next().unwrap_or_default()));
                 let mark = FailureMark { at, node, text: self.with_names(text, indices) };
                 let text = format!("{name} at {}: {}", format_duration(at), mark.text);

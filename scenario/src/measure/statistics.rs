@@ -62,7 +62,9 @@ impl Sample {
 impl FromIterator<f64> for Sample {
     fn from_iter<I: IntoIterator<Item = f64>>(values: I) -> Self {
         let mut sample = Self::default();
-        values.into_iter().for_each(|value| sample.add(value));
+        for value in values {
+            sample.add(value);
+        }
         sample
     }
 }
@@ -131,7 +133,8 @@ pub fn may_be_chance(first: &[f64], second: &[f64]) -> Option<bool> {
     let variance = |sample: &Sample| {
         Some((sample.squares / sample.degrees_of_freedom()? + rounding) / f64::from(sample.count))
     };
-    let (of_first, of_second) = (variance(&first)?, variance(&second)?);
+    let of_first = variance(&first)?;
+    let of_second = variance(&second)?;
     let sum = of_first + of_second;
     let freedom = sum.powi(2)
         / (of_first.powi(2) / first.degrees_of_freedom()?

@@ -100,7 +100,9 @@ impl Tallies {
                 // If the node was killed, its connections ended without an event.
                 let mut tally = lock(tally);
                 let ended: Vec<_> = tally.connections.keys().copied().collect();
-                ended.into_iter().for_each(|connection| tally.end(connection));
+                for connection in ended {
+                    tally.end(connection);
+                }
                 return false;
             }
             _ => return false,
@@ -119,15 +121,20 @@ impl Tallies {
 
     /// Ends the warm-up by resetting the event counts. The round-trip times stay.
     fn end_warm_up(&self) {
-        self.0.iter().for_each(|tally| lock(tally).counts = Default::default());
+        for tally in &self.0 {
+            lock(tally).counts = Default::default();
+        }
     }
 
     /// Adds the nodes' event counts to `all`, by kind.
     fn add_counts(&self, all: &mut BTreeMap<&'static str, u64>) {
         for tally in &self.0 {
             let counts = lock(tally).counts;
-            let counts = KINDS.into_iter().zip(counts).filter(|(_, count)| *count > 0);
-            counts.for_each(|(kind, count)| *all.entry(kind).or_default() += count);
+            for (kind, count) in KINDS.into_iter().zip(counts) {
+                if count > 0 {
+                    *all.entry(kind).or_default() += count;
+                }
+            }
         }
     }
 

@@ -38,7 +38,10 @@ impl TipStatus {
     /// Returns the tip that all nodes share, with its height and the nodes, or `None` if they
     /// disagree or one is missing.
     pub fn agreed(&self) -> Option<&(BlockId, u64, Vec<u32>)> {
-        self.groups.first().filter(|_| self.groups.len() == 1 && self.missing.is_empty())
+        match &self.groups[..] {
+            [only] if self.missing.is_empty() => Some(only),
+            _ => None,
+        }
     }
 
     /// Summarizes the nodes' tips in a few words, however many nodes there are, such as

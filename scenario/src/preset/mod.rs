@@ -42,7 +42,8 @@ pub const DEFAULT: &str = "ring-8";
 /// If there is no `=`, or the key has an index in brackets.
 pub fn preset_change(text: &str) -> Result<String, String> {
     let (key, value) = text.split_once('=').ok_or("write KEY=VALUE, as in relay.fan_out=5")?;
-    let (key, value) = (key.trim(), value.trim());
+    let key = key.trim();
+    let value = value.trim();
     if key.contains(']') && !key.starts_with('[') && !key.contains(['"', '\'']) {
         return Err(format!(
             "number an entry with a dot, as in {}",

@@ -133,8 +133,8 @@ impl Plan {
                 && preset.attack(*node).is_none()
         };
         // Regions and files give their latencies to single links.
-        let (common, lowest) =
-            (preset.links.conditions(), links.values().map(|link| link.latency).min());
+        let common = preset.links.conditions();
+        let lowest = links.values().map(|link| link.latency).min();
         Self {
             count,
             triggers: preset.triggers.clone(),

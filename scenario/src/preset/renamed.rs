@@ -69,7 +69,11 @@ fn rename_in(name: &str, value: &mut DeValue<'_>) {
                 rename_in(if is_number { name } else { key.get_ref() }, value.get_mut());
             }
         }
-        DeValue::Array(items) => items.iter_mut().for_each(|item| rename_in(name, item.get_mut())),
+        DeValue::Array(items) => {
+            for item in items.iter_mut() {
+                rename_in(name, item.get_mut());
+            }
+        }
         _ => {}
     }
 }

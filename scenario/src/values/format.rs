@@ -51,7 +51,9 @@ pub fn count(value: u64) -> String {
 /// Formats an integer in full, with thousands separators, as in `12,011`.
 pub fn exact(value: u64) -> String {
     let mut text = value.to_string();
-    (1..text.len().saturating_sub(2)).rev().step_by(3).for_each(|place| text.insert(place, ','));
+    for place in (1..text.len().saturating_sub(2)).rev().step_by(3) {
+        text.insert(place, ',');
+    }
     text
 }
 

@@ -94,7 +94,8 @@ pub fn parse_duration(text: &str) -> Option<Duration> {
     if text == "0" {
         return Some(Duration::ZERO);
     }
-    let (mut nanos, mut rest) = (0_u128, text);
+    let mut nanos = 0_u128;
+    let mut rest = text;
     loop {
         let (number, behind) = split_unit(rest);
         let (unit, behind) =

@@ -65,7 +65,8 @@ struct Reader<'d, 'i> {
 
 impl<'d, 'i> Reader<'d, 'i> {
     fn new(report: &'d Report, document: &'d DeTable<'i>) -> Self {
-        let (schema, names) = (Variant(schema()), NodeNames::default());
+        let schema = Variant(schema());
+        let names = NodeNames::default();
         let checker = Checker::new(report, &names);
         let entries = checker.entries(&[schema], "the preset", document);
         checker.check_required(schema, "the preset", &(0..0), &entries);

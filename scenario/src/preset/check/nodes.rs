@@ -22,7 +22,8 @@ impl Reader<'_, '_> {
         let Some(node) = self.top_level("nodes") else { return };
         // Other names are not defined yet: what is wrong with this table is reported when it is
         // read.
-        let (ignored, names) = (Report::default(), NodeNames::default());
+        let ignored = Report::default();
+        let names = NodeNames::default();
         let checker = Checker::new(&ignored, &names);
         let nodes = self
             .schema
@@ -54,7 +55,8 @@ impl Reader<'_, '_> {
             return;
         }
         for (group, table) in groups.iter().zip(items(Some(node), "group")) {
-            let (first, name) = (total, group["name"].as_str().unwrap_or_default());
+            let first = total;
+            let name = group["name"].as_str().unwrap_or_default();
             total = total.saturating_add(count(group));
             if matches!(name, "honest" | "adversaries")
                 || !self.names.add(name, Selection::of_range(first..total))
@@ -146,7 +148,9 @@ impl Reader<'_, '_> {
             } else {
                 (group.mining == Some(true)).then_some("mining")
             };
-            if let Some(key) = mines.filter(|_| nodes.mining.is_none()) {
+            if let Some(key) = mines
+                && nodes.mining.is_none()
+            {
                 let label = "add mining = { nodes = \"none\", block_time = \"5s\" } to [nodes]";
                 self.mistake(
                     key_span(table, key),

@@ -196,8 +196,12 @@ impl Reader<'_, '_> {
         adversaries: &Selection,
     ) {
         let Expectation { what, at_least, at_most, nodes, by, from } = expectation;
-        by.iter().for_each(|time| self.check_within_run(table, "by", *time));
-        from.iter().for_each(|time| self.check_within_run(table, "from", *time));
+        if let Some(time) = by {
+            self.check_within_run(table, "by", *time);
+        }
+        if let Some(time) = from {
+            self.check_within_run(table, "from", *time);
+        }
         if by.is_some() && from.is_some() {
             let label =
                 "`by`: evaluated once, at that time; `from`: at every moment from that time";

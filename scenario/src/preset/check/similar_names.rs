@@ -38,7 +38,9 @@ pub(super) fn similar_names<'n>(names: impl Iterator<Item = &'n str>) -> Vec<Pai
     let mut names: Vec<_> = names.collect();
     let mut seen = HashSet::new();
     names.retain(|name| seen.insert(*name));
-    let (mut spellings, mut variants, mut pairs) = (HashMap::new(), HashMap::new(), Vec::new());
+    let mut spellings = HashMap::new();
+    let mut variants = HashMap::new();
+    let mut pairs = Vec::new();
     for name in names {
         let words = words(name);
         let key = words.concat();
@@ -129,7 +131,9 @@ fn narrow(c: char) -> char {
 /// Yields each variant of a name that lacks one letter of a long word, and whether that letter is
 /// the last of its word.
 fn deletions(words: &[String]) -> impl Iterator<Item = (String, bool)> {
-    let (key, mut start, mut positions) = (words.concat(), 0, Vec::new());
+    let key = words.concat();
+    let mut start = 0;
+    let mut positions = Vec::new();
     for word in words {
         if word.chars().count() >= MIN_WORD && !word.ends_with('.') {
             positions.extend(

@@ -41,8 +41,8 @@ pub fn read_fault(text: &str, nodes: u32) -> Result<TimedFault, String> {
     let document = DeTable::parse(&line).map_err(|error| error.message().to_owned())?;
     let is_added =
         document.get_ref().get("fault").is_some_and(|fault| fault.get_ref().get("add").is_some());
-    let (report, names) =
-        (Report::default(), NodeNames::of_run(nodes.saturating_add(is_added.into())));
+    let report = Report::default();
+    let names = NodeNames::of_run(nodes.saturating_add(is_added.into()));
     let fault = document
         .get_ref()
         .get("fault")
@@ -69,7 +69,8 @@ pub fn read_param(text: &str) -> Result<serde_json::Map<String, Value>, String> 
     let line =
         preset_change(&format!("params.{text}")).map_err(|_| "write NAME=VALUE, as in batch=2")?;
     let document = DeTable::parse(&line).map_err(|error| error.message().to_owned())?;
-    let (report, names) = (Report::default(), NodeNames::default());
+    let report = Report::default();
+    let names = NodeNames::default();
     let check = |table| {
         Checker::new(&report, &names).value(&schema()["properties"]["params"], "params", "", table)
     };

@@ -82,11 +82,9 @@ impl<'d, 'i> Reader<'d, 'i> {
             let (TimelineItem::When(Trigger { scene, .. })
             | TimelineItem::Random { scene, .. }
             | TimelineItem::Once { scene, .. }) = &item;
-            table
-                .get_ref()
-                .get("stage")
-                .into_iter()
-                .for_each(|written| self.check_stage(&scene.stage, written));
+            if let Some(written) = table.get_ref().get("stage") {
+                self.check_stage(&scene.stage, written);
+            }
             let when =
                 if let TimelineItem::When(trigger) = &item { trigger.when } else { When::Time };
             self.check_claims("if", &scene.claims, when, table);
@@ -368,7 +366,9 @@ impl<'d, 'i> Reader<'d, 'i> {
     ) {
         for (RandomFault { at, rate, until, fault }, table) in faults {
             self.check_within_run(table, "at", *at);
-            until.iter().for_each(|until| self.check_within_run(table, "until", *until));
+            if let Some(until) = until {
+                self.check_within_run(table, "until", *until);
+            }
             if until.is_some_and(|until| until <= *at) {
                 self.mistake(
                     value_span(table, "until"),

@@ -36,10 +36,9 @@ impl Tuning {
     /// Serializes the tuning tables as they are written in a TOML file.
     pub fn to_toml(&self) -> String {
         let mut text = String::new();
-        json!(self)
-            .as_object()
-            .into_iter()
-            .for_each(|tables| write_table(&mut text, "", schema(), tables));
+        if let Value::Object(tables) = json!(self) {
+            write_table(&mut text, "", schema(), &tables);
+        }
         text
     }
 }

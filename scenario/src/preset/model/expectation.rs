@@ -331,9 +331,12 @@ impl Expectation {
 /// Formats a measured value with its unit like [`format_value`], but rounds durations, whose last
 /// digits mean nothing.
 pub(crate) fn format_measured(what: &What, value: f64) -> String {
-    let time =
-        Duration::try_from_secs_f64(value).ok().filter(|_| what.unit() == Some(Unit::Seconds));
-    time.map_or_else(|| format_value(what, value), crate::values::format::measured)
+    if what.unit() == Some(Unit::Seconds)
+        && let Ok(time) = Duration::try_from_secs_f64(value)
+    {
+        return crate::values::format::measured(time);
+    }
+    format_value(what, value)
 }
 
 /// Formats a bound or measured value with its unit.

@@ -37,7 +37,8 @@ impl<'p> LinkRules<'p> {
     /// override all but the rules.
     pub(crate) fn conditions(&self, from: u32, to: u32) -> LinkConditions {
         let Preset { links, topology, seed, engine, .. } = self.preset;
-        let (mut conditions, pair) = (links.conditions(), (from.min(to), from.max(to)));
+        let mut conditions = links.conditions();
+        let pair = (from.min(to), from.max(to));
         if let Some(latency) = topology.latency(from, to) {
             conditions.latency = latency;
         }
@@ -47,11 +48,10 @@ impl<'p> LinkRules<'p> {
         if let Some(file) = topology.file() {
             conditions = file.apply(conditions, from, to);
             // In a simulation, all peers of the receiver share its download.
-            let download = file
-                .node(to)
-                .and_then(|node| node.download)
-                .filter(|_| *engine == EngineKind::Sockets);
-            conditions.bandwidth = conditions.bandwidth.into_iter().chain(download).min();
+            if *engine == EngineKind::Sockets {
+                let download = file.node(to).and_then(|node| node.download);
+                conditions.bandwidth = conditions.bandwidth.into_iter().chain(download).min();
+            }
         }
         let mut rules: Vec<_> =
             self.pairs.get(&pair).into_iter().flatten().chain(&self.general).collect();
@@ -71,7 +71,8 @@ impl LinkRule {
     /// Returns the two nodes that the rule applies to, the lower one first, or `None` if it selects
     /// more.
     fn pair(&self) -> Option<(u32, u32)> {
-        let (from, to) = (self.from.single()?, self.to.single()?);
+        let from = self.from.single()?;
+        let to = self.to.single()?;
         Some((from.min(to), from.max(to)))
     }
 }
@@ -110,7 +111,8 @@ impl Profile {
             // Above a loss of 5 %, TCP mostly waits for retransmissions.
             Self::Bad => (150_000, 150_000, 125_000, 50_000, 20_000, 10_000),
         };
-        let (latency, jitter) = (Duration::from_micros(latency), Duration::from_micros(jitter));
+        let latency = Duration::from_micros(latency);
+        let jitter = Duration::from_micros(jitter);
         LinkConditions {
             latency,
             jitter,

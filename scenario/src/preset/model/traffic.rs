@@ -97,8 +97,8 @@ pub(crate) fn payments(
     nodes: u32,
     traffic: &TrafficRate,
 ) -> Box<dyn Iterator<Item = Payment>> {
-    let (payers, per_second): (Vec<u32>, _) =
-        (traffic.nodes.iter(nodes).collect(), traffic.transactions_per_second);
+    let payers: Vec<u32> = traffic.nodes.iter(nodes).collect();
+    let per_second = traffic.transactions_per_second;
     if nodes < 2 || payers.is_empty() || per_second <= 0.0 {
         return Box::new(std::iter::empty());
     }
@@ -126,8 +126,8 @@ pub(crate) fn publications(
     nodes: u32,
     traffic: &TrafficRate,
 ) -> Box<dyn Iterator<Item = Publication>> {
-    let (publishers, size): (Vec<u32>, _) =
-        (traffic.nodes.iter(nodes).collect(), traffic.message_size as usize);
+    let publishers: Vec<u32> = traffic.nodes.iter(nodes).collect();
+    let size = traffic.message_size as usize;
     let per_second = traffic.messages_per_second;
     if publishers.is_empty() || per_second <= 0.0 {
         return Box::new(std::iter::empty());

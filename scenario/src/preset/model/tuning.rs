@@ -274,8 +274,12 @@ fn set_ascending<T: Copy + Ord, const N: usize>(values: &mut [T; N], changes: [O
     for (position, change) in changes.into_iter().enumerate() {
         let Some(change) = change else { continue };
         let (lower, higher) = values.split_at_mut(position);
-        lower.iter_mut().for_each(|value| *value = change.min(*value));
-        higher.iter_mut().for_each(|value| *value = change.max(*value));
+        for value in lower {
+            *value = change.min(*value);
+        }
+        for value in higher {
+            *value = change.max(*value);
+        }
         values[position] = change;
     }
 }

@@ -260,8 +260,8 @@ impl Report {
     /// Renders the first diagnostics with their source lines, in the order of the file. If there
     /// are more, a last text gives their number.
     pub fn render(mut self, origin: &str, source: &str) -> Vec<String> {
-        let (omitted, mistakes) =
-            (self.count_distinct().saturating_sub(SHOWN), self.0.into_inner());
+        let omitted = self.count_distinct().saturating_sub(SHOWN);
+        let mistakes = self.0.into_inner();
         let shown = mistakes.iter().take(SHOWN).map(|mistake| mistake.render(origin, source));
         shown
             .chain((omitted > 0).then(|| format!("and {omitted} more in {}", printable(origin))))
