@@ -113,8 +113,8 @@ impl Bridge {
             }
         }
         Err(format!(
-            "it printed more than {MAX_ACTIONS} actions for one event. Look for a loop that does not \
-             end"
+            "it printed more than {MAX_ACTIONS} actions for one event. Look for a loop that does \
+             not end"
         ))
     }
 
@@ -135,8 +135,8 @@ impl Bridge {
             Action::Publish { kind, .. } => _ = cx.publish(&kind, data),
             Action::Timer { .. } if self.timers.len() >= MAX_TIMERS => {
                 return Err(format!(
-                    "{MAX_TIMERS} timers of this node wait already. Look for a timer that sets more \
-                     than one other"
+                    "{MAX_TIMERS} timers of this node wait already. Look for a timer that sets \
+                     more than one other"
                 ));
             }
             Action::Timer { after, name, .. } => {

@@ -29,9 +29,11 @@ pub(crate) struct Punch {
 impl Traversal {
     pub(super) fn on_event(&mut self, node: u32, event: &Event) {
         match *event {
-            Event::Started { .. } => drop(self.reachability.entry(node).or_default()),
+            Event::Started { .. } => {
+                self.reachability.entry(node).or_default();
+            }
             Event::Reachability { reachability } => {
-                drop(self.reachability.insert(node, reachability))
+                self.reachability.insert(node, reachability);
             }
             Event::PunchFailed { direction: Direction::Outbound, .. } => self.attempts += 1,
             Event::Punched { connection, peer, via, direction: Direction::Outbound } => {
@@ -40,7 +42,9 @@ impl Traversal {
                 self.successes += 1;
                 self.links.insert((node, connection));
             }
-            Event::Disconnected { connection, .. } => drop(self.links.remove(&(node, connection))),
+            Event::Disconnected { connection, .. } => {
+                self.links.remove(&(node, connection));
+            }
             _ => {}
         }
     }
