@@ -6,6 +6,7 @@
 
 use super::address_book::{AddressBook, ConnectionEnd, Source};
 use super::exchange::announce;
+use super::kademlia::Kademlia;
 use super::{Discovery, Exposure};
 use crate::chain::{Ledger, NodeId};
 use crate::proto::context::Context;
@@ -21,6 +22,7 @@ use crate::proto::{
 };
 use crate::small_set::SmallSet;
 use crate::wire::{Capabilities, GoodbyeReason, Hello};
+use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
@@ -41,11 +43,142 @@ impl Dialer {
     /// Makes sure that the dialer runs at `time` or before.
     fn schedule(&mut self, cx: &mut Context, time: Time) {
         if self.next.is_none_or(|next| time < next) {
-            self.next.into_iter().for_each(|next| cx.timers.cancel(next, Timer::Dial));
+            if let Some(next) = self.next {
+                cx.timers.cancel(next, Timer::Dial);
+            }
             cx.timers.set(time, Timer::Dial);
             self.next = Some(time);
         }
     }
+}
+
+/// Decides which addresses may be dialed to fill an outbound slot.
+struct DialFilter<'a> {
+    peers: &'a Peers,
+    kademlia: &'a Kademlia,
+    now: Time,
+    /// The ids of this node and its permanent peers, which need no further connection.
+    connected: SmallSet<NodeId>,
+    /// The only nodes that may be peers, with their addresses, if the topology is fixed.
+    neighbors: Option<BTreeMap<NodeId, Option<SocketAddr>>>,
+    /// Whether only the addresses that the user gave may be dialed.
+    dials_only_given: bool,
+}
+
+impl<'a> DialFilter<'a> {
+    fn new(cx: &Context, peers: &'a Peers, kademlia: &'a Kademlia) -> Self {
+        let permanent = peers.values().filter(|peer| peer.is_permanent());
+        Self {
+            peers,
+            kademlia,
+            now: cx.now,
+            connected: permanent.map(|peer| peer.id).chain([cx.id]).collect(),
+            neighbors: cx.config.neighbors.clone(),
+            dials_only_given: cx.config.dials_only_given,
+        }
+    }
+
+    /// Returns whether an address, and the node expected there, are neither banned nor already
+    /// connected. That is all that a bootstrap address needs to be dialed.
+    fn is_available(&self, address: SocketAddr, id: Option<&NodeId>) -> bool {
+        id.is_none_or(|id| !self.connected.contains(id) && !self.peers.is_banned(id, self.now))
+            && !self.kademlia.is_querying(&address)
+            && !self.peers.is_address_banned(&address.ip(), self.now)
+    }
+
+    /// Returns whether an address that the node learned, rather than was given, may be dialed.
+    fn allows_learned(&self, address: SocketAddr, id: Option<&NodeId>) -> bool {
+        !self.dials_only_given && self.is_available(address, id) && self.fits_topology(address)
+    }
+
+    /// Returns whether an address belongs to a neighbor that isn't connected yet, or the topology
+    /// isn't fixed.
+    fn fits_topology(&self, address: SocketAddr) -> bool {
+        let Some(neighbors) = &self.neighbors else { return true };
+        // Neighbors are matched by address, because the book may expect an earlier node there.
+        neighbors
+            .iter()
+            .any(|(id, listens)| *listens == Some(address) && !self.connected.contains(id))
+    }
+}
+
+/// One pass of the dialer over the free outbound slots.
+struct DialRound<'a> {
+    filter: DialFilter<'a>,
+    book: &'a mut AddressBook,
+    dialer: &'a mut Dialer,
+    exposure: Exposure,
+    free_slots: usize,
+    /// The network groups that already have an outbound connection or a pending dial.
+    groups: SmallSet<IpAddr>,
+}
+
+impl DialRound<'_> {
+    /// Dials the peers of the previous run, and then the bootstrap addresses that are due.
+    fn dial_anchors_and_bootstrap(&mut self, cx: &mut Context) {
+        let filter = &self.filter;
+        let anchors = self
+            .book
+            .take_anchors(self.free_slots, &|address, id| filter.allows_learned(address, id));
+        cx.metrics.add(Metric::AnchorsDialed, anchors.len() as u64);
+
+        let remaining = self.free_slots - anchors.len();
+        let bootstrap = self
+            .book
+            .due_bootstrap(cx.now, remaining, &|address, id| filter.is_available(address, id));
+
+        for address in anchors.into_iter().chain(bootstrap) {
+            self.dial(cx, address);
+        }
+    }
+
+    /// Fills the free slots with random addresses from the address book.
+    ///
+    /// They are chosen from different network groups, because an attacker with many addresses has
+    /// them in few networks. Only a node with too few peers dials a second address in a group, and
+    /// only if there is none in another.
+    fn dial_from_book(&mut self, cx: &mut Context, peers: &Peers) {
+        let permanent = peers.values().filter(|peer| peer.is_permanent()).count();
+        let has_fixed_topology = self.filter.neighbors.is_some();
+
+        while self.free_slots > 0 {
+            let has_too_few_peers =
+                has_fixed_topology || permanent + self.book.dials() < cx.config.min_peers;
+
+            let mut chosen = self.choose_in_unused_group(cx.now);
+            if chosen.is_none() && has_too_few_peers {
+                chosen = self.choose_in_any_group(cx.now);
+            }
+
+            let Some(address) = chosen else { break };
+            self.dial(cx, address);
+        }
+    }
+
+    fn choose_in_unused_group(&mut self, now: Time) -> Option<SocketAddr> {
+        self.book.choose(now, &|address, id| {
+            self.filter.allows_learned(address, id)
+                && group(address.ip()).is_none_or(|group| !self.groups.contains(&group))
+        })
+    }
+
+    fn choose_in_any_group(&mut self, now: Time) -> Option<SocketAddr> {
+        self.book.choose(now, &|address, id| self.filter.allows_learned(address, id))
+    }
+
+    /// Dials an address as a peer, which uses up a slot and the address's network group.
+    fn dial(&mut self, cx: &mut Context, address: SocketAddr) {
+        self.free_slots -= 1;
+        self.groups.extend(group(address.ip()));
+        dial(cx, self.book, self.dialer, self.exposure, address, DialPurpose::Peer);
+    }
+}
+
+/// Returns the network groups of the outbound peers and the pending dials.
+fn outbound_groups(peers: &Peers, book: &AddressBook) -> SmallSet<IpAddr> {
+    let connected =
+        peers.values().filter(|peer| peer.takes_outbound_slot()).map(|peer| peer.address);
+    connected.chain(book.dialed()).filter_map(|address| group(address.ip())).collect()
 }
 
 impl Discovery {
@@ -102,16 +235,18 @@ impl Discovery {
         connection: ConnectionId,
     ) {
         let Some(peer) = peers.get(&connection) else { return };
-        let (id, listens) = (peer.id, peer.listens);
+        let id = peer.id;
         self.duplicate_key.refusing.remove(&id);
         let awaits_check = cx.config.traversal != NatTraversal::Off
             && peer.capabilities.has(Capabilities::UNCHECKED_PORT);
-        match (peer.direction, listens) {
+        match (peer.direction, peer.listens) {
             (Direction::Outbound, Some(address)) => {
                 self.book.answered(address, cx.now);
                 self.settle_host(address);
                 self.extra.on_outbound_peer(peers, connection);
-                peers.get_mut(&connection).into_iter().for_each(|peer| self.announce_to(cx, peer));
+                if let Some(peer) = peers.get_mut(&connection) {
+                    self.announce_to(cx, peer);
+                }
             }
             (Direction::Inbound, Some(listens)) if !awaits_check => {
                 self.learn_from_inbound(cx, peers, connection, listens, id)
@@ -145,80 +280,50 @@ impl Discovery {
         peers.outbound_slots() + self.book.dials() + cx.dials.reserved_slots
     }
 
-    /// Dials until every outbound slot is taken or reserved by a dial: first anchors, then
-    /// bootstrap addresses, then other known ones.
+    /// Dials until every outbound slot is taken or reserved by a dial: first anchors (the peers of
+    /// the previous run), then bootstrap addresses, then other addresses from the address book.
     ///
-    /// The latter are chosen from different network groups, because an attacker with many addresses
-    /// has them in few networks. Only a node with too few peers dials a second address in a group,
-    /// and only if there is none in another.
+    /// If slots remain free, it schedules the next attempt.
     pub(crate) fn dial_due(&mut self, cx: &mut Context, peers: &mut Peers) {
         if !cx.may_dial() {
             return;
         }
-        let mut free = cx.config.connection_limits().0.saturating_sub(self.taken_slots(cx, peers));
-        if free == 0 {
+        let (outbound_limit, _) = cx.config.connection_limits();
+        let free_slots = outbound_limit.saturating_sub(self.taken_slots(cx, peers));
+        if free_slots == 0 {
             return;
         }
-        let now = cx.now;
-        let connected: SmallSet<NodeId> = peers
-            .values()
-            .filter(|peer| peer.is_permanent())
-            .map(|peer| peer.id)
-            .chain([cx.id])
-            .collect();
-        let kademlia = &self.kademlia;
-        let wanted = |address: SocketAddr, id: Option<&NodeId>| {
-            id.is_none_or(|id| !connected.contains(id) && !peers.is_banned(id, now))
-                && !kademlia.is_querying(&address)
-                && !peers.is_address_banned(&address.ip(), now)
+
+        let is_paused = cx.now < self.dialer.paused_until;
+        let mut round = DialRound {
+            filter: DialFilter::new(cx, peers, &self.kademlia),
+            groups: outbound_groups(peers, &self.book),
+            book: &mut self.book,
+            dialer: &mut self.dialer,
+            exposure: self.exposure,
+            free_slots,
         };
-        let neighbors = cx.config.neighbors.clone();
-        // By their addresses, because the book may expect an earlier node there.
-        let is_neighbor = |address: SocketAddr| {
-            let Some(neighbors) = &neighbors else { return true };
-            neighbors
-                .iter()
-                .any(|(id, listens)| *listens == Some(address) && !connected.contains(id))
-        };
-        let uses_book = !cx.config.dials_only_given;
-        let linked = |address: SocketAddr, id: Option<&NodeId>| {
-            uses_book && wanted(address, id) && is_neighbor(address)
-        };
-        let book = &mut self.book;
-        let mut due = book.take_anchors(free, &linked);
-        cx.metrics.add(Metric::AnchorsDialed, due.len() as u64);
-        due.extend(book.due_bootstrap(now, free - due.len(), &wanted));
-        let dialed =
-            peers.values().filter(|peer| peer.takes_outbound_slot()).map(|peer| peer.address);
-        let mut groups: SmallSet<IpAddr> =
-            dialed.chain(book.dialed()).filter_map(|address| group(address.ip())).collect();
-        for address in due {
-            free -= 1;
-            groups.extend(group(address.ip()));
-            dial(cx, book, &mut self.dialer, self.exposure, address, DialPurpose::Peer);
+
+        round.dial_anchors_and_bootstrap(cx);
+        if !is_paused {
+            round.dial_from_book(cx, peers);
         }
-        let permanent = peers.values().filter(|peer| peer.is_permanent()).count();
-        let mut too_few = neighbors.is_some() || permanent + book.dials() < cx.config.min_peers;
-        let paused = now < self.dialer.paused_until;
-        while free > 0 && !paused {
-            let other_group = |address: SocketAddr| {
-                group(address.ip()).is_none_or(|group| !groups.contains(&group))
-            };
-            let chosen =
-                book.choose(now, &|address, id| linked(address, id) && other_group(address));
-            let chosen = chosen.or_else(|| too_few.then(|| book.choose(now, &linked)).flatten());
-            let Some(address) = chosen else { break };
-            free -= 1;
-            groups.extend(group(address.ip()));
-            dial(cx, book, &mut self.dialer, self.exposure, address, DialPurpose::Peer);
-            too_few =
-                neighbors.is_some() || (too_few && permanent + book.dials() < cx.config.min_peers);
+
+        if round.free_slots > 0 {
+            self.schedule_next_round(cx, is_paused);
         }
-        if free > 0 {
-            let more = book.has_more().then(|| now + cx.config.timing.first_redial_pause());
-            let paused = paused.then_some(self.dialer.paused_until);
-            let next = book.next_due(now).into_iter().chain(more).chain(paused).min();
-            next.into_iter().for_each(|next| self.dialer.schedule(cx, next));
+    }
+
+    /// Sets the dial timer for the earliest time at which another address may become available.
+    fn schedule_next_round(&mut self, cx: &mut Context, is_paused: bool) {
+        let backoff_ends = self.book.next_due(cx.now);
+        // One search looks at only some of the addresses that are due.
+        let next_search =
+            self.book.has_more().then(|| cx.now + cx.config.timing.first_redial_pause());
+        let pause_ends = is_paused.then_some(self.dialer.paused_until);
+
+        if let Some(next) = [backoff_ends, next_search, pause_ends].into_iter().flatten().min() {
+            self.dialer.schedule(cx, next);
         }
     }
 
@@ -320,7 +425,9 @@ impl Discovery {
             }
             // It may now be reachable from this side only.
             Direction::Inbound => {
-                peer.listens.into_iter().for_each(|listens| book.note_inbound_lost(cx, listens))
+                if let Some(listens) = peer.listens {
+                    book.note_inbound_lost(cx, listens);
+                }
             }
         }
         self.dial_due(cx, peers);
@@ -350,7 +457,10 @@ impl Discovery {
         {
             return;
         }
-        let (kademlia, own, now) = (&self.kademlia, cx.id, cx.now);
+
+        let kademlia = &self.kademlia;
+        let own = cx.id;
+        let now = cx.now;
         let is_free = |id: &NodeId| {
             *id != own && !peers.is_banned(id, now) && !peers.values().any(|peer| peer.id == *id)
         };
